@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Lists with -filter, -per-page and -page-token. */
+#include "cli/internal.h"
+
+static const struct {
+    const char *flag, *param;
+} params[] = {{"filter", "filter"}, {"per-page", "per_page"}, {"page-token", "next_token"}};
+
+const char *list_path(struct cli *c, const char *path)
+{
+    for (size_t i = 0; i < ARRAY_LEN(params); i++) {
+        const char *value = flag_text(c, params[i].flag);
+        if (value)
+            path = arena_printf(c->arena, "%s%s%s=%s", path, strchr(path, '?') ? "&" : "?",
+                                params[i].param, url_escape(c, value));
+    }
+    return path;
+}
+
+/* For a shell. */
+static const char *quoted(struct cli *c, const char *z)
+{
+    struct buf b = {0};
+    if (strspn(z, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:@=") ==
+        strlen(z))
+        return z;
+    buf_addc(&b, '\'');
+    for (; *z; z++)
+        buf_addz(&b, *z == '\'' ? "'\\''" : (char[]){*z, 0});
+    buf_addc(&b, '\'');
+    const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
+    buf_free(&b);
+    return r;
+}
+
+void say_next_page(struct cli *c)
+{
+    if (isempty(c->next_token))
+        return;
+    const char *line = arena_printf(c->arena, "nomad %s", c->cmd->name);
+    for (size_t i = 0; i < c->n_values; i++)
+        if (!streq(c->values[i].def->name, "page-token") && !streq(c->values[i].def->name, "token"))
+            line = arena_printf(c->arena, "%s -%s=%s", line, c->values[i].def->name,
+                                quoted(c, c->values[i].text));
+    for (int i = 0; i < c->n_args; i++)
+        line = arena_printf(c->arena, "%s %s", line, quoted(c, c->args[i]));
+    say("\nResults have been paginated. To get the next page run:\n\n%s -page-token %s", line,
+        quoted(c, c->next_token));
+}

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+/* From text to an expression. `and` binds more than `or`, `not` more than both. */
+#include <ctype.h>
+#include <errno.h>
+
+#include "filter/lex.h"
+#include "filter/parts.h"
+
+enum { DEPTH_MAX = 100 };
+
+struct parser {
+    struct lexer l;
+    struct filter *filter;
+    int depth;
+};
+
+/* What stands on either side of an operator: a selector, a value, or both. */
+struct operand {
+    struct strs path; /* none: it is a value only */
+    const char *value;
+};
+
+static struct expr *new_expr(struct parser *p, enum expr_kind kind)
+{
+    struct expr *e = arena_new_of(p->l.arena, struct expr);
+    if (e)
+        e->kind = kind;
+    return e;
+}
+
+/* ---- selectors and values ---- */
+
+static int add_part(struct parser *p, struct strs *path, struct str part)
+{
+    const char *z = arena_str(p->l.arena, part);
+    return z ? strs_add(p->l.arena, path, z) : -ENOMEM;
+}
+
+/* ["os.name"] */
+static int bracket(struct parser *p, struct strs *path)
+{
+    const char *key;
+    char c = lex_peek(&p->l);
+    if (c != '"' && c != '`')
+        return lex_error(&p->l, "a key in quotes is expected in [ ]");
+    int r = lex_text(&p->l, &key);
+    if (r == 0)
+        r = strs_add(p->l.arena, path, key);
+    if (r == 0 && !lex_take(&p->l, "]"))
+        return lex_error(&p->l, "] is expected");
+    return r;
+}
+
+/* Without blanks up to the bracket: Attributes["os.name"], TaskGroups.0.Name */
+static int name_path(struct parser *p, struct strs *path)
+{
+    struct lexer *l = &p->l;
+    int r = add_part(p, path, lex_name(l));
+    while (r == 0 && l->p < l->end && (*l->p == '.' || *l->p == '[')) {
+        if (*l->p++ == '[') {
+            r = bracket(p, path);
+            continue;
+        }
+        struct str part = lex_name(l);
+        if (!part.n)
+            part = lex_number(l, true);
+        r = part.n ? add_part(p, path, part) : lex_error(l, "a field's name is expected");
+    }
+    return r;
+}
+
+/* "/Meta/a~1b": RFC 6901. The text is kept as a value, too. */
+static int pointer_path(struct parser *p, const char *text, struct strs *path)
+{
+    while (*text == '/') {
+        size_t n = strcspn(++text, "/"), w = 0;
+        char *part = arena_strndup(p->l.arena, text, n);
+        if (!part)
+            return -ENOMEM;
+        for (size_t i = 0; i < n; i++) {
+            bool escaped = part[i] == '~' && (part[i + 1] == '0' || part[i + 1] == '1');
+            part[w++] = escaped ? (part[++i] == '0' ? '~' : '/') : part[i];
+        }
+        part[w] = 0;
+        if (w && strs_add(p->l.arena, path, part) < 0)
+            return -ENOMEM;
+        text += n;
+    }
+    return 0;
+}
+
+static int operand(struct parser *p, struct operand *ret)
+{
+    struct lexer *l = &p->l;
+    char c = lex_peek(l);
+    *ret = (struct operand){0};
+    if (isalpha((unsigned char)c)) {
+        const char *from = l->p;
+        int r = name_path(p, &ret->path);
+        ret->value = arena_strndup(l->arena, from, (size_t)(l->p - from));
+        return r == 0 && !ret->value ? -ENOMEM : r;
+    }
+    if (c == '"' || c == '`') {
+        int r = lex_text(l, &ret->value);
+        return r < 0 || c == '`' ? r : pointer_path(p, ret->value, &ret->path);
+    }
+    struct str number = lex_number(l, false);
+    if (!number.n)
+        return lex_error(l, c ? "a field or a value is expected" : "the expression has no end");
+    if (l->p < l->end && !strchr(" \t\r\n)}", *l->p))
+        return lex_error(l, "this is no number; a text is written in quotes");
+    return (ret->value = arena_str(l->arena, number)) ? 0 : -ENOMEM;
+}
+
+/* ---- one comparison ---- */
+
+static int set_value(struct parser *p, struct expr *e, const char *value)
+{
+    e->value = value;
+    if (e->op != OP_MATCHES)
+        return 0;
+    if (!(e->re = regexp_new(value, p->l.err)))
+        return -EINVAL;
+    e->next_re = p->filter->with_re;
+    p->filter->with_re = e;
+    return 0;
+}
+
+static int is_what(struct parser *p, struct expr *e)
+{
+    e->negated = lex_word(&p->l, "not");
+    if (lex_word(&p->l, "empty"))
+        e->op = OP_EMPTY;
+    else if (lex_word(&p->l, "nil"))
+        e->op = OP_NIL;
+    else
+        return lex_error(&p->l, "after \"is\", empty or nil is expected");
+    return 0;
+}
+
+/* `in` has the selector on its right; `is` has no value. */
+static int operator(struct parser *p, struct expr *e, bool *ret_in, bool *ret_is)
+{
+    struct lexer *l = &p->l;
+    if (lex_take(l, "=="))
+        return 0;
+    e->negated = lex_take(l, "!=");
+    if (e->negated)
+        return 0;
+    if ((*ret_is = lex_word(l, "is")))
+        return is_what(p, e);
+    e->negated = lex_word(l, "not");
+    *ret_in = lex_word(l, "in");
+    if (*ret_in || lex_word(l, "contains"))
+        e->op = OP_CONTAINS;
+    else if (lex_word(l, "matches"))
+        e->op = OP_MATCHES;
+    else
+        return lex_error(l, "an operator is expected: ==, !=, in, not in, contains, not contains, "
+                            "matches, not matches, is empty, is not empty");
+    return 0;
+}
+
+static int comparison(struct parser *p, struct expr **ret)
+{
+    struct operand left, right = {0};
+    struct expr *e = *ret = new_expr(p, EXPR_MATCH);
+    const char *from = p->l.p;
+    bool in = false, is = false;
+    int r = e ? operand(p, &left) : -ENOMEM;
+    if (r == 0)
+        r = operator(p, e, &in, &is);
+    if (r == 0 && !is) {
+        if (in)
+            lex_peek(&p->l), from = p->l.p;
+        r = operand(p, &right);
+    }
+    if (r < 0)
+        return r;
+    e->path = in ? right.path : left.path;
+    if (!e->path.n) {
+        p->l.p = from;
+        lex_peek(&p->l);
+        return lex_error(&p->l, "the name of a field is expected");
+    }
+    return is ? 0 : set_value(p, e, in ? left.value : right.value);
+}
+
+/* ---- expressions ---- */
+
+static int disjunction(struct parser *p, struct expr **ret);
+static int nested(struct parser *p, struct expr **ret);
+
+static int binding(struct parser *p, const char **ret)
+{
+    lex_peek(&p->l);
+    struct str name = lex_name(&p->l);
+    if (!name.n)
+        return lex_take(&p->l, "_") ? 0 : lex_error(&p->l, "a name is expected after \"as\"");
+    return (*ret = arena_str(p->l.arena, name)) ? 0 : -ENOMEM;
+}
+
+/* any TaskGroups as g { … }; `any` is taken. */
+static int collection(struct parser *p, enum expr_kind kind, struct expr **ret)
+{
+    struct operand over;
+    struct expr *e = *ret = new_expr(p, kind);
+    int r = e ? operand(p, &over) : -ENOMEM;
+    if (r < 0)
+        return r;
+    e->path = over.path;
+    if (!e->path.n || !lex_word(&p->l, "as"))
+        return lex_error(&p->l, "\"as\" and a name are expected after the list");
+    if ((r = binding(p, &e->one)) < 0)
+        return r;
+    if (lex_take(&p->l, ",")) {
+        e->key = e->one;
+        e->one = NULL;
+        if ((r = binding(p, &e->item)) < 0)
+            return r;
+    }
+    if (!lex_take(&p->l, "{"))
+        return lex_error(&p->l, "{ is expected");
+    r = disjunction(p, &e->first);
+    return r == 0 && !lex_take(&p->l, "}") ? lex_error(&p->l, "} is expected") : r;
+}
+
+/* A field may be called "any" or "not", too. */
+static bool is_keyword(struct parser *p, const char *word)
+{
+    const char *from = p->l.p;
+    if (!lex_word(&p->l, word))
+        return false;
+    bool used = p->l.p < p->l.end && strchr(" \t\r\n(", *p->l.p);
+    char c = lex_peek(&p->l);
+    if (used && c != '=' && c != '!')
+        return true;
+    p->l.p = from;
+    return false;
+}
+
+static int primary(struct parser *p, struct expr **ret)
+{
+    if (is_keyword(p, "not")) {
+        *ret = new_expr(p, EXPR_NOT);
+        return *ret ? nested(p, &(*ret)->first) : -ENOMEM;
+    }
+    if (is_keyword(p, "any"))
+        return collection(p, EXPR_ANY, ret);
+    if (is_keyword(p, "all"))
+        return collection(p, EXPR_ALL, ret);
+    if (!lex_take(&p->l, "("))
+        return comparison(p, ret);
+    int r = disjunction(p, ret);
+    return r == 0 && !lex_take(&p->l, ")") ? lex_error(&p->l, ") is expected") : r;
+}
+
+static int nested(struct parser *p, struct expr **ret)
+{
+    if (p->depth == DEPTH_MAX)
+        return lex_error(&p->l, "the expression is nested too deeply");
+    p->depth++;
+    int r = primary(p, ret);
+    p->depth--;
+    return r;
+}
+
+static int chain(struct parser *p, enum expr_kind kind, const char *word,
+                 int (*part)(struct parser *, struct expr **), struct expr **ret)
+{
+    struct expr *first = NULL, **last;
+    int r = part(p, &first);
+    if (r < 0 || !lex_word(&p->l, word)) {
+        *ret = first;
+        return r;
+    }
+    if (!(*ret = new_expr(p, kind)))
+        return -ENOMEM;
+    (*ret)->first = first;
+    last = &first->next;
+    do {
+        if ((r = part(p, last)) < 0)
+            return r;
+        last = &(*last)->next;
+    } while (lex_word(&p->l, word));
+    return 0;
+}
+
+static int conjunction(struct parser *p, struct expr **ret)
+{
+    return chain(p, EXPR_AND, "and", nested, ret);
+}
+
+static int disjunction(struct parser *p, struct expr **ret)
+{
+    return chain(p, EXPR_OR, "or", conjunction, ret);
+}
+
+int filter_parse(struct arena *a, struct str text, struct filter **ret, struct err *err)
+{
+    struct err own;
+    struct filter *f = arena_new_of(a, struct filter);
+    struct parser p = {{a, text.p, text.p, text.p + text.n, err ? err : &own}, f, 0};
+    int r = f ? disjunction(&p, &f->root) : -ENOMEM;
+    if (r == 0 && lex_peek(&p.l))
+        r = lex_error(&p.l, "\"and\", \"or\" or the end is expected");
+    if (r == 0)
+        *ret = f;
+    else
+        filter_free(f);
+    return r;
+}
+
+struct filter *filter_free(struct filter *f)
+{
+    for (struct expr *e = f ? f->with_re : NULL; e; e = e->next_re)
+        e->re = regexp_free(e->re);
+    return NULL;
+}

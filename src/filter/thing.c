@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a selector finds in an object, by the object's field table. */
+#include <errno.h>
+
+#include "filter/parts.h"
+
+struct thing thing_object(const struct schema *s, const void *obj)
+{
+    return (struct thing){.type = THING_OBJECT, .p = obj, .sub = s};
+}
+
+static struct thing text(const char *z)
+{
+    return (struct thing){.type = THING_TEXT, .s = str_of(nonull(z))};
+}
+
+static struct thing number(int64_t i)
+{
+    return (struct thing){.type = THING_INT, .i = i};
+}
+
+static struct thing boolean(bool b)
+{
+    return (struct thing){.type = THING_BOOL, .b = b};
+}
+
+static struct thing of_uuid(const struct uuid *u)
+{
+    return (struct thing){.type = THING_TEXT, .uuid_ = u, .uuid = true};
+}
+
+static struct thing of_val(const struct val *v)
+{
+    switch (v->type) {
+    case VAL_BOOL:
+        return boolean(v->b);
+    case VAL_INT:
+        return number(v->i);
+    case VAL_NUM:
+        return (struct thing){.type = THING_NUM, .d = v->d};
+    case VAL_STR:
+        return (struct thing){.type = THING_TEXT, .s = v->s};
+    case VAL_LIST:
+        return (struct thing){.type = THING_LIST, .p = v, .of = FT_VAL};
+    case VAL_MAP:
+        return (struct thing){.type = THING_MAP, .p = v, .of = FT_VAL};
+    default:
+        return (struct thing){0};
+    }
+}
+
+static struct thing of_int(const struct field *f, int64_t i)
+{
+    if (f->flags & FF_OPT && i == INT_UNSET)
+        return (struct thing){0};
+    return number(i);
+}
+
+static struct thing of_tri(int8_t t)
+{
+    if (t == TRI_UNSET)
+        return (struct thing){0};
+    return boolean(t);
+}
+
+/* `p` is the member. */
+static struct thing of_field(const struct field *f, const void *p)
+{
+    switch ((enum ftype)f->type) {
+    case FT_BOOL:
+        return boolean(*(const bool *)p);
+    case FT_TRI:
+        return of_tri(*(const int8_t *)p);
+    case FT_INT:
+    case FT_DUR:
+        return of_int(f, *(const int64_t *)p);
+    case FT_UINT:
+        return (struct thing){.type = THING_UINT, .u = *(const uint64_t *)p};
+    case FT_NUM:
+        return (struct thing){.type = THING_NUM, .d = *(const double *)p};
+    case FT_STR:
+        return text(*(const char *const *)p);
+    case FT_BYTES:
+        return (struct thing){.type = THING_TEXT, .s = *(const struct str *)p};
+    case FT_ENUM:
+        return text(enum_text(f->texts, *(const int32_t *)p));
+    case FT_UUID:
+        return of_uuid(p);
+    case FT_VAL:
+        return of_val(p);
+    case FT_OBJ:
+        return thing_object(f->sub, *(const void *const *)p);
+    case FT_STRS:
+    case FT_INTS:
+    case FT_UUIDS:
+    case FT_OBJS:
+        return (struct thing){.type = THING_LIST, .p = p, .of = f->type, .sub = f->sub};
+    case FT_SMAP:
+    case FT_IMAP:
+    case FT_BMAP:
+    case FT_NMAP:
+    case FT_OMAP:
+    case FT_OLMAP:
+        return (struct thing){.type = THING_MAP, .p = p, .of = f->type, .sub = f->sub};
+    default:
+        return (struct thing){.type = THING_OTHER};
+    }
+}
+
+struct str thing_text(const struct thing *t, struct uuid_text *scratch)
+{
+    if (!t->uuid)
+        return t->s;
+    *scratch = uuid_text(t->uuid_);
+    return str_of(uuid_is_zero(t->uuid_) ? "" : scratch->z);
+}
+
+size_t thing_count(const struct thing *t)
+{
+    const struct val *v = t->p;
+    if (t->of == FT_VAL)
+        return v->type == VAL_LIST ? v->list.n : v->map.n;
+    return ((const struct strs *)t->p)->n; /* all lists and maps have {items, n} */
+}
+
+struct thing thing_at(const struct thing *t, size_t i, struct thing *ret_key)
+{
+    const void *p = t->p;
+    *ret_key = number((int64_t)i);
+    switch (t->of) {
+    case FT_STRS:
+        return text(((const struct strs *)p)->items[i]);
+    case FT_INTS:
+        return number(((const struct ints *)p)->items[i]);
+    case FT_UUIDS:
+        return of_uuid(&((const struct uuids *)p)->items[i]);
+    case FT_OBJS:
+        return thing_object(t->sub, ((const struct objs *)p)->items[i]);
+    case FT_SMAP:
+        *ret_key = text(((const struct smap *)p)->items[i].key);
+        return text(((const struct smap *)p)->items[i].value);
+    case FT_IMAP:
+        *ret_key = text(((const struct imap *)p)->items[i].key);
+        return number(((const struct imap *)p)->items[i].value);
+    case FT_BMAP:
+        *ret_key = text(((const struct imap *)p)->items[i].key);
+        return boolean(((const struct imap *)p)->items[i].value);
+    case FT_NMAP:
+        *ret_key = text(((const struct nmap *)p)->items[i].key);
+        return (struct thing){.type = THING_NUM, .d = ((const struct nmap *)p)->items[i].value};
+    case FT_OMAP:
+        *ret_key = text(((const struct omap *)p)->items[i].key);
+        return thing_object(t->sub, ((const struct omap *)p)->items[i].value);
+    case FT_OLMAP:
+        *ret_key = text(((const struct omap *)p)->items[i].key);
+        return (struct thing){.type = THING_LIST,
+                              .p = ((const struct omap *)p)->items[i].value,
+                              .of = FT_OBJS,
+                              .sub = t->sub};
+    default:
+        if (t->type == THING_LIST)
+            return of_val(&((const struct val *)p)->list.items[i]);
+        *ret_key =
+            (struct thing){.type = THING_TEXT, .s = ((const struct val *)p)->map.entries[i].key};
+        return of_val(&((const struct val *)p)->map.entries[i].value);
+    }
+}
+
+/* Any member, when all its bytes are zero. */
+static const struct {
+    _Alignas(16) char b[64];
+} zero;
+
+struct thing thing_sample(const struct thing *t)
+{
+    static const enum ftype item_types[FT_MAX] = {
+        [FT_STRS] = FT_STR, [FT_INTS] = FT_INT,   [FT_UUIDS] = FT_UUID, [FT_OBJS] = FT_OBJ,
+        [FT_SMAP] = FT_STR, [FT_IMAP] = FT_INT,   [FT_BMAP] = FT_BOOL,  [FT_NMAP] = FT_NUM,
+        [FT_OMAP] = FT_OBJ, [FT_OLMAP] = FT_OBJS, [FT_VAL] = FT_VAL,
+    };
+    struct field f = {.type = item_types[t->of], .sub = t->sub};
+    return of_field(&f, &zero);
+}
+
+enum { FIELDS_MAX = 128 }; /* of a type, where a similar name is looked for */
+
+static int no_field(const struct schema *s, const char *name, struct err *err)
+{
+    const char *names[FIELDS_MAX];
+    size_t n = 0;
+    for (size_t i = 0; i < s->n_fields && n < FIELDS_MAX; i++)
+        if (!(s->fields[i].flags & (FF_LOCAL | FF_SECRET)))
+            names[n++] = s->fields[i].name;
+    const char *near = nearest_name(str_of(name), names, n);
+    return err_set(err, -EINVAL, "%s has no field \"%s\"%s%s%s", s->name, name,
+                   near ? "; did you mean \"" : "", nonull(near), near ? "\"?" : "");
+}
+
+static int object_part(const struct thing *t, const char *name, struct thing *ret, struct err *err)
+{
+    const struct field *f = schema_field(t->sub, str_of(name));
+    if (!f || f->flags & (FF_LOCAL | FF_SECRET))
+        return no_field(t->sub, name, err);
+    assert(f->size <= sizeof(zero));
+    *ret = of_field(f, t->p ? field_ptr(f, t->p) : &zero);
+    return 0;
+}
+
+static struct thing map_part(const struct thing *t, const char *name)
+{
+    struct uuid_text scratch;
+    for (size_t i = 0; i < thing_count(t); i++) {
+        struct thing key, item = thing_at(t, i, &key);
+        if (str_eqz(thing_text(&key, &scratch), name))
+            return item;
+    }
+    return (struct thing){0};
+}
+
+int thing_part(const struct thing *t, const char *name, struct thing *ret, struct err *err)
+{
+    struct thing key;
+    uint64_t i;
+    switch (t->type) {
+    case THING_OBJECT:
+        return object_part(t, name, ret, err);
+    case THING_MAP:
+        *ret = map_part(t, name);
+        return 0;
+    case THING_LIST:
+        if (parse_u64(str_of(name), &i) < 0)
+            return err_set(err, -EINVAL, "\"%s\" is no position in a list", name);
+        *ret = i < thing_count(t) ? thing_at(t, i, &key) : (struct thing){0};
+        return 0;
+    case THING_NONE:
+        *ret = *t;
+        return 0;
+    default:
+        return err_set(err, -EINVAL,
+                       "\"%s\" is asked of a single value (a key with a dot is written "
+                       "Attributes[\"os.name\"])",
+                       name);
+    }
+}
