@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+/* eq ne lt le gt ge. */
+#include <errno.h>
+
+#include "template/run.h"
+
+enum basic { NOT_BASIC, BASIC_BOOL, BASIC_INT, BASIC_FLOAT, BASIC_STRING, BASIC_UINT };
+
+static enum basic basic(struct any v)
+{
+    return any_kind(v) == ANY_BOOL ? BASIC_BOOL
+           : any_is_int(v)         ? BASIC_INT
+           : any_is_uint(v)        ? BASIC_UINT
+           : any_is_float(v)       ? BASIC_FLOAT
+           : any_is_text(v)        ? BASIC_STRING
+                                   : NOT_BASIC;
+}
+
+/* JSON does not say whether 3 is a whole number, so data of the command line compare by value. */
+static bool by_value(const struct call *c, struct any *a, struct any *b)
+{
+    if (c->run->world || (!any_is_float(*a) && !any_is_float(*b)))
+        return false;
+    if (any_is_int(*a))
+        *a = any_float((double)a->i);
+    if (any_is_int(*b))
+        *b = any_float((double)b->i);
+    return any_is_float(*a) && any_is_float(*b);
+}
+
+static int unlike(const struct call *c, struct any a, struct any b)
+{
+    return call_fail(c, "incompatible types for comparison: %s and %s", a.type->name, b.type->name);
+}
+
+/* Whole numbers with and without a sign compare by value. */
+static bool mixed(enum basic a, enum basic b)
+{
+    return (a == BASIC_INT && b == BASIC_UINT) || (a == BASIC_UINT && b == BASIC_INT);
+}
+
+static bool is_nil(struct any v)
+{
+    return any_kind(v) == ANY_NIL || (any_kind(v) == ANY_LIST && !v.list.items) ||
+           (any_kind(v) == ANY_MAP && !v.map);
+}
+
+/* Neither is a bool, number or text. */
+static int same_others(const struct call *c, struct any a, struct any b, bool *ret)
+{
+    enum any_kind x = any_kind(a), y = any_kind(b);
+    if (x != y && x != ANY_NIL && y != ANY_NIL)
+        return call_fail(c, "non-comparable types %s, %s", a.type->name, b.type->name);
+    *ret = false;
+    if (is_nil(a) || is_nil(b))
+        *ret = is_nil(a) == is_nil(b);
+    else if (x == ANY_LIST || x == ANY_MAP)
+        return call_fail(c, "non-comparable type %s", b.type->name);
+    else
+        *ret = any_same(a, b);
+    return 0;
+}
+
+static int same(const struct call *c, struct any a, struct any b, bool *ret)
+{
+    enum basic x = basic(a), y = basic(b);
+    *ret = false;
+    if (mixed(x, y)) {
+        *ret = a.u == b.u && a.i >= 0;
+        return 0;
+    }
+    if (x != y && by_value(c, &a, &b))
+        x = y = BASIC_FLOAT;
+    if (x != y)
+        return any_kind(a) == ANY_NIL || any_kind(b) == ANY_NIL ? 0 : unlike(c, a, b);
+    if (x == NOT_BASIC)
+        return same_others(c, a, b, ret);
+    *ret = x == BASIC_FLOAT    ? a.d == b.d
+           : x == BASIC_STRING ? str_eq(a.s, b.s)
+           : x == BASIC_BOOL   ? a.b == b.b
+                               : a.u == b.u;
+    return 0;
+}
+
+static int fn_eq(const struct call *c, struct any *ret)
+{
+    bool found = false;
+    if (c->n < 2)
+        return call_fail(c, "missing argument for comparison");
+    for (size_t i = 1; i < c->n && !found; i++)
+        if (same(c, c->args[0], c->args[i], &found) < 0)
+            return -EINVAL;
+    *ret = any_bool(found);
+    return 0;
+}
+
+static int fn_ne(const struct call *c, struct any *ret)
+{
+    int r = fn_eq(c, ret);
+    ret->b = !ret->b;
+    return r;
+}
+
+static int less(const struct call *c, struct any a, struct any b, bool *ret)
+{
+    enum basic x = basic(a), y = basic(b);
+    *ret = false;
+    if (x == NOT_BASIC || y == NOT_BASIC || (x == y && x == BASIC_BOOL))
+        return call_fail(c, "invalid type for comparison");
+    if (x != y && by_value(c, &a, &b))
+        x = y = BASIC_FLOAT;
+    if (mixed(x, y))
+        *ret = x == BASIC_INT ? a.i < 0 || a.u < b.u : b.i >= 0 && a.u < b.u;
+    else if (x != y)
+        return unlike(c, a, b);
+    else
+        *ret = x == BASIC_FLOAT    ? a.d < b.d
+               : x == BASIC_STRING ? str_cmp(a.s, b.s) < 0
+               : x == BASIC_INT    ? a.i < b.i
+                                   : a.u < b.u;
+    return 0;
+}
+
+/* lt; le: less or the same; gt and ge are what these are not. */
+static int fn_order(const struct call *c, struct any *ret)
+{
+    bool is, with_same = streq(c->name, "le") || streq(c->name, "gt");
+    int r = less(c, c->args[0], c->args[1], &is);
+    if (r == 0 && !is && with_same)
+        r = same(c, c->args[0], c->args[1], &is);
+    *ret = any_bool(*c->name == 'l' ? is : !is);
+    return r;
+}
+
+const struct function fn_compare[] = {
+    {"eq", "vv*", fn_eq},
+    {"ge", "vv", fn_order},
+    {"gt", "vv", fn_order},
+    {"le", "vv", fn_order},
+    {"lt", "vv", fn_order},
+    {"ne", "vv", fn_ne},
+    {0},
+};

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+/* mergeMap, explodeMap, in, contains and its kin. */
+#include "template/fn_map.h"
+
+#include <errno.h>
+
+#include "template/fn_text.h"
+
+enum { DEPTH_MAX = 100 };
+
+/* A struct is never empty; else it is what `if` thinks. */
+static int merge(const struct call *c, struct any to, struct any from, bool replace, int depth)
+{
+    int r = depth > DEPTH_MAX ? call_fail(c, "the maps are nested too deep") : 0;
+    for (size_t i = 0; r == 0 && from.map && i < from.map->n; i++) {
+        const struct any_entry *e = &from.map->entries[i];
+        const struct any *old = any_get(to, e->key);
+        bool is_map = any_kind(e->value) == ANY_MAP;
+        if (any_kind(e->value) == ANY_NIL && !replace)
+            continue;
+        if (is_map && old && any_kind(*old) == ANY_MAP && old->map)
+            r = old->map == e->value.map ? 0 : merge(c, *old, e->value, replace, depth + 1);
+        else if (replace || !old || !any_is_true(*old))
+            r = any_set(c->arena, to, e->key, e->value);
+    }
+    return r;
+}
+
+int map_merge(const struct call *c, struct any to, struct any from, bool replace)
+{
+    return to.map == from.map ? 0 : merge(c, to, from, replace, 0);
+}
+
+static int fn_merge_map(const struct call *c, struct any *ret)
+{
+    *ret = c->args[0];
+    return map_merge(c, c->args[0], c->args[1], false);
+}
+
+static int fn_merge_map_with_override(const struct call *c, struct any *ret)
+{
+    *ret = c->args[0];
+    return map_merge(c, c->args[0], c->args[1], true);
+}
+
+/* ---- in ---- */
+
+/* A text in a text, or a number or text of a list; numbers of one kind only. */
+static bool is_same(struct any a, struct any b)
+{
+    if (any_is_int(a))
+        return any_is_int(b) && a.i == b.i;
+    if (any_is_float(a))
+        return any_is_float(b) && a.d == b.d;
+    return any_is_text(a) && a.type == b.type && str_eq(a.s, b.s);
+}
+
+/* 1, 0; -EINVAL: nil and a text can't be compared. */
+static int is_in(const struct call *c, struct any where, struct any what)
+{
+    bool nil = any_kind(what) == ANY_NIL, fine = !nil || !any_is_text(where);
+    if (any_is_text(where) && fine)
+        return where.type == what.type && text_find(where.s, what.s, 0) != SIZE_MAX;
+    for (size_t i = 0; fine && any_kind(where) == ANY_LIST && i < where.list.n; i++) {
+        if (is_same(where.list.items[i], what))
+            return 1;
+        fine = !nil || !any_is_text(where.list.items[i]);
+    }
+    return fine ? 0 : call_fail(c, "%s: nil can't be compared with a text", c->name);
+}
+
+static int fn_in(const struct call *c, struct any *ret)
+{
+    int r = is_in(c, c->args[0], c->args[1]);
+    *ret = any_bool(r > 0);
+    return MIN(r, 0);
+}
+
+static int fn_contains(const struct call *c, struct any *ret)
+{
+    int r = is_in(c, c->args[1], c->args[0]);
+    *ret = any_bool(r > 0);
+    return MIN(r, 0);
+}
+
+/* Is there one of the list's that is in the other argument, or is not? */
+static int some(const struct call *c, bool is, bool if_so, struct any *ret)
+{
+    struct any list = c->args[0];
+    bool found = false;
+    for (size_t i = 0; !found && i < list.list.n; i++) {
+        int r = is_in(c, c->args[1], list.list.items[i]);
+        if (r < 0)
+            return r;
+        found = (r > 0) == is;
+    }
+    *ret = any_bool(found == if_so);
+    return 0;
+}
+
+static int fn_contains_all(const struct call *c, struct any *ret)
+{
+    return some(c, false, false, ret);
+}
+
+static int fn_contains_any(const struct call *c, struct any *ret)
+{
+    return some(c, true, true, ret);
+}
+
+static int fn_contains_none(const struct call *c, struct any *ret)
+{
+    return some(c, true, false, ret);
+}
+
+static int fn_contains_not_all(const struct call *c, struct any *ret)
+{
+    return some(c, false, true, ret);
+}
+
+const struct function fn_maps[] = {
+    {"contains", "vv", fn_contains},
+    {"containsAll", "Lv", fn_contains_all},
+    {"containsAny", "Lv", fn_contains_any},
+    {"containsNone", "Lv", fn_contains_none},
+    {"containsNotAll", "Lv", fn_contains_not_all},
+    {"in", "vv", fn_in},
+    {"mergeMap", "MM", fn_merge_map},
+    {"mergeMapWithOverride", "MM", fn_merge_map_with_override},
+    {0},
+};

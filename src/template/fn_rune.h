@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Characters as Go's package unicode sees them, by pcre2's tables. */
+#pragma once
+#include "base/text.h"
+
+enum rune_class {
+    RUNE_OTHER,
+    RUNE_UPPER,
+    RUNE_LOWER,
+    RUNE_LETTER, /* neither of the two */
+    RUNE_DIGIT,  /* decimal */
+    RUNE_NUMBER, /* others */
+    RUNE_PUNCT,
+    RUNE_MARK,
+};
+enum rune_class rune_class(uint32_t c);
+static inline bool rune_is_letter(uint32_t c)
+{
+    enum rune_class k = rune_class(c);
+    return k == RUNE_UPPER || k == RUNE_LOWER || k == RUNE_LETTER;
+}
+
+/* A sign that is a word of its own. */
+static inline bool rune_is_ideograph(uint32_t c)
+{
+    return (c >= 0x3400 && c <= 0x4d85) || (c >= 0x4e00 && c <= 0x9fcc) ||
+           (c >= 0x20000 && c <= 0x2b81d);
+}
+
+uint32_t rune_upper(uint32_t c);
+uint32_t rune_lower(uint32_t c);
+uint32_t rune_title(uint32_t c);
+
+void text_upper(struct buf *b, struct str s);
+void text_lower(struct buf *b, struct str s);

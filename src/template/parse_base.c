@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What the parser's files share: errors, and names of variables. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "template/parser.h"
+
+int parse_fail(struct parser *p, const char *at, const char *fmt, ...)
+{
+    size_t line, column;
+    va_list ap;
+    char text[300];
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
+    place_find(p->t, at, &line, &column);
+    return err_set(p->err, -EINVAL, "template: %zu:%zu: %s", line, column, text);
+}
+
+int parse_unexpected(struct parser *p, struct token t, const char *where)
+{
+    if (t.kind == TOKEN_WRONG)
+        return parse_fail(p, t.s.p, "%s", nonull(t.why));
+    return parse_fail(p, t.s.p, "unexpected \"" STR_FMT "\" in %s", (int)MIN(t.s.n, (size_t)40),
+                      t.s.p, where);
+}
+
+int parse_push(struct parser *p, struct str name, size_t *ret_slot)
+{
+    if (p->n_vars == p->cap_vars) {
+        size_t cap = MAX(p->cap_vars * 2, (size_t)8), size = sizeof(*p->vars);
+        struct str *more = arena_extend(p->arena, p->vars, p->cap_vars * size, cap * size);
+        if (!more)
+            return -ENOMEM;
+        p->vars = more;
+        p->cap_vars = cap;
+    }
+    *ret_slot = p->n_vars - p->base;
+    p->vars[p->n_vars++] = name;
+    p->definition->n_slots = MAX(p->definition->n_slots, p->n_vars - p->base);
+    return 0;
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Errors, limits and the stack of a rendering. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "template/run.h"
+
+enum { STACK_PART = 256, SHOWN_MAX = 50 };
+
+int run_fail(struct run *r, struct place at, const char *fmt, ...)
+{
+    char text[ERR_TEXT_MAX];
+    size_t line, column;
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
+    if (!at.p)
+        return err_set(r->err, -EINVAL, "%s", text);
+    place_find(r->t, at.p, &line, &column);
+    const char *newline = memchr(at.p, '\n', at.n);
+    int shown = (int)MIN(newline ? (size_t)(newline - at.p) : at.n, (size_t)SHOWN_MAX);
+    return err_set(r->err, -EINVAL, "template: %zu:%zu: at <%.*s%s>: %s", line, column, shown, at.p,
+                   (size_t)shown < at.n ? "…" : "", text);
+}
+
+int run_step(struct run *r, struct place at)
+{
+    if (++r->steps > r->steps_max)
+        return run_fail(r, at, "the template has no end: it took more than %zu steps",
+                        r->steps_max);
+    if (r->out->n > OUTPUT_MAX)
+        return run_fail(r, at, "the output is larger than %d MiB", OUTPUT_MAX >> 20);
+    if (arena_used(r->arena) > MEMORY_MAX)
+        return run_fail(r, at, "the values are larger than %d MiB", MEMORY_MAX >> 20);
+    return 0;
+}
+
+int run_enter(struct run *r, struct place at)
+{
+    if (r->depth == RUN_DEPTH_MAX)
+        return run_fail(r, at, "exceeded maximum template depth (%d)", RUN_DEPTH_MAX);
+    r->depth++;
+    return 0;
+}
+
+struct any *run_push(struct run *r, size_t n)
+{
+    struct stack_part *s = r->stack;
+    if (!s || s->cap - s->used < n) {
+        struct stack_part *next = s ? s->next : NULL;
+        if (!next || next->cap < n) {
+            size_t cap = MAX(n, (size_t)STACK_PART);
+            next = arena_alloc(r->arena, sizeof(*next) + cap * sizeof(*next->items));
+            if (!next)
+                return NULL;
+            next->cap = cap;
+            next->prev = s;
+            if (s)
+                s->next = next;
+        }
+        r->stack = s = next;
+    }
+    struct any *items = s->items + s->used;
+    memset(items, 0, n * sizeof(*items));
+    s->used += n;
+    return items;
+}
+
+void run_pop(struct run *r, size_t n)
+{
+    struct stack_part *s = r->stack;
+    s->used -= n;
+    if (!s->used && s->prev)
+        r->stack = s->prev;
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tables of templates and what Go makes of them: a line each, both quoted as Go does it. */
+#pragma once
+#include "../cmocka_all.h"
+
+#include <stdio.h>
+
+#include "base/quoted.h"
+
+static inline struct str row_field(struct arena *a, const char **at, const char *end)
+{
+    const char *why = "";
+    struct str s;
+    if (quoted_text(a, at, end, &s, &why) < 0)
+        fail_msg("%s: %.60s", why, *at);
+    return s;
+}
+
+/* `check` says whether the row, whose text is read, has the result at `want`. */
+static inline void each_row(const char *path, void *with,
+                            bool (*check)(void *with, struct arena *a, struct str text,
+                                          const char *want, const char *end))
+{
+    char *line = NULL;
+    size_t bad = 0, cap = 0;
+    FILE *f = fopen(path, "re");
+    assert_non_null(f);
+    for (ssize_t n; (n = getline(&line, &cap, f)) > 0;) {
+        cleanup_arena struct arena *a = arena_new(0);
+        const char *at = line;
+        struct str text = row_field(a, &at, line + n);
+        bad += !check(with, a, text, at + 1, line + n);
+    }
+    free(line);
+    fclose(f);
+    assert_int_equal(bad, 0);
+}
