@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a `vault` block asks for besides itself: the task's identity for that Vault, and nodes that
+ * reach it. */
+#include <errno.h>
+
+#include "server/server_parts.h"
+
+static const struct identity *find_identity(const struct objs *all, const char *name)
+{
+    OBJS_FOR (const struct identity, i, *all)
+        if (streq(i->name, name))
+            return i;
+    return NULL;
+}
+
+/* As Nomad's servers write it; one of the user's own for that attribute stays alone. */
+static int want_nodes(struct arena *a, struct task_group *g, const struct vault_access *v)
+{
+    bool main = streq(v->cluster, VAULT_CLUSTER);
+    const char *attribute =
+        main ? "${attr.vault.version}" : arena_printf(a, "${attr.vault.%s.version}", v->cluster);
+    struct constraint *c = model_new(&constraint_schema, a);
+    if (!attribute || !c)
+        return -ENOMEM;
+    OBJS_FOR (const struct constraint, x, g->constraints)
+        if (streq(x->ltarget, attribute))
+            return 0;
+    *c = (struct constraint){attribute, main ? ">= 0.6.1" : ">= 1.11.0", "semver"};
+    return objs_add(a, &g->constraints, c);
+}
+
+static int settle_task(struct server *s, struct arena *a, struct task_group *g, struct task *t,
+                       struct strs *errors)
+{
+    const char *name = arena_printf(a, IDENTITY_VAULT "%s", t->vault->cluster);
+    const struct identity *preset = name ? find_identity(&s->o.vault_identities, name) : NULL;
+    if (name && !preset) {
+        const char *text = arena_printf(a,
+                                        "Vault \"%s\" not enabled but used in the job: the "
+                                        "servers' configuration has no such vault block",
+                                        t->vault->cluster);
+        return text ? strs_add(a, errors, text) : -ENOMEM;
+    }
+    if (!name || want_nodes(a, g, t->vault) < 0)
+        return -ENOMEM;
+    if (find_identity(&t->identities, name))
+        return 0;
+    struct identity *own = model_copy(&identity_schema, a, preset);
+    return own ? objs_add(a, &t->identities, own) : -ENOMEM;
+}
+
+int server_settle_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors)
+{
+    int r = 0;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        OBJS_FOR (struct task, t, g->tasks)
+            r = r == 0 && t->vault ? settle_task(s, a, g, t, errors) : r;
+    return r;
+}

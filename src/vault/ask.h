@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Vault's HTTP API, which OpenBao has too: what to ask, and what an answer means. Written from the
+ * public documentation of both. Pure. */
+#pragma once
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/err.h"
+#include "model/schema.h"
+
+struct vault_ask {
+    const char *method, *path; /* path: "/v1/secret/data/x" */
+    struct str body;           /* JSON, or {0} */
+};
+
+/* ---- tokens ---- */
+
+/* By a signed identity; role "": the method's default one. All: -ENOMEM. */
+int vault_ask_login(struct arena *a, const char *method_path, const char *role, const char *jwt,
+                    struct vault_ask *ret);
+/* One below the asker's own token; role "" and no policies: as that. */
+int vault_ask_token(struct arena *a, const char *role, const struct strs *policies,
+                    struct vault_ask *ret);
+extern const struct vault_ask vault_ask_renew_token, vault_ask_revoke_token; /* the asker's own */
+
+/* ---- secrets ---- */
+
+struct vault_mount {
+    const char *path; /* "kv/"; NULL: not known */
+    bool versions;    /* a KV store of version 2 */
+};
+enum vault_verb { VAULT_READ, VAULT_LIST, VAULT_WRITE };
+
+/* Which engine a path belongs to; its answer is for vault_mount_of(). */
+int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret);
+struct vault_mount vault_mount_of(struct val answer);
+/* path: as templates have it, with a query (`kv/x?version=2`) for VAULT_READ; `data/` and
+ * `metadata/` of a KV store with versions are added where they are missing. pairs: "key=value" to
+ * write. -EINVAL with text: one is no such pair. */
+int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
+                     const struct vault_mount *m, const struct strs *pairs, struct vault_ask *ret,
+                     struct err *err);
+int vault_ask_renew_lease(struct arena *a, const char *lease_id, struct vault_ask *ret);
+
+/* ---- answers ---- */
+
+struct vault_answer {
+    struct val all;       /* the object as it came */
+    struct val data;      /* null: none */
+    const char *lease_id; /* "": it has none */
+    nsec_t lease;         /* 0: none */
+    bool renewable;
+    const char *token; /* of a login; "": none */
+};
+/* status: HTTP's; 0: nobody answered, and `body` says why. Everything is in `a`. -EAGAIN: may go
+ * well later; -ENOENT: there is nothing; -EACCES; -EINVAL: it would be refused again; -ENOMEM. The
+ * texts are Vault's own. */
+int vault_read(struct arena *a, int status, struct str body, struct vault_answer *ret,
+               struct err *err);
+
+/* ---- time ---- */
+
+/* Two thirds of it: when something that ends is renewed or asked for anew. */
+static inline nsec_t vault_due(nsec_t length)
+{
+    return length - length / 3;
+}
+/* How long it is good from `now` on (wall clock); 0: it says of no end. */
+nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now);
+/* After which time a secret is asked for anew, by its lease, certificate or rotation; `otherwise`
+ * where it says nothing. now: wall clock. */
+nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise);
+/* Its KV store says that this version was deleted. */
+bool vault_is_deleted(const struct vault_answer *s, nsec_t now);
+
+/* ---- what templates see ---- */
+
+/* As JSON, under the names that consul-template gives the parts. The request's own ID is left out:
+ * it would make each answer another one. Failure is out->failed. */
+void vault_show_secret(const struct vault_answer *s, struct buf *out);
+/* The names that VAULT_LIST has found, in order. */
+void vault_show_names(const struct vault_answer *s, struct buf *out);
+/* Cert, Key, CA, CAChain: in PEM, each with a line's end. */
+void vault_show_certificate(const struct vault_answer *s, struct buf *out);

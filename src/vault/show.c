@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "model/json.h"
+#include "vault/ask.h"
+
+static struct val at(struct val v, const char *key)
+{
+    const struct val *found = val_get(v, str_of(key));
+    return found ? *found : val_null();
+}
+
+struct part {
+    const char *key, *name;
+};
+
+static void show_parts(struct json_writer *w, struct val from, const struct part *parts, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        jw_key(w, parts[i].name);
+        jw_val(w, at(from, parts[i].key));
+    }
+}
+
+void vault_show_secret(const struct vault_answer *s, struct buf *out)
+{
+    static const struct part own[] = {{"lease_id", "LeaseID"},
+                                      {"lease_duration", "LeaseDuration"},
+                                      {"renewable", "Renewable"},
+                                      {"data", "Data"},
+                                      {"warnings", "Warnings"}},
+                             auth[] = {{"client_token", "ClientToken"},
+                                       {"accessor", "Accessor"},
+                                       {"policies", "Policies"},
+                                       {"metadata", "Metadata"},
+                                       {"lease_duration", "LeaseDuration"},
+                                       {"renewable", "Renewable"}},
+                             wrapped[] = {{"token", "Token"},
+                                          {"ttl", "TTL"},
+                                          {"creation_time", "CreationTime"},
+                                          {"wrapped_accessor", "WrappedAccessor"}};
+    static const struct {
+        const char *key, *name;
+        const struct part *parts;
+        size_t n;
+    } objects[] = {{"auth", "Auth", auth, ARRAY_LEN(auth)},
+                   {"wrap_info", "WrapInfo", wrapped, ARRAY_LEN(wrapped)}};
+    struct json_writer w = json_writer(out, 0);
+    jw_obj_begin(&w);
+    show_parts(&w, s->all, own, ARRAY_LEN(own));
+    for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
+        struct val v = at(s->all, objects[i].key);
+        jw_key(&w, objects[i].name);
+        if (v.type != VAL_MAP) {
+            jw_null(&w);
+            continue;
+        }
+        jw_obj_begin(&w);
+        show_parts(&w, v, objects[i].parts, objects[i].n);
+        jw_obj_end(&w);
+    }
+    jw_obj_end(&w);
+}
+
+static int by_text(const void *x, const void *y)
+{
+    return str_cmp(((const struct val *)x)->s, ((const struct val *)y)->s);
+}
+
+void vault_show_names(const struct vault_answer *s, struct buf *out)
+{
+    struct val keys = at(s->data, "keys");
+    struct json_writer w = json_writer(out, 0);
+    size_t n = 0;
+    for (size_t i = 0; keys.type == VAL_LIST && i < keys.list.n; i++)
+        if (keys.list.items[i].type == VAL_STR)
+            keys.list.items[n++] = keys.list.items[i];
+    if (n)
+        qsort(keys.list.items, n, sizeof(struct val), by_text);
+    jw_arr_begin(&w);
+    for (size_t i = 0; i < n; i++)
+        jw_val(&w, keys.list.items[i]);
+    jw_arr_end(&w);
+}
+
+static void add_pem(struct json_writer *w, struct val v)
+{
+    cleanup_buf struct buf b = {0};
+    struct str s = v.type == VAL_STR ? v.s : str_of("");
+    while (s.n && (unsigned char)s.p[s.n - 1] <= ' ')
+        s.n--;
+    buf_add_str(&b, s);
+    if (s.n)
+        buf_addc(&b, '\n');
+    w->out->failed |= b.failed;
+    jw_strn(w, b.n ? buf_str(&b) : str_of(""));
+}
+
+void vault_show_certificate(const struct vault_answer *s, struct buf *out)
+{
+    struct val chain = at(s->data, "ca_chain"), ca = at(s->data, "issuing_ca");
+    bool has_chain = chain.type == VAL_LIST && chain.list.n;
+    struct json_writer w = json_writer(out, 0);
+    jw_obj_begin(&w);
+    jw_key(&w, "Cert");
+    add_pem(&w, at(s->data, "certificate"));
+    jw_key(&w, "Key");
+    add_pem(&w, at(s->data, "private_key"));
+    jw_key(&w, "CA");
+    add_pem(&w, ca.type == VAL_STR || !has_chain ? ca : chain.list.items[0]);
+    jw_key(&w, "CAChain");
+    jw_arr_begin(&w);
+    for (size_t i = 0; has_chain && i < chain.list.n; i++)
+        add_pem(&w, chain.list.items[i]);
+    if (!has_chain && ca.type == VAL_STR)
+        add_pem(&w, ca);
+    jw_arr_end(&w);
+    jw_obj_end(&w);
+}

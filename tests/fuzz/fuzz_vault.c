@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Bytes as Vault's answers, of each kind; and as the path and pairs of a template. */
+#include "vault/vault.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void as_answer(struct arena *a, struct str bytes)
+{
+    struct vault_answer x;
+    struct smap attributes = {0};
+    cleanup_buf struct buf b = {0};
+    struct err err;
+    if (vault_read(a, 200, bytes, &x, &err) < 0)
+        return;
+    vault_show_secret(&x, &b);
+    vault_show_certificate(&x, &b);
+    vault_show_names(&x, &b);
+    struct vault_mount m = vault_mount_of(x.all);
+    if (m.versions && x.data.type != VAL_MAP)
+        abort();
+    if (vault_secret_next(&x, NSEC_HOUR, NSEC_MIN) < 0)
+        abort();
+    (void)vault_is_deleted(&x, NSEC_HOUR);
+    (void)vault_attributes(a, "x", x.all, &attributes);
+}
+
+/* Nothing ends the line of the request, and nothing leaves /v1/. */
+static void as_path(struct arena *a, struct str bytes)
+{
+    const char *text = arena_strndup(a, (const char *)bytes.p, bytes.n);
+    const struct vault_mount m = {"kv/", true};
+    struct vault_ask q;
+    struct err err;
+    for (enum vault_verb verb = VAULT_READ; text && verb <= VAULT_WRITE; verb++)
+        if (vault_ask_secret(a, verb, text, &m, &(struct strs){&text, 1}, &q, &err) == 0 &&
+            (!has_prefix(q.path, "/v1/") || strpbrk(q.path, " \r\n\t")))
+            abort();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct str bytes = str_n((const char *)data, size);
+    if (a) {
+        as_answer(a, bytes);
+        as_path(a, bytes);
+    }
+    return 0;
+}

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Templates' secrets, without a Vault: what it is asked, when, and what templates hear. */
+#include "tests/unit/cmocka_all.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "client/task/tokens.h"
+#include "client/template/source.h"
+#include "vault/vault.h"
+
+#define ALLOC "01000000-0000-0000-0000-000000000000"
+
+/* ---- what is around it ---- */
+
+static struct {
+    char asked[300], body[300], token[50]; /* the last request */
+    remote_answer_cb then;
+    void *user;
+    client_timer_cb timer;
+    void *timer_user;
+    uint64_t ms;
+    char answer[2000], trouble[300];
+    unsigned answers;
+} seen;
+static struct template_asker who;
+
+struct vault *vaults_find(const struct vaults *all unused_arg, const char *cluster)
+{
+    return streq(cluster, "default") ? (struct vault *)&seen : NULL;
+}
+
+int vault_send(struct vault *v unused_arg, const struct vault_ask *q, const char *token,
+               const char *ns unused_arg, remote_answer_cb answer, void *user,
+               struct remote_call **ret unused_arg)
+{
+    snprintf(seen.asked, sizeof(seen.asked), "%s %s", q->method, q->path);
+    snprintf(seen.body, sizeof(seen.body), "%.*s", STR_ARG(q->body));
+    snprintf(seen.token, sizeof(seen.token), "%s", nonull(token));
+    seen.then = answer;
+    seen.user = user;
+    return 0;
+}
+
+struct remote_call *remote_cancel(struct remote_call *k unused_arg)
+{
+    return NULL;
+}
+
+struct client_timer *env_timer_new(const struct client_env *env unused_arg, void *user)
+{
+    seen.timer_user = user;
+    return (struct client_timer *)&seen;
+}
+
+struct client_timer *env_timer_free(struct client_timer *t unused_arg)
+{
+    return NULL;
+}
+
+void env_timer_start(struct client_timer *t unused_arg, client_timer_cb cb, uint64_t ms)
+{
+    seen.timer = cb;
+    seen.ms = ms;
+}
+
+const struct template_asker *template_watch_asker(const struct template_watch *w unused_arg)
+{
+    return &who;
+}
+
+void template_watch_answer(struct template_watch *w unused_arg, struct str json)
+{
+    snprintf(seen.answer, sizeof(seen.answer), "%.*s", STR_ARG(json));
+    seen.answers++;
+}
+
+void template_watch_trouble(struct template_watch *w unused_arg, const char *text)
+{
+    snprintf(seen.trouble, sizeof(seen.trouble), "%s", text);
+}
+
+/* The tests' keys have no quotes. */
+int template_key_args(struct arena *a, const char *key, struct strs *ret)
+{
+    int r = 0;
+    for (const char *p = key; r == 0 && *p; p += strspn(p, " ")) {
+        size_t n = strcspn(p, " ");
+        r = strs_add(a, ret, arena_strndup(a, p, n));
+        p += n;
+    }
+    return r;
+}
+
+/* ---- a watch ---- */
+
+static struct token_record token = {.name = TOKEN_VAULT, .jwt = "hvs.own"};
+static void *tokens[] = {&token};
+static const struct objs all_tokens = {tokens, 1};
+static struct vault_access access_block = {.cluster = "default"};
+static const struct task task = {.name = "t", .vault = &access_block};
+static struct client_env env;
+static const struct template_place place = {.env = &env};
+
+static struct template_watch *begin(const char *key)
+{
+    static struct template_watch w;
+    static const struct allocation alloc = {.id = {{1}}};
+    struct err err = {0};
+    w = (struct template_watch){.source = &template_source_vault, .place = &place, .key = key};
+    memset(&seen, 0, sizeof(seen));
+    who = (struct template_asker){.alloc = &alloc, .task = &task, .tokens = &all_tokens};
+    assert_int_equal(template_source_vault.begin(&w, &err), 0);
+    return &w;
+}
+
+static void time_comes(void)
+{
+    client_timer_cb cb = take_ptr(seen.timer);
+    seen.asked[0] = '\0';
+    cb(seen.timer_user);
+}
+
+static void vault_says(int status, const char *body)
+{
+    seen.then(seen.user, status, str_of(body));
+}
+
+static void assert_minutes(unsigned most)
+{
+    assert_in_range(seen.ms, most * 60000 * 15 / 16, most * 60000);
+}
+
+static void a_secret_is_found_whatever_its_store(void **state)
+{
+    struct template_watch *w = begin("secret kv/app/db");
+    time_comes();
+    assert_string_equal(seen.asked, "GET /v1/sys/internal/ui/mounts/kv/app/db");
+    assert_string_equal(seen.token, "hvs.own");
+    vault_says(200,
+               "{\"data\":{\"path\":\"kv/\",\"type\":\"kv\",\"options\":{\"version\":\"2\"}}}");
+    assert_string_equal(seen.asked, "GET /v1/kv/data/app/db");
+    vault_says(200, "{\"request_id\":\"1\",\"data\":{\"data\":{\"a\":\"b\"}}}");
+    assert_string_equal(seen.answer,
+                        "{\"LeaseID\":null,\"LeaseDuration\":null,\"Renewable\":null,"
+                        "\"Data\":{\"data\":{\"a\":\"b\"}},\"Warnings\":null,\"Auth\":null,"
+                        "\"WrapInfo\":null}");
+    assert_minutes(5);
+    time_comes();
+    assert_string_equal(seen.asked, "GET /v1/kv/data/app/db");
+    vault_says(200, "{\"request_id\":\"2\",\"data\":{\"data\":{\"a\":\"b\"}}}");
+    assert_int_equal(seen.answers, 1);
+    time_comes();
+    vault_says(200, "{\"request_id\":\"3\",\"data\":{\"data\":{\"a\":\"c\"}}}");
+    assert_int_equal(seen.answers, 2);
+    template_source_vault.end(w);
+}
+
+static void a_lease_is_renewed_until_that_adds_little(void **state)
+{
+    struct template_watch *w = begin("secret database/creds/app");
+    time_comes();
+    vault_says(403, "");
+    assert_string_equal(seen.asked, "GET /v1/database/creds/app");
+    vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true,"
+                    "\"data\":{\"username\":\"u\"}}");
+    assert_minutes(40);
+    time_comes();
+    assert_string_equal(seen.asked, "POST /v1/sys/leases/renew");
+    assert_string_equal(seen.body, "{\"lease_id\":\"l/1\"}");
+    vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true}");
+    assert_minutes(40);
+    time_comes();
+    vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":900,\"renewable\":true}");
+    assert_minutes(10);
+    time_comes();
+    assert_string_equal(seen.asked, "GET /v1/database/creds/app");
+    assert_int_equal(seen.answers, 1);
+    vault_says(200, "{\"lease_id\":\"l/2\",\"lease_duration\":3600,\"renewable\":true,"
+                    "\"data\":{\"username\":\"v\"}}");
+    assert_int_equal(seen.answers, 2); /* and the task has a part of the 15 minutes to take it */
+    assert_in_range((w->old_until - now_mono()) / NSEC_SEC, 13 * 60, 14 * 60);
+    template_source_vault.end(w);
+}
+
+static void what_was_made_for_a_task_outlives_the_agent(void **state)
+{
+    char dir[] = "/tmp/nomad-kept-XXXXXX", path[200];
+    const char *parts[] = {"", "/secrets", "/secrets/" ALLOC, "/secrets/" ALLOC "/t"};
+    assert_non_null(mkdtemp(dir));
+    for (size_t i = 1; i < ARRAY_LEN(parts); i++) {
+        snprintf(path, sizeof(path), "%s%s", dir, parts[i]);
+        assert_int_equal(mkdir(path, 0700), 0);
+    }
+    env.config.run_dir = env.config.alloc_dir = dir;
+    struct template_watch *w = begin("secret database/creds/app");
+    time_comes();
+    vault_says(403, "");
+    vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true,"
+                    "\"data\":{\"username\":\"u\"}}");
+    template_source_vault.end(w);
+    w = begin("secret database/creds/app");
+    time_comes();
+    assert_non_null(strstr(seen.answer, "\"username\":\"u\""));
+    assert_in_range(w->old_until, 1, now_mono()); /* whoever knows another one is late */
+    time_comes();
+    assert_string_equal(seen.asked, "POST /v1/sys/leases/renew");
+    vault_says(400, "{\"errors\":[\"lease not found\"]}"); /* revoked meanwhile */
+    time_comes();
+    assert_string_equal(seen.asked, "GET /v1/sys/internal/ui/mounts/database/creds/app");
+    template_source_vault.end(w);
+    token.jwt = "hvs.other"; /* what was made for one ends with it */
+    w = begin("secret database/creds/app");
+    time_comes();
+    assert_int_equal(seen.answers, 0);
+    template_source_vault.end(w);
+    token.jwt = "hvs.own";
+    env.config.run_dir = env.config.alloc_dir = NULL;
+    snprintf(path, sizeof(path), "rm -r %s", dir);
+    assert_int_equal(system(path), 0);
+}
+
+static void what_is_missing_is_said_and_looked_for(void **state)
+{
+    struct template_watch *w = begin("secret kv/x");
+    token.jwt = "";
+    time_comes();
+    assert_string_equal(seen.trouble, "the task has no token of Vault's yet");
+    token.jwt = "hvs.own";
+    time_comes();
+    vault_says(0, "Connection refused");
+    assert_string_equal(seen.trouble, "Connection refused");
+    time_comes();
+    vault_says(200, "{\"data\":{\"type\":\"kv\",\"path\":\"kv/\"}}");
+    assert_string_equal(seen.asked, "GET /v1/kv/x");
+    vault_says(404, "{\"errors\":[]}");
+    assert_string_equal(seen.trouble, "there is none");
+    time_comes();
+    vault_says(200, "{\"data\":{}}");
+    assert_string_equal(seen.trouble, "");
+    assert_int_equal(seen.answers, 1);
+    template_source_vault.end(w);
+}
+
+static void names_and_certificates_are_answers_too(void **state)
+{
+    struct template_watch *w = begin("secrets kv/app");
+    time_comes();
+    vault_says(200,
+               "{\"data\":{\"path\":\"kv/\",\"type\":\"kv\",\"options\":{\"version\":\"2\"}}}");
+    assert_string_equal(seen.asked, "LIST /v1/kv/metadata/app");
+    vault_says(404, "{\"errors\":[]}");
+    assert_string_equal(seen.answer, "[]");
+    time_comes();
+    vault_says(200, "{\"data\":{\"keys\":[\"b\",\"a/\"]}}");
+    assert_string_equal(seen.answer, "[\"a/\",\"b\"]");
+    template_source_vault.end(w);
+    w = begin("pkiCert pki/issue/web common_name=x");
+    time_comes();
+    assert_string_equal(seen.asked, "POST /v1/pki/issue/web");
+    assert_string_equal(seen.body, "{\"common_name\":\"x\"}");
+    vault_says(200,
+               "{\"data\":{\"certificate\":\"C\",\"private_key\":\"K\\n\",\"issuing_ca\":\"A\"}}");
+    assert_string_equal(seen.answer, "{\"Cert\":\"C\\n\",\"Key\":\"K\\n\",\"CA\":\"A\\n\","
+                                     "\"CAChain\":[\"A\\n\"]}");
+    template_source_vault.end(w);
+}
+
+static void what_no_try_would_mend_fails_at_once(void **state)
+{
+    static const struct task plain = {.name = "t"};
+    struct template_watch w = {.place = &place, .key = "secret kv/x"};
+    struct err err = {0};
+    who = (struct template_asker){.task = &plain};
+    assert_int_equal(template_source_vault.begin(&w, &err), -EOPNOTSUPP);
+    assert_string_equal(err.text, "the task has no vault block");
+    who.task = &task;
+    access_block.cluster = "infra";
+    assert_int_equal(template_source_vault.begin(&w, &err), -EOPNOTSUPP);
+    assert_string_equal(err.text, "this node's configuration has no Vault \"infra\"");
+    access_block.cluster = "default";
+    w.key = "secret kv/x hidden";
+    assert_int_equal(template_source_vault.begin(&w, &err), -EINVAL);
+    assert_null(strstr(err.text, "hidden"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_secret_is_found_whatever_its_store),
+        cmocka_unit_test(a_lease_is_renewed_until_that_adds_little),
+        cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
+        cmocka_unit_test(what_is_missing_is_said_and_looked_for),
+        cmocka_unit_test(names_and_certificates_are_answers_too),
+        cmocka_unit_test(what_no_try_would_mend_fails_at_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
