@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+/* This agent and Consul: it registers itself there, and finds servers there when it knows none. */
+#include "consul/keep.h"
+
+#include "agent/listen.h"
+#include "agent/parts.h"
+#include "base/address.h"
+#include "base/hash.h"
+#include "base/log.h"
+#include "consul/service.h"
+#include "model/json.h"
+
+#define JOIN_EVERY (5 * NSEC_SEC)
+
+struct agent_consul {
+    struct consul *consul;
+    struct consul_keeper *keeper;
+    struct agent_keys *keys; /* NULL: none are followed */
+    nsec_t asked;            /* for servers; monotonic */
+    bool asking;
+};
+
+/* ---- settings ---- */
+
+static const char *or_env(const struct agent_config *c, const char *path, const char *value,
+                          const char *variable)
+{
+    const char *env = agent_config_names(c, path) ? NULL : getenv(variable);
+    return isempty(env) ? value : env;
+}
+
+static bool or_env_bool(const struct agent_config *c, const char *path, bool value,
+                        const char *variable)
+{
+    const char *text = or_env(c, path, NULL, variable);
+    bool b;
+    return text && parse_bool(str_of(text), &b) == 0 ? b : value;
+}
+
+struct consul_config agent_consul_config(const struct agent_config *c)
+{
+    return (struct consul_config){
+        .address = or_env(c, "consul.address", c->consul.address, "CONSUL_HTTP_ADDR"),
+        .token = or_env(c, "consul.token", c->consul.token, "CONSUL_HTTP_TOKEN"),
+        .auth = or_env(c, "consul.auth", c->consul.auth, "CONSUL_HTTP_AUTH"),
+        .ns = or_env(c, "consul.namespace", c->consul.namespace, "CONSUL_NAMESPACE"),
+        .ca_file = or_env(c, "consul.ca_file", c->consul.ca_file, "CONSUL_CACERT"),
+        .cert_file = or_env(c, "consul.cert_file", c->consul.cert_file, "CONSUL_CLIENT_CERT"),
+        .key_file = or_env(c, "consul.key_file", c->consul.key_file, "CONSUL_CLIENT_KEY"),
+        .ssl = or_env_bool(c, "consul.ssl", c->consul.ssl, "CONSUL_HTTP_SSL"),
+        .trusts_all =
+            !or_env_bool(c, "consul.verify_ssl", c->consul.verify_ssl, "CONSUL_HTTP_SSL_VERIFY"),
+        .timeout = c->consul.timeout,
+    };
+}
+
+const struct identity *agent_consul_identity(struct arena *a, const struct agent_config *c)
+{
+    struct identity *i = c->consul.task_identity.aud.n ? model_new(&identity_schema, a) : NULL;
+    if (!i)
+        return NULL;
+    i->name = IDENTITY_CONSUL CONSUL_CLUSTER;
+    i->audience = c->consul.task_identity.aud;
+    i->env = c->consul.task_identity.env;
+    i->file = c->consul.task_identity.file;
+    i->filepath = c->consul.task_identity.filepath;
+    i->ttl = c->consul.task_identity.ttl;
+    return i;
+}
+
+/* ---- itself ---- */
+
+/* One of its ports. */
+struct port_service {
+    const char *role, *tag, *name, *place, *check;
+    const char *path; /* of an HTTP check; NULL: a connection is enough */
+    int64_t failures_before_critical, failures_before_warning;
+};
+
+static void advertise(struct agent *a, const struct port_service *p)
+{
+    const struct agent_config *c = a->config;
+    cleanup_arena struct arena *m = arena_new(0);
+    cleanup_buf struct buf body = {0};
+    struct consul_service s = {.name = p->name};
+    const struct address place = address_of(p->place);
+    if (!m || parse_i64(place.port, &s.port) < 0 ||
+        !(s.address = arena_strndup(m, place.host.p, place.host.n)))
+        return;
+    uint64_t hash = hash_bytes(p->place, strlen(p->place), hash_bytes(p->tag, strlen(p->tag), 0));
+    s.id = arena_printf(m, "_nomad-%s-%016llx", p->role, (unsigned long long)hash);
+    const struct service_check k = {.name = p->check,
+                                    .type = p->path ? "http" : "tcp",
+                                    .path = p->path,
+                                    .protocol = c->tls.http ? "https" : "http",
+                                    .tls_skip_verify = c->tls.http,
+                                    .interval = 10 * NSEC_SEC,
+                                    .timeout = 2 * NSEC_SEC,
+                                    .failures_before_critical = p->failures_before_critical,
+                                    .failures_before_warning = p->failures_before_warning};
+    const char *bound = c->consul.checks_use_advertise ? s.address : c->bind_addr;
+    const struct consul_check check = {
+        .id =
+            arena_printf(m, "%s%s-%016llx", CONSUL_CHECK_PREFIX, p->role, (unsigned long long)hash),
+        .check = &k,
+        .address = streq(bound, "0.0.0.0") || streq(bound, "::") ? s.address : bound,
+        .port = s.port};
+    s.checks = &check;
+    s.n_checks = 1;
+    if (!s.id || !check.id || strs_add(m, &s.tags, p->tag) < 0)
+        return;
+    for (size_t i = 0; i < c->consul.tags.n; i++)
+        (void)strs_add(m, &s.tags, c->consul.tags.items[i]);
+    consul_service_write(&s, &body);
+    if (body.failed || consul_keep(a->consul->keeper, s.id, buf_str(&body)) < 0)
+        log_warn("consul", "this agent is not registered: out of memory");
+}
+
+static void advertise_all(struct agent *a)
+{
+    const struct agent_config *c = a->config;
+    const char *serf = isempty(c->addresses.serf) ? c->bind_addr : c->addresses.serf;
+    const bool asks_who = c->tls.http && c->tls.verify_https_client;
+    const int64_t critical = c->consul.server_failures_before_critical,
+                  warning = c->consul.server_failures_before_warning;
+    const struct port_service of_server[] = {
+        {"server", "http", c->consul.server_service_name, a->http_addr,
+         c->consul.server_http_check_name, asks_who ? NULL : "/v1/agent/health?type=server",
+         critical, warning},
+        {"server", "rpc", c->consul.server_service_name, a->rpc_addr,
+         c->consul.server_rpc_check_name, NULL, critical, warning},
+        {"server", "serf", c->consul.server_service_name,
+         listen_advertised(a->arena, c->advertise.serf, serf, c->ports.serf),
+         c->consul.server_serf_check_name, NULL, critical, warning},
+    };
+    const struct port_service of_client = {"client",
+                                           "http",
+                                           c->consul.client_service_name,
+                                           a->http_addr,
+                                           c->consul.client_http_check_name,
+                                           asks_who ? NULL : "/v1/agent/health?type=client",
+                                           c->consul.client_failures_before_critical,
+                                           c->consul.client_failures_before_warning};
+    for (size_t i = 0; a->server && i < ARRAY_LEN(of_server); i++)
+        if (i < 2 || c->ports.serf)
+            advertise(a, &of_server[i]);
+    if (a->client)
+        advertise(a, &of_client);
+}
+
+/* ---- servers ---- */
+
+static const char *text_at(struct val v, const char *key)
+{
+    const struct val *found = val_get(v, str_of(key));
+    return found && found->type == VAL_STR ? nonull(found->s.p) : "";
+}
+
+/* Of /v1/catalog/service/…: the service's own address, else its node's. */
+static int read_places(struct arena *m, struct str body, struct strs *ret)
+{
+    struct val all;
+    struct err err;
+    int r = val_from_json(m, body, &all, &err);
+    for (size_t i = 0; r == 0 && all.type == VAL_LIST && i < all.list.n; i++) {
+        struct val one = all.list.items[i];
+        const char *host = text_at(one, "ServiceAddress");
+        const struct val *port = val_get(one, str_of("ServicePort"));
+        if (!*host)
+            host = text_at(one, "Address");
+        if (*host && port && val_is_number(*port))
+            r = strs_add(m, ret,
+                         arena_printf(m, strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host,
+                                      (long long)val_as_double(*port)));
+    }
+    return r;
+}
+
+static void on_joined(struct rpc_call *call)
+{
+    rpc_call_free(call);
+}
+
+static void join_servers(struct agent *a, const struct strs *places)
+{
+    struct rpc_call *call = rpc_call_new(a->rpc, "Server.Join");
+    struct join_args *args = call ? call->args : NULL;
+    for (size_t i = 0; args && i < places->n; i++)
+        (void)strs_add(call->arena, &args->addresses, arena_strdup(call->arena, places->items[i]));
+    if (!call)
+        return;
+    call->own = true;
+    call->done = on_joined;
+    rpc_invoke(a->rpc, call);
+}
+
+static void on_servers(void *user, int status, struct str body)
+{
+    struct agent *a = user;
+    struct strs places = {0};
+    cleanup_arena struct arena *m = arena_new(0);
+    a->consul->asking = false;
+    if (status != 200 || !m || read_places(m, body, &places) < 0 || !places.n)
+        return;
+    log_info("consul", "Consul knows %zu server%s", places.n, places.n > 1 ? "s" : "");
+    if (a->server)
+        join_servers(a, &places);
+    else if (client_set_servers(a->client, &places) < 0)
+        log_warn("consul", "they are not asked: out of memory");
+}
+
+static bool needs_servers(const struct agent *a)
+{
+    const struct agent_config *c = a->config;
+    cleanup_arena struct arena *m = arena_new(0);
+    struct strs known = {0};
+    nsec_t heard = 0;
+    if (a->server)
+        return c->consul.server_auto_join && c->server.bootstrap_expect != 1 &&
+               agent_config_names(c, "server.bootstrap_expect") &&
+               !server_has_met_others(a->server);
+    return a->client && c->consul.client_auto_join && m &&
+           (client_trouble(a->client, &heard) ||
+            (client_servers(a->client, m, &known) == 0 && !known.n));
+}
+
+void agent_consul_look(struct agent *a, nsec_t now)
+{
+    struct agent_consul *k = a->consul;
+    cleanup_buf struct buf path = {0};
+    agent_keys_look(k ? k->keys : NULL, now);
+    if (!k || k->asking || (k->asked && now - k->asked < JOIN_EVERY) || !needs_servers(a))
+        return;
+    k->asked = now;
+    buf_printf(&path, "/v1/catalog/service/%s?tag=%s&near=_agent",
+               a->config->consul.server_service_name, a->server ? "serf" : "rpc");
+    k->asking =
+        !path.failed && consul_ask(k->consul, "GET", path.p, (struct str){0}, on_servers, a) == 0;
+}
+
+/* ---- life ---- */
+
+int agent_consul_start(struct agent *a)
+{
+    const struct consul_config cf = agent_consul_config(a->config);
+    struct agent_consul *k;
+    if (isempty(cf.address))
+        return 0;
+    if (!(k = a->consul = calloc(1, sizeof(*k))) || !(k->consul = consul_new(a->loop, &cf)))
+        return -ENOMEM;
+    if (a->server && !isempty(a->config->consul.follow_keys))
+        k->keys = agent_keys_new(a, k->consul);
+    if (!a->config->consul.auto_advertise)
+        return 0;
+    k->keeper = consul_keeper_new(a->loop, &(struct consul_keeper_options){.consul = k->consul});
+    if (!k->keeper)
+        return -ENOMEM;
+    advertise_all(a);
+    consul_settle(k->keeper);
+    return 0;
+}
+
+void agent_consul_leave(struct agent *a, void (*left)(void *agent))
+{
+    if (a->consul && a->consul->keeper)
+        consul_drop_all(a->consul->keeper, left, a);
+    else
+        left(a);
+}
+
+void agent_consul_stop(struct agent *a)
+{
+    struct agent_consul *k = a->consul;
+    if (!k)
+        return;
+    k->keys = agent_keys_free(k->keys);
+    k->consul = consul_free(k->consul);
+    k->keeper = consul_keeper_free(k->keeper);
+    free(k);
+    a->consul = NULL;
+}

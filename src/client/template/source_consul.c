@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Keys, services and nodes of Consul, from the agent of this machine: one question for each, which
+ * waits there until there is news. */
+#include <errno.h>
+
+#include "client/consul/task_consul.h"
+#include "client/template/source.h"
+#include "consul/consul.h"
+#include "consul/query.h"
+
+#define WAIT (10 * NSEC_MIN)                 /* the longest that Consul takes */
+#define WAIT_MORE (WAIT / 16 + 5 * NSEC_SEC) /* it adds up to that itself */
+#define PAUSE_MS 100                         /* changes in quick succession are one */
+#define POLL_MS 15000                        /* of what cannot be waited for */
+#define RETRY_MS 500
+#define RETRY_MAX_SHIFT 4
+
+struct consul_watch {
+    struct template_watch *of;
+    struct arena *arena;
+    struct consul_query query;
+    struct consul_call *call; /* under way */
+    struct client_timer *timer;
+    uint64_t index; /* 0: it is to answer at once */
+    unsigned failures;
+};
+
+static void ask(void *user);
+
+static void scope(const struct template_asker *who, const char *key unused_arg, struct buf *b)
+{
+    const struct consul_access *access = task_consul_access(who->alloc, who->task);
+    buf_printf(b, "%s %s", access ? nonull(access->ns) : "",
+               access ? nonull(access->partition) : "");
+    if (task_consul_identity(who->alloc, who->task))
+        buf_printf(b, " %zu:%s%zu:%s%zu:%s%s", strlen(who->alloc->ns), who->alloc->ns,
+                   strlen(who->alloc->job_id), who->alloc->job_id, strlen(who->alloc->task_group),
+                   who->alloc->task_group, who->task->name);
+}
+
+/* ---- answers ---- */
+
+static void try_again(struct consul_watch *c, const char *why)
+{
+    struct uuid dice;
+    uint64_t ms = (uint64_t)RETRY_MS << MIN(c->failures, (unsigned)RETRY_MAX_SHIFT);
+    c->failures++;
+    c->index = 0; /* it may be another Consul then */
+    uuid_random(&dice);
+    env_timer_start(c->timer, ask, ms / 2 + ms * dice.b[0] / 256);
+    template_watch_trouble(c->of, why);
+}
+
+static void on_answer(void *user, int status, struct str body)
+{
+    struct consul_watch *c = user;
+    cleanup_buf struct buf b = {0};
+    struct err err = {0};
+    uint64_t index = consul_index(take_ptr(c->call));
+    bool same = index && index == c->index && status == 200; /* nothing, for all that time */
+    int r = same ? 0 : consul_query_answer(&c->query, status, body, &b, &err);
+    if (r < 0) {
+        try_again(c, r == -ENOMEM ? "out of memory" : err.text);
+        return;
+    }
+    c->failures = 0;
+    c->index = index < c->index ? 0 : MAX(index, (uint64_t)1);
+    env_timer_start(c->timer, ask, c->query.polled ? POLL_MS : PAUSE_MS);
+    if (!same)
+        template_watch_answer(c->of, buf_str(&b)); /* which may end this */
+}
+
+/* ---- asking ---- */
+
+static int send_question(struct consul_watch *c, const char *path)
+{
+    const struct template_asker *who = template_watch_asker(c->of);
+    const struct consul_access *access = task_consul_access(who->alloc, who->task);
+    const char *token = task_consul_token(who->tr);
+    if (!token && !c->of->place->env->config.templates.agents_consul_token)
+        token = "";
+    const struct consul_request r = {
+        .method = "GET",
+        .path = path,
+        .token = token,
+        .ns = c->query.ns                      ? c->query.ns
+              : access && !isempty(access->ns) ? access->ns
+                                               : NULL,
+        .wait = c->index && !c->query.polled ? WAIT + WAIT_MORE : 0,
+    };
+    return consul_begin(c->of->place->env->consul, &r, on_answer, c, &c->call);
+}
+
+static void ask(void *user)
+{
+    struct consul_watch *c = user;
+    cleanup_buf struct buf path = {0};
+    const struct node *node = c->of->place->env->node;
+    const char *self = node ? smap_get(&node->attributes, "unique.consul.name") : NULL;
+    int r = consul_query_path(&c->query, self, c->index, WAIT, &path);
+    if (r == 0)
+        r = send_question(c, path.p);
+    if (r < 0)
+        try_again(c, r == -ENOENT ? "this machine's Consul does not answer" : "out of memory");
+}
+
+/* ---- life ---- */
+
+static void consul_watch_free(struct consul_watch *c)
+{
+    if (c->call)
+        consul_cancel(c->call);
+    env_timer_free(c->timer);
+    arena_free(c->arena);
+    free(c);
+}
+
+static int begin(struct template_watch *w, struct err *err)
+{
+    struct strs words = {0};
+    if (!w->place->env->consul)
+        return err_set(err, -EOPNOTSUPP, "this node's configuration names no Consul");
+    struct consul_watch *c = calloc(1, sizeof(*c));
+    if (!c)
+        return -ENOMEM;
+    *c = (struct consul_watch){
+        .of = w, .arena = arena_new(0), .timer = env_timer_new(w->place->env, c)};
+    int r = c->arena && c->timer ? template_key_args(c->arena, w->key, &words) : -ENOMEM;
+    if (r == 0)
+        r = consul_query_read(c->arena, &words, &c->query, err);
+    if (r < 0) {
+        consul_watch_free(c);
+        return r;
+    }
+    w->own = c;
+    env_timer_start(c->timer, ask, 0);
+    return 0;
+}
+
+static void end(struct template_watch *w)
+{
+    consul_watch_free(w->own);
+}
+
+const struct template_source template_source_consul = {consul_query_functions, scope, begin, end};

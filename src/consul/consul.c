@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "consul/consul.h"
+
+#include <errno.h>
+
+#include "net/remote.h"
+
+#define DEFAULT_ADDRESS "127.0.0.1:8500"
+
+struct consul {
+    struct remote *remote; /* whose calls are consul_call */
+    struct arena *arena;   /* both: */
+    const char *token, *ns;
+};
+
+struct consul *consul_new(uv_loop_t *loop, const struct consul_config *cf)
+{
+    const struct remote_config there = {
+        .address = isempty(cf->address) ? DEFAULT_ADDRESS : cf->address,
+        .auth = cf->auth,
+        .ca_file = cf->ca_file,
+        .cert_file = cf->cert_file,
+        .key_file = cf->key_file,
+        .ssl = cf->ssl,
+        .trusts_all = cf->trusts_all,
+        .timeout = cf->timeout,
+    };
+    struct consul *c = calloc(1, sizeof(*c));
+    if (!c || !(c->arena = arena_new(0)) || !(c->remote = remote_new(loop, &there)) ||
+        !(c->token = arena_strdup(c->arena, nonull(cf->token))) ||
+        !(c->ns = arena_strdup(c->arena, nonull(cf->ns))))
+        return consul_free(c);
+    return c;
+}
+
+struct consul *consul_free(struct consul *c)
+{
+    if (!c)
+        return NULL;
+    remote_free(c->remote);
+    arena_free(c->arena);
+    free(c);
+    return NULL;
+}
+
+int consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
+                 void *user, struct consul_call **ret)
+{
+    const struct remote_request q = {
+        .method = r->method,
+        .path = r->path,
+        .body = r->body,
+        .headers = {{"X-Consul-Token", r->token ? r->token : c->token},
+                    {"X-Consul-Namespace", r->ns ? r->ns : c->ns}},
+        .wait = r->wait,
+    };
+    return remote_ask(c->remote, &q, answer, user, (struct remote_call **)ret);
+}
+
+int consul_ask(struct consul *c, const char *method, const char *path, struct str body,
+               consul_answer_cb answer, void *user)
+{
+    const struct consul_request r = {.method = method, .path = path, .body = body};
+    return consul_begin(c, &r, answer, user, NULL);
+}
+
+void consul_cancel(struct consul_call *k)
+{
+    remote_cancel((struct remote_call *)k);
+}
+
+uint64_t consul_index(const struct consul_call *k)
+{
+    return remote_number((const struct remote_call *)k, "X-Consul-Index");
+}

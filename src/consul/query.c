@@ -1,0 +1,400 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "consul/query.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/base64.h"
+#include "model/json.h"
+
+enum consul_status { PASSING, WARNING, CRITICAL, MAINTENANCE, N_STATUSES };
+static const char *const statuses[] = {"passing", "warning", "critical", "maintenance"};
+
+typedef int shape_cb(const struct consul_query *q, struct arena *a, struct val *v);
+static shape_cb key_text, key_values, fitting_services, sorted_nodes, sorted_texts;
+
+struct consul_form {
+    const char *function, *path;
+    const char *more;    /* parameters */
+    const char *parts;   /* what may follow the name: "?query @datacenter ~near |filter" */
+    const char *name;    /* which characters it has, beside letters and digits; NULL: any */
+    const char *between; /* of several arguments */
+    shape_cb *shape;     /* 0, -EINVAL, -ENOMEM. NULL: as it is */
+    bool nameless, tagged, polled;
+};
+
+#define KEYS(FUNCTION)                                                                             \
+    {                                                                                              \
+        FUNCTION, "/v1/kv/", "&recurse=", "?@", .shape = key_values                                \
+    }
+#define KEY(FUNCTION)                                                                              \
+    {                                                                                              \
+        FUNCTION, "/v1/kv/", "", "?@", .shape = key_text                                           \
+    }
+
+/* The engine asks for keyExists and keyOrDefault as "key", for safeLs as "ls". */
+static const struct consul_form forms[] = {
+    KEY("key"),
+    KEYS("ls"),
+    KEYS("tree"),
+    {"service", "/v1/health/service/", "", "?@~|", "_-.=:", "|", fitting_services, .tagged = true},
+    {"services", "/v1/catalog/services", "", "?@", "", "", NULL, .nameless = true},
+    {"node", "/v1/catalog/node/", "", "?@", "_-.", "", NULL, .nameless = true},
+    {"nodes", "/v1/catalog/nodes", "", "?@~", "", "", sorted_nodes, .nameless = true},
+    {"datacenters", "/v1/catalog/datacenters", "", "", "", "", sorted_texts, .nameless = true,
+     .polled = true},
+};
+
+const char *const consul_query_functions[] = {"key",  "ls",    "tree",        "service", "services",
+                                              "node", "nodes", "datacenters", NULL};
+
+/* ---- reading ---- */
+
+struct reading {
+    struct arena *arena;
+    const struct consul_form *form;
+    const char *text; /* whole */
+    struct buf params;
+    struct consul_query *q;
+    struct err *err;
+};
+
+static int wrong(const struct reading *r, const char *why)
+{
+    return err_set(r->err, -EINVAL, "%s \"%s\": %s", r->form->function, r->text, why);
+}
+
+static bool is_word(char c, const char *more)
+{
+    return (c >= '0' && c <= '9') || ((c | 32) >= 'a' && (c | 32) <= 'z') || (c && strchr(more, c));
+}
+
+static size_t word_length(const char *s, const char *more)
+{
+    size_t n = 0;
+    while (is_word(s[n], more))
+        n++;
+    return n;
+}
+
+static void add_escaped(struct buf *b, struct str s)
+{
+    for (size_t i = 0; i < s.n; i++)
+        if (is_word(s.p[i], "/_-.~"))
+            buf_addc(b, s.p[i]);
+        else
+            buf_printf(b, "%%%02X", (unsigned char)s.p[i]);
+}
+
+static void add_param(struct reading *r, const char *name, struct str value)
+{
+    buf_printf(&r->params, "&%s=", name);
+    add_escaped(&r->params, value);
+}
+
+/* "ns=team&partition=x" */
+static int read_params(struct reading *r, struct str s)
+{
+    static const char *const known[] = {"partition", "peer", "sameness-group"};
+    while (s.n) {
+        const char *amp = memchr(s.p, '&', s.n);
+        struct str one = str_n(s.p, amp ? (size_t)(amp - s.p) : s.n);
+        const char *eq = memchr(nonull(one.p), '=', one.n);
+        struct str name = str_n(one.p, eq ? (size_t)(eq - one.p) : one.n);
+        struct str value = eq ? str_n(eq + 1, one.n - name.n - 1) : str_of("");
+        size_t i = 0;
+        s = str_n(s.p + one.n + (amp != NULL), s.n - one.n - (amp != NULL));
+        if (one.n == 0)
+            continue;
+        if (str_eqz(name, "ns")) {
+            r->q->ns = value.n ? arena_strndup(r->arena, value.p, value.n) : NULL;
+            continue;
+        }
+        while (i < ARRAY_LEN(known) && !str_eqz(name, known[i]))
+            i++;
+        if (i == ARRAY_LEN(known))
+            return wrong(r, "of queries it takes ns, partition, peer and sameness-group");
+        if (value.n)
+            add_param(r, known[i], value);
+    }
+    return 0;
+}
+
+static int read_statuses(struct reading *r, struct str s)
+{
+    r->q->statuses = 0;
+    while (s.n) {
+        const char *comma = memchr(s.p, ',', s.n);
+        struct str one = str_n(s.p, comma ? (size_t)(comma - s.p) : s.n);
+        unsigned found = str_eqz(one, "any") ? (1U << N_STATUSES) - 1 : 0;
+        for (unsigned i = 0; i < N_STATUSES; i++)
+            if (str_eqz(one, statuses[i]))
+                found = 1U << i;
+        if (!found && one.n)
+            return wrong(r, "a filter is any, passing, warning, critical or maintenance");
+        r->q->statuses |= found;
+        s = str_n(s.p + one.n + (comma != NULL), s.n - one.n - (comma != NULL));
+    }
+    return 0;
+}
+
+static int read_part(struct reading *r, char mark, struct str s)
+{
+    switch (mark) {
+    case '?':
+        return read_params(r, s);
+    case '|':
+        return read_statuses(r, s);
+    case '~':
+        r->q->near = true;
+        add_param(r, "near", s);
+        return 0;
+    default:
+        add_param(r, "dc", s);
+        return 0;
+    }
+}
+
+/* What follows the name, in this order. */
+static int read_parts(struct reading *r, const char *s)
+{
+    for (const char *mark = r->form->parts; *mark; mark++) {
+        if (*s != *mark)
+            continue;
+        size_t n = word_length(s + 1, *mark == '?' ? "_-=&" : *mark == '|' ? "_," : "_-.");
+        int e = n ? read_part(r, *mark, str_n(s + 1, n)) : wrong(r, "something is missing");
+        if (e < 0)
+            return e;
+        s += 1 + n;
+    }
+    return *s ? wrong(r, "not in the form that Consul's functions take") : 0;
+}
+
+/* "tag.name" */
+static int take_tag(struct reading *r, struct str *name)
+{
+    const char *dot = memrchr(nonull(name->p), '.', name->n);
+    if (dot) {
+        struct str tag = str_n(name->p, (size_t)(dot - name->p));
+        if (!tag.n)
+            return wrong(r, "its tag is missing");
+        add_param(r, "tag", tag);
+        *name = str_n(dot + 1, name->n - tag.n - 1);
+    }
+    if (!name->n || word_length(name->p, "_-") < name->n)
+        return wrong(r, "not the name of a service");
+    return 0;
+}
+
+static int read_text(struct reading *r)
+{
+    const struct consul_form *f = r->form;
+    const char *s = r->text;
+    bool named = has_suffix(f->path, "/");
+    if (!f->name && s[0] == '/' && s[1])
+        s++;
+    struct str name = str_n(s, !named    ? 0
+                               : f->name ? word_length(s, f->name)
+                                         : strcspn(s, f->parts));
+    if (named && !name.n && (*s || !f->nameless))
+        return wrong(r, "its name is missing");
+    int e = f->tagged ? take_tag(r, &name) : 0;
+    r->q->statuses = 1U << PASSING;
+    if (e == 0)
+        e = read_parts(r, name.p + name.n);
+    if (e < 0)
+        return e;
+    if (f->tagged && r->q->statuses == 1U << PASSING)
+        buf_addz(&r->params, "&passing=1");
+    r->q->itself = named && !name.n;
+    cleanup_buf struct buf path = {0};
+    buf_addz(&path, f->path);
+    add_escaped(&path, name);
+    buf_printf(&path, "?stale=%s%s", f->more, nonull(r->params.p));
+    r->q->path = path.failed || r->params.failed ? NULL : arena_strdup(r->arena, path.p);
+    return r->q->path ? 0 : -ENOMEM;
+}
+
+static const struct consul_form *find_form(const char *function)
+{
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++)
+        if (streq(forms[i].function, function))
+            return &forms[i];
+    return NULL;
+}
+
+int consul_query_read(struct arena *a, const struct strs *words, struct consul_query *ret,
+                      struct err *err)
+{
+    const struct consul_form *f = words->n ? find_form(words->items[0]) : NULL;
+    cleanup_buf struct buf text = {0};
+    if (!f)
+        return err_set(err, -EINVAL, "not a function of Consul's");
+    buf_addz(&text, "");
+    for (size_t i = 1; i < words->n && !f->polled; i++)
+        buf_printf(&text, "%s%s", i > 1 ? nonull(f->between) : "", words->items[i]);
+    if (text.failed)
+        return -ENOMEM;
+    struct consul_query q = {.form = f, .polled = f->polled};
+    struct reading r = {.arena = a, .form = f, .text = nonull(text.p), .q = &q, .err = err};
+    int e = read_text(&r);
+    buf_free(&r.params);
+    if (e == 0)
+        *ret = q;
+    return e;
+}
+
+int consul_query_path(const struct consul_query *q, const char *self, uint64_t index, nsec_t wait,
+                      struct buf *ret)
+{
+    size_t n = strcspn(q->path, "?");
+    if (q->itself && isempty(self))
+        return -ENOENT;
+    buf_add(ret, q->path, n);
+    if (q->itself)
+        add_escaped(ret, str_of(self));
+    buf_addz(ret, q->path + n);
+    if (index && !q->polled)
+        buf_printf(ret, "&index=%llu&wait=%llds", (unsigned long long)index,
+                   (long long)(wait / NSEC_SEC));
+    return ret->failed ? -ENOMEM : 0;
+}
+
+/* ---- answers ---- */
+
+static struct val at(struct val v, const char *key)
+{
+    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
+    return found ? *found : val_null();
+}
+
+static const char *text_at(struct val v, const char *key)
+{
+    struct val t = at(v, key);
+    return t.type == VAL_STR ? nonull(t.s.p) : "";
+}
+
+static int decode(struct arena *a, struct val *value)
+{
+    struct str bytes = str_of("");
+    int r = value->type == VAL_NULL  ? 0
+            : value->type == VAL_STR ? base64_decode(a, value->s, &bytes)
+                                     : -EINVAL;
+    if (r == 0)
+        *value = val_str(bytes.n ? bytes : str_of(""));
+    return r;
+}
+
+static int key_values(const struct consul_query *q unused_arg, struct arena *a, struct val *v)
+{
+    if (v->type == VAL_NULL)
+        *v = (struct val){.type = VAL_LIST};
+    for (size_t i = 0; v->type == VAL_LIST && i < v->list.n; i++) {
+        struct val *value = (struct val *)val_get(v->list.items[i], str_of("Value"));
+        int r = value ? decode(a, value) : -EINVAL;
+        if (r < 0)
+            return r;
+    }
+    return v->type == VAL_LIST ? 0 : -EINVAL;
+}
+
+static int key_text(const struct consul_query *q, struct arena *a, struct val *v)
+{
+    if (v->type == VAL_NULL)
+        return 0;
+    int r = key_values(q, a, v);
+    if (r == 0)
+        *v = v->list.n ? at(v->list.items[0], "Value") : val_null();
+    return r;
+}
+
+/* Consul's own rule: maintenance is a check with a name of its own, and one check that is worse
+ * counts for all. -1: it says something unknown. */
+static int status_of(struct val checks)
+{
+    int worst = PASSING;
+    for (size_t i = 0; checks.type == VAL_LIST && i < checks.list.n; i++) {
+        const char *id = text_at(checks.list.items[i], "CheckID");
+        const char *said = text_at(checks.list.items[i], "Status");
+        int status = MAINTENANCE;
+        if (!streq(id, "_node_maintenance") && !has_prefix(id, "_service_maintenance:"))
+            for (status = CRITICAL; status >= 0 && !streq(said, statuses[status]);)
+                status--;
+        if (status < 0)
+            return -1;
+        worst = MAX(worst, status);
+    }
+    return worst;
+}
+
+static int by_node_and_id(const void *pa, const void *pb)
+{
+    const struct val *a = pa, *b = pb;
+    int r = strcmp(text_at(at(*a, "Node"), "Node"), text_at(at(*b, "Node"), "Node"));
+    return r ? r : strcmp(text_at(at(*a, "Service"), "ID"), text_at(at(*b, "Service"), "ID"));
+}
+
+static int fitting_services(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
+{
+    size_t n = 0;
+    if (v->type != VAL_LIST)
+        return v->type == VAL_NULL ? 0 : -EINVAL;
+    for (size_t i = 0; i < v->list.n; i++) {
+        int status = status_of(at(v->list.items[i], "Checks"));
+        if (status >= 0 ? q->statuses >> status & 1 : q->statuses == (1U << N_STATUSES) - 1)
+            v->list.items[n++] = v->list.items[i];
+    }
+    v->list.n = n;
+    if (!q->near && n)
+        qsort(v->list.items, n, sizeof(*v->list.items), by_node_and_id);
+    return 0;
+}
+
+static int by_node_and_address(const void *pa, const void *pb)
+{
+    const struct val *a = pa, *b = pb;
+    int r = strcmp(text_at(*a, "Node"), text_at(*b, "Node"));
+    return r ? r : strcmp(text_at(*a, "Address"), text_at(*b, "Address"));
+}
+
+static int sorted_nodes(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
+{
+    if (v->type == VAL_LIST && v->list.n && !q->near)
+        qsort(v->list.items, v->list.n, sizeof(*v->list.items), by_node_and_address);
+    return v->type == VAL_LIST ? 0 : -EINVAL;
+}
+
+static int by_text(const void *pa, const void *pb)
+{
+    const struct val *a = pa, *b = pb;
+    return a->type == VAL_STR && b->type == VAL_STR ? str_cmp(a->s, b->s)
+                                                    : (int)a->type - (int)b->type;
+}
+
+static int sorted_texts(const struct consul_query *q unused_arg, struct arena *a unused_arg,
+                        struct val *v)
+{
+    if (v->type == VAL_LIST && v->list.n)
+        qsort(v->list.items, v->list.n, sizeof(*v->list.items), by_text);
+    return v->type == VAL_LIST ? 0 : -EINVAL;
+}
+
+int consul_query_answer(const struct consul_query *q, int status, struct str body, struct buf *ret,
+                        struct err *err)
+{
+    bool none = status == 404 && has_prefix(q->path, "/v1/kv/");
+    if (status != 200 && !none)
+        return err_set(err, -EIO, status ? "Consul answers %d: " STR_FMT : "%.0dConsul: " STR_FMT,
+                       status, STR_ARG(body));
+    cleanup_arena struct arena *a = arena_new(0);
+    struct val v = val_null();
+    int r = !a ? -ENOMEM : none ? 0 : val_from_json(a, body, &v, err);
+    if (r == 0 && q->form->shape)
+        r = q->form->shape(q, a, &v);
+    if (r == -ENOMEM)
+        return r;
+    if (r < 0)
+        return err_set(err, -EIO, "what Consul answers is not of \"%s\"", q->form->function);
+    val_to_json(v, ret, 0);
+    return ret->failed ? -ENOMEM : 0;
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "consul/service.h"
+
+#include <ctype.h>
+
+#include "base/address.h"
+#include "model/json.h"
+
+/* ---- telling ---- */
+
+static void put_text(struct json_writer *w, const char *key, const char *text)
+{
+    if (isempty(text))
+        return;
+    jw_key(w, key);
+    jw_str(w, text);
+}
+
+static void put_number(struct json_writer *w, const char *key, int64_t n)
+{
+    if (!n)
+        return;
+    jw_key(w, key);
+    jw_int(w, n);
+}
+
+static void put_true(struct json_writer *w, const char *key, bool b)
+{
+    if (!b)
+        return;
+    jw_key(w, key);
+    jw_bool(w, true);
+}
+
+static void put_duration(struct json_writer *w, const char *key, nsec_t d)
+{
+    cleanup_buf struct buf b = {0};
+    duration_format(&b, d);
+    put_text(w, key, b.p);
+}
+
+static void put_place(struct buf *b, const char *address, int64_t port)
+{
+    buf_printf(b, strchr(nonull(address), ':') ? "[%s]:%lld" : "%s:%lld", nonull(address),
+               (long long)port);
+}
+
+static void put_http(struct json_writer *w, const struct consul_check *k)
+{
+    const struct service_check *c = k->check;
+    cleanup_buf struct buf url = {0};
+    buf_printf(&url, "%s://", isempty(c->protocol) ? "http" : c->protocol);
+    put_place(&url, k->address, k->port);
+    buf_printf(&url, "%s%s", *nonull(c->path) == '/' ? "" : "/", nonull(c->path));
+    put_text(w, "HTTP", url.p);
+    put_text(w, "Method", c->method);
+    put_text(w, "Body", c->body);
+    if (c->headers.type == VAL_MAP && c->headers.map.n) {
+        jw_key(w, "Header");
+        jw_val(w, c->headers);
+    }
+}
+
+static void put_kind(struct json_writer *w, const struct consul_check *k)
+{
+    const struct service_check *c = k->check;
+    cleanup_buf struct buf place = {0};
+    put_place(&place, k->address, k->port);
+    if (streq(c->type, "http"))
+        put_http(w, k);
+    else if (streq(c->type, "tcp"))
+        put_text(w, "TCP", place.p);
+    else if (streq(c->type, "grpc")) {
+        buf_printf(&place, "/%s", nonull(c->grpc_service));
+        put_text(w, "GRPC", place.p);
+        put_true(w, "GRPCUseTLS", c->grpc_use_tls);
+    }
+    if (streq(c->type, "script")) { /* this agent runs it, and tells */
+        put_duration(w, "TTL", c->interval + CONSUL_TTL_MORE);
+        return;
+    }
+    put_duration(w, "Interval", c->interval);
+    put_duration(w, "Timeout", c->timeout);
+    put_true(w, "TLSSkipVerify", c->tls_skip_verify);
+    put_text(w, "TLSServerName", c->tls_server_name);
+    put_number(w, "SuccessBeforePassing", c->success_before_passing);
+    put_number(w, "FailuresBeforeWarning", c->failures_before_warning);
+    put_number(w, "FailuresBeforeCritical", c->failures_before_critical);
+}
+
+static void put_checks(struct json_writer *w, const struct consul_service *s)
+{
+    jw_key(w, "Checks");
+    jw_arr_begin(w);
+    for (size_t i = 0; i < s->n_checks; i++) {
+        const struct consul_check *k = &s->checks[i];
+        jw_obj_begin(w);
+        put_text(w, "CheckID", k->id);
+        put_text(w, "Name", k->check->name);
+        put_text(w, "Notes", k->check->notes);
+        put_text(w, "Status", isempty(k->status) ? k->check->initial_status : k->status);
+        put_kind(w, k);
+        jw_obj_end(w);
+    }
+    jw_arr_end(w);
+}
+
+/* "10.0.0.1", or with a port of its own. */
+static void put_tagged(struct json_writer *w, const struct consul_service *s)
+{
+    if (!s->tagged_addresses.n)
+        return;
+    jw_key(w, "TaggedAddresses");
+    jw_obj_begin(w);
+    for (size_t i = 0; i < s->tagged_addresses.n; i++) {
+        const struct address to = address_of(s->tagged_addresses.items[i].value);
+        int64_t port = s->port;
+        (void)parse_i64(to.port, &port);
+        jw_key(w, s->tagged_addresses.items[i].key);
+        jw_obj_begin(w);
+        jw_key(w, "Address");
+        jw_strn(w, to.host);
+        put_number(w, "Port", port);
+        jw_obj_end(w);
+    }
+    jw_obj_end(w);
+}
+
+void consul_service_write(const struct consul_service *s, struct buf *out)
+{
+    struct json_writer w = json_writer(out, 0);
+    jw_obj_begin(&w);
+    put_text(&w, "ID", s->id);
+    put_text(&w, "Name", s->name);
+    put_text(&w, "Namespace", s->ns);
+    put_text(&w, "Address", s->address);
+    put_number(&w, "Port", s->port);
+    jw_key(&w, "Tags");
+    jw_arr_begin(&w);
+    for (size_t i = 0; i < s->tags.n; i++)
+        jw_str(&w, nonull(s->tags.items[i]));
+    jw_arr_end(&w);
+    jw_key(&w, "Meta"); /* Consul's own page shows by it who has registered this */
+    jw_obj_begin(&w);
+    put_text(&w, "external-source", "nomad");
+    for (size_t i = 0; i < s->meta.n; i++)
+        if (!streq(s->meta.items[i].key, "external-source")) {
+            jw_key(&w, s->meta.items[i].key);
+            jw_str(&w, nonull(s->meta.items[i].value));
+        }
+    jw_obj_end(&w);
+    put_tagged(&w, s);
+    put_true(&w, "EnableTagOverride", s->enable_tag_override);
+    if (s->weights) {
+        jw_key(&w, "Weights");
+        jw_obj_begin(&w);
+        put_number(&w, "Passing", s->weights->passing);
+        put_number(&w, "Warning", s->weights->warning);
+        jw_obj_end(&w);
+    }
+    put_checks(&w, s);
+    jw_obj_end(&w);
+}
+
+/* ---- comparing ---- */
+
+static struct val at(struct val v, const char *key)
+{
+    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
+    return found ? *found : val_null();
+}
+
+static bool is_nothing(struct val v)
+{
+    return v.type == VAL_NULL || (v.type == VAL_STR && !v.s.n) || (v.type == VAL_BOOL && !v.b) ||
+           (v.type == VAL_LIST && !v.list.n) || (v.type == VAL_MAP && !v.map.n) ||
+           (val_is_number(v) && val_as_double(v) == 0);
+}
+
+static bool is_same(struct val a, struct val b)
+{
+    return (is_nothing(a) && is_nothing(b)) || val_eq(a, b);
+}
+
+/* Consul adds some of its own. */
+static bool has_all(struct val wanted, struct val there)
+{
+    for (size_t i = 0; wanted.type == VAL_MAP && i < wanted.map.n; i++) {
+        const struct val *v =
+            there.type == VAL_MAP ? val_get(there, wanted.map.entries[i].key) : NULL;
+        if (!v || !is_same(wanted.map.entries[i].value, *v))
+            return false;
+    }
+    return true;
+}
+
+bool consul_service_is_there(struct val body, struct val there, struct val checks)
+{
+    struct val own = at(body, "Checks"), override = at(body, "EnableTagOverride");
+    if (there.type != VAL_MAP || !is_same(at(body, "Name"), at(there, "Service")) ||
+        !is_same(at(body, "Address"), at(there, "Address")) ||
+        !is_same(at(body, "Port"), at(there, "Port")) ||
+        !is_same(at(body, "Meta"), at(there, "Meta")) ||
+        !is_same(override, at(there, "EnableTagOverride")) ||
+        !has_all(at(body, "TaggedAddresses"), at(there, "TaggedAddresses")) ||
+        !has_all(at(body, "Weights"), at(there, "Weights")))
+        return false;
+    if (is_nothing(override) && !is_same(at(body, "Tags"), at(there, "Tags")))
+        return false;
+    for (size_t i = 0; own.type == VAL_LIST && i < own.list.n; i++)
+        if (at(checks, nonull(at(own.list.items[i], "CheckID").s.p)).type != VAL_MAP)
+            return false;
+    return true;
+}

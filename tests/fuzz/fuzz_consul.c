@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Any JSON as what Consul's agent answers: of itself, of its services, of their checks, to
+ * templates and to logins; and any text as what a template asks for. */
+#include "consul/consul.h"
+#include "consul/login.h"
+#include "consul/query.h"
+#include "consul/service.h"
+#include "model/json.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void ask(struct arena *a, const char *function, const char *text, struct str body)
+{
+    const char *words[] = {function, text};
+    struct consul_query q;
+    struct err err;
+    cleanup_buf struct buf path = {0}, answer = {0};
+    if (consul_query_read(a, &(struct strs){words, 2}, &q, &err) < 0)
+        return;
+    if (consul_query_path(&q, "self", 1, NSEC_SEC, &path) < 0 || strpbrk(path.p, " \r\n"))
+        abort();
+    (void)consul_query_answer(&q, 200, body, &answer, &err);
+}
+
+static void ask_all(struct arena *a, struct str data)
+{
+    const char *text = arena_strndup(a, data.p, data.n), *token;
+    nsec_t until;
+    struct err err;
+    for (const char *const *f = consul_query_functions; text && *f; f++) {
+        ask(a, *f, text, data);
+        ask(a, *f, "web", data);
+        ask(a, *f, "", data);
+    }
+    (void)consul_login_read(a, 200, data, &token, &until, &err);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const char ours[] = "{\"Name\":\"a\",\"Tags\":[\"b\"],\"Meta\":{\"c\":\"d\"},\"Port\":1,"
+                               "\"TaggedAddresses\":{\"wan\":{\"Address\":\"e\"}},"
+                               "\"Checks\":[{\"CheckID\":\"f\"}]}";
+    cleanup_arena struct arena *a = arena_new(0);
+    struct smap attributes = {0};
+    struct val v, body;
+    struct err err;
+    if (a)
+        ask_all(a, str_n((const char *)data, size));
+    if (!a || val_from_json(a, str_n((const char *)data, size), &v, &err) < 0)
+        return 0;
+    (void)consul_attributes(a, v, &attributes);
+    for (size_t i = 0; i < attributes.n; i++)
+        if (isempty(attributes.items[i].value))
+            abort();
+    if (val_from_json(a, str_of(ours), &body, &err) < 0)
+        abort();
+    (void)consul_service_is_there(body, v, v);
+    (void)consul_service_is_there(v, v, v);
+    return 0;
+}
