@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/write.h"
+#include "client/render/render.h"
+#include "template/zone.h"
+
+static int read_order(struct arena *a, struct buf *in, void **ret)
+{
+    for (;;) {
+        char *p = buf_reserve(in, 1 << 16);
+        ssize_t n = p ? read(0, p, 1 << 16) : -1;
+        if (n < 0)
+            return p ? -errno : -ENOMEM;
+        if (n == 0)
+            break;
+        in->n += (size_t)n;
+    }
+    struct reader r = reader_of(in->p, in->n);
+    return model_decode(&render_order_schema, a, &r, ret);
+}
+
+static int work(struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf in = {0}, out = {0};
+    struct render_reply reply = {0};
+    void *order = NULL;
+    int r = a ? read_order(a, &in, &order) : -ENOMEM;
+    if (r < 0)
+        return err_errno(err, r, "nomad-render cannot read its order");
+    r = render_all(a, order, &reply);
+    if (r == 0)
+        model_encode(&render_reply_schema, &reply, &out);
+    if (r == 0)
+        r = out.failed ? -ENOMEM : write_all(1, buf_str(&out));
+    return r < 0 ? err_errno(err, r, "nomad-render") : 0;
+}
+
+int main(void)
+{
+    struct err err = {0};
+    /* Read while files can be; by name, or the C library would look at the file again. */
+    (void)setenv("TZ", ":/etc/localtime", 0);
+    (void)zone_local();
+    int r = render_confine(&err);
+    if (r == 0)
+        r = work(&err);
+    if (r < 0)
+        (void)write_all(2, str_of(err.text));
+    return r < 0 ? -r : 0;
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/render/render.h"
+#include "model/table.h"
+
+#define N CHG_NONE
+
+#define S struct render_answer
+static const struct field answer_fields[] = {
+    F(1, key, "Key", NULL, FT_STR, N),
+    F(2, text, "Text", NULL, FT_BYTES, N),
+    F(3, bytes, "Bytes", NULL, FT_BOOL, N),
+};
+static SCHEMA(answer_schema, "RenderAnswer", answer_fields);
+#undef S
+
+#define S struct render_template
+static const struct field template_fields[] = {
+    F(1, text, "Text", NULL, FT_BYTES, N),
+    F(2, left, "Left", NULL, FT_STR, N),
+    F(3, right, "Right", NULL, FT_STR, N),
+    F(4, strict, "Strict", NULL, FT_BOOL, N),
+    F(5, answers, "Answers", NULL, FT_OBJS, N, .sub = &answer_schema),
+};
+static SCHEMA(template_schema, "RenderTemplate", template_fields);
+#undef S
+
+#define S struct render_order
+static const struct field order_fields[] = {
+    F(1, templates, "Templates", NULL, FT_OBJS, N, .sub = &template_schema),
+    F(2, env, "Env", NULL, FT_SMAP, N),
+    F(3, now, "Now", NULL, FT_TIME, N),
+    F(4, denied, "Denied", NULL, FT_STRS, N),
+};
+SCHEMA(render_order_schema, "RenderOrder", order_fields);
+#undef S
+
+#define S struct render_result
+static const struct field result_fields[] = {
+    F(1, missing, "Missing", NULL, FT_STRS, N),
+    F(2, error, "Error", NULL, FT_STR, N),
+    F(3, output, "Output", NULL, FT_BYTES, N),
+};
+static SCHEMA(result_schema, "RenderResult", result_fields);
+#undef S
+
+#define S struct render_reply
+static const struct field reply_fields[] = {
+    F(1, results, "Results", NULL, FT_OBJS, N, .sub = &result_schema),
+};
+SCHEMA(render_reply_schema, "RenderReply", reply_fields);
+#undef S

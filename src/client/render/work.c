@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <errno.h>
+
+#include "client/render/render.h"
+#include "model/json.h"
+#include "template/template.h"
+#include "template/zone.h"
+
+static int fill_env(struct arena *a, const struct smap *from, struct val *ret)
+{
+    struct val_entry *e = arena_array(a, struct val_entry, from->n + 1);
+    for (size_t i = 0; e && i < from->n; i++)
+        e[i] = (struct val_entry){str_of(from->items[i].key),
+                                  val_str(str_of(nonull(from->items[i].value)))};
+    *ret = e ? val_map_of(e, from->n) : val_null();
+    return e ? 0 : -ENOMEM;
+}
+
+static int fill_answers(struct arena *a, const struct objs *from, struct val *ret, struct err *err)
+{
+    struct val_entry *e = arena_array(a, struct val_entry, from->n + 1);
+    int r = e ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < from->n; i++) {
+        const struct render_answer *x = from->items[i];
+        const char *bytes = arena_strndup(a, nonull(x->text.p), x->text.n);
+        e[i].key = str_of(x->key);
+        e[i].value = val_str(str_n(bytes, x->text.n));
+        r = !bytes ? -ENOMEM : x->bytes ? 0 : val_from_json(a, x->text, &e[i].value, err);
+    }
+    *ret = r == 0 ? val_map_of(e, from->n) : val_null();
+    return r;
+}
+
+static int render_text(struct arena *a, const struct render_order *order, struct val env,
+                       const struct render_template *t, struct render_result *ret, struct err *err)
+{
+    const struct template_options o = {
+        .left = t->left, .right = t->right, .denied = &order->denied};
+    struct template_world w = {
+        .env = env, .now = order->now, .zone = zone_local(), .error_on_missing_key = t->strict};
+    struct template *parsed = NULL;
+    cleanup_buf struct buf out = {0};
+    int r = template_parse_as(a, t->text, &o, &parsed, err);
+    if (r == 0)
+        r = fill_answers(a, &t->answers, &w.answers, err);
+    if (r == 0)
+        r = template_fill(a, parsed, &w, &out, &ret->missing, err);
+    if (r != 0)
+        return MIN(r, 0);
+    const char *copy = out.failed ? NULL : arena_strndup(a, nonull(out.p), out.n);
+    ret->output = str_n(copy, out.n);
+    return copy ? 0 : -ENOMEM;
+}
+
+static int render_one(struct arena *a, const struct render_order *order, struct val env,
+                      const struct render_template *t, struct render_result *ret)
+{
+    struct err err = {0};
+    int r = render_text(a, order, env, t, ret, &err);
+    if (r == 0 || r == -ENOMEM)
+        return r;
+    ret->error = arena_strdup(a, *err.text ? err.text : strerror(-r));
+    return ret->error ? 0 : -ENOMEM;
+}
+
+int render_all(struct arena *a, const struct render_order *order, struct render_reply *ret)
+{
+    struct val env;
+    int r = fill_env(a, &order->env, &env);
+    OBJS_FOR (const struct render_template, t, order->templates) {
+        struct render_result *one = r == 0 ? arena_new_of(a, struct render_result) : NULL;
+        r = one ? render_one(a, order, env, t, one) : -ENOMEM;
+        if (r == 0)
+            r = objs_add(a, &ret->results, one);
+    }
+    return r;
+}

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/template/keys.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "base/quoted.h"
+
+struct template_keys {
+    struct template_place place;
+    const struct template_source *const *sources;
+    struct map by_id; /* scope and key */
+};
+
+struct template_key {
+    struct template_watch watch;
+    struct template_keys *all;
+    char *id, *name;
+    struct list users;
+    struct buf answer;
+    uint64_t version; /* 0: no answer yet */
+    bool telling, begun;
+    char *trouble; /* NULL: none */
+};
+
+static struct template_key *key_of(const struct template_watch *w)
+{
+    return container_of(w, struct template_key, watch);
+}
+
+static void set_trouble(struct template_key *k, const char *text)
+{
+    free(k->trouble);
+    k->trouble = text && *text ? strdup(text) : NULL;
+}
+
+/* ---- words ---- */
+
+static int next_word(struct arena *a, const char **at, const char **ret)
+{
+    const char *why;
+    struct str text;
+    if (**at == '"' || **at == '`') {
+        int r = quoted_text(a, at, *at + strlen(*at), &text, &why);
+        if (r == 0)
+            *ret = text.p;
+        return r;
+    }
+    size_t n = strcspn(*at, " ");
+    *ret = arena_strndup(a, *at, n);
+    *at += n;
+    return *ret ? 0 : -ENOMEM;
+}
+
+int template_key_args(struct arena *a, const char *key, struct strs *ret)
+{
+    while (*(key += strspn(key, " "))) {
+        const char *word = NULL;
+        int r = next_word(a, &key, &word);
+        if (r == 0)
+            r = strs_add(a, ret, word);
+        if (r < 0)
+            return r;
+    }
+    return ret->n ? 0 : -EINVAL;
+}
+
+/* ---- news ---- */
+
+static struct key_user *find_untold(const struct template_key *k)
+{
+    list_for_each (it, &k->users) {
+        struct key_user *u = list_item(it, struct key_user, node);
+        if (u->seen != k->version)
+            return u;
+    }
+    return NULL;
+}
+
+static void key_free(struct template_key *k)
+{
+    if (k->begun)
+        k->watch.source->end(&k->watch);
+    if (k->id)
+        map_del(&k->all->by_id, str_of(k->id));
+    buf_free(&k->answer);
+    free(k->id);
+    free(k->name);
+    free(k->trouble);
+    free(k);
+}
+
+void template_watch_answer(struct template_watch *w, struct str json)
+{
+    struct template_key *k = key_of(w);
+    set_trouble(k, NULL);
+    if (k->version && str_eq(json, buf_str(&k->answer)))
+        return;
+    struct buf news = {0};
+    buf_add_str(&news, json);
+    buf_addz(&news, "");
+    if (news.failed) {
+        buf_free(&news);
+        set_trouble(k, "out of memory");
+        return;
+    }
+    buf_free(&k->answer);
+    k->answer = news;
+    k->version++;
+    k->telling = true;
+    for (struct key_user *u; (u = find_untold(k));) {
+        u->seen = k->version;
+        u->news(u);
+    }
+    k->telling = false;
+    if (list_empty(&k->users))
+        key_free(k);
+}
+
+void template_watch_trouble(struct template_watch *w, const char *text)
+{
+    set_trouble(key_of(w), text);
+}
+
+const struct template_asker *template_watch_asker(const struct template_watch *w)
+{
+    const struct template_key *k = key_of(w);
+    struct key_user *u = list_item(k->users.next, struct key_user, node);
+    return u->who(u);
+}
+
+/* ---- users ---- */
+
+static const struct template_source *find_source(const struct template_keys *all, const char *key)
+{
+    size_t n = strcspn(key, " ");
+    for (const struct template_source *const *s = all->sources; *s; s++)
+        for (const char *const *f = (*s)->functions; *f; f++)
+            if (strlen(*f) == n && strncmp(*f, key, n) == 0)
+                return *s;
+    return NULL;
+}
+
+static struct template_key *key_new(struct template_keys *all, const struct template_source *source,
+                                    const char *id, const char *name)
+{
+    struct template_key *k = calloc(1, sizeof(*k));
+    char *own = strdup(id);
+    if (!k || !own || !(k->name = strdup(name)) || map_put(&all->by_id, str_of(own), k, NULL) < 0) {
+        free(own);
+        free(k ? k->name : NULL);
+        free(k);
+        return NULL;
+    }
+    k->all = all;
+    k->id = own;
+    k->watch = (struct template_watch){.source = source, .place = &all->place, .key = k->name};
+    list_init(&k->users);
+    return k;
+}
+
+static int begin(struct template_key *k, struct err *err)
+{
+    int r = k->begun ? 0 : k->watch.source->begin(&k->watch, err);
+    k->begun |= r == 0;
+    return r;
+}
+
+int template_key_use(struct template_keys *all, const char *key, struct key_user *u,
+                     struct err *err)
+{
+    const struct template_source *source = find_source(all, key);
+    if (!source)
+        return err_set(err, -EOPNOTSUPP, "not supported: %.*s", (int)strcspn(key, " "), key);
+    cleanup_buf struct buf id = {0};
+    source->scope(u->who(u), key, &id);
+    buf_printf(&id, "\n%s", key);
+    struct template_key *k = id.failed ? NULL : map_get(&all->by_id, buf_str(&id));
+    if (!k && !id.failed)
+        k = key_new(all, source, id.p, key);
+    if (!k)
+        return -ENOMEM;
+    u->of = k;
+    u->seen = k->version;
+    list_add_tail(&k->users, &u->node);
+    int r = begin(k, err);
+    if (r < 0)
+        template_key_drop(u);
+    return r;
+}
+
+void template_key_drop(struct key_user *u)
+{
+    struct template_key *k = take_ptr(u->of);
+    if (!k)
+        return;
+    list_del(&u->node);
+    if (list_empty(&k->users) && !k->telling)
+        key_free(k);
+}
+
+const char *template_key_name(const struct key_user *u)
+{
+    return u->of->name;
+}
+
+struct str template_key_answer(const struct key_user *u)
+{
+    return u->of->version ? buf_str(&u->of->answer) : str_n(NULL, 0);
+}
+
+nsec_t template_key_old_until(const struct key_user *u)
+{
+    return u->of->watch.old_until;
+}
+
+const char *template_key_trouble(const struct key_user *u)
+{
+    return nonull(u->of->trouble);
+}
+
+void template_key_show(const struct key_user *u, struct buf *b)
+{
+    buf_addz(b, u->of->name);
+    if (u->of->trouble)
+        buf_printf(b, " (%s)", u->of->trouble);
+}
+
+/* ---- all ---- */
+
+struct template_keys *template_keys_new(const struct template_place *place,
+                                        const struct template_source *const *sources)
+{
+    struct template_keys *all = calloc(1, sizeof(*all));
+    if (all)
+        *all = (struct template_keys){.place = *place, .sources = sources};
+    return all;
+}
+
+void template_keys_set_consul(struct template_keys *all, struct consul *consul)
+{
+    all->place.consul = consul;
+}
+
+struct template_keys *template_keys_free(struct template_keys *all)
+{
+    if (all)
+        map_free(&all->by_id);
+    free(all);
+    return NULL;
+}

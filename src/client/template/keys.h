@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The keys that templates of this node wait for: one watch each, however many ask. Loop thread
+ * only.
+ */
+#pragma once
+#include "base/list.h"
+#include "client/template/source.h"
+
+struct template_keys;
+struct template_key;
+
+/* Embedded in whoever asks. */
+struct key_user {
+    struct list node;
+    struct template_key *of;                                 /* NULL: none */
+    const struct template_asker *(*who)(struct key_user *u); /* as it is now */
+    uint64_t seen;
+    void (*news)(struct key_user *u); /* may end any user */
+};
+
+/* `place` is copied. sources: template_sources, or what a test has. NULL when memory is short. */
+struct template_keys *template_keys_new(const struct template_place *place,
+                                        const struct template_source *const *sources);
+/* Known once the client has begun. */
+void template_keys_set_consul(struct template_keys *all, struct consul *consul);
+/* Nobody uses any. Accepts NULL, returns NULL. */
+struct template_keys *template_keys_free(struct template_keys *all);
+
+/* u->who and u->news are set. -EOPNOTSUPP: no source of this node answers such keys. */
+int template_key_use(struct template_keys *all, const char *key, struct key_user *u,
+                     struct err *err);
+/* Of one that uses none, too. */
+void template_key_drop(struct key_user *u);
+const char *template_key_name(const struct key_user *u);
+/* JSON, until the loop goes on; p NULL: there is none yet. */
+struct str template_key_answer(const struct key_user *u);
+/* Until when the answer before is good; 0: nothing ends it. */
+nsec_t template_key_old_until(const struct key_user *u);
+/* Why there is none, or none newer; "": all is well. */
+const char *template_key_trouble(const struct key_user *u);
+/* Both for people: "nomadVar a/b (permission denied)". */
+void template_key_show(const struct key_user *u, struct buf *b);

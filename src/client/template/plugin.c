@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/template/plugin.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "model/json.h"
+#include "model/provider.h"
+
+#define VERSION_MAX 64
+
+/* ---- files ---- */
+
+static int check_part(const char *part, struct err *err)
+{
+    struct stat st;
+    if (stat(part, &st) < 0)
+        return err_errno(err, -errno, "%s", part);
+    bool shared = (st.st_mode & 022) && !(S_ISDIR(st.st_mode) && (st.st_mode & S_ISVTX));
+    if (shared || (st.st_uid != 0 && st.st_uid != geteuid()))
+        return err_set(err, -EPERM, "%s must belong to root, and nobody else may write there",
+                       part);
+    return 0;
+}
+
+/* Whoever may write to a directory on the way may replace what is below it. */
+static int check_way(const char *path, struct err *err)
+{
+    char part[PATH_MAX];
+    size_t end = 1;
+    int r;
+    do {
+        snprintf(part, sizeof(part), "%.*s", (int)end, path);
+        r = check_part(part, err);
+        end += path[end] == '/';
+        end += strcspn(path + end, "/");
+    } while (r == 0 && strlen(part) < strlen(path));
+    return r;
+}
+
+int plugin_find(struct arena *a, const char *dir, const char *name, const char **ret,
+                struct err *err)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    if (isempty(dir) || !provider_name_is_valid(name))
+        return err_set(err, -ENOENT, "this node has no provider \"%s\"", nonull(name));
+    const char *path = arena_printf(a, "%s/" PLUGIN_SECRETS "/%s", dir, name);
+    if (!path)
+        return -ENOMEM;
+    if (!realpath(path, real) || stat(real, &st) < 0)
+        return errno == ENOENT ? err_set(err, -ENOENT, "this node has no provider \"%s\"", name)
+                               : err_errno(err, -errno, "%s", path);
+    if (!S_ISREG(st.st_mode) || !(st.st_mode & 0111))
+        return err_set(err, -EACCES, "%s is no program", path);
+    int r = check_way(path, err);
+    if (r == 0)
+        r = check_way(real, err);
+    if (r == 0)
+        *ret = path;
+    return r;
+}
+
+static int is_name(const struct dirent *e)
+{
+    return provider_name_is_valid(e->d_name) && provider_is_program(e->d_name);
+}
+
+static uint64_t mark_of(const char *path, uint64_t before)
+{
+    struct stat st = {0};
+    (void)stat(path, &st);
+    const int64_t facts[] = {(int64_t)st.st_ino, st.st_size,         st.st_mode,
+                             st.st_mtim.tv_sec,  st.st_mtim.tv_nsec, st.st_ctim.tv_sec,
+                             st.st_ctim.tv_nsec};
+    return hash_bytes(facts, sizeof(facts), hash_bytes(path, strlen(path), before));
+}
+
+int plugin_list(struct arena *a, const char *dir, struct strs *ret, uint64_t *ret_mark)
+{
+    char path[PATH_MAX];
+    struct dirent **all = NULL;
+    int r = 0;
+    snprintf(path, sizeof(path), "%s/" PLUGIN_SECRETS, nonull(dir));
+    int n = isempty(dir) ? 0 : scandir(path, &all, is_name, alphasort);
+    *ret_mark = 0;
+    for (int i = 0; i < n; i++) {
+        snprintf(path, sizeof(path), "%s/" PLUGIN_SECRETS "/%s", dir, all[i]->d_name);
+        *ret_mark = mark_of(path, *ret_mark);
+        const char *name = arena_strdup(a, all[i]->d_name);
+        r = name && r == 0 ? strs_add(a, ret, name) : -ENOMEM;
+        free(all[i]);
+    }
+    free(all);
+    return n < 0 && errno != ENOENT ? -errno : r;
+}
+
+/* ---- answers ---- */
+
+static struct val at(struct val v, const char *key)
+{
+    const struct val *found = val_get(v, str_of(key));
+    return found ? *found : val_null();
+}
+
+/* What is wrong with it stays untold: the place would be in the middle of a secret. */
+static int read_answer(struct arena *a, struct str json, struct val *ret, struct err *err)
+{
+    int r = a ? val_from_json(a, json, ret, NULL) : -ENOMEM;
+    return r == 0 && ret->type == VAL_MAP ? 0
+           : r == -ENOMEM                 ? r
+                                          : err_set(err, -EBADMSG, "its answer is no JSON object");
+}
+
+int plugin_read_version(struct arena *a, struct str json, const char **ret, struct err *err)
+{
+    struct val all;
+    int r = read_answer(a, json, &all, err);
+    if (r < 0)
+        return r;
+    const struct val type = at(all, "type"), version = at(all, "version");
+    if (type.type != VAL_STR || !str_eqz(type.s, "secrets"))
+        return err_set(err, -EBADMSG, "its answer has no \"type\": \"secrets\"");
+    if (version.type != VAL_STR || !version.s.n || version.s.n > VERSION_MAX ||
+        strspn(version.s.p, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.+-~") !=
+            version.s.n)
+        return err_set(err, -EBADMSG, "its answer has no version");
+    *ret = version.s.p;
+    return 0;
+}
+
+static int take_error(struct str text, struct err *err)
+{
+    cleanup_buf struct buf b = {0};
+    utf8_add_clean(&b, text);
+    for (size_t i = 0; i < b.n; i++)
+        if ((unsigned char)b.p[i] < ' ')
+            b.p[i] = ' ';
+    return err_set(err, -EIO, "%s", b.n ? b.p : "it has failed");
+}
+
+int plugin_read_secret(struct str json, struct buf *ret, struct err *err)
+{
+    struct val all;
+    cleanup_arena struct arena *a = arena_new(0);
+    int r = read_answer(a, json, &all, err);
+    if (r < 0)
+        return r;
+    const struct val error = at(all, "error"), result = at(all, "result");
+    if (error.type == VAL_STR)
+        return take_error(error.s, err);
+    if (result.type != VAL_MAP)
+        return err_set(err, -EBADMSG, "its answer has no \"result\"");
+    struct json_writer w = json_writer(ret, 0);
+    jw_obj_begin(&w);
+    jw_key(&w, "Items");
+    jw_val(&w, result);
+    jw_obj_end(&w);
+    return ret->failed ? -ENOMEM : 0;
+}

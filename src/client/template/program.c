@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/template/program.h"
+
+#include <errno.h>
+
+#include "client/env/errand.h"
+#include "systemd/launch.h"
+
+#define ANSWER_MAX ((size_t)1 << 20)
+
+struct program_run {
+    struct errand *errand;
+    const char *launcher;
+    nsec_t limit;
+    struct buf out;
+    program_cb done;
+    void *user;
+};
+
+struct program_run *program_cancel(struct program_run *p)
+{
+    if (!p)
+        return NULL;
+    errand_cancel(p->errand);
+    if (p->out.p)
+        explicit_bzero(p->out.p, p->out.n);
+    buf_free(&p->out);
+    free(p);
+    return NULL;
+}
+
+static void describe(void *user, struct unit_spec *s)
+{
+    const struct program_run *p = user;
+    s->description = "nomad provider of secrets";
+    s->exec = p->launcher;
+    s->runtime_max = p->limit;
+}
+
+static void on_output(void *user, struct str bytes)
+{
+    struct program_run *p = user;
+    if (p->out.n <= ANSWER_MAX)
+        buf_add_str(&p->out, bytes);
+}
+
+static void on_done(void *user, const struct errand_result *result)
+{
+    struct program_run *p = user;
+    struct err err = {0};
+    int r = result->error;
+    p->errand = NULL;
+    if (r < 0) /* "secret:NAME: why" */
+        err_set(&err, r, "%s",
+                strstr(result->text, ": ") ? strstr(result->text, ": ") + 2 : result->text);
+    else if (p->out.failed || p->out.n > ANSWER_MAX)
+        r = err_set(&err, -EFBIG, "its answer is too long");
+    p->done(p->user, r, r < 0 ? str_n(NULL, 0) : buf_str(&p->out), &err);
+    program_cancel(p);
+}
+
+int program_start(struct client_env *env, const struct program *spec, program_cb done, void *user,
+                  struct program_run **ret, struct err *err)
+{
+    static const struct errand_ops ops = {
+        .describe = describe, .output = on_output, .done = on_done};
+    const struct launch l = {.path = spec->file, .argv = spec->args, .env = spec->env};
+    cleanup_buf struct buf order = {0}, name = {0};
+    struct program_run *p = calloc(1, sizeof(*p));
+    if (!p)
+        return -ENOMEM;
+    *p = (struct program_run){
+        .launcher = env->config.launcher, .limit = spec->limit, .done = done, .user = user};
+    buf_printf(&name, ERRAND_SECRET "%s", spec->name);
+    int r = name.failed ? -ENOMEM : launch_encode(&l, &order, err);
+    const struct errand_spec s = {.name = name.p, .order = buf_str(&order)};
+    if (r == 0)
+        r = errand_start(env, &s, &ops, p, &p->errand, err);
+    if (r < 0)
+        program_cancel(p);
+    else
+        *ret = p;
+    return r;
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/template/renderer.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "client/template/source.h"
+#include "client/template/spawn.h"
+
+enum { FILE_MAX = 32 << 20, ROUNDS_MAX = 32 };
+
+/* ---- files that templates read ---- */
+
+/* "local/x" as the task's; all else as the host's, where the agent's configuration allows that. */
+static int read_named(struct arena *a, const struct render_job *j, const char *name,
+                      struct buf *out, struct err *err)
+{
+    const char *path = name;
+    int r = task_path(&j->root, a, name, &path);
+    if (r == 0)
+        r = alloc_file_read(&j->dir, j->root.task, path, FILE_MAX, out, err);
+    else
+        err_set(err, r, "path \"%s\" leads out of the task's directory", name);
+    bool elsewhere = r == -ENOENT || r == -ENOTDIR || r == -EXDEV;
+    return j->any_file && elsewhere && *name == '/' ? plain_file_read(name, FILE_MAX, out, err) : r;
+}
+
+static int add_file(struct arena *a, struct render_file *f, const char *key, struct str bytes)
+{
+    struct render_answer *one = arena_new_of(a, struct render_answer);
+    char *copy = arena_strndup(a, nonull(bytes.p), bytes.n);
+    if (!one || !copy)
+        return -ENOMEM;
+    *one = (struct render_answer){key, str_n(copy, bytes.n), true};
+    return objs_add(a, &f->t.answers, one);
+}
+
+/* 1: it is a file's key, and has its answer. */
+static int answer_file(struct arena *a, const struct render_job *j, struct render_file *f,
+                       const char *key, struct err *err)
+{
+    cleanup_buf struct buf b = {0};
+    struct strs words = {0};
+    if (!has_prefix(key, "file "))
+        return 0;
+    int r = template_key_args(a, key, &words);
+    if (r == 0 && words.n != 2)
+        r = -EINVAL;
+    if (r == 0)
+        r = read_named(a, j, words.items[1], &b, err);
+    if (r == 0)
+        r = add_file(a, f, key, buf_str(&b));
+    return r < 0 ? r : 1;
+}
+
+/* ---- one round ---- */
+
+/* Those whose turn it is: neither rendered nor waiting nor broken. */
+static bool is_open(const struct render_file *f)
+{
+    return !f->error && !f->missing.n && !f->marks.output;
+}
+
+/* Half of all templates are plain text. */
+static bool is_plain(const struct render_template *t)
+{
+    const char *left = isempty(t->left) ? "{{" : t->left;
+    return !t->text.n || !memmem(t->text.p, t->text.n, left, strlen(left));
+}
+
+/* Never 0, which is "not known". */
+static uint64_t mark(uint64_t hash)
+{
+    return hash ? hash : 1;
+}
+
+static void finish(struct render_file *f, struct str output)
+{
+    uint64_t inputs = 0;
+    OBJS_FOR (const struct render_answer, x, f->t.answers)
+        inputs += hash_bytes(x->text.p, x->text.n, hash_bytes(x->key, strlen(x->key), 1));
+    f->output = output;
+    f->marks = (struct render_marks){mark(inputs), mark(hash_bytes(output.p, output.n, 1))};
+}
+
+static int ask(struct arena *a, struct render_job *j, struct render_reply **ret, struct err *err)
+{
+    cleanup_buf struct buf in = {0}, out = {0};
+    void *reply = NULL;
+    model_encode(&render_order_schema, &j->order, &in);
+    int r = in.failed ? -ENOMEM : spawn_and_ask(j->program, buf_str(&in), &out, err);
+    struct reader rd = reader_of(out.p, out.n);
+    if (r == 0)
+        r = model_decode(&render_reply_schema, a, &rd, &reply);
+    *ret = reply;
+    if (r == 0 && (*ret)->results.n != j->order.templates.n)
+        r = -EBADMSG;
+    return r < 0 ? err_errno(err, r, "rendering templates") : 0;
+}
+
+/* Its keys of files are answered; it is open for another round if it has no others. */
+static int take_missing(struct arena *a, const struct render_job *j, struct render_file *f,
+                        const struct strs *keys)
+{
+    int r = 0;
+    for (size_t i = 0; i < keys->n && r >= 0; i++) {
+        struct err err = {0};
+        r = answer_file(a, j, f, keys->items[i], &err);
+        if (r == 0)
+            r = strs_add(a, &f->missing, keys->items[i]);
+        if (r < 0 && r != -ENOMEM)
+            return (f->error = arena_strdup(a, *err.text ? err.text : strerror(-r))) ? 0 : -ENOMEM;
+    }
+    return MIN(r, 0);
+}
+
+static int take(struct arena *a, const struct render_job *j, struct render_file *f,
+                const struct render_result *from)
+{
+    if (!isempty(from->error))
+        f->error = from->error;
+    else if (from->missing.n)
+        return take_missing(a, j, f, &from->missing);
+    else
+        finish(f, from->output);
+    return 0;
+}
+
+/* 1: some were open, and perhaps are still. */
+static int render_round(struct arena *a, struct render_job *j, struct err *err)
+{
+    struct render_reply *reply;
+    size_t at = 0;
+    int r = 0;
+    j->order.templates = (struct objs){0};
+    for (size_t i = 0; i < j->n && r == 0; i++)
+        if (is_open(&j->files[i]))
+            r = objs_add(a, &j->order.templates, &j->files[i].t);
+    if (r < 0 || !j->order.templates.n)
+        return r;
+    r = ask(a, j, &reply, err);
+    for (size_t i = 0; i < j->n && r == 0; i++)
+        if (is_open(&j->files[i]))
+            r = take(a, j, &j->files[i], reply->results.items[at++]);
+    return r < 0 ? r : 1;
+}
+
+/* ---- all of it ---- */
+
+static int read_source(struct arena *a, const struct render_job *j, struct render_file *f)
+{
+    cleanup_buf struct buf b = {0};
+    struct err err = {0};
+    int r = read_named(a, j, f->source, &b, &err);
+    const char *copy = r < 0 ? arena_strdup(a, err.text) : arena_strndup(a, nonull(b.p), b.n);
+    if (!copy)
+        return -ENOMEM;
+    if (r < 0)
+        f->error = copy;
+    else
+        f->t.text = str_n(copy, b.n);
+    return 0;
+}
+
+static void put(const struct render_job *j, struct arena *a, struct render_file *f)
+{
+    struct err err = {0};
+    if (f->marks.inputs == f->known.inputs)
+        f->marks.output = f->known.output;
+    if (!f->marks.output || f->marks.output == f->known.output)
+        return;
+    if (alloc_file_write(&j->dir, j->root.task, f->dest, f->output, &f->own, &err) < 0) {
+        f->marks = (struct render_marks){0};
+        f->error = nonull(arena_strdup(a, err.text));
+    }
+}
+
+int render_run(struct arena *a, struct render_job *j, struct err *err)
+{
+    int r = 0, rounds = 0;
+    for (size_t i = 0; i < j->n && r == 0; i++) {
+        struct render_file *f = &j->files[i];
+        if (!isempty(f->source))
+            r = read_source(a, j, f);
+        if (r == 0 && !f->error && is_plain(&f->t))
+            finish(f, f->t.text);
+    }
+    while (r == 0 && (r = render_round(a, j, err)) == 1)
+        r = ++rounds < ROUNDS_MAX ? 0 : err_set(err, -ELOOP, "templates read ever more files");
+    for (size_t i = 0; i < j->n && r == 0; i++)
+        put(j, a, &j->files[i]);
+    return r;
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A task's templates, rendered by a process of their own and written to where they belong.
+ * Blocking: for the thread pool. */
+#pragma once
+#include "client/env/alloc_file.h"
+#include "client/render/render.h"
+#include "client/task/task_path.h"
+
+/* What a template was made of and what came of it, as hashes; 0: not known. */
+struct render_marks {
+    uint64_t inputs, output;
+};
+
+/* One template, as the job has it with its paths replaced. */
+struct render_file {
+    struct render_template t;
+    const char *source; /* task_path(); NULL: the text is there */
+    const char *dest;   /* likewise */
+    struct alloc_file_owner own;
+    struct render_marks known; /* of what is in place: the same is not written again */
+    /* What came of it: one of missing, error, and marks with the output. */
+    struct strs missing; /* keys without an answer */
+    const char *error;
+    struct render_marks marks;
+    struct str output;
+};
+
+struct render_job {
+    const char *program; /* nomad-render */
+    struct alloc_dir dir;
+    struct task_root root;
+    bool any_file;             /* `file` and `source` may read all of the host */
+    struct render_order order; /* without templates */
+    struct render_file *files;
+    size_t n;
+};
+
+/* Keys of files ("file /local/x") are answered here, below the task's directory. A template that
+ * misses nothing is written; one whose inputs are known counts as unchanged, whatever time and
+ * chance make of it. A negative errno with text: nothing came of any. */
+int render_run(struct arena *a, struct render_job *j, struct err *err);

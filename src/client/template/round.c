@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One rendering of what is due: from the job's words and the answers to a renderer and back. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "client/task/attempt.h"
+#include "client/template/env_file.h"
+#include "client/template/parts.h"
+
+/* Has all it needs: the task may be called off meanwhile, the allocation stays until it is done. */
+struct round {
+    struct env_work work;
+    struct task_runner *tr; /* as long as there is an env */
+    struct arena *a;
+    struct render_job job;
+    size_t *which; /* template of each file */
+    round_cb done;
+    int error;
+    struct err err;
+};
+
+static struct round *round_free(struct round *r)
+{
+    alloc_dir_free(&r->job.dir);
+    arena_free(r->a);
+    free(r);
+    return NULL;
+}
+
+/* ---- keys ---- */
+
+static const struct template_asker *who_asks(struct key_user *u)
+{
+    struct task_templates *tt = container_of(u, struct need, user)->of->all;
+    const struct task_runner *tr = tt->tr;
+    tt->who = (struct template_asker){.alloc = tr->home->alloc,
+                                      .task = tr->task,
+                                      .region = tr->home->env->config.region,
+                                      .tokens = &tr->tokens.all,
+                                      .tr = tt->tr};
+    return &tt->who;
+}
+
+static void have_news(struct one_template *o)
+{
+    o->last_news = now_mono();
+    if (!o->first_news)
+        o->first_news = o->last_news;
+    templates_look_soon(o->all, 0);
+}
+
+static void on_news(struct key_user *u)
+{
+    struct one_template *o = container_of(u, struct need, user)->of;
+    nsec_t until = template_key_old_until(u);
+    if (until && (!o->told_until || until < o->told_until))
+        o->told_until = until;
+    have_news(o);
+}
+
+static void need_free(struct need *n)
+{
+    template_key_drop(&n->user);
+    list_del(&n->node);
+    free(n);
+}
+
+void one_template_rest(struct one_template *o)
+{
+    list_for_each_safe (it, &o->needs)
+        need_free(list_item(it, struct need, node));
+}
+
+static struct need *find_need(const struct one_template *o, const char *key)
+{
+    list_for_each (it, &o->needs) {
+        struct need *n = list_item(it, struct need, node);
+        if (streq(template_key_name(&n->user), key))
+            return n;
+    }
+    return NULL;
+}
+
+static int want_key(struct one_template *o, const char *key, struct err *err)
+{
+    struct need *known = find_need(o, key);
+    if (known) {
+        known->waits = true;
+        return 0;
+    }
+    struct need *n = calloc(1, sizeof(*n));
+    if (!n)
+        return -ENOMEM;
+    *n = (struct need){.user = {.who = who_asks, .news = on_news}, .of = o, .waits = true};
+    list_add_tail(&o->needs, &n->node);
+    int r = template_key_use(o->all->tr->home->env->template_keys, key, &n->user, err);
+    if (r < 0)
+        need_free(n);
+    else if (template_key_answer(&n->user).p)
+        have_news(o);
+    return r;
+}
+
+/* ---- what goes into it ---- */
+
+static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
+{
+    struct task_env e;
+    int r = task_home_env(tr->home, tr, a, &e);
+    for (int part = 0; r == 0 && part < 2; part++) {
+        const struct smap *m = part ? &e.node : &e.env;
+        for (size_t i = 0; r == 0 && i < m->n; i++)
+            r = smap_push(a, ret, m->items[i].key, nonull(m->items[i].value));
+    }
+    return r < 0 ? r : map_sort(a, ret);
+}
+
+static int fill_answers(const struct one_template *o, struct arena *a, struct objs *ret)
+{
+    list_for_each (it, &o->needs) {
+        const struct need *n = list_item(it, struct need, node);
+        struct str json = template_key_answer(&n->user);
+        struct render_answer *x = json.p ? arena_new_of(a, struct render_answer) : NULL;
+        if (!json.p)
+            continue;
+        if (!x)
+            return -ENOMEM;
+        x->key = arena_strdup(a, template_key_name(&n->user));
+        x->text = str_n(arena_str(a, json), json.n);
+        if (!x->key || !x->text.p || objs_add(a, ret, x) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static int find_path(const struct round *r, const struct task_env *host, const char *raw,
+                     const char **ret, struct err *err)
+{
+    const char *path = task_env_replace(host, r->a, raw);
+    int e = path ? task_path(&r->job.root, r->a, path, ret) : -ENOMEM;
+    return e == -EXDEV ? err_set(err, e, "template path \"%s\" escapes the alloc directory", path)
+                       : e;
+}
+
+static int fill_file(const struct one_template *o, struct round *r, const struct task_env *host,
+                     struct render_file *f, struct err *err)
+{
+    const struct template *t = one_template_job(o);
+    unsigned perms = isempty(t->perms) ? 0644 : (unsigned)strtoul(t->perms, NULL, 8);
+    *f = (struct render_file){.t = {.text = str_of(arena_strdup(r->a, nonull(t->data))),
+                                    .left = arena_strdup(r->a, t->left_delim),
+                                    .right = arena_strdup(r->a, t->right_delim),
+                                    .strict = t->error_missing_key},
+                              .own = {t->uid >= 0 ? (uid_t)t->uid : geteuid(),
+                                      t->gid >= 0 ? (gid_t)t->gid : getegid(), perms & 07777},
+                              .known = o->marks};
+    int e = fill_answers(o, r->a, &f->t.answers);
+    if (e == 0 && !isempty(t->source)) /* read when it is rendered: as it is written there */
+        f->source = task_env_replace(host, r->a, t->source);
+    return e < 0 ? e : find_path(r, host, t->dest, &f->dest, err);
+}
+
+static int fill(struct task_templates *tt, struct round *r, struct err *err)
+{
+    struct task_runner *tr = tt->tr;
+    const struct client_config *cf = &tr->home->env->config;
+    struct task_env host;
+    r->job.program = cf->renderer;
+    r->job.any_file = cf->templates.any_file;
+    r->job.order = (struct render_order){.now = now_wall(), .denied = cf->templates.denied};
+    r->job.files = arena_array(r->a, struct render_file, tt->n);
+    r->which = arena_array(r->a, size_t, tt->n);
+    int e = r->job.files && r->which ? task_runner_host_env(tr, r->a, &host) : -ENOMEM;
+    if (e == 0)
+        e = fill_env(tr, r->a, &r->job.order.env);
+    if (e == 0)
+        e = alloc_dir_of(cf->alloc_dir, cf->run_dir, &tr->home->id, &r->job.dir);
+    r->job.root = task_runner_root(tr);
+    r->job.root.alloc = r->job.dir.path;
+    r->job.root.task = arena_strdup(r->a, tr->task->name);
+    for (size_t i = 0; i < tt->n && e == 0; i++) {
+        struct one_template *o = &tt->items[i];
+        if (!o->due)
+            continue;
+        r->which[r->job.n] = i;
+        e = fill_file(o, r, &host, &r->job.files[r->job.n++], err);
+        o->first_news = o->last_news = 0;
+    }
+    return e;
+}
+
+/* ---- what comes out ---- */
+
+static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
+{
+    struct arena *a = arena_new(f->output.n);
+    struct smap m = {0};
+    int r = a ? env_file_parse(a, f->output, &m, err) : -ENOMEM;
+    if (r < 0) {
+        arena_free(a);
+        return err_wrap(err, r, "error parsing env template \"%s\"", one_template_job(o)->dest);
+    }
+    arena_free(o->arena);
+    o->arena = a;
+    o->env = m;
+    return 0;
+}
+
+static void take_file(struct one_template *o, const struct render_file *f)
+{
+    struct err err = {0};
+    int r = 0;
+    list_for_each (it, &o->needs)
+        list_item(it, struct need, node)->waits = false;
+    if (f->error)
+        r = err_set(&err, -EINVAL, "%s", f->error);
+    for (size_t i = 0; r == 0 && i < f->missing.n; i++)
+        r = want_key(o, f->missing.items[i], &err);
+    if (r == 0 && f->marks.output && one_template_job(o)->envvars)
+        r = take_env(o, f, &err);
+    free(o->error);
+    o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;
+    if (r == 0 && f->marks.output)
+        o->marks = f->marks;
+    if (r == 0 && f->marks.output && one_template_job(o)->once)
+        one_template_rest(o);
+}
+
+static void on_rendered(struct env_work *w, struct client_env *env)
+{
+    struct round *r = container_of(w, struct round, work);
+    struct task_runner *tr = env ? r->tr : NULL;
+    struct task_templates *tt = tr ? tr->templates : NULL;
+    if (tr) {
+        tr->home->placements--;
+        tr->home->ops->placed(tr->home);
+    }
+    if (tt && tt->round == r) { /* else called off, and perhaps begun anew */
+        tt->round = NULL;
+        for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
+            take_file(&tt->items[r->which[i]], &r->job.files[i]);
+        r->done(tt, r->error, r->err.text);
+    }
+    round_free(r);
+}
+
+static void run(struct env_work *w)
+{
+    struct round *r = container_of(w, struct round, work);
+    r->error = render_run(r->a, &r->job, &r->err);
+}
+
+int templates_render(struct task_templates *tt, round_cb done, struct err *err)
+{
+    struct round *r = calloc(1, sizeof(*r));
+    if (!r)
+        return -ENOMEM;
+    *r = (struct round){.work = {.run = run, .done = on_rendered}, .tr = tt->tr, .done = done};
+    r->a = arena_new(0);
+    int e = r->a ? fill(tt, r, err) : -ENOMEM;
+    if (e < 0) {
+        round_free(r);
+        return e;
+    }
+    tt->round = r;
+    tt->tr->home->placements++;
+    env_work_queue(tt->tr->home->env, &r->work);
+    return 0;
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Secrets of providers that are programs, for the `secret` blocks of a task: each is fetched once.
+ * The key is "provider NAME secret BLOCK"; no template can ask for one. */
+#include <errno.h>
+
+#include "client/task/task_runner.h"
+#include "client/template/plugin.h"
+#include "client/template/program.h"
+#include "client/template/source.h"
+#include "model/provider.h"
+
+#define RETRY_MS 1000
+#define RETRY_MAX_SHIFT 6
+
+struct plugin_watch {
+    struct template_watch *of;
+    struct program_run *run; /* under way */
+    struct client_timer *timer;
+    unsigned failures;
+};
+
+static void ask(void *user);
+
+static void try_again(struct plugin_watch *p, const char *why)
+{
+    env_timer_start(p->timer, ask,
+                    (uint64_t)RETRY_MS << MIN(p->failures, (unsigned)RETRY_MAX_SHIFT));
+    p->failures++;
+    template_watch_trouble(p->of, why);
+}
+
+static void on_answer(void *user, int r, struct str out, const struct err *why)
+{
+    struct plugin_watch *p = user;
+    cleanup_buf struct buf b = {0};
+    struct err err = *why;
+    p->run = NULL;
+    if (r == 0)
+        r = plugin_read_secret(out, &b, &err);
+    if (r < 0)
+        try_again(p, r == -ENOMEM ? "out of memory" : err.text);
+    else
+        template_watch_answer(p->of, buf_str(&b)); /* which may end this */
+    if (b.p)
+        explicit_bzero(b.p, b.n);
+}
+
+/* ---- asking ---- */
+
+static const struct secret_source *find_block(const struct template_watch *w)
+{
+    const char *name = strrchr(w->key, ' ') + 1;
+    OBJS_FOR (const struct secret_source, s, template_watch_asker(w)->task->secrets)
+        if (streq(s->name, name))
+            return s;
+    return NULL;
+}
+
+/* The job's own, and what tells the program for whom it answers. */
+static int fill_env(struct arena *a, const struct template_asker *who, const struct smap *own,
+                    struct strs *ret)
+{
+    struct task_env e = {0};
+    int r = who->tr ? task_runner_host_env(who->tr, a, &e) : 0;
+    for (size_t i = 0; r == 0 && i < own->n; i++) {
+        const struct skv *v = &own->items[i];
+        const char *value = who->tr ? task_env_replace(&e, a, nonull(v->value)) : nonull(v->value);
+        if (streq(v->key, "NOMAD_JOB_ID") || streq(v->key, "NOMAD_NAMESPACE"))
+            continue;
+        const char *line = value ? arena_printf(a, "%s=%s", v->key, value) : NULL;
+        r = line ? strs_add(a, ret, line) : -ENOMEM;
+    }
+    const char *const facts[] = {"CPI_OPERATION=fetch",
+                                 arena_printf(a, "NOMAD_JOB_ID=%s", nonull(who->alloc->job_id)),
+                                 arena_printf(a, "NOMAD_NAMESPACE=%s", nonull(who->alloc->ns))};
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(facts); i++)
+        r = facts[i] ? strs_add(a, ret, facts[i]) : -ENOMEM;
+    return r < 0 ? r : strs_add(a, ret, NULL);
+}
+
+static int start(struct plugin_watch *p, const struct secret_source *s, struct err *err)
+{
+    struct client_env *env = p->of->place->env;
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *const args[] = {s->provider, "fetch", s->path, NULL};
+    struct program program = {.name = s->provider, .args = args, .limit = PLUGIN_LIMIT};
+    struct strs vars = {0};
+    int r = a ? plugin_find(a, env->config.common_plugin_dir, s->provider, &program.file, err)
+              : -ENOMEM;
+    if (r == 0)
+        r = fill_env(a, template_watch_asker(p->of), &s->env, &vars);
+    program.env = vars.items;
+    return r < 0 ? r : program_start(env, &program, on_answer, p, &p->run, err);
+}
+
+static void ask(void *user)
+{
+    struct plugin_watch *p = user;
+    const struct secret_source *s = find_block(p->of);
+    struct err err = {0};
+    int r = s ? start(p, s, &err) : -ENOENT;
+    if (r < 0)
+        try_again(p, *err.text ? err.text : strerror(-r));
+}
+
+/* ---- life ---- */
+
+static void scope(const struct template_asker *who, const char *key unused_arg, struct buf *b)
+{
+    buf_printf(b, "%s %s", UUID_Z(&who->alloc->id), who->task->name);
+}
+
+static void end(struct template_watch *w)
+{
+    struct plugin_watch *p = w->own;
+    program_cancel(p->run);
+    env_timer_free(p->timer);
+    free(p);
+}
+
+static int begin(struct template_watch *w, struct err *err)
+{
+    const struct secret_source *s = find_block(w);
+    for (size_t i = 0; s && i < s->env.n; i++)
+        if (!provider_takes_variable(s->env.items[i].key))
+            return err_set(err, -EINVAL, "a job may not set the variable %s of its provider",
+                           s->env.items[i].key);
+    struct plugin_watch *p = calloc(1, sizeof(*p));
+    if (!p)
+        return -ENOMEM;
+    *p = (struct plugin_watch){.of = w, .timer = env_timer_new(w->place->env, p)};
+    if (!p->timer) {
+        free(p);
+        return -ENOMEM;
+    }
+    w->own = p;
+    env_timer_start(p->timer, ask, 0);
+    return 0;
+}
+
+static const char *const functions[] = {"provider", NULL};
+const struct template_source template_source_plugin = {functions, scope, begin, end};

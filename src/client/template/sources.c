@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/template/source.h"
+
+const struct template_source *const template_sources[] = {
+    &template_source_nomad,
+    &template_source_consul,
+    &template_source_vault,
+    &template_source_plugin,
+    NULL,
+};

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/watch/watch.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/hash.h"
+
+#define POLL_MAX_TIME (5 * NSEC_MIN)
+#define PAUSE_MS 200 /* changes in quick succession are one */
+#define RETRY_MS 500
+#define RETRY_MAX_SHIFT 5
+
+struct watches {
+    const struct client_env *env;
+    const struct client_calls *calls;
+    struct client *c;
+    struct map by_key;
+};
+
+struct watch {
+    struct watches *all;
+    struct arena *texts;
+    struct watch_key key; /* of its texts, as */
+    const char *id;       /* NULL: not listed */
+    struct list watchers;
+    struct rpc_call *call; /* under way */
+    struct client_timer *timer;
+    struct arena *arena; /* owns answer */
+    void *answer;
+    uint64_t index, version; /* version: of what watchers have seen */
+    unsigned failures;
+    bool telling;
+    char trouble[ERR_TEXT_MAX];
+};
+
+static void ask(void *user);
+
+static void watch_free(struct watch *w)
+{
+    if (w->call)
+        w->all->calls->drop(w->call);
+    if (w->id)
+        map_del(&w->all->by_key, str_of(w->id));
+    env_timer_free(w->timer);
+    arena_free(w->arena);
+    arena_free(w->texts);
+    free(w);
+}
+
+/* ---- news ---- */
+
+static struct watcher *find_untold(const struct watch *w)
+{
+    list_for_each (it, &w->watchers) {
+        struct watcher *one = list_item(it, struct watcher, node);
+        if (one->seen != w->version)
+            return one;
+    }
+    return NULL;
+}
+
+/* Whoever is told may end any watcher. */
+static void tell(struct watch *w)
+{
+    w->telling = true;
+    for (struct watcher *one; (one = find_untold(w));) {
+        one->seen = w->version;
+        one->news(one);
+    }
+    w->telling = false;
+}
+
+static void set_trouble(struct watch *w, const char *text)
+{
+    if (streq(w->trouble, text))
+        return;
+    snprintf(w->trouble, sizeof(w->trouble), "%s", text);
+    list_for_each (it, &w->watchers) {
+        struct watcher *one = list_item(it, struct watcher, node);
+        if (one->trouble)
+            one->trouble(one);
+    }
+}
+
+/* Only what is asked for counts, not when it was said. False: it is as before. */
+static bool take(struct watch *w, struct rpc_call *call)
+{
+    const struct schema *s = call->method->reply;
+    struct rpc_meta *meta = rpc_meta_of(call), kept = *meta;
+    if (w->answer)
+        *meta = *(struct rpc_meta *)w->answer;
+    bool same = w->answer && model_equal(s, w->answer, call->reply, true);
+    *meta = kept;
+    if (same)
+        return false;
+    struct arena *a = arena_new(0);
+    void *copy = a ? model_copy(s, a, call->reply) : NULL; /* the reply may pin a state */
+    if (!copy) {
+        arena_free(a);
+        w->index = 0; /* again */
+        return false;
+    }
+    arena_free(w->arena);
+    w->arena = a;
+    w->answer = copy;
+    w->version++;
+    return true;
+}
+
+static uint64_t retry_ms(struct watch *w)
+{
+    struct uuid dice;
+    uint64_t ms = (uint64_t)RETRY_MS << MIN(w->failures, (unsigned)RETRY_MAX_SHIFT);
+    w->failures++;
+    uuid_random(&dice);
+    return ms / 2 + ms * dice.b[0] / 256;
+}
+
+static void on_answer(struct client *c, struct rpc_call *call, void *user)
+{
+    struct watch *w = user;
+    w->call = NULL;
+    if (call->code) {
+        set_trouble(w, call->err.text);
+        env_timer_start(w->timer, ask, retry_ms(w));
+        return;
+    }
+    uint64_t index = rpc_meta_of(call)->index;
+    w->failures = 0;
+    set_trouble(w, "");
+    w->index = index < w->index ? 0 : MAX(index, (uint64_t)1); /* 0: another state than before */
+    if (take(w, call))
+        tell(w);
+    if (list_empty(&w->watchers))
+        watch_free(w);
+    else
+        env_timer_start(w->timer, ask, PAUSE_MS);
+}
+
+static bool set_text(struct rpc_call *call, const char *name, const char *value)
+{
+    const struct field *f = schema_field(call->method->args, str_of(name));
+    if (f)
+        *(const char **)field_ptr(f, call->args) = arena_strdup(call->arena, value);
+    return f;
+}
+
+/* Of whoever has one: they have the same rights. */
+static const char *find_token(const struct watch *w)
+{
+    const char *token = NULL;
+    for (struct list *it = w->watchers.next; !token && it != &w->watchers; it = it->next) {
+        struct watcher *one = list_item(it, struct watcher, node);
+        token = one->token ? one->token(one) : NULL;
+    }
+    return token;
+}
+
+static bool fill(const struct watch *w, struct rpc_call *call)
+{
+    struct rpc_common *c = rpc_common_of(call);
+    const char *token = isempty(w->key.as) ? NULL : find_token(w);
+    if (token)
+        c->auth_token = arena_strdup(call->arena, token);
+    if (!isempty(w->key.region))
+        c->region = arena_strdup(call->arena, w->key.region);
+    c->ns = arena_strdup(call->arena, w->key.ns);
+    c->min_query_index = w->index;
+    c->max_query_time = POLL_MAX_TIME;
+    c->allow_stale = true;
+    return set_text(call, w->key.field, w->key.name) &&
+           (isempty(w->key.choose) || set_text(call, "Choose", w->key.choose));
+}
+
+static void ask(void *user)
+{
+    struct watch *w = user;
+    const struct watches *all = w->all;
+    struct rpc_call *call = all->calls->begin(all->c, w->key.method);
+    if (call && fill(w, call)) {
+        if (all->calls->send(all->c, call, on_answer, w)) {
+            w->call = call;
+            return;
+        }
+        call = NULL;
+    }
+    rpc_call_free(call);
+    env_timer_start(w->timer, ask, retry_ms(w));
+}
+
+/* ---- watchers ---- */
+
+static struct watch *watch_new(struct watches *all, const struct watch_key *key, const char *id)
+{
+    struct watch *w = calloc(1, sizeof(*w));
+    if (!w)
+        return NULL;
+    w->all = all;
+    w->key = *key;
+    w->texts = arena_new(0);
+    w->timer = env_timer_new(all->env, w);
+    list_init(&w->watchers);
+    const char **texts[] = {&w->key.ns,     &w->key.name, &w->key.region,
+                            &w->key.choose, &w->key.as,   &id};
+    bool fine = w->texts && w->timer;
+    for (size_t i = 0; fine && i < ARRAY_LEN(texts); i++)
+        fine = (*texts[i] = arena_strdup(w->texts, nonull(*texts[i])));
+    if (fine && map_put(&all->by_key, str_of(id), w, NULL) == 0) {
+        w->id = id;
+        env_timer_start(w->timer, ask, 0);
+        return w;
+    }
+    watch_free(w);
+    return NULL;
+}
+
+int watch_begin(struct watches *all, const struct watch_key *key, struct watcher *w)
+{
+    cleanup_buf struct buf id = {0};
+    buf_printf(&id, "%s\n%s\n%s\n%s\n%s\n%s", key->method, nonull(key->ns), key->name,
+               nonull(key->region), nonull(key->choose), nonull(key->as));
+    struct watch *found = id.failed ? NULL : map_get(&all->by_key, buf_str(&id));
+    if (!found)
+        found = id.failed ? NULL : watch_new(all, key, id.p);
+    if (!found)
+        return -ENOMEM;
+    w->watch = found;
+    w->seen = found->version;
+    list_add_tail(&found->watchers, &w->node);
+    return 0;
+}
+
+void watch_end(struct watcher *w)
+{
+    struct watch *of = take_ptr(w->watch);
+    if (!of)
+        return;
+    list_del(&w->node);
+    if (list_empty(&of->watchers) && !of->telling)
+        watch_free(of);
+}
+
+const void *watch_answer(const struct watcher *w)
+{
+    return w->watch ? w->watch->answer : NULL;
+}
+
+const char *watch_trouble(const struct watcher *w)
+{
+    return w->watch ? w->watch->trouble : "";
+}
+
+struct watches *watches_new(const struct client_env *env, const struct client_calls *calls,
+                            struct client *c)
+{
+    struct watches *all = calloc(1, sizeof(*all));
+    if (all)
+        *all = (struct watches){.env = env, .calls = calls, .c = c};
+    return all;
+}
+
+struct watches *watches_free(struct watches *all)
+{
+    if (all)
+        map_free(&all->by_key);
+    free(all);
+    return NULL;
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "jobspec/follow.h"
+
+#include <errno.h>
+
+struct look {
+    struct arena *a;
+    const struct follow_values *v;
+    struct smap known;   /* what the job follows already */
+    struct smap follows; /* and what it does from now on */
+    struct strs *errors;
+    const char *task;
+    bool stored;    /* and only news counts */
+    uint64_t since; /* of a stored job */
+    bool changed;
+};
+
+static struct str trimmed(struct str s)
+{
+    while (s.n && s.p[0] == ' ') {
+        s.p++;
+        s.n--;
+    }
+    while (s.n && s.p[s.n - 1] == ' ')
+        s.n--;
+    return s;
+}
+
+/* "a {{ b }} c": *ret_path is "b". False: there is none, and all of it is *ret_before. */
+static bool next_part(struct str *text, struct str *ret_before, struct str *ret_path)
+{
+    const char *open = memmem(text->p, text->n, "{{", 2), *end = text->p + text->n;
+    const char *close = open ? memmem(open, (size_t)(end - open), "}}", 2) : NULL;
+    *ret_before = close ? str_n(text->p, (size_t)(open - text->p)) : *text;
+    *ret_path = close ? trimmed(str_n(open + 2, (size_t)(close - open - 2))) : str_n("", 0);
+    *text = close ? str_n(close + 2, (size_t)(end - close - 2)) : str_n(end, 0);
+    return close;
+}
+
+/* Could the text be what was written, with some values in it? */
+static bool comes_of(const char *written, const char *text)
+{
+    struct str left = str_of(written), before, path;
+    const char *p = text;
+    bool first = true, more = true;
+    while (more) {
+        more = next_part(&left, &before, &path);
+        const char *at = first  ? p
+                         : more ? memmem(p, strlen(p), before.p, before.n)
+                                : p + strlen(p) - MIN(before.n, strlen(p));
+        if (!at || strncmp(at, before.p, before.n) != 0 || (!more && at[before.n]))
+            return false;
+        p = at + before.n;
+        first = false;
+    }
+    return true;
+}
+
+static int missing(const struct look *l, const char *place, const char *path, const char *why)
+{
+    const char *text = why ? arena_printf(l->a, "task \"%s\": %s: %s", l->task, place, why)
+                           : arena_printf(l->a, "task \"%s\": %s: there is no variable \"%s\"",
+                                          l->task, place, path);
+    return text ? strs_add(l->a, l->errors, text) : -ENOMEM;
+}
+
+/* *ret: with values; NULL: one of them is missing, or none is news. -ENOMEM. */
+static int fill(const struct look *l, const char *place, const char *written, const char **ret)
+{
+    cleanup_buf struct buf b = {0};
+    struct str left = str_of(written), before, path;
+    bool whole = true, news = !l->stored;
+    while (next_part(&left, &before, &path)) {
+        const char *name = arena_str(l->a, path), *why = NULL;
+        uint64_t index = 0;
+        const char *value = name ? l->v->find(l->v->ctx, l->a, name, &index, &why) : NULL;
+        if (!name || (!value && !l->stored && missing(l, place, name, why) < 0))
+            return -ENOMEM;
+        buf_add_str(&b, before);
+        buf_addz(&b, nonull(value));
+        news |= index > l->since;
+        whole &= value != NULL;
+    }
+    buf_add_str(&b, before);
+    if (whole && news && !b.failed)
+        *ret = arena_strndup(l->a, nonull(b.p), b.n);
+    return b.failed || (whole && news && !*ret) ? -ENOMEM : 0;
+}
+
+/* *text is the job's: of an image or an artifact. */
+static int look_at(struct look *l, const char *place, const char **text)
+{
+    const char *key = arena_printf(l->a, "%s %s", l->task, place), *value = NULL;
+    const char *known = key ? smap_get(&l->known, key) : NULL;
+    bool fresh = text_awaits_value(*text);
+    if (!key)
+        return -ENOMEM;
+    if (!fresh && (!known || !comes_of(known, *text)))
+        return 0;
+    const char *written = fresh ? *text : known;
+    /* A job that goes back to an older version keeps that until the next change. */
+    int r = fresh || l->stored ? fill(l, place, written, &value) : 0;
+    if (r == 0 && value && !streq(value, *text)) {
+        *text = value;
+        l->changed = true;
+    }
+    return r < 0 ? r : smap_set(l->a, &l->follows, key, written);
+}
+
+static int look_at_image(struct look *l, struct task *t)
+{
+    const struct val *image = val_get(t->config, str_of("image"));
+    if (!streq(t->driver, "docker") || !image || image->type != VAL_STR)
+        return 0;
+    const char *text = image->s.p;
+    int r = look_at(l, "image", &text);
+    if (r < 0 || text == image->s.p)
+        return r;
+    struct val_entry *all =
+        arena_memdup(l->a, t->config.map.entries, t->config.map.n * sizeof(*all));
+    if (!all)
+        return -ENOMEM;
+    all[(const struct val_entry *)((const char *)image - offsetof(struct val_entry, value)) -
+        t->config.map.entries]
+        .value = val_str(str_of(text));
+    t->config.map.entries = all;
+    return 0;
+}
+
+static int look_at_task(struct look *l, const struct task_group *g, struct task *t)
+{
+    size_t n = 0;
+    l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
+    int r = l->task ? look_at_image(l, t) : -ENOMEM;
+    OBJS_FOR (struct artifact, x, t->artifacts) {
+        const char *place = r == 0 ? arena_printf(l->a, "artifact %zu", ++n) : NULL;
+        r = place && x->source ? look_at(l, place, &x->source) : r < 0 ? r : place ? 0 : -ENOMEM;
+    }
+    return r;
+}
+
+static int look_at_all(struct look *l, struct job *j)
+{
+    int r = 0;
+    l->known = j->follows;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        OBJS_FOR (struct task, t, g->tasks)
+            r = r < 0 ? r : look_at_task(l, g, t);
+    j->follows = l->follows;
+    j->follows_index = l->follows.n ? l->v->index : 0;
+    return r;
+}
+
+int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,
+                  struct strs *errors)
+{
+    struct look l = {.a = a, .v = v, .errors = errors};
+    return look_at_all(&l, j);
+}
+
+int follow_look(struct arena *a, const struct job *j, const struct follow_values *v,
+                struct job **ret)
+{
+    struct look l = {.a = a, .v = v, .stored = true, .since = j->follows_index};
+    struct job *copy = model_copy(&job_schema, a, j);
+    int r = copy ? look_at_all(&l, copy) : -ENOMEM;
+    *ret = r == 0 && l.changed ? copy : NULL;
+    return r;
+}

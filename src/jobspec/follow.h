@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Versions that come from a variable: `{{ path }}` in docker's `image` and in the `source` of an
+ * artifact. The job has the texts with their values, so nobody else needs to know of this, and
+ * remembers in `follows` how they were written. Elsewhere {{…}} is the text that it is. Pure. */
+#pragma once
+#include "model/job.h"
+
+struct follow_values {
+    /* What stands at that path, in `a`; NULL: nothing, and *ret_why may say why. *ret_index: when
+     * it was changed last. */
+    const char *(*find)(void *ctx, struct arena *a, const char *path, uint64_t *ret_index,
+                        const char **ret_why);
+    void *ctx;
+    uint64_t index; /* of the state that they are from */
+};
+
+/* Of a job that comes from a user, or is made from a stored one: puts values in, and keeps what it
+ * follows already as long as the text is one that could have come of it. What there is no value
+ * for goes to `errors`. -ENOMEM. */
+int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,
+                  struct strs *errors);
+/* A copy of a stored job with what has changed since; NULL in *ret: nothing has. A value that has
+ * gone stays as it was. -ENOMEM. */
+int follow_look(struct arena *a, const struct job *j, const struct follow_values *v,
+                struct job **ret);

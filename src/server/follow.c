@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Jobs with a version that comes from a variable (jobspec/follow.h): the value when they are
+ * registered, and a new version of the job when it changes. */
+#include <errno.h>
+
+#include "jobspec/follow.h"
+#include "rpc/gate.h"
+#include "server/keyring.h"
+#include "server/server_parts.h"
+
+struct value_reader {
+    struct server *s;
+    const struct snap *snap;
+    struct rpc_call *call; /* who has to be allowed to read it; NULL: it is stored already */
+    const char *ns;
+};
+
+/* The variable of that path; or the one above, with *ret_item. */
+static const struct variable *find(const struct value_reader *r, struct arena *a, const char *path,
+                                   const char **ret_item)
+{
+    const struct variable *v = state_get_variable(r->snap, r->ns, path);
+    const char *slash = strrchr(path, '/');
+    const char *above = !v && slash ? arena_strndup(a, path, (size_t)(slash - path)) : NULL;
+    *ret_item = above ? slash + 1 : NULL;
+    return above ? state_get_variable(r->snap, r->ns, above) : v;
+}
+
+static const char *value_of(void *ctx, struct arena *a, const char *path, uint64_t *ret_index,
+                            const char **ret_why)
+{
+    const struct value_reader *r = ctx;
+    const char *item, *value;
+    const struct variable *stored = find(r, a, path, &item);
+    struct err err;
+    if (!stored)
+        return NULL;
+    *ret_index = stored->modify_index;
+    if (r->call && !caller_may(r->call, CAP_READ_VARIABLE, stored->ns, stored->path)) {
+        *ret_why = arena_printf(a, "variable \"%s\": permission denied: it needs %s", path,
+                                cap_name(CAP_READ_VARIABLE));
+        return NULL;
+    }
+    struct variable v = *stored;
+    if (keyring_open_variable(r->s->keys, r->snap, a, &v, &err) < 0) {
+        *ret_why = arena_strdup(a, err.text);
+        return NULL;
+    }
+    if (item)
+        return smap_get(&v.items, item);
+    value = v.items.n == 1 ? v.items.items[0].value : smap_get(&v.items, "value");
+    if (!value)
+        *ret_why =
+            arena_printf(a, "variable \"%s\" has several items, and none is \"value\"", path);
+    return value;
+}
+
+int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
+                          struct strs *errors)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct value_reader r = {s, snap, call, isempty(j->ns) ? "default" : j->ns};
+    const struct follow_values v = {value_of, &r, state_index(snap)};
+    return follow_settle(call->arena, j, &v, errors);
+}
+
+/* --- the leader's part --- */
+
+/* A value can make a text that no node takes: then the job stays as it is. */
+static bool is_sound(const struct server *s, struct arena *a, const struct job *j)
+{
+    struct strs errors = {0}, warnings = {0};
+    if (s->o.check_job && s->o.check_job(a, j, &errors, &warnings) < 0)
+        return false;
+    if (errors.n)
+        log_warn("server", "job %s of namespace %s does not follow its variables: %s", j->id, j->ns,
+                 errors.items[0]);
+    return errors.n == 0;
+}
+
+static int propose(struct server *s, struct arena *a, const struct snap *snap, struct job *j,
+                   uint64_t seed[2], struct duty_result *ret)
+{
+    const struct job_submission *source = state_get_job_submission(snap, j->ns, j->id, j->version);
+    struct command *c = command_new(a, CMD_JOB_REGISTER);
+    struct evaluation *e = duty_eval(a, seed, j, TRIGGER_JOB_REGISTER);
+    if (!c || !e || objs_add(a, &c->evals, e) < 0)
+        return -ENOMEM;
+    c->job_register.job_modify_index = j->job_modify_index;
+    c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->job_register.submission = source ? model_copy(&job_submission_schema, a, source) : NULL;
+    c->job_register.job = j;
+    j->stable = false;
+    log_info("server", "job %s of namespace %s follows a changed variable", j->id, j->ns);
+    return objs_add(a, &ret->commands, c);
+}
+
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
+                  struct duty_result *ret)
+{
+    struct server *s = ctx;
+    struct state_iter it;
+    const struct job *j;
+    int r = 0;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    while (r == 0 && (j = state_next(&it))) {
+        if (!j->follows.n || j->stop || !isempty(j->parent_id))
+            continue;
+        ret->busy = true;
+        struct value_reader reader = {s, snap, NULL, j->ns};
+        const struct follow_values v = {value_of, &reader, snap_index(snap)};
+        struct job *fresh;
+        r = follow_look(a, j, &v, &fresh);
+        if (r == 0 && fresh && is_sound(s, a, fresh)) {
+            fresh->submit_time = now;
+            r = propose(s, a, snap, fresh, seed, ret);
+        }
+    }
+    return r;
+}
+
+/* Variables matter once some job follows one. */
+static bool cares(const struct store_change *c, bool busy)
+{
+    const struct job *j = c->table == TABLE_JOBS ? state_data(c->now) : NULL;
+    return (busy && c->table == TABLE_VARIABLES) || (j && j->follows.n);
+}
+
+const struct duty_rules follow_rules = {cares, decide};

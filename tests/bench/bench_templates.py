@@ -1,0 +1,57 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Five typical templates, rendered by our engine and by consul-template's own library in turn.
+
+  tests/bench/bench_templates.py [--times N] [--rounds N]
+
+Needs Go for the library; without it there is only our figure. A figure never fails the run.
+"""
+
+import argparse
+import os
+import shutil
+import statistics
+import subprocess
+import tempfile
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+TABLE = f"{ROOT}/tests/bench/templates.jsonl"
+OURS = f"{ROOT}/build-bench/tests/bench/render-templates"
+
+
+def nanoseconds(argv: list[str]) -> int:
+    """Of one rendering."""
+    return int(subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=True).stdout)
+
+
+def measure(times: int, rounds: int, work: str) -> None:
+    """Rounds alternate, so that other load meets both."""
+    library = f"{work}/library"
+    if shutil.which("go"):
+        facts = f"{ROOT}/tests/unit/template/facts"
+        subprocess.run(["go", "build", "-o", library, "."], cwd=facts, check=True)
+    ours, theirs = [], []
+    for _ in range(rounds):
+        ours.append(nanoseconds([OURS, TABLE, str(times)]))
+        if os.path.exists(library):
+            theirs.append(nanoseconds([library, "-time", TABLE, str(times)]))
+    print(f"{times} renderings of five templates, medians of {rounds} rounds")
+    print(f"  ours                        {statistics.median(ours) / 1000:8.1f} us each")
+    if theirs:
+        ratio = statistics.median(t / o for t, o in zip(theirs, ours))
+        print(f"  consul-template's library   {statistics.median(theirs) / 1000:8.1f} us each")
+        print(f"  ratio                       {ratio:8.1f}  goal 5")
+
+
+def main() -> None:
+    """The command line."""
+    parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
+    parser.add_argument("--times", type=int, default=10000)
+    parser.add_argument("--rounds", type=int, default=5)
+    args = parser.parse_args()
+    with tempfile.TemporaryDirectory() as work:
+        measure(args.times, args.rounds, work)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Where values of templates come from, with access control here and in Consul (consul_agent.py)."""
+
+import time
+
+import pytest
+from cluster import Agent, wait_until
+from conftest import need_binary
+from jobs import CONFIG, alloc_path, job, purge, ready, restart_hard
+from test_consul import start_consul
+
+CLOSED = """
+acl {
+  enabled = true
+}
+
+consul {
+  token       = "root"
+  follow_keys = "deployments/"
+
+  task_identity {
+    aud = ["consul.io"]
+    ttl = "1h"
+  }
+}
+"""
+TEMPLATE = """
+template {
+  destination = "local/%s"
+  change_mode = "noop"
+  data        = <<END
+%s
+END
+}
+"""
+ROOT = {"X-Consul-Token": "root"}
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    start_consul(host, "127.0.0.1:8500", "--token", "root")
+    agent = Agent(host, args=[], config=CONFIG + CLOSED).start()
+    agent.wait_leader()
+    agent.token = agent.put("/v1/acl/bootstrap")["SecretID"]
+    return ready(agent)
+
+
+def template(name, text):
+    return TEMPLATE % (name, text)
+
+
+def put_key(host, key, value):
+    """Consul may have just been started."""
+
+    def put():
+        return host.http("PUT", f"/v1/kv/{key}", value, port=8500, headers=ROOT)[0] == 200
+
+    wait_until(put, what="a key in Consul")
+
+
+def put_variable(agent, path, **items):
+    """A new region has no key for them in its first moments."""
+    body = {"Path": path, "Items": items}
+    wait_until(lambda: agent.http("PUT", f"/v1/var/{path}", body)[0] == 200, what="a variable")
+
+
+def wait_text(agent, alloc, name, text):
+    """How long it takes until the file says so."""
+    begin = time.monotonic()
+    path = alloc_path(agent, alloc, f"t/local/{name}")
+    wait_until(lambda: agent.host.read(path).strip() == text, what=f"{name} with {text}")
+    return time.monotonic() - begin
+
+
+def test_variables_and_services_are_read_with_the_rights_of_the_task(agent):
+    own, other = "nomad/jobs/reads", "nomad/jobs/other"
+    put_variable(agent, other, user="hidden")
+    texts = {
+        "own": '{{ with nomadVar "%s" }}{{ .user }}{{ end }}' % own,
+        "list": "{{ range nomadVarList }}{{ .Path }} {{ end }}",
+        "services": '{{ range nomadService "reads" }}{{ .Name }}:{{ .Port }}{{ end }}',
+    }
+    service = 'service {\n name = "reads"\n port = "8123"\n provider = "nomad"\n}'
+    blocks = "".join(template(name, text) for name, text in texts.items())
+    agent.run_job(job("reads", in_task=blocks, in_group=service))
+
+    def says():
+        (alloc,) = agent.allocs("reads")
+        events = (alloc["TaskStates"] or {}).get("t", {}).get("Events") or []
+        return f"waiting for nomadVar {own}" in " ".join(e["DisplayMessage"] for e in events)
+
+    wait_until(says, what="the task to say what it waits for")
+    put_variable(agent, own, user="one")
+    (alloc,) = agent.wait_allocs("reads")
+    wait_text(agent, alloc, "own", "one")
+    wait_text(agent, alloc, "list", own)
+    wait_text(agent, alloc, "services", "reads:8123")
+    put_variable(agent, own, user="two")
+    assert wait_text(agent, alloc, "own", "two") < 1
+    purge(agent, "reads")
+
+
+def test_consul_is_asked_with_a_token_of_the_tasks_own(agent):
+    texts = {
+        "key": '{{ key "app/a" }} {{ keyOrDefault "app/none" "preset" }}',
+        "tree": '{{ range tree "app" }}{{ .Key }}={{ .Value }} {{ end }}',
+        "service": '{{ range service "nomad|any" }}{{ .Name }} {{ end }}',
+        "node": '{{ with node }}{{ .Node.Node }}{{ end }} {{ datacenters | join "," }}',
+    }
+    put_key(agent.host, "app/a", "1")
+    blocks = "consul {}" + "".join(template(name, text) for name, text in texts.items())
+    agent.run_job(job("asks", "test $CONSUL_HTTP_TOKEN && exec sleep 100000", in_task=blocks))
+    (alloc,) = agent.wait_allocs("asks")
+    wait_text(agent, alloc, "key", "1 preset")
+    wait_text(agent, alloc, "tree", "a=1")
+    wait_text(agent, alloc, "service", "nomad nomad nomad")
+    wait_text(agent, alloc, "node", "stand-in dc1")
+    token = agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token"))
+    restart_hard(agent)
+    put_key(agent.host, "app/a", "2")
+    assert wait_text(agent, alloc, "key", "2 preset") < 1
+    wait_text(agent, alloc, "tree", "a=2")
+    assert agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token")) == token
+
+    def is_known():
+        headers = {"X-Consul-Token": token}
+        return agent.host.http("GET", "/v1/agent/self", port=8500, headers=headers)[0] == 200
+
+    assert is_known()
+    purge(agent, "asks")
+    wait_until(lambda: not is_known(), what="the token to be gone")
+
+
+def test_the_last_value_stays_while_consul_is_away(agent):
+    """Its new agent has lost all keys, and takes questions without a token."""
+    agent.host.run("systemctl", "stop", "consul")
+    start_consul(agent.host, "127.0.0.1:8500")
+    put_key(agent.host, "app/a", "1")
+    agent.run_job(job("stays", in_task=template("key", '{{ key "app/a" }}')))
+    (alloc,) = agent.wait_allocs("stays")
+    wait_text(agent, alloc, "key", "1")
+    agent.host.run("systemctl", "stop", "consul")
+    start_consul(agent.host, "127.0.0.1:8500")
+    wait_text(agent, alloc, "key", "1")
+    put_key(agent.host, "app/a", "2")
+    wait_text(agent, alloc, "key", "2")
+    purge(agent, "stays")
+
+
+FOLLOWS = """
+artifact {
+  source = "http://127.0.0.1:8124/{{ deployments/web }}"
+}
+"""
+
+
+def test_a_job_follows_a_key_of_consul(agent):
+    """Each value once, over the death of the leader too."""
+    host = agent.host
+    for name in ("1.0", "2.0"):
+        host.write(f"/srv/files/{name}", "x\n")
+    files = ["python3", "-m", "http.server", "8124", "-b", "127.0.0.1", "-d", "/srv/files"]
+    host.start_unit("files", *files, properties=["StandardError=null"])
+
+    def version():
+        return agent.get("/v1/job/web")["TaskGroups"][0]["Tasks"][0]["Artifacts"][0][
+            "GetterSource"
+        ][-3:]
+
+    put_key(host, "deployments/web", "1.0")
+    wait_until(lambda: agent.http("GET", "/v1/var/deployments/web")[0] == 200, what="the variable")
+    agent.run_job(job("web", in_task=FOLLOWS))
+    assert version() == "1.0"
+    put_key(host, "deployments/web", "2.0")
+    wait_until(lambda: version() == "2.0", what="the second version")
+    restart_hard(agent)
+    put_key(host, "deployments/other", "1")
+    wait_until(
+        lambda: agent.http("GET", "/v1/var/deployments/other")[0] == 200, what="the other key"
+    )
+    assert agent.get("/v1/job/web")["Version"] == 1
+    purge(agent, "web")

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Templates of tasks: what they are made of, where it lies, and how a task hears of changes."""
+
+import pytest
+from cluster import Agent, wait_until
+from conftest import need_binary
+from jobs import (
+    CONFIG,
+    NO_RETRY,
+    alloc_path,
+    blocks_of,
+    events,
+    job,
+    purge,
+    ready,
+    restart_hard,
+    task_state,
+)
+
+TEMPLATE = """
+template {
+  destination = "%s"
+  data        = <<END
+%s
+END
+  %s
+}
+"""
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    one = ready(Agent(host, args=[], config=CONFIG).start())
+    wait_until(lambda: one.get("/v1/operator/keyring/keys"), 60, "a root key")
+    return one
+
+
+def template(text, to="local/x", more=""):
+    return TEMPLATE % (to, text, more)
+
+
+def read(agent, alloc, path):
+    return agent.host.read(alloc_path(agent, alloc, f"t/{path}"))
+
+
+def test_a_template_is_there_before_its_task(agent):
+    own = 'perms = "640"\n  uid = 65534\n  gid = 12'
+    date = template('{{ sprig_toDate "2006-01-02" "2023-07-01" }}', "local/date")
+    blocks = template("{{ if true }}yes{{ end }}") + template("plain", "secrets/a/b", own) + date
+    agent.host.run("ln", "-sf", "/usr/share/zoneinfo/Europe/Vienna", "/etc/localtime")
+    script = "cat $NOMAD_TASK_DIR/x >$NOMAD_TASK_DIR/seen; exec sleep 100000"
+    agent.run_job(job("thin", script, in_task=blocks))
+    (alloc,) = agent.wait_allocs("thin")
+    wait_until(lambda: read(agent, alloc, "local/seen") == "yes\n", 30, "what the task saw")
+    assert read(agent, alloc, "secrets/a/b") == "plain\n"
+    assert read(agent, alloc, "local/date") == "2023-07-01 00:00:00 +0200 CEST\n"
+    path = alloc_path(agent, alloc, "t/secrets/a/b")
+    assert agent.host.run("stat", "-Lc", "%a %u %g", path).stdout.split() == ["640", "65534", "12"]
+    purge(agent, "thin")
+
+
+VALUE = '{{ with nomadVar "nomad/jobs/%s" }}{{ .%s }}{{ end }}'
+# Counts its starts and signals.
+SCRIPT = """
+echo "$WORD" >>$NOMAD_TASK_DIR/starts
+trap 'echo >>$NOMAD_TASK_DIR/signals' USR1
+while :; do sleep 0.1; done
+"""
+
+
+def put(agent, job, **items):
+    words = [f"{key}={value}" for key, value in items.items()]
+    agent.cli("var", "put", "-force", f"nomad/jobs/{job}", *words)
+
+
+def lines(agent, alloc, path):
+    name = alloc_path(agent, alloc, f"t/local/{path}")
+    return agent.host.run("cat", name, check=False).stdout.splitlines()
+
+
+def wait_lines(agent, alloc, path, count):
+    wait_until(lambda: len(lines(agent, alloc, path)) >= count, 60, f"{count} lines in {path}")
+    return lines(agent, alloc, path)
+
+
+def messages(agent, alloc, kind="Template"):
+    return [event["DisplayMessage"] for event in events(agent, alloc, kind)]
+
+
+def test_a_task_waits_for_its_values_and_says_so(agent):
+    """Also over the death of its agent; then it starts once."""
+    both = template("WORD=" + VALUE % ("waits", "word"), "secrets/env", "env = true")
+    agent.run_job(job("waits", SCRIPT, in_task=both))
+    (alloc,) = agent.wait_allocs("waits", "pending")
+    waiting = ["waiting for nomadVar nomad/jobs/waits"]
+    wait_until(lambda: messages(agent, alloc) == waiting, 60, "what it waits for")
+    assert waiting[0] in agent.cli("alloc", "status", alloc["ID"]).stdout
+    restart_hard(agent)
+    assert task_state(agent, alloc)["State"] == "pending"
+    put(agent, "waits", word="'a b' # no part of it")
+    assert wait_lines(agent, alloc, "starts", 1) == ["a b"]
+    agent.wait_allocs("waits")
+    purge(agent, "waits")
+
+
+def test_several_changes_are_one_restart(agent):
+    """It costs no attempt, and an agent that dies before it neither forgets nor doubles it."""
+    put(agent, "again", one=1, two=1)
+    env = template("WORD=" + VALUE % ("again", "one"), "local/env", 'env = true\n  splay = "6s"')
+    other = template(VALUE % ("again", "two"), more='splay = "0s"')
+    agent.run_job(job("again", SCRIPT, in_task=env + other, in_group=NO_RETRY))
+    (alloc,) = agent.wait_allocs("again")
+    wait_lines(agent, alloc, "starts", 1)
+    put(agent, "again", one=2, two=2)
+    wait_until(lambda: read(agent, alloc, "local/x") == "2\n", 60, "the new file")
+    restart_hard(agent)
+    assert wait_lines(agent, alloc, "starts", 2) == ["1", "2"]
+    restart_hard(agent)  # what has not changed is left alone
+    put(agent, "again", one=2, two=2, three=3)
+    agent.run_job(job("after"))
+    agent.wait_allocs("after")
+    assert lines(agent, alloc, "starts") == ["1", "2"]
+    assert len(events(agent, alloc, "Restart Signaled")) == 1
+    purge(agent, "again", "after")
+
+
+def test_other_ways_to_tell_a_task(agent):
+    put(agent, "tell", signal=1, script=1, noop=1)
+    command = """
+  change_script {
+    command = "/bin/sh"
+    args    = ["-c", "echo >>$NOMAD_TASK_DIR/scripts"]
+  }"""
+    ways = {
+        "signal": 'change_signal = "SIGUSR1"',
+        "script": command,
+        "noop": "",
+    }
+    blocks = [
+        template(
+            VALUE % ("tell", way), f"local/{way}", f'change_mode = "{way}"\n  splay = "0s"\n{more}'
+        )
+        for way, more in ways.items()
+    ]
+    agent.run_job(job("tell", SCRIPT, in_task="".join(blocks)))
+    (alloc,) = agent.wait_allocs("tell")
+    wait_lines(agent, alloc, "starts", 1)
+    put(agent, "tell", signal=1, script=1, noop=2)
+    wait_until(lambda: lines(agent, alloc, "noop") == ["2"], 60, "the quiet file")
+    put(agent, "tell", signal=1, script=2, noop=2)
+    wait_lines(agent, alloc, "scripts", 1)
+    put(agent, "tell", signal=2, script=2, noop=2)
+    wait_lines(agent, alloc, "signals", 1)
+    counts = [len(lines(agent, alloc, name)) for name in ("starts", "scripts", "signals")]
+    assert counts == [1, 1, 1]
+    purge(agent, "tell")
+
+
+OWN = """#!/bin/sh
+echo hunter2 >&2
+case $1 in
+fingerprint) echo '{"type": "secrets", "version": "2"}' ;;
+fetch) printf '{"result": {"said": "%s"}}' "$2 $WORD $NOMAD_JOB_ID" ;;
+esac
+"""
+BLOCK = """
+secret "first" {
+  provider = "nomad"
+  path     = "nomad/jobs/creds"
+}
+secret "own" {
+  provider = "own"
+  path     = "a b"
+  env {
+    WORD = "${secret.first.word}"
+  }
+}
+"""
+
+
+def test_a_program_of_the_operators_gives_secrets(agent):
+    """That of the guide, which comes after the job that wants it."""
+    program, encrypt, block, _ = blocks_of("templates.md", "Secrets from programs of your own")
+    block = block.replace("env {", 'env {\n SAID = "${secret.own.said}"')
+    script = "echo $DB_PASSWORD $SAID >$NOMAD_TASK_DIR/seen; exec sleep 100000"
+    put(agent, "creds", word="app")
+    agent.cli("job", "run", "-detach", "-", stdin=job("creds", script, in_task=block + BLOCK))
+    path = "/var/lib/nomad-test/common_plugins/secrets/creds"
+    agent.host.run("mkdir", "-p", path.rpartition("/")[0], "/etc/credstore.encrypted")
+    evals = "/v1/job/creds/evaluations"
+    wait_until(
+        lambda: "blocked" in [e["Status"] for e in agent.get(evals)], what="a job without nodes"
+    )
+    agent.host.write(path, program, "0755")
+    agent.host.write(path.replace("creds", "own"), OWN, "0755")
+    agent.host.write(path + "-broken", "#!/bin/sh\nexit 1\n", "0755")
+    restart_hard(agent)
+    (alloc,) = agent.wait_allocs("creds", "pending")
+    waits = "waiting for provider creds secret db ("
+    wait_until(lambda: waits in str(messages(agent, alloc, "Task Setup")), 60, "why it waits")
+    agent.host.run("sh", "-c", encrypt)
+    wait_until(
+        lambda: read(agent, alloc, "local/seen") == "s3cret a b app creds\n", 60, "the secret"
+    )
+    agent.wait_allocs("creds")
+    said = agent.host.journal() + agent.cli("job", "inspect", "creds").stdout
+    assert "s3cret" not in said and "hunter2" not in said
+    (node,) = agent.get("/v1/nodes")
+    has = agent.get(f"/v1/node/{node['ID']}")["Attributes"]
+    assert has["plugins.secrets.creds.version"] == "1.0.0"
+    assert "plugins.secrets.creds-broken.version" not in has
+    purge(agent, "creds")

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+/* nomad-render as the agent runs it, over files of an allocation. */
+#include "tests/unit/cmocka_all.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "client/template/renderer.h"
+#include "client/template/spawn.h"
+
+static struct alloc_dir dir;
+static const struct uuid id = {{1}};
+
+static int make_dir(void **state)
+{
+    static char base[] = "/tmp/render-XXXXXX";
+    struct err err;
+    assert_non_null(mkdtemp(base));
+    assert_int_equal(alloc_dir_of(base, NULL, &id, &dir), 0);
+    assert_int_equal(alloc_dir_make(&dir, &err), 0);
+    assert_int_equal(alloc_dir_make_task(&dir, "web", geteuid(), getegid(), &err), 0);
+    return alloc_dir_make_task(&dir, "other", geteuid(), getegid(), &err);
+}
+
+static int remove_dir(void **state)
+{
+    struct err err;
+    alloc_dir_destroy(&dir, &err);
+    *strrchr(dir.path, '/') = '\0';
+    rmdir(dir.path);
+    alloc_dir_free(&dir);
+    return 0;
+}
+
+static struct render_file file(const char *text, const char *dest)
+{
+    return (struct render_file){
+        .t = {.text = str_of(text)}, .dest = dest, .own = {geteuid(), getegid(), 0640}};
+}
+
+static void run(struct arena *a, struct render_file *files, size_t n)
+{
+    struct err err = {0};
+    struct render_job j = {.program = NOMAD_RENDER,
+                           .dir = dir,
+                           .root = {.alloc = dir.path, .task = "web"},
+                           .files = files,
+                           .n = n};
+    if (render_run(a, &j, &err) < 0)
+        fail_msg("%s", err.text);
+}
+
+static const char *path_of(const char *rel)
+{
+    static char path[4096];
+    snprintf(path, sizeof(path), "%s/%s", dir.path, rel);
+    return path;
+}
+
+static void check_file(const char *rel, const char *text, mode_t mode)
+{
+    struct stat st;
+    cleanup_buf struct buf b = {0};
+    struct err err = {0};
+    if (plain_file_read(path_of(rel), 1000, &b, &err) < 0)
+        fail_msg("%s", err.text);
+    assert_string_equal(nonull(b.p), text);
+    assert_int_equal(stat(path_of(rel), &st), 0);
+    assert_int_equal(st.st_mode & 07777, mode);
+}
+
+static void put_file(const char *rel, const char *text)
+{
+    cleanup_fd int fd = open(path_of(rel), O_WRONLY | O_CREAT | O_TRUNC, 0644);
+    assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+}
+
+static void templates_become_files(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_file f[] = {file("plain\n", "web/local/a/b/plain"),
+                              file("{{ printf \"%d\" 7 }}", "web/local/seven"),
+                              file("{{ nope", "web/local/nope")};
+    run(a, f, 3);
+    check_file("web/local/a/b/plain", "plain\n", 0640);
+    check_file("web/local/seven", "7", 0640);
+    assert_non_null(f[2].error);
+    assert_int_equal(access(path_of("web/local/nope"), F_OK), -1);
+    /* What is in place is not written again, whatever became of the file. */
+    struct render_file again[] = {f[0], f[1]};
+    again[0].known = f[0].marks;
+    again[0].marks = again[1].marks = (struct render_marks){0};
+    put_file("web/local/a/b/plain", "mine");
+    put_file("web/local/seven", "mine");
+    run(a, again, 2);
+    check_file("web/local/a/b/plain", "mine", 0640);
+    check_file("web/local/seven", "7", 0640);
+}
+
+static void a_source_is_read_below_the_task_only(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    put_file("web/local/x.tpl", "from {{ 1 }}");
+    put_file("other/secrets/key", "hidden");
+    assert_int_equal(symlink("../../other/secrets/key", path_of("web/local/link")), 0);
+    assert_int_equal(symlink("x.tpl", path_of("web/local/near")), 0);
+    assert_int_equal(symlink("/etc", path_of("web/local/etc")), 0);
+    static const char *const refused[] = {
+        "local/link", "../other/secrets/key", "../../x", "local/etc/passwd", "local", "local/none"};
+    struct render_file f = file("", "web/local/out");
+    f.source = "local/near";
+    run(a, &f, 1);
+    check_file("web/local/out", "from 1", 0640);
+    for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
+        f = file("", "web/local/stolen");
+        f.source = refused[i];
+        run(a, &f, 1);
+        if (!f.error)
+            fail_msg("%s was read", refused[i]);
+    }
+    f = file("x", "web/local/etc/new"); /* nor is anything written elsewhere */
+    run(a, &f, 1);
+    assert_non_null(f.error);
+}
+
+static void a_renderer_that_fails_says_why(void **state)
+{
+    cleanup_buf struct buf out = {0};
+    struct err err = {0};
+    assert_true(spawn_and_ask(NOMAD_RENDER, str_of("garbage"), &out, &err) < 0);
+    assert_non_null(strstr(err.text, "cannot read its order"));
+    assert_int_equal(spawn_and_ask("/nope", str_of(""), &out, &err), -ENOENT);
+    assert_non_null(strstr(err.text, "/nope"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(templates_become_files),
+        cmocka_unit_test(a_source_is_read_below_the_task_only),
+        cmocka_unit_test(a_renderer_that_fails_says_why),
+    };
+    return cmocka_run_group_tests(tests, make_dir, remove_dir);
+}
