@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+/* volume snapshot create|list|delete|restore: of volumes whose plugin can. */
+#include "cli/volume.h"
+
+static const char *snapshot_table(struct cli *c, const struct objs *volumes)
+{
+    struct table t = {{0}};
+    table_head(&t, "Snapshot|Volume ID|Volume Name|Size|Create Time");
+    OBJS_FOR (const struct volume, v, *volumes)
+        OBJS_FOR (const struct volume_snapshot, x, v->snapshots)
+            table_row(&t, x->name, id_short(c, &v->id), v->name,
+                      x->bytes < 0 ? "" : bytes_text(c, (double)x->bytes),
+                      time_text(c, x->create_time));
+    return table_format(c->arena, &t);
+}
+
+static int run_list(struct cli *c)
+{
+    struct volume *v;
+    struct volume_view *view;
+    int r = volume_find(c, c->args[0], &v);
+    if (r)
+        return r;
+    if (api_get(c, &volume_view_schema, volume_path(c, &v->id, ""), (void **)&view))
+        return fail_api(c, "querying host volume");
+    void *one = view;
+    const struct objs all = {&one, view != NULL};
+    if (!view || !view->v.snapshots.n)
+        say("No snapshots found");
+    else
+        say("%s", snapshot_table(c, &all));
+    return 0;
+}
+
+/* args: volume, snapshot. */
+static int send_about(struct cli *c, const char *method, const char *what, const char *error,
+                      const char *done)
+{
+    struct volume *v;
+    int r = volume_find(c, c->args[0], &v);
+    if (r)
+        return r;
+    const char *more = arena_printf(c->arena, "/%s?name=%s", what, url_escape(c, c->args[1]));
+    if (api_send(c, method, volume_path(c, &v->id, more), NULL, NULL, NULL))
+        return fail_api(c, error);
+    say("%s snapshot \"%s\" of volume \"%s\"", done, c->args[1], v->name);
+    return 0;
+}
+
+static int run_create(struct cli *c)
+{
+    return send_about(c, "PUT", "snapshot", "snapshotting volume", "Created");
+}
+
+static int run_delete(struct cli *c)
+{
+    return send_about(c, "DELETE", "snapshot", "deleting snapshot", "Deleted");
+}
+
+static int run_restore(struct cli *c)
+{
+    return send_about(c, "PUT", "restore", "restoring volume", "Restored");
+}
+
+static const struct flag_def flags[] = {
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_volume_snapshot_create = {"volume snapshot create",
+                                                       "<volume> <snapshot name>",
+                                                       "Snapshot a volume",
+                                                       NULL,
+                                                       flags,
+                                                       2,
+                                                       2,
+                                                       run_create};
+const struct cli_command cmd_volume_snapshot_delete = {"volume snapshot delete",
+                                                       "<volume> <snapshot name>",
+                                                       "Delete a snapshot",
+                                                       NULL,
+                                                       flags,
+                                                       2,
+                                                       2,
+                                                       run_delete};
+const struct cli_command cmd_volume_snapshot_list = {"volume snapshot list",
+                                                     "<volume>",
+                                                     "Display the snapshots of a volume",
+                                                     NULL,
+                                                     flags,
+                                                     1,
+                                                     1,
+                                                     run_list};
+const struct cli_command cmd_volume_snapshot_restore = {
+    "volume snapshot restore",
+    "<volume> <snapshot name>",
+    "Put a volume back to a snapshot while nobody uses it",
+    NULL,
+    flags,
+    2,
+    2,
+    run_restore};

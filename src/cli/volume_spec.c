@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Specification files of volumes, in HCL or JSON. */
+#include <errno.h>
+
+#include "cli/volume.h"
+#include "model/table.h"
+
+/* As people write it: nodes may be named by the beginning of their ID. */
+struct spec {
+    const char *type, *id, *ns, *name, *plugin_id, *node_pool, *node_id, *host_path;
+    int64_t capacity_min, capacity_max, capacity;
+    struct objs capabilities, constraints;
+    struct smap parameters;
+};
+
+#define B CHG_NONE
+#define S struct spec
+static const struct field spec_fields[] = {
+    F(1, type, "Type", "type", FT_STR, B),
+    F(2, id, "ID", "id", FT_STR, B),
+    F(3, ns, "Namespace", "namespace", FT_STR, B),
+    F(4, name, "Name", "name", FT_STR, B),
+    F(5, plugin_id, "PluginID", "plugin_id", FT_STR, B),
+    F(6, node_pool, "NodePool", "node_pool", FT_STR, B),
+    F(7, node_id, "NodeID", "node_id", FT_STR, B),
+    F(8, host_path, "HostPath", "host_path", FT_STR, B),
+    F(9, capacity_min, "RequestedCapacityMinBytes", "capacity_min", FT_INT, B, .flags = FF_BYTES),
+    F(10, capacity_max, "RequestedCapacityMaxBytes", "capacity_max", FT_INT, B, .flags = FF_BYTES),
+    F(11, capacity, "CapacityBytes", "capacity", FT_INT, B, .flags = FF_BYTES),
+    F(12, capabilities, "RequestedCapabilities", "capability", FT_OBJS, B, .flags = FF_BLOCK,
+      .sub = &volume_capability_schema),
+    F(13, constraints, "Constraints", "constraint", FT_OBJS, B, .flags = FF_BLOCK,
+      .sub = &constraint_schema),
+    F(14, parameters, "Parameters", "parameters", FT_SMAP, B, .flags = FF_BLOCK),
+};
+static SCHEMA(spec_schema, "HostVolume", spec_fields);
+#undef S
+
+static int find_place(struct cli *c, const struct spec *s, struct uuid *ret)
+{
+    struct node *n;
+    if (isempty(s->node_id) || uuid_parse(str_of(s->node_id), ret) == 0)
+        return 0;
+    int r = find_node(c, s->node_id, &n);
+    if (r == 0)
+        *ret = n->id;
+    return r;
+}
+
+int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
+{
+    struct spec *s;
+    struct volume *v = model_new(&volume_schema, c->arena);
+    int r = v ? read_spec(c, path, &spec_schema, NULL, (void **)&s) : -ENOMEM;
+    if (r < 0)
+        return fail(c, "Error decoding the volume definition: %s", c->err.text);
+    if (!isempty(s->type) && (r = volume_type(c, s->type)))
+        return r;
+    if (!isempty(s->id) && uuid_parse(str_of(s->id), &v->id) < 0)
+        return fail(c,
+                    "Error decoding the volume definition: invalid ID \"%s\": servers give each "
+                    "volume its ID; without one a new volume is made",
+                    s->id);
+    v->ns = isempty(s->ns) ? c->ns : s->ns;
+    v->name = s->name;
+    v->plugin_id = s->plugin_id;
+    v->node_pool = s->node_pool;
+    v->host_path = s->host_path;
+    v->capacity_min = s->capacity_min;
+    v->capacity_max = s->capacity_max ? s->capacity_max : s->capacity_min;
+    v->capacity = s->capacity;
+    v->capabilities = s->capabilities;
+    v->constraints = s->constraints;
+    v->parameters = s->parameters;
+    *ret = v;
+    return find_place(c, s, &v->node_id);
+}
+
+const char volume_example_hcl[] =
+    "# A directory of a node that jobs can use: group { volume \"data\" { source = \"database\" } "
+    "}\n"
+    "type      = \"host\"\n"
+    "name      = \"database\"\n"
+    "namespace = \"default\"\n"
+    "\n"
+    "# Who makes it: \"mkdir\" is on every node, `nomad node status -verbose <node>` lists the\n"
+    "# others as plugins.host_volume.<plugin>.version.\n"
+    "plugin_id = \"mkdir\"\n"
+    "\n"
+    "# How large it is. \"mkdir\" has no limit and ignores this.\n"
+    "# capacity_min = \"10GiB\"\n"
+    "# capacity_max = \"20GiB\"\n"
+    "\n"
+    "# Where it is: on this node, or on the best one that fits these.\n"
+    "# node_id   = \"<the beginning of an ID is enough>\"\n"
+    "# node_pool = \"default\"\n"
+    "# constraint {\n"
+    "#   attribute = \"${meta.disk}\"\n"
+    "#   value     = \"ssd\"\n"
+    "# }\n"
+    "\n"
+    "# How it may be used: a database wants to be the only one that writes, and says so in its "
+    "job\n"
+    "# (access_mode = \"single-node-single-writer\").\n"
+    "capability {\n"
+    "  access_mode     = \"single-node-single-writer\"\n"
+    "  attachment_mode = \"file-system\"\n"
+    "}\n"
+    "capability {\n"
+    "  access_mode     = \"single-node-writer\"\n"
+    "  attachment_mode = \"file-system\"\n"
+    "}\n";
+const char volume_example_json[] = "{\n"
+                                   "  \"type\": \"host\",\n"
+                                   "  \"name\": \"database\",\n"
+                                   "  \"namespace\": \"default\",\n"
+                                   "  \"plugin_id\": \"mkdir\",\n"
+                                   "  \"capability\": [\n"
+                                   "    {\n"
+                                   "      \"access_mode\": \"single-node-single-writer\",\n"
+                                   "      \"attachment_mode\": \"file-system\"\n"
+                                   "    },\n"
+                                   "    {\n"
+                                   "      \"access_mode\": \"single-node-writer\",\n"
+                                   "      \"attachment_mode\": \"file-system\"\n"
+                                   "    }\n"
+                                   "  ]\n"
+                                   "}\n";
+
+int volume_type(struct cli *c, const char *type)
+{
+    if (isempty(type) || streq(type, "host"))
+        return 0;
+    if (streq(type, "csi"))
+        return fail(c, "not supported: volumes of type \"csi\"");
+    return fail(c, "Error unknown volume type: %s", type);
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+/* volume create|register|init|delete: volumes that nodes make. */
+#include "cli/named.h"
+#include "cli/volume.h"
+
+const char *volume_path(struct cli *c, const struct uuid *id, const char *more)
+{
+    return arena_printf(c->arena, "/v1/volume/host/%s%s", UUID_Z(id), more);
+}
+
+const char *volume_table(struct cli *c, const struct objs *l)
+{
+    struct table t = {{0}};
+    table_head(&t, "ID|Name|Namespace|Plugin ID|Node ID|Node Pool|State");
+    OBJS_FOR (const struct volume, v, *l)
+        table_row(&t, id_short(c, &v->id), v->name, v->ns, v->plugin_id, id_short(c, &v->node_id),
+                  v->node_pool, v->state);
+    return table_format(c->arena, &t);
+}
+
+int volume_find(struct cli *c, const char *prefix, struct volume **ret)
+{
+    struct objs l;
+    struct volume *match = NULL;
+    size_t same = 0;
+    const char *path =
+        arena_printf(c->arena, "/v1/volumes?type=host&prefix=%s", url_escape(c, prefix));
+    if (api_get_list(c, &volume_stub_schema, path, &l))
+        return fail_api(c, "querying volumes");
+    OBJS_FOR (struct volume, v, l)
+        if (l.n == 1 || streq(v->name, prefix) || streq(UUID_Z(&v->id), prefix)) {
+            match = v;
+            same++;
+        }
+    if (l.n == 0)
+        return fail(c, "No volumes with prefix or ID \"%s\" found", prefix);
+    if (same != 1)
+        return fail(c, "Prefix matched multiple volumes\n\n%s", volume_table(c, &l));
+    c->ns = match->ns;
+    *ret = match;
+    return 0;
+}
+
+/* --- create, register --- */
+
+/* -id names the volume that is to be changed. */
+static int read_volume(struct cli *c, struct volume **ret)
+{
+    const char *id = flag_text(c, "id");
+    struct volume *there;
+    int r = volume_read_spec(c, c->args[0], ret);
+    if (r)
+        return r;
+    c->ns = (*ret)->ns;
+    if (isempty(id))
+        return 0;
+    r = volume_find(c, id, &there);
+    if (r == 0)
+        (*ret)->id = there->id;
+    return r;
+}
+
+static int send_volume(struct cli *c, const char *verb, const struct volume *v,
+                       struct volume_write_reply **ret)
+{
+    struct buf b = {0};
+    struct json_writer w = json_writer(&b, 0);
+    jw_obj_begin(&w);
+    jw_key(&w, "Volume");
+    jw_obj(&w, &volume_schema, v);
+    jw_key(&w, "PolicyOverride");
+    jw_bool(&w, flag_on(c, "policy-override"));
+    jw_obj_end(&w);
+    const char *path = arena_printf(c->arena, "/v1/volume/host/%s", verb);
+    int r = api_send(c, "PUT", path, b.p, &volume_create_reply_schema, (void **)ret);
+    buf_free(&b);
+    if (r == 0 && !isempty((*ret)->warnings))
+        say("%s", colorize(c, arena_printf(c->arena, "[bold][yellow]Volume Warnings:\n%s[reset]\n",
+                                           (*ret)->warnings)));
+    return r;
+}
+
+/* Until its node says that it has it. */
+static int wait_for(struct cli *c, struct volume *v)
+{
+    uint64_t index = 0;
+    struct volume_view *now;
+    say("==> %s: Monitoring volume \"%s\"...", time_text(c, now_wall()), id_short(c, &v->id));
+    while (!streq(v->state, VOLUME_READY)) {
+        const char *more = arena_printf(c->arena, "?index=%llu&wait=5s", (unsigned long long)index);
+        if (api_get(c, &volume_view_schema, volume_path(c, &v->id, more), (void **)&now))
+            return fail_api(c, "querying host volume");
+        if (!now || streq(now->v.state, VOLUME_UNAVAILABLE))
+            return fail(c, "==> %s: Volume \"%s\" %s", time_text(c, now_wall()), v->name,
+                        now ? now->v.state : "was deleted");
+        index = c->last_index;
+        v->state = now->v.state;
+    }
+    say("==> %s: Volume \"%s\" ready", time_text(c, now_wall()), v->name);
+    return 0;
+}
+
+static int run_create(struct cli *c)
+{
+    struct volume *v;
+    struct volume_write_reply *reply;
+    int r = read_volume(c, &v);
+    if (r)
+        return r;
+    if (send_volume(c, "create", v, &reply))
+        return fail_api(c, "creating volume");
+    v = reply->volume;
+    bool waits = !flag_on(c, "detach") && !streq(v->state, VOLUME_READY);
+    say("%sCreated host volume %s with ID %s", waits ? "==> " : "", v->name, UUID_Z(&v->id));
+    return waits ? wait_for(c, v) : 0;
+}
+
+static int run_register(struct cli *c)
+{
+    struct volume *v;
+    struct volume_write_reply *reply;
+    int r = read_volume(c, &v);
+    if (r)
+        return r;
+    if (uuid_is_zero(&v->node_id))
+        return fail(c, "Node ID is required for registering");
+    if (send_volume(c, "register", v, &reply))
+        return fail_api(c, "registering volume");
+    say("Registered host volume %s with ID %s", reply->volume->name, UUID_Z(&reply->volume->id));
+    return 0;
+}
+
+#define SPEC_FLAGS                                                                                 \
+    {"id", FLAG_TEXT, "<id>", "Change the volume whose ID or name begins so"},                     \
+        {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},                  \
+    {                                                                                              \
+        "policy-override", FLAG_BOOL, NULL, "Of Nomad Enterprise: has no effect"                   \
+    }
+
+static const struct flag_def create_flags[] = {
+    SPEC_FLAGS,
+    {"detach", FLAG_BOOL, NULL, "Do not wait until the volume is ready"},
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_volume_create = {"volume create",
+                                              "<input>",
+                                              "Create a volume on a node, or let one grow",
+                                              NULL,
+                                              create_flags,
+                                              1,
+                                              1,
+                                              run_create};
+
+static const struct flag_def register_flags[] = {SPEC_FLAGS, {NULL}};
+const struct cli_command cmd_volume_register = {"volume register",
+                                                "<input>",
+                                                "Take over a directory of a node as a volume",
+                                                NULL,
+                                                register_flags,
+                                                1,
+                                                1,
+                                                run_register};
+
+/* --- init --- */
+
+static int run_init(struct cli *c)
+{
+    bool json = flag_on(c, "json");
+    const char *path = c->n_args ? c->args[0] : json ? "volume.json" : "volume.hcl";
+    int r = volume_type(c, flag_text(c, "type"));
+    if (r == 0)
+        r = named_write_example(c, path, json ? volume_example_json : volume_example_hcl, 0660);
+    if (r == 0)
+        say("Example volume specification written to %s", path);
+    return r;
+}
+
+#define TYPE_FLAG                                                                                  \
+    {                                                                                              \
+        "type", FLAG_TEXT, "<type>", "\"host\", the only one"                                      \
+    }
+static const struct flag_def init_flags[] = {
+    {"json", FLAG_BOOL, NULL, "An example in JSON"},
+    TYPE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_volume_init = {"volume init",
+                                            "[<file>]",
+                                            "Create an example volume specification file",
+                                            NULL,
+                                            init_flags,
+                                            0,
+                                            1,
+                                            run_init};
+
+/* --- delete --- */
+
+static int run_delete(struct cli *c)
+{
+    struct volume *v;
+    int r = volume_type(c, flag_text(c, "type"));
+    if (r == 0)
+        r = volume_find(c, c->args[0], &v);
+    if (r)
+        return r;
+    const char *more = flag_on(c, "force") ? "?force=true" : "";
+    if (api_send(c, "DELETE", volume_path(c, &v->id, more), NULL, NULL, NULL))
+        return fail_api(c, "deleting volume");
+    say("Successfully deleted volume \"%s\"!", UUID_Z(&v->id));
+    return 0;
+}
+
+static const struct flag_def delete_flags[] = {
+    {"force", FLAG_BOOL, NULL, "Forget it although its node is gone: only if that never returns"},
+    TYPE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_volume_delete = {
+    "volume delete", "<vol id>", "Delete a volume and its data", NULL, delete_flags, 1, 1,
+    run_delete};

@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The data of an allocation that ran on another node, where the group's disk says so. Its end is
+ * waited for, then a unit brings them (client/fetch/fetch_move.c) into a directory aside, from
+ * where they are taken as from an allocation of this node. If it never began, they may be where
+ * they were before it. Tried again while that node lives, until move_is_vain(). */
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/log.h"
+#include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_runner.h"
+#include "client/env/fetch_unit.h"
+#include "client/env/move_order.h"
+#include "client/env/user.h"
+#include "model/moving.h"
+#include "rpc/messages.h"
+
+#define AGAIN_MS 2000
+#define AFTER_FAILURE_MS 10000
+/* And a name of its own for each try: others may still be on their way out. */
+#define ASIDE ".nomad-moved-"
+#define ASK_MAX_TIME (5 * NSEC_MIN)
+#define TELL_EVERY (3 * NSEC_SEC)
+
+struct alloc_move {
+    struct alloc_runner *ar;
+    struct arena *a; /* of one try */
+    struct rpc_call *call;
+    struct client_timer *timer;
+    struct fetch_unit *unit;
+    struct fetch_spec spec;
+    struct alloc_dir aside; /* where they arrive */
+    struct uuid of;         /* whose data */
+    struct uuid older;      /* whose they are if it has none; zero: it must have them */
+    uint64_t index;         /* of the other allocation */
+    nsec_t told;
+    nsec_t failing_since; /* wall clock; 0: nothing fails */
+    char failure[ERR_TEXT_MAX];
+    char said[ERR_TEXT_MAX];
+};
+
+static void ask_for_its_end(struct alloc_move *m);
+
+/* ---- what people see ---- */
+
+/* False: that was the last thing it said. */
+static bool say(struct alloc_move *m, const char *text)
+{
+    if (streq(text, m->said))
+        return false;
+    snprintf(m->said, sizeof(m->said), "%s", text);
+    m->told = now_mono();
+    for (size_t i = 0; i < m->ar->home.n_tasks; i++) {
+        struct task_runner *tr = &m->ar->home.tasks[i];
+        task_runner_note(tr, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text});
+        task_changed(tr);
+    }
+    return true;
+}
+
+static void tell_size(struct alloc_move *m, int64_t done)
+{
+    char text[160], size[24];
+    snprintf(text, sizeof(text), "Takes over the data of allocation %.8s: %s so far",
+             UUID_Z(&m->of), size_text((uint64_t)done, size));
+    say(m, text);
+}
+
+static void on_progress(void *user, int64_t done, int64_t total unused_arg)
+{
+    struct alloc_move *m = user;
+    if (now_mono() >= m->told + TELL_EVERY)
+        tell_size(m, done);
+}
+
+/* ---- its end ---- */
+
+static void move_free(struct alloc_move *m)
+{
+    const struct client_env *env = m->ar->home.env;
+    if (m->call)
+        env->calls->drop(take_ptr(m->call));
+    if (m->unit)
+        m->unit = fetch_unit_discard(m->unit);
+    m->timer = env_timer_free(m->timer);
+    alloc_dir_free(&m->aside);
+    arena_free(m->a);
+    m->ar->move = NULL;
+    free(m);
+}
+
+void alloc_move_cancel(void *of)
+{
+    struct alloc_runner *ar = of;
+    if (ar->move)
+        move_free(ar->move);
+}
+
+/* Without what could not be had: the disk is an ephemeral one. */
+static void end(struct alloc_move *m, const char *why_not)
+{
+    struct alloc_runner *ar = m->ar;
+    char text[ERR_TEXT_MAX + 64];
+    if (why_not) {
+        snprintf(text, sizeof(text), ALLOC_WITHOUT_DATA " of allocation %.8s: %s", UUID_Z(&m->of),
+                 why_not);
+        log_warn("client", "allocation %s: %s", UUID_Z(&ar->home.id), text);
+        say(m, text);
+    }
+    move_free(m);
+    steps_went(&ar->steps, 0, NULL);
+}
+
+static void on_again(void *user)
+{
+    ask_for_its_end(user);
+}
+
+/* Whoever never began has left them where they were. */
+static void look_back(struct alloc_move *m, const char *why_not)
+{
+    if (uuid_is_zero(&m->older)) {
+        end(m, why_not);
+        return;
+    }
+    m->of = m->older;
+    m->older = (struct uuid){0};
+    m->index = 0;
+    m->failing_since = 0;
+    env_timer_start(m->timer, on_again, 0);
+}
+
+static void again(struct alloc_move *m, const char *why)
+{
+    char text[ERR_TEXT_MAX + 64];
+    snprintf(text, sizeof(text), "Waits for the data of allocation %.8s: %s", UUID_Z(&m->of), why);
+    say(m, text);
+    m->index = 0;
+    env_timer_start(m->timer, on_again, AGAIN_MS);
+}
+
+/* The transfer itself: not for ever. */
+static void failed(struct alloc_move *m, const char *why)
+{
+    char text[2 * ERR_TEXT_MAX];
+    cleanup_buf struct buf since = {0};
+    if (!m->failing_since)
+        m->failing_since = now_wall() / NSEC_SEC * NSEC_SEC;
+    time_format_rfc3339(&since, m->failing_since);
+    snprintf(m->failure, sizeof(m->failure), "%s", why);
+    snprintf(text, sizeof(text), "Cannot take over the data of allocation %.8s since %s: %s",
+             UUID_Z(&m->of), nonull(since.p), why);
+    if (say(m, text))
+        log_warn("client", "allocation %s: %s", UUID_Z(&m->ar->home.id), text);
+    m->index = 0;
+    env_timer_start(m->timer, on_again, AFTER_FAILURE_MS);
+}
+
+/* ---- into place ---- */
+
+static int place(struct alloc_move *m, struct err *err)
+{
+    struct alloc_runner *ar = m->ar;
+    struct user_ids nobody;
+    struct stat st;
+    char path[4600];
+    snprintf(path, sizeof(path), "%s/alloc/data", m->aside.path);
+    /* From an agent that has no user for tasks. */
+    if (lstat(path, &st) == 0 && user_find("nobody", &nobody, NULL) == 0 && st.st_uid == nobody.uid)
+        ar->home.user = "nobody";
+    int r = alloc_data_take(&m->aside, &ar->home, err);
+    env_remove_later(ar->home.env, take_ptr(m->aside.path));
+    return r;
+}
+
+static void on_moved(void *user, const struct errand_result *result)
+{
+    struct alloc_move *m = user;
+    struct err err = {0};
+    m->unit = NULL;
+    if (result->error == 0 && !uuid_is_zero(&m->older) &&
+        !alloc_data_is_there(&m->aside, &m->ar->home)) {
+        env_remove_later(m->ar->home.env, take_ptr(m->aside.path));
+        look_back(m, NULL);
+        return;
+    }
+    if (result->error == 0 && place(m, &err) == 0) {
+        char text[96];
+        snprintf(text, sizeof(text), "Took over the data of allocation %.8s", UUID_Z(&m->of));
+        say(m, text);
+        end(m, NULL);
+        return;
+    }
+    if (m->aside.path)
+        env_remove_later(m->ar->home.env, take_ptr(m->aside.path));
+    failed(m, *err.text ? err.text : result->text);
+}
+
+/* One of this node after all. */
+static void take_here(struct alloc_move *m, struct alloc_runner *before)
+{
+    struct err err = {0};
+    m->ar->home.user = task_home_user(&before->home);
+    if (!before->gone)
+        again(m, "it is being cleared away");
+    else if (alloc_data_take(&before->home.dir, &m->ar->home, &err) < 0)
+        failed(m, err.text);
+    else
+        end(m, NULL);
+}
+
+/* ---- the transfer ---- */
+
+static int make_order(struct alloc_move *m, const struct node *from, const char *token,
+                      struct err *err)
+{
+    struct strs roots = {0};
+    const struct move_source source = {
+        .address = from->http_addr,
+        .tls = from->tls_enabled,
+        .path = arena_printf(m->a, "/v1/client/allocation/%s/snapshot", UUID_Z(&m->of)),
+        .token = token,
+        .user = task_home_user(&m->ar->home)};
+    int r = source.path ? alloc_data_roots(m->a, &m->ar->home, &roots) : -ENOMEM;
+    return r < 0 ? r : move_order_of(m->ar->home.env, m->a, &source, &roots, &m->spec, err);
+}
+
+static int fetch(struct alloc_move *m, struct err *err)
+{
+    static const struct fetch_unit_ops ops = {.progress = on_progress, .done = on_moved};
+    struct task_home *h = &m->ar->home;
+    if (!m->failing_since)
+        tell_size(m, 0);
+    struct uuid name;
+    uuid_random(&name);
+    if (asprintf(&m->aside.path, "%s/" ASIDE "%s", h->dir.path, UUID_Z(&name)) < 0)
+        return -ENOMEM;
+    int r = fetch_unit_make_target(m->aside.path, err);
+    const struct fetch_unit_spec s = {
+        .order = &m->spec, .target = m->aside.path, .alloc = &h->id, .task = "data"};
+    return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, m, &m->unit, err);
+}
+
+/* ---- the servers ---- */
+
+static void ask(struct alloc_move *m, struct rpc_call *call, client_call_cb cb)
+{
+    const struct client_env *env = m->ar->home.env;
+    m->call = call;
+    if (call && env->calls->send(env->client, call, cb, m))
+        return;
+    m->call = NULL;
+    again(m, "out of memory");
+}
+
+/* Servers key it by who takes them; of one further back, by whose they are. */
+static const char *token_of(const struct alloc_move *m)
+{
+    const struct alloc_runner *ar = m->ar;
+    bool direct = uuid_eq(&m->of, &ar->home.alloc->previous_allocation);
+    return smap_get(&ar->allocs->move_tokens, UUID_Z(direct ? &ar->home.id : &m->of));
+}
+
+static void on_node(struct client *c unused_arg, struct rpc_call *call, void *user)
+{
+    struct alloc_move *m = user;
+    const struct node_reply *reply = call->reply;
+    const char *token = token_of(m);
+    struct err err = {0};
+    m->call = NULL;
+    if (call->code && call->code != 404) {
+        again(m, call->err.text);
+    } else if (call->code || !reply->node || reply->node->status == NODE_DOWN) {
+        look_back(m, "its node is down");
+    } else if (move_is_vain(reply->node, m->failing_since, now_wall())) {
+        look_back(m, m->failure);
+    } else if (!token) {
+        failed(m, "the servers have not said that this node may read them");
+    } else {
+        int r = make_order(m, reply->node, token, &err);
+        if (r == 0)
+            r = fetch(m, &err);
+        if (r < 0)
+            failed(m, *err.text ? err.text : strerror(-r));
+    }
+}
+
+static void ask_for_node(struct alloc_move *m, const struct uuid *id)
+{
+    struct rpc_call *call = m->ar->home.env->calls->begin(m->ar->home.env->client, "Node.GetNode");
+    if (call)
+        ((struct node_args *)call->args)->node_id = *id;
+    ask(m, call, on_node);
+}
+
+static void on_alloc(struct client *c unused_arg, struct rpc_call *call, void *user)
+{
+    struct alloc_move *m = user;
+    const struct alloc_reply *reply = call->reply;
+    const struct allocation *before = call->code ? NULL : reply->alloc;
+    struct alloc_runner *here = allocs_find(m->ar->allocs, &m->of);
+    m->call = NULL;
+    m->older = before && alloc_passes_data(before) ? before->previous_allocation : (struct uuid){0};
+    if (call->code && call->code != 404) {
+        again(m, call->err.text);
+    } else if (!before) {
+        end(m, "the servers do not know it any more");
+    } else if (before->client_status == ALLOC_LOST || before->client_status == ALLOC_UNKNOWN) {
+        look_back(m, "its node is lost");
+    } else if (alloc_client_terminal(before) && here) {
+        take_here(m, here);
+    } else if (alloc_client_terminal(before)) {
+        const struct uuid node = before->node_id;
+        ask_for_node(m, &node);
+    } else {
+        say(m, "Waits until the allocation that it replaces has ended");
+        m->index = MAX(reply->m.index, before->modify_index);
+        ask_for_its_end(m);
+    }
+}
+
+static void ask_for_its_end(struct alloc_move *m)
+{
+    const struct client_env *env = m->ar->home.env;
+    struct rpc_call *call = env->calls->begin(env->client, "Alloc.GetAlloc");
+    struct alloc_args *args = call ? call->args : NULL;
+    arena_free(m->a);
+    m->a = arena_new(0);
+    if (!m->a || !args) {
+        rpc_call_free(call);
+        again(m, "out of memory");
+        return;
+    }
+    args->alloc_id = m->of;
+    args->c.min_query_index = m->index;
+    args->c.max_query_time = ASK_MAX_TIME;
+    ask(m, call, on_alloc);
+}
+
+/* What an agent before this one has left. */
+static void clear_away(const struct alloc_runner *ar)
+{
+    DIR *dir = opendir(ar->home.dir.path);
+    for (const struct dirent *e; dir && (e = readdir(dir));) {
+        char *path = NULL;
+        if (has_prefix(e->d_name, ASIDE) &&
+            asprintf(&path, "%s/%s", ar->home.dir.path, e->d_name) >= 0)
+            env_remove_later(ar->home.env, path);
+    }
+    if (dir)
+        closedir(dir);
+}
+
+int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of)
+{
+    struct alloc_move *m = calloc(1, sizeof(*m));
+    if (!m)
+        return -ENOMEM;
+    m->ar = ar;
+    m->of = *of;
+    m->timer = env_timer_new(ar->home.env, m);
+    ar->move = m;
+    if (!m->timer) {
+        move_free(m);
+        return -ENOMEM;
+    }
+    clear_away(ar);
+    env_timer_start(m->timer, on_again, 0);
+    return STEP_WAITS;
+}

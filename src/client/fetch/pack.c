@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/fetch/pack.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include "base/vec.h"
+
+#define CHUNK 65536
+#define PART (1024 * 1024) /* of what one call goes through */
+
+struct level {
+    char **names; /* sorted */
+    size_t n, at;
+    size_t path_len; /* of the directory */
+};
+
+struct pack {
+    int dir;
+    struct pack_owner tasks;
+    struct archive *out;
+    struct archive_entry_linkresolver *links;
+    EVP_MD_CTX *digest;
+    VEC(struct level) levels; /* the first has the roots */
+    struct buf path;
+    int file; /* whose content is under way; -1: none */
+    int64_t file_left;
+    int64_t position, skip;
+    struct buf *into; /* while pack_read() lasts; else: */
+    struct buf nobodys;
+    char chunk[CHUNK];
+};
+
+/* ---- bytes ---- */
+
+static void give(struct pack *p, const void *bytes, size_t n)
+{
+    int64_t hidden = MIN(MAX(p->skip - p->position, 0), (int64_t)n);
+    p->position += (int64_t)n;
+    buf_add(p->into, (const char *)bytes + hidden, n - (size_t)hidden);
+}
+
+static la_ssize_t on_bytes(struct archive *a unused_arg, void *user, const void *bytes, size_t n)
+{
+    struct pack *p = user;
+    if (!EVP_DigestUpdate(p->digest, bytes, n))
+        return -1;
+    give(p, bytes, n);
+    return p->into->failed ? -1 : (la_ssize_t)n;
+}
+
+static int say(const struct pack *p, struct err *err)
+{
+    int e = archive_errno(p->out);
+    return err_set(err, e > 0 ? -e : -EIO, "cannot pack \"%s\": %s", nonull(p->path.p),
+                   nonull(archive_error_string(p->out)));
+}
+
+/* ---- directories ---- */
+
+static int open_below(const struct pack *p, const char *path, uint64_t flags)
+{
+    struct open_how how = {.flags = flags | O_CLOEXEC,
+                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV};
+    int fd = (int)syscall(SYS_openat2, p->dir, path, &how, sizeof(how));
+    return fd < 0 ? -errno : fd;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void level_free(struct level *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        free(l->names[i]);
+    free(l->names);
+}
+
+static int read_names(DIR *d, struct level *ret)
+{
+    VEC(char *) names = {0};
+    struct dirent *e;
+    int r = 0;
+    while (r == 0 && (errno = 0, e = readdir(d))) {
+        if (streq(e->d_name, ".") || streq(e->d_name, ".."))
+            continue;
+        char *name = strdup(e->d_name);
+        r = name ? vec_push(&names, name) : -ENOMEM;
+        if (r < 0)
+            free(name);
+    }
+    ret->names = names.items;
+    ret->n = names.n;
+    if (names.n)
+        qsort(names.items, names.n, sizeof(*names.items), by_name);
+    return r < 0 ? r : -errno;
+}
+
+/* The directory at p->path. */
+static int enter(struct pack *p, struct err *err)
+{
+    struct level l = {.path_len = p->path.n};
+    int fd = open_below(p, p->path.p, O_RDONLY | O_DIRECTORY);
+    DIR *d = fd < 0 ? NULL : fdopendir(fd);
+    int r = fd < 0 ? fd : d ? read_names(d, &l) : -errno;
+    if (d)
+        closedir(d);
+    else if (fd >= 0)
+        close(fd);
+    if (r == 0)
+        r = vec_push(&p->levels, l);
+    if (r == 0)
+        return 0;
+    level_free(&l);
+    return err_errno(err, r, "%s", p->path.p);
+}
+
+/* ---- entries ---- */
+
+static void set_owner(const struct pack *p, struct archive_entry *e, const struct stat *st)
+{
+    if (st->st_uid == p->tasks.uid) {
+        archive_entry_set_uid(e, PACK_NOBODY);
+        archive_entry_set_uname(e, PACK_TASK_USER);
+    }
+    if (st->st_gid == p->tasks.gid) {
+        archive_entry_set_gid(e, PACK_NOBODY);
+        archive_entry_set_gname(e, PACK_TASK_USER);
+    }
+}
+
+static int set_link(const struct pack *p, int fd, struct archive_entry *e)
+{
+    char to[4097];
+    ssize_t n = readlinkat(fd, "", to, sizeof(to) - 1);
+    if (n < 0)
+        return -errno;
+    to[n] = 0;
+    archive_entry_set_symlink(e, to);
+    return 0;
+}
+
+/* Nothing of this machine or of the moment, which another copy has otherwise. */
+static void make_plain(struct archive_entry *e, const struct stat *st)
+{
+    archive_entry_unset_atime(e);
+    archive_entry_unset_ctime(e);
+    archive_entry_unset_birthtime(e);
+    archive_entry_set_dev(e, 0);
+    archive_entry_set_ino64(e, 0);
+    archive_entry_set_nlink(e, 1);
+    archive_entry_set_perm(e, st->st_mode & (S_ISREG(st->st_mode) ? 0777 : 07777));
+}
+
+static int write_entry(struct pack *p, int fd, const struct stat *st, struct err *err)
+{
+    struct archive_entry *e = archive_entry_new(), *other = NULL;
+    if (!e)
+        return -ENOMEM;
+    archive_entry_copy_stat(e, st);
+    archive_entry_set_pathname(e, p->path.p);
+    set_owner(p, e, st);
+    int r = S_ISLNK(st->st_mode) ? set_link(p, fd, e) : 0;
+    archive_entry_linkify(p->links, &e, &other);
+    make_plain(e, st);
+    if (r < 0)
+        err_errno(err, r, "%s", p->path.p);
+    else if (archive_write_header(p->out, e) < ARCHIVE_WARN)
+        r = say(p, err);
+    p->file_left = S_ISREG(st->st_mode) && !archive_entry_hardlink(e) ? st->st_size : 0;
+    archive_entry_free(e);
+    return r;
+}
+
+/* The entry at p->path. */
+static int begin_entry(struct pack *p, struct err *err)
+{
+    struct stat st;
+    cleanup_fd int fd = open_below(p, p->path.p, O_PATH | O_NOFOLLOW);
+    if (fd == -EXDEV || (fd == -ENOENT && p->levels.n == 1))
+        return 0;
+    if (fd < 0 || fstat(fd, &st) < 0)
+        return err_errno(err, fd < 0 ? fd : -errno, "%s", p->path.p);
+    if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode) && !S_ISLNK(st.st_mode) &&
+        !S_ISFIFO(st.st_mode))
+        return 0;
+    int r = write_entry(p, fd, &st, err);
+    if (r == 0 && S_ISDIR(st.st_mode))
+        return enter(p, err);
+    if (r == 0 && p->file_left) {
+        p->file = open_below(p, p->path.p, O_RDONLY);
+        r = p->file < 0 ? err_errno(err, p->file, "%s", p->path.p) : 0;
+    }
+    return r;
+}
+
+static int go_on_with_file(struct pack *p, struct err *err)
+{
+    ssize_t n = read(p->file, p->chunk, (size_t)MIN(p->file_left, CHUNK));
+    if (n <= 0)
+        return n < 0 ? err_errno(err, -errno, "%s", p->path.p)
+                     : err_set(err, -ESTALE, "%s became shorter while it was read", p->path.p);
+    if (archive_write_data(p->out, p->chunk, (size_t)n) < n)
+        return say(p, err);
+    p->file_left -= n;
+    if (p->file_left == 0) {
+        close(p->file);
+        p->file = -1;
+    }
+    return 0;
+}
+
+static int finish(struct pack *p, struct err *err)
+{
+    unsigned char sum[EVP_MAX_MD_SIZE];
+    char hex[PACK_DIGEST_LEN + 1];
+    if (archive_write_close(p->out) < ARCHIVE_WARN)
+        return say(p, err);
+    if (!EVP_DigestFinal_ex(p->digest, sum, NULL))
+        return err_set(err, -EIO, "no digest");
+    for (size_t i = 0; i < PACK_DIGEST_LEN / 2; i++)
+        snprintf(hex + 2 * i, 3, "%02x", sum[i]);
+    if (p->skip == PACK_NO_BYTES)
+        p->skip = 0;
+    give(p, hex, PACK_DIGEST_LEN);
+    return 0;
+}
+
+/* 1: there is more */
+static int step(struct pack *p, struct err *err)
+{
+    int r;
+    if (p->file >= 0) {
+        r = go_on_with_file(p, err);
+        return r < 0 ? r : 1;
+    }
+    if (p->levels.n == 0)
+        return finish(p, err);
+    struct level *l = &p->levels.items[p->levels.n - 1];
+    p->path.n = l->path_len;
+    if (l->at == l->n) {
+        level_free(l);
+        p->levels.n--;
+        return 1;
+    }
+    if (p->path.n)
+        buf_addc(&p->path, '/');
+    buf_addz(&p->path, l->names[l->at++]);
+    r = p->path.failed ? -ENOMEM : begin_entry(p, err);
+    return r < 0 ? r : 1;
+}
+
+int pack_read(struct pack *p, struct buf *out, struct err *err)
+{
+    int64_t until = p->position + PART;
+    int r = 1;
+    p->into = out;
+    while (r == 1 && p->position < until)
+        r = step(p, err);
+    p->into = &p->nobodys;
+    return out->failed ? -ENOMEM : r;
+}
+
+int64_t pack_position(const struct pack *p)
+{
+    return p->position;
+}
+
+/* ---- making one ---- */
+
+static bool set_up(struct pack *p, const struct strs *roots)
+{
+    struct level top = {.names = calloc(roots->n + 1, sizeof(*top.names))};
+    for (size_t i = 0; top.names && i < roots->n; i++)
+        if ((top.names[top.n] = strdup(roots->items[i])))
+            top.n++;
+    if (!top.names || top.n < roots->n || vec_push(&p->levels, top) < 0) {
+        level_free(&top);
+        return false;
+    }
+    qsort(top.names, top.n, sizeof(*top.names), by_name);
+    archive_entry_linkresolver_set_strategy(p->links, ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE);
+    return EVP_DigestInit_ex(p->digest, EVP_sha256(), NULL) &&
+           archive_write_set_format_pax(p->out) == ARCHIVE_OK &&
+           archive_write_set_bytes_per_block(p->out, 0) == ARCHIVE_OK &&
+           archive_write_open(p->out, p, NULL, on_bytes, NULL) == ARCHIVE_OK;
+}
+
+struct pack *pack_new(int dir, const struct strs *roots, const struct pack_owner *tasks,
+                      int64_t skip)
+{
+    struct pack *p = calloc(1, sizeof(*p));
+    if (!p)
+        return NULL;
+    p->file = -1;
+    p->dir = fcntl(dir, F_DUPFD_CLOEXEC, 3);
+    p->tasks = *tasks;
+    p->skip = skip;
+    p->into = &p->nobodys;
+    p->out = archive_write_new();
+    p->links = archive_entry_linkresolver_new();
+    p->digest = EVP_MD_CTX_new();
+    return p->dir >= 0 && p->out && p->links && p->digest && set_up(p, roots) ? p : pack_free(p);
+}
+
+struct pack *pack_free(struct pack *p)
+{
+    if (!p)
+        return NULL;
+    p->into = &p->nobodys; /* closing an archive that is not complete writes */
+    if (p->out)
+        archive_write_free(p->out);
+    buf_free(&p->nobodys);
+    archive_entry_linkresolver_free(p->links);
+    EVP_MD_CTX_free(p->digest);
+    for (size_t i = 0; i < p->levels.n; i++)
+        level_free(&p->levels.items[i]);
+    vec_free(&p->levels);
+    buf_free(&p->path);
+    if (p->file >= 0)
+        close(p->file);
+    if (p->dir >= 0)
+        close(p->dir);
+    free(p);
+    return NULL;
+}
+
+int pack_digest(int dir, const struct strs *roots, const struct pack_owner *tasks,
+                char ret[PACK_DIGEST_LEN + 1], struct err *err)
+{
+    struct pack *p = pack_new(dir, roots, tasks, PACK_NO_BYTES);
+    cleanup_buf struct buf digest = {0};
+    int r = p ? 1 : -ENOMEM;
+    while (r == 1)
+        r = pack_read(p, &digest, err);
+    if (r == 0)
+        snprintf(ret, PACK_DIGEST_LEN + 1, "%s", digest.p);
+    pack_free(p);
+    return r;
+}

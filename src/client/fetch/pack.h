@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Directories as an archive that is the same each time: what an allocation leaves to the one that
+ * replaces it on another node. Entries are in the order of their names. After the archive comes the
+ * SHA-256 of it in hexadecimal, which readers of tar do not look at. Whoever has unpacked it packs
+ * his copy and compares: so content, modes, times and owners are known to be the same. */
+#pragma once
+#include <sys/types.h>
+
+#include "base/err.h"
+#include "base/strs.h"
+#include "base/buf.h"
+
+enum { PACK_DIGEST_LEN = 64 };
+#define PACK_NO_BYTES INT64_MAX /* to skip: all but the digest */
+
+/* The user of tasks has another number on each node; it travels as `nobody`, with this name. */
+#define PACK_TASK_USER "nomad-task"
+#define PACK_NOBODY 65534
+
+struct pack_owner {
+    uid_t uid;
+    gid_t gid;
+};
+
+struct pack;
+/* roots: directories below `dir`, of which none is a link. Links are packed, never followed, and
+ * what belongs to no disk (sockets, devices, other file systems) is left out. The first `skip`
+ * bytes are not given out. A directory that is not there is left out, too. All is copied. NULL when
+ * memory is short. */
+struct pack *pack_new(int dir, const struct strs *roots, const struct pack_owner *tasks,
+                      int64_t skip);
+struct pack *pack_free(struct pack *p);
+/* Adds some more of it, about a megabyte, perhaps nothing yet. 1: there is more; 0: that was all; a
+ * negative errno. Blocks while the disk does. */
+int pack_read(struct pack *p, struct buf *out, struct err *err);
+/* What it has gone through, in bytes. */
+int64_t pack_position(const struct pack *p);
+/* The digest of all, without the bytes. */
+int pack_digest(int dir, const struct strs *roots, const struct pack_owner *tasks,
+                char ret[PACK_DIGEST_LEN + 1], struct err *err);

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes that are made on this node, and their methods. */
+#include "base/log.h"
+#include "client/node/client_internal.h"
+#include "client/node/client_methods.h"
+#include "client/volume/volume_fill.h"
+#include "client/volume/volume_keeper.h"
+#include "client/volume/volumes.h"
+#include "model/volume.h"
+#include "rpc/messages_volume.h"
+
+static struct client *above(struct client_env *env)
+{
+    return container_of(env, struct client, env);
+}
+
+static void on_news(struct client_env *env)
+{
+    if (env->node)
+        client_look(above(env));
+}
+
+static void on_ready(struct client_env *env)
+{
+    struct err err = {0};
+    if (client_restore(above(env), &err) < 0)
+        log_error("client", "%s", err.text);
+}
+
+static bool uses(const struct alloc_runner *ar, struct arena *a, const char *volume)
+{
+    const struct task_group *g = ar->home.group;
+    for (size_t i = 0; g && i < g->volumes.n; i++)
+        if (streq(volume_source(a, g->volumes.items[i].value, ar->home.alloc->name), volume))
+            return true;
+    return false;
+}
+
+static const char *user_of(struct client_env *env, struct arena *a, const char *volume)
+{
+    list_for_each (it, &above(env)->allocs.all) {
+        const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (!ar->done && uses(ar, a, volume))
+            return arena_printf(a, "allocation %s", UUID_Z(&ar->home.id));
+    }
+    return NULL;
+}
+
+int client_volumes_create(struct client *c, struct err *err)
+{
+    static const struct volume_keeper_ops ops = {on_news, on_ready, user_of};
+    return volume_keeper_create(&c->env, &ops, &c->env.volumes, err);
+}
+
+int client_reload(struct client *c, const struct omap *volumes)
+{
+    int r = volumes_configure(&c->env, &c->volumes_arena, volumes);
+    volume_keeper_look(c->env.volumes);
+    client_look(c);
+    return r;
+}
+
+/* ---- methods ---- */
+
+void client_volume_create(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_CREATE, call);
+}
+
+void client_volume_register(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_REGISTER, call);
+}
+
+void client_volume_delete(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_DELETE, call);
+}
+
+void client_volume_snapshot(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_SNAPSHOT, call);
+}
+
+void client_volume_snapshot_delete(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_SNAPSHOT_DELETE, call);
+}
+
+void client_volume_restore(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_RESTORE, call);
+}
+
+void client_volume_usage(void *impl, struct rpc_call *call)
+{
+    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_USAGE, call);
+}
+
+void client_volume_fill(void *impl, struct rpc_call *call)
+{
+    struct client *c = impl;
+    const struct node_volume_args *args = call->args;
+    const struct host_volume *v = client_volume_of_id(&c->env, &args->id);
+    if (v)
+        volume_fill(&c->env, v, call);
+    else
+        rpc_fail(call, 404, "unknown volume %s", UUID_Z(&args->id));
+}

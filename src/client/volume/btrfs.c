@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Subvolumes of btrfs: with a size if the file system counts, and snapshots that take no time. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/btrfs.h>
+#include <linux/btrfs_tree.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include "client/client.h"
+#include "client/volume/volume_copy.h"
+#include "client/volume/volume_dir.h"
+#include "client/volume/volume_limit.h"
+
+static bool offered(const struct client_config *c)
+{
+    struct statfs fs;
+    cleanup_free char *path = strdup(c->volumes_dir);
+    while (path && statfs(path, &fs) < 0) {
+        char *slash = strrchr(path, '/');
+        if (!slash || slash == path)
+            return false;
+        *slash = 0;
+    }
+    return path && fs.f_type == BTRFS_SUPER_MAGIC;
+}
+
+static int open_dir(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return fd < 0 ? -errno : fd;
+}
+
+/* ---- subvolumes ---- */
+
+/* `from`: what it is a snapshot of; -1: it is empty. */
+static int create(const char *parent, const char *name, int from, bool read_only)
+{
+    struct btrfs_ioctl_vol_args_v2 args = {.fd = from,
+                                           .flags = read_only ? BTRFS_SUBVOL_RDONLY : 0};
+    cleanup_fd int at = open_dir(parent);
+    if (at < 0)
+        return at;
+    snprintf(args.name, sizeof(args.name), "%s", name);
+    return ioctl(at, from < 0 ? BTRFS_IOC_SUBVOL_CREATE_V2 : BTRFS_IOC_SNAP_CREATE_V2, &args) < 0
+               ? -errno
+               : 0;
+}
+
+/* Nothing is removed from one that cannot be written to. */
+static int put_aside(const struct maker_order *o, struct arena *a, const char *path,
+                     struct maker_result *ret, struct err *err)
+{
+    uint64_t flags = 0;
+    cleanup_fd int fd = open_dir(path);
+    if (fd >= 0 && ioctl(fd, BTRFS_IOC_SUBVOL_GETFLAGS, &flags) == 0 &&
+        flags & BTRFS_SUBVOL_RDONLY) {
+        flags &= ~BTRFS_SUBVOL_RDONLY;
+        if (ioctl(fd, BTRFS_IOC_SUBVOL_SETFLAGS, &flags) < 0)
+            return err_errno(err, -errno, "%s", path);
+    }
+    return volume_put_aside(o, a, path, ret, err);
+}
+
+static int limit(const struct maker_order *o, struct arena *a, const char *path, int64_t bytes,
+                 int64_t *ret_used, struct err *err)
+{
+    struct helper_volume v = {.path = path, .bytes = bytes};
+    return volume_limit_ask(o, a, &v, ret_used, err);
+}
+
+/* ---- the maker ---- */
+
+static int make(const struct maker_order *o, struct arena *a, const char *name,
+                struct maker_result *ret, struct err *err)
+{
+    const struct volume_record *v = o->volume;
+    const int64_t bytes = volume_size_of(v);
+    struct volume_owner owner;
+    bool fresh = access(ret->path, F_OK) < 0;
+    int64_t used = 0;
+    int r = volume_owner_of(&v->parameters, &owner, err);
+    if (r < 0)
+        return r;
+    if (mkdir(o->volumes_dir, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
+    if (fresh && (r = create(o->volumes_dir, name, -1, false)) < 0)
+        return err_errno(err, r, "cannot make %s", ret->path);
+    cleanup_fd int fd = open_dir(ret->path);
+    if (fd < 0 || (fresh && (fchown(fd, owner.uid, owner.gid) < 0 || fchmod(fd, owner.mode) < 0)))
+        r = err_errno(err, fd < 0 ? fd : -errno, "%s", ret->path);
+    if (r == 0 && !fresh && limit(o, a, name, -1, &used, NULL) == 0)
+        r = volume_size_check(v, used, err);
+    if (r == 0 && (bytes || !fresh))
+        r = limit(o, a, name, bytes, NULL, bytes ? err : NULL);
+    if (r == -EOPNOTSUPP && !bytes) /* nothing is to be counted */
+        r = 0;
+    if (r < 0 && fresh)
+        (void)rmdir(ret->path);
+    ret->capacity = bytes;
+    return r;
+}
+
+static int snapshot(const struct maker_order *o, struct arena *a, const char *at,
+                    struct maker_result *ret, struct err *err)
+{
+    int r = access(at, F_OK) == 0 ? 0 : volume_snapshot_parents(o, err);
+    cleanup_fd int fd = open_dir(ret->path);
+    if (r == 0 && access(at, F_OK) < 0) {
+        const char *parent = arena_strndup(a, at, (size_t)(strrchr(at, '/') - at));
+        r = fd < 0 ? fd : parent ? create(parent, o->snapshot, fd, true) : -ENOMEM;
+        if (r < 0)
+            return err_errno(err, r, "snapshot \"%s\"", o->snapshot);
+    }
+    if (r == 0)
+        (void)limit(o, a, at + strlen(o->volumes_dir) + 1, -1, &ret->used, NULL);
+    return r;
+}
+
+/* The volume is one or the other at every moment. */
+static int restore(const struct maker_order *o, struct arena *a, const char *at,
+                   struct maker_result *ret, struct err *err)
+{
+    const char *name = arena_printf(a, ".restored-%s", UUID_Z(&o->volume->id));
+    const char *part = arena_printf(a, "%s/%s", o->volumes_dir, nonull(name));
+    cleanup_fd int from = open_dir(at);
+    if (from < 0)
+        return err_errno(err, from, "snapshot \"%s\"", o->snapshot);
+    int r = name && part ? put_aside(o, a, part, ret, err) : -ENOMEM;
+    if (r == 0 && (r = create(o->volumes_dir, name, from, false)) < 0)
+        err_errno(err, r, "%s", part);
+    if (r == 0 && o->volume->capacity)
+        r = limit(o, a, name, o->volume->capacity, NULL, err);
+    if (r == 0 && renameat2(AT_FDCWD, part, AT_FDCWD, ret->path, RENAME_EXCHANGE) < 0)
+        r = err_errno(err, -errno, "%s", ret->path);
+    return r < 0 ? r : put_aside(o, a, part, ret, err);
+}
+
+struct removal {
+    const struct maker_order *o;
+    struct arena *a;
+    struct maker_result *ret;
+};
+
+/* Each on its own: a subvolume is not removed with what is above it. */
+static int remove_snapshot(void *ctx, const char *path, struct err *err)
+{
+    const struct removal *r = ctx;
+    return put_aside(r->o, r->a, path, r->ret, err);
+}
+
+static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
+               struct err *err)
+{
+    const char *name = arena_strdup(a, UUID_Z(&o->volume->id)), *at = NULL;
+    ret->path = volume_dir_path(o, a);
+    if (!name || !ret->path)
+        return -ENOMEM;
+    if (o->verb == MAKER_MAKE)
+        return make(o, a, name, ret, err);
+    if (o->verb == MAKER_MEASURE)
+        return limit(o, a, name, -1, &ret->used, err);
+    if (o->verb == MAKER_REMOVE) {
+        int r = volume_snapshots_each(o, a, remove_snapshot, &(struct removal){o, a, ret}, err);
+        return r < 0 ? r : put_aside(o, a, ret->path, ret, err);
+    }
+    int r = volume_snapshot_path(o, a, &at, err);
+    return r < 0                       ? r
+           : o->verb == MAKER_SNAPSHOT ? snapshot(o, a, at, ret, err)
+           : o->verb == MAKER_RESTORE  ? restore(o, a, at, ret, err)
+                                       : put_aside(o, a, at, ret, err);
+}
+
+const struct volume_maker volume_maker_btrfs = {
+    .name = "btrfs", .version = "1.0.0", .offered = offered, .run = run};

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+/* From a request to a change that begins, once no other of its volume is under way. */
+#include <errno.h>
+
+#include "base/log.h"
+#include "client/volume/keeper_parts.h"
+
+/* ---- may it? ---- */
+
+static int refuse(struct volume_change *ch, int code, int error)
+{
+    ch->code = code;
+    return error;
+}
+
+static bool is_taken(const struct volume_keeper *k, const char *name)
+{
+    if (omap_get(&k->env->config.volumes, name))
+        return true;
+    list_for_each (it, &k->volumes)
+        if (streq(list_item(it, struct known_volume, node)->record->name, name))
+            return true;
+    return false;
+}
+
+/* One that is `apart` says itself what is missing. */
+static bool is_offered(const struct volume_keeper *k, const char *maker)
+{
+    const struct volume_maker *m = volume_maker_find(maker);
+    return !m || smap_get(&k->makers, maker) || (m->apart && m->offered(&k->env->config));
+}
+
+static int check_new(struct volume_change *ch)
+{
+    const struct volume_record *v = ch->want;
+    if (uuid_is_zero(&v->id) || isempty(v->name))
+        return refuse(ch, 400, err_set(&ch->err, -EINVAL, "a volume needs an ID and a name"));
+    if (is_taken(ch->k, v->name))
+        return refuse(
+            ch, 409,
+            err_set(&ch->err, -EEXIST, "volume name \"%s\" already exists on this node", v->name));
+    if (isempty(ch->k->env->config.volumes_dir) || !is_offered(ch->k, v->plugin_id))
+        return refuse(
+            ch, 400,
+            err_set(&ch->err, -EOPNOTSUPP, "this node has no plugin \"%s\"", nonull(v->plugin_id)));
+    return 0;
+}
+
+static int check_path(struct volume_change *ch)
+{
+    const char *path = ch->want->host_path;
+    if (!has_prefix(path, "/"))
+        return refuse(ch, 400,
+                      err_set(&ch->err, -EINVAL, "host path \"%s\" is not absolute", nonull(path)));
+    return access(path, F_OK) == 0
+               ? 0
+               : refuse(ch, 400,
+                        err_errno(&ch->err, -errno, "could not verify host path for \"%s\"",
+                                  ch->want->name));
+}
+
+static int check_users(struct volume_change *ch)
+{
+    const struct volume_keeper *k = ch->k;
+    const char *user =
+        ch->call && ch->volume ? k->ops->user_of(k->env, ch->a, ch->volume->record->name) : NULL;
+    return user ? refuse(ch, 409,
+                         err_set(&ch->err, -EBUSY, "volume \"%s\" is in use by %s",
+                                 ch->volume->record->name, user))
+                : 0;
+}
+
+/* What the request leaves out stays as it is. */
+static int merge(struct volume_change *ch)
+{
+    const struct volume_record *had = ch->volume->record;
+    struct volume_record *w = ch->want;
+    bool changes = ch->what == KEEPER_CREATE || ch->what == KEEPER_REGISTER;
+    const int64_t min = w->capacity_min, max = w->capacity_max;
+    const char *path = w->host_path;
+    struct volume_record *all = model_copy(&volume_record_schema, ch->a, had);
+    if (!all)
+        return refuse(ch, 503, -ENOMEM);
+    if (ch->call && changes && isempty(had->plugin_id) != (ch->what == KEEPER_REGISTER))
+        return refuse(ch, 409,
+                      err_set(&ch->err, -EEXIST, "volume \"%s\" was %s", had->name,
+                              isempty(had->plugin_id) ? "registered, not made by a plugin"
+                                                      : "made by a plugin"));
+    if (changes && (min || max)) {
+        all->capacity_min = min;
+        all->capacity_max = max;
+    }
+    if (changes && w->parameters.n)
+        all->parameters = w->parameters;
+    if (ch->what == KEEPER_REGISTER && w->capacity)
+        all->capacity = w->capacity;
+    if (ch->what == KEEPER_REGISTER && !isempty(path))
+        all->host_path = path;
+    ch->want = all;
+    return 0;
+}
+
+/* 1: it is done already. */
+static int prepare(struct volume_change *ch)
+{
+    bool makes = ch->what == KEEPER_CREATE, registers = ch->what == KEEPER_REGISTER;
+    int r = 0;
+    if (ch->volume) {
+        r = merge(ch);
+    } else if (makes || registers) {
+        r = check_new(ch);
+        ch->want->phase = makes ? VOLUME_PHASE_MAKING : VOLUME_PHASE_READY;
+    } else if (ch->what == KEEPER_DELETE && isempty(ch->want->plugin_id)) {
+        return 1;
+    } else if (ch->what != KEEPER_DELETE) {
+        r = refuse(ch, 404, err_set(&ch->err, -ENOENT, "unknown volume %s", UUID_Z(&ch->want->id)));
+    }
+    if (r == 0 && registers)
+        r = check_path(ch);
+    if (r == 0 && volume_change_is_alone(ch))
+        r = check_users(ch);
+    if (r == 0 && !ch->volume && !(ch->volume = known_volume_new(ch->k, ch->want)))
+        r = refuse(ch, 503, -ENOMEM);
+    return r;
+}
+
+/* ---- whose turn is it? ---- */
+
+static struct volume_change *next_of(struct volume_keeper *k)
+{
+    list_for_each (it, &k->changes) {
+        struct volume_change *ch = list_item(it, struct volume_change, node);
+        struct known_volume *v = ch->begun ? NULL : known_volume_find(k, &ch->want->id);
+        if (ch->begun || (v && v->now))
+            continue;
+        ch->volume = v;
+        return ch;
+    }
+    return NULL;
+}
+
+void volume_changes_go_on(struct volume_keeper *k)
+{
+    for (struct volume_change *ch; k->listed && (ch = next_of(k));) {
+        ch->begun = true;
+        int r = prepare(ch);
+        if (r == 0)
+            ch->volume->now = ch;
+        else
+            ch->volume = NULL;
+        volume_change_begin(ch, r);
+    }
+}
+
+/* ---- the request ---- */
+
+/* Its caller has left; the change goes on. */
+static void on_cancel(struct rpc_call *call)
+{
+    struct volume_change *ch = call->waiter;
+    ch->call = NULL;
+    call->cancel = NULL;
+    rpc_fail(call, 503, "the caller has left");
+}
+
+static struct volume_record *record_of(struct arena *a, const struct node_volume_args *args)
+{
+    const struct volume_record r = {.id = args->id,
+                                    .name = args->name,
+                                    .ns = args->c.ns,
+                                    .plugin_id = args->plugin_id,
+                                    .host_path = args->host_path,
+                                    .capacity_min = args->capacity_min,
+                                    .capacity_max = args->capacity_max,
+                                    .capacity = args->capacity,
+                                    .parameters = args->parameters};
+    return model_copy(&volume_record_schema, a, &r);
+}
+
+void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct volume_change *ch = volume_change_new(k, what);
+    if (ch && (ch->want = record_of(ch->a, args)))
+        ch->snapshot = arena_strdup(ch->a, args->snapshot);
+    if (!ch || !ch->want) {
+        if (ch)
+            volume_change_drop(ch);
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (what == KEEPER_CREATE && isempty(ch->want->plugin_id))
+        ch->want->plugin_id = volume_maker_mkdir.name; /* as Nomad */
+    if (what == KEEPER_REGISTER)
+        ch->want->plugin_id = NULL;
+    ch->call = call;
+    call->cancel = on_cancel;
+    call->waiter = ch;
+    volume_changes_go_on(k);
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What the keeper of volumes has in its lists. */
+#include <errno.h>
+
+#include "client/volume/keeper_parts.h"
+
+struct known_volume *known_volume_find(const struct volume_keeper *k, const struct uuid *id)
+{
+    list_for_each (it, &k->volumes) {
+        struct known_volume *v = list_item(it, struct known_volume, node);
+        if (uuid_eq(&v->record->id, id))
+            return v;
+    }
+    return NULL;
+}
+
+void known_volume_free(struct known_volume *v)
+{
+    list_del(&v->node);
+    arena_free(v->a);
+    free(v);
+}
+
+int known_volume_set(struct known_volume *v, const struct volume_record *r)
+{
+    struct arena *a = arena_new(0);
+    struct volume_record *copy = a ? model_copy(&volume_record_schema, a, r) : NULL;
+    if (!copy) {
+        arena_free(a);
+        return -ENOMEM;
+    }
+    arena_free(v->a);
+    v->a = a;
+    v->record = copy;
+    return 0;
+}
+
+struct known_volume *known_volume_new(struct volume_keeper *k, const struct volume_record *r)
+{
+    struct known_volume *v = calloc(1, sizeof(*v));
+    if (!v || known_volume_set(v, r) < 0) {
+        free(v);
+        return NULL;
+    }
+    list_add_tail(&k->volumes, &v->node);
+    return v;
+}
+
+struct volume_change *volume_change_new(struct volume_keeper *k, enum keeper_task what)
+{
+    struct volume_change *ch = calloc(1, sizeof(*ch));
+    if (!ch || !(ch->a = arena_new(0))) {
+        free(ch);
+        return NULL;
+    }
+    ch->k = k;
+    ch->what = what;
+    list_add_tail(&k->changes, &ch->node);
+    return ch;
+}
+
+void volume_change_drop(struct volume_change *ch)
+{
+    struct rpc_call *call = take_ptr(ch->call);
+    list_del(&ch->node);
+    ch->run = plugin_run_cancel(ch->run);
+    ch->unit = maker_unit_cancel(ch->unit);
+    if (call) {
+        call->cancel = NULL;
+        rpc_fail(call, 503, "agent is shutting down");
+    }
+    if (ch->works) { /* the last one who has it frees it */
+        ch->k = NULL;
+        return;
+    }
+    arena_free(ch->a);
+    free(ch);
+}

@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Thin volumes of LVM: each has a file system of its own, which is its size. It runs as root in the
+ * machine's own namespaces (maker_unit.h). Volumes are found by their names, wherever they are, so
+ * another pool in the configuration is for new ones alone. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include "client/client.h"
+#include "client/volume/lvm_mount.h"
+#include "client/volume/tool.h"
+#include "client/volume/volume_dir.h"
+#include "client/volume/volume_limit.h"
+
+#define FULL 95 /* percent of a pool: what is left is for the volumes that there are */
+
+struct lvm {
+    const struct maker_order *o;
+    struct arena *a;
+    struct lvm_list all;
+    const char *name;                /* the volume's */
+    const struct lvm_volume *volume; /* NULL: there is none */
+    const char *path;                /* where it is mounted */
+};
+
+static bool offered(const struct client_config *c)
+{
+    return !isempty(c->thin_pool);
+}
+
+#define RUN(err, ...) tool_run((const char *const[]){__VA_ARGS__, NULL}, err)
+
+/* ---- the volumes that there are ---- */
+
+static int look(struct lvm *l, struct err *err)
+{
+    cleanup_buf struct buf out = {0};
+    int r = tool_read(lvm_list_command, &out, err);
+    if (r == 0)
+        r = lvm_list_read(l->a, buf_str(&out), &l->all, err);
+    l->volume = r == 0 ? lvm_find(&l->all, l->name) : NULL;
+    return r;
+}
+
+/* `path`: "group/pool". */
+static int check_pool(const struct lvm *l, const char *path, struct err *err)
+{
+    const struct lvm_volume *pool = lvm_find_path(&l->all, path);
+    if (!pool || !pool->is_pool)
+        return err_set(err, -ENOENT, "there is no thin pool \"%s\" (client.host_volume_thin_pool)",
+                       path);
+    return pool->full < FULL
+               ? 0
+               : err_set(err, -ENOSPC,
+                         "thin pool \"%s\" is %.0f %% full: let it grow with lvextend, or delete "
+                         "volumes or snapshots",
+                         path, pool->full);
+}
+
+/* There is room in the pool that it is in. */
+static int check_room(const struct lvm *l, const struct lvm_volume *v, struct err *err)
+{
+    const char *pool = arena_printf(l->a, "%s/%s", v->group, v->pool);
+    return pool ? check_pool(l, pool, err) : -ENOMEM;
+}
+
+static int probe(const struct lvm *l, struct maker_result *ret, struct err *err)
+{
+    const char *path = nonull(l->o->thin_pool);
+    int r = check_pool(l, path, err);
+    if (r == 0)
+        ret->used = (int64_t)lvm_find_path(&l->all, path)->full;
+    return r;
+}
+
+static int remove_one(const struct lvm_volume *v, struct err *err)
+{
+    return RUN(err, "lvremove", "--yes", v->path);
+}
+
+static int bring_up(const struct lvm *l, const struct lvm_volume *v, struct err *err)
+{
+    if (mkdir(l->o->volumes_dir, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)",
+                         l->o->volumes_dir);
+    return lvm_mount(l->a, v, l->path, false, err);
+}
+
+/* ---- its size ---- */
+
+static int64_t whole(const struct lvm_volume *v, int64_t bytes)
+{
+    return (bytes + v->extent - 1) / v->extent * v->extent;
+}
+
+static int grow_files(const struct lvm *l, struct err *err)
+{
+    struct statfs fs;
+    const char *device = arena_printf(l->a, "/dev/%s", l->volume->path);
+    if (statfs(l->path, &fs) < 0)
+        return err_errno(err, -errno, "%s", l->path);
+    if (!device)
+        return -ENOMEM;
+    return fs.f_type == XFS_SUPER_MAGIC ? RUN(err, "xfs_growfs", "-d", l->path)
+                                        : RUN(err, "resize2fs", device);
+}
+
+static int fit(const struct lvm *l, int64_t bytes, struct err *err)
+{
+    const struct lvm_volume *v = l->volume;
+    const char *size = arena_printf(l->a, "%lldb", (long long)bytes);
+    if (whole(v, bytes) < v->size)
+        return err_set(err, -EOPNOTSUPP, "not supported: a volume of LVM that becomes smaller");
+    int r = size ? 0 : -ENOMEM;
+    if (r == 0 && whole(v, bytes) > v->size) {
+        r = check_room(l, v, err);
+        if (r == 0)
+            r = RUN(err, "lvextend", "--size", size, v->path);
+    }
+    return r < 0 ? r : grow_files(l, err);
+}
+
+/* ---- a new one ---- */
+
+/* What of its parameters is about the directory. */
+static int owner_of(const struct lvm *l, struct volume_owner *ret, struct err *err)
+{
+    const struct smap *all = &l->o->volume->parameters;
+    struct smap rest = {0};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < all->n; i++)
+        if (!streq(all->items[i].key, "fs"))
+            r = smap_set(l->a, &rest, all->items[i].key, all->items[i].value);
+    return r < 0 ? r : volume_owner_of(&rest, ret, err);
+}
+
+static int give(const struct lvm *l, const struct volume_owner *owner, struct err *err)
+{
+    cleanup_fd int dir = open(l->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (dir >= 0) /* a database wants an empty directory; e2fsck makes it when it needs it */
+        (void)unlinkat(dir, "lost+found", AT_REMOVEDIR);
+    return dir < 0 || fchown(dir, owner->uid, owner->gid) < 0 || fchmod(dir, owner->mode) < 0
+               ? err_errno(err, -errno, "%s", l->path)
+               : 0;
+}
+
+static int make_files(const struct lvm *l, const char *volume, bool xfs, struct err *err)
+{
+    const char *device = arena_printf(l->a, "/dev/%s", volume);
+    if (!device)
+        return -ENOMEM;
+    return xfs ? RUN(err, "mkfs.xfs", "-q", "-K", device)
+               : RUN(err, "mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard", device);
+}
+
+static int create(struct lvm *l, int64_t bytes, struct err *err)
+{
+    const char *pool = nonull(l->o->thin_pool);
+    const char *size = arena_printf(l->a, "%lldb", (long long)bytes);
+    const struct lvm_volume v = {
+        .path = arena_printf(l->a, "%.*s/%s", (int)strcspn(pool, "/"), pool, l->name),
+        .active = true};
+    const char *fs = smap_get(&l->o->volume->parameters, "fs");
+    const bool xfs = streq(fs, "xfs");
+    struct volume_owner owner;
+    int r = size && v.path ? owner_of(l, &owner, err) : -ENOMEM;
+    if (r == 0 && !isempty(fs) && !xfs && !streq(fs, "ext4"))
+        return err_set(err, -EINVAL, "parameter \"fs\": \"%s\" is neither ext4 nor xfs", fs);
+    if (r == 0 && !bytes)
+        return err_set(err, -EINVAL, "a volume of LVM needs a size: capacity_min or capacity_max");
+    if (r == 0)
+        r = check_pool(l, pool, err);
+    if (r == 0)
+        r = RUN(err, "lvcreate", "--yes", "--type", "thin", "--thinpool", pool, "--virtualsize",
+                size, "--name", l->name, "--addtag", LVM_UNFINISHED);
+    if (r < 0)
+        return r;
+    r = make_files(l, v.path, xfs, err);
+    if (r == 0)
+        r = bring_up(l, &v, err);
+    if (r == 0)
+        r = give(l, &owner, err);
+    return r < 0 ? r : RUN(err, "lvchange", "--deltag", LVM_UNFINISHED, v.path);
+}
+
+/* ---- the maker ---- */
+
+/* With its snapshots, and what an agent that died has left. */
+static int remove_all(const struct lvm *l, struct err *err)
+{
+    size_t n = 0;
+    const char **argv = arena_array(l->a, const char *, l->all.n + 3);
+    int r = argv ? lvm_unmount_snapshots(l->o, l->a, err) : -ENOMEM;
+    if (r == 0)
+        r = lvm_unmount(l->path, err);
+    if (r < 0)
+        return r;
+    argv[n++] = "lvremove";
+    argv[n++] = "--yes";
+    for (size_t i = 0; i < l->all.n; i++)
+        if (has_prefix(l->all.items[i].name, l->name))
+            argv[n++] = l->all.items[i].path;
+    return n > 2 ? tool_run(argv, err) : 0;
+}
+
+static int make_new(struct lvm *l, int64_t bytes, struct err *err)
+{
+    int r = l->volume ? remove_all(l, err) : 0;
+    if (r == 0)
+        r = create(l, bytes, err);
+    if (r < 0 && look(l, NULL) == 0)
+        (void)remove_all(l, NULL);
+    return r;
+}
+
+static int make(struct lvm *l, struct maker_result *ret, struct err *err)
+{
+    const struct volume_record *v = l->o->volume;
+    const int64_t bytes = volume_size_of(v);
+    ret->capacity = bytes;
+    if (!l->volume && v->phase != VOLUME_PHASE_MAKING)
+        return err_set(err, -ENOENT, "logical volume \"%s\" is gone: is its disk there?", l->name);
+    if (!l->volume || (l->volume->unfinished && v->phase == VOLUME_PHASE_MAKING))
+        return make_new(l, bytes, err);
+    int r = bring_up(l, l->volume, err);
+    if (r == 0)
+        lvm_mount_snapshots(l->o, l->a, &l->all);
+    if (r == 0)
+        r = volume_size_check(v, volume_dir_used(l->path), err);
+    return r < 0 || bytes == v->capacity ? r : fit(l, bytes, err);
+}
+
+static int snapshot(const struct lvm *l, const char *name, struct maker_result *ret,
+                    struct err *err)
+{
+    if (!l->volume)
+        return err_set(err, -ENOENT, "there is no logical volume \"%s\"", l->name);
+    const struct lvm_volume *there = lvm_find(&l->all, name);
+    const struct lvm_volume made = {.path = arena_printf(l->a, "%s/%s", l->volume->group, name),
+                                    .active = true};
+    int r = there || !made.path ? 0 : check_room(l, l->volume, err);
+    if (r == 0 && !there)
+        r = !made.path ? -ENOMEM
+                       : RUN(err, "lvcreate", "--snapshot", "--setactivationskip", "n", "--name",
+                             name, l->volume->path);
+    ret->used = volume_dir_used(l->path);
+    return r < 0 ? r : lvm_mount_snapshot(l->o, l->a, there ? there : &made, err);
+}
+
+/* The snapshot stays until the end, so what was cut short is done again. */
+static int replace(struct lvm *l, const struct lvm_volume *from, struct err *err)
+{
+    const char *name = lvm_restored_name(l->a, &l->o->volume->id);
+    const struct lvm_volume *left = name ? lvm_find(&l->all, name) : NULL;
+    int r = !name ? -ENOMEM : left ? remove_one(left, err) : 0;
+    if (r == 0)
+        r = RUN(err, "lvcreate", "--snapshot", "--setactivationskip", "n", "--name", name,
+                from->path);
+    if (r == 0)
+        r = lvm_unmount(l->path, err);
+    if (r == 0 && l->volume && (r = remove_one(l->volume, err)) < 0)
+        (void)bring_up(l, l->volume, NULL);
+    return r < 0 ? r : RUN(err, "lvrename", from->group, name, l->name);
+}
+
+static int restore(struct lvm *l, const struct lvm_volume *from, struct err *err)
+{
+    if (!from)
+        return err_set(err, -ENOENT, "there is no snapshot \"%s\"", l->o->snapshot);
+    struct lvm_volume now = *from;
+    int r = replace(l, from, err);
+    now.name = l->name;
+    now.active = true;
+    now.path = arena_printf(l->a, "%s/%s", from->group, l->name);
+    l->volume = &now;
+    if (r == 0)
+        r = now.path ? bring_up(l, &now, err) : -ENOMEM;
+    if (r == 0 && l->o->volume->capacity > now.size) /* it has grown since */
+        r = fit(l, l->o->volume->capacity, err);
+    l->volume = NULL;
+    return r;
+}
+
+static int remove_snapshot(const struct lvm *l, const struct lvm_volume *at, struct err *err)
+{
+    int r = lvm_unmount_snapshot(l->o, l->a, err);
+    return r < 0 || !at ? r : remove_one(at, err);
+}
+
+static int run_snapshot(struct lvm *l, struct maker_result *ret, struct err *err)
+{
+    const char *name = lvm_snapshot_name(l->a, &l->o->volume->id, nonull(l->o->snapshot));
+    if (isempty(l->o->snapshot) || !name)
+        return err_set(err, -EINVAL, "\"%s\" is no name of a snapshot%s", nonull(l->o->snapshot),
+                       name ? "" : ": it is too long for LVM");
+    const struct lvm_volume *at = lvm_find(&l->all, name);
+    return l->o->verb == MAKER_SNAPSHOT  ? snapshot(l, name, ret, err)
+           : l->o->verb == MAKER_RESTORE ? restore(l, at, err)
+                                         : remove_snapshot(l, at, err);
+}
+
+static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
+               struct err *err)
+{
+    struct lvm l = {.o = o, .a = a};
+    if (o->verb != MAKER_PROBE) {
+        l.name = lvm_name(a, &o->volume->id);
+        l.path = ret->path = volume_dir_path(o, a);
+        if (!l.name || !l.path)
+            return -ENOMEM;
+    }
+    int r = look(&l, err);
+    if (r < 0)
+        return r;
+    return o->verb == MAKER_PROBE    ? probe(&l, ret, err)
+           : o->verb == MAKER_MAKE   ? make(&l, ret, err)
+           : o->verb == MAKER_REMOVE ? remove_all(&l, err)
+                                     : run_snapshot(&l, ret, err);
+}
+
+const struct volume_maker volume_maker_lvm = {
+    .name = "lvm", .version = "1.0.0", .apart = true, .offered = offered, .run = run};

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/lvm_mount.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <syslog.h>
+
+#include "client/volume/tool.h"
+#include "client/volume/volume_copy.h"
+
+static bool is_mounted(const char *path)
+{
+    struct statx st;
+    return statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &st) == 0 &&
+           st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
+static int mount_as(const char *device, const char *path, const char *options, struct err *err)
+{
+    return tool_run((const char *const[]){"mount", "--options", options, device, path, NULL}, err);
+}
+
+/* Files that are deleted make room in the pool: "discard". XFS refuses a volume and its snapshot
+ * beside each other unless it is told so, in a word that ext4 does not know. */
+static int mount_it(const char *device, const char *path, bool read_only, struct err *err)
+{
+    int r = mount_as(device, path, read_only ? "ro" : "discard", err);
+    return r < 0 && mount_as(device, path, read_only ? "ro,nouuid" : "discard,nouuid", NULL) == 0
+               ? 0
+               : r;
+}
+
+int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, bool read_only,
+              struct err *err)
+{
+    const char *device = arena_printf(a, "/dev/%s", v->path);
+    if (!device)
+        return -ENOMEM;
+    if (is_mounted(path))
+        return 0;
+    if (mkdir(path, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "cannot make %s", path);
+    int r = v->active ? 0
+                      : tool_run((const char *const[]){"lvchange", "--activate", "y",
+                                                       "--ignoreactivationskip", v->path, NULL},
+                                 err);
+    if (r == 0)
+        r = mount_it(device, path, read_only, err);
+    if (r < 0)
+        (void)rmdir(path);
+    return r;
+}
+
+int lvm_unmount(const char *path, struct err *err)
+{
+    while (is_mounted(path))
+        if (umount2(path, UMOUNT_NOFOLLOW) < 0)
+            return err_errno(err, -errno, "%s cannot be unmounted", path);
+    return rmdir(path) < 0 && errno != ENOENT ? err_errno(err, -errno, "%s", path) : 0;
+}
+
+/* ---- snapshots ---- */
+
+int lvm_mount_snapshot(const struct maker_order *o, struct arena *a, const struct lvm_volume *v,
+                       struct err *err)
+{
+    const char *path;
+    int r = volume_snapshot_path(o, a, &path, err);
+    if (r == 0)
+        r = volume_snapshot_parents(o, err);
+    return r < 0 ? r : lvm_mount(a, v, path, true, err);
+}
+
+int lvm_unmount_snapshot(const struct maker_order *o, struct arena *a, struct err *err)
+{
+    const char *path;
+    int r = volume_snapshot_path(o, a, &path, err);
+    return r < 0 ? r : lvm_unmount(path, err);
+}
+
+/* Without its mount the directory would pass for a snapshot that has nothing. */
+static int remove_empty(void *ctx unused_arg, const char *path, struct err *err unused_arg)
+{
+    (void)rmdir(path);
+    return 0;
+}
+
+void lvm_mount_snapshots(const struct maker_order *o, struct arena *a, const struct lvm_list *all)
+{
+    (void)volume_snapshots_each(o, a, remove_empty, NULL, NULL);
+    for (size_t i = 0; i < all->n; i++) {
+        struct maker_order one = *o;
+        struct err err = {0};
+        one.snapshot = lvm_snapshot_of(a, &o->volume->id, all->items[i].name);
+        if (one.snapshot && lvm_mount_snapshot(&one, a, &all->items[i], &err) < 0)
+            syslog(LOG_WARNING, "snapshot \"%s\" of volume \"%s\": %s", one.snapshot,
+                   o->volume->name, err.text);
+    }
+}
+
+static int unmount_one(void *ctx unused_arg, const char *path, struct err *err)
+{
+    return lvm_unmount(path, err);
+}
+
+int lvm_unmount_snapshots(const struct maker_order *o, struct arena *a, struct err *err)
+{
+    return volume_snapshots_each(o, a, unmount_one, NULL, err);
+}

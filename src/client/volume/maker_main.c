@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/maker_main.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "client/volume/maker_unit.h"
+#include "client/volume/tool.h"
+
+static int work(int in_fd, struct arena *a, int64_t *ret, struct err *err)
+{
+    cleanup_buf struct buf order = {0};
+    struct maker_order *o;
+    struct maker_result result = {.used = -1};
+    int r = tool_file(in_fd, &order);
+    if (r == 0)
+        r = maker_order_read(a, buf_str(&order), &o, err);
+    if (r < 0)
+        return r;
+    const struct volume_maker *m = volume_maker_find(o->volume->plugin_id);
+    if (!m)
+        return err_set(err, -ENOENT, "there is no maker \"%s\"", o->volume->plugin_id);
+    r = m->run(o, a, &result, err);
+    *ret = o->verb == MAKER_MAKE ? result.capacity : result.used;
+    return r;
+}
+
+int maker_main(int in_fd, int out_fd)
+{
+    struct err err = {0};
+    int64_t bytes = 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    umask(022);
+    int r = a ? work(in_fd, a, &bytes, &err) : -ENOMEM;
+    if (r == 0)
+        dprintf(out_fd, "OK %lld\n", (long long)bytes);
+    else
+        dprintf(out_fd, "FAIL %d %s\n", -r, *err.text ? err.text : strerror(-r));
+    return r == 0 ? 0 : 1;
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Plain directories, as Nomad's plugin of that name makes them: without a limit. */
+#include <errno.h>
+
+#include "client/volume/volume_copy.h"
+#include "client/volume/volume_dir.h"
+
+static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
+               struct err *err)
+{
+    const char *path = o->verb == MAKER_MEASURE ? ret->path : volume_dir_path(o, a);
+    if (!path)
+        return -ENOMEM;
+    ret->path = path;
+    if (o->verb == MAKER_MAKE) {
+        cleanup_fd int fd = volume_dir_make(o, path, err);
+        return MIN(fd, 0);
+    }
+    if (o->verb == MAKER_REMOVE)
+        return volume_dir_remove(o, a, path, ret, err);
+    if (o->verb == MAKER_MEASURE) {
+        ret->used = volume_dir_used(path);
+        return 0;
+    }
+    return volume_copy(o, a, path, ret, err);
+}
+
+const struct volume_maker volume_maker_mkdir = {
+    .name = "mkdir", .version = "0.0.1", .copies = true, .run = run};

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/plugin_run.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include "base/log.h"
+#include "client/env/errand.h"
+#include "client/volume/plugin.h"
+#include "systemd/launch.h"
+
+#define OUT_MAX ((size_t)1 << 20)
+#define SAID_MAX 4096 /* of standard error: its end */
+
+struct plugin_run {
+    struct errand *errand;
+    plugin_done_cb cb;
+    void *user;
+    const char *launcher;
+    char *name;
+    nsec_t timeout;
+    struct buf out;
+    int said; /* has what it wrote to standard error */
+};
+
+struct plugin_run *plugin_run_cancel(struct plugin_run *r)
+{
+    if (!r)
+        return NULL;
+    errand_cancel(r->errand);
+    buf_free(&r->out);
+    if (r->said >= 0)
+        close(r->said);
+    free(r->name);
+    free(r);
+    return NULL;
+}
+
+static void describe(void *user, struct unit_spec *s)
+{
+    const struct plugin_run *r = user;
+    s->description = "nomad host volume plugin";
+    s->exec = r->launcher;
+    s->stderr_fd = r->said;
+    s->runtime_max = r->timeout;
+}
+
+static void on_output(void *user, struct str bytes)
+{
+    struct plugin_run *r = user;
+    if (r->out.n < OUT_MAX)
+        buf_add_str(&r->out, bytes);
+}
+
+/* Its last line that is not empty, and the rest for the journal. */
+static const char *last_words(const struct plugin_run *r, char said[SAID_MAX + 1])
+{
+    struct stat st;
+    off_t size = fstat(r->said, &st) == 0 ? st.st_size : 0;
+    ssize_t n = pread(r->said, said, SAID_MAX, MAX(size - SAID_MAX, 0));
+    said[MAX(n, 0)] = 0;
+    for (size_t k = strlen(said); k > 0 && strchr(" \t\r\n", said[k - 1]); k--)
+        said[k - 1] = 0;
+    if (*said)
+        log_debug("client", "volume plugin %s: %s", r->name, said);
+    const char *line = strrchr(said, '\n');
+    return line ? line + 1 : said;
+}
+
+static void on_done(void *user, const struct errand_result *result)
+{
+    struct plugin_run *r = user;
+    char said[SAID_MAX + 1], text[ERR_TEXT_MAX] = "";
+    const char *words = last_words(r, said);
+    r->errand = NULL;
+    if (result->error < 0)
+        snprintf(text, sizeof(text), "%s%s%.500s", result->text, *words ? ": " : "", words);
+    r->cb(r->user, result->error, buf_str(&r->out), text);
+    plugin_run_cancel(r);
+}
+
+static int check_program(const struct plugin_command *c, const char *path, struct err *err)
+{
+    struct stat st;
+    if (!plugin_name_is_valid(c->name) || isempty(c->dir) || stat(path, &st) < 0 ||
+        S_ISDIR(st.st_mode))
+        return err_set(err, -ENOENT, "no such plugin: \"%s\"", nonull(c->name));
+    if (!(st.st_mode & 0111))
+        return err_set(err, -EACCES, "plugin not executable: \"%s\"", c->name);
+    return 0;
+}
+
+static int start(struct plugin_run *r, struct client_env *env, const struct plugin_command *c,
+                 const char *path, struct err *err)
+{
+    static const struct errand_ops ops = {
+        .describe = describe, .output = on_output, .done = on_done};
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf order = {0};
+    char label[300];
+    struct strs variables = {0};
+    int e = a ? 0 : -ENOMEM;
+    for (size_t i = 0; e == 0 && i < c->environment.n; i++)
+        e = strs_add(a, &variables, c->environment.items[i]);
+    if (e == 0)
+        e = strs_add(a, &variables, NULL);
+    if (e < 0)
+        return e;
+    const struct launch l = {.path = path,
+                             .argv = (const char *const[]){path, c->operation, NULL},
+                             .env = variables.items};
+    e = launch_encode(&l, &order, err);
+    snprintf(label, sizeof(label), ERRAND_VOLUME "%s", c->name);
+    const struct errand_spec s = {.name = label, .order = buf_str(&order)};
+    return e < 0 ? e : errand_start(env, &s, &ops, r, &r->errand, err);
+}
+
+int plugin_run_start(struct client_env *env, const struct plugin_command *c, plugin_done_cb cb,
+                     void *user, struct plugin_run **ret, struct err *err)
+{
+    cleanup_free char *path = NULL;
+    if (asprintf(&path, "%s/%s", nonull(c->dir), nonull(c->name)) < 0)
+        return -ENOMEM;
+    int e = check_program(c, path, err);
+    struct plugin_run *r = e < 0 ? NULL : calloc(1, sizeof(*r));
+    if (!r)
+        return e < 0 ? e : -ENOMEM;
+    *r = (struct plugin_run){.cb = cb,
+                             .user = user,
+                             .launcher = env->config.launcher,
+                             .name = strdup(c->name),
+                             .timeout = c->timeout,
+                             .said = memfd_create("stderr", MFD_CLOEXEC)};
+    if (!r->name)
+        e = -ENOMEM;
+    else
+        e = r->said < 0 ? err_errno(err, -errno, "memfd") : start(r, env, c, path, err);
+    if (e < 0)
+        plugin_run_cancel(r);
+    else
+        *ret = r;
+    return e;
+}

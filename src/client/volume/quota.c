@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Directories with a size that the file system enforces: each is a project of ext4's or XFS's with
+ * a quota of its own. The directory itself says which project it is, so nothing else keeps it. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+
+#include "client/client.h"
+#include "client/volume/volume_copy.h"
+#include "client/volume/volume_dir.h"
+#include "client/volume/volume_limit.h"
+
+#define FIRST_PROJECT 0x40000000U /* those of people are small numbers */
+#define TRIES 8
+
+/* ---- has the file system quotas? ---- */
+
+/* Of the nearest directory that is there. */
+static uint64_t mount_of(const char *dir)
+{
+    char path[4200];
+    struct statx st;
+    snprintf(path, sizeof(path), "%s", dir);
+    while (statx(AT_FDCWD, path, 0, STATX_MNT_ID, &st) < 0) {
+        char *slash = strrchr(path, '/');
+        if (!slash || slash == path)
+            return statx(AT_FDCWD, "/", 0, STATX_MNT_ID, &st) < 0 ? 0 : st.stx_mnt_id;
+        *slash = 0;
+    }
+    return st.stx_mnt_id;
+}
+
+/* Both file systems say so in their options; asking for more takes rights. */
+static bool offered(const struct client_config *c)
+{
+    const uint64_t id = mount_of(c->volumes_dir);
+    char line[8192];
+    bool found = false;
+    FILE *f = fopen("/proc/self/mountinfo", "re");
+    while (f && !found && fgets(line, sizeof(line), f)) {
+        const char *fs = strstr(line, " - ");
+        found = fs && strtoull(line, NULL, 10) == id && strstr(fs, "prjquota") &&
+                (has_prefix(fs, " - ext4 ") || has_prefix(fs, " - xfs "));
+    }
+    if (f)
+        fclose(f);
+    return found;
+}
+
+/* ---- the project ---- */
+
+static uint32_t project_of(int dir)
+{
+    struct fsxattr attr;
+    return ioctl(dir, FS_IOC_FSGETXATTR, &attr) < 0 ? 0 : attr.fsx_projid;
+}
+
+static int set_project(int dir, uint32_t project)
+{
+    struct fsxattr attr;
+    if (ioctl(dir, FS_IOC_FSGETXATTR, &attr) < 0)
+        return -errno;
+    attr.fsx_projid = project;
+    attr.fsx_xflags |= FS_XFLAG_PROJINHERIT;
+    return ioctl(dir, FS_IOC_FSSETXATTR, &attr) < 0 ? -errno : 0;
+}
+
+static int limit(const struct maker_order *o, struct arena *a, uint32_t project, int64_t bytes,
+                 int64_t *ret_used, struct err *err)
+{
+    struct helper_volume v = {
+        .path = arena_strdup(a, UUID_Z(&o->volume->id)), .project = project, .bytes = bytes};
+    return volume_limit_ask(o, a, &v, ret_used, err);
+}
+
+/* The first number that nobody else has, beginning with one that follows from the volume's ID. */
+static int begin_project(const struct maker_order *o, struct arena *a, int dir, int64_t bytes,
+                         struct err *err)
+{
+    uint32_t from;
+    int r = -EEXIST;
+    struct helper_volume v = {
+        .path = arena_strdup(a, UUID_Z(&o->volume->id)), .bytes = bytes, .fresh = true};
+    memcpy(&from, o->volume->id.b, sizeof(from));
+    for (uint32_t i = 0; r == -EEXIST && i < TRIES; i++) {
+        uint32_t project = FIRST_PROJECT | ((from + i) & (FIRST_PROJECT - 1));
+        r = set_project(dir, project);
+        if (r < 0)
+            return err_errno(err, r, "project of volume \"%s\"", o->volume->name);
+        v.project = project;
+        r = volume_limit_ask(o, a, &v, NULL, err);
+    }
+    return r;
+}
+
+/* ---- the maker ---- */
+
+static int make(const struct maker_order *o, struct arena *a, struct maker_result *ret,
+                struct err *err)
+{
+    const struct volume_record *v = o->volume;
+    const int64_t bytes = volume_size_of(v);
+    int64_t used = 0;
+    cleanup_fd int dir = volume_dir_make(o, ret->path, err);
+    if (dir < 0)
+        return dir;
+    uint32_t project = project_of(dir);
+    int r = project ? limit(o, a, project, -1, &used, err) : begin_project(o, a, dir, bytes, err);
+    if (r == 0)
+        r = volume_size_check(v, used, err);
+    if (r == 0 && project)
+        r = limit(o, a, project, bytes, NULL, err);
+    if (r < 0 && !project)
+        (void)rmdir(ret->path);
+    ret->capacity = bytes;
+    return r;
+}
+
+/* For a moment there are both, the old files and the new ones. */
+static int restore(const struct maker_order *o, struct arena *a, uint32_t project,
+                   struct maker_result *ret, struct err *err)
+{
+    int r = limit(o, a, project, 0, NULL, err);
+    if (r == 0)
+        r = volume_copy(o, a, ret->path, ret, err);
+    int back = limit(o, a, project, o->volume->capacity, NULL, r == 0 ? err : NULL);
+    return r < 0 ? r : back;
+}
+
+static int run(const struct maker_order *o, struct arena *a, struct maker_result *ret,
+               struct err *err)
+{
+    ret->path = volume_dir_path(o, a);
+    if (!ret->path)
+        return -ENOMEM;
+    if (o->verb == MAKER_MAKE)
+        return make(o, a, ret, err);
+    cleanup_fd int dir = open(ret->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    uint32_t project = dir < 0 ? 0 : project_of(dir);
+    if (o->verb == MAKER_REMOVE) {
+        if (project) /* another volume may have that number one day */
+            (void)limit(o, a, project, 0, NULL, NULL);
+        return volume_dir_remove(o, a, ret->path, ret, err);
+    }
+    if (!project)
+        return err_set(err, -ENOENT, "%s is no project", ret->path);
+    return o->verb == MAKER_MEASURE   ? limit(o, a, project, -1, &ret->used, err)
+           : o->verb == MAKER_RESTORE ? restore(o, a, project, ret, err)
+                                      : volume_copy(o, a, ret->path, ret, err);
+}
+
+const struct volume_maker volume_maker_quota = {
+    .name = "quota", .version = "1.0.0", .offered = offered, .copies = true, .run = run};

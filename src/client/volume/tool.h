@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A tool of the machine's, on the thread pool. */
+#pragma once
+#include "base/buf.h"
+#include "base/err.h"
+
+/* Waits for its end. -EIO: it failed, and err has its last line; -ENOENT: there is none. */
+int tool_run(const char *const *argv, struct err *err);
+/* The same, and adds what it writes to standard output. */
+int tool_read(const char *const *argv, struct buf *ret, struct err *err);
+/* Adds all of a file in memory. -errno. */
+int tool_file(int fd, struct buf *ret);

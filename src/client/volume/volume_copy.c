@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_copy.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include "client/volume/tool.h"
+#include "client/volume/volume_dir.h"
+
+int volume_snapshot_path(const struct maker_order *o, struct arena *a, const char **ret,
+                         struct err *err)
+{
+    const char *name = nonull(o->snapshot);
+    if (!*name || *name == '.' || strchr(name, '/') || strlen(name) > 200)
+        return err_set(err, -EINVAL, "\"%s\" is no name of a snapshot", name);
+    *ret = arena_printf(a, "%s/.snapshots/%s/%s", o->volumes_dir, UUID_Z(&o->volume->id), name);
+    return *ret ? 0 : -ENOMEM;
+}
+
+static int check_blocks(const char *path, struct err *err)
+{
+    struct statfs fs;
+    if (statfs(path, &fs) < 0)
+        return err_errno(err, -errno, "%s", path);
+    return fs.f_type == XFS_SUPER_MAGIC || fs.f_type == BTRFS_SUPER_MAGIC
+               ? 0
+               : err_set(err, -EOPNOTSUPP,
+                         "not supported: snapshots on the file system of %s; XFS and btrfs have "
+                         "them",
+                         path);
+}
+
+/* Files of the copy are of the same project. */
+static int inherit(const char *from, const char *to)
+{
+    struct fsxattr had, has;
+    cleanup_fd int a = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                   b = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (a < 0 || b < 0 || ioctl(a, FS_IOC_FSGETXATTR, &had) < 0 || !had.fsx_projid ||
+        ioctl(b, FS_IOC_FSGETXATTR, &has) < 0)
+        return 0;
+    has.fsx_projid = had.fsx_projid;
+    has.fsx_xflags |= FS_XFLAG_PROJINHERIT;
+    return ioctl(b, FS_IOC_FSSETXATTR, &has) < 0 ? -errno : 0;
+}
+
+/* What an agent that died has left of an earlier try goes first. like: whose project is that of the
+ * copy; NULL: none. */
+static int copy(const struct maker_order *o, struct arena *a, const char *from, const char *to,
+                const char *like, struct maker_result *ret, struct err *err)
+{
+    const char *content = arena_printf(a, "%s/.", from);
+    int r = content ? volume_put_aside(o, a, to, ret, err) : -ENOMEM;
+    if (r == 0 && mkdir(to, 0700) < 0)
+        r = err_errno(err, -errno, "%s", to);
+    if (r == 0 && like && (r = inherit(like, to)) < 0)
+        err_errno(err, r, "%s", to);
+    const char *const argv[] = {"cp", "--archive", "--reflink=always", "--", content, to, NULL};
+    return r < 0 ? r : tool_run(argv, err);
+}
+
+int volume_snapshot_parents(const struct maker_order *o, struct err *err)
+{
+    char path[4200];
+    snprintf(path, sizeof(path), "%s/.snapshots", o->volumes_dir);
+    if (mkdir(path, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "%s", path);
+    snprintf(path, sizeof(path), "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    return mkdir(path, 0700) < 0 && errno != EEXIST ? err_errno(err, -errno, "%s", path) : 0;
+}
+
+int volume_snapshots_each(const struct maker_order *o, struct arena *a, volume_snapshot_fn fn,
+                          void *ctx, struct err *err)
+{
+    const char *path = arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    DIR *dir = path ? opendir(path) : NULL;
+    int r = path ? 0 : -ENOMEM;
+    for (struct dirent *e; dir && r == 0 && (e = readdir(dir));)
+        if (!streq(e->d_name, ".") && !streq(e->d_name, "..")) {
+            const char *one = arena_printf(a, "%s/%s", path, e->d_name);
+            r = one ? fn(ctx, one, err) : -ENOMEM;
+        }
+    if (dir)
+        closedir(dir);
+    if (r == 0)
+        (void)rmdir(path);
+    return r;
+}
+
+static int take(const struct maker_order *o, struct arena *a, const char *path, const char *to,
+                struct maker_result *ret, struct err *err)
+{
+    const char *part =
+        arena_printf(a, "%s/.snapshots/%s/.part", o->volumes_dir, UUID_Z(&o->volume->id));
+    if (access(to, F_OK) == 0)
+        return 0;
+    int r = part ? check_blocks(path, err) : -ENOMEM;
+    if (r == 0)
+        r = volume_snapshot_parents(o, err);
+    if (r == 0)
+        r = copy(o, a, path, part, NULL, ret, err);
+    return r == 0 && rename(part, to) < 0 ? err_errno(err, -errno, "%s", to) : r;
+}
+
+/* The volume is one or the other at every moment. */
+static int restore(const struct maker_order *o, struct arena *a, const char *path, const char *from,
+                   struct maker_result *ret, struct err *err)
+{
+    const char *part = arena_printf(a, "%s/.restored-%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    if (!part)
+        return -ENOMEM;
+    if (access(from, F_OK) < 0)
+        return err_set(err, -ENOENT, "there is no snapshot \"%s\"", o->snapshot);
+    int r = copy(o, a, from, part, path, ret, err);
+    if (r == 0 && renameat2(AT_FDCWD, part, AT_FDCWD, path, RENAME_EXCHANGE) < 0)
+        r = err_errno(err, -errno, "%s", path);
+    return r < 0 ? r : volume_put_aside(o, a, part, ret, err);
+}
+
+int volume_copy(const struct maker_order *o, struct arena *a, const char *path,
+                struct maker_result *ret, struct err *err)
+{
+    const char *at;
+    int r = volume_snapshot_path(o, a, &at, err);
+    if (r < 0)
+        return r;
+    if (o->verb == MAKER_SNAPSHOT) {
+        r = take(o, a, path, at, ret, err);
+        ret->used = r == 0 ? volume_dir_used(at) : -1;
+        return r;
+    }
+    return o->verb == MAKER_RESTORE ? restore(o, a, path, at, ret, err)
+                                    : volume_put_aside(o, a, at, ret, err);
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define GARBAGE ".removed-"
+#define FILES_MAX 100000 /* looked at */
+
+/* ---- parameters ---- */
+
+static int parse_mode(struct str s, mode_t *ret)
+{
+    mode_t mode = 0;
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] < '0' || s.p[i] > '7' || mode > 0777)
+            return -EINVAL;
+        mode = mode * 8 + (mode_t)(s.p[i] - '0');
+    }
+    *ret = mode;
+    return s.n ? 0 : -EINVAL;
+}
+
+static int parse_id(struct str s, uint32_t *ret)
+{
+    int64_t id;
+    int r = parse_i64(s, &id);
+    if (r < 0 || id < -1 || id >= UINT32_MAX)
+        return -EINVAL;
+    *ret = (uint32_t)id;
+    return 0;
+}
+
+int volume_owner_of(const struct smap *parameters, struct volume_owner *ret, struct err *err)
+{
+    *ret = (struct volume_owner){.uid = (uid_t)-1, .gid = (gid_t)-1, .mode = 0700};
+    for (size_t i = 0; i < parameters->n; i++) {
+        const char *key = parameters->items[i].key;
+        struct str value = str_of(nonull(parameters->items[i].value));
+        int r = streq(key, "mode")  ? parse_mode(value, &ret->mode)
+                : streq(key, "uid") ? parse_id(value, &ret->uid)
+                : streq(key, "gid") ? parse_id(value, &ret->gid)
+                                    : -ENOENT;
+        if (r == -ENOENT)
+            return err_set(err, -EINVAL, "unknown parameter \"%s\": there are uid, gid and mode",
+                           key);
+        if (r < 0)
+            return err_set(err, -EINVAL, "parameter \"%s\": \"%s\" is no %s", key, value.p,
+                           streq(key, "mode") ? "mode in octal, such as 0750" : "number of one");
+    }
+    return 0;
+}
+
+/* ---- the directory ---- */
+
+const char *volume_dir_path(const struct maker_order *o, struct arena *a)
+{
+    return arena_printf(a, "%s/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+}
+
+/* Only root writes there; a link would be somebody's mistake. */
+static int open_dir(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return fd < 0 ? -errno : fd;
+}
+
+/* The owner comes last: it may not enter a directory that is not ready. */
+static int make(const char *path, const struct volume_owner *owner)
+{
+    if (mkdir(path, 0700) < 0)
+        return -errno;
+    cleanup_fd int fd = open_dir(path);
+    if (fd >= 0 && fchown(fd, owner->uid, owner->gid) == 0 && fchmod(fd, owner->mode) == 0)
+        return take_fd(&fd);
+    int r = fd < 0 ? fd : -errno;
+    (void)rmdir(path);
+    return r;
+}
+
+int volume_dir_make(const struct maker_order *o, const char *path, struct err *err)
+{
+    struct volume_owner owner;
+    int fd = open_dir(path);
+    if (fd >= 0)
+        return fd;
+    int r = volume_owner_of(&o->volume->parameters, &owner, err);
+    if (r < 0)
+        return r;
+    if (mkdir(o->volumes_dir, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, -errno, "cannot make %s (client.host_volumes_dir)", o->volumes_dir);
+    r = make(path, &owner);
+    return r < 0 ? err_errno(err, r, "cannot make %s", path) : r;
+}
+
+int volume_put_aside(const struct maker_order *o, struct arena *a, const char *path,
+                     struct maker_result *ret, struct err *err)
+{
+    struct uuid random;
+    uuid_random(&random);
+    const char *aside = arena_printf(a, "%s/" GARBAGE "%s", o->volumes_dir, UUID_Z(&random));
+    if (!aside)
+        return -ENOMEM;
+    if (rename(path, aside) == 0)
+        return strs_add(a, &ret->garbage, aside);
+    return errno == ENOENT ? 0 : err_errno(err, -errno, "cannot remove %s", path);
+}
+
+int volume_dir_remove(const struct maker_order *o, struct arena *a, const char *path,
+                      struct maker_result *ret, struct err *err)
+{
+    const char *snapshots =
+        arena_printf(a, "%s/.snapshots/%s", o->volumes_dir, UUID_Z(&o->volume->id));
+    int r = snapshots ? volume_put_aside(o, a, path, ret, err) : -ENOMEM;
+    return r < 0 ? r : volume_put_aside(o, a, snapshots, ret, err);
+}
+
+/* A file system of its own says it at once. */
+static int64_t used_of_mount(const char *path)
+{
+    struct statx st;
+    struct statvfs fs;
+    if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &st) < 0 ||
+        !(st.stx_attributes & STATX_ATTR_MOUNT_ROOT) || statvfs(path, &fs) < 0)
+        return -1;
+    return (int64_t)((fs.f_blocks - fs.f_bfree) * fs.f_frsize);
+}
+
+int64_t volume_dir_used(const char *path)
+{
+    int64_t of_mount = used_of_mount(path);
+    if (of_mount >= 0)
+        return of_mount;
+    int64_t bytes = 0, files = 0;
+    FTS *walk =
+        fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    for (FTSENT *e; walk && files <= FILES_MAX && (e = fts_read(walk));) {
+        if (e->fts_info == FTS_DP || e->fts_info == FTS_NS)
+            continue;
+        bytes += (int64_t)e->fts_statp->st_blocks * 512;
+        files++;
+    }
+    if (walk)
+        fts_close(walk);
+    return walk && files <= FILES_MAX ? bytes : -1;
+}
+
+bool volume_dir_is_empty(const char *path)
+{
+    bool empty = true;
+    DIR *dir = opendir(path);
+    for (struct dirent *e; dir && empty && (e = readdir(dir));)
+        empty = streq(e->d_name, ".") || streq(e->d_name, "..") || streq(e->d_name, "lost+found");
+    if (dir)
+        closedir(dir);
+    return empty;
+}
+
+void volume_dir_each_garbage(const char *volumes_dir, void (*fn)(void *ctx, char *path), void *ctx)
+{
+    DIR *dir = opendir(volumes_dir);
+    for (struct dirent *e; dir && (e = readdir(dir));) {
+        char *path = NULL;
+        if (has_prefix(e->d_name, GARBAGE) && asprintf(&path, "%s/%s", volumes_dir, e->d_name) > 0)
+            fn(ctx, path);
+    }
+    if (dir)
+        closedir(dir);
+}

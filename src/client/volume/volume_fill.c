@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_fill.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "client/env/fetch_unit.h"
+#include "client/env/move_order.h"
+#include "client/env/user.h"
+#include "client/volume/volume_copy.h"
+#include "rpc/messages_volume.h"
+
+struct fill {
+    struct list node; /* env.fills */
+    struct arena *a;  /* holds this */
+    struct client_env *env;
+    struct uuid id;
+    const char *name, *snapshot;
+    struct rpc_call *call; /* NULL: nobody waits just now */
+    struct fetch_unit *unit;
+    struct fetch_spec order;
+};
+
+static struct fill *find(struct client_env *env, const struct uuid *id)
+{
+    list_for_each (it, &env->fills) {
+        struct fill *f = list_item(it, struct fill, node);
+        if (uuid_eq(&f->id, id))
+            return f;
+    }
+    return NULL;
+}
+
+static void fill_free(struct fill *f)
+{
+    list_del(&f->node);
+    f->unit = fetch_unit_cancel(f->unit);
+    arena_free(f->a);
+}
+
+/* The caller has left; the data go on coming. */
+static void on_cancel(struct rpc_call *call)
+{
+    struct fill *f = call->waiter;
+    f->call = NULL;
+    call->cancel = NULL;
+    rpc_fail(call, 503, "the caller has left");
+}
+
+static void answer(struct fill *f, int r, const char *why)
+{
+    struct rpc_call *call = take_ptr(f->call);
+    if (!call)
+        return;
+    call->cancel = NULL;
+    struct node_volume_reply *reply = r < 0 ? NULL : rpc_reply(call);
+    if (!reply) {
+        rpc_fail(call, 500, "%s", r < 0 ? why : "out of memory");
+        return;
+    }
+    reply->id = f->id;
+    reply->name = arena_strdup(call->arena, f->name);
+    rpc_finish(call);
+}
+
+static void on_done(void *user, const struct errand_result *result)
+{
+    struct fill *f = user;
+    f->unit = NULL;
+    if (result->error < 0)
+        log_warn("client", "volume \"%s\" (%s): its data did not come: %s", f->name, UUID_Z(&f->id),
+                 result->text);
+    else
+        log_info("client", "volume \"%s\" (%s) has its data from another node", f->name,
+                 UUID_Z(&f->id));
+    answer(f, result->error, result->text);
+    fill_free(f);
+}
+
+const char *volume_fill_snapshot(const struct client_env *env, struct arena *a,
+                                 const struct host_volume *v, const char *name)
+{
+    const struct volume_record r = {.id = v->id};
+    const struct maker_order o = {
+        .volume = &r, .snapshot = name, .volumes_dir = env->config.volumes_dir};
+    const char *path;
+    return volume_snapshot_path(&o, a, &path, NULL) == 0 && access(path, F_OK) == 0 ? path : NULL;
+}
+
+/* As part of a URL. */
+static const char *escape(struct arena *a, const char *z)
+{
+    cleanup_buf struct buf b = {0};
+    for (; *z; z++)
+        buf_printf(&b, "%%%02X", (unsigned char)*z);
+    return b.failed ? NULL : arena_strndup(a, nonull(b.p), b.n);
+}
+
+static int start(struct fill *f, const struct host_volume *v, const struct node_volume_args *args,
+                 struct err *err)
+{
+    static const struct fetch_unit_ops ops = {.done = on_done};
+    const char *all = ".", *task = arena_printf(f->a, "volume-%s", UUID_Z(&f->id)),
+               *snapshot = escape(f->a, f->snapshot);
+    struct strs roots = {0};
+    const struct move_source from = {
+        .address = args->from_address,
+        .tls = args->from_tls,
+        .path = arena_printf(f->a, "/v1/client/volume/%s/snapshot?node_id=%s&snapshot=%s",
+                             UUID_Z(&f->id), UUID_Z(&args->from_node), nonull(snapshot)),
+        .token = args->from_token,
+        .user = user_without_rights()};
+    int r = task && from.path && snapshot ? strs_add(f->a, &roots, all) : -ENOMEM;
+    if (r == 0)
+        r = move_order_of(f->env, f->a, &from, &roots, &f->order, err);
+    const struct fetch_unit_spec s = {.order = &f->order, .target = v->path, .task = task};
+    return r < 0 ? r : fetch_unit_start(f->env, &s, &ops, f, &f->unit, err);
+}
+
+static struct fill *fill_new(struct client_env *env, const struct host_volume *v,
+                             const char *snapshot)
+{
+    struct arena *a = arena_new(0);
+    struct fill *f = a ? arena_new_of(a, struct fill) : NULL;
+    if (!f || !(f->name = arena_strdup(a, v->name)) ||
+        !(f->snapshot = arena_strdup(a, nonull(snapshot)))) {
+        arena_free(a);
+        return NULL;
+    }
+    f->a = a;
+    f->env = env;
+    f->id = v->id;
+    list_add_tail(&env->fills, &f->node);
+    return f;
+}
+
+void volume_fill(struct client_env *env, const struct host_volume *v, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct err err = {0};
+    struct fill *f = find(env, &v->id);
+    bool fresh = !f;
+    if (!isempty(args->snapshot) && volume_fill_snapshot(env, call->arena, v, args->snapshot)) {
+        if (rpc_reply(call))
+            rpc_finish(call);
+        else
+            rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (fresh && !(f = fill_new(env, v, args->snapshot))) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (f->call || !streq(f->snapshot, args->snapshot)) {
+        rpc_fail(call, 409, "the data of volume %s are on their way", UUID_Z(&f->id));
+        return;
+    }
+    f->call = call;
+    call->cancel = on_cancel;
+    call->waiter = f;
+    int r = fresh ? start(f, v, call->args, &err) : 0;
+    if (r < 0) {
+        answer(f, r, *err.text ? err.text : strerror(-r));
+        fill_free(f);
+    }
+}
+
+void volume_fills_drop(struct client_env *env)
+{
+    list_for_each_safe (it, &env->fills) {
+        struct fill *f = list_item(it, struct fill, node);
+        answer(f, -ECANCELED, "agent is shutting down");
+        fill_free(f);
+    }
+}

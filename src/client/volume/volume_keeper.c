@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_keeper.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "client/env/errand.h"
+#include "client/volume/keeper_parts.h"
+#include "client/volume/volume_dir.h"
+
+#define PATIENCE_MS 10000
+#define LOOK_EVERY 5 /* retries */
+
+/* ---- what is known ---- */
+
+int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < k->makers.n; i++) {
+        const char *key = arena_printf(a, "plugins.host_volume.%s.version", k->makers.items[i].key);
+        r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, k->makers.items[i].value))
+                : -ENOMEM;
+    }
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        struct host_volume *h = v->there && r == 0 ? model_new(&host_volume_schema, a) : NULL;
+        if (!h)
+            continue;
+        *h = (struct host_volume){.name = arena_strdup(a, v->record->name),
+                                  .path = arena_strdup(a, v->record->host_path),
+                                  .id = v->record->id};
+        r = h->name && h->path ? omap_set(a, &n->host_volumes, h->name, h) : -ENOMEM;
+    }
+    return r;
+}
+
+/* ---- after a start ---- */
+
+static int on_record(void *user, const struct uuid *id, struct str bytes, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct volume_record *v = NULL;
+    int r = a ? volume_record_decode(a, bytes, &v, err) : -ENOMEM;
+    if (r == 0 && !uuid_eq(&v->id, id))
+        r = err_set(err, -EBADMSG, "it is of volume %s", UUID_Z(&v->id));
+    return r < 0 ? r : known_volume_new(user, v) ? 0 : -ENOMEM;
+}
+
+/* What nobody has heard of is undone, unless something is in it by now. The servers of -dev know
+ * nothing of before. */
+static enum keeper_task rest_of(const struct volume_keeper *k, const struct volume_record *r)
+{
+    char path[4200];
+    snprintf(path, sizeof(path), "%s/%s", k->env->config.volumes_dir, UUID_Z(&r->id));
+    if (k->env->config.dev)
+        return KEEPER_DELETE;
+    switch ((enum volume_phase)r->phase) {
+    case VOLUME_PHASE_REMOVING:
+        return KEEPER_DELETE;
+    case VOLUME_PHASE_RESTORING:
+        return KEEPER_RESTORE;
+    case VOLUME_PHASE_MAKING:
+        return volume_dir_is_empty(path) ? KEEPER_DELETE : KEEPER_CREATE;
+    default:
+        return isempty(r->plugin_id) ? KEEPER_REGISTER : KEEPER_CREATE;
+    }
+}
+
+static void change_one(struct volume_keeper *k, const struct known_volume *v, enum keeper_task what)
+{
+    struct volume_change *ch = volume_change_new(k, what);
+    if (ch)
+        ch->want = model_copy(&volume_record_schema, ch->a, v->record);
+    if (ch && ch->want)
+        ch->snapshot = ch->want->snapshot;
+    else if (ch)
+        volume_change_drop(ch);
+}
+
+static void get_ready(struct volume_keeper *k)
+{
+    env_timer_stop(k->patience);
+    k->ready = true;
+    k->ops->ready(k->env);
+}
+
+static bool is_busy(const struct volume_keeper *k)
+{
+    list_for_each (it, &k->changes)
+        if (!list_item(it, struct volume_change, node)->call)
+            return true;
+    return false;
+}
+
+static void settle(struct volume_keeper *k)
+{
+    if (!k->ready && k->listed && k->looked && !is_busy(k))
+        get_ready(k);
+}
+
+static void on_late(void *user)
+{
+    struct volume_keeper *k = user;
+    log_warn("client", "some volumes or their plugins are not there yet; the node goes on without "
+                       "them");
+    get_ready(k);
+}
+
+static void resume(struct volume_keeper *k)
+{
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        change_one(k, v, rest_of(k, v->record));
+    }
+    k->listed = true;
+    if (k->patience)
+        env_timer_start(k->patience, on_late, PATIENCE_MS);
+    maker_look_start(k);
+    volume_changes_go_on(k);
+    settle(k);
+}
+
+void volume_keeper_retry(struct volume_keeper *k)
+{
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (k->ready && !v->there && !v->now)
+            change_one(k, v, rest_of(k, v->record));
+    }
+    volume_changes_go_on(k);
+    if (++k->retries % LOOK_EVERY == 0 && maker_look_is_due(k))
+        volume_keeper_look(k);
+}
+
+bool volume_keeper_clear(struct volume_keeper *k)
+{
+    if (!k->cleared && k->listed)
+        list_for_each (it, &k->volumes)
+            change_one(k, list_item(it, struct known_volume, node), KEEPER_DELETE);
+    k->cleared = true;
+    volume_changes_go_on(k);
+    return k->listed && !list_empty(&k->changes);
+}
+
+bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
+{
+    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
+    return v && streq(v->record->plugin_id, volume_maker_quota.name);
+}
+
+static void on_ended(void *user, int r unused_arg, const struct err *err unused_arg)
+{
+    struct volume_keeper *k = user;
+    if (--k->leftovers == 0)
+        resume(k);
+}
+
+/* A plugin that an agent before us has started may not run beside the one that does it again. */
+static void on_units(void *user, int r, const struct unit_item *items, size_t n,
+                     const struct err *err unused_arg)
+{
+    struct volume_keeper *k = user;
+    if (r < 0) { /* asked again when the bus is back */
+        k->started = false;
+        return;
+    }
+    k->leftovers = 1;
+    for (size_t i = 0; i < n; i++)
+        if (items[i].parts.kind == UNIT_NAME_SERVICE &&
+            uuid_eq(&items[i].state.node_id, &k->env->node_id) &&
+            has_prefix(items[i].parts.task, ERRAND_VOLUME))
+            k->leftovers += units_reap(k->env->units, items[i].name, on_ended, k) == 0;
+    on_ended(k, 0, NULL);
+}
+
+static void remove_garbage(void *ctx, char *path)
+{
+    env_remove_later(ctx, path);
+}
+
+bool volume_keeper_start(struct volume_keeper *k)
+{
+    if (k->started)
+        return k->ready;
+    if (!k->patience && !(k->patience = env_timer_new(k->env, k)))
+        return false;
+    if (!list_empty(&k->volumes) && units_list(k->env->units, on_units, k) < 0)
+        return false;
+    k->started = true;
+    k->listed = list_empty(&k->volumes);
+    if (!isempty(k->env->config.volumes_dir))
+        volume_dir_each_garbage(k->env->config.volumes_dir, remove_garbage, k->env);
+    if (k->listed)
+        maker_look_start(k);
+    k->ready = k->listed && k->looked;
+    if (k->listed && !k->ready)
+        env_timer_start(k->patience, on_late, PATIENCE_MS);
+    volume_changes_go_on(k); /* that were asked for before */
+    return k->ready;
+}
+
+void volume_keeper_look(struct volume_keeper *k)
+{
+    if (k->looked && !k->look)
+        maker_look_start(k);
+}
+
+/* ---- life ---- */
+
+int volume_keeper_create(struct client_env *env, const struct volume_keeper_ops *ops,
+                         struct volume_keeper **ret, struct err *err)
+{
+    struct volume_keeper *k = calloc(1, sizeof(*k));
+    if (!k)
+        return -ENOMEM;
+    k->env = env;
+    k->ops = ops;
+    k->go_on = volume_changes_go_on;
+    k->settle = settle;
+    list_init(&k->volumes);
+    list_init(&k->changes);
+    if (asprintf(&k->dir, "%s/volumes", env->config.state_dir) < 0)
+        k->dir = NULL;
+    int r = k->dir ? records_each(k->dir, volume_record_kind.what, on_record, k, err) : -ENOMEM;
+    if (r < 0)
+        volume_keeper_free(k);
+    else
+        *ret = k;
+    return r;
+}
+
+struct volume_keeper *volume_keeper_free(struct volume_keeper *k)
+{
+    if (!k)
+        return NULL;
+    if (k->env->units)
+        units_cancel(k->env->units, k);
+    env_timer_free(k->patience);
+    if (k->store)
+        record_store_free(k->store);
+    k->look = maker_look_cancel(k->look);
+    list_for_each_safe (it, &k->changes)
+        volume_change_drop(list_item(it, struct volume_change, node));
+    list_for_each_safe (it, &k->volumes)
+        known_volume_free(list_item(it, struct known_volume, node));
+    arena_free(k->makers_arena);
+    free(k->dir);
+    free(k);
+    return NULL;
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The volumes that were made on this node or registered there. Each is a record on disk before it
+ * is anything else, so an agent that was killed at any moment finishes or undoes on its next start
+ * what it had begun. A volume has one change at a time; the others wait. Loop thread only. */
+#pragma once
+#include "client/env/env.h"
+
+struct volume_keeper;
+
+struct volume_keeper_ops {
+    void (*news)(struct client_env *env);  /* volume_keeper_add() has others than before */
+    void (*ready)(struct client_env *env); /* volume_keeper_start() says true from now on */
+    /* Who uses it here, for people, in `a`; NULL: nobody. */
+    const char *(*user_of)(struct client_env *env, struct arena *a, const char *volume);
+};
+
+/* Reads the records. */
+int volume_keeper_create(struct client_env *env, const struct volume_keeper_ops *ops,
+                         struct volume_keeper **ret, struct err *err);
+/* Calls under way fail. Accepts NULL, returns NULL. */
+struct volume_keeper *volume_keeper_free(struct volume_keeper *k);
+/* Once the units of systemd can be asked for: are all volumes there that can be? Nothing that could
+ * use one starts before, but a program that hangs holds up nobody for long. */
+bool volume_keeper_start(struct volume_keeper *k);
+/* Its size holds only while its files stay in their project: launch.keep_projects. */
+bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id);
+/* -dev: no volume stays. True while that is under way. */
+bool volume_keeper_clear(struct volume_keeper *k);
+/* What could not be there is tried again: its disk may have come. */
+void volume_keeper_retry(struct volume_keeper *k);
+/* The makers on this machine may be others than before. */
+void volume_keeper_look(struct volume_keeper *k);
+/* Volumes, and attributes of who makes them, into a node. -ENOMEM. */
+int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n);
+
+enum keeper_task {
+    KEEPER_CREATE,
+    KEEPER_REGISTER,
+    KEEPER_DELETE,
+    KEEPER_SNAPSHOT,
+    KEEPER_SNAPSHOT_DELETE,
+    KEEPER_RESTORE,
+    KEEPER_USAGE,
+    KEEPER_TASK_MAX
+};
+/* Answers a call with node_volume_args, later. */
+void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct rpc_call *call);

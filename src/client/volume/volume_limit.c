@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_limit.h"
+
+#include <errno.h>
+
+int64_t volume_size_of(const struct volume_record *v)
+{
+    return v->capacity_max ? v->capacity_max : v->capacity_min;
+}
+
+int volume_size_check(const struct volume_record *v, int64_t used, struct err *err)
+{
+    const int64_t bytes = volume_size_of(v);
+    return bytes && bytes != v->capacity && used > bytes
+               ? err_set(err, -EINVAL, "volume \"%s\" has %lld bytes, more than its new size",
+                         v->name, (long long)used)
+               : 0;
+}
+
+int volume_limit_ask(const struct maker_order *o, struct arena *a, struct helper_volume *v,
+                     int64_t *ret_used, struct err *err)
+{
+    const struct helper_request q = {.verb = HELPER_LIMIT, .volume = v};
+    struct helper_answer *x;
+    v->base = o->volumes_dir;
+    int r = v->path ? helper_ask(o->run_dir, &q, a, &x, err) : -ENOMEM;
+    if (r == 0 && ret_used)
+        *ret_used = x->used;
+    return r;
+}

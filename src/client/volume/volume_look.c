@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/volume/volume_look.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/log.h"
+#include "client/env/user.h"
+#include "client/volume_config.h"
+
+struct look {
+    struct env_work work;
+    void (*news)(struct client *c);
+    struct arena *a;     /* has all that it needs, since the client may go meanwhile */
+    const char *marks;   /* directory with a file for each volume that was made */
+    struct omap volumes; /* volume_config, in the order of the client's */
+    struct err *why;     /* of each: why its directory cannot be used; "": it can */
+};
+
+/* ---- on the thread ---- */
+
+static int find_owner(const char *owner, uid_t *uid, gid_t *gid, struct err *err)
+{
+    struct user_ids ids;
+    char user[64], room[4096];
+    struct group g, *found = NULL;
+    uint64_t number;
+    size_t n = strcspn(owner, ":");
+    snprintf(user, sizeof(user), "%.*s", (int)n, owner);
+    if (parse_u64(str_of(user), &number) ==
+        0) { /* a container's, perhaps, whom nobody here knows */
+        *uid = *gid = (uid_t)number;
+    } else {
+        int r = user_find(user, &ids, err);
+        if (r < 0)
+            return r;
+        *uid = ids.uid;
+        *gid = ids.gid;
+    }
+    if (!owner[n])
+        return 0;
+    if (parse_u64(str_of(owner + n + 1), &number) == 0)
+        *gid = (gid_t)number;
+    else if (getgrnam_r(owner + n + 1, &g, room, sizeof(room), &found) == 0 && found)
+        *gid = g.gr_gid;
+    else
+        return err_set(err, -ENOENT, "group \"%s\" does not exist on this node", owner + n + 1);
+    return 0;
+}
+
+static int make(const struct volume_config *v, struct err *err)
+{
+    unsigned mode = 0755;
+    uid_t uid = 0;
+    gid_t gid = 0;
+    int r = find_owner(isempty(v->owner) ? user_without_rights() : v->owner, &uid, &gid, err);
+    if (r == 0 && !isempty(v->mode))
+        r = volume_mode_parse(v->mode, &mode);
+    if (r < 0)
+        return r;
+    if (mkdir(v->path, 0700) < 0)
+        return err_errno(err, -errno, "%s cannot be made", v->path);
+    if (chown(v->path, uid, gid) < 0 || chmod(v->path, mode) < 0) {
+        r = -errno;
+        (void)rmdir(v->path);
+        return err_errno(err, r, "%s cannot be given to its owner", v->path);
+    }
+    return 0;
+}
+
+/* What was there once and is not is on a lost disk: no empty directory takes its place. */
+static int make_once(const struct look *l, const char *name, const struct volume_config *v,
+                     bool there, struct err *err)
+{
+    char mark[4096], before[4096] = "";
+    snprintf(mark, sizeof(mark), "%s/%s", l->marks, name);
+    (void)mkdir(l->marks, 0700);
+    cleanup_fd int fd = open(mark, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0 || read(fd, before, sizeof(before) - 1) < 0)
+        return err_errno(err, -errno, "%s", mark);
+    bool known = streq(before, v->path);
+    if (known && !there)
+        return err_set(err, -ENOENT,
+                       "%s was there and is gone: is its disk mounted? If it is lost, make an "
+                       "empty directory in its place",
+                       v->path);
+    int r = there ? 0 : make(v, err);
+    if (r < 0 || known)
+        return r;
+    bool written =
+        ftruncate(fd, 0) == 0 && pwrite(fd, v->path, strlen(v->path), 0) > 0 && fsync(fd) == 0;
+    return written ? 0 : err_errno(err, -errno, "%s", mark);
+}
+
+static void run(struct env_work *w)
+{
+    struct look *l = container_of(w, struct look, work);
+    struct stat st;
+    for (size_t i = 0; i < l->volumes.n; i++) {
+        const struct volume_config *v = l->volumes.items[i].value;
+        int r = stat(v->path, &st) < 0 ? -errno : 0;
+        if (v->create && (r == 0 || r == -ENOENT))
+            (void)make_once(l, l->volumes.items[i].key, v, r == 0, &l->why[i]);
+        else if (r < 0)
+            err_errno(&l->why[i], r, "%s", v->path);
+    }
+}
+
+/* ---- on the loop ---- */
+
+static void done(struct env_work *w, struct client_env *env)
+{
+    struct look *l = container_of(w, struct look, work);
+    bool news = false;
+    for (size_t i = 0; env && i < l->volumes.n; i++) {
+        const struct volume_config *seen = l->volumes.items[i].value;
+        struct volume_config *v = omap_get(&env->config.volumes, l->volumes.items[i].key);
+        bool missing = *l->why[i].text;
+        if (!v || !streq(v->path, seen->path)) /* a reload came between */
+            continue;
+        v->looking = false;
+        if (missing == v->missing)
+            continue;
+        news = true;
+        v->missing = missing;
+        if (missing)
+            log_warn("client", "host_volume \"%s\" is not offered: %s", l->volumes.items[i].key,
+                     l->why[i].text);
+        else
+            log_info("client", "host_volume \"%s\" is there again", l->volumes.items[i].key);
+    }
+    void (*tell)(struct client * c) = l->news;
+    arena_free(l->a);
+    if (news)
+        tell(env->client);
+}
+
+static struct look *look_new(const struct client_env *env)
+{
+    const struct omap *all = &env->config.volumes;
+    struct arena *a = arena_new(0);
+    struct look *l = a ? arena_new_of(a, struct look) : NULL;
+    if (!l) {
+        arena_free(a);
+        return NULL;
+    }
+    *l = (struct look){.work = {.run = run, .done = done},
+                       .a = a,
+                       .marks = arena_printf(a, "%s/host_volumes_made", env->config.state_dir),
+                       .why = arena_array(a, struct err, all->n)};
+    bool all_there = l->marks && l->why;
+    for (size_t i = 0; all_there && i < all->n; i++) {
+        const char *key = arena_strdup(a, all->items[i].key);
+        void *copy = model_copy(&volume_config_schema, a, all->items[i].value);
+        all_there = key && copy && omap_set(a, &l->volumes, key, copy) == 0;
+    }
+    if (!all_there) {
+        arena_free(a);
+        return NULL;
+    }
+    return l;
+}
+
+void volumes_look(struct client_env *env, void (*news)(struct client *c))
+{
+    const struct omap *all = &env->config.volumes;
+    if (all->n == 0 || ((struct volume_config *)all->items[0].value)->looking)
+        return;
+    struct look *l = look_new(env);
+    if (!l)
+        return;
+    l->news = news;
+    for (size_t i = 0; i < all->n; i++)
+        ((struct volume_config *)all->items[i].value)->looking = true;
+    env_work_queue(env, &l->work);
+}

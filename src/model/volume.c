@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "model/volume.h"
+
+#include "model/table.h"
+
+#define B CHG_NONE
+
+#define S struct volume_capability
+static const struct field capability_fields[] = {
+    F(1, attachment_mode, "AttachmentMode", "attachment_mode", FT_STR, B),
+    F(2, access_mode, "AccessMode", "access_mode", FT_STR, B),
+};
+SCHEMA(volume_capability_schema, "HostVolumeCapability", capability_fields);
+#undef S
+
+#define S struct volume_snapshot
+static const struct field snapshot_fields[] = {
+    F(1, name, "Name", NULL, FT_STR, B),
+    F(2, create_time, "CreateTime", NULL, FT_INT, B),
+    F(3, bytes, "SizeBytes", NULL, FT_INT, B),
+};
+SCHEMA(volume_snapshot_schema, "HostVolumeSnapshot", snapshot_fields);
+#undef S
+
+#define S struct volume
+static const struct field volume_fields[] = {VOLUME_FIELDS()};
+SCHEMA(volume_schema, "HostVolume", volume_fields);
+#undef S
+
+#define S struct volume_claim
+static const struct field claim_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, ns, "Namespace", NULL, FT_STR, B),
+    F(3, job_id, "JobID", NULL, FT_STR, B),
+    F(4, task_group, "TaskGroupName", NULL, FT_STR, B),
+    F(5, alloc_id, "AllocID", NULL, FT_UUID, B),
+    F(6, volume_id, "VolumeID", NULL, FT_UUID, B),
+    F(7, volume_name, "VolumeName", NULL, FT_STR, B),
+    F(8, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(9, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(10, alloc_name, "AllocName", NULL, FT_STR, B, .flags = FF_OMIT),
+};
+SCHEMA(volume_claim_schema, "TaskGroupHostVolumeClaim", claim_fields);
+#undef S
+
+const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name)
+{
+    const char *suffix = q->per_alloc ? strrchr(nonull(alloc_name), '[') : NULL;
+    return suffix ? arena_printf(a, "%s%s", nonull(q->source), suffix) : nonull(q->source);
+}
+
+/* Which one a job means that does not say it is known only here: the same name may stand for a
+ * configured volume on another node. */
+static const char *access_of(const struct volume_request *q)
+{
+    if (!isempty(q->access_mode))
+        return q->access_mode;
+    return q->read_only ? VOLUME_READER : VOLUME_WRITER;
+}
+
+static bool has_capability(const struct volume *v, const char *access, const char *attachment)
+{
+    OBJS_FOR (const struct volume_capability, c, v->capabilities)
+        if (streq(c->access_mode, access) && streq(c->attachment_mode, attachment))
+            return true;
+    return false;
+}
+
+const char *volume_refusal(const struct volume *v, const struct volume_request *q)
+{
+    const char *access = access_of(q);
+    if (!isempty(v->unfinished))
+        return streq(v->unfinished, VOLUME_DELETE) ? "is being deleted"
+               : streq(v->unfinished, VOLUME_MOVE) ? "is on its way from another node"
+                                                   : "is not finished yet";
+    if (!streq(v->state, VOLUME_READY))
+        return "is not ready";
+    if (!has_capability(v, access,
+                        isempty(q->attachment_mode) ? VOLUME_FILESYSTEM : q->attachment_mode))
+        return "lacks the capability that is asked for";
+    if (streq(access, VOLUME_READER) && !q->read_only)
+        return "is asked for read-only and to be written";
+    if (streq(access, VOLUME_WRITER) && q->read_only)
+        return "is asked for to be written and read-only";
+    return NULL;
+}
+
+bool volume_is_exclusive(const struct volume_request *q)
+{
+    return streq(q->access_mode, VOLUME_SINGLE_WRITER);
+}
+
+int64_t volume_quota_bytes(const struct volume *v)
+{
+    return v->capacity ? v->capacity : MAX(v->capacity_min, v->capacity_max);
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sched/volumes.h"
+
+#include <errno.h>
+
+#include "sched/ledger_impl.h"
+
+struct known_volume {
+    struct arena *arena; /* holds this */
+    struct volume *v;
+};
+struct known_claim {
+    struct arena *arena; /* likewise */
+    struct volume_claim *c;
+    struct str key;
+};
+
+/* --- keys --- */
+
+static struct str join(struct buf *b, struct str a, const char *x, const char *y)
+{
+    buf_reset(b);
+    buf_add(b, a.p, a.n);
+    buf_add(b, nonull(x), strlen(nonull(x)) + 1);
+    buf_add(b, nonull(y), strlen(nonull(y)) + 1);
+    return str_n(b->p, b->failed ? 0 : b->n);
+}
+
+static struct str place_key(struct buf *b, const struct uuid *node, const char *name)
+{
+    return join(b, str_n((const char *)node->b, sizeof(node->b)), name, "");
+}
+
+/* --- what the log says --- */
+
+int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v)
+{
+    struct known_volume *old = map_del(&l->volumes.known, uuid_key(id));
+    struct arena *a = v ? arena_new(0) : NULL;
+    struct known_volume *k = a ? arena_new_of(a, struct known_volume) : NULL;
+    if (old)
+        arena_free(old->arena);
+    if (!v)
+        return 0;
+    if (k)
+        *k = (struct known_volume){a, model_copy(&volume_schema, a, v)};
+    if (k && k->v && map_put(&l->volumes.known, uuid_key(&k->v->id), k, NULL) == 0)
+        return 0;
+    arena_free(a);
+    return -ENOMEM;
+}
+
+static void drop_claim(struct ledger_volumes *l, const struct uuid *id)
+{
+    struct known_claim *old = map_del(&l->claims, uuid_key(id));
+    if (!old)
+        return;
+    if (map_get(&l->claimed, old->key) == old)
+        map_del(&l->claimed, old->key);
+    arena_free(old->arena);
+}
+
+int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c)
+{
+    cleanup_buf struct buf b = {0};
+    drop_claim(&l->volumes, id);
+    struct arena *a = c ? arena_new(0) : NULL;
+    struct known_claim *k = a ? arena_new_of(a, struct known_claim) : NULL;
+    if (!c)
+        return 0;
+    struct str key = join(&b, str_n(c->ns, strlen(c->ns) + 1), c->alloc_name, c->volume_name);
+    if (k)
+        *k = (struct known_claim){a, model_copy(&volume_claim_schema, a, c),
+                                  str_n(arena_strndup(a, key.p, key.n), key.n)};
+    if (k && k->c && k->key.p && key.n &&
+        map_put(&l->volumes.claims, uuid_key(&k->c->id), k, NULL) == 0) {
+        if (map_put(&l->volumes.claimed, k->key, k, NULL) == 0)
+            return 0;
+        map_del(&l->volumes.claims, uuid_key(&k->c->id));
+    }
+    arena_free(a);
+    return -ENOMEM;
+}
+
+const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id)
+{
+    const struct known_volume *k = map_get(&l->known, uuid_key(id));
+    return k ? k->v : NULL;
+}
+
+const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, const char *ns,
+                                            const char *alloc_name, const char *volume)
+{
+    cleanup_buf struct buf b = {0};
+    if (!l->claimed.n)
+        return NULL;
+    const struct known_claim *k =
+        map_get(&l->claimed, join(&b, str_n(ns, strlen(ns) + 1), alloc_name, volume));
+    return k ? k->c : NULL;
+}
+
+void volumes_clear(struct ledger_volumes *l)
+{
+    struct map_slot *s;
+    for (size_t i = 0; (s = map_next(&l->known, &i));)
+        arena_free(((struct known_volume *)s->value)->arena);
+    for (size_t i = 0; (s = map_next(&l->claims, &i));)
+        arena_free(((struct known_claim *)s->value)->arena);
+    for (size_t i = 0; (s = map_next(&l->writers, &i));) {
+        vec_free(&((struct volume_writers *)s->value)->all);
+        free(s->value);
+    }
+    map_free(&l->known);
+    map_free(&l->claims);
+    map_free(&l->claimed);
+    map_free(&l->writers);
+}
+
+/* --- who writes --- */
+
+bool volumes_are_used_by(const struct allocation *x)
+{
+    return !alloc_client_terminal(x) || x->client_status == ALLOC_LOST;
+}
+
+static struct volume_writers *writers_make(struct ledger_volumes *l, struct str key)
+{
+    struct volume_writers *w = map_get(&l->writers, key);
+    if (w || !(w = calloc(1, sizeof(*w) + key.n)))
+        return w;
+    memcpy(w->key, key.p, w->key_n = key.n);
+    if (map_put(&l->writers, str_n(w->key, w->key_n), w, NULL) == 0)
+        return w;
+    free(w);
+    return NULL;
+}
+
+static void writers_drop(struct ledger_volumes *l, struct volume_writers *w,
+                         const struct uuid *alloc)
+{
+    for (size_t i = 0; i < w->all.n; i++)
+        if (uuid_eq(&w->all.items[i].alloc, alloc)) {
+            vec_swap_del(&w->all, i);
+            break;
+        }
+    if (w->all.n)
+        return;
+    map_del(&l->writers, str_n(w->key, w->key_n));
+    vec_free(&w->all);
+    free(w);
+}
+
+static const struct task_group *writing_group(const struct allocation *x)
+{
+    const struct task_group *g =
+        x->job && volumes_are_used_by(x) ? job_find_group(x->job, x->task_group) : NULL;
+    return g && g->volumes.n ? g : NULL;
+}
+
+int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret)
+{
+    const struct task_group *g = writing_group(x);
+    cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
+    cleanup_buf struct buf b = {0};
+    for (size_t i = 0; g && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const char *name = a ? volume_source(a, q, x->name) : NULL;
+        if (q->read_only)
+            continue;
+        struct str key = name ? place_key(&b, &x->node_id, name) : (struct str){0};
+        struct volume_writers *w = key.n ? writers_make(l, key) : NULL;
+        struct volume_writer one = {x->id, volume_is_exclusive(q)};
+        if (!w || vec_push(&w->all, one) < 0 || (ret && vec_push(ret, w) < 0))
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+void volumes_end(struct ledger_volumes *l, const struct allocation *x)
+{
+    const struct task_group *g = writing_group(x);
+    cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
+    cleanup_buf struct buf b = {0};
+    for (size_t i = 0; g && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const char *name = a ? volume_source(a, q, x->name) : NULL;
+        struct volume_writers *w =
+            name && !q->read_only ? map_get(&l->writers, place_key(&b, &x->node_id, name)) : NULL;
+        if (w)
+            writers_drop(l, w, &x->id);
+    }
+}
+
+void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_writes *w)
+{
+    for (size_t i = 0; i < w->n; i++)
+        writers_drop(l, w->items[i], alloc);
+    vec_free(w);
+}
+
+/* --- may it be used --- */
+
+static const struct volume_writer *other_writer(const struct ledger_volumes *l,
+                                                const struct node *n, const struct volume_ask *ask,
+                                                const struct uuid *replaced)
+{
+    cleanup_buf struct buf b = {0};
+    const struct volume_writers *w = ask->q->read_only || !l->writers.n
+                                         ? NULL
+                                         : map_get(&l->writers, place_key(&b, &n->id, ask->name));
+    for (size_t i = 0; w && i < w->all.n; i++) {
+        const struct volume_writer *x = &w->all.items[i];
+        if ((x->exclusive || volume_is_exclusive(ask->q)) &&
+            !(replaced && uuid_eq(replaced, &x->alloc)))
+            return x;
+    }
+    return NULL;
+}
+
+/* Of one that the node's configuration names. */
+static const char *configured_refusal(const struct host_volume *h, const struct volume_request *q)
+{
+    if (!h)
+        return "is not there";
+    if (q->sticky)
+        return "is configured there: only volumes that `nomad` made are sticky";
+    return h->read_only && !q->read_only ? "is read-only there" : NULL;
+}
+
+static const char *refusal(const struct ledger_volumes *l, const struct node *n, const char *ns,
+                           const struct volume_ask *ask)
+{
+    const struct host_volume *h = omap_get(&n->host_volumes, ask->name);
+    if (!h || uuid_is_zero(&h->id))
+        return configured_refusal(h, ask->q);
+    const struct volume *v = volumes_get(l, &h->id);
+    if (!v)
+        return "is not ready";
+    if (!streq(v->ns, ns))
+        return "is another namespace's there";
+    if (!uuid_eq(&v->node_id, &n->id))
+        return "is a copy there that is to go";
+    if (ask->claim && !uuid_eq(&ask->claim->volume_id, &v->id))
+        return "is another one there than this allocation has a claim on";
+    return volume_refusal(v, ask->q);
+}
+
+struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
+                                        const char *ns, const struct volume_ask *ask,
+                                        const struct uuid *replaced)
+{
+    const char *why = refusal(l, n, ns, ask);
+    const struct volume_writer *w = why ? NULL : other_writer(l, n, ask, replaced);
+    struct volume_conflict c = {.name = ask->name, .why = w ? "has another writer" : why};
+    if (w)
+        c.writer = w->alloc;
+    return c;
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Which slots have the volumes that a group asks for. */
+#include <errno.h>
+
+#include "sched/run.h"
+
+bool volumes_by_allocation(const struct task_group *g)
+{
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (q->per_alloc || q->sticky || volume_is_exclusive(q))
+            return true;
+    }
+    return false;
+}
+
+int run_collect_volumes(struct run *r)
+{
+    const struct omap *all = &r->group->volumes;
+    r->volumes = all->n ? arena_array(r->f->arena, struct volume_ask, all->n) : NULL;
+    if (all->n && !r->volumes)
+        return -ENOMEM;
+    for (size_t i = 0; i < all->n; i++) {
+        const struct volume_request *q = all->items[i].value;
+        r->volumes[r->n_volumes++] = (struct volume_ask){.q = q, .name = nonull(q->source)};
+    }
+    return 0;
+}
+
+int run_ask_volumes(struct run *r, const struct place_request *q)
+{
+    const char *ns = r->in->job->ns;
+    r->replaced = q && q->previous ? q->previous->id : (struct uuid){{0}};
+    for (size_t i = 0; q && i < r->n_volumes; i++) {
+        struct volume_ask *v = &r->volumes[i];
+        if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
+            return -ENOMEM;
+        v->claim = v->q->sticky && !job_runs_everywhere(r->in->job)
+                       ? volumes_claim_of(&r->l->volumes, ns, q->name, v->name)
+                       : NULL;
+    }
+    return 0;
+}
+
+static struct volume_conflict conflict(const struct run *r, uint32_t slot)
+{
+    struct volume_conflict c = {0};
+    for (size_t i = 0; !c.why && i < r->n_volumes; i++)
+        c = volumes_conflict(&r->l->volumes, r->l->nodes[slot], r->in->job->ns, &r->volumes[i],
+                             &r->replaced);
+    return c;
+}
+
+bool run_has_volumes(const struct run *r, uint32_t slot)
+{
+    return !conflict(r, slot).why;
+}
+
+/* --- reasons --- */
+
+#define NAMED 3 /* nodes of a reason; the others are counted */
+
+/* What is wrong, and where. */
+struct reason {
+    const char *text, *where;
+    int64_t n;
+};
+struct reasons {
+    struct reason items[16];
+    size_t n;
+};
+
+/* Reasons beyond those that there is room for say nothing new to anybody. */
+static int note(struct run *r, struct reasons *all, const char *text, const char *node)
+{
+    size_t i = 0;
+    while (i < all->n && text && !streq(all->items[i].text, text))
+        i++;
+    if (!text || i == ARRAY_LEN(all->items))
+        return text ? 0 : -ENOMEM;
+    struct reason *x = &all->items[i];
+    if (i == all->n)
+        *x = (struct reason){text, "", 0}, all->n++;
+    if (x->n++ < NAMED)
+        x->where = arena_printf(r->a, "%s%s%s", x->where, x->n > 1 ? ", " : "", nonull(node));
+    return x->where ? 0 : -ENOMEM;
+}
+
+static int tell(struct run *r, struct alloc_metric *m, const struct reasons *all)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        const struct reason *x = &all->items[i];
+        const char *text = x->n > NAMED ? arena_printf(r->a, "%s: %s and %lld more", x->text,
+                                                       x->where, (long long)(x->n - NAMED))
+                                        : arena_printf(r->a, "%s: %s", x->text, x->where);
+        if (!text || imap_add(r->a, &m->volumes_missing, text, x->n) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static const char *text_of(struct run *r, const struct volume_conflict *c)
+{
+    const char *text = arena_printf(r->a, "host volume \"%s\" %s", c->name, c->why);
+    return text && !uuid_is_zero(&c->writer)
+               ? arena_printf(r->a, "%s (allocation %.8s)", text, UUID_Z(&c->writer))
+               : text;
+}
+
+/* The allocation's own volume is on a node that may not be used now. Its data may still be written
+ * there, so nothing takes its place before somebody says that the node is gone. */
+static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_ask *ask)
+{
+    const struct volume *v =
+        ask->claim ? volumes_get(&r->l->volumes, &ask->claim->volume_id) : NULL;
+    uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
+    const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
+    if (!v || (n && r->l->ready[slot]))
+        return 0;
+    bool away = !n || node_is_away(n);
+    const char *advice =
+        away
+            ? arena_printf(r->a, "If it never comes back: nomad volume delete -type host -force %s",
+                           UUID_Z(&v->id))
+        : n->drain ? "The volume goes to another node, if one can have it"
+                   : "nomad node eligibility -enable makes it so";
+    const char *text =
+        arena_printf(r->a, "waits for host volume \"%s\" (%.8s) on node %s, which is %s. %s",
+                     ask->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
+                     !n         ? "gone"
+                     : away     ? "down"
+                     : n->drain ? "being drained"
+                                : "not eligible",
+                     nonull(advice));
+    return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
+}
+
+int run_explain_volumes(struct run *r, struct alloc_metric *m)
+{
+    struct reasons all = {.n = 0};
+    int e = 0;
+    for (uint32_t i = 0; e == 0 && r->n_volumes && i < r->l->n; i++) {
+        if (!r->l->ready[i] || r->by_class[r->l->class_id[i]] != FEAS_OK || !r->x->out[i])
+            continue;
+        struct volume_conflict c = conflict(r, i);
+        if (c.why)
+            e = note(r, &all, text_of(r, &c), r->l->nodes[i]->name);
+    }
+    e = e ? e : tell(r, m, &all);
+    for (size_t i = 0; e == 0 && i < r->n_volumes; i++)
+        e = explain_wait(r, m, &r->volumes[i]);
+    return e;
+}

@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes that nodes make. The servers know one before its node is asked to make it, and forget it
+ * after its node has deleted it, so neither is lost or done twice, whoever dies in between. */
+#include "base/hash.h"
+#include "sched/volumes.h"
+#include "server/apply/fsm_volumes.h"
+
+/* --- who uses one --- */
+
+static const struct omap *requests_of(const struct allocation *a)
+{
+    static const struct omap none;
+    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
+    return g ? &g->volumes : &none;
+}
+
+static const char *name_for(struct arena *a, const struct volume_request *q, const char *alloc_name)
+{
+    const char *name = volume_source(a, q, alloc_name);
+    if (!name)
+        abort();
+    return name;
+}
+
+const struct volume_request *volume_use_of(struct arena *a, const struct allocation *x,
+                                           const char *name)
+{
+    const struct omap *all = requests_of(x);
+    for (size_t i = 0; i < all->n; i++) {
+        const struct volume_request *q = all->items[i].value;
+        if (streq(q->type, "host") && streq(name_for(a, q, x->name), name))
+            return q;
+    }
+    return NULL;
+}
+
+int volume_users(struct arena *a, const struct snap *snap, const struct volume *v, struct objs *ret)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    while ((x = state_next(&it)))
+        if (volumes_are_used_by(x) && streq(x->ns, v->ns) && volume_use_of(a, x, v->name) &&
+            objs_add(a, ret, (void *)x) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* --- where they are --- */
+
+bool nodes_have_same_volumes(const struct node *a, const struct node *b)
+{
+    bool same = a->host_volumes.n == b->host_volumes.n;
+    for (size_t i = 0; same && i < a->host_volumes.n; i++) {
+        const struct host_volume *h = omap_get(&b->host_volumes, a->host_volumes.items[i].key);
+        same = h && model_equal(&host_volume_schema, h, a->host_volumes.items[i].value, true);
+    }
+    return same;
+}
+
+static bool is_there(const struct node *n, const struct volume *v)
+{
+    const struct host_volume *h = n ? omap_get(&n->host_volumes, v->name) : NULL;
+    return h && uuid_eq(&h->id, &v->id);
+}
+
+/* As its node has it: what it has made is usable once it says so itself. */
+static const char *state_of(const struct node *n, const struct volume *v)
+{
+    if (is_there(n, v) && n->status == NODE_READY)
+        return VOLUME_READY;
+    return streq(v->state, VOLUME_READY) ? VOLUME_UNAVAILABLE : v->state;
+}
+
+void fsm_volumes_of_node(struct fsm_apply *f, const struct node *n)
+{
+    struct objs changed = {0};
+    struct state_iter it;
+    const struct volume *v;
+    state_volumes_by_node(&it, f->snap, &n->id);
+    while ((v = state_next(&it)))
+        if ((!streq(state_of(n, v), v->state) || !streq(v->node_pool, n->node_pool)) &&
+            objs_add(f->arena, &changed, (void *)v) < 0)
+            abort();
+    OBJS_FOR (const struct volume, old, changed) {
+        struct volume now = *old;
+        now.state = state_of(n, old);
+        now.node_pool = n->node_pool;
+        state_upsert_volume(f->st, &now);
+    }
+}
+
+static void let_go(struct fsm_apply *f, const struct uuid *volume)
+{
+    struct uuids claims = {0};
+    struct state_iter it;
+    const struct volume_claim *c;
+    state_claims_by_volume(&it, f->snap, volume);
+    while ((c = state_next(&it)))
+        if (uuids_add(f->arena, &claims, &c->id) < 0)
+            abort();
+    for (size_t i = 0; i < claims.n; i++)
+        state_delete_volume_claim(f->st, &claims.items[i]);
+}
+
+void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n)
+{
+    struct uuids volumes = {0};
+    struct state_iter it;
+    const struct volume *v;
+    state_volumes_by_node(&it, f->snap, &n->id);
+    while ((v = state_next(&it)))
+        if (uuids_add(f->arena, &volumes, &v->id) < 0)
+            abort();
+    for (size_t i = 0; i < volumes.n; i++)
+        if (n->gc_volumes)
+            state_delete_volume(f->st, &volumes.items[i]);
+        else
+            let_go(f, &volumes.items[i]);
+}
+
+/* --- a plan's allocations --- */
+
+/* Two may write only if neither minds. The one that `a` takes the place of ends first. */
+static bool has_other_writer(struct fsm_apply *f, const struct node *n, const char *name,
+                             const struct volume_request *q, const struct allocation *a)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    if (q->read_only)
+        return false;
+    state_allocs_by_node(&it, f->snap, &n->id);
+    while ((x = state_next(&it))) {
+        if (!volumes_are_used_by(x) || uuid_eq(&x->id, &a->previous_allocation))
+            continue;
+        const struct volume_request *other = volume_use_of(f->arena, x, name);
+        if (other && !other->read_only && (volume_is_exclusive(q) || volume_is_exclusive(other)))
+            return true;
+    }
+    return false;
+}
+
+static bool one_fits(struct fsm_apply *f, const struct job *j, const struct node *n,
+                     const struct volume_request *q, const struct allocation *a)
+{
+    const char *name = name_for(f->arena, q, a->name);
+    const struct host_volume *h = omap_get(&n->host_volumes, name);
+    if (!h || has_other_writer(f, n, name, q, a))
+        return false;
+    if (uuid_is_zero(&h->id)) /* a configured one */
+        return !q->sticky && (q->read_only || !h->read_only);
+    const struct volume *v = state_volume_on(f->snap, n, name);
+    if (!v || !streq(v->ns, j->ns) || volume_refusal(v, q))
+        return false;
+    const struct volume_claim *c = q->sticky ? state_volume_claim_of(f->snap, a, name) : NULL;
+    return !c || job_runs_everywhere(j) || uuid_eq(&c->volume_id, &v->id);
+}
+
+bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node *n,
+                     const struct allocation *a)
+{
+    const struct task_group *g = job_find_group(j, a->task_group);
+    for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (streq(q->type, "host") && !one_fits(f, j, n, q, a))
+            return false;
+    }
+    return true;
+}
+
+/* Every server makes the same ID. */
+static void claim(struct fsm_apply *f, const struct allocation *a, const char *name,
+                  const struct volume *v)
+{
+    const struct volume_claim *old = state_volume_claim_of(f->snap, a, name);
+    struct volume_claim c = {.ns = a->ns,
+                             .job_id = a->job_id,
+                             .task_group = a->task_group,
+                             .alloc_name = a->name,
+                             .alloc_id = a->id,
+                             .volume_id = v->id,
+                             .volume_name = name};
+    uint64_t h = hash_bytes(a->id.b, sizeof(a->id.b), f->result->index);
+    uint64_t seed[2] = {hash_bytes(name, strlen(name), h), h};
+    uuid_from_seed(seed, &c.id);
+    if (old)
+        c.id = old->id;
+    state_upsert_volume_claim(f->st, &c);
+}
+
+void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct node *n,
+                       const struct allocation *a)
+{
+    const struct task_group *g = job_runs_everywhere(j) ? NULL : job_find_group(j, a->task_group);
+    for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const char *name = name_for(f->arena, q, a->name);
+        const struct volume *v = q->sticky ? state_volume_on(f->snap, n, name) : NULL;
+        if (v)
+            claim(f, a, name, v);
+    }
+}
+
+/* --- what people do with them --- */
+
+/* Like placements: what does not grow may be over its limit, since that can be lowered. */
+static bool quota_has_room(struct fsm_apply *f, const struct volume *old, const struct volume *v)
+{
+    const struct quota *q = state_quota_of(f->snap, v->ns);
+    int64_t limit = q ? quota_volumes_max(q, f->cmd->volume.region) : INT64_MAX;
+    int64_t growth = volume_quota_bytes(v) - (old ? volume_quota_bytes(old) : 0);
+    if (limit == INT64_MAX || growth <= 0)
+        return true;
+    int64_t needed = state_quota_sum(f->snap, q->name).volumes + growth;
+    if (needed <= limit)
+        return true;
+    fsm_refuse(f, 400, "quota \"%s\": host volumes exhausted (%lld MB needed > %lld MB limit)",
+               q->name, (long long)(needed >> 20), (long long)(limit >> 20));
+    return false;
+}
+
+static bool name_is_free(struct fsm_apply *f, const struct node *n, const struct volume *v)
+{
+    struct state_iter it;
+    const struct volume *other;
+    state_volumes_by_node(&it, f->snap, &n->id);
+    while ((other = state_next(&it)) &&
+           (uuid_eq(&other->id, &v->id) || !streq(other->name, v->name)))
+        ;
+    if (other || (omap_get(&n->host_volumes, v->name) && !is_there(n, v)))
+        fsm_refuse(f, 409, "node %s has a volume \"%s\" already", nonull(n->name), v->name);
+    return !f->result->code;
+}
+
+static bool has_copy(const struct volume *v, const struct uuid *node)
+{
+    size_t i = 0;
+    while (i < v->copies.n && !uuid_eq(&v->copies.items[i], node))
+        i++;
+    return i < v->copies.n;
+}
+
+/* It goes from one node to another, arrives there or returns. Whoever says so late, when something
+ * else has become of it, is refused: somebody may write to it by now. */
+static bool may_go(const struct volume *old, const struct volume *v)
+{
+    bool goes = streq(v->unfinished, VOLUME_MOVE);
+    if (uuid_eq(&v->node_id, &old->node_id))
+        return !goes || streq(old->unfinished, VOLUME_MOVE);
+    return goes ? isempty(old->unfinished) && !has_copy(old, &v->node_id)
+                : streq(old->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &old->from_node);
+}
+
+/* What its data were read from, or were on their way to, is of no more use. */
+static void keep_copies(struct fsm_apply *f, const struct volume *old, struct volume *v)
+{
+    bool there = old && uuid_eq(&v->node_id, &old->node_id);
+    v->copies = (struct uuids){0};
+    for (size_t i = 0; old && i < old->copies.n; i++)
+        if (uuids_add(f->arena, &v->copies, &old->copies.items[i]) < 0)
+            abort();
+    if (streq(v->unfinished, VOLUME_MOVE))
+        return;
+    v->from_node = (struct uuid){0};
+    if (old && streq(old->unfinished, VOLUME_MOVE) &&
+        uuids_add(f->arena, &v->copies, there ? &old->from_node : &old->node_id) < 0)
+        abort();
+}
+
+static void store(struct fsm_apply *f, const struct volume *old, struct volume *v)
+{
+    const struct node *n = state_get_node(f->snap, &v->node_id);
+    if (!state_get_namespace(f->snap, v->ns))
+        fsm_refuse(f, 400, "host volume %s is in nonexistent namespace %s", UUID_Z(&v->id), v->ns);
+    else if (!n)
+        fsm_refuse(f, 400, "host volume %s has nonexistent node ID %s", UUID_Z(&v->id),
+                   UUID_Z(&v->node_id));
+    else if (old && !may_go(old, v))
+        fsm_refuse(f, 409, "host volume %s stays on node %s", UUID_Z(&v->id),
+                   UUID_Z(&old->node_id));
+    if (f->result->code || !name_is_free(f, n, v) || !quota_has_room(f, old, v))
+        return;
+    keep_copies(f, old, v);
+    v->create_time = old ? old->create_time : f->cmd->now;
+    v->modify_time = f->cmd->now;
+    v->node_pool = n->node_pool;
+    if (old)
+        v->state = old->state;
+    v->state = state_of(n, v);
+    state_upsert_volume(f->st, v);
+}
+
+/* Its node is about to delete it, or what is in it. */
+static void doom(struct fsm_apply *f, const struct volume *old)
+{
+    struct objs users = {0};
+    cleanup_buf struct buf ids = {0};
+    if (volume_users(f->arena, f->snap, old, &users) < 0)
+        abort();
+    OBJS_FOR (const struct allocation, a, users)
+        if (!f->cmd->volume.force || !alloc_client_terminal(a))
+            buf_printf(&ids, "%s%s", ids.n ? " " : "", UUID_Z(&a->id));
+    if (ids.failed)
+        abort();
+    if (streq(old->unfinished, VOLUME_MOVE) && !f->cmd->volume.force) {
+        fsm_refuse(f, 409, "volume %s is on its way from another node", UUID_Z(&old->id));
+        return;
+    }
+    if (old->copies.n && !f->cmd->volume.force &&
+        streq(f->cmd->volume.object->unfinished, VOLUME_DELETE)) {
+        fsm_refuse(f, 409,
+                   "volume %s was on node %s, whose copy is not deleted yet: try again, or forget "
+                   "it with force",
+                   UUID_Z(&old->id), UUID_Z(&old->copies.items[0]));
+        return;
+    }
+    if (ids.n) {
+        fsm_refuse(f, 409, "volume %s in use by allocations: [%s]", UUID_Z(&old->id), ids.p);
+        return;
+    }
+    struct volume now = *old;
+    now.unfinished = f->cmd->volume.object->unfinished;
+    now.modify_time = f->cmd->now;
+    state_upsert_volume(f->st, &now);
+}
+
+static void note_failure(struct fsm_apply *f, const struct volume *old)
+{
+    struct volume now = *old;
+    if (isempty(old->unfinished)) /* it went well after all */
+        return;
+    now.failure = f->cmd->volume.object->failure;
+    if (!now.failing_since)
+        now.failing_since = f->cmd->now;
+    state_upsert_volume(f->st, &now);
+}
+
+static void forget_copy(struct fsm_apply *f, const struct volume *old)
+{
+    struct volume now = *old;
+    now.copies = (struct uuids){0};
+    for (size_t i = 0; i < old->copies.n; i++)
+        if (!uuid_eq(&old->copies.items[i], &f->cmd->volume.object->from_node) &&
+            uuids_add(f->arena, &now.copies, &old->copies.items[i]) < 0)
+            abort();
+    state_upsert_volume(f->st, &now);
+}
+
+void fsm_volume(struct fsm_apply *f)
+{
+    struct volume *v = f->cmd->volume.object;
+    const struct volume *old = v ? state_get_volume(f->snap, &v->id) : NULL;
+    int32_t op = f->cmd->volume.op;
+    if (!v || (!old && op != VOLUME_OP_NEW))
+        fsm_refuse(f, 404, "volume not found");
+    else if (old && op == VOLUME_OP_NEW)
+        fsm_refuse(f, 409, "volume %s exists already", UUID_Z(&v->id));
+    else if (op == VOLUME_OP_DOOM)
+        doom(f, old);
+    else if (op == VOLUME_OP_FORGET)
+        state_delete_volume(f->st, &v->id);
+    else if (op == VOLUME_OP_FAILED)
+        note_failure(f, old);
+    else if (op == VOLUME_OP_LEFT)
+        forget_copy(f, old);
+    else
+        store(f, old, v);
+}
+
+void fsm_volume_claim(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->volume_claim.dead.n; i++)
+        if (state_delete_volume_claim(f->st, &f->cmd->volume_claim.dead.items[i]) < 0)
+            fsm_refuse(f, 404, "task group volume claim does not exist");
+}

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/apply/volume_rules.h"
+
+#include <errno.h>
+
+#include "model/constraint.h"
+
+/* --- what is asked for --- */
+
+static const char *refusal_of_capabilities(const struct volume *v)
+{
+    static const char *const accesses[] = {VOLUME_READER, VOLUME_WRITER, VOLUME_SINGLE_WRITER,
+                                           VOLUME_MULTI_WRITER};
+    OBJS_FOR (const struct volume_capability, c, v->capabilities) {
+        bool known = false;
+        for (size_t i = 0; i < ARRAY_LEN(accesses); i++)
+            known |= streq(c->access_mode, accesses[i]);
+        if (!streq(c->attachment_mode, VOLUME_FILESYSTEM) &&
+            !streq(c->attachment_mode, VOLUME_BLOCK_DEVICE))
+            return "invalid attachment mode: it is \"file-system\" or \"block-device\"";
+        if (!known)
+            return "invalid access mode: it is \"single-node-reader-only\", "
+                   "\"single-node-writer\", \"single-node-single-writer\" or "
+                   "\"single-node-multi-writer\"";
+    }
+    return NULL;
+}
+
+/* The name is that of a directory on the node, and what jobs ask for. */
+static bool is_name(const char *z)
+{
+    return !streq(z, ".") && !streq(z, "..") && !strchr(z, '/') && strlen(z) <= 128;
+}
+
+static int check_constraints(const struct volume *v, struct err *err)
+{
+    struct err why;
+    OBJS_FOR (const struct constraint, c, v->constraints) {
+        if (has_prefix(nonull(c->operand), "distinct_"))
+            return err_set(err, -EINVAL,
+                           "volume validation failed: invalid constraint %s: host volumes of the "
+                           "same name are always on distinct hosts",
+                           c->operand);
+        if (constraint_validate(c->ltarget, c->operand, c->rtarget, &why) < 0)
+            return err_set(err, -EINVAL, "volume validation failed: invalid constraint: %s",
+                           why.text);
+    }
+    return 0;
+}
+
+static int check_spec(const struct volume *v, struct err *err)
+{
+    const char *refusal = refusal_of_capabilities(v);
+    if (isempty(v->name))
+        return err_set(err, -EINVAL, "volume validation failed: missing name");
+    if (!is_name(v->name))
+        return err_set(err, -EINVAL,
+                       "volume validation failed: invalid name \"%s\": at most 128 characters, and "
+                       "no slash",
+                       v->name);
+    if (v->capacity_min < 0 || v->capacity_max < 0 || v->capacity < 0)
+        return err_set(err, -EINVAL, "volume validation failed: a capacity is below 0");
+    if (v->capacity_max < v->capacity_min)
+        return err_set(err, -EINVAL,
+                       "volume validation failed: capacity_max (%lld) must be larger than "
+                       "capacity_min (%lld)",
+                       (long long)v->capacity_max, (long long)v->capacity_min);
+    if (refusal)
+        return err_set(err, -EINVAL, "volume validation failed: %s", refusal);
+    return check_constraints(v, err);
+}
+
+static int check_change(const struct volume *v, const struct volume *old, struct err *err)
+{
+    const char *why = NULL;
+    if (!uuid_is_zero(&v->node_id) && !uuid_eq(&v->node_id, &old->node_id))
+        why = "node ID cannot be updated";
+    else if (!isempty(v->node_pool) && !streq(v->node_pool, old->node_pool))
+        why = "node pool cannot be updated";
+    else if (!streq(v->name, old->name))
+        why = "name cannot be updated: jobs ask for it";
+    else if (!isempty(old->unfinished))
+        why = "its node has not finished it yet";
+    if (why)
+        return err_set(err, -EINVAL, "validating volume \"%s\" update failed: %s", UUID_Z(&old->id),
+                       why);
+    if (v->capacity_max > 0 && v->capacity_max < old->capacity)
+        return err_set(err, -EINVAL,
+                       "validating volume \"%s\" update failed: capacity_max (%lld) cannot be less "
+                       "than existing provisioned capacity (%lld)",
+                       UUID_Z(&old->id), (long long)v->capacity_max, (long long)old->capacity);
+    return 0;
+}
+
+static int check_place(const struct snap *snap, const struct volume *v, struct err *err)
+{
+    const struct node *n = uuid_is_zero(&v->node_id) ? NULL : state_get_node(snap, &v->node_id);
+    if (!state_get_namespace(snap, v->ns))
+        return err_set(err, -EINVAL, "volume validation failed: no such namespace \"%s\"", v->ns);
+    if (!uuid_is_zero(&v->node_id) && !n)
+        return err_set(err, -EINVAL,
+                       "validating volume \"%s\" against state failed: node \"%s\" does not exist",
+                       v->name, UUID_Z(&v->node_id));
+    if (!isempty(v->node_pool) && !state_get_node_pool(snap, v->node_pool))
+        return err_set(
+            err, -EINVAL,
+            "validating volume \"%s\" against state failed: node pool \"%s\" does not exist",
+            v->name, v->node_pool);
+    if (n && !isempty(v->node_pool) && !node_in_pool(n, v->node_pool))
+        return err_set(
+            err, -EINVAL,
+            "validating volume \"%s\" against state failed: node ID \"%s\" is not in pool \"%s\"",
+            v->name, UUID_Z(&v->node_id), v->node_pool);
+    return 0;
+}
+
+static int add_capability(struct arena *a, struct volume *v)
+{
+    struct volume_capability *c = model_new(&volume_capability_schema, a);
+    if (!c)
+        return -ENOMEM;
+    c->attachment_mode = VOLUME_FILESYSTEM;
+    c->access_mode = VOLUME_WRITER;
+    return objs_add(a, &v->capabilities, c);
+}
+
+/* What nobody asks for. */
+static void keep_history(struct volume *v, const struct volume *old)
+{
+    v->snapshots = old->snapshots;
+    v->copies = old->copies;
+    v->failure = old->failure;
+    v->failing_since = old->failing_since;
+    v->failed_node = old->failed_node;
+    v->from_node = (struct uuid){0};
+    v->unfinished = NULL;
+}
+
+static void keep(struct volume *v, const struct volume *old)
+{
+    if (isempty(v->plugin_id))
+        v->plugin_id = old->plugin_id;
+    if (!v->capabilities.n)
+        v->capabilities = old->capabilities;
+    if (!v->parameters.n)
+        v->parameters = old->parameters;
+    if (!v->capacity_min && !v->capacity_max) {
+        v->capacity_min = old->capacity_min;
+        v->capacity_max = old->capacity_max;
+    }
+    v->node_id = old->node_id;
+    v->node_pool = old->node_pool;
+    v->constraints = old->constraints;
+    v->capacity = old->capacity;
+    v->host_path = old->host_path;
+    v->state = old->state;
+    v->create_index = old->create_index;
+    v->modify_index = old->modify_index;
+    v->create_time = old->create_time;
+    v->modify_time = old->modify_time;
+}
+
+int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct volume *old, struct err *err)
+{
+    static const struct volume none;
+    int r = check_spec(v, err);
+    if (r == 0 && old)
+        r = check_change(v, old, err);
+    if (r < 0)
+        return r;
+    keep_history(v, old ? old : &none);
+    if (old)
+        keep(v, old);
+    else if (!v->capabilities.n && add_capability(a, v) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
+    return check_place(snap, v, err);
+}
+
+/* --- where --- */
+
+struct candidates {
+    struct compiled *constraints; /* the plugin's first */
+    size_t n;
+    const struct node *best;
+    int64_t room; /* MB, of the best */
+    size_t taken, infeasible;
+};
+
+static int compile(struct arena *a, const struct volume *v, struct candidates *c)
+{
+    const char *plugin =
+        arena_printf(a, "${attr.plugins.host_volume.%s.version}", nonull(v->plugin_id));
+    c->constraints = arena_array(a, struct compiled, v->constraints.n + 1);
+    if (!plugin || !c->constraints ||
+        constraint_compile(a, plugin, "is_set", "", &c->constraints[c->n]) < 0)
+        return -ENOMEM;
+    c->n++;
+    OBJS_FOR (const struct constraint, x, v->constraints) {
+        if (constraint_compile(a, x->ltarget, x->operand, x->rtarget, &c->constraints[c->n]) < 0)
+            return -ENOMEM;
+        c->n++;
+    }
+    return 0;
+}
+
+static bool is_feasible(const struct candidates *c, const struct node *n)
+{
+    for (size_t i = 0; i < c->n; i++)
+        if (!constraint_check(&c->constraints[i], n))
+            return false;
+    return node_is_ready(n);
+}
+
+static bool has_name(const struct snap *snap, const struct node *n, const char *name)
+{
+    struct state_iter it;
+    const struct volume *v;
+    state_volumes_by_node(&it, snap, &n->id);
+    while ((v = state_next(&it)) && !streq(v->name, name))
+        ;
+    return v || omap_get(&n->host_volumes, name);
+}
+
+/* What allocations and volumes leave of its disk, as far as anybody can tell: a volume may be on
+ * another one. So it only says which node comes first. */
+static int64_t room_of(const struct snap *snap, const struct node *n)
+{
+    struct state_iter it;
+    const struct volume *v;
+    int64_t mb = node_capacity(n).disk_mb - state_node_usage(snap, &n->id).disk_mb;
+    state_volumes_by_node(&it, snap, &n->id);
+    while ((v = state_next(&it)))
+        mb -= volume_quota_bytes(v) >> 20;
+    return mb;
+}
+
+static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
+                    struct candidates *c)
+{
+    if (!isempty(v->node_pool) && !node_in_pool(n, v->node_pool))
+        return;
+    bool taken = has_name(snap, n, v->name), feasible = !taken && is_feasible(c, n);
+    int64_t room = feasible ? room_of(snap, n) : 0;
+    c->taken += taken;
+    c->infeasible += !taken && !feasible;
+    if (!feasible || (c->best && room <= c->room))
+        return;
+    c->best = n;
+    c->room = room;
+}
+
+static int choose(const struct snap *snap, struct volume *v, struct candidates *c, struct err *err)
+{
+    struct state_iter it;
+    const struct node *n;
+    if (!uuid_is_zero(&v->node_id)) {
+        c->best = state_get_node(snap, &v->node_id);
+        if (!c->best || !is_feasible(c, c->best))
+            return err_set(err, -EINVAL,
+                           "could not place volume \"%s\": node %s is not feasible for volume: it "
+                           "lacks the plugin \"%s\", does not meet a constraint or is not ready",
+                           v->name, UUID_Z(&v->node_id), v->plugin_id);
+    } else {
+        state_iter_all(&it, snap, TABLE_NODES);
+        while ((n = state_next(&it)))
+            look_at(snap, n, v, c);
+    }
+    if (!c->best)
+        return err_set(err, -EINVAL,
+                       "could not place volume \"%s\": no node meets constraints: %zu nodes had "
+                       "existing volume, %zu nodes were infeasible (plugin \"%s\")",
+                       v->name, c->taken, c->infeasible, v->plugin_id);
+    v->node_id = c->best->id;
+    v->node_pool = c->best->node_pool;
+    return 0;
+}
+
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err)
+{
+    struct candidates c = {0};
+    int r =
+        compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory") : choose(snap, v, &c, err);
+    for (size_t i = 0; i < c.n; i++)
+        constraint_clear(&c.constraints[i]);
+    return r;
+}

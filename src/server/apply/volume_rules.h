@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a volume must be like to be made, and where: pure. Rules and texts are Nomad's. */
+#pragma once
+#include "base/err.h"
+#include "state/state.h"
+
+/* A volume as somebody asks for it. `old`: the one that it changes; NULL: a new one. Fills in what
+ * was not said: of a new one the defaults, of another what it was. -EINVAL with text, -ENOMEM. */
+int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct volume *old, struct err *err);
+
+/* Gives a new volume its node, unless it names one: that with most room among those that have its
+ * plugin, meet its constraints and have none of its name. -EINVAL with text, -ENOMEM. */
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err);

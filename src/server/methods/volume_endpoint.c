@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+/* HostVolume.*: volumes that nodes make. */
+#include <errno.h>
+
+#include "rpc/gate.h"
+#include "server/apply/fsm_volumes.h"
+#include "server/apply/volume_rules.h"
+#include "server/volume_work.h"
+
+/* --- reads --- */
+
+/* NULL: there is none in the namespace that is asked for. */
+static const struct volume *find(const struct rpc_call *call, const struct snap *snap,
+                                 const struct uuid *id)
+{
+    const struct volume *v = state_get_volume(snap, id);
+    const char *ns = ((const struct rpc_common *)call->args)->ns;
+    return v && streq(v->ns, isempty(ns) ? "default" : ns) ? v : NULL;
+}
+
+static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    struct state_key *ret_key)
+{
+    const struct volume_args *args = call->args;
+    struct volume_reply *reply = call->reply;
+    const struct volume *v = find(call, snap, &args->id);
+    struct objs users = {0};
+    *ret_key = state_key_uuid(TABLE_VOLUMES, STATE_BY_ID, &args->id);
+    if (!v)
+        return 0;
+    if (!(reply->volume = arena_new_of(call->arena, struct volume_view)) ||
+        volume_users(call->arena, snap, v, &users) < 0)
+        return read_error(call, 503, "out of memory");
+    reply->volume->v = *v;
+    OBJS_FOR (const struct allocation, a, users) {
+        struct alloc_stub *stub = server_alloc_stub(call->arena, a);
+        if (!stub || objs_add(call->arena, &reply->volume->allocations, stub) < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    return 0;
+}
+
+static bool is_meant(const struct volume_list_args *args, const struct volume *v)
+{
+    const char *prefix = nonull(args->c.prefix), *ns = args->c.ns;
+    return (streq(ns, "*") || streq(v->ns, isempty(ns) ? "default" : ns)) &&
+           (has_prefix(v->name, prefix) || has_prefix(UUID_Z(&v->id), prefix)) &&
+           (uuid_is_zero(&args->node_id) || uuid_eq(&v->node_id, &args->node_id)) &&
+           (isempty(args->node_pool) || streq(v->node_pool, args->node_pool));
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    struct objs *l = &((struct volume_list_reply *)call->reply)->volumes;
+    struct state_iter it;
+    const struct volume *v;
+    *ret_key = state_key_table(TABLE_VOLUMES);
+    state_iter_all(&it, snap, TABLE_VOLUMES);
+    while ((v = state_next(&it)))
+        if (is_meant(call->args, v) && objs_add(call->arena, l, (void *)v) < 0)
+            return read_error(call, 503, "out of memory");
+    return read_page(call, &volume_stub_schema, PAGE_BY_NAMESPACE, l);
+}
+
+static void handle_get(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_one);
+}
+
+static void handle_list(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_list);
+}
+
+/* --- making and changing --- */
+
+static void fail(struct rpc_call *call, int r, const struct err *err)
+{
+    rpc_fail(call, r == -EINVAL ? 400 : 503, "%s", err->text);
+}
+
+static void show(struct rpc_call *call, const struct volume *v)
+{
+    struct volume_write_reply *reply = call->reply;
+    struct server *s = call->impl;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct volume *stored = state_get_volume(snap, &v->id);
+    reply->volume = model_copy(&volume_schema, call->arena, stored ? stored : v);
+}
+
+/* It may grow while somebody uses it; nothing else may change then. */
+static int check_users(struct rpc_call *call, const struct snap *snap, const struct volume *v,
+                       const struct volume *old, struct err *err)
+{
+    struct volume grown = *old;
+    struct objs users = {0};
+    cleanup_buf struct buf ids = {0};
+    grown.capacity_min = v->capacity_min;
+    grown.capacity_max = v->capacity_max;
+    if (model_equal(&volume_schema, &grown, v, true))
+        return 0;
+    if (volume_users(call->arena, snap, old, &users) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
+    OBJS_FOR (const struct allocation, a, users)
+        buf_printf(&ids, "%s%s", ids.n ? ", " : "", UUID_Z(&a->id));
+    return !ids.n ? 0
+                  : err_set(err, -EINVAL,
+                            "validating volume \"%s\" update failed: cannot update a volume in "
+                            "use: claimed by allocs (%s)",
+                            UUID_Z(&old->id), ids.failed ? "" : ids.p);
+}
+
+static void begin(struct server *s, struct volume *v, bool registers)
+{
+    env_uuid(s->env, &v->id);
+    v->state = VOLUME_PENDING;
+    v->unfinished = registers ? VOLUME_REGISTER : VOLUME_CREATE;
+    if (registers)
+        return;
+    v->capacity = 0;
+    v->host_path = "";
+}
+
+/* What was not said, and what is to be done. -EINVAL with text, -ENOMEM. */
+static int complete(struct server *s, struct rpc_call *call, struct volume *v, bool registers,
+                    struct volume_order *o, struct err *err)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct volume *old = uuid_is_zero(&v->id) ? NULL : state_get_volume(snap, &v->id);
+    if (!uuid_is_zero(&v->id) && (!old || !streq(old->ns, v->ns)))
+        return err_set(err, -EINVAL, "cannot update volume \"%s\": volume does not exist",
+                       UUID_Z(&v->id));
+    if (!registers && isempty(v->plugin_id) && !old)
+        v->plugin_id = "mkdir";
+    int r = volume_check(call->arena, snap, v, old, err);
+    if (r == 0 && old)
+        r = check_users(call, snap, v, old, err);
+    if (r == 0 && !old && !registers)
+        r = volume_place(call->arena, snap, v, err);
+    if (r < 0)
+        return r;
+    o->job = old ? VOLUME_CHANGE : VOLUME_MAKE;
+    if (!old)
+        begin(s, v, registers);
+    const struct volume *own = model_copy(&volume_schema, call->arena, v);
+    if (!own)
+        return err_set(err, -ENOMEM, "out of memory");
+    *v = *own; /* some of it was the snapshot's, which goes */
+    return 0;
+}
+
+/* NULL: the call has failed. */
+static struct volume *take_volume(struct server *s, struct rpc_call *call)
+{
+    const struct volume_write_args *args = call->args;
+    struct volume *v = args->volume ? model_copy(&volume_schema, call->arena, args->volume) : NULL;
+    if (!args->volume)
+        rpc_fail(call, 400, "missing volume definition");
+    else if (s->env->command_version < command_kind(CMD_VOLUME)->since)
+        rpc_fail(call, 400, "volumes are made once all servers of the region are upgraded");
+    else if (!v || !rpc_reply(call))
+        rpc_fail(call, 503, "out of memory");
+    else {
+        if (isempty(v->ns))
+            v->ns = isempty(args->c.ns) ? "default" : args->c.ns;
+        return v;
+    }
+    return NULL;
+}
+
+static void write_volume(struct server *s, struct rpc_call *call, bool registers)
+{
+    struct volume_order o = {.method = registers ? "Register" : "Create",
+                             .fill = volume_take_answer};
+    struct volume *v = take_volume(s, call);
+    struct err err;
+    if (!v)
+        return;
+    if (registers && uuid_is_zero(&v->node_id)) {
+        rpc_fail(call, 400, "cannot register volume: node ID is required");
+        return;
+    }
+    if (registers && (isempty(v->host_path) || v->host_path[0] != '/')) {
+        rpc_fail(call, 400, "cannot register volume: host path is required");
+        return;
+    }
+    int r = complete(s, call, v, registers, &o, &err);
+    if (r < 0)
+        fail(call, r, &err);
+    else
+        volume_work(s, call, v, &o, show);
+}
+
+static void handle_create(void *impl, struct rpc_call *call)
+{
+    write_volume(impl, call, false);
+}
+
+static void handle_register(void *impl, struct rpc_call *call)
+{
+    write_volume(impl, call, true);
+}
+
+/* --- what is done with one that is there --- */
+
+/* A copy for the call; NULL: it has failed. */
+static struct volume *take_stored(struct server *s, struct rpc_call *call, const struct uuid *id)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct volume *stored = find(call, snap, id);
+    struct volume *v = stored ? model_copy(&volume_schema, call->arena, stored) : NULL;
+    if (!stored)
+        rpc_fail(call, 404, "no such volume: %s", UUID_Z(id));
+    else if (!v || !rpc_reply(call))
+        rpc_fail(call, 503, "out of memory");
+    else
+        return v;
+    return NULL;
+}
+
+static bool node_is_gone(struct server *s, const struct volume *v)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, &v->node_id);
+    return !n || node_is_away(n);
+}
+
+static void handle_delete(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct volume_args *args = call->args;
+    struct volume *v = take_stored(s, call, &args->id);
+    if (!v)
+        return;
+    if (!args->force && node_is_gone(s, v))
+        rpc_fail(call, 500, "volume cannot be removed from unknown node without force=true");
+    else
+        volume_work(s, call, v, &(struct volume_order){.job = VOLUME_REMOVE, .force = args->force},
+                    NULL);
+}
+
+static void on_used(struct rpc_call *asked)
+{
+    struct rpc_call *call = asked->ctx;
+    const struct node_volume_reply *r = asked->reply;
+    struct node_volume_reply *reply = call->reply;
+    if (asked->code) {
+        rpc_fail(call, asked->code, "%s", asked->err.text);
+    } else {
+        *reply = *r;
+        reply->name = arena_strdup(call->arena, r->name);
+        reply->host_path = arena_strdup(call->arena, r->host_path);
+        rpc_finish(call);
+    }
+    rpc_call_free(asked);
+}
+
+static void handle_usage(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct volume *v = take_stored(s, call, &((const struct volume_args *)call->args)->id);
+    struct rpc_call *asked = v ? volume_question(s, v, "Usage", NULL) : NULL;
+    if (v && !asked)
+        rpc_fail(call, 503, "out of memory");
+    if (!asked)
+        return;
+    asked->done = on_used;
+    asked->ctx = call;
+    rpc_invoke(s->rpc, asked);
+}
+
+/* --- snapshots --- */
+
+static struct volume_snapshot *snapshot_of(const struct volume *v, const char *name)
+{
+    OBJS_FOR (struct volume_snapshot, x, v->snapshots)
+        if (streq(x->name, name))
+            return x;
+    return NULL;
+}
+
+static int add_snapshot(struct arena *a, struct volume *v, const struct volume_order *o,
+                        const struct node_volume_reply *reply, nsec_t now)
+{
+    struct volume_snapshot *x = model_new(&volume_snapshot_schema, a);
+    if (!x)
+        return -ENOMEM;
+    *x = (struct volume_snapshot){o->snapshot, now, reply->used};
+    return objs_add(a, &v->snapshots, x);
+}
+
+static int drop_snapshot(struct arena *a unused_arg, struct volume *v, const struct volume_order *o,
+                         const struct node_volume_reply *reply unused_arg, nsec_t now unused_arg)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < v->snapshots.n; i++)
+        if (!streq(((struct volume_snapshot *)v->snapshots.items[i])->name, o->snapshot))
+            v->snapshots.items[n++] = v->snapshots.items[i];
+    v->snapshots.n = n;
+    return 0;
+}
+
+static void work_on_snapshot(struct server *s, struct rpc_call *call, struct volume_order o)
+{
+    const struct volume_snapshot_args *args = call->args;
+    struct volume *v = take_stored(s, call, &args->id);
+    bool makes = streq(o.method, "Snapshot");
+    if (!v)
+        return;
+    o.snapshot = args->name;
+    if (isempty(args->name) || strchr(args->name, '/') || args->name[0] == '.')
+        rpc_fail(call, 400, "a snapshot has a name, without a slash and a dot at its beginning");
+    else if (makes && snapshot_of(v, args->name))
+        rpc_fail(call, 409, "volume \"%s\" has a snapshot \"%s\" already", v->name, args->name);
+    else if (!makes && !snapshot_of(v, args->name))
+        rpc_fail(call, 404, "volume \"%s\" has no snapshot \"%s\"", v->name, args->name);
+    else
+        volume_work(s, call, v, &o, show);
+}
+
+static void handle_snapshot(void *impl, struct rpc_call *call)
+{
+    work_on_snapshot(
+        impl, call,
+        (struct volume_order){.job = VOLUME_CHANGE, .method = "Snapshot", .fill = add_snapshot});
+}
+
+static void handle_snapshot_delete(void *impl, struct rpc_call *call)
+{
+    work_on_snapshot(impl, call,
+                     (struct volume_order){
+                         .job = VOLUME_CHANGE, .method = "SnapshotDelete", .fill = drop_snapshot});
+}
+
+static void handle_restore(void *impl, struct rpc_call *call)
+{
+    work_on_snapshot(impl, call,
+                     (struct volume_order){.job = VOLUME_ROLLBACK, .method = "Restore"});
+}
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+const struct rpc_method volume_methods[] = {
+    {"HostVolume.List", &volume_list_args_schema, &volume_list_reply_schema, READ_FLAGS,
+     CAP_HOST_VOLUME_READ, handle_list, NULL},
+    {"HostVolume.Get", &volume_args_schema, &volume_reply_schema, READ_FLAGS, CAP_HOST_VOLUME_READ,
+     handle_get, NULL},
+    {"HostVolume.Create", &volume_create_args_schema, &volume_create_reply_schema, RPC_WRITE,
+     CAP_HOST_VOLUME_CREATE, handle_create, NULL},
+    {"HostVolume.Register", &volume_register_args_schema, &volume_register_reply_schema, RPC_WRITE,
+     CAP_HOST_VOLUME_REGISTER, handle_register, NULL},
+    {"HostVolume.Delete", &volume_delete_args_schema, &volume_delete_reply_schema, RPC_WRITE,
+     CAP_HOST_VOLUME_DELETE, handle_delete, NULL},
+    {"HostVolume.Usage", &volume_args_schema, &node_volume_reply_schema, 0, CAP_HOST_VOLUME_READ,
+     handle_usage, NULL},
+    {"HostVolume.Snapshot", &volume_snapshot_args_schema, &volume_create_reply_schema, RPC_WRITE,
+     CAP_HOST_VOLUME_CREATE, handle_snapshot, NULL},
+    {"HostVolume.SnapshotDelete", &volume_snapshot_args_schema, &volume_create_reply_schema,
+     RPC_WRITE, CAP_HOST_VOLUME_DELETE, handle_snapshot_delete, NULL},
+    {"HostVolume.Restore", &volume_snapshot_args_schema, &volume_create_reply_schema, RPC_WRITE,
+     CAP_HOST_VOLUME_CREATE, handle_restore, NULL},
+};
+const size_t n_volume_methods = ARRAY_LEN(volume_methods);

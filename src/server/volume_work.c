@@ -1,0 +1,605 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/volume_work.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "rpc/move_token.h"
+#include "server/duties/drain_volumes.h"
+
+#define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
+
+enum step {
+    STEP_STORE,  /* the log knows that it is to be made */
+    STEP_ASK,    /* its node makes or changes it */
+    STEP_FILL,   /* ... and takes the data of the one before: of each snapshot, then its own */
+    STEP_KEEP,   /* ... makes the snapshot of them */
+    STEP_SIZE,   /* ... and gives it its size */
+    STEP_SETTLE, /* the log knows that it is */
+    STEP_BACK,   /* the log knows that its data stay where they are */
+    STEP_LEAVE,  /* a node deletes its copy, which is of no more use */
+    STEP_LEFT,   /* the log knows that it has */
+    STEP_DOOM,   /* the log knows that it is to be deleted */
+    STEP_DELETE, /* its node deletes it */
+    STEP_FORGET, /* the log knows that it is gone */
+    STEP_NOTE,   /* the log knows what went wrong */
+    STEP_END,
+};
+
+struct work {
+    struct list link;      /* server.volume_works */
+    struct server *s;      /* NULL: it does not wait any more */
+    struct arena *arena;   /* holds this */
+    struct rpc_call *call; /* whose it is; NULL: the duty's */
+    struct rpc_call *asked;
+    struct volume *v;
+    struct volume_order o;
+    void (*done)(struct rpc_call *call, const struct volume *v);
+    size_t snapshot;     /* of STEP_FILL: how many are there */
+    struct uuid copy_on; /* of STEP_LEAVE; zero: nowhere */
+    enum step step;
+    bool noted;
+    int code; /* the first thing that went wrong */
+    struct err err;
+};
+
+static void go(struct work *w);
+
+static void note(struct work *w, int code, const char *text)
+{
+    if (w->code)
+        return;
+    w->code = code;
+    err_set(&w->err, 0, "%s", text);
+}
+
+static void end(struct work *w)
+{
+    struct rpc_call *call = w->call;
+    list_del(&w->link);
+    if (call && w->code) {
+        rpc_fail(call, w->code, "%s", w->err.text);
+    } else if (call) {
+        if (w->done)
+            w->done(call, w->v);
+        rpc_finish(call);
+    } else if (w->code && w->step == STEP_LEAVE) {
+        log_warn("server", "volume %s (%s): its old copy on node %s is not deleted yet: %s",
+                 w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->copy_on), w->err.text);
+    } else if (w->noted) { /* a reason that is new */
+        log_warn("server", "volume %s (%s) on node %s is not finished yet: %s", w->v->name,
+                 UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
+    }
+    arena_free(w->arena);
+}
+
+/* --- the log --- */
+
+/* Nobody may repeat a call whose volume is being made. */
+static const char *refusal(int r)
+{
+    return r == -ENOTCONN || r == -ECANCELED
+               ? "leadership lost while its node was at work: `nomad volume status` shows what "
+                 "became of it"
+               : "the log did not take it";
+}
+
+static enum step step_after(const struct work *w)
+{
+    switch (w->step) {
+    case STEP_STORE:
+        return STEP_ASK;
+    case STEP_DOOM:
+        return w->o.job == VOLUME_ROLLBACK ? STEP_ASK : STEP_DELETE;
+    case STEP_SETTLE:
+    case STEP_BACK:
+        return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_LEAVE;
+    default:
+        return STEP_END;
+    }
+}
+
+static void on_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    struct work *w = ctx;
+    bool first = w->step == STEP_STORE;
+    if (r == -ENOTCONN && first && w->call) {
+        struct rpc_call *call = take_ptr(w->call);
+        struct server *s = w->s;
+        end(w);
+        rpc_invoke(s->rpc, call); /* to whoever leads now */
+        return;
+    }
+    if (r < 0) {
+        note(w, 500, refusal(r));
+        w->step = STEP_END;
+    } else if (res->code) {
+        note(w, res->code, res->err.text);
+        w->step = STEP_END;
+    } else {
+        if (w->call)
+            rpc_meta_of(w->call)->index = res->index;
+        w->step = step_after(w);
+    }
+    go(w);
+}
+
+static void tell_log(struct work *w, enum volume_op op)
+{
+    struct server *s = w->s;
+    struct command *c = command_new(w->arena, CMD_VOLUME);
+    cleanup_buf struct buf b = {0};
+    int r = -ENOMEM;
+    if (c) {
+        c->now = server_stamp(s);
+        c->volume.op = (int32_t)op;
+        c->volume.object = w->v;
+        c->volume.region = s->o.region;
+        c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
+        command_encode(c, s->env->command_version, &b);
+        r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, on_applied, w);
+    }
+    if (r == 0)
+        return;
+    if (w->step == STEP_STORE && w->call) { /* nothing has happened yet */
+        struct rpc_call *call = take_ptr(w->call);
+        end(w);
+        server_refuse(call, r);
+        return;
+    }
+    note(w, 500, refusal(r));
+    w->step = STEP_END;
+    go(w);
+}
+
+/* --- the node --- */
+
+/* Snapshots share what is the same as in the one before: so each is made of the volume itself, in
+ * their order, which knows no limit meanwhile. */
+static enum step take_next(struct work *w)
+{
+    const struct objs *all = &w->v->snapshots;
+    w->o.snapshot = w->snapshot < all->n
+                        ? ((const struct volume_snapshot *)all->items[w->snapshot])->name
+                        : NULL;
+    return STEP_FILL;
+}
+
+static enum step step_after_fill(struct work *w)
+{
+    if (w->step == STEP_FILL && w->o.snapshot)
+        return STEP_KEEP;
+    if (w->step == STEP_KEEP) {
+        w->snapshot++;
+        return take_next(w);
+    }
+    if (w->step == STEP_FILL && w->v->snapshots.n)
+        return STEP_SIZE;
+    w->copy_on = w->v->from_node;
+    return STEP_SETTLE;
+}
+
+static void on_answered(struct rpc_call *call)
+{
+    struct work *w = call->ctx;
+    const struct node_volume_reply *reply = call->reply;
+    bool deletes = w->step == STEP_DELETE;
+    w->asked = NULL;
+    if (!w->s) {
+        rpc_call_free(call);
+        arena_free(w->arena);
+        return;
+    }
+    if (call->code && !(deletes && w->o.force))
+        note(w, call->code, call->err.text);
+    if (w->step == STEP_LEAVE && call->code) {
+        end(w);
+        rpc_call_free(call);
+        return;
+    }
+    if (w->step == STEP_LEAVE) {
+        w->step = STEP_LEFT;
+    } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
+        if (w->step == STEP_SIZE)
+            w->v->capacity = reply->capacity;
+        w->step = call->code ? STEP_END : step_after_fill(w);
+    } else if (deletes) {
+        w->step = call->code && !w->o.force ? STEP_END : STEP_FORGET;
+    } else if (call->code) {
+        w->step = w->o.job == VOLUME_MAKE       ? STEP_DOOM
+                  : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* it may be used as it is */
+                                                : STEP_END;
+    } else if (w->o.fill && w->o.fill(w->arena, w->v, &w->o, reply, server_stamp(w->s)) < 0) {
+        note(w, 503, "out of memory");
+        w->step = STEP_END;
+    } else {
+        w->step = w->o.job == VOLUME_TAKE ? take_next(w) : STEP_SETTLE;
+    }
+    rpc_call_free(call);
+    go(w);
+}
+
+/* Where its data are. */
+static int add_origin(struct server *s, const struct volume *v, struct arena *arena,
+                      struct node_volume_args *a)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, &v->from_node);
+    if (!n)
+        return 0; /* the node says that nobody answers */
+    a->from_node = n->id;
+    a->from_tls = n->tls_enabled;
+    a->from_address = arena_strdup(arena, nonull(n->http_addr));
+    a->from_token = move_token_new(arena, &v->id, &n->secret_id);
+    return a->from_address && a->from_token ? 0 : -ENOMEM;
+}
+
+struct rpc_call *volume_question(struct server *s, const struct volume *v, const char *name,
+                                 const char *snapshot)
+{
+    char method[64];
+    snprintf(method, sizeof(method), "ClientHostVolume.%s", name);
+    struct rpc_call *call = rpc_call_new(s->rpc, method);
+    if (!call)
+        return NULL;
+    struct node_volume_args *a = call->args;
+    a->id = v->id;
+    a->node_id = v->node_id;
+    a->name = arena_strdup(call->arena, v->name);
+    a->plugin_id = arena_strdup(call->arena, v->plugin_id);
+    a->host_path = arena_strdup(call->arena, v->host_path);
+    a->snapshot = arena_strdup(call->arena, snapshot);
+    a->capacity_min = v->capacity_min;
+    a->capacity_max = v->capacity_max;
+    a->capacity = v->capacity;
+    a->c.ns = arena_strdup(call->arena, v->ns);
+    a->c.region = s->o.region;
+    call->own = true;
+    for (size_t i = 0; i < v->parameters.n; i++)
+        if (smap_set(call->arena, &a->parameters, v->parameters.items[i].key,
+                     v->parameters.items[i].value) < 0)
+            return rpc_call_free(call);
+    return call;
+}
+
+static void ask_node(struct work *w, const char *name)
+{
+    struct rpc_call *call = volume_question(w->s, w->v, name, w->o.snapshot);
+    if (call && w->step == STEP_LEAVE)
+        ((struct node_volume_args *)call->args)->node_id = w->copy_on;
+    if (call && w->step == STEP_ASK && w->o.job == VOLUME_TAKE && w->v->snapshots.n) {
+        struct node_volume_args *a = call->args;
+        a->capacity_min = a->capacity_max = a->capacity = 0;
+    }
+    if (call && w->step == STEP_FILL && add_origin(w->s, w->v, call->arena, call->args) < 0)
+        call = rpc_call_free(call);
+    if (!call) {
+        note(w, 503, "out of memory");
+        w->step = STEP_END;
+        go(w);
+        return;
+    }
+    call->done = on_answered;
+    call->ctx = w;
+    w->asked = call;
+    rpc_invoke(w->s->rpc, call);
+}
+
+/* People hear of it from the call; the duty's is for `volume status`, once for each reason. */
+static bool is_to_be_noted(const struct work *w)
+{
+    return w->code && !w->call && !w->noted && !isempty(w->v->unfinished) &&
+           !streq(w->err.text, w->v->failure);
+}
+
+static void go(struct work *w)
+{
+    switch (w->step) {
+    case STEP_STORE:
+        tell_log(w, VOLUME_OP_NEW);
+        break;
+    case STEP_ASK:
+        ask_node(w, w->o.method);
+        break;
+    case STEP_FILL:
+        ask_node(w, "Fill");
+        break;
+    case STEP_KEEP:
+        ask_node(w, "Snapshot");
+        break;
+    case STEP_SIZE:
+        ask_node(w, "Create");
+        break;
+    case STEP_LEAVE:
+        ask_node(w, "Delete");
+        break;
+    case STEP_SETTLE:
+        w->v->unfinished = w->v->failure = NULL;
+        w->v->failing_since = 0;
+        w->v->from_node = w->v->failed_node = (struct uuid){0};
+        tell_log(w, VOLUME_OP_SET);
+        break;
+    case STEP_BACK:
+        tell_log(w, VOLUME_OP_SET);
+        break;
+    case STEP_LEFT:
+        w->v->from_node = w->copy_on;
+        tell_log(w, VOLUME_OP_LEFT);
+        break;
+    case STEP_NOTE:
+        w->noted = true;
+        w->v->failure = w->err.text;
+        tell_log(w, VOLUME_OP_FAILED);
+        break;
+    case STEP_DOOM:
+        w->v->unfinished = w->o.job == VOLUME_ROLLBACK
+                               ? arena_printf(w->arena, VOLUME_RESTORE "%s", w->o.snapshot)
+                               : VOLUME_DELETE;
+        tell_log(w, VOLUME_OP_DOOM);
+        break;
+    case STEP_DELETE:
+        ask_node(w, "Delete");
+        break;
+    case STEP_FORGET:
+        tell_log(w, VOLUME_OP_FORGET);
+        break;
+    case STEP_END:
+        if (is_to_be_noted(w)) {
+            w->step = STEP_NOTE;
+            go(w);
+        } else {
+            end(w);
+        }
+        break;
+    }
+}
+
+/* --- begin --- */
+
+static bool is_worked_on(struct server *s, const struct uuid *id)
+{
+    list_for_each_safe (it, &s->volume_works)
+        if (uuid_eq(&list_item(it, struct work, link)->v->id, id))
+            return true;
+    return false;
+}
+
+static struct work *new_work(struct server *s, const struct volume *v, const struct volume_order *o)
+{
+    struct arena *a = arena_new(0);
+    struct work *w = a ? arena_new_of(a, struct work) : NULL;
+    if (w)
+        *w = (struct work){.s = s, .arena = a, .v = model_copy(&volume_schema, a, v), .o = *o};
+    if (w && w->v && (!o->snapshot || (w->o.snapshot = arena_strdup(a, o->snapshot)))) {
+        list_add_tail(&s->volume_works, &w->link);
+        return w;
+    }
+    arena_free(a);
+    return NULL;
+}
+
+void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
+                 const struct volume_order *o,
+                 void (*done)(struct rpc_call *call, const struct volume *v))
+{
+    static const enum step first[] = {[VOLUME_MAKE] = STEP_STORE,
+                                      [VOLUME_CHANGE] = STEP_ASK,
+                                      [VOLUME_REMOVE] = STEP_DOOM,
+                                      [VOLUME_ROLLBACK] = STEP_DOOM};
+    struct work *w = NULL;
+    if (is_worked_on(s, &v->id))
+        rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
+    else if (!(w = new_work(s, v, o)))
+        rpc_fail(call, 503, "out of memory");
+    if (!w)
+        return;
+    w->call = call;
+    w->done = done;
+    w->step = first[o->job];
+    go(w);
+}
+
+void server_end_volumes(struct server *s)
+{
+    list_for_each_safe (it, &s->volume_works) {
+        struct work *w = list_item(it, struct work, link);
+        if (!w->asked)
+            continue;
+        list_del(&w->link);
+        w->s = NULL;
+        if (w->call)
+            rpc_fail(take_ptr(w->call), 503, "agent is shutting down");
+        rpc_cancel(w->asked);
+    }
+}
+
+/* --- the leader's part: what was begun and has not ended --- */
+
+struct unfinished {
+    struct server *s;
+    size_t n;
+    struct uuid ids[];
+};
+
+int volume_take_answer(struct arena *a, struct volume *v, const struct volume_order *o,
+                       const struct node_volume_reply *reply, nsec_t now unused_arg)
+{
+    if (streq(o->method, "Register"))
+        return 0;
+    v->host_path = arena_strdup(a, reply->host_path);
+    v->capacity = reply->capacity;
+    return v->host_path ? 0 : -ENOMEM;
+}
+
+static struct volume_order order_of(const struct volume *v)
+{
+    if (has_prefix(v->unfinished, VOLUME_RESTORE))
+        return (struct volume_order){.job = VOLUME_ROLLBACK,
+                                     .method = "Restore",
+                                     .snapshot = v->unfinished + strlen(VOLUME_RESTORE)};
+    if (streq(v->unfinished, VOLUME_MOVE))
+        return (struct volume_order){
+            .job = VOLUME_TAKE, .method = "Create", .fill = volume_take_answer};
+    if (streq(v->unfinished, VOLUME_REGISTER))
+        return (struct volume_order){.job = VOLUME_CHANGE, .method = "Register"};
+    return (struct volume_order){
+        .job = VOLUME_CHANGE, .method = "Create", .fill = volume_take_answer};
+}
+
+/* Who was to have its data is gone or cannot have them, or they may stay where they are after all:
+ * the drain was canceled. *ret_vain: the second of these. */
+static bool returns(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now,
+                    bool *ret_vain)
+{
+    const struct node *to = state_get_node(snap, &v->node_id),
+                      *from = state_get_node(snap, &v->from_node);
+    *ret_vain = false;
+    if (!streq(v->unfinished, VOLUME_MOVE) || !from)
+        return false;
+    bool anyhow = !to || to->status == NODE_DOWN || node_is_ready(from);
+    *ret_vain = !anyhow && drain_gives_up(a, snap, v, now);
+    return anyhow || *ret_vain;
+}
+
+/* What the other node has of it is to go. */
+static void take_back(struct server *s, const struct volume *v, bool vain)
+{
+    struct volume old = *v;
+    old.node_id = v->from_node;
+    old.unfinished = NULL;
+    old.failed_node = vain ? v->node_id : (struct uuid){0};
+    if (!vain) {
+        old.failure = NULL;
+        old.failing_since = 0;
+    }
+    struct work *w = new_work(s, &old, &(struct volume_order){.job = VOLUME_CHANGE});
+    if (!w)
+        return;
+    if (vain)
+        log_warn("server", "volume %s (%s): its data could not go from node %s to node %s: %s",
+                 v->name, UUID_Z(&v->id), UUID_Z(&v->from_node), UUID_Z(&v->node_id),
+                 nonull(v->failure));
+    w->copy_on = v->node_id;
+    w->step = STEP_BACK;
+    go(w);
+}
+
+static void go_on(struct server *s, const struct volume *v)
+{
+    struct volume_order o = order_of(v);
+    struct work *w = new_work(s, v, &o);
+    if (!w)
+        return;
+    w->step = streq(v->unfinished, VOLUME_DELETE) ? STEP_DELETE : STEP_ASK;
+    go(w);
+}
+
+/* A copy that can go now. One whose node is forgotten is gone, as far as anybody can tell. */
+static const struct uuid *old_copy_of(const struct snap *snap, const struct volume *v)
+{
+    for (size_t i = 0; i < v->copies.n; i++) {
+        const struct node *n = state_get_node(snap, &v->copies.items[i]);
+        if (!n || !node_is_away(n))
+            return &v->copies.items[i];
+    }
+    return NULL;
+}
+
+static void drop_copy(struct server *s, const struct snap *snap, const struct volume *v,
+                      const struct uuid *node)
+{
+    struct work *w = new_work(s, v, &(struct volume_order){.job = VOLUME_CHANGE});
+    if (!w)
+        return;
+    w->copy_on = *node;
+    w->step = state_get_node(snap, node) ? STEP_LEAVE : STEP_LEFT;
+    go(w);
+}
+
+/* Who is to do something for it. */
+static const struct node *worker_of(const struct snap *snap, const struct volume *v)
+{
+    const struct node *n = isempty(v->unfinished) ? NULL : state_get_node(snap, &v->node_id);
+    return n && !node_is_away(n) ? n : NULL;
+}
+
+static void finish(struct server *s, struct arena *a, const struct snap *snap,
+                   const struct volume *v)
+{
+    const struct uuid *copy = old_copy_of(snap, v);
+    bool vain;
+    if (is_worked_on(s, &v->id))
+        return;
+    if (returns(a, snap, v, s->env->now(s->env), &vain))
+        take_back(s, v, vain);
+    else if (worker_of(snap, v))
+        go_on(s, v);
+    else if (copy)
+        drop_copy(s, snap, v, copy);
+}
+
+static void finish_all(void *arg)
+{
+    struct unfinished *u = arg;
+    struct server *s = u->s;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; a && s->leader && !s->closing && i < u->n; i++) {
+        const struct volume *v = state_get_volume(snap, &u->ids[i]);
+        if (v)
+            finish(s, a, snap, v);
+    }
+    free(u);
+}
+
+static bool is_unfinished(const struct volume *v)
+{
+    return !isempty(v->unfinished) || v->copies.n;
+}
+
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                  uint64_t seed[2] unused_arg, struct duty_result *ret)
+{
+    struct server *s = ctx;
+    struct state_iter it;
+    const struct volume *v;
+    struct uuids ids = {0};
+    state_iter_all(&it, snap, TABLE_VOLUMES);
+    while ((v = state_next(&it))) {
+        bool vain;
+        ret->busy |= is_unfinished(v);
+        if (is_unfinished(v) &&
+            (worker_of(snap, v) || old_copy_of(snap, v) || returns(a, snap, v, now, &vain)) &&
+            uuids_add(a, &ids, &v->id) < 0)
+            return -ENOMEM;
+    }
+    if (!ids.n)
+        return 0;
+    struct unfinished *u = malloc(sizeof(*u) + ids.n * sizeof(*u->ids));
+    if (!u)
+        return -ENOMEM;
+    u->s = s;
+    u->n = ids.n;
+    memcpy(u->ids, ids.items, ids.n * sizeof(*u->ids));
+    ret->next = now + RETRY_AFTER;
+    int r = rpc_post(s->rpc, finish_all, u);
+    if (r < 0)
+        free(u);
+    return r;
+}
+
+/* Nodes matter once one has something to finish. What failed is tried again in its time. */
+static bool cares(const struct store_change *c, bool busy)
+{
+    const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL,
+                        *before = v ? state_data(c->old) : NULL;
+    const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
+                      *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
+    if (busy && c->table == TABLE_NODES)
+        return now && (!old || node_is_away(now) != node_is_away(old) ||
+                       node_is_ready(now) != node_is_ready(old));
+    bool failed = before && v->failing_since && !streq(v->failure, before->failure);
+    return v && is_unfinished(v) && !failed;
+}
+
+const struct duty_rules volume_rules = {cares, decide};

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes that nodes made, and the claims on them. A claim lives as long as its job and its volume.
+ */
+#include <errno.h>
+
+#include "state/state_impl.h"
+
+const struct volume *state_get_volume(const struct snap *v, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_VOLUMES, &k);
+}
+
+const struct volume *state_volume_on(const struct snap *v, const struct node *n, const char *name)
+{
+    const struct host_volume *h = omap_get(&n->host_volumes, name);
+    const struct volume *found = h && !uuid_is_zero(&h->id) ? state_get_volume(v, &h->id) : NULL;
+    return found && uuid_eq(&found->node_id, &n->id) ? found : NULL; /* else a copy that is to go */
+}
+
+const struct volume_claim *state_get_volume_claim(const struct snap *v, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_VOLUME_CLAIMS, &k);
+}
+
+const struct volume_claim *state_volume_claim_of(const struct snap *v, const struct allocation *a,
+                                                 const char *name)
+{
+    struct state_iter it;
+    const struct volume_claim *c;
+    state_claims_by_job(&it, v, a->ns, a->job_id);
+    while ((c = state_next(&it)) && !(streq(c->alloc_name, a->name) && streq(c->volume_name, name)))
+        ;
+    return c;
+}
+
+/* --- writes --- */
+
+static int64_t size_of(struct state *st, const struct key *k)
+{
+    const struct volume *v = table_data(state_txn(st), TABLE_VOLUMES, k);
+    return v ? volume_quota_bytes(v) : 0;
+}
+
+int state_upsert_volume(struct state *st, const struct volume *v)
+{
+    struct key k = key_of_uuid(&v->id);
+    int64_t growth = volume_quota_bytes(v) - size_of(st, &k);
+    int r = upsert_plain(st, TABLE_VOLUMES, &k, v);
+    if (r == 0)
+        count_volumes(st, v->ns, growth);
+    return r;
+}
+
+int state_delete_volume(struct state *st, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    const struct volume *v = state_get_volume(state_txn(st), id);
+    if (!v)
+        return -ENOENT;
+    count_volumes(st, v->ns, -size_of(st, &k));
+    for (;;) { /* looked for anew after each: what is iterated must not change */
+        struct state_iter it;
+        state_claims_by_volume(&it, state_txn(st), id);
+        const struct volume_claim *c = state_next(&it);
+        if (!c)
+            return delete_plain(st, TABLE_VOLUMES, &k);
+        must(state_delete_volume_claim(st, &c->id), "removing a claim");
+    }
+}
+
+int state_upsert_volume_claim(struct state *st, const struct volume_claim *c)
+{
+    struct key k = key_of_uuid(&c->id);
+    return upsert_plain(st, TABLE_VOLUME_CLAIMS, &k, c);
+}
+
+int state_delete_volume_claim(struct state *st, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    return delete_plain(st, TABLE_VOLUME_CLAIMS, &k);
+}
+
+void forget_claims(struct state *st, const char *ns, const char *job_id)
+{
+    while (snap_count(state_txn(st), TABLE_VOLUME_CLAIMS)) {
+        struct state_iter it;
+        state_claims_by_job(&it, state_txn(st), ns, job_id);
+        const struct volume_claim *c = state_next(&it);
+        if (!c)
+            return;
+        must(state_delete_volume_claim(st, &c->id), "removing a claim");
+    }
+}

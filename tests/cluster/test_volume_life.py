@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A volume from its specification to the jobs that use it, by commands."""
+
+import json
+import re
+
+import cluster
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import CONFIG, NO_RETRY, job, purge, ready
+
+SPEC = """
+type         = "host"
+name         = "%s"
+capacity_min = "10MiB"
+
+capability {
+  access_mode     = "single-node-single-writer"
+  attachment_mode = "file-system"
+}
+"""
+ASKS = """
+volume "data" {
+  type        = "host"
+  source      = "%s"
+  sticky      = true
+  access_mode = "single-node-single-writer"
+}
+"""
+MOUNTS = """
+volume_mount {
+  volume      = "data"
+  destination = "/data"
+}
+"""
+WRITES = "echo once >>/data/starts; exec sleep 100000"
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return ready(cluster.Agent(host, args=[], config=CONFIG).start())
+
+
+def volume_job(name, source, script=WRITES):
+    return job(name, script, in_group=NO_RETRY + ASKS % source, in_task=MOUNTS)
+
+
+def create(agent, name):
+    agent.host.write("/tmp/volume.hcl", SPEC % name)
+    said = agent.cli("volume", "create", "/tmp/volume.hcl").stdout
+    return re.search(r"with ID ([0-9a-f-]{36})", said)[1]
+
+
+def blocked(agent, name):
+    """What a job that cannot be placed is told."""
+    return wait_until(
+        lambda: re.search(r"(?s)Placement Failure.*", agent.cli("job", "status", name).stdout),
+        what=f"the reason why {name} waits",
+    )[0]
+
+
+def test_a_job_waits_for_its_volume_and_keeps_it(agent):
+    """It starts when the volume appears, has it alone, and what takes its place finds the data."""
+    agent.run_job(volume_job("db", "data"))
+    assert 'host volume "data" is not there: ' in blocked(agent, "db")
+    volume = create(agent, "data")
+    (first,) = agent.wait_allocs("db")
+    agent.run_job(volume_job("second", "data"))
+    assert f'has another writer (allocation {first["ID"][:8]})' in blocked(agent, "second")
+    purge(agent, "second")
+    status = agent.cli("volume", "status", "data").stdout
+    assert volume in status and first["ID"][:8] in status and re.search(r"Used +=", status)
+    refused = agent.cli("volume", "delete", "-type", "host", "data", check=False)
+    assert refused.returncode == 1 and first["ID"] in refused.stderr
+    agent.host.write("/tmp/volume.hcl", (SPEC % "data").replace("10MiB", "20MiB"))
+    agent.cli("volume", "create", "-id", volume[:8], "/tmp/volume.hcl")
+    agent.cli("alloc", "stop", "-detach", first["ID"])
+    (second,) = wait_until(
+        lambda: [a for a in agent.wait_allocs("db") if a["ID"] != first["ID"]] or None,
+        what="the allocation that takes its place",
+    )
+    view = json.loads(agent.cli("volume", "status", "-json", "data").stdout)
+    path = f"{view['HostPath']}/starts"
+    wait_until(lambda: agent.host.read(path) == "once\nonce\n", what="the data of both")
+    claims = agent.get("/v1/volumes/claims")
+    assert [(c["AllocID"], c["VolumeID"]) for c in claims] == [(second["ID"], volume)]
+    purge(agent, "db")
+    assert agent.get("/v1/volumes/claims") == []
+    wait_until(
+        lambda: agent.cli("volume", "delete", "-type", "host", volume, check=False).returncode == 0,
+        what="the end of the volume",
+    )
+    assert agent.host.run("test", "-e", view["HostPath"], check=False).returncode == 1
+    assert "No dynamic host volumes" in agent.cli("volume", "status").stderr
+
+
+def test_what_nobody_can_make_leaves_nothing(agent):
+    agent.host.write("/tmp/volume.hcl", SPEC % "odd" + 'plugin_id = "none"\n')
+    said = agent.cli("volume", "create", "/tmp/volume.hcl", check=False)
+    assert said.returncode == 1 and "no node meets constraints" in said.stderr
+    agent.host.write("/tmp/volume.hcl", SPEC % "odd" + "parameters {\n size = 1\n}\n")
+    said = agent.cli("volume", "create", "/tmp/volume.hcl", check=False)
+    assert said.returncode == 1 and "unknown parameter" in said.stderr
+    assert agent.get("/v1/volumes?type=host") == []

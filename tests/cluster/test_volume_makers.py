@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Volumes that are made on a node: by plain directories, and by the owner's programs."""
+
+import socket
+import uuid
+
+import cluster
+import pytest
+from agents_call import exchange
+from cluster import Namespace, wait_until
+from conftest import need_binary
+from jobs import CONFIG, blocks_of, job, purge, ready
+
+PLUGINS = "/srv/plugins"
+VOLUMES = "/srv/volumes"
+SETTINGS = f"""
+client {{
+  host_volumes_dir       = "{VOLUMES}"
+  host_volume_plugin_dir = "{PLUGINS}"
+}}
+"""
+# A volume is a directory, and /srv/said has what the program was asked. With /srv/wait it takes its
+# time.
+PLUGIN = r"""#!/bin/sh
+set -eu
+case $1 in
+fingerprint) echo '{"version": "v1.2"}' ;;
+create)
+    env | grep ^DHV_ | sort >/srv/said
+    if [ "$DHV_VOLUME_NAME" = broken ]; then
+        echo "no disk" >&2
+        echo '{"error": "the shelf is empty"}'
+        exit 3
+    fi
+    mkdir -p "$DHV_VOLUMES_DIR/$DHV_VOLUME_ID"
+    while [ -e /srv/wait ]; do sleep 0.05; done
+    printf '{"path": "%s", "bytes": %d}' "$DHV_VOLUMES_DIR/$DHV_VOLUME_ID" "$DHV_CAPACITY_MIN_BYTES"
+    ;;
+delete)
+    env | grep ^DHV_ | sort >/srv/said
+    while [ -e /srv/wait ]; do sleep 0.05; done
+    rm -rf "$DHV_VOLUMES_DIR/$DHV_VOLUME_ID"
+    ;;
+esac
+"""
+
+
+BLOCKS = blocks_of("volumes.md", "Volumes that nomad makes")
+(SPEC,) = [block for block in BLOCKS if "plugin_id" in block]
+(OF_THE_GUIDE,) = [block for block in BLOCKS if block.startswith("#!")]
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    host.write(f"{PLUGINS}/guide", OF_THE_GUIDE, "0755")
+    host.write(f"{PLUGINS}/shelf", PLUGIN, "0755")
+    host.write(f"{PLUGINS}/README", "no program\n")
+    host.write("/etc/nomad-test/volumes.hcl", SETTINGS)
+    args = ["-config=/etc/nomad-test/volumes.hcl"]
+    return ready(cluster.Agent(host, args=args, config=CONFIG).start())
+
+
+class Volume:
+    def __init__(self, agent, name, plugin="mkdir", **more):
+        self.agent = agent
+        self.id = str(uuid.uuid4())
+        self.spec = {"ID": self.id, "Name": name, "PluginID": plugin, "Namespace": "default"} | more
+
+    def ask(self, verb, patience=90):
+        with Namespace(self.agent.host.leader):
+            connection = socket.create_connection(("127.0.0.1", 4647), timeout=patience)
+        return exchange(connection, f"ClientHostVolume.{verb}", self.spec)
+
+    def on_node(self):
+        (node,) = self.agent.get("/v1/nodes")
+        return self.agent.get(f"/v1/node/{node['ID']}")["HostVolumes"].get(self.spec["Name"])
+
+
+def there(agent, path):
+    return agent.host.run("test", "-e", path, check=False).returncode == 0
+
+
+def test_a_directory_is_made_once_and_removed(agent):
+    one = Volume(agent, "data", Parameters={"uid": "1000", "gid": "100", "mode": "0750"})
+    made = one.ask("Create")
+    path = f"{VOLUMES}/{one.id}"
+    assert made["HostPath"] == path and made["VolumeID"] == one.id
+    assert agent.host.run("stat", "-c", "%u %g %a", path).stdout == "1000 100 750\n"
+    wait_until(lambda: one.on_node()["Path"] == path, what="the volume on its node")
+    assert one.on_node()["ID"] == one.id
+    agent.host.write(f"{path}/file", "kept\n")
+    assert one.ask("Create")["HostPath"] == path
+    assert agent.host.read(f"{path}/file") == "kept\n"
+    assert one.ask("Usage")["UsedBytes"] >= 4096
+    with pytest.raises(RuntimeError, match='"data" already exists on this node'):
+        Volume(agent, "data").ask("Create")
+    with pytest.raises(RuntimeError, match="unknown parameter"):
+        Volume(agent, "other", Parameters={"size": "1"}).ask("Create")
+    one.ask("Delete")
+    one.ask("Delete")
+    assert not there(agent, path)
+    wait_until(lambda: one.on_node() is None, what="the node without the volume")
+
+
+def test_a_directory_that_is_there_is_registered_and_stays(agent):
+    agent.host.write("/srv/old/file", "kept\n")
+    one = Volume(agent, "old", plugin="", HostPath="/srv/old")
+    one.ask("Register")
+    wait_until(lambda: one.on_node()["Path"] == "/srv/old", what="the volume on its node")
+    one.ask("Delete")
+    assert agent.host.read("/srv/old/file") == "kept\n"
+    with pytest.raises(RuntimeError, match="could not verify host path"):
+        Volume(agent, "none", plugin="", HostPath="/srv/none").ask("Register")
+
+
+def test_programs_are_asked_as_nomad_asks_them(agent):
+    (node,) = agent.get("/v1/nodes")
+    found = agent.get(f"/v1/node/{node['ID']}")["Attributes"]
+    versions = {k: v for k, v in found.items() if k.startswith("plugins.host_volume.")}
+    assert versions == {
+        "plugins.host_volume.guide.version": "1.0.0",
+        "plugins.host_volume.mkdir.version": "0.0.1",
+        "plugins.host_volume.shelf.version": "1.2.0",
+    }
+    sizes = {"RequestedCapacityMinBytes": 5000, "RequestedCapacityMaxBytes": 9000}
+    one = Volume(agent, "books", "shelf", Parameters={"color": "red"}, **sizes)
+    assert one.ask("Create")["CapacityBytes"] == 5000
+    said = dict(line.split("=", 1) for line in agent.host.read("/srv/said").splitlines())
+    assert said == {
+        "DHV_OPERATION": "create",
+        "DHV_VOLUMES_DIR": VOLUMES,
+        "DHV_PLUGIN_DIR": PLUGINS,
+        "DHV_NAMESPACE": "default",
+        "DHV_VOLUME_NAME": "books",
+        "DHV_VOLUME_ID": one.id,
+        "DHV_NODE_ID": node["ID"],
+        "DHV_NODE_POOL": "default",
+        "DHV_CAPACITY_MIN_BYTES": "5000",
+        "DHV_CAPACITY_MAX_BYTES": "9000",
+        "DHV_PARAMETERS": '{"color":"red"}',
+    }
+    one.ask("Delete")
+    assert f"DHV_CREATED_PATH={VOLUMES}/{one.id}\n" in agent.host.read("/srv/said")
+    assert not there(agent, f"{VOLUMES}/{one.id}")
+    with pytest.raises(RuntimeError, match="no disk: the shelf is empty"):
+        Volume(agent, "broken", "shelf").ask("Create")
+    with pytest.raises(RuntimeError, match='no such plugin: "box"'):
+        Volume(agent, "boxed", "box").ask("Create")
+
+
+def begin(agent, volume, verb):
+    """Kills the agent while the program does it, and starts the next one."""
+    agent.host.run("rm", "-f", "/srv/said")
+    agent.host.write("/srv/wait", "")
+    with pytest.raises((OSError, EOFError, RuntimeError)):
+        volume.ask(verb, patience=0.5)
+    wait_until(lambda: there(agent, "/srv/said"), what="the program to run")
+    agent.kill()
+    agent.host.run("rm", "/srv/wait")
+    ready(agent.start())
+
+
+def test_a_killed_agent_undoes_or_ends_what_it_had_begun(agent):
+    kept, new = Volume(agent, "kept", "shelf"), Volume(agent, "new", "shelf")
+    path = kept.ask("Create")["HostPath"]
+    agent.host.write(f"{path}/file", "kept\n")
+    begin(agent, new, "Create")
+    wait_until(lambda: not there(agent, f"{VOLUMES}/{new.id}"), what="the end of the new volume")
+    assert kept.on_node()["Path"] == path and new.on_node() is None
+    assert agent.host.read(f"{path}/file") == "kept\n"
+    assert new.ask("Create")["HostPath"] == f"{VOLUMES}/{new.id}"
+    begin(agent, kept, "Delete")
+    wait_until(lambda: not there(agent, path), what="the end of the deleted volume")
+    assert kept.on_node() is None and new.on_node()["ID"] == new.id
+    new.ask("Delete")
+
+
+WANTS = 'volume "v" {\n type = "host"\n source = "data"\n}'
+MOUNT = 'volume_mount {\n volume = "v"\n destination = "data"\n}'
+
+
+def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
+    """The guide's volume, made by the guide's plugin, over a restart of the agent."""
+    agent.host.write("/tmp/shop.hcl", SPEC.replace('"quota"', '"guide"'))
+    agent.cli("volume", "create", "/tmp/shop.hcl")
+
+    def volume():
+        return agent.get("/v1/volumes?type=host")[0]
+
+    wait_until(lambda: volume()["State"] == "ready", what="the volume")
+    made = volume()
+    agent.run_job(
+        job("shop", "echo sold >>data/list; exec sleep 100000", in_group=WANTS, in_task=MOUNT)
+    )
+    agent.wait_allocs("shop")
+
+    def sold():
+        return agent.host.run("cat", f"{VOLUMES}/{made['ID']}/list", check=False).stdout
+
+    wait_until(lambda: sold() == "sold\n", what="the file")
+
+    def delete():
+        return agent.cli("volume", "delete", "-type=host", made["ID"], check=False)
+
+    refused = delete()
+    assert refused.returncode != 0 and "in use" in refused.stderr, refused
+    agent.kill()
+    ready(agent.start())
+    agent.wait_allocs("shop")
+    assert sold() == "sold\n" and volume()["State"] == "ready"
+    purge(agent, "shop")
+    wait_until(lambda: delete().returncode == 0, what="the end of the volume")
+    assert not there(agent, f"{VOLUMES}/{made['ID']}")
+    assert agent.get("/v1/volumes?type=host") == []

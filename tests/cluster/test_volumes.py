@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Directories of a node that jobs mount by name: client.host_volume, volume and volume_mount."""
+
+import shutil
+import signal
+
+import cluster
+import pytest
+from cluster import wait_until
+from conftest import drop
+from dockerd import docker_host
+from jar import jar_file
+from jobs import CONFIG, NO_RETRY, events, purge, put, ready, task
+from machine import boot_image
+
+VOLUMES = """
+client {
+  host_volume "data" {
+    path = "/srv/data"
+  }
+
+  host_volume "fixed" {
+    path      = "/srv/fixed"
+    read_only = true
+  }
+
+  host_volume "rooted" {
+    path = "/srv/rooted"
+  }
+
+  host_volume "inner" {
+    path = "/srv/data/inner"
+  }
+
+  host_volume "made" {
+    path   = "/srv/made"
+    create = true
+    owner  = "daemon:mail"
+    mode   = "2750"
+  }
+
+  host_volume "one[0]" {
+    path = "/srv/one"
+  }
+
+  host_volume "gone" {
+    path = "/srv/gone"
+  }
+}
+"""
+BEFORE = """
+mkdir -p /srv/data /srv/fixed /srv/one /srv/rooted
+echo fixed | tee /srv/fixed/it >/srv/rooted/it
+chmod 777 /srv/data
+"""
+DRIVERS = ["exec", "raw_exec", "docker"]
+
+
+def volume(name, source=None, more=""):
+    return f'volume "{name}" {{\n type = "host"\n source = "{source or name}"\n {more}\n }}\n'
+
+
+def mount(name, destination, more=""):
+    return f'volume_mount {{\n volume = "{name}"\n destination = "{destination}"\n {more}\n }}\n'
+
+
+@pytest.fixture(scope="module")
+def agent():
+    host = docker_host("volumes", BEFORE)
+    yield ready(cluster.Agent(host, args=[], config=CONFIG + VOLUMES).start())
+    drop(host)
+
+
+def group(name, *parts):
+    """A batch job of one group with these blocks."""
+    inner = "\n".join(parts)
+    return f'job "{name}" {{\n type = "batch"\n group "g" {{\n {NO_RETRY}\n {inner}\n }}\n }}\n'
+
+
+def tasks(script, mounts, drivers=DRIVERS):
+    """One for each driver, which says its name to the script."""
+    for driver in drivers:
+        more = mounts + f'env {{\n DRIVER = "{driver}"\n }}\n'
+        config = {"image": "box:1", "network_mode": "host"} if driver == "docker" else {}
+        yield task(driver, driver, None, more, command="/bin/sh", args=["-c", script], **config)
+
+
+def log(agent, alloc, name, stream="stdout"):
+    base = f"/v1/client/fs/logs/{alloc['ID']}?task={name}&plain=true&type="
+    return agent.host.http("GET", base + stream)[2]
+
+
+SEE = """
+cat fixed/it; touch fixed/x 2>/dev/null || echo fixed is read-only
+echo $DRIVER >/data/$DRIVER; cat local/here/$DRIVER; touch /see/x 2>/dev/null || echo so is this
+"""
+
+
+def test_every_driver_mounts_them(agent):
+    """To an absolute path, below the task's directory, and read-only where anybody says so."""
+    mounts = mount("data", "/data") + mount("data", "${NOMAD_TASK_DIR}/here")
+    mounts += mount("data", "/see", "read_only = true") + mount("fixed", "fixed")
+    agent.run_job(
+        group("all", volume("data"), volume("fixed", more="read_only = true"), *tasks(SEE, mounts))
+    )
+    (alloc,) = agent.wait_allocs("all", status="complete")
+    for driver in DRIVERS:
+        said = ["fixed", "fixed is read-only", driver, "so is this"]
+        wait_until(
+            lambda: log(agent, alloc, driver).splitlines() == said, what=f"what {driver} saw"
+        )
+        assert agent.host.read(f"/srv/data/{driver}") == f"{driver}\n"
+    purge(agent, "all")
+
+
+PLACES = [
+    "/etc/app",
+    "/usr/share/app",
+    "/var/lib/app",
+    "/run/app",
+    "/tmp/app",
+    "/alloc/app",
+    "/a/b/c",
+]
+
+
+def test_a_volume_may_be_anywhere_in_an_isolated_task(agent):
+    """Also where the machine's read-only directories are, which stay as they are. That the volume
+    is root's is no obstacle to the default capabilities."""
+    script = f"for d in {' '.join(PLACES)}; do touch $d/mine 2>&1; ls -d $d/it; done"
+    script += "; ls -d /etc/passwd /usr/share/doc"
+    mounts = "".join(mount("rooted", place) for place in PLACES)
+    agent.run_job(group("places", volume("rooted"), *tasks(script, mounts, ["exec"])))
+    (alloc,) = agent.wait_allocs("places", status="complete")
+    said = [place + "/it" for place in PLACES] + ["/etc/passwd", "/usr/share/doc"]
+    wait_until(lambda: log(agent, alloc, "exec").splitlines() == said, what="what the task saw")
+    assert agent.host.run("test", "-e", "/etc/app", check=False).returncode == 1
+    purge(agent, "places")
+
+
+def test_a_machine_and_a_jvm_find_their_files_in_a_volume(agent):
+    for program in ("java", "qemu-system-x86_64"):
+        if not shutil.which(program):
+            pytest.skip(f"{program} is not installed (dist/deps test)")
+    put(agent.host, "/srv/rooted/disk", boot_image())
+    put(agent.host, "/srv/rooted/run.jar", jar_file())
+    mounts = mount("rooted", "/files")
+    jar = {"jar_path": "/files/run.jar", "args": ["/bin/sh", "-c", "echo up; exec sleep 100000"]}
+    disk = {"image_path": "/files/disk", "accelerator": "tcg"}
+    jobs = task("jvm", "java", None, mounts, **jar) + task("vm", "qemu", None, mounts, **disk)
+    agent.run_job(group("files", volume("rooted"), jobs))
+    (alloc,) = agent.wait_allocs("files", status="running")
+    for name in ("jvm", "vm"):
+        wait_until(lambda n=name: "up" in log(agent, alloc, n), what=f"the output of {name}")
+    purge(agent, "files")
+
+
+def offered(agent):
+    (node,) = agent.get("/v1/nodes")
+    return agent.get(f"/v1/node/{node['ID']}")["HostVolumes"]
+
+
+def test_directories_are_made_once(agent):
+    """As the configuration says; one that is gone is no volume of the node, and no empty one takes
+    its place. A reload looks at once."""
+    host = agent.host
+    wait_until(
+        lambda: "made" in offered(agent) and "gone" not in offered(agent), what="the volumes"
+    )
+    assert host.run("stat", "-c", "%U %G %a", "/srv/made").stdout == "daemon mail 2750\n"
+    assert "/srv/made" in agent.cli("node", "status", "-self", "-verbose").stdout
+    host.run("mv", "/srv/made", "/srv/lost")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: "made" not in offered(agent), what="the lost volume to go")
+    assert "/srv/made was there and is gone: is its disk mounted?" in host.journal(agent.unit)
+    host.run("mv", "/srv/lost", "/srv/made")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: "made" in offered(agent), what="the volume to come back")
+    new = 'client {\n host_volume "new" {\n path = "/srv/new"\n create = true\n }\n}\n'
+    host.write("/etc/nomad-test/agent.hcl", CONFIG + VOLUMES + new)
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: "new" in offered(agent), what="a volume that a reload brings")
+
+
+@pytest.mark.parametrize("driver", ["exec", "docker"])
+def test_a_directory_that_vanishes_is_named(agent, driver):
+    """No driver makes one: an empty directory in place of a lost disk would be a trap."""
+    host = agent.host
+    host.run("mkdir", "-p", "/srv/gone")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: "gone" in offered(agent), what="the volume")
+    host.run("rmdir", "/srv/gone")
+    agent.run_job(group("gone", volume("gone"), *tasks("true", mount("gone", "/data"), [driver])))
+    (alloc,) = agent.wait_allocs("gone", status="failed")
+    said = [event["DisplayMessage"] for event in events(agent, alloc, task=driver)]
+    assert any(
+        "mounting the volume /srv/gone: No such file or directory" in one for one in said
+    ), said
+    assert host.run("test", "-e", "/srv/gone", check=False).returncode == 1
+    purge(agent, "gone")
+
+
+def test_no_link_of_a_tasks_leads_out_of_a_volume(agent):
+    """Of two volumes, one in the other: who writes to the outer one decides on no other."""
+    agent.host.run("ln", "-sfn", "/etc", "/srv/data/inner")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: "inner" in offered(agent), what="the volume")
+    for driver in ["exec", "docker"]:
+        agent.run_job(group("led", volume("inner"), *tasks("true", mount("inner", "/x"), [driver])))
+        (alloc,) = agent.wait_allocs("led", status="failed")
+        said = [event["DisplayMessage"] for event in events(agent, alloc, task=driver)]
+        assert any("Too many levels of symbolic links" in one for one in said), said
+        purge(agent, "led")
+
+
+WATCH = "echo up; until [ -e $AT/sub/new ]; do sleep .1; done; echo $AT"
+
+
+def test_mounts_are_passed_on_as_the_job_says(agent):
+    """What the machine mounts below a volume later: seen with host-to-task and bidirectional."""
+    host, modes = agent.host, ["private", "host-to-task", "bidirectional"]
+    host.run("mkdir", "-p", "/srv/one/sub")
+    for driver in ["exec", "docker"]:
+        parts = [volume("one", "one[0]")]
+        for mode in modes:
+            more = mount("one", "/" + mode, f'propagation_mode = "{mode}"')
+            (text,) = tasks(WATCH.replace("$AT", "/" + mode), more, [driver])
+            parts.append(text.replace(f'task "{driver}"', f'task "{mode}"'))
+        agent.run_job(group("passed", *parts))
+        (alloc,) = agent.wait_allocs("passed", status="running")
+        for mode in modes:
+            wait_until(lambda m=mode: log(agent, alloc, m) == "up\n", what=f"{driver} with {mode}")
+        host.run("mount", "-t", "tmpfs", "none", "/srv/one/sub")
+        host.run("touch", "/srv/one/sub/new")
+        for mode in modes[1:]:
+            wait_until(
+                lambda m=mode: log(agent, alloc, m) == f"up\n/{m}\n", what=f"{driver} with {mode}"
+            )
+        assert log(agent, alloc, "private") == "up\n"
+        purge(agent, "passed")
+        host.run("test", "-e", "/srv/one/sub/new")
+        host.run("umount", "/srv/one/sub")
+
+
+MADE = """
+type      = "host"
+name      = "shelf"
+plugin_id = "mkdir"
+
+capability {
+  access_mode     = "single-node-writer"
+  attachment_mode = "file-system"
+}
+"""
+
+
+def test_a_volume_that_nomad_makes_is_mounted_like_any_other(agent):
+    agent.host.write("/tmp/shelf.hcl", MADE)
+    agent.cli("volume", "create", "/tmp/shelf.hcl")
+    asked = volume(
+        "shelf", more='access_mode = "single-node-writer"\n attachment_mode = "file-system"'
+    )
+    for script, said in (("echo kept >/d/it", ""), ("cat /d/it", "kept\n")):
+        agent.run_job(group("shelf", asked, *tasks(script, mount("shelf", "/d"), ["exec"])))
+        (alloc,) = agent.wait_allocs("shelf", status="complete")
+        wait_until(lambda a=alloc, s=said: log(agent, a, "exec") == s, what="what the task said")
+        purge(agent, "shelf")

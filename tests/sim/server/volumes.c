@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes that hosts make, and a job that wants them for itself: made, claimed, lost with their
+ * host and deleted by chance. claims.c has what must hold. */
+#include "rpc/messages_volume.h"
+#include "tests/sim/server/world.h"
+
+#define STORE "store"
+
+/* --- hosts --- */
+
+/* What a host has follows from the state, as all that it knows: nothing that is still to be made.
+ */
+void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
+{
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    const struct volume *v;
+    smap_set(a, &n->attributes, "plugins.host_volume.mkdir.version", "1");
+    state_volumes_by_node(&it, snap, &n->id);
+    while ((v = state_next(&it))) {
+        struct host_volume *h = model_new(&host_volume_schema, a);
+        if (isempty(v->host_path))
+            continue;
+        h->id = v->id;
+        h->name = arena_strdup(a, v->name);
+        omap_set(a, &n->host_volumes, h->name, h);
+    }
+    state_unpin(snap);
+}
+
+static struct world *the_world;
+
+/* The host tells the servers of what it has made. */
+static void tell(const struct uuid *node)
+{
+    for (size_t i = 0; i < the_world->n_hosts; i++)
+        if (uuid_eq(&the_world->hosts[i].id, node))
+            host_restart_agent(&the_world->hosts[i]);
+}
+
+/* Some refuse. */
+static void answer(void *impl unused_arg, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct node_volume_reply *r = rpc_reply(call);
+    r->id = args->id;
+    r->host_path = "/srv/volume";
+    r->capacity = args->capacity_min;
+    if (hash_bytes(args->id.b, sizeof(args->id.b), args->capacity_min ? 1 : 2) % 5 == 0 &&
+        streq(call->method->name, "ClientHostVolume.Create"))
+        rpc_fail(call, 500, "no room");
+    else {
+        tell(&args->node_id);
+        rpc_finish(call);
+    }
+}
+
+#define OF_HOST(NAME)                                                                              \
+    {                                                                                              \
+        "ClientHostVolume." NAME, &node_volume_args_schema, &node_volume_reply_schema, 0,          \
+            CAP_NONE, answer, NULL                                                                 \
+    }
+static const struct rpc_method of_hosts[] = {OF_HOST("Create"), OF_HOST("Register"),
+                                             OF_HOST("Delete")};
+
+void volumes_register(struct world *w)
+{
+    struct rpc_table *t = world_table();
+    the_world = w;
+    if (rpc_find(t, "HostVolume.Create"))
+        return;
+    rpc_register(t, volume_methods, n_volume_methods, NULL);
+    rpc_register(t, volume_claim_methods, n_volume_claim_methods, NULL);
+    rpc_register(t, of_hosts, ARRAY_LEN(of_hosts), t); /* anybody: without one nobody answers */
+}
+
+/* --- people --- */
+
+static void make_volume(struct world *w)
+{
+    struct rpc_call *call = world_call("HostVolume.Create");
+    struct volume_write_args *args = call->args;
+    args->volume = model_new(&volume_schema, call->arena);
+    args->volume->name = venv_roll(&w->v, 3) ? "data" : "data[1]";
+    static const char *const modes[] = {VOLUME_WRITER, VOLUME_SINGLE_WRITER};
+    for (size_t i = 0; i < ARRAY_LEN(modes); i++) {
+        struct volume_capability *c = model_new(&volume_capability_schema, call->arena);
+        *c = (struct volume_capability){VOLUME_FILESYSTEM, modes[i]};
+        objs_add(call->arena, &args->volume->capabilities, c);
+    }
+    world_send(w, call);
+}
+
+/* Any row of the table, by chance; NULL: there is none. */
+static const void *any(struct world *w, const struct snap *snap, enum state_table t)
+{
+    struct state_iter it;
+    const void *o, *found = NULL;
+    uint64_t n = 0;
+    state_iter_all(&it, snap, t);
+    while ((o = state_next(&it)))
+        if (!venv_roll(&w->v, ++n))
+            found = o;
+    return found;
+}
+
+static void delete_volume(struct world *w)
+{
+    struct snap *snap = state_pin(w->v.state);
+    const struct volume *v = any(w, snap, TABLE_VOLUMES);
+    struct rpc_call *call = v ? world_call("HostVolume.Delete") : NULL;
+    if (call) {
+        ((struct volume_args *)call->args)->id = v->id;
+        ((struct volume_args *)call->args)->force = venv_roll(&w->v, 2);
+    }
+    state_unpin(snap);
+    if (call)
+        world_send(w, call);
+}
+
+static void delete_claim(struct world *w)
+{
+    struct snap *snap = state_pin(w->v.state);
+    const struct volume_claim *c = any(w, snap, TABLE_VOLUME_CLAIMS);
+    struct rpc_call *call = c ? world_call("TaskGroupHostVolumeClaim.Delete") : NULL;
+    if (call)
+        ((struct volume_claim_args *)call->args)->id = c->id;
+    state_unpin(snap);
+    if (call)
+        world_send(w, call);
+}
+
+static struct job *store_job(struct world *w, struct arena *a)
+{
+    struct job *j = model_new(&job_schema, a);
+    struct task_group *g = model_new(&task_group_schema, a);
+    struct task *t = model_new(&task_schema, a);
+    struct volume_request *q = model_new(&volume_request_schema, a);
+    j->id = j->name = STORE;
+    j->ns = j->node_pool = "default";
+    j->priority = 50;
+    strs_add(a, &j->datacenters, "dc1");
+    g->name = "g";
+    g->count = 1 + (int64_t)venv_roll(&w->v, 3);
+    t->name = "main";
+    t->driver = "raw_exec";
+    struct val_entry *e = arena_array(a, struct val_entry, 1);
+    *e = (struct val_entry){str_of("command"), val_str(str_of("/bin/true"))};
+    t->config = val_map_of(e, 1);
+    t->resources = model_new(&resources_schema, a);
+    t->resources->cpu = HOST_CORE_MHZ;
+    t->resources->memory_mb = 128;
+    objs_add(a, &g->tasks, t);
+    objs_add(a, &j->task_groups, g);
+    q->name = q->source = "data";
+    q->type = "host";
+    q->access_mode = VOLUME_SINGLE_WRITER;
+    q->sticky = venv_roll(&w->v, 3);
+    omap_set(a, &g->volumes, "data", q);
+    return j;
+}
+
+static void run_store(struct world *w)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    ((struct job_register_args *)call->args)->job = store_job(w, call->arena);
+    world_send(w, call);
+}
+
+static void stop_store(struct world *w)
+{
+    struct rpc_call *call = world_call("Job.Deregister");
+    struct job_deregister_args *args = call->args;
+    args->job_id = STORE;
+    args->purge = w->quiet || venv_roll(&w->v, 2);
+    world_send(w, call);
+}
+
+void people_keep_volumes(struct world *w)
+{
+    static void (*const acts[])(struct world * w) = {
+        make_volume, make_volume, make_volume,   run_store,    run_store,
+        run_store,   stop_store,  delete_volume, delete_claim, delete_claim};
+    acts[venv_roll(&w->v, ARRAY_LEN(acts))](w);
+    world_turn(); /* the leader goes on with what is not finished */
+}
+
+/* It may wait for a volume for ever. */
+void people_end_volumes(struct world *w)
+{
+    stop_store(w);
+}

@@ -1,0 +1,828 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes that nodes make, from the call to the state. The node is a mock. */
+#include "rpc/messages_volume.h"
+#include "server/duties/drain.h"
+#include "server/methods/job_volumes.h"
+#include "server/volume_work.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/served.h"
+
+/* What the node was asked, and how it answers. */
+static struct {
+    int code;
+    const char *text;
+    const char *fails; /* only this method; NULL: all */
+    char asked[2000];  /* "Create Delete " */
+    struct uuid last;
+    char snapshots[200]; /* that it was asked about */
+    bool by_chance;      /* act() */
+    bool silent;
+    struct rpc_call *held;
+} node;
+
+static void act(struct srv *x, struct rpc_call *call);
+
+static void handle(void *impl, struct rpc_call *call)
+{
+    if (node.by_chance) {
+        act(impl, call);
+        return;
+    }
+    const struct node_volume_args *args = call->args;
+    struct node_volume_reply *r = rpc_reply(call);
+    size_t n = strlen(node.asked);
+    const char *name = strchr(call->method->name, '.') + 1;
+    snprintf(node.asked + n, sizeof(node.asked) - n, "%s ", name);
+    n = strlen(node.snapshots);
+    if (!isempty(args->snapshot))
+        snprintf(node.snapshots + n, sizeof(node.snapshots) - n, "%s ", args->snapshot);
+    node.last = args->id;
+    assert_false(uuid_is_zero(&args->node_id));
+    r->id = args->id;
+    r->host_path = "/srv/volumes/1";
+    r->capacity = args->capacity_min;
+    r->used = 1 << 20;
+    if (node.silent)
+        node.held = call;
+    else if (node.code && (!node.fails || streq(node.fails, name)))
+        rpc_fail(call, node.code, "%s", node.text);
+    else
+        rpc_finish(call);
+}
+
+#define OF_NODE(NAME)                                                                              \
+    {                                                                                              \
+        "ClientHostVolume." NAME, &node_volume_args_schema, &node_volume_reply_schema, 0,          \
+            CAP_SERVER, handle, NULL                                                               \
+    }
+static const struct rpc_method of_node[] = {
+    OF_NODE("Create"),         OF_NODE("Register"), OF_NODE("Delete"), OF_NODE("Snapshot"),
+    OF_NODE("SnapshotDelete"), OF_NODE("Restore"),  OF_NODE("Usage"),  OF_NODE("Fill"),
+};
+
+/* From here on entries are the server's. */
+static void begin(struct srv *x)
+{
+    x->v.index = x->f->index;
+}
+
+static void settle(struct srv *x)
+{
+    venv_settle(&x->v);
+    x->f->index = x->v.index;
+}
+
+static int open_srv(void **state)
+{
+    struct srv *x = srv_open();
+    memset(&node, 0, sizeof(node));
+    x->v.leading = true;
+    x->s.o.region = "global";
+    x->v.env.command_version = COMMAND_VERSION;
+    list_init(&x->s.volume_works);
+    rpc_register(x->rpc, volume_methods, n_volume_methods, &x->s);
+    rpc_register(x->rpc, volume_claim_methods, n_volume_claim_methods, &x->s);
+    rpc_register(x->rpc, of_node, ARRAY_LEN(of_node), x);
+    *state = x;
+    return 0;
+}
+
+static struct node *maker(struct fx *f, unsigned n)
+{
+    struct node *x = fx_node(f, n);
+    smap_set(f->a, &x->attributes, "nomad.release", "0.2.0");
+    smap_set(f->a, &x->attributes, "plugins.host_volume.mkdir.version", "1.0");
+    return x;
+}
+
+/* The node tells that it has the volume. */
+static void report(struct srv *x, unsigned n, const struct uuid *id, const char *name)
+{
+    struct node *m = maker(x->f, n);
+    struct host_volume *h = model_new(&host_volume_schema, x->f->a);
+    h->id = *id;
+    h->name = name;
+    omap_set(x->f->a, &m->host_volumes, name, h);
+    fx_add_node(x->f, m);
+    begin(x);
+}
+
+static void answered(struct rpc_call *call)
+{
+    struct srv *x = call->ctx;
+    x->code = call->code;
+    snprintf(x->text, sizeof(x->text), "%s", call->err.text);
+    if (!call->code && call->method->reply == &volume_create_reply_schema)
+        x->index = ((struct volume_write_reply *)call->reply)->volume->modify_index;
+    rpc_call_free(call);
+}
+
+static void invoke(struct srv *x, struct rpc_call *call)
+{
+    x->code = -1;
+    call->done = answered;
+    call->ctx = x;
+    rpc_invoke(x->rpc, call);
+    settle(x);
+}
+
+static void create(struct srv *x, const char *name, const struct uuid *id, int64_t min)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Create");
+    struct volume_write_args *args = call->args;
+    args->volume = model_new(&volume_schema, call->arena);
+    args->volume->name = name;
+    args->volume->capacity_min = args->volume->capacity_max = min;
+    if (id)
+        args->volume->id = *id;
+    invoke(x, call);
+}
+
+static void about(struct srv *x, const char *method, const struct uuid *id, bool force)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, method);
+    struct volume_args *args = call->args;
+    args->id = *id;
+    args->force = force;
+    invoke(x, call);
+}
+
+static const struct volume *stored(struct srv *x)
+{
+    struct state_iter it;
+    state_iter_all(&it, fx_snap(x->f), TABLE_VOLUMES);
+    return state_next(&it);
+}
+
+static void a_volume_is_known_before_it_is_made_and_ready_once_its_node_has_it(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    node.silent = true;
+    create(x, "data", NULL, 1 << 30);
+    assert_int_equal(x->code, -1);
+    assert_string_equal(stored(x)->unfinished, VOLUME_CREATE);
+    rpc_finish(node.held);
+    settle(x);
+    assert_int_equal(x->code, 0);
+    const struct volume *v = stored(x);
+    assert_true(isempty(v->unfinished));
+    assert_string_equal(v->state, VOLUME_PENDING);
+    assert_string_equal(v->host_path, "/srv/volumes/1");
+    assert_string_equal(v->plugin_id, "mkdir");
+    assert_int_equal(v->capacity, 1 << 30);
+    assert_true(uuid_eq(&v->id, &node.last));
+    struct uuid id = v->id;
+    report(x, 1, &id, "data");
+    assert_string_equal(stored(x)->state, VOLUME_READY);
+    create(x, "data", NULL, 0); /* the only node has one of that name */
+    assert_int_equal(x->code, 400);
+    assert_non_null(strstr(x->text, "1 nodes had existing volume"));
+}
+
+static void what_a_node_refuses_leaves_nothing(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    node.code = 500;
+    node.text = "no room";
+    create(x, "data", NULL, 0);
+    assert_int_equal(x->code, 500);
+    assert_string_equal(x->text, "no room");
+    assert_string_equal(node.asked, "Create Delete ");
+    /* The node did not say that it is gone: it is asked until it does. */
+    assert_string_equal(stored(x)->unfinished, VOLUME_DELETE);
+    node.code = 0;
+    struct uuid id = stored(x)->id;
+    about(x, "HostVolume.Delete", &id, false);
+    assert_int_equal(x->code, 0);
+    assert_null(stored(x));
+}
+
+/* With a group that wants the volume "data". */
+static struct volume_request *ask_for_data(struct fx *f, struct job *j)
+{
+    struct volume_request *q = model_new(&volume_request_schema, f->a);
+    q->type = "host";
+    q->source = "data";
+    omap_set(f->a, &((struct task_group *)j->task_groups.items[0])->volumes, "data", q);
+    return q;
+}
+
+static void a_job_needs_a_policy_for_what_it_mounts(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = fx_job(x->f, "db", 1);
+    struct volume_request *q = ask_for_data(x->f, j);
+    struct acl_policy p = {.name = "p", .rules = "host_volume \"da*\" { policy = \"read\" }"};
+    void *items[] = {&p};
+    const struct objs policies = {items, 1};
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.List");
+    call->acl = acl_of_policies(&policies, NULL, true);
+    call->done = answered;
+    call->ctx = x;
+    q->read_only = true;
+    assert_true(job_may_mount(call, j));
+    q->read_only = false;
+    assert_false(job_may_mount(call, j));
+    assert_int_equal(x->code, 403);
+    assert_string_equal(x->text,
+                        "Permission denied: it needs host_volume:mount-readwrite for \"data\"");
+}
+
+static void a_volume_in_use_stays(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct uuid id = stored(x)->id;
+    report(x, 1, &id, "data");
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j)->sticky = true;
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_plan(x->f, 1, "db");
+    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
+    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
+    begin(x);
+    about(x, "HostVolume.Delete", &id, false);
+    assert_int_equal(x->code, 409);
+    assert_non_null(strstr(x->text, "in use by allocations"));
+    assert_string_equal(node.asked, "Create ");
+    create(x, "data", &id, 1 << 30); /* but it may grow */
+    assert_string_equal(x->text, "");
+    assert_int_equal(stored(x)->capacity, 1 << 30);
+    /* Its claim goes with the job. */
+    struct state_iter it;
+    state_claims_by_volume(&it, fx_snap(x->f), &id);
+    const struct volume_claim *claim = state_next(&it);
+    assert_non_null(claim);
+    assert_string_equal(claim->alloc_name, "db.g[0]");
+    c = fx_command(x->f, CMD_JOB_DEREGISTER);
+    c->job_deregister.ns = "default";
+    c->job_deregister.job_id = "db";
+    c->job_deregister.purge = true;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    state_claims_by_volume(&it, fx_snap(x->f), &id);
+    assert_null(state_next(&it));
+}
+
+static void ring(uv_timer_t *t unused_arg)
+{
+}
+
+/* A turn of the loop, where the duty's findings are posted to. */
+static void turn(struct srv *x)
+{
+    uv_timer_t t; /* the table's handle does not keep a loop running */
+    uv_timer_init(&x->loop, &t);
+    uv_timer_start(&t, ring, 0, 0);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+    uv_close((uv_handle_t *)&t, NULL);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+}
+
+static void lead(struct srv *x)
+{
+    struct duty *d = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s);
+    duty_start(d);
+    for (int i = 0; i < 8; i++) {
+        settle(x);
+        turn(x);
+    }
+    duty_stop(d);
+    settle(x);
+    duty_free(d, free, NULL);
+}
+
+static void a_new_leader_finishes_what_was_begun(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    struct volume *v = model_new(&volume_schema, x->f->a);
+    v->id = fx_id('v', 1);
+    v->ns = "default";
+    v->name = "data";
+    v->node_id = fx_id('n', 1);
+    v->state = VOLUME_PENDING;
+    v->unfinished = VOLUME_CREATE;
+    c->volume.object = v;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    lead(x);
+    assert_string_equal(node.asked, "Create ");
+    assert_true(isempty(stored(x)->unfinished));
+}
+
+/* As a drain of node 1 orders it. */
+static void send_to_node_2(struct srv *x, bool drained)
+{
+    fx_add_node(x->f, maker(x->f, 1));
+    fx_add_node(x->f, maker(x->f, 2));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    if (drained) {
+        struct command *drain = fx_command(x->f, CMD_NODE_DRAIN);
+        drain->node_drain.id = fx_id('n', 1);
+        drain->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+        assert_int_equal(fx_apply(x->f, drain)->code, 0);
+    }
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    v->node_id = fx_id('n', 2);
+    v->from_node = fx_id('n', 1);
+    v->unfinished = VOLUME_MOVE;
+    c->volume.op = VOLUME_OP_SET;
+    c->volume.object = v;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.asked[0] = 0;
+}
+
+static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    lead(x);
+    assert_string_equal(node.asked, "Create Fill Delete ");
+    assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
+    const struct uuid there = fx_id('n', 2);
+    assert_true(uuid_eq(&stored(x)->node_id, &there));
+}
+
+/* Each is made of the volume as it was, and only then the volume has its size. */
+static void snapshots_go_along_in_their_order(void **state)
+{
+    struct srv *x = *state;
+    static const char *const names[] = {"monday", "tuesday"};
+    send_to_node_2(x, true);
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    v->capacity_min = 5 << 20;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        struct volume_snapshot *s = model_new(&volume_snapshot_schema, x->f->a);
+        s->name = names[i];
+        objs_add(x->f->a, &v->snapshots, s);
+    }
+    c->volume.op = VOLUME_OP_SET;
+    c->volume.object = v;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    lead(x);
+    assert_string_equal(node.asked, "Create Fill Snapshot Fill Snapshot Fill Create Delete ");
+    assert_string_equal(node.snapshots, "monday monday tuesday tuesday ");
+    assert_int_equal(stored(x)->snapshots.n, 2);
+    assert_int_equal(stored(x)->capacity, 5 << 20);
+}
+
+/* The drain was canceled before the data had left. */
+static void a_volume_whose_node_is_back_stays(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, false);
+    lead(x);
+    assert_string_equal(node.asked, "Delete ");
+    assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
+    const struct uuid here = fx_id('n', 1);
+    assert_true(uuid_eq(&stored(x)->node_id, &here));
+}
+
+/* Both duties of the leader, while time passes. */
+static void lead_for(struct srv *x, nsec_t time)
+{
+    const nsec_t end = x->v.now + time;
+    struct duty *volumes = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s),
+                *drain = duty_new(&x->v.env, x->f->st, &drain_rules, NULL);
+    x->s.leader = true;
+    duty_start(volumes);
+    duty_start(drain);
+    while (x->v.now < end) {
+        venv_run(&x->v, x->v.now + NSEC_SEC);
+        turn(x);
+    }
+    duty_stop(volumes);
+    duty_stop(drain);
+    settle(x);
+    duty_free(volumes, free, NULL);
+    duty_free(drain, free, NULL);
+}
+
+static void tell_of_work(struct srv *x, unsigned n, int32_t status)
+{
+    struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
+    struct allocation *a = model_new(&allocation_schema, x->f->a);
+    a->id = fx_id('a', n);
+    a->client_status = status;
+    a->deployment_status = model_new(&alloc_deployment_status_schema, x->f->a);
+    a->deployment_status->healthy = 1;
+    objs_add(x->f->a, &c->alloc_client.allocs, a);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+}
+
+/* A job that had its data on node 1, which is drained. */
+static void drain_node_1(struct srv *x, nsec_t deadline, unsigned others)
+{
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct uuid id = stored(x)->id;
+    report(x, 1, &id, "data");
+    for (unsigned i = 2; i < 2 + others; i++)
+        fx_add_node(x->f, maker(x->f, i));
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j);
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_plan(x->f, 1, "db");
+    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
+    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
+    tell_of_work(x, 1, ALLOC_RUNNING);
+    c = fx_command(x->f, CMD_NODE_DRAIN);
+    c->now = x->v.now;
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+    c->node_drain.strategy->deadline = deadline;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.asked[0] = 0;
+}
+
+static const struct node *node_1(struct srv *x)
+{
+    const struct uuid id = fx_id('n', 1);
+    return state_get_node(fx_snap(x->f), &id);
+}
+
+/* Nobody may believe that they have left. */
+static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid here = fx_id('n', 1), there = fx_id('n', 2);
+    drain_node_1(x, -NSEC_SEC, 1);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "10.0.0.1:4646: Couldn't connect to server";
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, NSEC_MIN);
+    assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+    assert_string_equal(stored(x)->failure, node.text);
+    const int64_t since = stored(x)->failing_since;
+    assert_true(since > 0);
+    assert_non_null(node_1(x)->drain);
+    lead_for(x, 5 * NSEC_MIN);
+    assert_null(node_1(x)->drain);
+    assert_true(uuid_eq(&stored(x)->node_id, &here) && !stored(x)->copies.n);
+    assert_true(uuid_eq(&stored(x)->failed_node, &there));
+    assert_int_equal(stored(x)->failing_since, since);
+    assert_non_null(strstr(node.asked, "Fill Delete "));
+    const struct node_event *e = node_1(x)->events.items[node_1(x)->events.n - 1];
+    const char *key = arena_printf(x->f->a, "volume data (%.8s)", UUID_Z(&stored(x)->id));
+    assert_string_equal(smap_get(&e->details, key), "its data could not go to node node-2: "
+                                                    "10.0.0.1:4646: Couldn't connect to server");
+    assert_string_equal(smap_get(&e->details, "transfer_failed"), "true");
+}
+
+/* As long as the drain has time, the next one is tried. */
+static void another_node_gets_what_one_cannot_have(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid here = fx_id('n', 1);
+    drain_node_1(x, NSEC_HOUR, 2);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "no room";
+    lead_for(x, NSEC_MIN);
+    const struct uuid first = stored(x)->node_id;
+    lead_for(x, 5 * NSEC_MIN);
+    const struct uuid second = stored(x)->node_id;
+    assert_false(uuid_eq(&first, &second) || uuid_eq(&second, &here));
+    node.code = 0;
+    lead_for(x, NSEC_MIN);
+    assert_true(uuid_eq(&stored(x)->node_id, &second) && isempty(stored(x)->unfinished));
+    assert_true(isempty(stored(x)->failure) && !stored(x)->failing_since && !stored(x)->copies.n);
+    assert_null(node_1(x)->drain);
+}
+
+/* The one that they were on their way to dies, and its part of them goes when it is back. */
+static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 2);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "it broke";
+    lead_for(x, NSEC_MIN);
+    const struct uuid first = stored(x)->node_id;
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    c->node_status.id = first;
+    c->node_status.status = NODE_DOWN;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.fails = "Delete";
+    lead_for(x, NSEC_MIN);
+    assert_false(uuid_eq(&stored(x)->node_id, &first));
+    assert_true(isempty(stored(x)->unfinished)); /* it may be used */
+    assert_null(node_1(x)->drain);
+    assert_int_equal(stored(x)->copies.n, 2);
+    const struct uuid id = stored(x)->id;
+    about(x, "HostVolume.Delete", &id, false); /* nobody would delete the copies */
+    assert_int_equal(x->code, 409);
+    c->node_status.status = NODE_READY;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.code = 0;
+    node.asked[0] = 0;
+    lead_for(x, NSEC_MIN);
+    assert_string_equal(node.asked, "Delete Delete ");
+    assert_int_equal(stored(x)->copies.n, 0);
+}
+
+/* --- any history --- */
+
+enum { HOSTS = 4 };
+
+/* What the hosts have of the one volume, whatever the servers say. The first is nobody. */
+static struct {
+    bool exists[HOSTS], data[HOSTS], down[HOSTS];
+    unsigned allocs; /* that there were */
+    unsigned moves;
+    bool calm;
+} hosts;
+
+static unsigned host_of(const struct uuid *id)
+{
+    for (unsigned i = 1; i < HOSTS; i++) {
+        const struct uuid one = fx_id('n', i);
+        if (uuid_eq(id, &one))
+            return i;
+    }
+    return 0;
+}
+
+/* Where jobs will find it. */
+static void its_data_are_safe(struct srv *x)
+{
+    const struct volume *v = stored(x);
+    assert_true(
+        hosts.data[host_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id)]);
+}
+
+static bool happens(struct srv *x, uint64_t in)
+{
+    return !hosts.calm && venv_roll(&x->v, in) == 0;
+}
+
+static void act(struct srv *x, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct node_volume_reply *r = rpc_reply(call);
+    const char *name = strchr(call->method->name, '.') + 1;
+    const unsigned i = host_of(&args->node_id), from = host_of(&args->from_node);
+    bool comes = hosts.data[from] && !hosts.down[from] && !happens(x, 2);
+    r->host_path = "/srv/volumes/1";
+    if (hosts.down[i] || happens(x, 8) || (streq(name, "Fill") && !comes)) {
+        rpc_fail(call, 500, "no path to node");
+        return;
+    }
+    if (streq(name, "Create"))
+        hosts.exists[i] = true;
+    else if (streq(name, "Delete"))
+        hosts.exists[i] = hosts.data[i] = false;
+    else if (!hosts.data[i]) {
+        hosts.data[i] = true;
+        hosts.moves++;
+    }
+    if (stored(x))
+        its_data_are_safe(x);
+    if (happens(x, 8))
+        rpc_fail(call, 500, "the connection broke");
+    else
+        rpc_finish(call);
+}
+
+static void register_hosts(struct srv *x)
+{
+    const struct uuid id = stored(x)->id;
+    for (unsigned i = 1; i < HOSTS; i++)
+        if (hosts.exists[i] && !hosts.down[i])
+            report(x, i, &id, "data");
+        else if (!hosts.down[i])
+            fx_add_node(x->f, maker(x->f, i));
+    begin(x);
+}
+
+/* Whoever is told to go has gone, and another is placed anywhere: the log takes it only where the
+ * data are. */
+static void work(struct srv *x, unsigned on)
+{
+    const struct uuid last = fx_id('a', hosts.allocs), there = fx_id('n', on);
+    const struct allocation *a = state_get_alloc(fx_snap(x->f), &last);
+    const struct node *n = state_get_node(fx_snap(x->f), &there);
+    if (a && !alloc_client_terminal(a)) {
+        if (a->desired_transition && !hosts.down[host_of(&a->node_id)])
+            tell_of_work(x, hosts.allocs, ALLOC_COMPLETE);
+        return;
+    }
+    if (!n || !node_is_ready(n))
+        return;
+    const unsigned next = hosts.allocs + 1;
+    struct command *c = fx_command(x->f, CMD_EVAL_UPDATE);
+    objs_add(x->f->a, &c->evals, fx_eval(x->f, 100 + next, "db"));
+    fx_apply(x->f, c);
+    c = fx_plan(x->f, 100 + next, "db");
+    struct allocation *new = fx_alloc(x->f, next, "db", on, 0);
+    new->previous_allocation = a ? a->id : (struct uuid){0};
+    objs_add(x->f->a, &c->plan.placed, new);
+    bool placed = !fx_apply(x->f, c)->dropped;
+    begin(x);
+    if (!placed)
+        return;
+    assert_true(hosts.data[on] && uuid_eq(&stored(x)->node_id, &there));
+    hosts.allocs = next;
+    tell_of_work(x, next, ALLOC_RUNNING);
+}
+
+static void set_drain(struct srv *x, unsigned i, bool on)
+{
+    static const nsec_t deadlines[] = {-NSEC_SEC, 0, 10 * NSEC_MIN};
+    struct command *c = fx_command(x->f, CMD_NODE_DRAIN);
+    c->now = x->v.now;
+    c->node_drain.id = fx_id('n', i);
+    c->node_drain.mark_eligible = true;
+    if (on) {
+        c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+        c->node_drain.strategy->deadline = deadlines[venv_roll(&x->v, ARRAY_LEN(deadlines))];
+    }
+    fx_apply(x->f, c);
+    begin(x);
+}
+
+static void lose(struct srv *x, unsigned i)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    hosts.down[i] = true;
+    c->node_status.id = fx_id('n', i);
+    c->node_status.status = NODE_DOWN;
+    fx_apply(x->f, c);
+    begin(x);
+}
+
+static void make_history(struct srv *x)
+{
+    const unsigned i = 1 + (unsigned)venv_roll(&x->v, HOSTS - 1);
+    switch (venv_roll(&x->v, 6)) {
+    case 0:
+        set_drain(x, i, true);
+        break;
+    case 1:
+        set_drain(x, i, false);
+        break;
+    case 2:
+        if (venv_roll(&x->v, 3) == 0)
+            lose(x, i);
+        break;
+    case 3:
+        hosts.down[i] = false;
+        break;
+    default:
+        work(x, i);
+    }
+    register_hosts(x);
+    lead_for(x, (nsec_t)(1 + venv_roll(&x->v, 200)) * NSEC_SEC); /* a new leader each time */
+    its_data_are_safe(x);
+}
+
+static void data_survive_any_history_and_leave_no_copy(void **state)
+{
+    struct srv *x = *state;
+    memset(&hosts, 0, sizeof(hosts));
+    for (unsigned i = 1; i < HOSTS; i++)
+        fx_add_node(x->f, maker(x->f, i));
+    begin(x);
+    create(x, "data", NULL, 0);
+    const unsigned first = host_of(&stored(x)->node_id);
+    hosts.exists[first] = hosts.data[first] = node.by_chance = true;
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j);
+    fx_add_job(x->f, j, 1);
+    register_hosts(x);
+    for (int i = 0; i < 3000; i++)
+        make_history(x);
+    hosts.calm = true;
+    for (unsigned i = 1; i < HOSTS; i++) {
+        hosts.down[i] = false;
+        set_drain(x, i, false);
+    }
+    register_hosts(x);
+    lead_for(x, 5 * NSEC_MIN);
+    assert_true(isempty(stored(x)->unfinished));
+    assert_int_equal(stored(x)->copies.n, 0);
+    assert_true(hosts.moves > 20);
+    assert_int_equal(hosts.exists[1] + hosts.exists[2] + hosts.exists[3], 1);
+    its_data_are_safe(x);
+}
+
+static void a_dead_nodes_volume_is_forgotten_by_force(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct uuid id = stored(x)->id;
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', 1);
+    c->node_status.status = NODE_DOWN;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    about(x, "HostVolume.Delete", &id, false);
+    assert_string_equal(x->text, "volume cannot be removed from unknown node without force=true");
+    node.code = 404;
+    node.text = "No path to node";
+    about(x, "HostVolume.Delete", &id, true);
+    assert_int_equal(x->code, 0);
+    assert_null(stored(x));
+}
+
+static void a_quota_counts_volumes(void **state)
+{
+    struct srv *x = *state;
+    struct command *c = fx_command(x->f, CMD_QUOTAS);
+    struct quota *q = model_new(&quota_schema, x->f->a);
+    struct quota_limit *l = model_new(&quota_limit_schema, x->f->a);
+    q->name = "small";
+    l->region = "global";
+    l->region_limit = model_new(&quota_resources_schema, x->f->a);
+    l->region_limit->storage = model_new(&quota_storage_schema, x->f->a);
+    l->region_limit->storage->host_volumes_mb = 100;
+    objs_add(x->f->a, &q->limits, l);
+    objs_add(x->f->a, &c->named.objects, q);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    c = fx_command(x->f, CMD_NAMESPACES);
+    struct namespace *n = model_new(&namespace_schema, x->f->a);
+    n->name = "default";
+    n->quota = "small";
+    objs_add(x->f->a, &c->named.objects, n);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    fx_add_node(x->f, maker(x->f, 1));
+    fx_add_node(x->f, maker(x->f, 2));
+    begin(x);
+    create(x, "a", NULL, 60 << 20);
+    assert_int_equal(x->code, 0);
+    create(x, "b", NULL, 60 << 20);
+    assert_int_equal(x->code, 400);
+    assert_string_equal(x->text,
+                        "quota \"small\": host volumes exhausted (120 MB needed > 100 MB limit)");
+    assert_string_equal(node.asked, "Create "); /* no node was asked in vain */
+}
+
+static void snapshots_are_listed_with_their_volume(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    for (int i = 0; i < 3; i++) {
+        static const char *const methods[] = {"Snapshot", "Restore", "SnapshotDelete"};
+        struct rpc_call *call =
+            rpc_call_new(x->rpc, arena_printf(x->f->a, "HostVolume.%s", methods[i]));
+        struct volume_snapshot_args *args = call->args;
+        args->id = stored(x)->id;
+        args->name = "before";
+        invoke(x, call);
+        assert_int_equal(x->code, 0);
+        assert_int_equal(stored(x)->snapshots.n, i < 2);
+        assert_true(isempty(stored(x)->unfinished));
+    }
+    assert_string_equal(node.asked, "Create Snapshot Restore SnapshotDelete ");
+}
+
+int main(void)
+{
+#define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
+    const struct CMUnitTest tests[] = {
+        TEST(a_volume_is_known_before_it_is_made_and_ready_once_its_node_has_it),
+        TEST(what_a_node_refuses_leaves_nothing),
+        TEST(a_job_needs_a_policy_for_what_it_mounts),
+        TEST(a_volume_in_use_stays),
+        TEST(a_new_leader_finishes_what_was_begun),
+        TEST(a_volume_moves_with_its_data_and_leaves_nothing),
+        TEST(snapshots_go_along_in_their_order),
+        TEST(a_volume_whose_node_is_back_stays),
+        TEST(data_that_cannot_leave_stay_and_the_drain_says_so),
+        TEST(another_node_gets_what_one_cannot_have),
+        TEST(a_node_that_dies_over_a_move_does_not_end_the_drain),
+        TEST(data_survive_any_history_and_leave_no_copy),
+        TEST(a_dead_nodes_volume_is_forgotten_by_force),
+        TEST(a_quota_counts_volumes),
+        TEST(snapshots_are_listed_with_their_volume),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

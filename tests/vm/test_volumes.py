@@ -1,0 +1,216 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Volumes whose size a real file system enforces, and snapshots of them."""
+
+import ast
+import itertools
+import json
+
+import pytest
+import thin
+from test_agent import NOMAD, start_agent, until
+from vm import DISKS, ROOT
+
+HERE = "/mnt/volumes"
+CALL = "/tmp/agents_call.py"
+MB = 1 << 20
+EXT4, XFS, BTRFS, LVM = DISKS
+KINDS = {
+    EXT4: ("quota", f"mount -o prjquota {EXT4} {HERE}"),
+    XFS: ("quota", f"mount -o prjquota {XFS} {HERE}"),
+    BTRFS: ("btrfs", f"mount {BTRFS} {HERE}"),
+    LVM: ("lvm", thin.PREPARE),
+}
+# Appends so many MB as the volume's user; says how many were written.
+FILL = (
+    "setpriv --reuid=nobody --clear-groups "
+    "dd if=/dev/zero bs=1M count={0} oflag=append conv=notrunc of={1}"
+)
+IDS = (f"00000000-0000-4000-8000-{number:012d}" for number in itertools.count(1))
+
+
+class Volumes:
+    def __init__(self, vm, plugin):
+        self.vm = vm
+        self.plugin = plugin
+        self.id = next(IDS)
+        self.path = f"{HERE}/{self.id}"
+
+    def ask(self, verb, mb=0, **more):
+        spec = {
+            "ID": self.id,
+            "Name": "data",
+            "PluginID": self.plugin,
+            "Parameters": {"uid": "65534"},
+        }
+        spec |= {"RequestedCapacityMaxBytes": mb * MB} | more
+        argv = ["python3", CALL, f"ClientHostVolume.{verb}", repr(spec)]
+        out, code = self.vm.run(*argv, check=False)
+        if code:
+            raise RuntimeError(out)
+        return ast.literal_eval(out)
+
+    def fill(self, mb, name="file"):
+        """True: it had room."""
+        out, code = self.vm.sh(FILL.format(mb, f"{self.path}/{name}"), check=False)
+        self.vm.run("sync", "-f", self.path)
+        assert code == 0 or "Disk quota exceeded" in out or "No space left" in out, out
+        return code == 0
+
+
+@pytest.fixture(scope="module", params=DISKS, ids=["ext4", "xfs", "btrfs", "lvm"])
+def plugin(request, vm):
+    """An agent whose volumes are on that disk."""
+    name, prepare = KINDS[request.param]
+    with open(f"{ROOT}/tests/support/agents_call.py", encoding="utf-8") as file:
+        vm.sh(f"cat >{CALL} <<'END'\n{file.read()}\nEND")
+    vm.sh(f"mkdir -p {HERE}; {prepare}")
+    options = [f"-config={thin.CONFIG}"] if name == "lvm" else []
+    start_agent(vm, "-dev", f"-host-volumes-dir={HERE}", *options)
+    yield name
+    vm.sh("systemctl stop nomad-agent nomad.slice", check=False)
+    vm.sh(f"! mountpoint -q {HERE} || umount {HERE}")
+    assert name != "lvm" or thin.volumes(vm) == []
+
+
+@pytest.fixture
+def volume(vm, plugin):
+    return Volumes(vm, plugin)
+
+
+def test_a_volume_takes_no_more_than_its_size(volume):
+    """It grows in place, and says how full it is."""
+    assert volume.ask("Create", 20)["CapacityBytes"] == 20 * MB
+    assert volume.fill(12) and not volume.fill(12)
+    assert 12 * MB <= volume.ask("Usage")["UsedBytes"] <= 20 * MB
+    with pytest.raises(RuntimeError, match="more than its new size"):
+        volume.ask("Create", 5)
+    volume.ask("Create", 40)
+    assert volume.fill(12) and not volume.fill(20)
+    volume.ask("Delete")
+    volume.vm.sh(f"while ls -A {HERE} | grep -vxF -e lost+found -e .snapshots; do sleep 0.1; done")
+
+
+def test_a_volume_goes_back_to_its_snapshot(volume):
+    volume.ask("Create", 50)
+    volume.fill(20, "early")
+    if volume.plugin == "quota" and volume.vm.run("stat", "-fc", "%T", HERE) == "ext2/ext3\n":
+        with pytest.raises(RuntimeError, match="not supported: snapshots on the file system"):
+            volume.ask("Snapshot", Snapshot="monday")
+        volume.ask("Delete")
+        return
+    volume.ask("Snapshot", Snapshot="monday")
+    assert volume.vm.run("ls", f"{HERE}/.snapshots/{volume.id}/monday") == "early\n"
+    volume.vm.run("rm", f"{volume.path}/early")
+    assert volume.fill(20, "late")
+    volume.ask("Restore", Snapshot="monday")
+    assert volume.vm.run("ls", volume.path) == "early\n"
+    assert volume.fill(20, "later") and not volume.fill(20, "later")
+    volume.ask("SnapshotDelete", Snapshot="monday")
+    with pytest.raises(RuntimeError, match="monday"):
+        volume.ask("Restore", Snapshot="monday")
+    volume.ask("Delete")
+
+
+# Another node, as far as this one can tell: what the volume is there, and what it was on Monday.
+SOURCE = """
+import socket
+server = socket.create_server(("127.0.0.1", 7070))
+while True:
+    connection, _ = server.accept()
+    early = "snapshot=%6D" in connection.recv(4096).decode()
+    with open("/tmp/early.tar" if early else "/tmp/late.tar", "rb") as file:
+        connection.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n" + file.read())
+    connection.close()
+"""
+MAKE = """
+mkdir -p /tmp/there; cd /tmp/there
+head -c 40000000 /dev/urandom >big; echo early >day; tar -cf /tmp/early.tar .
+printf late | dd of=big bs=1 seek=9000000 conv=notrunc; rm day; tar -cf /tmp/late.tar .
+"""
+
+
+@pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
+def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
+    """They share what is the same, as they did there."""
+    vm.sh(f"{MAKE}\ncat >/tmp/source.py <<'END'\n{SOURCE}\nEND")
+    vm.sh("systemd-run --unit=source python3 /tmp/source.py")
+    there = {"FromAddress": "127.0.0.1:7070", "FromToken": "x", "FromNodeID": volume.id}
+    used = f"sync -f {HERE}; df --output=used -BM {HERE} | tail -1"
+    before = int(vm.sh(used).strip("M \n"))
+    volume.ask("Create")
+    volume.ask("Fill", Snapshot="monday", **there)
+    volume.ask("Snapshot", Snapshot="monday")
+    volume.ask("Fill", **there)
+    assert int(vm.sh(used).strip("M \n")) - before < 60
+    assert vm.run("ls", volume.path) == "big\n"
+    vm.run("cmp", f"{volume.path}/big", "/tmp/there/big")
+    volume.ask("Restore", Snapshot="monday")
+    assert vm.run("cat", f"{volume.path}/day") == "early\n"
+    volume.ask("Delete")
+    vm.sh("systemctl stop source; rm -r /tmp/there /tmp/*.tar")
+
+
+SPEC = """
+type         = "host"
+name         = "held"
+plugin_id    = "quota"
+capacity_min = "20MiB"
+capability {
+  access_mode     = "single-node-writer"
+  attachment_mode = "file-system"
+}
+parameters {
+  uid = "65534"
+}
+"""
+# Asks for the directory's attributes, then for another project.
+LEAVE = """
+import fcntl, os
+attributes = bytearray(28)
+volume = os.open("/data", os.O_RDONLY)
+fcntl.ioctl(volume, 0x801C581F, attributes)
+assert any(attributes[12:16])
+attributes[12:16] = bytes(4)
+try:
+    fcntl.ioctl(volume, 0x401C5820, bytes(attributes))
+except PermissionError:
+    print("held")
+"""
+JOB = f"""
+job "leave" {{
+  type = "batch"
+  group "g" {{
+    volume "v" {{
+      type   = "host"
+      source = "held"
+    }}
+    task "t" {{
+      driver = "exec"
+      user   = "nobody"
+      config {{
+        command = "/usr/bin/python3"
+        args    = ["-c", {json.dumps(LEAVE)}]
+      }}
+      volume_mount {{
+        volume      = "v"
+        destination = "/data"
+      }}
+      resources {{
+        cpu    = 20
+        memory = 40
+      }}
+    }}
+  }}
+}}
+"""
+
+
+@pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
+def test_a_task_cannot_take_files_out_of_the_count(vm, plugin):
+    """Though it owns them."""
+    vm.sh(f"cat >/tmp/held.hcl <<'END'\n{SPEC}\nEND\ncat >/tmp/leave.hcl <<'END'\n{JOB}\nEND")
+    vm.run(NOMAD, "volume", "create", "/tmp/held.hcl")
+    until(vm, "volumes?type=host", 'all(.State == "ready")')
+    vm.run(NOMAD, "job", "run", "-detach", "/tmp/leave.hcl")
+    until(vm, "job/leave/allocations", 'any(.ClientStatus == "complete")')
+    assert vm.run(NOMAD, "alloc", "logs", "-job", "leave") == "held\n"
