@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A step: the allocation's own network, if its group wants one. It is there only as long as the
+ * allocation's slice is, so one without a slice is nobody's (client/node/client_networks.c). */
+#include <errno.h>
+
+#include "client/alloc/alloc_runner.h"
+
+static bool has_own(const struct alloc_runner *ar)
+{
+    return !streq(network_mode_of(ar->home.group), "host");
+}
+
+static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
+               void (*done)(struct client_env *env, struct network_ask *ask))
+{
+    struct client_env *env = ar->home.env;
+    struct network_ask *ask = network_ask_new(env, ar, done);
+    if (!ask || network_request(env, ask->a, ar->home.alloc, verb, &ask->q) < 0) {
+        network_ask_free(ask);
+        return -ENOMEM;
+    }
+    ((struct helper_network *)ask->q.networks.items[0])->process = process;
+    if (ask->q.plugins)
+        ask->q.plugins->again = ar->found;
+    network_ask_send(env, ask);
+    return STEP_WAITS;
+}
+
+static void tell_obstacles(struct alloc_runner *ar, const struct strs *obstacles)
+{
+    for (size_t i = 0; i < ar->home.n_tasks * obstacles->n; i++)
+        task_runner_note(&ar->home.tasks[i / obstacles->n],
+                         &(struct task_note){.type = NOTE_DRIVER_MESSAGE,
+                                             .text = obstacles->items[i % obstacles->n]});
+}
+
+static int take(struct alloc_runner *ar, const struct helper_answer *x, struct err *err)
+{
+    const struct alloc_network_status status = {.address = x->address, .address_ipv6 = x->address6};
+    struct task_network *n = task_network_new(ar->home.env, &ar->home.id, &status);
+    if (!n)
+        return -ENOMEM;
+    ar->allocs->networks += !ar->home.network;
+    task_network_free(ar->home.network);
+    ar->home.network = n;
+    int r = network_files_make(ar->home.env, &ar->home.id, ar->home.group, n, err);
+    if (r < 0)
+        return r;
+    tell_obstacles(ar, &x->obstacles);
+    ar->version++;
+    ar->allocs->ops->news(ar->allocs);
+    return 0;
+}
+
+static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
+{
+    struct alloc_runner *ar = ask->user;
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = ask->err};
+    int r = ask->error < 0 ? ask->error : take(ar, ask->answer, &f.err);
+    if (ask->error < 0)
+        err_wrap(&f.err, r, "network of the allocation");
+    /* That would mean the system bus, and a new try at once. */
+    steps_went(&ar->steps, r == -ENOTCONN || r == -ECONNRESET ? -EIO : r, &f);
+}
+
+static void on_held(struct alloc_runner *ar, int process, const struct err *err)
+{
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    int r = process < 0 ? process : ask(ar, HELPER_ADD, process, on_made);
+    if (r < 0)
+        steps_went(&ar->steps, r, &f);
+}
+
+static int make_network(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    if (!has_own(ar) && network_has_files(ar->home.group))
+        return network_files_make(ar->home.env, &ar->home.id, ar->home.group, NULL, &f->err);
+    int r = has_own(ar) ? alloc_holder_start(ar, on_held, &f->err) : 0;
+    return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made) : r;
+}
+
+static void on_removed(struct client_env *env unused_arg, struct network_ask *ask)
+{
+    struct alloc_runner *ar = ask->user;
+    const struct step_failure f = {.err = ask->err};
+    ar->allocs->left |= ask->error < 0;
+    steps_went(&ar->steps, ask->error == -ENOTCONN ? -EIO : ask->error, &f);
+}
+
+static int remove_network(void *of, struct err *err unused_arg)
+{
+    struct alloc_runner *ar = of;
+    if (network_has_files(ar->home.group))
+        network_files_remove(ar->home.env, &ar->home.id);
+    return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed) : 0;
+}
+
+const struct step step_alloc_network = {
+    .name = "network", .each = true, .begin = make_network, .undo = remove_network};

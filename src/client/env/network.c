@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/env/network.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+/* ---- what an allocation has ---- */
+
+struct task_network *task_network_free(struct task_network *n)
+{
+    if (!n)
+        return NULL;
+    free(n->namespace_path);
+    free(n->address);
+    free(n->address6);
+    free(n);
+    return NULL;
+}
+
+struct task_network *task_network_new(const struct client_env *env, const struct uuid *alloc,
+                                      const struct alloc_network_status *status)
+{
+    struct task_network *n = calloc(1, sizeof(*n));
+    if (!n)
+        return NULL;
+    if (asprintf(&n->namespace_path, "%s/" HELPER_NAMESPACES "/%s", env->config.run_dir,
+                 UUID_Z(alloc)) < 0)
+        n->namespace_path = NULL;
+    n->address = strdup(nonull(status->address));
+    n->address6 = strdup(nonull(status->address_ipv6));
+    n->status = (struct alloc_network_status){
+        .interface_name = isempty(n->address) ? "" : "eth0",
+        .address = n->address,
+        .address_ipv6 = n->address6,
+    };
+    return n->namespace_path && n->address && n->address6 ? n : task_network_free(n);
+}
+
+/* ---- requests ---- */
+
+const char *network_mode_of(const struct task_group *g)
+{
+    const struct network_resource *w = g && g->networks.n ? g->networks.items[0] : NULL;
+    return w && !isempty(w->mode) ? w->mode : "host";
+}
+
+bool network_has_files(const struct task_group *g)
+{
+    const struct network_resource *w = g && g->networks.n ? g->networks.items[0] : NULL;
+    return w && (w->dns || !streq(network_mode_of(g), "host"));
+}
+
+/* Nomad's rule: on all of the host's, unless its configuration tells networks apart. */
+static const char *address_of(const struct client_config *cf, const struct port_mapping *m)
+{
+    return cf->host_networks.n ? m->host_ip : NULL;
+}
+
+struct helper_network *network_of(const struct client_config *cf, struct arena *a,
+                                  const struct allocation *alloc)
+{
+    const struct allocated_resources *r = alloc->resources;
+    struct helper_network *w = arena_new_of(a, struct helper_network);
+    if (!w)
+        return NULL;
+    w->alloc = alloc->id;
+    for (size_t i = 0; r && r->shared && i < r->shared->ports.n; i++) {
+        const struct port_mapping *m = r->shared->ports.items[i];
+        struct helper_port *p = arena_new_of(a, struct helper_port);
+        if (!p || objs_add(a, &w->ports, p) < 0)
+            return NULL;
+        *p = (struct helper_port){arena_strdup(a, address_of(cf, m)), m->value,
+                                  m->to > 0 ? m->to : m->value};
+    }
+    return w;
+}
+
+/* As Nomad: first the job's, which take the place of none of ours. */
+static const char *cni_args(struct arena *a, const struct allocation *alloc,
+                            const struct cni_config *cni)
+{
+    cleanup_buf struct buf b = {0};
+    const char *const own[][2] = {{"NOMAD_REGION", alloc->job->region},
+                                  {"NOMAD_NAMESPACE", alloc->ns},
+                                  {"NOMAD_JOB_ID", alloc->job->id},
+                                  {"NOMAD_GROUP_NAME", alloc->task_group},
+                                  {"NOMAD_ALLOC_ID", UUID_Z(&alloc->id)}};
+    buf_addz(&b, "IgnoreUnknown=true");
+    for (size_t i = 0; cni && i < cni->args.n; i++)
+        if (!has_prefix(cni->args.items[i].key, "NOMAD_"))
+            buf_printf(&b, ";%s=%s", cni->args.items[i].key, nonull(cni->args.items[i].value));
+    for (size_t i = 0; i < ARRAY_LEN(own); i++)
+        if (!strchr(nonull(own[i][1]), ';')) /* there is no way to quote it */
+            buf_printf(&b, ";%s=%s", own[i][0], nonull(own[i][1]));
+    return b.failed ? NULL : arena_strdup(a, b.p);
+}
+
+static struct helper_plugins *plugins_of(const struct client_config *cf, struct arena *a,
+                                         const struct allocation *alloc,
+                                         const struct network_resource *w)
+{
+    const struct helper_plugins p = {.name = arena_strdup(a, w->mode + strlen("cni/")),
+                                     .config_dir = arena_strdup(a, cf->cni_config_dir),
+                                     .path = arena_strdup(a, cf->cni_path),
+                                     .args = cni_args(a, alloc, w->cni)};
+    return p.name && p.args ? arena_memdup(a, &p, sizeof(p)) : NULL;
+}
+
+int network_request(const struct client_env *env, struct arena *a, const struct allocation *alloc,
+                    enum helper_verb verb, struct helper_request *ret)
+{
+    const struct task_group *g = alloc->job ? job_find_group(alloc->job, alloc->task_group) : NULL;
+    struct helper_network *w = network_of(&env->config, a, alloc);
+    *ret = (struct helper_request){.verb = verb};
+    if (streq(network_mode_of(g), "bridge"))
+        ret->bridge = arena_memdup(a, &env->config.bridge, sizeof(env->config.bridge));
+    if (verb == HELPER_ADD && has_prefix(network_mode_of(g), "cni/")) {
+        ret->plugins = plugins_of(&env->config, a, alloc, g->networks.items[0]);
+        w = ret->plugins ? w : NULL;
+    }
+    return w ? objs_add(a, &ret->networks, w) : -ENOMEM;
+}
+
+/* ---- asking ---- */
+
+void network_ask_free(struct network_ask *ask)
+{
+    if (ask)
+        arena_free(ask->a);
+    free(ask);
+}
+
+static void run_ask(struct env_work *w)
+{
+    struct network_ask *ask = container_of(w, struct network_ask, work);
+    ask->error = helper_ask(ask->run_dir, &ask->q, ask->a, &ask->answer, &ask->err);
+}
+
+static void on_answer(struct env_work *w, struct client_env *env)
+{
+    struct network_ask *ask = container_of(w, struct network_ask, work);
+    if (env)
+        ask->done(env, ask);
+    network_ask_free(ask);
+}
+
+struct network_ask *network_ask_new(const struct client_env *env, void *user,
+                                    void (*done)(struct client_env *env, struct network_ask *ask))
+{
+    struct network_ask *ask = calloc(1, sizeof(*ask));
+    if (!ask)
+        return NULL;
+    *ask = (struct network_ask){
+        .work = {.run = run_ask, .done = on_answer}, .a = arena_new(0), .user = user, .done = done};
+    ask->run_dir = ask->a ? arena_strdup(ask->a, env->config.run_dir) : NULL;
+    if (ask->run_dir)
+        return ask;
+    network_ask_free(ask);
+    return NULL;
+}
+
+void network_ask_send(struct client_env *env, struct network_ask *ask)
+{
+    env_work_queue(env, &ask->work);
+}

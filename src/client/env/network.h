@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Networks of allocations, as nomad-helper makes them. */
+#pragma once
+#include "client/env/env.h"
+#include "helper/message.h"
+
+/* What an allocation has that is not in the host's network. */
+struct task_network {
+    char *namespace_path;
+    char *address, *address6; /* "": its namespace has a loopback alone */
+    struct alloc_network_status status;
+};
+struct task_network *task_network_new(const struct client_env *env, const struct uuid *alloc,
+                                      const struct alloc_network_status *status);
+struct task_network *task_network_free(struct task_network *n); /* accepts NULL, returns NULL */
+
+/* Of the group's network; "host" if it says nothing. */
+const char *network_mode_of(const struct task_group *g);
+/* Do its tasks see files of their own, "hosts" and "resolv.conf" in <run_dir>/etc/<allocation>? */
+bool network_has_files(const struct task_group *g);
+int network_files_make(const struct client_env *env, const struct uuid *alloc,
+                       const struct task_group *g, const struct task_network *n, struct err *err);
+void network_files_remove(const struct client_env *env, const struct uuid *alloc);
+/* With a bridge, and the ports of `alloc` mapped to it. In `a`; -ENOMEM. */
+int network_request(const struct client_env *env, struct arena *a, const struct allocation *alloc,
+                    enum helper_verb verb, struct helper_request *ret);
+struct helper_network *network_of(const struct client_config *cf, struct arena *a,
+                                  const struct allocation *alloc);
+
+/* One question on its way, on the thread pool. */
+struct network_ask {
+    struct env_work work;
+    struct arena *a; /* has the request and the answer */
+    const char *run_dir;
+    struct helper_request q;
+    struct helper_answer *answer; /* NULL: error and err say why */
+    int error;
+    struct err err;
+    void *user;
+    /* On the loop, unless the client is gone; then everything is freed. */
+    void (*done)(struct client_env *env, struct network_ask *ask);
+};
+/* NULL when memory is short. Fill in q, then send it. */
+struct network_ask *network_ask_new(const struct client_env *env, void *user,
+                                    void (*done)(struct client_env *env, struct network_ask *ask));
+void network_ask_send(struct client_env *env, struct network_ask *ask);
+void network_ask_free(struct network_ask *ask); /* one that is not sent */

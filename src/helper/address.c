@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/address.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/hash.h"
+
+#define KEPT 3 /* the subnet, the bridge, the broadcast */
+
+bool bridge_name_is_valid(const char *name)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+    size_t n = strlen(nonull(name));
+    return n > 0 && n < 16 && *name != '-' && strspn(name, allowed) == n;
+}
+
+static int parse_cidr(int family, const char *text, void *ret_ip, unsigned *ret_bits,
+                      struct err *err)
+{
+    char ip[INET6_ADDRSTRLEN];
+    uint64_t bits = 0;
+    size_t n = strcspn(text, "/");
+    snprintf(ip, sizeof(ip), "%.*s", (int)MIN(n, sizeof(ip)), text);
+    if (n >= sizeof(ip) || text[n] != '/' || parse_u64(str_of(text + n + 1), &bits) < 0 ||
+        bits > 128 || inet_pton(family, ip, ret_ip) != 1)
+        return err_set(err, -EINVAL, "\"%s\" is no subnet such as %s", text,
+                       family == AF_INET ? "172.26.64.0/20" : "fd00:a110:c8::/64");
+    *ret_bits = (unsigned)bits;
+    return 0;
+}
+
+int subnet_parse(const char *subnet, const char *subnet6, struct subnet *ret, struct err *err)
+{
+    struct in_addr ip;
+    struct subnet s = {0};
+    int r = parse_cidr(AF_INET, nonull(subnet), &ip, &s.bits, err);
+    if (r == 0 && !isempty(subnet6))
+        r = parse_cidr(AF_INET6, subnet6, &s.base6, &s.bits6, err);
+    if (r < 0)
+        return r;
+    if (s.bits < 8 || s.bits > 29)
+        return err_set(err, -EINVAL, "\"%s\": a bridge needs a subnet of /8 to /29", subnet);
+    if (!isempty(subnet6) && (s.bits6 < 16 || 128 - s.bits6 < 32 - s.bits))
+        return err_set(err, -EINVAL, "\"%s\": a bridge needs a subnet of /16 to /%u", subnet6,
+                       128 - (32 - s.bits));
+    s.base = ntohl(ip.s_addr) & (UINT32_MAX << (32 - s.bits));
+    for (unsigned bit = s.bits6; s.bits6 && bit < 128; bit++)
+        s.base6.s6_addr[bit / 8] &= (uint8_t) ~(0x80U >> bit % 8);
+    *ret = s;
+    return 0;
+}
+
+static void nth(const struct subnet *s, uint32_t n, struct address *ret)
+{
+    struct in_addr ip = {htonl(s->base + n)};
+    struct in6_addr ip6 = s->base6;
+    *ret = (struct address){0};
+    inet_ntop(AF_INET, &ip, ret->ip, sizeof(ret->ip));
+    for (unsigned i = 0; i < 4; i++)
+        ip6.s6_addr[15 - i] |= (uint8_t)(n >> (8 * i));
+    if (s->bits6)
+        inet_ntop(AF_INET6, &ip6, ret->ip6, sizeof(ret->ip6));
+}
+
+void subnet_gateway(const struct subnet *s, struct address *ret)
+{
+    nth(s, 1, ret);
+}
+
+uint32_t subnet_size(const struct subnet *s)
+{
+    return (1U << (32 - s->bits)) - KEPT;
+}
+
+/* One just given up is not the next one handed out: others may still send to it. */
+void subnet_choose(const struct subnet *s, const struct uuid *alloc, uint32_t try,
+                   struct address *ret)
+{
+    uint32_t size = subnet_size(s);
+    uint64_t first = hash_bytes(alloc->b, sizeof(alloc->b), 0) % size;
+    nth(s, 2 + (uint32_t)((first + try) % size), ret);
+}
+
+void subnet_address(const struct subnet *s, const char *ip, struct address *ret)
+{
+    struct in_addr x;
+    *ret = (struct address){0};
+    if (inet_pton(AF_INET, nonull(ip), &x) != 1)
+        return;
+    uint32_t n = ntohl(x.s_addr) - s->base;
+    if (n < subnet_size(s) + KEPT)
+        nth(s, n, ret);
+    else
+        snprintf(ret->ip, sizeof(ret->ip), "%s", ip);
+}
+
+struct link_name link_name_of(const char *ip)
+{
+    struct in_addr x;
+    struct link_name n = {""};
+    if (inet_pton(AF_INET, nonull(ip), &x) == 1)
+        snprintf(n.z, sizeof(n.z), LINK_PREFIX "%08x", ntohl(x.s_addr));
+    return n;
+}
+
+bool link_name_address(const char *name, char ret[INET_ADDRSTRLEN])
+{
+    unsigned ip;
+    int n = 0;
+    if (sscanf(name, LINK_PREFIX "%8x%n", &ip, &n) != 1 || n != 11 || name[n])
+        return false;
+    return inet_ntop(AF_INET, &(struct in_addr){htonl(ip)}, ret, INET_ADDRSTRLEN);
+}

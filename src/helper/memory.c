@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Others may have put links into the allocation's directory, so whatever is mounted goes by
+ * descriptors to where none was followed. */
+#include "helper/memory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+
+#include "helper/place.h"
+
+#define FILES_A_MB 1024 /* each takes memory of its own */
+
+static bool is_mounted(int place)
+{
+    struct statx st;
+    return statx(place, "", AT_EMPTY_PATH, 0, &st) == 0 &&
+           st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
+static int set(int fs, const char *key, const char *format, int64_t value)
+{
+    char text[32];
+    snprintf(text, sizeof(text), format, (long long)value);
+    return fsconfig(fs, FSCONFIG_SET_STRING, key, text, 0) < 0 ? -errno : 0;
+}
+
+/* A file system that is nowhere yet. */
+static int make(const struct helper_directory *d)
+{
+    cleanup_fd int fs = fsopen("tmpfs", FSOPEN_CLOEXEC);
+    int r = fs < 0 ? -errno : set(fs, "size", "%lldm", d->mb);
+    if (r == 0)
+        r = set(fs, "nr_inodes", "%lld", d->mb * FILES_A_MB);
+    if (r == 0)
+        r = set(fs, "mode", "%llo", d->mode);
+    if (r == 0)
+        r = set(fs, "uid", "%lld", d->uid);
+    if (r == 0)
+        r = set(fs, "gid", "%lld", d->gid);
+    if (r == 0) /* Linux before 6.4 swaps it out as it needs */
+        (void)fsconfig(fs, FSCONFIG_SET_FLAG, "noswap", NULL, 0);
+    if (r == 0 && fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
+        r = -errno;
+    int made = r < 0 ? r
+                     : fsmount(fs, FSMOUNT_CLOEXEC,
+                               MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
+    return made < 0 && r == 0 ? -errno : made;
+}
+
+static int hide(const struct helper_directory *d)
+{
+    cleanup_fd int place = place_open(d->base, d->path, O_PATH);
+    if (place < 0 || is_mounted(place))
+        return MIN(place, 0);
+    cleanup_fd int fs = make(d);
+    if (fs < 0)
+        return fs;
+    return move_mount(fs, "", place, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0
+               ? -errno
+               : 0;
+}
+
+static int show(const struct helper_directory *d)
+{
+    char path[40];
+    cleanup_fd int place = place_open(d->base, d->path, O_PATH);
+    if (place < 0)
+        return place == -ENOENT ? 0 : place;
+    if (!is_mounted(place))
+        return 0;
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", place);
+    return umount2(path, MNT_DETACH) < 0 ? -errno : 0;
+}
+
+int memory_do(const struct helper_request *q, struct err *err)
+{
+    int first = 0;
+    OBJS_FOR (const struct helper_directory, d, q->directories) {
+        int r = q->verb == HELPER_HIDE ? hide(d) : show(d);
+        if (r < 0 && first == 0)
+            first = err_errno(err, r, "%s/%s in memory", d->base, d->path);
+    }
+    return first;
+}

@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: Apache-2.0
+# What agents use: messages, and asking.
+helper_lib = static_library(
+  'helper',
+  'address.c', 'ask.c', 'cni.c', 'cni_dir.c', 'message.c', 'rules.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [model],
+)
+helper = declare_dependency(link_with: helper_lib, include_directories: root_inc, dependencies: [model])
+# What only root can do.
+helper_root_lib = static_library(
+  'helper-root',
+  'doors.c', 'forwarding.c', 'links.c', 'memory.c', 'netns.c', 'network.c', 'nft.c', 'place.c', 'plugins.c', 'volume.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [helper, libnl, libnl_route, libnftables],
+)
+helper_root = declare_dependency(
+  link_with: helper_root_lib,
+  dependencies: [helper, libnl, libnl_route, libnftables],
+)
+executable(
+  'nomad-helper',
+  'main.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [helper_root],
+  install: true,
+  install_dir: get_option('libexecdir') / 'nomad',
+)

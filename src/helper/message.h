@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a client agent asks of nomad-helper, which does for it what takes the rights of root: one
+ * request and one answer a connection, each a message of a SOCK_SEQPACKET socket that only root may
+ * open. Both are objects of field tables, so either side may be newer than the other.
+ *
+ * The helper keeps nothing: what is there is what the kernel has. So each request may be repeated,
+ * also one whose helper or agent died over it. */
+#pragma once
+#include "base/err.h"
+#include "model/schema.h"
+
+#define HELPER_SOCKET "helper.sock" /* in the agent's run_dir */
+#define HELPER_NAMESPACES "netns"   /* there, too: a bound network namespace by allocation */
+#define HELPER_MESSAGE_MAX (160 * 1024)
+#define HELPER_NETWORKS_MAX 500 /* of one request; directories, too */
+
+enum helper_verb {
+    HELPER_PROBE,  /* can this host have bridge networks? Leaves nothing behind */
+    HELPER_ADD,    /* a network, or what of it is missing: one in `networks` */
+    HELPER_REMOVE, /* ... with all that belongs to it. None there is success */
+    HELPER_LIST,  /* which allocations have a network; mapped ports that lead nowhere are removed */
+    HELPER_KEEP,  /* what others have removed comes back: the bridge, and all of these networks */
+    HELPER_CLEAR, /* the machine as it was before, unless there is a network: `allocs` has them */
+    HELPER_HIDE,  /* the content of `directories` is in memory from now on; those that are stay */
+    HELPER_SHOW,  /* ... and gone */
+    HELPER_LIMIT, /* what `volume` may take; the answer has what it takes */
+    HELPER_VERB_MAX
+};
+
+struct helper_port {
+    const char *address; /* of the host; "": all of them */
+    int64_t host, inside;
+};
+struct helper_network {
+    struct uuid alloc;
+    int64_t process;                /* HELPER_ADD: whose namespace it is; 0: one is made */
+    const char *address, *address6; /* HELPER_KEEP: as they were answered */
+    struct objs ports;              /* helper_port */
+};
+struct helper_bridge {
+    const char *name, *subnet, *subnet6; /* "172.26.64.0/20"; subnet6 "": IPv4 alone */
+};
+struct helper_plugins {            /* HELPER_ADD: a network that CNI plugins make; no bridge then */
+    const char *name, *config_dir; /* ... which one of the owner's files there has */
+    const char *path;              /* directories of programs, with ":" in between */
+    const char *args;              /* "KEY=value;KEY=value" */
+    bool again; /* the allocation was here before: plugins keep addresses over a reboot */
+};
+struct helper_directory {
+    const char *base; /* absolute: the allocation's */
+    const char *path; /* below that; no link is followed */
+    int64_t mb, uid, gid, mode;
+};
+/* A directory that is a project of ext4's or XFS's, or a subvolume of btrfs's. */
+struct helper_volume {
+    const char *base; /* absolute */
+    const char *path; /* below that; no link is followed */
+    int64_t project;  /* which it is; 0: btrfs */
+    int64_t bytes;    /* 0: no limit; -1: it stays as it is */
+    bool fresh;       /* -EEXIST if others than this directory are of that project */
+};
+struct helper_request {
+    int32_t verb;                 /* enum helper_verb */
+    struct helper_bridge *bridge; /* NULL: the namespace has its loopback alone */
+    struct objs networks;         /* helper_network */
+    struct helper_plugins *plugins;
+    struct objs directories; /* helper_directory */
+    struct helper_volume *volume;
+};
+
+struct helper_answer {
+    bool answered; /* always: a message of no bytes would pass for the end */
+    int64_t error; /* 0 or a negative errno */
+    const char *text;
+    const char *interface, *address, *address6; /* of the network that was added */
+    struct uuids allocs;
+    uint64_t state;        /* another one than before: something may be missing of each network */
+    struct strs obstacles; /* what stands in the way of traffic */
+    int64_t used;          /* bytes of the volume */
+};
+
+extern const struct schema helper_request_schema, helper_answer_schema;
+
+/* -EBADMSG, -EINVAL: nothing that the helper may act on. */
+int helper_request_read(struct arena *a, struct str bytes, struct helper_request **ret,
+                        struct err *err);
+
+/* Waits for the answer, so never on the loop; that is in `a`. The error is the answer's, or
+ * -ENOTCONN: no helper can be reached. */
+int helper_ask(const char *run_dir, const struct helper_request *q, struct arena *a,
+               struct helper_answer **ret, struct err *err);

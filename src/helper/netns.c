@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/netns.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <netlink/netlink.h>
+#include <sched.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#define SELF "/proc/self/ns/net"
+
+static int home = -1; /* the host's */
+
+static int remember_home(void)
+{
+    if (home < 0)
+        home = open(SELF, O_RDONLY | O_CLOEXEC);
+    return home < 0 ? -errno : 0;
+}
+
+/* A helper elsewhere would change what is not its own: better none, systemd starts another. */
+static void go_home(void)
+{
+    if (setns(home, CLONE_NEWNET) < 0)
+        abort();
+}
+
+static void path_of(const char *dir, const struct uuid *alloc, char ret[PATH_MAX])
+{
+    snprintf(ret, PATH_MAX, "%s/%s", dir, UUID_Z(alloc));
+}
+
+/* A file that nothing is bound to was left by a helper that died. */
+int netns_find(const char *dir, const struct uuid *alloc, int *ret_fd)
+{
+    char path[PATH_MAX];
+    struct statfs st;
+    path_of(dir, alloc, path);
+    cleanup_fd int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || fstatfs(fd, &st) < 0)
+        return -errno;
+    if (st.f_type != NSFS_MAGIC)
+        return -ENOENT;
+    *ret_fd = take_fd(&fd);
+    return 0;
+}
+
+static int make_place(const char *dir, const char *path)
+{
+    if (mkdir(dir, 0755) < 0 && errno != EEXIST)
+        return -errno;
+    cleanup_fd int place = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0444);
+    return place < 0 ? -errno : 0;
+}
+
+static int make(const char *path)
+{
+    int r = remember_home();
+    if (r < 0 || unshare(CLONE_NEWNET) < 0)
+        return r < 0 ? r : -errno;
+    r = mount(SELF, path, NULL, MS_BIND, NULL) < 0 ? -errno : 0;
+    go_home();
+    return r;
+}
+
+/* The one that is bound may be of an earlier process. */
+static bool is_of(const char *path, const char *bound)
+{
+    struct stat a, b;
+    return stat(path, &a) == 0 && stat(bound, &b) == 0 && a.st_ino == b.st_ino;
+}
+
+static int take_over(const char *path, int process)
+{
+    char of[40];
+    snprintf(of, sizeof(of), "/proc/%d/ns/net", process);
+    if (is_of(of, path))
+        return 0;
+    if (is_of(of, SELF))
+        return -EINVAL; /* that is the host's */
+    while (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
+        ;
+    return mount(of, path, NULL, MS_BIND, NULL) < 0 ? -errno : 0;
+}
+
+int netns_open(const char *dir, const struct uuid *alloc, int process, int *ret_fd, struct err *err)
+{
+    char path[PATH_MAX];
+    path_of(dir, alloc, path);
+    int r = process ? -ENOENT : netns_find(dir, alloc, ret_fd);
+    if (r == 0)
+        return 0;
+    r = make_place(dir, path);
+    if (r == 0)
+        r = process ? take_over(path, process) : make(path);
+    if (r == 0)
+        r = netns_find(dir, alloc, ret_fd);
+    return r < 0 ? err_errno(err, r, "network namespace %s", path) : 0;
+}
+
+int netns_remove(const char *dir, const struct uuid *alloc, struct err *err)
+{
+    char path[PATH_MAX];
+    path_of(dir, alloc, path);
+    while (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
+        ;
+    if (unlink(path) < 0 && errno != ENOENT)
+        return err_errno(err, -errno, "%s", path);
+    return 0;
+}
+
+int netns_each(const char *dir, void (*cb)(void *ctx, const struct uuid *alloc), void *ctx)
+{
+    struct uuid alloc;
+    DIR *d = opendir(dir);
+    if (!d)
+        return errno == ENOENT ? 0 : -errno;
+    for (struct dirent *e; (e = readdir(d));)
+        if (uuid_parse(str_of(e->d_name), &alloc) == 0 && !uuid_is_zero(&alloc))
+            cb(ctx, &alloc);
+    closedir(d);
+    return 0;
+}
+
+int netns_socket(int ns, struct nl_sock **ret, struct err *err)
+{
+    struct nl_sock *s = nl_socket_alloc();
+    int r = s ? remember_home() : -ENOMEM;
+    if (r == 0 && setns(ns, CLONE_NEWNET) < 0)
+        r = -errno;
+    if (r == 0) {
+        r = nl_connect(s, NETLINK_ROUTE) < 0 ? -EIO : 0;
+        go_home();
+    }
+    if (r < 0) {
+        nl_socket_free(s);
+        return err_errno(err, r, "entering a network namespace");
+    }
+    *ret = s;
+    return 0;
+}
+
+int netns_try(int (*cb)(void *ctx, struct err *err), void *ctx, struct err *err)
+{
+    int r = remember_home();
+    if (r < 0 || unshare(CLONE_NEWNET) < 0)
+        return err_errno(err, r < 0 ? r : -errno, "making a network namespace");
+    r = cb(ctx, err);
+    go_home();
+    return r;
+}

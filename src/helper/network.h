@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What the helper does for networks: checked requests in, the kernel's state out. */
+#pragma once
+#include "helper/message.h"
+
+struct networks;
+
+/* run_dir: the agent's, which has the namespaces. Borrowed. */
+int networks_new(const char *run_dir, struct networks **ret, struct err *err);
+struct networks *networks_free(struct networks *n); /* accepts NULL, returns NULL */
+/* The answer's error and text are the caller's to fill. */
+int networks_do(struct networks *n, const struct helper_request *q, struct arena *a,
+                struct helper_answer *ret, struct err *err);

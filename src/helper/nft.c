@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/nft.h"
+
+#include <errno.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <nftables/libnftables.h>
+
+#include "base/clock.h"
+#include "base/str.h"
+
+struct nft {
+    struct nft_ctx *ctx;
+    struct nl_sock *sock;
+    uint32_t generation; /* each transaction of anybody's adds one */
+    uint64_t state;
+};
+
+/* ---- generations ---- */
+
+static int on_generation(struct nl_msg *m, void *user)
+{
+    const struct nlattr *id = nlmsg_find_attr(nlmsg_hdr(m), sizeof(struct nfgenmsg), NFTA_GEN_ID);
+    if (id)
+        *(uint32_t *)user = ntohl(nla_get_u32(id));
+    return NL_STOP;
+}
+
+static uint32_t generation(struct nft *n)
+{
+    uint32_t id = 0;
+    struct nfgenmsg g = {.nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0};
+    struct nl_msg *m =
+        nlmsg_alloc_simple(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN, NLM_F_REQUEST);
+    if (!m)
+        return 0;
+    nl_socket_modify_cb(n->sock, NL_CB_VALID, NL_CB_CUSTOM, on_generation, &id);
+    if (nlmsg_append(m, &g, sizeof(g), NLMSG_ALIGNTO) == 0 && nl_send_auto(n->sock, m) >= 0)
+        nl_recvmsgs_default(n->sock);
+    nlmsg_free(m);
+    return id;
+}
+
+/* own: how many transactions we have made since, at most. One that changes nothing is none. */
+static void compare(struct nft *n, uint32_t own)
+{
+    uint32_t now = generation(n);
+    n->state += now - n->generation > own || now == 0;
+    n->generation = now;
+}
+
+uint64_t nft_state(struct nft *n)
+{
+    compare(n, 0);
+    return n->state;
+}
+
+void nft_forget(struct nft *n)
+{
+    n->state++;
+}
+
+/* ---- commands ---- */
+
+/* "Error: Could not process rule: File exists", and where. */
+static int code_of(const char *text)
+{
+    static const int codes[] = {EEXIST, EBUSY, ENOENT, EPERM, EOPNOTSUPP};
+    for (size_t i = 0; i < ARRAY_LEN(codes); i++)
+        if (strstr(text, strerror(codes[i])))
+            return codes[i] == EBUSY ? -EEXIST : -codes[i];
+    return -EIO;
+}
+
+int nft_run(struct nft *n, const char *commands, struct err *err)
+{
+    compare(n, 0);
+    int r = nft_run_cmd_from_buffer(n->ctx, commands);
+    const char *text = nonull(nft_ctx_get_error_buffer(n->ctx));
+    compare(n, 1);
+    if (r == 0)
+        return 0;
+    text += has_prefix(text, "Error: ") ? strlen("Error: ") : 0;
+    return err_set(err, code_of(text), "nftables: %.*s", (int)strcspn(text, "\n"), text);
+}
+
+const char *nft_output(const struct nft *n)
+{
+    return nonull(nft_ctx_get_output_buffer(n->ctx));
+}
+
+struct nft *nft_free(struct nft *n)
+{
+    if (n && n->ctx)
+        nft_ctx_free(n->ctx);
+    if (n)
+        nl_socket_free(n->sock);
+    free(n);
+    return NULL;
+}
+
+int nft_new(struct nft **ret, struct err *err)
+{
+    struct nft *n = calloc(1, sizeof(*n));
+    if (!n)
+        return -ENOMEM;
+    /* Whoever remembers a state of another process must not find it here. */
+    n->state = (uint64_t)now_mono();
+    n->ctx = nft_ctx_new(NFT_CTX_DEFAULT);
+    n->sock = nl_socket_alloc();
+    if (!n->ctx || !n->sock || nl_connect(n->sock, NETLINK_NETFILTER) < 0 ||
+        nft_ctx_buffer_output(n->ctx) || nft_ctx_buffer_error(n->ctx)) {
+        nft_free(n);
+        return err_set(err, -EOPNOTSUPP, "this kernel has no nf_tables");
+    }
+    nl_socket_disable_auto_ack(n->sock);
+    nft_ctx_output_set_flags(n->ctx, NFT_CTX_OUTPUT_NUMERIC_ALL);
+    n->generation = generation(n);
+    *ret = n;
+    return 0;
+}

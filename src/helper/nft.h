@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The kernel's packet filter, by libnftables. */
+#pragma once
+#include "base/err.h"
+
+struct nft;
+
+/* For the network namespace that the thread is in. */
+int nft_new(struct nft **ret, struct err *err);
+struct nft *nft_free(struct nft *n); /* accepts NULL, returns NULL */
+/* Commands of nft(8), as one transaction. -EEXIST, -ENOENT, else -EIO. */
+int nft_run(struct nft *n, const char *commands, struct err *err);
+/* What the last commands printed. */
+const char *nft_output(const struct nft *n);
+/* A number that differs once anybody else has changed anything, whatever we did since. */
+uint64_t nft_state(struct nft *n);
+void nft_forget(struct nft *n); /* as if somebody had */

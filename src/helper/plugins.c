@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/plugins.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "helper/cni_dir.h"
+#include "helper/links.h"
+
+#define PATIENCE (25 * NSEC_SEC) /* for a request: the agent's is 30 seconds */
+
+struct job {
+    char ns[PATH_MAX], file[PATH_MAX + 8];
+    struct uuid alloc;
+    nsec_t until;
+    json_t *record;
+};
+
+static void job_begin(struct job *j, const char *dir, const struct uuid *alloc)
+{
+    *j = (struct job){.alloc = *alloc, .until = now_mono() + PATIENCE};
+    snprintf(j->ns, sizeof(j->ns), "%s/%s", dir, UUID_Z(alloc));
+    snprintf(j->file, sizeof(j->file), "%s.cni", j->ns);
+    j->record = json_load_file(j->file, 0, NULL);
+}
+
+/* Whole or not at all. */
+static int save(const struct job *j, struct err *err)
+{
+    char new[PATH_MAX + 16];
+    snprintf(new, sizeof(new), "%s.new", j->file);
+    cleanup_fd int fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0 || json_dumpfd(j->record, fd, JSON_COMPACT) < 0 || rename(new, j->file) < 0)
+        return err_errno(err, errno ? -errno : -EIO, "%s", j->file);
+    return 0;
+}
+
+/* ---- one plugin ---- */
+
+static int find_program(const struct job *j, const char *type, char ret[PATH_MAX], struct err *err)
+{
+    const char *path = cni_record_text(j->record, "Path");
+    for (const char *p = path; *p; p += strspn(p, ":")) {
+        size_t n = strcspn(p, ":");
+        snprintf(ret, PATH_MAX, "%.*s/%s", (int)n, p, type);
+        if (access(ret, X_OK) == 0)
+            return 0;
+        p += n;
+    }
+    return err_set(err, -ENOENT, "no such program in %s", path);
+}
+
+static int wait_for(pid_t pid, nsec_t until, int *ret_status, struct err *err)
+{
+    cleanup_fd int fd = pidfd_open(pid, 0);
+    struct pollfd end = {.fd = fd, .events = POLLIN};
+    int ms = (int)(MAX(until - now_mono(), 0) / NSEC_MSEC);
+    bool ended = poll(&end, 1, ms) > 0;
+    if (!ended)
+        (void)kill(-pid, SIGKILL);
+    while (waitpid(pid, ret_status, 0) < 0 && errno == EINTR)
+        ;
+    return ended ? 0 : err_set(err, -ETIMEDOUT, "did not end in time");
+}
+
+static int spawn(const struct job *j, const char *program, const char *command, const int fds[2],
+                 pid_t *ret)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    if (!a)
+        return -ENOMEM;
+    char *argv[] = {(char *)program, NULL};
+    char *env[] = {arena_printf(a, "CNI_COMMAND=%s", command),
+                   arena_printf(a, "CNI_CONTAINERID=%s", UUID_Z(&j->alloc)),
+                   arena_printf(a, "CNI_NETNS=%s", j->ns),
+                   arena_printf(a, "CNI_IFNAME=%s", INSIDE_NAME),
+                   arena_printf(a, "CNI_ARGS=%s", cni_record_text(j->record, "Args")),
+                   arena_printf(a, "CNI_PATH=%s", cni_record_text(j->record, "Path")),
+                   arena_printf(a, "PATH=%s", nonull(getenv("PATH"))),
+                   NULL};
+    posix_spawn_file_actions_init(&files);
+    posix_spawnattr_init(&attributes);
+    posix_spawn_file_actions_adddup2(&files, fds[0], STDIN_FILENO);
+    posix_spawn_file_actions_adddup2(&files, fds[1], STDOUT_FILENO);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+    int r = -posix_spawn(ret, program, &files, &attributes, argv, env);
+    posix_spawnattr_destroy(&attributes);
+    posix_spawn_file_actions_destroy(&files);
+    return r;
+}
+
+/* Files instead of pipes: nobody waits for anybody. */
+static int run_program(const struct job *j, const char *program, const char *command,
+                       const struct buf *input, struct buf *output, struct err *err)
+{
+    pid_t pid;
+    int status = 0;
+    cleanup_fd int in = memfd_create("cni-input", MFD_CLOEXEC);
+    cleanup_fd int out = memfd_create("cni-output", MFD_CLOEXEC);
+    if (in < 0 || out < 0 || pwrite(in, input->p, input->n, 0) != (ssize_t)input->n)
+        return err_errno(err, -errno, "its input");
+    int r = spawn(j, program, command, (int[]){in, out}, &pid);
+    if (r < 0)
+        return err_errno(err, r, "%s", program);
+    r = wait_for(pid, j->until, &status, err);
+    if (r == 0)
+        r = cni_read(out, output);
+    if (r == 0 && status) {
+        cni_failure(buf_str(output), status, err);
+        r = -EIO;
+    }
+    return r;
+}
+
+static int run_plugin(const struct job *j, size_t i, const char *command, struct err *err)
+{
+    char program[PATH_MAX];
+    struct err why = {0};
+    const char *type = cni_record_type(j->record, i);
+    cleanup_buf struct buf input = {0}, output = {0};
+    int r = cni_input(j->record, i, &input);
+    if (r == 0)
+        r = find_program(j, type, program, &why);
+    if (r == 0)
+        r = run_program(j, program, command, &input, &output, &why);
+    if (r == 0 && streq(command, "ADD"))
+        r = cni_take_result(j->record, buf_str(&output), &why);
+    if (r == 0)
+        return 0;
+    if (!*why.text)
+        err_errno(&why, r, "its input or answer");
+    return err_set(err, r, "CNI plugin \"%s\": %s", type, why.text);
+}
+
+/* ---- all of them ---- */
+
+/* Each gets its turn; the first error is told. */
+static int undo(struct job *j, struct err *err)
+{
+    int r = 0;
+    for (size_t i = cni_record_plugins(j->record); i-- > 0;) {
+        struct err why;
+        int one = run_plugin(j, i, "DEL", &why);
+        if (one < 0 && r == 0)
+            r = err_set(err, one, "%s", why.text);
+    }
+    json_object_set_new(j->record, "Namespace", json_integer(0));
+    if (r < 0)
+        (void)save(j, NULL);
+    else if (unlink(j->file) < 0 && errno != ENOENT)
+        r = err_errno(err, -errno, "%s", j->file);
+    return r;
+}
+
+static int run_all(struct job *j, json_t *list, const struct helper_request *q, ino_t ns,
+                   struct err *err)
+{
+    json_decref(j->record);
+    j->record = cni_record_new(list, q);
+    int r = j->record ? save(j, err) : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < cni_record_plugins(j->record); i++)
+        r = run_plugin(j, i, "ADD", err);
+    if (r == 0)
+        r = json_object_set_new(j->record, "Namespace", json_integer((json_int_t)ns)) < 0
+                ? -ENOMEM
+                : save(j, err);
+    return r;
+}
+
+/* A configuration that cannot add often cannot remove either: that is no reason to try for ever. */
+static int give_up(struct job *j)
+{
+    struct err err = {0};
+    int r = undo(j, &err);
+    if (r < 0)
+        log_warn("helper", "network of allocation %s: %s", UUID_Z(&j->alloc), err.text);
+    if (r < 0 && r != -ETIMEDOUT)
+        (void)unlink(j->file);
+    return r;
+}
+
+static int connect_to(struct job *j, const struct helper_request *q, ino_t ns, struct err *err)
+{
+    cleanup_json json_t *list = NULL;
+    int r = cni_dir_find(q->plugins->config_dir, q->plugins->name, &list, err);
+    if (r == 0 && !j->record && q->plugins->again)
+        j->record = cni_record_new(list, q);
+    if (r == 0 && j->record)
+        (void)give_up(j);
+    if (r == 0)
+        r = run_all(j, list, q, ns, err);
+    if (r < 0 && j->record)
+        (void)give_up(j);
+    return r;
+}
+
+int plugins_add(const char *dir, const struct helper_request *q, int ns, struct arena *a,
+                struct helper_answer *ret, struct err *err)
+{
+    struct stat st;
+    struct job j;
+    if (fstat(ns, &st) < 0)
+        return -errno;
+    job_begin(&j, dir, &((const struct helper_network *)q->networks.items[0])->alloc);
+    int r = 0;
+    if (json_integer_value(json_object_get(j.record, "Namespace")) != (json_int_t)st.st_ino)
+        r = connect_to(&j, q, st.st_ino, err);
+    if (r == 0)
+        r = cni_addresses(j.record, a, ret, err);
+    json_decref(j.record);
+    ret->interface = INSIDE_NAME;
+    return r < 0 ? err_wrap(err, r, "network cni/%s", q->plugins->name) : 0;
+}
+
+int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err)
+{
+    struct job j;
+    job_begin(&j, dir, alloc);
+    int r = j.record ? undo(&j, err) : 0;
+    json_decref(j.record);
+    return r;
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "helper/rules.h"
+
+#include <stdio.h>
+
+static const char *const protocols[] = {"tcp", "udp"};
+const char *const rules_maps[] = {"ports4", "ports6", "address_ports4", "address_ports6", NULL};
+
+struct rules_table rules_table_of(const char *bridge)
+{
+    struct rules_table t;
+    bool usual = streq(bridge, "nomad");
+    snprintf(t.z, sizeof(t.z), "nomad%s%s", usual ? "" : "-", usual ? "" : bridge);
+    return t;
+}
+
+/* ---- the table ---- */
+
+static void add_maps(struct buf *out)
+{
+    static const char inside[] = "inet_proto . inet_service";
+    for (unsigned v = 4; v <= 6; v += 2) {
+        buf_printf(out, "map ports%u { type %s : ipv%u_addr . inet_service; }\n", v, inside, v);
+        buf_printf(out,
+                   "map address_ports%u { type ipv%u_addr . %s : ipv%u_addr . inet_service; }\n", v,
+                   v, inside, v);
+    }
+}
+
+/* Who asks ::1 is refused at once and tries 127.0.0.1 next: the kernel has no way to lead packets
+ * from there to another interface. */
+static void add_mapping(struct buf *out)
+{
+    static const char port[] = "meta l4proto . th dport";
+    buf_printf(out, "chain mapped {\n"
+                    "ip6 daddr ::1 return\n");
+    buf_printf(out, "dnat ip to ip daddr . %s map @address_ports4\n", port);
+    buf_printf(out, "dnat ip to %s map @ports4\n", port);
+    buf_printf(out, "dnat ip6 to ip6 daddr . %s map @address_ports6\n", port);
+    buf_printf(out, "dnat ip6 to %s map @ports6\n}\n", port);
+    buf_printf(out, "chain prerouting { type nat hook prerouting priority dstnat;\n"
+                    "fib daddr type local jump mapped\n}\n");
+    buf_printf(out, "chain output { type nat hook output priority -100;\n"
+                    "fib daddr type local jump mapped\n}\n");
+}
+
+/* What reaches an allocation through a mapped port from where its answer would not come back the
+ * same way (the machine's loopback, an allocation) has the bridge's address instead. */
+static void add_sources(const struct helper_bridge *b, const struct subnet *s, struct buf *out)
+{
+    buf_printf(out, "chain postrouting { type nat hook postrouting priority srcnat;\n");
+    buf_printf(out, "oifname \"%s\" ct status dnat ip saddr { 127.0.0.0/8, %s } masquerade\n",
+               b->name, b->subnet);
+    buf_printf(out, "oifname != \"%s\" ip saddr %s masquerade\n", b->name, b->subnet);
+    if (s->bits6) {
+        buf_printf(out, "oifname \"%s\" ct status dnat ip6 saddr %s masquerade\n", b->name,
+                   b->subnet6);
+        buf_printf(out, "oifname != \"%s\" ip6 saddr %s masquerade\n", b->name, b->subnet6);
+    }
+    buf_printf(out, "}\n");
+}
+
+/* The bridge may send packets of 127.0.0.0/8, so that mapped ports answer there. An allocation
+ * must not use that to reach what listens on the machine's loopback alone (CVE-2020-8558). */
+static void add_guard(const char *bridge, struct buf *out)
+{
+    buf_printf(out, "chain guard { type filter hook prerouting priority raw;\n");
+    buf_printf(out, "iifname \"%s\" ip daddr 127.0.0.0/8 drop\n", bridge);
+    buf_printf(out, "iifname \"%s\" ip saddr 127.0.0.0/8 drop\n}\n", bridge);
+}
+
+/* Bridges and tunnels belong to somebody who wants his packets forwarded, such as dockerd, which
+ * relies on finding this allowed. An interface of hardware has no kind and matches neither line. */
+static void add_closure(const char *bridge, struct buf *out)
+{
+    static const char *const ways[] = {"i", "o"};
+    buf_printf(out, "chain forward { type filter hook forward priority filter;\n");
+    for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
+        buf_printf(out, "%sifname \"%s\" accept\n", ways[i], bridge);
+        buf_printf(out, "meta %sifkind { \"bridge\", \"tun\", \"wireguard\", \"vxlan\" } accept\n",
+                   ways[i]);
+    }
+    buf_printf(out, "drop\n}\n");
+}
+
+void rules_print(const struct helper_bridge *b, const struct subnet *s, bool closed,
+                 struct buf *out)
+{
+    struct rules_table t = rules_table_of(b->name);
+    buf_printf(out, "add table inet %s\nflush table inet %s\ntable inet %s {\n", t.z, t.z, t.z);
+    add_maps(out);
+    add_mapping(out);
+    add_sources(b, s, out);
+    add_guard(b->name, out);
+    if (closed)
+        add_closure(b->name, out);
+    buf_printf(out, "}\n");
+}
+
+/* ---- mapped ports ---- */
+
+void rules_port(const char *verb, const char *table, unsigned version, const struct helper_port *p,
+                const char *ip, struct buf *out)
+{
+    bool one = !isempty(p->address);
+    if (one && version != (strchr(p->address, ':') ? 6 : 4))
+        return;
+    buf_printf(out, "%s element inet %s %sports%u { ", verb, table, one ? "address_" : "", version);
+    for (size_t i = 0; i < ARRAY_LEN(protocols); i++) {
+        buf_printf(out, "%s%s%s%s . %lld", i ? ", " : "", one ? p->address : "", one ? " . " : "",
+                   protocols[i], (long long)p->host);
+        if (ip)
+            buf_printf(out, " : %s . %lld", ip, (long long)p->inside);
+    }
+    buf_printf(out, " }\n");
+}
+
+void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,
+                     struct buf *out)
+{
+    OBJS_FOR (const struct helper_port, p, n->ports) {
+        rules_port("add", table, 4, p, at->ip, out);
+        if (*at->ip6)
+            rules_port("add", table, 6, p, at->ip6, out);
+    }
+}
+
+/* "elements = { tcp . 80 : 172.26.64.2 . 8080,\n udp . 80 : ... }" */
+bool rules_next_element(const char **at, struct rules_element *ret)
+{
+    static const char begin[] = "elements = {", colon[] = " : ", dot[] = " . ";
+    const char *p = *at, *first = *p == ',' ? p : strstr(p, begin);
+    if (!first)
+        return false;
+    p = first == p ? p : first + strlen(begin);
+    p += strspn(p, ", \t\n");
+    const char *to = strstr(p, colon), *end = to ? strstr(to + strlen(colon), dot) : NULL;
+    if (!end)
+        return false;
+    to += strlen(colon);
+    *ret = (struct rules_element){str_n(p, (size_t)(to - p) - strlen(colon)),
+                                  str_n(to, (size_t)(end - to))};
+    *at = end + strcspn(end, ",}");
+    return true;
+}

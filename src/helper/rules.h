@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Our table as commands of nft(8), one a bridge. Mapped ports are elements of its maps, so one more
+ * allocation costs no rule. Pure. */
+#pragma once
+#include "base/buf.h"
+#include "helper/address.h"
+#include "helper/message.h"
+
+struct rules_table {
+    char z[32];
+};
+struct rules_table rules_table_of(const char *bridge);
+
+/* The whole table in one transaction. What its maps hold stays. closed: forwarding was off before
+ * us, so nothing is forwarded between the machine's own interfaces. */
+void rules_print(const struct helper_bridge *b, const struct subnet *s, bool closed,
+                 struct buf *out);
+
+extern const char *const rules_maps[]; /* up to NULL */
+/* "add element ..." for the ports of an allocation with that address. */
+void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,
+                     struct buf *out);
+/* The elements of one port for IP version 4 or 6. verb: "add", or "delete" and "get", where ip is
+ * NULL. Nothing if it is not for that version. */
+void rules_port(const char *verb, const char *table, unsigned version, const struct helper_port *p,
+                const char *ip, struct buf *out);
+
+/* In nft's list of a map: where each element leads. */
+struct rules_element {
+    struct str key, address;
+};
+/* The next one behind *at, which moves on; false at the end. */
+bool rules_next_element(const char **at, struct rules_element *ret);

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Any bytes as the owner's file of a CNI network, as a plugin's answer, and as its failure. */
+#include "helper/cni.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void use(json_t *list, struct str bytes)
+{
+    struct helper_network w = {.alloc = {{1}}};
+    struct helper_plugins p = {.name = cni_list_name(list), .config_dir = "/", .path = "/"};
+    struct helper_request q = {.verb = HELPER_ADD, .plugins = &p};
+    struct helper_answer x = {0};
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a || objs_add(a, &q.networks, &w) < 0)
+        return;
+    cleanup_json json_t *record = cni_record_new(list, &q);
+    if (cni_take_result(record, bytes, NULL) == 0)
+        (void)cni_addresses(record, a, &x, NULL);
+    for (size_t i = 0; i < cni_record_plugins(record); i++) {
+        cleanup_buf struct buf input = {0};
+        if (strchr(cni_record_type(record, i), '/') || cni_input(record, i, &input) < 0)
+            abort();
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const char any[] = "{\"name\":\"a\",\"type\":\"b\"}";
+    struct str bytes = str_n((const char *)data, size);
+    struct err err;
+    cleanup_json json_t *list = NULL, *usual = NULL;
+    if (cni_list_read(bytes, &list, &err) == 0)
+        use(list, bytes);
+    if (cni_list_read(str_of(any), &usual, &err) == 0)
+        use(usual, bytes);
+    cni_failure(bytes, 256, &err);
+    return 0;
+}

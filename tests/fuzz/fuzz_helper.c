@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Any bytes as a request to nomad-helper: what it would act on is made of words that nft takes as
+ * one each. The same bytes as nft's list of a map. */
+#include "helper/rules.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* A text that ended its command would begin another. */
+static void check_rules(const struct helper_request *q)
+{
+    cleanup_buf struct buf b = {0};
+    struct subnet s;
+    struct address at;
+    size_t lines = 0;
+    if (q->bridge && subnet_parse(q->bridge->subnet, q->bridge->subnet6, &s, NULL) < 0)
+        abort();
+    for (size_t i = 0; q->bridge && i < q->networks.n; i++) {
+        const struct helper_network *w = q->networks.items[i];
+        subnet_choose(&s, &w->alloc, 0, &at);
+        rules_add_ports(rules_table_of(q->bridge->name).z, w, &at, &b);
+        lines += 2 * w->ports.n;
+    }
+    for (const char *p = b.p; p && (p = strchr(p, '\n')); p++)
+        if (lines-- == 0)
+            abort();
+    if (b.p && strpbrk(b.p, ";\"#$\\"))
+        abort();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct helper_request *q;
+    struct rules_element e;
+    cleanup_arena struct arena *a = arena_new(0);
+    if (helper_request_read(a, str_n((const char *)data, size), &q, NULL) == 0)
+        check_rules(q);
+    const char *text = arena_strndup(a, (const char *)data, size), *at = text;
+    while (rules_next_element(&at, &e))
+        if (e.key.p < text || e.address.p + e.address.n > text + size)
+            abort();
+    return 0;
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+/* helper/message.h: networks of allocations in memory. Asked from the thread pool, so what an agent
+ * asked for happens whether or not it lives to hear of it. */
+#include <errno.h>
+
+#include "client/env/network.h"
+#include "tests/sim/host/box.h"
+
+static size_t find(const struct box *b, const struct uuid *alloc)
+{
+    size_t i = 0;
+    while (i < b->networks.n && !uuid_eq(&b->networks.items[i], alloc))
+        i++;
+    return i;
+}
+
+bool box_has_network(const struct box *b, const struct uuid *alloc)
+{
+    return find(b, alloc) < b->networks.n;
+}
+
+static void add(struct box *b, const struct uuid *alloc, struct helper_answer *x)
+{
+    if (!box_has_network(b, alloc) && vec_push(&b->networks, *alloc) < 0)
+        abort();
+    x->interface = "eth0";
+    x->address = "172.26.64.2";
+}
+
+static void remove_one(struct box *b, const struct uuid *alloc)
+{
+    size_t i = find(b, alloc);
+    if (i < b->networks.n)
+        vec_swap_del(&b->networks, i);
+}
+
+int network_files_make(const struct client_env *env unused_arg, const struct uuid *alloc unused_arg,
+                       const struct task_group *g unused_arg,
+                       const struct task_network *n unused_arg, struct err *err)
+{
+    return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for files") : 0;
+}
+
+void network_files_remove(const struct client_env *env unused_arg,
+                          const struct uuid *alloc unused_arg)
+{
+}
+
+int helper_ask(const char *run_dir unused_arg, const struct helper_request *q, struct arena *a,
+               struct helper_answer **ret, struct err *err)
+{
+    struct box *b = box_here();
+    struct helper_answer *x = model_new(&helper_answer_schema, a);
+    const struct helper_network *w = q->networks.n ? q->networks.items[0] : NULL;
+    if (box_refuses(b))
+        return err_set(err, -EIO, "the helper fails");
+    if (q->verb == HELPER_ADD)
+        add(b, &w->alloc, x);
+    else if (q->verb == HELPER_REMOVE)
+        remove_one(b, &w->alloc);
+    for (size_t i = 0; q->verb == HELPER_LIST && i < b->networks.n; i++)
+        uuids_add(a, &x->allocs, &b->networks.items[i]);
+    x->state = 1 + box_roll(b, 2);
+    *ret = x;
+    return 0;
+}

@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Networks of the real kernel, in a network and mount namespace of this test's own. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "helper/links.h"
+#include "helper/network.h"
+#include "helper/nft.h"
+#include "tests/unit/cmocka_all.h"
+
+#define DIR_OF_RUN "/run/nomad-test"
+
+static struct networks *nets;
+static struct arena *a;
+static struct helper_bridge bridge = {"nomad", "172.26.64.0/20", "fd00:a110:c8::/64"};
+
+static struct helper_answer ask(enum helper_verb verb, struct helper_bridge *b,
+                                struct helper_network *w)
+{
+    struct err err = {0};
+    struct helper_answer answer = {0};
+    void *items[] = {w};
+    struct helper_request q = {.verb = verb, .bridge = b, .networks = {items, w ? 1 : 0}};
+    answer.error = networks_do(nets, &q, a, &answer, &err);
+    if (answer.error < 0)
+        print_message("%s\n", err.text);
+    return answer;
+}
+
+static struct helper_network *network(uint8_t id, int64_t host, int64_t inside)
+{
+    struct helper_network *w = arena_new_of(a, struct helper_network);
+    struct helper_port *p = arena_new_of(a, struct helper_port);
+    *p = (struct helper_port){NULL, host, inside};
+    w->alloc.b[0] = id;
+    assert_int_equal(objs_add(a, &w->ports, p), 0);
+    return w;
+}
+
+/* ---- who answers where ---- */
+
+static void enter(const struct helper_network *w)
+{
+    char path[200];
+    snprintf(path, sizeof(path), DIR_OF_RUN "/netns/%s", UUID_Z(&w->alloc));
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || setns(fd, CLONE_NEWNET) < 0)
+        _exit(99);
+    close(fd);
+}
+
+/* A server of that port inside, that says one letter. */
+static pid_t serve(const struct helper_network *w, uint16_t port, char letter)
+{
+    int ready[2], on = 1;
+    char c;
+    assert_int_equal(pipe(ready), 0);
+    pid_t child = fork();
+    if (child == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        enter(w);
+        struct sockaddr_in6 at = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+        int s = socket(AF_INET6, SOCK_STREAM, 0);
+        (void)setsockopt(s, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+        if (bind(s, (struct sockaddr *)&at, sizeof(at)) < 0 || listen(s, 10) < 0)
+            _exit(98);
+        (void)!write(ready[1], "r", 1);
+        for (int from; (from = accept(s, NULL, NULL)) >= 0; close(from))
+            (void)!write(from, &letter, 1);
+        _exit(0);
+    }
+    close(ready[1]);
+    assert_int_equal(read(ready[0], &c, 1), 1); /* else it has ended */
+    close(ready[0]);
+    return child;
+}
+
+static void end(pid_t child)
+{
+    kill(child, SIGKILL);
+    waitpid(child, NULL, 0);
+}
+
+/* The letter, or 0; from the host, or from inside of `w`. */
+static char call(const struct helper_network *w, const char *ip, uint16_t port)
+{
+    int status;
+    pid_t child = fork();
+    if (child == 0) {
+        char c = 0;
+        struct timeval patience = {.tv_sec = 2};
+        bool six = strchr(ip, ':');
+        struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
+        struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+        inet_pton(six ? AF_INET6 : AF_INET, ip, six ? (void *)&to.sin6_addr : &four.sin_addr);
+        if (w)
+            enter(w);
+        int s = socket(six ? AF_INET6 : AF_INET, SOCK_STREAM, 0);
+        setsockopt(s, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+        setsockopt(s, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+        if (connect(s, six ? (void *)&to : (void *)&four, six ? sizeof(to) : sizeof(four)) == 0)
+            (void)!read(s, &c, 1);
+        _exit(c);
+    }
+    waitpid(child, &status, 0);
+    return (char)WEXITSTATUS(status);
+}
+
+static size_t count_links(void)
+{
+    size_t n = 0;
+    char line[300];
+    FILE *f = fopen("/proc/net/dev", "re");
+    while (f && fgets(line, sizeof(line), f))
+        n += strstr(line, LINK_PREFIX) != NULL;
+    fclose(f);
+    return n;
+}
+
+/* ---- tests ---- */
+
+static void a_host_is_probed_without_a_trace(void **state unused_arg)
+{
+    assert_int_equal(ask(HELPER_PROBE, &bridge, NULL).error, 0);
+    assert_int_equal(access("/proc/sys/net/ipv4/conf/nomad", F_OK), -1);
+}
+
+static void a_mapped_port_answers_everywhere(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80), *two = network(2, 20081, 80);
+    struct helper_answer x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, two);
+    assert_int_equal(x.error, 0);
+    assert_int_equal(y.error, 0);
+    assert_string_equal(x.interface, "eth0");
+    assert_string_not_equal(x.address, y.address);
+    pid_t server = serve(one, 80, 'x');
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
+    assert_int_equal(call(NULL, "172.26.64.1", 20080), 'x');
+    assert_int_equal(call(NULL, "fd00:a110:c8::1", 20080), 'x');
+    assert_int_equal(call(NULL, "::1", 20080), 0);
+    assert_int_equal(call(NULL, x.address, 80), 'x');
+    assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
+    assert_int_equal(call(two, "fd00:a110:c8::1", 20080), 'x');
+    assert_int_equal(call(two, x.address, 80), 'x');
+    assert_int_equal(call(one, "172.26.64.1", 20080), 'x'); /* itself */
+    assert_int_equal(call(two, "172.26.64.1", 20082), 0);
+    end(server);
+    assert_int_equal(ask(HELPER_REMOVE, &bridge, one).error, 0);
+    assert_int_equal(ask(HELPER_REMOVE, &bridge, two).error, 0);
+    assert_int_equal(count_links(), 0);
+    assert_int_equal(ask(HELPER_REMOVE, &bridge, two).error, 0);
+}
+
+static void a_repetition_gives_the_same(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    struct helper_answer x = ask(HELPER_ADD, &bridge, one), y = ask(HELPER_ADD, &bridge, one);
+    assert_string_equal(x.address, y.address);
+    assert_string_equal(x.address6, y.address6);
+    assert_int_equal(count_links(), 1);
+    x = ask(HELPER_LIST, &bridge, NULL);
+    assert_int_equal(x.allocs.n, 1);
+    assert_true(uuid_eq(&x.allocs.items[0], &one->alloc));
+    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(ask(HELPER_LIST, &bridge, NULL).allocs.n, 0);
+}
+
+static void run_nft(const char *commands)
+{
+    struct err err;
+    struct nft *nft = NULL;
+    assert_int_equal(nft_new(&nft, &err), 0);
+    assert_int_equal(nft_run(nft, commands, &err), 0);
+    nft_free(nft);
+}
+
+static void what_was_flushed_comes_back(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    struct helper_answer x = ask(HELPER_ADD, &bridge, one);
+    pid_t server = serve(one, 80, 'x');
+    one->address = x.address;
+    uint64_t before = ask(HELPER_KEEP, &bridge, NULL).state;
+    assert_int_equal(ask(HELPER_KEEP, &bridge, one).state, before);
+    run_nft("flush ruleset");
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
+    assert_int_not_equal(ask(HELPER_KEEP, &bridge, NULL).state, before);
+    assert_int_equal(ask(HELPER_KEEP, &bridge, one).error, 0);
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
+    end(server);
+    ask(HELPER_REMOVE, &bridge, one);
+}
+
+/* As dockerd sets it up, with iptables. */
+static void what_dockerd_drops_goes_through(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80), *two = network(2, 20081, 80);
+    struct helper_answer x;
+    assert_int_equal(system("iptables -P FORWARD DROP && iptables -N DOCKER-USER && "
+                            "iptables -A DOCKER-USER -j RETURN && "
+                            "iptables -A FORWARD -j DOCKER-USER"),
+                     0);
+    x = ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(x.obstacles.n, 0);
+    ask(HELPER_ADD, &bridge, two);
+    pid_t server = serve(one, 80, 'x');
+    assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
+    assert_int_equal(system("iptables -S DOCKER-USER | grep -q -- '-i nomad -j ACCEPT'"), 0);
+    assert_int_equal(system("iptables -F DOCKER-USER"), 0);
+    ask(HELPER_KEEP, &bridge, NULL);
+    assert_int_equal(call(two, "172.26.64.1", 20080), 'x');
+    end(server);
+    ask(HELPER_REMOVE, &bridge, one);
+    ask(HELPER_REMOVE, &bridge, two);
+    run_nft("flush ruleset");
+}
+
+static void who_may_drop_packets_is_named(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    run_nft("table inet own { chain gate { type filter hook forward priority 0; policy drop; }; }");
+    struct helper_answer x = ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(x.obstacles.n, 1);
+    assert_non_null(strstr(x.obstacles.items[0], "chain \"gate\" of nftables' table \"inet own\""));
+    ask(HELPER_REMOVE, &bridge, one);
+    run_nft("delete table inet own");
+}
+
+static void a_port_of_the_dead_is_taken_over(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80), *two = network(2, 20080, 81);
+    ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(ask(HELPER_ADD, &bridge, two).error, 0);
+    pid_t server = serve(two, 81, 'y');
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'y');
+    ask(HELPER_REMOVE, &bridge, one); /* late */
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'y');
+    end(server);
+    ask(HELPER_REMOVE, &bridge, two);
+}
+
+static void no_allocation_reaches_the_loopback_of_the_host(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    struct sockaddr_in at = {
+        .sin_family = AF_INET, .sin_port = htons(7000), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int s = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), status;
+    assert_int_equal(bind(s, (struct sockaddr *)&at, sizeof(at)), 0);
+    assert_int_equal(listen(s, 1), 0);
+    ask(HELPER_ADD, &bridge, one);
+    pid_t child = fork();
+    if (child == 0) { /* as a task with the right to change its routes would try */
+        enter(one);
+        if (system("ip link set lo down && ip route add 127.0.0.0/8 via 172.26.64.1 && "
+                   "echo 1 > /proc/sys/net/ipv4/conf/eth0/route_localnet") != 0)
+            _exit(2);
+        _exit(system("timeout 1 bash -c 'echo > /dev/tcp/127.0.0.1/7000' 2>/dev/null") == 0);
+    }
+    waitpid(child, &status, 0);
+    assert_int_equal(WEXITSTATUS(status), 0);
+    close(s);
+    ask(HELPER_REMOVE, &bridge, one);
+}
+
+static void a_machine_is_left_as_it_was(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    ask(HELPER_ADD, &bridge, one);
+    assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).allocs.n, 1);
+    assert_int_equal(count_links(), 1);
+    ask(HELPER_REMOVE, &bridge, one);
+    assert_int_equal(ask(HELPER_CLEAR, &bridge, NULL).error, 0);
+    assert_int_equal(access("/proc/sys/net/ipv4/conf/nomad", F_OK), -1);
+    assert_int_equal(access(DIR_OF_RUN "/netns", F_OK), -1);
+    assert_int_equal(system("nft list tables | grep -q . || "
+                            "grep -q 1 /proc/sys/net/ipv4/ip_forward"),
+                     256);
+}
+
+static void without_a_bridge_there_is_a_loopback(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    struct helper_answer x = ask(HELPER_ADD, NULL, one);
+    assert_int_equal(x.error, 0);
+    assert_null(x.address);
+    pid_t server = serve(one, 80, 'z');
+    assert_int_equal(call(one, "127.0.0.1", 80), 'z');
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
+    end(server);
+    assert_int_equal(ask(HELPER_REMOVE, NULL, one).error, 0);
+}
+
+static int set_up(void **state unused_arg)
+{
+    struct err err;
+    a = arena_new(0);
+    return networks_new(DIR_OF_RUN, &nets, &err);
+}
+
+static int tear_down(void **state unused_arg)
+{
+    nets = networks_free(nets);
+    a = arena_free(a);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_host_is_probed_without_a_trace),
+        cmocka_unit_test(a_mapped_port_answers_everywhere),
+        cmocka_unit_test(a_repetition_gives_the_same),
+        cmocka_unit_test(what_was_flushed_comes_back),
+        cmocka_unit_test(what_dockerd_drops_goes_through),
+        cmocka_unit_test(who_may_drop_packets_is_named),
+        cmocka_unit_test(a_port_of_the_dead_is_taken_over),
+        cmocka_unit_test(no_allocation_reaches_the_loopback_of_the_host),
+        cmocka_unit_test(a_machine_is_left_as_it_was),
+        cmocka_unit_test(without_a_bridge_there_is_a_loopback),
+    };
+    if (unshare(CLONE_NEWNET | CLONE_NEWNS) < 0 ||
+        mount(NULL, "/", NULL, MS_PRIVATE | MS_REC, NULL) < 0 ||
+        mount("none", "/run", "tmpfs", 0, NULL) < 0 || mkdir(DIR_OF_RUN, 0700) < 0) {
+        printf("skipped: this user may not make network namespaces\n");
+        return 77;
+    }
+    (void)!system("ip link set lo up");
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
