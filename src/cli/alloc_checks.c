@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/* alloc checks, and what alloc status shows of them. */
+#include "cli/verbs.h"
+
+static const char *text_of(struct val check, const char *key)
+{
+    const struct val *v = val_get(check, str_of(key));
+    return v && v->type == VAL_STR ? nonull(v->s.p) : "";
+}
+
+static int64_t number_of(struct val check, const char *key)
+{
+    const struct val *v = val_get(check, str_of(key));
+    return v && val_is_number(*v) ? (int64_t)val_as_double(*v) : 0;
+}
+
+/* Of a group's service: no task. */
+static const char *task_of(struct val check)
+{
+    const char *task = text_of(check, "Task");
+    return *task ? task : "(group)";
+}
+
+static int by_name(const void *a, const void *b)
+{
+    struct val one = ((const struct val_entry *)a)->value,
+               two = ((const struct val_entry *)b)->value;
+    int r = strcmp(text_of(one, "Service"), text_of(two, "Service"));
+    return r ? r : strcmp(text_of(one, "Check"), text_of(two, "Check"));
+}
+
+/* Their ids, by which the API has them in order, say nothing to people. */
+static int read_checks(struct cli *c, const struct allocation *a, struct val *ret)
+{
+    const char *path = arena_printf(c->arena, "/v1/client/allocation/%s/checks", UUID_Z(&a->id));
+    int r = api_value(c, path, ret);
+    if (!r && !flag_on(c, "json") && ret->type == VAL_MAP)
+        qsort(ret->map.entries, ret->map.n, sizeof(*ret->map.entries), by_name);
+    return r;
+}
+
+void alloc_checks_summary(struct cli *c, const struct allocation *a)
+{
+    struct table t = {{0}};
+    struct val all;
+    if (read_checks(c, a, &all) || all.type != VAL_MAP || all.map.n == 0)
+        return;
+    table_head(&t, "Service|Task|Name|Mode|Status");
+    for (size_t i = 0; i < all.map.n; i++) {
+        struct val k = all.map.entries[i].value;
+        table_row(&t, text_of(k, "Service"), task_of(k), text_of(k, "Check"), text_of(k, "Mode"),
+                  text_of(k, "Status"));
+    }
+    say("\nNomad Service Checks:\n%s", table_format(c->arena, &t));
+}
+
+static void print_check(struct cli *c, struct val k)
+{
+    struct table t = {{0}};
+    table_row(&t, "ID", text_of(k, "ID"));
+    table_row(&t, "Name", text_of(k, "Check"));
+    table_row(&t, "Group", text_of(k, "Group"));
+    table_row(&t, "Task", task_of(k));
+    table_row(&t, "Service", text_of(k, "Service"));
+    table_row(&t, "Status", text_of(k, "Status"));
+    if (number_of(k, "StatusCode") > 0)
+        table_row(&t, "StatusCode", number(c, number_of(k, "StatusCode")));
+    table_row(&t, "Mode", text_of(k, "Mode"));
+    table_row(&t, "Timestamp", time_text(c, number_of(k, "Timestamp") * NSEC_SEC));
+    table_row(&t, "Output", text_of(k, "Output"));
+    say("%s\n", kv_format(c->arena, &t));
+}
+
+static int run_checks(struct cli *c)
+{
+    struct allocation *a;
+    struct val all;
+    int r = find_alloc(c, c->args[0], &a);
+    if (r)
+        return r;
+    if (read_checks(c, a, &all))
+        return fail_api(c, "querying allocation checks");
+    if (flag_on(c, "json")) {
+        say("%s", print_val(c, all));
+        return 0;
+    }
+    size_t n = all.type == VAL_MAP ? all.map.n : 0;
+    say("Status of %zu Nomad Service Checks\n", n);
+    for (size_t i = 0; i < n; i++)
+        print_check(c, all.map.entries[i].value);
+    return 0;
+}
+
+static const struct flag_def checks_flags[] = {
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_alloc_checks = {"alloc checks",
+                                             "<allocation>",
+                                             "Results of the health checks of its services",
+                                             NULL,
+                                             checks_flags,
+                                             1,
+                                             1,
+                                             run_checks};

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+/* service list|info|delete. */
+#include "cli/verbs.h"
+
+static bool everywhere(const struct cli *c)
+{
+    return streq(c->ns, "*");
+}
+
+/* "[a,b]" */
+static const char *tags_text(struct cli *c, const struct strs *tags)
+{
+    const char *text = "";
+    for (size_t i = 0; i < tags->n; i++)
+        text = arena_printf(c->arena, "%s%s%s", text, i ? "," : "", tags->items[i]);
+    return arena_printf(c->arena, "[%s]", text);
+}
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static const char *list_text(struct cli *c, const struct objs *list)
+{
+    struct table t = {{0}};
+    table_head(&t, everywhere(c) ? "Service Name|Namespace|Tags" : "Service Name|Tags");
+    OBJS_FOR (const struct namespace_services, of, *list)
+        OBJS_FOR (const struct service_stub, s, of->services) {
+            table_cells(&t, s->name);
+            if (everywhere(c))
+                table_cells(&t, of->ns);
+            if (s->tags.n)
+                qsort(s->tags.items, s->tags.n, sizeof(*s->tags.items), by_text);
+            table_row(&t, tags_text(c, &s->tags));
+        }
+    return table_format(c->arena, &t);
+}
+
+static int run_list(struct cli *c)
+{
+    struct objs l;
+    const char *path =
+        arena_printf(c->arena, "/v1/services?prefix=%s", url_escape(c, flag_text(c, "name")));
+    if (api_get_list(c, &namespace_services_schema, path, &l))
+        return fail_api(c, "listing service registrations");
+    if (l.n == 0)
+        say("No service registrations found");
+    else
+        say("%s", flag_on(c, "json") ? print_json_list(c, &namespace_services_schema, &l)
+                                     : list_text(c, &l));
+    return 0;
+}
+
+/* The one of that name, else the only one that begins so. 0; else the exit code, after saying why.
+ */
+static int find(struct cli *c, const char *prefix, const char **ret)
+{
+    struct objs l;
+    size_t begin = 0, same = 0;
+    const char *path = arena_printf(c->arena, "/v1/services?prefix=%s", url_escape(c, prefix));
+    const char *name = NULL, *ns = NULL;
+    if (api_get_list(c, &namespace_services_schema, path, &l))
+        return fail_api(c, "listing service registrations");
+    OBJS_FOR (const struct namespace_services, of, l)
+        OBJS_FOR (const struct service_stub, s, of->services) {
+            bool is_it = streq(s->name, prefix);
+            begin++;
+            same += is_it;
+            if (!name || is_it) {
+                name = s->name;
+                ns = of->ns;
+            }
+        }
+    if (!name)
+        return fail(c,
+                    "Error listing service registrations: No service registrations with prefix "
+                    "\"%s\" found",
+                    prefix);
+    if (same != 1 && begin != 1)
+        return fail(c, "Prefix matched multiple services\n\n%s", list_text(c, &l));
+    c->ns = ns;
+    *ret = name;
+    return 0;
+}
+
+const char *service_address_text(struct cli *c, const struct service_registration *r)
+{
+    const char *address = nonull(r->address);
+    if (r->port == 0)
+        return address;
+    return arena_printf(c->arena, strchr(address, ':') ? "[%s]:%d" : "%s:%d", address,
+                        (int)r->port);
+}
+
+static int by_job(const void *pa, const void *pb)
+{
+    const struct service_registration *a = *(void *const *)pa, *b = *(void *const *)pb;
+    int order = strcmp(nonull(a->job_id), nonull(b->job_id));
+    return order ? order : strcmp(nonull(a->id), nonull(b->id));
+}
+
+/* With a column for what checks say only where there are some: Nomad's table has none. */
+static const char *info_text(struct cli *c, const struct objs *l)
+{
+    struct table t = {{0}};
+    bool checked = false;
+    OBJS_FOR (const struct service_registration, r, *l)
+        checked |= !isempty(r->status);
+    table_head(&t, checked ? "Job ID|Address|Tags|Node ID|Alloc ID|Status"
+                           : "Job ID|Address|Tags|Node ID|Alloc ID");
+    OBJS_FOR (const struct service_registration, r, *l) {
+        table_cells(&t, r->job_id, service_address_text(c, r), tags_text(c, &r->tags),
+                    id_short(c, &r->node_id), id_short(c, &r->alloc_id));
+        if (checked)
+            table_cells(&t, r->status);
+        table_end(&t);
+    }
+    return table_format(c->arena, &t);
+}
+
+static void say_map(struct table *t, const char *name, const struct smap *m)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        char key[300];
+        snprintf(key, sizeof(key), "%s %s", name, m->items[i].key);
+        table_row(t, key, m->items[i].value);
+    }
+}
+
+static void say_all(struct cli *c, const struct service_registration *r)
+{
+    struct table t = {{0}};
+    table_row(&t, "ID", r->id);
+    table_row(&t, "Service Name", r->name);
+    table_row(&t, "Namespace", r->ns);
+    table_row(&t, "Job ID", r->job_id);
+    table_row(&t, "Alloc ID", arena_strdup(c->arena, UUID_Z(&r->alloc_id)));
+    table_row(&t, "Node ID", arena_strdup(c->arena, UUID_Z(&r->node_id)));
+    table_row(&t, "Datacenter", r->datacenter);
+    table_row(&t, "Address", service_address_text(c, r));
+    table_row(&t, "Tags", tags_text(c, &r->tags));
+    if (!isempty(r->status))
+        table_row(&t, "Status", r->status);
+    say_map(&t, "Meta", &r->meta);
+    say_map(&t, "Address", &r->tagged_addresses);
+    say("%s\n", kv_format(c->arena, &t));
+}
+
+static int run_info(struct cli *c)
+{
+    const char *name;
+    struct objs l;
+    int r = find(c, c->args[0], &name);
+    if (r)
+        return r;
+    const char *path = arena_printf(c->arena, "/v1/service/%s", url_escape(c, name));
+    if (api_get_list(c, &service_registration_schema, list_path(c, path), &l))
+        return fail_api(c, "listing service registrations");
+    if (l.n == 0) {
+        say("No service registrations found");
+        return 0;
+    }
+    if (flag_on(c, "json")) {
+        say("%s", print_json_list(c, &service_registration_schema, &l));
+        return 0;
+    }
+    qsort(l.items, l.n, sizeof(*l.items), by_job);
+    if (!flag_on(c, "verbose"))
+        say("%s", info_text(c, &l));
+    else
+        OBJS_FOR (const struct service_registration, one, l)
+            say_all(c, one);
+    say_next_page(c);
+    return 0;
+}
+
+static int run_delete(struct cli *c)
+{
+    const char *path = arena_printf(c->arena, "/v1/service/%s/%s", url_escape(c, c->args[0]),
+                                    url_escape(c, c->args[1]));
+    if (api_send(c, "DELETE", path, NULL, NULL, NULL))
+        return fail_api(c, "deleting service registration");
+    say("Successfully deleted service registration");
+    return 0;
+}
+
+static const struct flag_def list_flags[] = {
+    {"name", FLAG_TEXT, "<prefix>", "Only those whose names begin so"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def info_flags[] = {
+    LIST_FLAGS,
+    {"verbose", FLAG_BOOL, NULL, "All that is known of each"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def no_flags[] = {{NULL}};
+
+const struct cli_command cmd_service_list = {
+    "service list", "", "List the services that are registered", NULL, list_flags, 0, 0, run_list};
+const struct cli_command cmd_service_info = {
+    "service info", "<service>", "Show the instances of a service", NULL, info_flags, 1, 1,
+    run_info};
+const struct cli_command cmd_service_delete = {
+    "service delete",
+    "<service> <id>",
+    "Remove one instance of a service",
+    "It stays away until its allocation is changed, its task starts again or its node registers "
+    "anew.",
+    no_flags,
+    2,
+    2,
+    run_delete};

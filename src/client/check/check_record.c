@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+/* How checks stand, in the allocation's record: a new agent tells nobody that a service is down
+ * that works, nor the other way round, before it has looked. */
+#include "base/log.h"
+#include "client/check/checks_impl.h"
+
+enum check_status checks_recall(const char *record, const char *id)
+{
+    size_t n = strlen(id);
+    for (const char *line = nonull(record); *line;) {
+        size_t end = strcspn(line, "\n");
+        if (end > n && strncmp(line, id, n) == 0 && line[n] == ' ')
+            return check_status_of(str_n(line + n + 1, end - n - 1));
+        line += end + (line[end] != 0);
+    }
+    return CHECK_PENDING;
+}
+
+void checks_remember(struct alloc_checks *ac)
+{
+    struct alloc_runner *ar = ac->ar;
+    struct buf b = {0};
+    list_for_each (it, &ac->list) {
+        const struct check *c = list_item(it, struct check, node);
+        if (c->state.status != CHECK_PENDING)
+            buf_printf(&b, "%s %s\n", c->id, check_status_name(c->state.status));
+    }
+    char *text = b.n ? buf_steal(&b) : NULL;
+    buf_free(&b);
+    if (streq(text, ar->checks_record)) {
+        free(text);
+        return;
+    }
+    free(ar->checks_record);
+    ar->checks_record = text;
+    int r = alloc_runner_save(ar, NULL, NULL);
+    if (r < 0)
+        log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
+}

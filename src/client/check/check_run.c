@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A check on its beat: runs, and what each result leads to. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/hash.h"
+#include "base/log.h"
+#include "client/check/checks_impl.h"
+
+static void on_due(void *user);
+
+/* Checks of all allocations run in common turns, which costs half of what waking up for each would.
+ */
+#define TURN (100 * NSEC_MSEC)
+
+void check_wait(struct check *c, nsec_t now)
+{
+    nsec_t at = (MAX(c->due, now) / TURN + 1) * TURN;
+    env_timer_start(c->timer, on_due, (uint64_t)((at - now) / NSEC_MSEC));
+}
+
+/* ---- restarts ---- */
+
+/* Like a failure of the task: its restart policy decides. Of a group's service all tasks do. */
+static void restart_tasks(struct check *c)
+{
+    struct task_home *h = &c->of->ar->home;
+    char text[300];
+    snprintf(text, sizeof(text), "healthcheck: check \"%s\" unhealthy", nonull(c->check->name));
+    const struct task_note n = {.type = NOTE_RESTART_SIGNAL, .text = text};
+    const struct task_fsm_event e = {.type = TFE_RESTART, .by_policy = true, .note = &n};
+    for (size_t i = 0; i < h->n_tasks; i++) {
+        struct task_fsm_event copy = e;
+        if (h->tasks[i].fsm.state == TFS_RUNNING && (!c->tr || c->tr == &h->tasks[i]))
+            task_runner_event(&h->tasks[i], &copy);
+    }
+}
+
+/* ---- results ---- */
+
+static void set_text(struct check *c, const char *text)
+{
+    if (streq(c->text, text))
+        return;
+    free(c->text);
+    c->text = strdup(text);
+}
+
+static void note_state(struct check *c, bool changed)
+{
+    struct alloc_runner *ar = c->of->ar;
+    bool lets = check_lets_pass(c->check, c->state.status);
+    if (lets && !c->lets_since)
+        c->lets_since = c->at;
+    else if (!lets)
+        c->lets_since = 0;
+    if (!changed)
+        return;
+    log_debug("client", "alloc_id=%s service=%s: check \"%s\" is %s: %s", UUID_Z(&ar->home.id),
+              c->instance->name, nonull(c->check->name), check_status_name(c->state.status),
+              nonull(c->text));
+    checks_remember(c->of);
+    allocs_soon(ar->allocs, ar);
+}
+
+void check_found(void *user, const struct check_finding *f)
+{
+    struct check *c = user;
+    nsec_t now = now_mono();
+    c->probe = NULL;
+    c->script = NULL;
+    c->at = now_wall();
+    c->http_status = f->http_status;
+    set_text(c, f->text);
+    if (check_is_consuls(c)) { /* which has counted already */
+        bool changed = c->state.status != f->status;
+        c->state.status = f->status;
+        note_state(c, changed);
+    } else {
+        note_state(c, check_state_add(&c->state, c->check, f->status));
+    }
+    if (c->in_consul && !check_is_consuls(c) && c->of->all->consul) {
+        cleanup_buf struct buf id = {0};
+        consul_tell_check(c->of->all->consul, check_consul_id(c, &id), check_status_name(f->status),
+                          f->text);
+    }
+    c->due = check_next_due(c->due, c->check->interval, now);
+    check_wait(c, now);
+    if (check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
+        c->restarts = check_restarts_begin(c->check, c->at);
+        restart_tasks(c);
+    }
+}
+
+/* ---- runs ---- */
+
+/* In whose surroundings a script runs. */
+static struct task_runner *script_task(const struct check *c)
+{
+    struct task_home *h = &c->of->ar->home;
+    if (c->tr)
+        return c->tr;
+    return isempty(c->check->task_name) ? (h->n_tasks == 1 ? h->tasks : NULL)
+                                        : task_home_find(h, c->check->task_name);
+}
+
+static int run_script(struct check *c)
+{
+    struct task_runner *tr = script_task(c);
+    if (!tr || tr->fsm.state != TFS_RUNNING || !tr->attempt)
+        return -ESRCH;
+    return check_script_start(tr, c->check, check_found, c, &c->script);
+}
+
+static int run_probe(struct check *c)
+{
+    struct checks *cs = c->of->all;
+    if (!cs->curl && !(cs->curl = curl_loop_new(cs->env->loop)))
+        return -ENOMEM;
+    return check_probe_start(cs->curl, c->check, c->address, c->port, check_found, c, &c->probe);
+}
+
+static void on_due(void *user)
+{
+    struct check *c = user;
+    struct check_finding f = {.status = CHECK_CRITICAL, .text = c->problem};
+    if (!check_counts(c)) {
+        c->due = check_next_due(c->due, c->check->interval, now_mono());
+        check_wait(c, now_mono());
+        return;
+    }
+    if (check_is_consuls(c) && !c->problem) {
+        c->asks = true; /* checks_consul_looked() goes on */
+        consul_look(c->of->all->consul);
+        return;
+    }
+    int r = c->problem ? -EINVAL : streq(c->check->type, "script") ? run_script(c) : run_probe(c);
+    if (r == 0)
+        return;
+    if (!f.text)
+        f.text = r == -ESRCH ? "nomad: the task does not run" : strerror(-r);
+    check_found(c, &f);
+}
+
+void check_begin(struct check *c)
+{
+    nsec_t now = now_mono(), ago = MAX(now_wall() - c->started, (nsec_t)0);
+    nsec_t interval = MAX(c->check->interval, NSEC_SEC);
+    uint64_t seed = hash_bytes(c->id, sizeof(c->id), 0);
+    if (!c->due)
+        c->due = check_first_due(now - MIN(ago, interval), interval, seed);
+    if (c->due < now) /* it ran before this agent did, or was cut short by an update */
+        c->due = now + (nsec_t)(seed % (uint64_t)(interval / 2));
+    check_wait(c, now);
+}
+
+struct check *check_free(struct check *c)
+{
+    if (!c)
+        return NULL;
+    list_del(&c->node);
+    check_probe_cancel(c->probe);
+    check_script_cancel(c->script);
+    env_timer_free(c->timer);
+    free(c->text);
+    free(c);
+    return NULL;
+}

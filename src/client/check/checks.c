@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Which checks there are. Whatever changed, the list is made anew and takes over what was known. */
+#include "client/check/checks.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "base/log.h"
+#include "client/check/checks_impl.h"
+#include "client/service/alloc_services.h"
+#include "client/task/attempt.h"
+#include "model/job_services.h"
+#include "rpc/messages.h"
+
+struct checks *checks_new(struct client_env *env)
+{
+    struct checks *cs = calloc(1, sizeof(*cs));
+    if (cs)
+        cs->env = env;
+    return cs;
+}
+
+struct checks *checks_free(struct checks *cs)
+{
+    if (cs)
+        curl_loop_free(cs->curl);
+    free(cs);
+    return NULL;
+}
+
+/* ---- whose services are checked now ---- */
+
+static bool is_checked(const struct task_runner *tr)
+{
+    return tr->fsm.state == TFS_RUNNING;
+}
+
+/* When the last of the tasks that run was started; 0: none runs. */
+static nsec_t group_started(const struct alloc_runner *ar)
+{
+    nsec_t last = 0;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (is_checked(&ar->home.tasks[i]))
+            last = MAX(last, ar->home.tasks[i].status.head.started_at);
+    return last;
+}
+
+/* Of all that the list of checks follows from. */
+static uint64_t fingerprint(const struct alloc_runner *ar)
+{
+    const struct allocation *alloc = ar->home.alloc;
+    uint64_t h = hash_bytes(&alloc->alloc_modify_index, sizeof(alloc->alloc_modify_index), 1);
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        nsec_t started = is_checked(tr) ? tr->status.head.started_at : 0;
+        h = hash_bytes(&started, sizeof(started), h);
+    }
+    return h;
+}
+
+/* ---- making them ---- */
+
+/* For one owner's services. */
+struct making {
+    struct alloc_checks *of;
+    struct service_home home;
+    struct task_runner *tr;
+    nsec_t started;
+    struct list list;
+};
+
+static struct check *find_check(const struct list *list, const char *id)
+{
+    list_for_each (it, list) {
+        struct check *c = list_item(it, struct check, node);
+        if (streq(c->id, id))
+            return c;
+    }
+    return NULL;
+}
+
+/* Jobs of before checks were run may say anything. */
+static void tame(struct service_check *c)
+{
+    c->interval = MAX(c->interval, NSEC_SEC);
+    c->timeout = c->timeout > 0 ? c->timeout : c->interval;
+}
+
+static int find_address(struct check *c, const struct making *m)
+{
+    const struct service *s = c->instance->service;
+    const struct service_check *k = c->check;
+    struct arena *a = m->of->arena;
+    struct err err;
+    if (streq(k->type, "script"))
+        return 0;
+    const char *mode = !isempty(k->address_mode) ? k->address_mode
+                       : isempty(s->address)     ? "host"
+                                                 : "auto";
+    int r = service_address(a, &m->home, s->address, mode,
+                            isempty(k->port_label) ? s->port_label : k->port_label, &c->address,
+                            &c->port, &err);
+    if (r == -EINVAL)
+        c->problem = arena_strdup(a, err.text);
+    else if (r == 0 && c->port == 0)
+        c->problem = "nomad: neither the check nor its service has a port";
+    return r == -ENOMEM || (r < 0 && !c->problem) ? -ENOMEM : 0;
+}
+
+static void take_over(struct check *c, struct check *old)
+{
+    if (old->tr != c->tr || (c->tr && old->started != c->started))
+        return;
+    c->state = old->state;
+    c->lets_since = old->lets_since;
+    c->at = old->at;
+    c->http_status = old->http_status;
+    c->due = old->due;
+    c->text = take_ptr(old->text);
+    if (old->started == c->started)
+        c->restarts = old->restarts;
+}
+
+/* old: the same before something has changed; NULL: this agent knows none. */
+static void begin_state(struct check *c, struct check *old)
+{
+    const struct alloc_checks *ac = c->of;
+    enum check_status recorded =
+        ac->seen ? CHECK_PENDING : checks_recall(ac->ar->checks_record, c->id);
+    c->state = check_state_begin(c->check);
+    if (recorded != CHECK_PENDING)
+        c->state.status = recorded;
+    c->restarts = check_restarts_begin(c->check, c->started);
+    c->at = now_wall();
+    c->lets_since = check_lets_pass(c->check, c->state.status) ? c->at : 0;
+    if (old)
+        take_over(c, old);
+}
+
+static int add_check(struct making *m, const struct service_instance *i, struct service_check *k)
+{
+    struct checks *cs = m->of->all;
+    struct check *c = calloc(1, sizeof(*c));
+    if (!c)
+        return -ENOMEM;
+    *c = (struct check){.of = m->of,
+                        .tr = m->tr,
+                        .instance = i,
+                        .check = k,
+                        .started = m->started,
+                        .in_consul = streq(i->provider, "consul")};
+    list_init(&c->node);
+    tame(k);
+    c->timer = env_timer_new(cs->env, c);
+    int r = c->timer ? check_make_id(m->home.alloc, k, NULL, c->id) : -ENOMEM;
+    if (r == 0 && find_check(&m->list, c->id))
+        r = check_make_id(m->home.alloc, k, i->id, c->id);
+    if (r == 0)
+        r = find_address(c, m);
+    if (r < 0) {
+        check_free(c);
+        return r;
+    }
+    begin_state(c, find_check(&m->of->list, c->id));
+    list_add_tail(&m->list, &c->node);
+    return 0;
+}
+
+static bool are_checked(const struct checks *cs, const struct service_instance *i)
+{
+    return streq(i->provider, "nomad") || (streq(i->provider, "consul") && cs->consul);
+}
+
+static int add_services(struct making *m)
+{
+    struct objs instances = {0};
+    int r = service_instances(m->of->arena, &m->home, &instances);
+    OBJS_FOR (const struct service_instance, i, instances) {
+        for (size_t k = 0; r == 0 && k < i->service->checks.n && are_checked(m->of->all, i); k++)
+            r = add_check(m, i, i->service->checks.items[k]);
+    }
+    return r;
+}
+
+static int add_owner(struct making *m, struct task_runner *tr, nsec_t started)
+{
+    struct task_env env = {0};
+    struct alloc_runner *ar = m->of->ar;
+    const struct objs *services = tr ? &tr->task->services : &ar->home.group->services;
+    if (!started || !services_have_checks(services))
+        return 0;
+    m->tr = tr;
+    m->started = started;
+    m->home = service_home_of(ar, tr ? tr->task : NULL, &env);
+    int r = task_home_env(&ar->home, tr, m->of->arena, &env);
+    return r < 0 ? r : add_services(m);
+}
+
+static void free_all(struct list *list)
+{
+    while (!list_empty(list))
+        check_free(list_item(list->next, struct check, node));
+}
+
+static int make_anew(struct alloc_checks *ac)
+{
+    struct alloc_runner *ar = ac->ar;
+    struct arena *before = ac->arena;
+    struct making m = {.of = ac};
+    list_init(&m.list);
+    ac->arena = arena_new(0);
+    int r = ac->arena ? add_owner(&m, NULL, group_started(ar)) : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        r = add_owner(&m, tr, is_checked(tr) ? tr->status.head.started_at : 0);
+    }
+    if (r < 0) {
+        free_all(&m.list);
+        arena_free(ac->arena);
+        ac->arena = before;
+        return r;
+    }
+    free_all(&ac->list);
+    arena_free(before);
+    while (!list_empty(&m.list)) {
+        struct check *c = list_item(m.list.next, struct check, node);
+        list_del(&c->node);
+        list_add_tail(&ac->list, &c->node);
+        check_begin(c);
+    }
+    return 0;
+}
+
+static struct alloc_checks *checks_of(struct checks *cs, struct alloc_runner *ar)
+{
+    if (!ar->checks && (ar->checks = calloc(1, sizeof(*ar->checks)))) {
+        *ar->checks = (struct alloc_checks){.all = cs, .ar = ar};
+        list_init(&ar->checks->list);
+    }
+    return ar->checks;
+}
+
+void checks_look(struct checks *cs, struct alloc_runner *ar)
+{
+    if (!ar->checks && (!ar->home.group || !group_has_checks(ar->home.group)))
+        return;
+    struct alloc_checks *ac = checks_of(cs, ar);
+    uint64_t seen = fingerprint(ar);
+    int r = !ac ? -ENOMEM : seen == ac->seen ? 0 : make_anew(ac);
+    if (r < 0)
+        log_error("client", "checks of allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
+    else if (ac->seen != seen) {
+        ac->seen = seen;
+        checks_remember(ac);
+    }
+}
+
+void checks_drop(struct alloc_runner *ar)
+{
+    if (!ar->checks)
+        return;
+    free_all(&ar->checks->list);
+    arena_free(ar->checks->arena);
+    free(ar->checks);
+    ar->checks = NULL;
+}
+
+/* ---- what others want to know ---- */
+
+nsec_t checks_passing_since(const struct alloc_runner *ar)
+{
+    nsec_t since = 1;
+    if (!ar->checks)
+        return since;
+    list_for_each (it, &ar->checks->list) {
+        const struct check *c = list_item(it, struct check, node);
+        if (!check_counts(c))
+            continue;
+        if (!c->lets_since)
+            return 0;
+        since = MAX(since, c->lets_since);
+    }
+    return since;
+}
+
+enum check_status checks_of_service(const struct alloc_runner *ar, const char *id)
+{
+    enum check_status all = CHECK_PASSING;
+    if (!ar->checks)
+        return all;
+    list_for_each (it, &ar->checks->list) {
+        const struct check *c = list_item(it, struct check, node);
+        if (!streq(c->instance->id, id))
+            continue;
+        all = check_worse(all, c->state.status);
+    }
+    return all;
+}
+
+static struct check_result *result_of(struct arena *a, const struct check *c)
+{
+    struct check_result *r = model_new(&check_result_schema, a);
+    if (!r)
+        return NULL;
+    r->id = arena_strdup(a, c->id);
+    r->mode = check_mode_name(c->check);
+    r->status = check_result_name(c->state.status);
+    r->status_code = c->http_status;
+    r->output = arena_strdup(a, c->text ? c->text : "nomad: waiting to run");
+    r->timestamp = c->at / NSEC_SEC;
+    r->group = arena_strdup(a, nonull(c->of->ar->home.alloc->name));
+    r->task = c->tr ? arena_strdup(a, c->tr->task->name) : NULL;
+    r->service = arena_strdup(a, nonull(c->instance->name));
+    r->check = arena_strdup(a, nonull(c->check->name));
+    return r->id && r->output && r->group && r->service && r->check ? r : NULL;
+}
+
+int checks_results(const struct alloc_runner *ar, struct arena *a, struct omap *ret)
+{
+    if (!ar->checks)
+        return 0;
+    list_for_each (it, &ar->checks->list) {
+        const struct check *c = list_item(it, struct check, node);
+        struct check_result *r = check_counts(c) ? result_of(a, c) : NULL;
+        if (!check_counts(c))
+            continue;
+        if (!r || omap_push(a, ret, r->id, r) < 0)
+            return -ENOMEM;
+    }
+    return map_sort(a, ret);
+}

@@ -1,0 +1,315 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/check/probe.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "client/check/grpc_health.h"
+
+/* Of an answer; the rest is not waited for. */
+#define TEXT_MAX (3 * 1024)
+/* For which the machine's CAs are not read again: that costs more than all the rest of a check. */
+#define CA_SECONDS 600L
+#define GRPC_OK 0
+#define GRPC_NO_STATUS (-1)
+
+struct check_probe {
+    const struct service_check *check;
+    check_found_cb found;
+    void *user;
+    CURL *h;
+    struct curl_transfer *transfer;
+    struct curl_slist *headers, *connect_to;
+    struct buf url, request, answer;
+    bool answered; /* a whole head has come */
+    int grpc_status;
+    char grpc_message[256];
+    char error[CURL_ERROR_SIZE];
+};
+
+static struct check_probe *probe_free(struct check_probe *p)
+{
+    curl_easy_cleanup(p->h);
+    curl_slist_free_all(p->headers);
+    curl_slist_free_all(p->connect_to);
+    buf_free(&p->url);
+    buf_free(&p->request);
+    buf_free(&p->answer);
+    free(p);
+    return NULL;
+}
+
+struct check_probe *check_probe_cancel(struct check_probe *p)
+{
+    if (!p)
+        return NULL;
+    curl_transfer_cancel(p->transfer);
+    return probe_free(p);
+}
+
+/* ---- what comes in ---- */
+
+static size_t on_data(char *data, size_t size, size_t n, void *user)
+{
+    struct check_probe *p = user;
+    size_t room = TEXT_MAX - MIN(p->answer.n, (size_t)TEXT_MAX);
+    buf_add(&p->answer, data, MIN(size * n, room));
+    return size * n > room ? 0 : size * n;
+}
+
+/* "name: value" and a line break, however the name is written. */
+static bool header_is(struct str line, const char *name, struct str *ret_value)
+{
+    size_t len = strlen(name);
+    if (line.n <= len || line.p[len] != ':' || strncasecmp(line.p, name, len) != 0)
+        return false;
+    *ret_value = str_n(line.p + len + 1, line.n - len - 1);
+    while (ret_value->n > 0 && ret_value->p[0] == ' ')
+        *ret_value = str_n(ret_value->p + 1, ret_value->n - 1);
+    while (ret_value->n > 0 && strchr("\r\n ", ret_value->p[ret_value->n - 1]))
+        ret_value->n--;
+    return true;
+}
+
+static size_t on_header(char *data, size_t size, size_t n, void *user)
+{
+    struct check_probe *p = user;
+    struct str line = str_n(data, size * n), value;
+    int64_t status;
+    p->answered |= str_eqz(line, "\r\n");
+    if (header_is(line, "grpc-status", &value) && parse_i64(value, &status) == 0)
+        p->grpc_status = (int)status;
+    else if (header_is(line, "grpc-message", &value))
+        snprintf(p->grpc_message, sizeof(p->grpc_message), STR_FMT, STR_ARG(value));
+    return line.n;
+}
+
+/* ---- what is made of it ---- */
+
+static enum check_status judge_http(const struct check_probe *p, struct check_finding *f)
+{
+    f->text = nonull(p->answer.p);
+    if (f->http_status == 200)
+        f->text = "nomad: http ok"; /* as Nomad: nobody shall rely on a page's content here */
+    return f->http_status < 400 ? CHECK_PASSING : CHECK_CRITICAL;
+}
+
+static enum check_status judge_grpc(struct check_probe *p, struct check_finding *f)
+{
+    int serving = grpc_health_answer(buf_str(&p->answer));
+    if (f->http_status == 200 && p->grpc_status == GRPC_OK && serving == GRPC_SERVING) {
+        f->text = "nomad: grpc ok";
+        return CHECK_PASSING;
+    }
+    if (f->http_status != 200 || p->grpc_status == GRPC_NO_STATUS)
+        f->text = "nomad: no gRPC server answers there";
+    else if (p->grpc_status != GRPC_OK)
+        f->text = p->grpc_message[0] ? p->grpc_message : "nomad: the gRPC server reports an error";
+    else
+        f->text = "nomad: the gRPC service is not serving";
+    return CHECK_CRITICAL;
+}
+
+static void on_done(void *user, CURL *h, CURLcode r)
+{
+    struct check_probe *p = user;
+    const struct service_check *c = p->check;
+    struct check_finding f = {.status = CHECK_CRITICAL, .text = "nomad: tcp ok"};
+    long http_status = 0;
+    curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &http_status);
+    f.http_status = (int)http_status;
+    if (streq(c->type, "tcp") && r == CURLE_OK)
+        f.status = CHECK_PASSING;
+    else if (streq(c->type, "http") && p->answered)
+        f.status = judge_http(p, &f);
+    else if (streq(c->type, "grpc") && p->answered && r == CURLE_OK)
+        f.status = judge_grpc(p, &f);
+    else
+        f.text = p->error[0] ? p->error : curl_easy_strerror(r);
+    if (f.status != CHECK_PASSING && isempty(f.text))
+        f.text = "nomad: an empty answer";
+    p->found(p->user, &f);
+    probe_free(p);
+}
+
+/* ---- the request ---- */
+
+static int add_to(struct curl_slist **list, struct buf *line)
+{
+    struct curl_slist *more = line->failed ? NULL : curl_slist_append(*list, line->p);
+    buf_free(line);
+    if (!more)
+        return -ENOMEM;
+    *list = more;
+    return 0;
+}
+
+/* A line break would smuggle in a header of its own. */
+static int add_header(struct check_probe *p, const char *name, const char *value)
+{
+    struct buf b = {0};
+    if (strpbrk(name, "\r\n:") || strpbrk(value, "\r\n"))
+        return 0;
+    buf_printf(&b, *value ? "%s: %s" : "%s;", name, value);
+    return add_to(&p->headers, &b);
+}
+
+static bool has_header(const struct check_probe *p, const char *name)
+{
+    size_t len = strlen(name);
+    for (const struct curl_slist *h = p->headers; h; h = h->next)
+        if (strncasecmp(h->data, name, len) == 0 && (h->data[len] == ':' || h->data[len] == ';'))
+            return true;
+    return false;
+}
+
+static int add_headers(struct check_probe *p, struct val headers)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && headers.type == VAL_MAP && i < headers.map.n; i++) {
+        const struct val_entry *e = &headers.map.entries[i];
+        if (e->value.type == VAL_STR)
+            r = add_header(p, e->key.p, nonull(e->value.s.p));
+        for (size_t k = 0; r == 0 && e->value.type == VAL_LIST && k < e->value.list.n; k++)
+            if (e->value.list.items[k].type == VAL_STR)
+                r = add_header(p, e->key.p, nonull(e->value.list.items[k].s.p));
+    }
+    return r;
+}
+
+static void put_host(struct buf *b, const char *host, int64_t port)
+{
+    buf_printf(b, strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host, (long long)port);
+}
+
+/* A certificate's name may be another than the address: the URL has it, and the connection goes to
+ * the address all the same. */
+static int set_url(struct check_probe *p, const char *scheme, const char *path, const char *address,
+                   int64_t port)
+{
+    const char *name = isempty(p->check->tls_server_name) || !streq(scheme, "https")
+                           ? NULL
+                           : p->check->tls_server_name;
+    struct buf host = {0}, to = {0};
+    buf_printf(&p->url, "%s://", scheme);
+    put_host(&p->url, name ? name : address, port);
+    buf_printf(&p->url, "%s%s", *path == '/' ? "" : "/", path);
+    if (!name)
+        return p->url.failed ? -ENOMEM : 0;
+    buf_addz(&host, "Host: ");
+    put_host(&host, address, port);
+    put_host(&to, name, port);
+    buf_addc(&to, ':');
+    put_host(&to, address, port);
+    int r = has_header(p, "host") ? 0 : add_to(&p->headers, &host);
+    buf_free(&host);
+    r = r < 0 ? r : add_to(&p->connect_to, &to);
+    buf_free(&to);
+    curl_easy_setopt(p->h, CURLOPT_CONNECT_TO, p->connect_to);
+    return r;
+}
+
+static void set_body(struct check_probe *p, const void *body, size_t n)
+{
+    curl_easy_setopt(p->h, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)n);
+    curl_easy_setopt(p->h, CURLOPT_POSTFIELDS, body);
+}
+
+static int ask_http(struct check_probe *p, const char *address, int64_t port)
+{
+    const struct service_check *c = p->check;
+    const char *method = isempty(c->method) ? "GET" : c->method;
+    int r = add_headers(p, c->headers);
+    if (r == 0 && !has_header(p, "user-agent"))
+        r = add_header(p, "User-Agent", "nomad-health-check");
+    if (r == 0)
+        r = set_url(p, isempty(c->protocol) ? "http" : c->protocol, nonull(c->path), address, port);
+    if (!isempty(c->body)) {
+        set_body(p, c->body, strlen(c->body));
+        struct buf none = {0};
+        buf_addz(&none, "Content-Type:"); /* libcurl would say that it is a form */
+        if (r == 0 && !has_header(p, "content-type"))
+            r = add_to(&p->headers, &none);
+        buf_free(&none);
+    }
+    curl_easy_setopt(p->h, CURLOPT_NOBODY, streq(method, "HEAD") ? 1L : 0L);
+    curl_easy_setopt(p->h, CURLOPT_CUSTOMREQUEST, method);
+    curl_easy_setopt(p->h, CURLOPT_FOLLOWLOCATION, 1L);
+    curl_easy_setopt(p->h, CURLOPT_MAXREDIRS, 10L);
+    return r;
+}
+
+static int ask_grpc(struct check_probe *p, const char *address, int64_t port)
+{
+    const struct service_check *c = p->check;
+    grpc_health_request(&p->request, c->grpc_service);
+    set_body(p, p->request.p, p->request.n);
+    curl_easy_setopt(p->h, CURLOPT_HTTP_VERSION,
+                     c->grpc_use_tls ? (long)CURL_HTTP_VERSION_2TLS
+                                     : (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE);
+    int r = p->request.failed ? -ENOMEM : add_header(p, "Content-Type", "application/grpc");
+    if (r == 0)
+        r = add_header(p, "TE", "trailers");
+    return r < 0 ? r
+                 : set_url(p, c->grpc_use_tls ? "https" : "http", "/grpc.health.v1.Health/Check",
+                           address, port);
+}
+
+static int ask_tcp(struct check_probe *p, const char *address, int64_t port)
+{
+    curl_easy_setopt(p->h, CURLOPT_CONNECT_ONLY, 1L);
+    return set_url(p, "http", "", address, port);
+}
+
+static void set_common(struct check_probe *p)
+{
+    const struct service_check *c = p->check;
+    curl_easy_setopt(p->h, CURLOPT_URL, p->url.p);
+    curl_easy_setopt(p->h, CURLOPT_HTTPHEADER, p->headers);
+    curl_easy_setopt(p->h, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(p->h, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(p->h, CURLOPT_PROXY, "");
+    curl_easy_setopt(p->h, CURLOPT_TIMEOUT_MS, (long)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
+    /* A connection that was kept would not show that new ones are taken. */
+    curl_easy_setopt(p->h, CURLOPT_FRESH_CONNECT, 1L);
+    curl_easy_setopt(p->h, CURLOPT_FORBID_REUSE, 1L);
+    curl_easy_setopt(p->h, CURLOPT_SSL_VERIFYPEER, c->tls_skip_verify ? 0L : 1L);
+    curl_easy_setopt(p->h, CURLOPT_SSL_VERIFYHOST, c->tls_skip_verify ? 0L : 2L);
+    curl_easy_setopt(p->h, CURLOPT_CA_CACHE_TIMEOUT, CA_SECONDS);
+    curl_easy_setopt(p->h, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(p->h, CURLOPT_HEADERDATA, p);
+    curl_easy_setopt(p->h, CURLOPT_WRITEFUNCTION, on_data);
+    curl_easy_setopt(p->h, CURLOPT_WRITEDATA, p);
+    curl_easy_setopt(p->h, CURLOPT_ERRORBUFFER, p->error);
+}
+
+int check_probe_start(struct curl_loop *l, const struct service_check *c, const char *address,
+                      int64_t port, check_found_cb found, void *user, struct check_probe **ret)
+{
+    static const struct {
+        const char *type;
+        int (*ask)(struct check_probe *p, const char *address, int64_t port);
+    } kinds[] = {{"tcp", ask_tcp}, {"http", ask_http}, {"grpc", ask_grpc}};
+    struct check_probe *p = calloc(1, sizeof(*p));
+    int r = -EINVAL;
+    if (!p || !(p->h = curl_easy_init())) {
+        free(p);
+        return -ENOMEM;
+    }
+    p->check = c;
+    p->found = found;
+    p->user = user;
+    p->grpc_status = GRPC_NO_STATUS;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        if (streq(c->type, kinds[i].type))
+            r = kinds[i].ask(p, address, port);
+    set_common(p);
+    if (r == 0)
+        r = curl_loop_start(l, p->h, on_done, p, &p->transfer);
+    if (r < 0)
+        probe_free(p);
+    else
+        *ret = p;
+    return r;
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/check/script.h"
+
+#include <errno.h>
+
+#include "client/session/exec_session.h"
+#include "model/json.h"
+#include "rpc/messages.h"
+
+#define TEXT_MAX (3 * 1024)
+
+struct check_script {
+    struct rpc_stream stream; /* what the session writes to */
+    struct client_timer *timer;
+    const struct service_check *check;
+    check_found_cb found;
+    void *user;
+    struct buf text;
+    int64_t code; /* -1: not known */
+};
+
+static struct check_script *script_free(struct check_script *s)
+{
+    env_timer_free(s->timer);
+    buf_free(&s->text);
+    free(s);
+    return NULL;
+}
+
+struct check_script *check_script_cancel(struct check_script *s)
+{
+    if (!s)
+        return NULL;
+    s->stream.cancel(&s->stream);
+    return script_free(s);
+}
+
+static void tell(struct check_script *s, enum check_status status, const char *text)
+{
+    s->found(s->user, &(struct check_finding){.status = status, .text = text, .code = s->code});
+    script_free(s);
+}
+
+/* ---- what the session says ---- */
+
+static void add_text(struct check_script *s, const struct exec_io *io)
+{
+    if (io)
+        buf_add(&s->text, io->data.p, MIN(io->data.n, TEXT_MAX - MIN(s->text.n, (size_t)TEXT_MAX)));
+}
+
+static int on_write(struct rpc_stream *to, const void *p, size_t n)
+{
+    struct check_script *s = to->ctx;
+    cleanup_arena struct arena *a = arena_new(n);
+    struct exec_frame *f = NULL;
+    struct err err;
+    if (!a || model_from_json(&exec_frame_schema, a, str_n(p, n), "", 0, (void **)&f, &err) < 0 ||
+        !f)
+        return 1;
+    add_text(s, f->out);
+    add_text(s, f->err);
+    if (f->exited && f->result)
+        s->code = f->result->exit_code;
+    return 1;
+}
+
+static void on_end(struct rpc_stream *to, const struct err *err)
+{
+    struct check_script *s = to->ctx;
+    enum check_status status = s->code == 0   ? CHECK_PASSING
+                               : s->code == 1 ? CHECK_WARNING
+                                              : CHECK_CRITICAL;
+    tell(s, status, err ? err->text : nonull(s->text.p));
+}
+
+/* ---- the run ---- */
+
+static void on_timeout(void *user)
+{
+    struct check_script *s = user;
+    cleanup_buf struct buf b = {0};
+    buf_addz(&b, "nomad: the script did not end within ");
+    duration_format(&b, s->check->timeout);
+    s->stream.cancel(&s->stream);
+    tell(s, CHECK_CRITICAL, nonull(b.p));
+}
+
+static int make_command(struct arena *a, const struct service_check *c, struct strs *ret)
+{
+    int r = strs_add(a, ret, nonull(c->command));
+    for (size_t i = 0; r == 0 && i < c->args.n; i++)
+        r = strs_add(a, ret, nonull(c->args.items[i]));
+    return r;
+}
+
+int check_script_start(struct task_runner *tr, const struct service_check *c, check_found_cb found,
+                       void *user, struct check_script **ret)
+{
+    static const char no_input[] = "{\"stdin\":{\"close\":true}}";
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs command = {0};
+    struct check_script *s = calloc(1, sizeof(*s));
+    if (!s)
+        return -ENOMEM;
+    *s = (struct check_script){.stream = {.write = on_write, .end = on_end, .ctx = s},
+                               .timer = env_timer_new(tr->home->env, s),
+                               .check = c,
+                               .found = found,
+                               .user = user,
+                               .code = -1};
+    if (!a || !s->timer || make_command(a, c, &command) < 0 ||
+        exec_session_run(tr, &command, &s->stream) < 0) {
+        script_free(s);
+        return -ENOMEM;
+    }
+    (void)s->stream.input(&s->stream, no_input, sizeof(no_input) - 1);
+    env_timer_start(s->timer, on_timeout, (uint64_t)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
+    *ret = s;
+    return 0;
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Services that were asked for, and who waits for the first word on one. */
+#include "client/names/names_parts.h"
+#include "rpc/messages.h"
+
+#define LOOKUPS_MAX 2000     /* names may be made up */
+#define PATIENCE_MS 2000     /* resolvers ask again after some seconds */
+#define KEPT_MS (10 * 60000) /* after the last question */
+#define KEPT_EMPTY_MS 10000  /* likewise, of what is not there */
+
+struct lookup {
+    struct names *n;
+    char *key;
+    struct watcher watcher;
+    struct client_timer *timer;
+    struct list waiting;
+    nsec_t asked;
+};
+
+static void lookup_free(struct lookup *l)
+{
+    watch_end(&l->watcher);
+    list_for_each_safe (it, &l->waiting) {
+        list_del(it);
+        names_reply(l->n, list_item(it, struct names_ask, node), NULL, ns_r_servfail);
+    }
+    if (l->key)
+        map_del(&l->n->lookups, str_of(l->key));
+    env_timer_free(l->timer);
+    free(l->key);
+    free(l);
+}
+
+static const struct objs *found(const struct lookup *l)
+{
+    const struct services_reply *reply = watch_answer(&l->watcher);
+    return reply ? &reply->services : NULL;
+}
+
+static void on_time(void *user)
+{
+    struct lookup *l = user;
+    const struct objs *services = found(l);
+    int64_t kept = services && services->n ? KEPT_MS : services ? KEPT_EMPTY_MS : PATIENCE_MS;
+    int64_t left = kept - (now_mono() - l->asked) / NSEC_MSEC;
+    if (left > 0 && list_empty(&l->waiting))
+        env_timer_start(l->timer, on_time, (uint64_t)left);
+    else
+        lookup_free(l); /* who waits hears that it failed */
+}
+
+static void on_news(struct watcher *w)
+{
+    struct lookup *l = container_of(w, struct lookup, watcher);
+    list_for_each_safe (it, &l->waiting) {
+        list_del(it);
+        names_reply(l->n, list_item(it, struct names_ask, node), found(l), ns_r_noerror);
+    }
+    env_timer_start(l->timer, on_time, KEPT_EMPTY_MS);
+}
+
+static struct lookup *lookup_new(struct names *n, const struct name_meaning *m, const char *key)
+{
+    const struct watch_key what = {"ServiceRegistration.GetService", "ServiceName", m->ns,
+                                   m->service};
+    struct lookup *l = n->lookups.n < LOOKUPS_MAX ? calloc(1, sizeof(*l)) : NULL;
+    if (!l)
+        return NULL;
+    l->n = n;
+    l->watcher.news = on_news;
+    l->timer = env_timer_new(n->env, l);
+    list_init(&l->waiting);
+    char *own = strdup(key);
+    if (l->timer && own && map_put(&n->lookups, str_of(own), l, NULL) == 0) {
+        l->key = own;
+        if (watch_begin(n->watches, &what, &l->watcher) == 0) {
+            env_timer_start(l->timer, on_time, PATIENCE_MS);
+            return l;
+        }
+    } else {
+        free(own);
+    }
+    lookup_free(l);
+    return NULL;
+}
+
+void names_look_up(struct names *n, struct names_ask *a)
+{
+    char key[sizeof(a->m.ns) + sizeof(a->m.service)];
+    snprintf(key, sizeof(key), "%s\n%s", a->m.ns, a->m.service);
+    struct lookup *l = map_get(&n->lookups, str_of(key));
+    if (!l && !(l = lookup_new(n, &a->m, key))) {
+        names_reply(n, a, NULL, ns_r_servfail);
+        return;
+    }
+    l->asked = now_mono();
+    if (found(l))
+        names_reply(n, a, found(l), ns_r_noerror);
+    else
+        list_add_tail(&l->waiting, &a->node);
+}
+
+void names_forget_all(struct names *n)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&n->lookups, &i)); i = 0)
+        lookup_free(slot->value);
+}

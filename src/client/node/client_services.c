@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Telling the servers which services run here. Level, not edge: what they may know wrongly is told
+ * again until they have taken it. */
+#include "base/log.h"
+#include "client/node/client_internal.h"
+
+#define SOON_MS 20
+#define RETRY_MS 1000
+#define REFUSED_MS 30000
+#define UPSERT_MAX 1000
+#define DELETES_MAX 64
+
+/* What a call says, for its answer. */
+struct told {
+    struct uuid alloc;
+    const char *id;
+    bool up;
+    const char *status;
+};
+
+static void on_timer(void *user);
+
+/* A retry waits for nobody else's news. */
+static void send_in(struct client *c, uint64_t ms)
+{
+    bool sooner = ms <= SOON_MS && c->services_late;
+    if (c->env.stopping || (env_timer_is_set(c->services_timer) && !sooner))
+        return;
+    c->services_late = ms > SOON_MS;
+    env_timer_start(c->services_timer, on_timer, ms);
+}
+
+const char *client_service_status(const struct alloc_runner *ar, const struct service_instance *is)
+{
+    if (!is->service || !is->service->checks.n)
+        return NULL;
+    return checks_of_service(ar, is->id) == CHECK_CRITICAL ? REGISTRATION_CRITICAL
+                                                           : REGISTRATION_PASSING;
+}
+
+void client_on_services(struct service_books *all)
+{
+    client_consul_tell(container_of(all, struct client, services));
+    send_in(container_of(all, struct client, services), SOON_MS);
+}
+
+static void note(struct client *c, const struct told *t, bool taken)
+{
+    struct service_entry *e = service_entry_find(client_find(c, &t->alloc), t->id);
+    if (!e)
+        return;
+    e->busy = false;
+    e->wrong = !taken || e->up != t->up || !streq(e->status, t->status);
+    e->known = t->up || !taken;
+}
+
+static void answered(struct client *c, const struct rpc_call *call, struct told *t, size_t n,
+                     bool taken)
+{
+    for (size_t i = 0; i < n; i++)
+        note(c, &t[i], taken);
+    c->services_calls--;
+    if (!taken)
+        log_warn("client", "cannot tell of services: %s", call->err.text);
+    send_in(c, taken ? 0 : call->code < 500 ? REFUSED_MS : RETRY_MS);
+}
+
+static void on_upserted(struct client *c, struct rpc_call *call, void *user)
+{
+    const struct services_upsert_args *args = call->args;
+    answered(c, call, user, args->services.n, call->code == 0);
+}
+
+static void on_deleted(struct client *c, struct rpc_call *call, void *user)
+{
+    bool gone = strstr(call->err.text, "service registration not found");
+    answered(c, call, user, 1, call->code == 0 || gone);
+}
+
+static bool add(struct rpc_call *call, struct told *t, const struct service_book *b,
+                const struct service_entry *e)
+{
+    struct services_upsert_args *args = call->args;
+    struct service_registration *r = service_registration_of(call->arena, b, e);
+    if (!r || objs_add(call->arena, &args->services, r) < 0)
+        return false;
+    t[args->services.n - 1] =
+        (struct told){.alloc = r->alloc_id, .id = r->id, .up = true, .status = e->status};
+    return true;
+}
+
+static bool is_ours(const struct service_entry *e)
+{
+    return e->wrong && !e->busy && streq(e->is->provider, "nomad");
+}
+
+static void upsert(struct client *c)
+{
+    struct rpc_call *call = client_call_new(c, "ServiceRegistration.Upsert");
+    struct told *t = call ? arena_array(call->arena, struct told, UPSERT_MAX) : NULL;
+    size_t n = 0;
+    list_for_each (it, &c->services.all) {
+        struct service_book *b = list_item(it, struct service_book, node);
+        for (size_t i = 0; t && i < b->n && n < UPSERT_MAX; i++)
+            if (is_ours(&b->entries[i]) && b->entries[i].up && add(call, t, b, &b->entries[i])) {
+                b->entries[i].busy = true;
+                n++;
+            }
+    }
+    if (n == 0) {
+        rpc_call_free(call);
+        return;
+    }
+    c->services_calls++;
+    client_call_send(c, call, on_upserted, t);
+}
+
+static void delete_one(struct client *c, const struct service_book *b, struct service_entry *e)
+{
+    struct rpc_call *call = client_call_new(c, "ServiceRegistration.DeleteByID");
+    struct told *t = call ? arena_new_of(call->arena, struct told) : NULL;
+    const char *id = t ? arena_strdup(call->arena, e->is->id) : NULL;
+    const char *ns = t ? arena_strdup(call->arena, b->ar->home.alloc->ns) : NULL;
+    if (!id || !ns) {
+        rpc_call_free(call);
+        return;
+    }
+    ((struct service_id_args *)call->args)->id = id;
+    rpc_common_of(call)->ns = ns;
+    *t = (struct told){.alloc = b->ar->home.id, .id = id, .status = e->status};
+    e->busy = true;
+    c->services_calls++;
+    client_call_send(c, call, on_deleted, t);
+}
+
+static void delete_some(struct client *c)
+{
+    list_for_each (it, &c->services.all) {
+        struct service_book *b = list_item(it, struct service_book, node);
+        for (size_t i = 0; i < b->n && c->services_calls < DELETES_MAX; i++) {
+            struct service_entry *e = &b->entries[i];
+            if (!is_ours(e) || e->up)
+                continue;
+            if (e->known)
+                delete_one(c, b, e);
+            else
+                e->wrong = false; /* nobody knows of it */
+        }
+    }
+}
+
+static void on_timer(void *user)
+{
+    struct client *c = user;
+    if (!c->registered) { /* all of it is told once the node is known */
+        send_in(c, RETRY_MS);
+        return;
+    }
+    delete_some(c);
+    upsert(c);
+}
+
+void client_services_again(struct client *c)
+{
+    list_for_each (it, &c->services.all) /* the node may have another address now */
+        client_soon(c, list_item(it, struct service_book, node)->ar);
+    service_books_doubt(&c->services);
+}

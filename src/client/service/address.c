@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Where a service is reached. The modes are Nomad's; an allocation on the host's network has the
+ * host's address in mode "alloc" too. */
+#include <errno.h>
+
+#include "client/service/instance.h"
+
+/* A port that the job names: on the host, and inside the allocation. */
+struct known_port {
+    const char *host_ip;
+    int64_t value, to;
+};
+
+static const char *host_ip(const struct service_home *h)
+{
+    return nonull(smap_get(&h->node->attributes, "unique.network.ip-address"));
+}
+
+static bool find_in(const struct objs *networks, const char *label, struct known_port *ret)
+{
+    OBJS_FOR (const struct network_resource, nw, *networks) {
+        const struct objs *lists[] = {&nw->reserved_ports, &nw->dynamic_ports};
+        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+            OBJS_FOR (const struct port, p, *lists[i])
+                if (streq(p->label, label)) {
+                    *ret = (struct known_port){nw->ip, p->value, p->to};
+                    return true;
+                }
+    }
+    return false;
+}
+
+static bool find_port(const struct service_home *h, const char *label, struct known_port *ret)
+{
+    const struct allocated_resources *r = h->alloc->resources;
+    const struct allocated_task *t = r && h->task ? omap_get(&r->tasks, h->task->name) : NULL;
+    if (r && r->shared)
+        OBJS_FOR (const struct port_mapping, p, r->shared->ports)
+            if (streq(p->label, label)) {
+                *ret = (struct known_port){p->host_ip, p->value, p->to};
+                return true;
+            }
+    return (t && find_in(&t->networks, label, ret)) ||
+           (r && r->shared && find_in(&r->shared->networks, label, ret));
+}
+
+/* A label or a number; with neither the port is 0. */
+static int look_up(const struct service_home *h, const char *port, struct known_port *ret,
+                   struct err *err)
+{
+    *ret = (struct known_port){0};
+    if (isempty(port) || find_port(h, port, ret))
+        return 0;
+    int64_t number;
+    if (parse_i64(str_of(port), &number) < 0)
+        return err_set(err, -EINVAL, "port \"%s\" is no label of the group's network and no number",
+                       port);
+    if (number < 1 || number > 65535)
+        return err_set(err, -EINVAL, "port %s is not between 1 and 65535", port);
+    ret->value = ret->to = number;
+    return 0;
+}
+
+/* Without ports of its own, an allocation's first network says its address. */
+static const char *address_on_host(const struct service_home *h, const struct known_port *p)
+{
+    const struct allocated_resources *r = h->alloc->resources;
+    const struct allocated_task *t = r && h->task ? omap_get(&r->tasks, h->task->name) : NULL;
+    const struct objs *networks = t && t->networks.n ? &t->networks
+                                  : r && r->shared   ? &r->shared->networks
+                                                     : NULL;
+    if (!isempty(p->host_ip))
+        return p->host_ip;
+    if (p->value == 0 && networks && networks->n == 1) {
+        const struct network_resource *nw = networks->items[0];
+        if (!isempty(nw->ip))
+            return nw->ip;
+    }
+    return host_ip(h);
+}
+
+static int driver_address(const struct service_home *h, const char *label, struct known_port *p,
+                          const char **ret, struct err *err)
+{
+    if (!h->driver || isempty(h->driver->ip))
+        return err_set(err, -EINVAL,
+                       "address_mode \"driver\" needs a network of the task's driver, and there is "
+                       "none");
+    *ret = h->driver->ip;
+    int64_t inside;
+    if (!isempty(label) && imap_get(&h->driver->ports, label, &inside))
+        *p = (struct known_port){.value = inside, .to = inside};
+    else if (look_up(h, label, p, err) < 0)
+        return -EINVAL;
+    return 0;
+}
+
+static int alloc_address(const struct service_home *h, bool ipv6, const struct known_port *p,
+                         const char **ret, struct err *err)
+{
+    *ret = h->network ? (ipv6 ? h->network->address_ipv6 : h->network->address)
+                      : address_on_host(h, p);
+    if (isempty(*ret))
+        return err_set(err, -EINVAL, "the allocation's network has no %s address",
+                       ipv6 ? "IPv6" : "IPv4");
+    return 0;
+}
+
+static int by_mode(const struct service_home *h, const char *mode, const char *label,
+                   struct known_port *p, const char **ret, struct err *err)
+{
+    int r;
+    bool ipv6 = streq(mode, "alloc_ipv6");
+    if (streq(mode, "driver")) {
+        r = driver_address(h, label, p, ret, err);
+        p->value = p->to > 0 ? p->to : p->value;
+        return r;
+    }
+    if ((r = look_up(h, label, p, err)) < 0)
+        return r;
+    if (streq(mode, "host")) {
+        *ret = address_on_host(h, p);
+        return 0;
+    }
+    if (!ipv6 && !streq(mode, "alloc"))
+        return err_set(err, -EINVAL, "address_mode \"%s\" is not known", mode);
+    r = alloc_address(h, ipv6, p, ret, err);
+    p->value = h->network && p->to > 0 ? p->to : p->value;
+    return r;
+}
+
+int service_address(struct arena *a, const struct service_home *h, const char *address,
+                    const char *mode, const char *port, const char **ret_address, int64_t *ret_port,
+                    struct err *err)
+{
+    struct known_port p;
+    const char *found = address;
+    bool any = isempty(mode) || streq(mode, "auto");
+    if (!isempty(address) && !any)
+        return err_set(err, -EINVAL,
+                       "an `address` goes with address_mode \"auto\" alone, not "
+                       "\"%s\"",
+                       mode);
+    int r = !isempty(address) ? look_up(h, port, &p, err)
+                              : by_mode(h,
+                                        !any                                ? mode
+                                        : h->driver && h->driver->advertise ? "driver"
+                                                                            : "host",
+                                        port, &p, &found, err);
+    if (r < 0)
+        return r;
+    if (streq(found, "0.0.0.0") || streq(found, "::"))
+        return err_set(err, -EINVAL, "nobody reaches a service at %s", found);
+    if (!(*ret_address = arena_strdup(a, nonull(found))))
+        return -ENOMEM;
+    *ret_port = p.value;
+    return 0;
+}

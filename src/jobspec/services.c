@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What services must not say. */
+#include "jobspec/validate.h"
+
+enum { NAME_MAX_LEN = 63 }; /* of a label in DNS, too */
+
+static bool is_one_of(const char *word, const char *const *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (streq(word, words[i]))
+            return true;
+    return false;
+}
+
+/* With ${...} only a node knows how long it is. */
+static void check_name(struct findings *f, const struct service *s)
+{
+    if (strlen(nonull(s->name)) > NAME_MAX_LEN && !strstr(s->name, "${"))
+        find(f, "service name \"%.70s\" is longer than %d characters", s->name, NAME_MAX_LEN);
+}
+
+void validate_service(struct findings *f, const struct task_group *g, const struct task *t,
+                      const struct service *s)
+{
+    static const char *const providers[] = {"", "consul", "nomad"};
+    static const char *const modes[] = {"", "auto", "host", "driver", "alloc", "alloc_ipv6"};
+    check_name(f, s);
+    if (!is_one_of(s->provider, providers, ARRAY_LEN(providers)))
+        find(f, "service \"%s\": provider must be \"consul\" or \"nomad\", not \"%s\"",
+             nonull(s->name), s->provider);
+    if (!is_one_of(s->address_mode, modes, ARRAY_LEN(modes)))
+        find(f,
+             "service \"%s\": address_mode must be auto, host, driver, alloc or alloc_ipv6, not "
+             "\"%s\"",
+             nonull(s->name), s->address_mode);
+    else if (!isempty(s->address) && !isempty(s->address_mode) && !streq(s->address_mode, "auto"))
+        find(f, "service \"%s\": address_mode must be \"auto\" if address is set", nonull(s->name));
+    validate_service_identity(f, s);
+    validate_checks(f, g, t, s);
+}
+
+static bool has_port(const struct objs *networks, const char *label)
+{
+    OBJS_FOR (const struct network_resource, n, *networks) {
+        const struct objs *lists[] = {&n->reserved_ports, &n->dynamic_ports};
+        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+            OBJS_FOR (const struct port, p, *lists[i])
+                if (streq(p->label, label))
+                    return true;
+    }
+    return false;
+}
+
+/* Why nobody could reach it; NULL: somebody can. */
+static const char *flaw_of(struct arena *a, const struct service *s, const struct task_group *g,
+                           const struct task *t)
+{
+    const char *port = nonull(s->port_label);
+    int64_t number;
+    if (streq(s->address_mode, "driver"))
+        return "address_mode = \"driver\" is not supported yet";
+    if (!*port || strstr(port, "${") || parse_i64(str_of(port), &number) == 0 ||
+        has_port(&g->networks, port) ||
+        (t && t->resources && has_port(&t->resources->networks, port)))
+        return NULL;
+    return arena_printf(a, "its port \"%s\" is no label of the group's network and no number",
+                        port);
+}
+
+void warn_services(struct findings *f, const struct task_group *g, const struct task *t)
+{
+    OBJS_FOR (const struct service, s, t ? t->services : g->services) {
+        const char *flaw = flaw_of(f->arena, s, g, t);
+        if (flaw)
+            find(f, "service \"%s\" will not be registered: %s", nonull(s->name), flaw);
+    }
+}

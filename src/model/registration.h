@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One instance of a service, as the servers keep it and answer with it. It belongs to its
+ * allocation and goes with it. */
+#pragma once
+#include "model/schema.h"
+
+struct service_registration {
+    const char *id, *name, *ns;
+    struct uuid node_id, alloc_id;
+    const char *datacenter, *job_id;
+    struct strs tags;
+    const char *address;
+    int64_t port;       /* 0: none */
+    const char *status; /* of its checks, REGISTRATION_...; "": it has none */
+    struct smap meta, tagged_addresses;
+    uint64_t create_index, modify_index;
+};
+#define REGISTRATION_PASSING "passing"
+#define REGISTRATION_CRITICAL "critical"
+
+extern const struct schema service_registration_schema;

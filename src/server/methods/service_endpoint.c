@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+/* ServiceRegistration.*, Alloc.GetServiceRegistrations, Job.GetServiceRegistrations: which
+ * instances of services there are, as client agents say. */
+#include <errno.h>
+
+#include "rpc/gate.h"
+#include "server/server_parts.h"
+
+/* --- what client agents say --- */
+
+static bool too_old(const struct server *s, struct rpc_call *call)
+{
+    if (s->env->command_version >= 4)
+        return false;
+    rpc_fail(call, 400, "services are registered once all servers of the region are upgraded");
+    return true;
+}
+
+/* The caller is the node of all of them. */
+static bool may_tell(struct server *s, struct rpc_call *call, const struct snap *snap)
+{
+    const struct services_upsert_args *args = call->args;
+    const struct node *node = NULL;
+    OBJS_FOR (const struct service_registration, r, args->services)
+        if (!server_has_alloc(s, call, snap, &r->alloc_id, &node))
+            return false;
+    return true;
+}
+
+/* Agents say all of it again when they have doubts: what is known costs no entry. */
+static int take_news(struct rpc_call *call, const struct snap *snap, struct objs *ret)
+{
+    const struct services_upsert_args *args = call->args;
+    int r = 0;
+    OBJS_FOR (struct service_registration, one, args->services)
+        if (r == 0 && fsm_service_is_news(snap, one))
+            r = objs_add(call->arena, ret, one);
+    return r;
+}
+
+static void handle_upsert(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
+    if (!c)
+        return;
+    struct snap *snap = state_pin(s->state);
+    bool allowed = may_tell(s, call, snap);
+    int r = take_news(call, snap, &c->services.stored);
+    state_unpin(snap);
+    if (!allowed)
+        rpc_fail(call, 403, "Permission denied");
+    else if (r < 0)
+        rpc_fail(call, 503, "out of memory");
+    else if (c->services.stored.n)
+        server_write(s, call, c, NULL);
+    else
+        rpc_finish(call);
+}
+
+static int delete_one(struct rpc_call *call, struct command *c, const char *ns, const char *id)
+{
+    struct job_ref *ref = arena_new_of(call->arena, struct job_ref);
+    if (!ref)
+        return -ENOMEM;
+    *ref = (struct job_ref){arena_strdup(call->arena, ns), arena_strdup(call->arena, id)};
+    return ref->ns && ref->id ? objs_add(call->arena, &c->services.deleted, ref) : -ENOMEM;
+}
+
+/* A node may take away what it has registered, and nothing else. */
+static bool is_anothers(struct server *s, struct rpc_call *call)
+{
+    const struct service_id_args *args = call->args;
+    if (call->acl != &acl_of_nodes)
+        return false;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct service_registration *r =
+        state_get_service(snap, nonull(args->c.ns), nonull(args->id));
+    const struct node *n = r ? state_get_node(snap, &r->node_id) : NULL;
+    return n && !server_is_node(s, call, n);
+}
+
+static void handle_delete(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct service_id_args *args = call->args;
+    if (is_anothers(s, call)) {
+        rpc_fail(call, 403, "Permission denied: another node has registered the service");
+        return;
+    }
+    struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
+    if (!c)
+        return;
+    if (delete_one(call, c, nonull(args->c.ns), nonull(args->id)) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else
+        server_write(s, call, c, NULL);
+}
+
+static int delete_of_node(struct server *s, struct rpc_call *call, struct command *c)
+{
+    const struct services_of_node_args *args = call->args;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct state_iter allocs, it;
+    const struct allocation *a;
+    const struct service_registration *r;
+    state_allocs_by_node(&allocs, snap, &args->node_id);
+    while ((a = state_next(&allocs))) {
+        state_services_by_alloc(&it, snap, &a->id);
+        while ((r = state_next(&it)))
+            if (delete_one(call, c, r->ns, r->id) < 0)
+                return -ENOMEM;
+    }
+    return 0;
+}
+
+static void handle_delete_of_node(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
+    if (!c)
+        return;
+    if (delete_of_node(s, call, c) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else if (c->services.deleted.n)
+        server_write(s, call, c, NULL);
+    else
+        rpc_finish(call);
+}
+
+/* --- who asks --- */
+
+static bool is_everywhere(const char *ns)
+{
+    return streq(ns, "*");
+}
+
+static int add_tags(struct arena *a, struct strs *to, const struct strs *from)
+{
+    for (size_t i = 0; i < from->n; i++)
+        if (!strs_has(to, from->items[i]) && strs_add(a, to, from->items[i]) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* They come by namespace and name. */
+static int add_to_list(struct arena *a, struct objs *list, const struct service_registration *r)
+{
+    struct namespace_services *of = list->n ? list->items[list->n - 1] : NULL;
+    if (!of || !streq(of->ns, r->ns)) {
+        if (!(of = arena_new_of(a, struct namespace_services)) || objs_add(a, list, of) < 0)
+            return -ENOMEM;
+        of->ns = r->ns;
+    }
+    struct service_stub *stub = of->services.n ? of->services.items[of->services.n - 1] : NULL;
+    if (!stub || !streq(stub->name, r->name)) {
+        if (!(stub = arena_new_of(a, struct service_stub)) || objs_add(a, &of->services, stub) < 0)
+            return -ENOMEM;
+        stub->name = r->name;
+    }
+    return add_tags(a, &stub->tags, &r->tags);
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    const struct rpc_common *c = call->args;
+    struct services_reply *reply = call->reply;
+    struct state_iter it;
+    const struct service_registration *r;
+    *ret_key = state_key_table(TABLE_SERVICES);
+    state_services_by_prefix(&it, snap, is_everywhere(c->ns) ? NULL : c->ns, nonull(c->prefix));
+    while ((r = state_next(&it)))
+        if (has_prefix(r->name, nonull(c->prefix)) &&
+            caller_may(call, CAP_READ_SERVICES, r->ns, NULL) &&
+            add_to_list(call->arena, &reply->services, r) < 0)
+            return read_error(call, 503, "out of memory");
+    return 0;
+}
+
+static int add_all(struct rpc_call *call, struct state_iter *it, const char *name)
+{
+    struct services_reply *reply = call->reply;
+    const struct service_registration *r;
+    while ((r = state_next(it)))
+        if ((!name || streq(r->name, name)) &&
+            objs_add(call->arena, &reply->services, (void *)r) < 0)
+            return read_error(call, 503, "out of memory");
+    return 0;
+}
+
+struct ranked {
+    uint64_t hash;
+    void *service;
+};
+
+static int by_hash(const void *pa, const void *pb)
+{
+    const struct ranked *a = pa, *b = pb;
+    return a->hash != b->hash ? (a->hash < b->hash ? -1 : 1) : 0;
+}
+
+/* "2|key": so many, for each key others, and the same ones as long as they are there (rendezvous
+ * hashing). */
+static int choose(struct rpc_call *call, const char *text, struct objs *list)
+{
+    const char *bar = strchr(text, '|');
+    int64_t n;
+    if (!bar || !bar[1] || parse_i64(str_n(text, (size_t)(bar - text)), &n) < 0 || n < 0)
+        return read_error(call, 400,
+                          "failed to choose services: parameter must be in form "
+                          "'<number>|<key>'");
+    struct ranked *all = arena_array(call->arena, struct ranked, list->n + 1);
+    if (!all)
+        return read_error(call, 503, "out of memory");
+    for (size_t i = 0; i < list->n; i++) {
+        const struct service_registration *r = list->items[i];
+        uint64_t h = hash_bytes(bar + 1, strlen(bar + 1), 0);
+        all[i] = (struct ranked){hash_bytes(r->id, strlen(r->id), h), list->items[i]};
+    }
+    qsort(all, list->n, sizeof(*all), by_hash);
+    list->n = MIN(list->n, (size_t)n);
+    for (size_t i = 0; i < list->n; i++)
+        list->items[i] = all[i].service;
+    return 0;
+}
+
+static int read_service(struct server *s, struct rpc_call *call, const struct snap *snap,
+                        struct state_key *ret_key)
+{
+    const struct service_name_args *args = call->args;
+    struct services_reply *reply = call->reply;
+    struct state_iter it;
+    if (is_everywhere(args->c.ns)) {
+        *ret_key = state_key_table(TABLE_SERVICES);
+        state_iter_all(&it, snap, TABLE_SERVICES);
+    } else {
+        *ret_key = state_key_text(TABLE_SERVICES, SERVICES_BY_NAME, args->c.ns, args->name);
+        state_services_by_name(&it, snap, args->c.ns, args->name);
+    }
+    int code = add_all(call, &it, args->name);
+    if (!code)
+        code = read_page(call, &service_registration_schema, PAGE_BY_NAMESPACE, &reply->services);
+    return code || isempty(args->choose) ? code : choose(call, args->choose, &reply->services);
+}
+
+static int read_of_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         struct state_key *ret_key)
+{
+    const struct alloc_args *args = call->args;
+    struct state_iter it;
+    *ret_key = state_key_uuid(TABLE_SERVICES, SERVICES_BY_ALLOC, &args->alloc_id);
+    if (!state_get_alloc(snap, &args->alloc_id))
+        return read_error(call, 404, "Alloc not found");
+    state_services_by_alloc(&it, snap, &args->alloc_id);
+    return add_all(call, &it, NULL);
+}
+
+static int read_of_job(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    const struct job_args *args = call->args;
+    struct state_iter it;
+    *ret_key = state_key_text(TABLE_SERVICES, SERVICES_BY_JOB, args->c.ns, args->job_id);
+    if (!state_get_job(snap, args->c.ns, args->job_id))
+        return read_error(call, 404, "job not found");
+    state_services_by_job(&it, snap, args->c.ns, args->job_id);
+    return add_all(call, &it, NULL);
+}
+
+#define READ(FN)                                                                                   \
+    static void handle_##FN(void *impl, struct rpc_call *call)                                     \
+    {                                                                                              \
+        server_read(impl, call, FN);                                                               \
+    }
+READ(read_list)
+READ(read_service)
+READ(read_of_alloc)
+READ(read_of_job)
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+const struct rpc_method service_methods[] = {
+    {"ServiceRegistration.Upsert", &services_upsert_args_schema, &index_reply_schema,
+     RPC_WRITE | RPC_NODE, CAP_NODE_SELF, handle_upsert, NULL},
+    {"ServiceRegistration.DeleteByID", &service_id_args_schema, &index_reply_schema, RPC_WRITE,
+     CAP_DELETE_SERVICE, handle_delete, NULL},
+    {"ServiceRegistration.DeleteByNodeID", &services_of_node_args_schema, &index_reply_schema,
+     RPC_WRITE, CAP_NODE_WRITE, handle_delete_of_node, NULL},
+    {"ServiceRegistration.List", &empty_args_schema, &services_list_reply_schema, READ_FLAGS,
+     CAP_READ_SERVICES, handle_read_list, NULL},
+    {"ServiceRegistration.GetService", &service_name_args_schema, &services_reply_schema,
+     READ_FLAGS, CAP_READ_SERVICES, handle_read_service, NULL},
+    {"Alloc.GetServiceRegistrations", &alloc_args_schema, &services_reply_schema, READ_FLAGS,
+     CAP_READ_JOB, handle_read_of_alloc, NULL},
+    {"Job.GetServiceRegistrations", &job_args_schema, &services_reply_schema, READ_FLAGS,
+     CAP_READ_JOB, handle_read_of_job, NULL},
+};
+const size_t n_service_methods = ARRAY_LEN(service_methods);

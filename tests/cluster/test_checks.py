@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Health checks of services: what they find, what the command line says of it, what follows."""
+
+import json
+import shlex
+
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import alloc_path, events, job, purge, restart_hard, start_agent, wait_evals
+
+# Pages are the files of its directory, so a test makes one or takes it away.
+SERVER = (
+    "cd $NOMAD_TASK_DIR; touch fine; echo 0 >code; "
+    "exec python3 -m http.server --bind 127.0.0.1 %d"
+)
+# Health by gRPC's own library: of the server as a whole (1: it serves), and of "app" (2: not).
+GRPC = """
+import grpc
+from concurrent import futures
+states = {"": 1, "app": 2}
+answer = lambda request, context: bytes([8, states[request[2:].decode()]])
+method = {"Check": grpc.unary_unary_rpc_method_handler(answer)}
+health = grpc.method_handlers_generic_handler("grpc.health.v1.Health", method)
+server = grpc.server(futures.ThreadPoolExecutor(2))
+server.add_generic_rpc_handlers((health,))
+server.add_insecure_port("127.0.0.1:8104")
+server.start()
+server.wait_for_termination()
+"""
+SERVICE = """
+service {
+  name     = "%s"
+  port     = "%d"
+  provider = "nomad"
+  address  = "127.0.0.1"
+  %s
+}
+"""
+
+
+def check(kind, **fields):
+    """Text of a check that runs each second."""
+    inner = fields.pop("inner", "")
+    fields = {"name": kind, "type": kind, "interval": "1s", "timeout": "1s"} | fields
+    lines = "\n".join(f"{key} = {json.dumps(value)}" for key, value in fields.items())
+    return f"check {{\n{lines}\n{inner}\n}}\n"
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return start_agent(host)
+
+
+def run(agent, name, port, checks, script=None, **more):
+    service = SERVICE % (name, port, checks)
+    agent.run_job(job(name, script or SERVER % port, in_group=service, memory=64, **more))
+    return agent.wait_allocs(name)[0]
+
+
+def results(agent, alloc):
+    """{name of a check: its result}"""
+    found = agent.get(f"/v1/client/allocation/{alloc['ID']}/checks") or {}
+    return {result["Check"]: result for result in found.values()}
+
+
+def wait_status(agent, alloc, **wanted):
+    def there():
+        now = {name: r["Status"] for name, r in results(agent, alloc).items()}
+        return now == wanted
+
+    wait_until(there, what=f"checks as {wanted}")
+
+
+def healthy(agent, alloc):
+    return (agent.get(f"/v1/allocation/{alloc['ID']}")["DeploymentStatus"] or {}).get("Healthy")
+
+
+def test_each_kind_of_check_finds_what_is_there(agent):
+    text = "cd $NOMAD_TASK_DIR; ls fine; exit $(cat code)"
+    script = check("script", command="/bin/sh", args=["-c", text])
+    alloc = run(agent, "kinds", 8101, check("http", path="/fine") + check("tcp") + script)
+    directory = alloc_path(agent, alloc, "t/local")
+    wait_status(agent, alloc, http="success", tcp="success", script="success")
+    found = results(agent, alloc)
+    assert (found["http"]["StatusCode"], found["http"]["Output"]) == (200, "nomad: http ok")
+    assert found["http"]["Mode"] == "healthiness" and found["http"]["Group"] == "kinds.g[0]"
+    assert found["script"]["Output"] == "fine\n" and found["tcp"]["Service"] == "kinds"
+    agent.host.run("rm", f"{directory}/fine")
+    agent.host.write(f"{directory}/code", "1")
+    wait_status(agent, alloc, http="failure", tcp="success", script="warning")
+    assert results(agent, alloc)["http"]["StatusCode"] == 404
+    shown = agent.cli("alloc", "checks", alloc["ID"]).stdout
+    assert "Status of 3 Nomad Service Checks" in shown and "StatusCode = 404" in shown
+    status = agent.cli("alloc", "status", alloc["ID"]).stdout
+    (line,) = [x.split() for x in status.splitlines() if " tcp " in x]
+    assert line == ["kinds", "(group)", "tcp", "healthiness", "success"]
+    restart_hard(agent)
+    wait_status(agent, alloc, http="failure", tcp="success", script="warning")
+    purge(agent, "kinds")
+
+
+def test_grpc_servers_are_asked_by_their_health_protocol(agent):
+    checks = check("grpc") + check("grpc", name="app", grpc_service="app")
+    checks += check("grpc", name="other", grpc_service="other") + check("grpc", name="no", port="1")
+    script = f"exec /usr/bin/python3 -c {shlex.quote(GRPC)}"
+    alloc = run(agent, "rpc", 8104, checks, script)
+    wait_status(agent, alloc, grpc="success", app="failure", other="failure", no="failure")
+    found = results(agent, alloc)
+    assert found["grpc"]["Output"] == "nomad: grpc ok"
+    assert found["app"]["Output"] == "nomad: the gRPC service is not serving"
+    assert "'other'" in found["other"]["Output"] and "connect" in found["no"]["Output"]
+    purge(agent, "rpc")
+
+
+def test_certificates_are_checked_as_the_job_says(agent):
+    """The server's is for app.example, from a CA that the machine trusts."""
+    crt, key = "/usr/local/share/ca-certificates/app.crt", "/etc/app.key"
+    name = "-subj /CN=app.example -addext subjectAltName=DNS:app.example"
+    new = f"openssl req -x509 -newkey rsa:2048 -nodes -days 2 {name} -keyout {key} -out {crt}"
+    agent.host.run("sh", "-c", f"{new} && update-ca-certificates")
+    checks = ""
+    for title, more in {
+        "named": {"tls_server_name": "app.example"},
+        "wrong": {"tls_server_name": "other.example"},
+        "bare": {},
+        "lax": {"tls_skip_verify": True},
+    }.items():
+        checks += check("http", name=title, path="/", protocol="https", **more)
+    script = f"exec openssl s_server -accept 127.0.0.1:8105 -cert {crt} -key {key} -www"
+    alloc = run(agent, "tls", 8105, checks, script)
+    wait_status(agent, alloc, named="success", wrong="failure", bare="failure", lax="success")
+    purge(agent, "tls")
+
+
+def test_an_allocation_is_healthy_once_its_checks_pass(agent):
+    soon = 'migrate {\n min_healthy_time = "1s"\n}'
+    late = check("http", path="/late") + check("tcp", port="1", on_update="ignore")
+    alloc = run(agent, "late", 8102, late, in_job=soon)
+    wait_status(agent, alloc, http="failure", tcp="failure")
+    assert healthy(agent, alloc) is None
+    agent.host.write(alloc_path(agent, alloc, "t/local/late"), "")
+    wait_until(lambda: healthy(agent, alloc) is True, what="a healthy allocation")
+    purge(agent, "late")
+
+
+def test_an_update_goes_on_only_while_checks_pass(agent):
+    """A version that does not work replaces one allocation; the next version replaces all."""
+    soon = 'migrate {\n min_healthy_time = "0s"\n}'
+    script = "cd $NOMAD_TASK_DIR; touch fine; exec python3 -m http.server $NOMAD_PORT_http"
+
+    def run_version(path):
+        http = check("http", path=path)
+        service = f'service {{\n port = "http"\n provider = "nomad"\n {http}\n}}'
+        env = f'env {{\n PAGE = "{path}"\n}}'
+        group = 'network {\n port "http" {}\n}\n' + service
+        more = {"in_group": group, "in_job": soon, "in_task": env, "memory": 64}
+        agent.run_job(job("roll", script, count=2, **more))
+
+    def running():
+        now = [a for a in agent.allocs("roll") if a["ClientStatus"] == "running"]
+        return sorted((a["JobVersion"], healthy(agent, a)) for a in now)
+
+    run_version("/fine")
+    wait_until(lambda: running() == [(0, True), (0, True)], what="the first version")
+    run_version("/missing")
+    wait_until(lambda: running() == [(0, True), (1, None)], what="half of the second version")
+    (new,) = [a for a in agent.allocs("roll") if a["JobVersion"] == 1]
+    wait_status(agent, new, http="failure")
+    wait_evals(agent, "roll")
+    assert running() == [(0, True), (1, None)]
+    run_version("/")
+    wait_until(lambda: running() == [(2, True), (2, True)], what="the third version")
+    purge(agent, "roll")
+
+
+def test_a_task_restarts_when_its_check_goes_on_failing(agent):
+    again = "restart {\n delay = \"1s\"\n}\n"
+    limit = check("http", path="/fine", inner='check_restart {\n limit = 2\n grace = "1s"\n}')
+    alloc = run(agent, "sick", 8103, limit, in_task=again)
+    wait_status(agent, alloc, http="success")
+    agent.host.run("rm", alloc_path(agent, alloc, "t/local/fine"))
+    wait_until(lambda: events(agent, alloc, "Restart Signaled"), what="a restart")
+    (event,) = events(agent, alloc, "Restart Signaled")
+    assert event["DisplayMessage"] == 'healthcheck: check "http" unhealthy'
+    wait_status(agent, alloc, http="success")
+    assert len(events(agent, alloc, "Started")) == 2
+    purge(agent, "sick")

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Any bytes as what a server answers to a health check of gRPC. */
+#include "client/check/grpc_health.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    int serving = grpc_health_answer(str_n((const char *)data, size));
+    if (serving > GRPC_SERVICE_UNKNOWN)
+        abort();
+    return 0;
+}
