@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+/* acl auth-method ... */
+#include <errno.h>
+
+#include "cli/acl_verbs.h"
+#include "rpc/messages_login.h"
+
+static const char *duration_text(struct cli *c, nsec_t d)
+{
+    cleanup_buf struct buf b = {0};
+    duration_format(&b, d);
+    return arena_strndup(c->arena, nonull(b.p), b.n);
+}
+
+static const char *map_text(struct cli *c, const struct smap *m)
+{
+    const char *text = "";
+    for (size_t i = 0; i < m->n; i++)
+        text = arena_printf(c->arena, "%s%s{%s: %s}", text, i ? "; " : "", m->items[i].key,
+                            m->items[i].value);
+    return text;
+}
+
+static void say_config(struct cli *c, const struct auth_config *g)
+{
+    struct table t = {{0}};
+    table_row(&t, "JWT Validation Public Keys", strs_text(c, &g->public_keys, ","));
+    table_row(&t, "JWKS URL", g->jwks_url);
+    table_row(&t, "OIDC Discovery URL", g->discovery_url);
+    table_row(&t, "OIDC Client ID", g->client_id);
+    table_row(&t, "OIDC Client Secret", isempty(g->client_id) ? "" : "(not shown)");
+    if (g->assertion) {
+        table_row(&t, "OIDC Client Assertion KeySource", g->assertion->source);
+        table_row(&t, "OIDC Client Assertion Algorithm", g->assertion->algorithm);
+        table_row(&t, "OIDC Client Assertion Audience", strs_text(c, &g->assertion->audience, ","));
+    }
+    table_row(&t, "OIDC Enable PKCE", g->pkce ? "true" : "false");
+    table_row(&t, "OIDC Disable UserInfo", g->no_user_info ? "true" : "false");
+    table_row(&t, "OIDC Scopes", strs_text(c, &g->scopes, ","));
+    table_row(&t, "Bound audiences", strs_text(c, &g->audiences, ","));
+    table_row(&t, "Bound issuer", strs_text(c, &g->issuers, ","));
+    table_row(&t, "Allowed redirects URIs", strs_text(c, &g->redirect_uris, ","));
+    table_row(&t, "Discovery CA pem", strs_text(c, &g->discovery_cas, ","));
+    table_row(&t, "JWKS CA cert", g->jwks_ca);
+    table_row(&t, "Signing algorithms", strs_text(c, &g->algorithms, ","));
+    table_row(&t, "Expiration Leeway", duration_text(c, g->expiration_leeway));
+    table_row(&t, "NotBefore Leeway", duration_text(c, g->not_before_leeway));
+    table_row(&t, "ClockSkew Leeway", duration_text(c, g->skew_leeway));
+    table_row(&t, "Claim mappings", map_text(c, &g->claims));
+    table_row(&t, "List claim mappings", map_text(c, &g->list_claims));
+    say("%s\n", colorize(c, "\n[bold]Auth Method Config[reset]"));
+    say("%s", kv_format(c->arena, &t));
+}
+
+static int say_method(struct cli *c, const struct auth_method *m)
+{
+    struct table t = {{0}};
+    if (flag_on(c, "json")) {
+        say("%s", print_json(c, &auth_method_schema, m));
+        return 0;
+    }
+    table_row(&t, "Name", m->name);
+    table_row(&t, "Type", m->type);
+    table_row(&t, "Locality", m->locality);
+    table_row(&t, "Max Token TTL", duration_text(c, m->max_ttl));
+    table_row(&t, "Token Name Format", m->token_name);
+    table_row(&t, "Default", m->is_default ? "true" : "false");
+    table_row(&t, "Create Index", number(c, (int64_t)m->create_index));
+    table_row(&t, "Modify Index", number(c, (int64_t)m->modify_index));
+    say("%s", kv_format(c->arena, &t));
+    if (m->config)
+        say_config(c, m->config);
+    return 0;
+}
+
+static const char *method_path(struct cli *c, const char *name)
+{
+    return arena_printf(c->arena, "/v1/acl/auth-method/%s", url_escape(c, name));
+}
+
+static int put_method(struct cli *c, const char *path, const struct auth_method *m,
+                      const char *doing)
+{
+    struct auth_method *made;
+    int e = acl_put(c, &auth_method_schema, path, m, doing, "method", (void **)&made);
+    return e ? e : say_method(c, made);
+}
+
+/* "@file", "-" for standard input, or the JSON itself. 0; else the exit code. */
+static int read_config(struct cli *c, struct auth_method *m)
+{
+    const char *given = flag_text(c, "config");
+    struct strs unknown = {0};
+    struct str text = str_of(given);
+    void *config;
+    if ((given[0] == '@' || streq(given, "-")) &&
+        read_text(c, given + (given[0] == '@'), &text) < 0)
+        return fail(c, "Error loading configuration: %s", c->err.text);
+    if (model_from_json_noting(&auth_config_schema, c->arena, text, "", 0, &unknown, &config,
+                               &c->err) < 0)
+        return fail(c, "Unable to parse config: %s", c->err.text);
+    if (unknown.n)
+        return fail(c, "Unable to parse config: %s", json_unknown_text(c->arena, &unknown));
+    m->config = config;
+    return 0;
+}
+
+/* What the flags say, over what is there. 0; else the exit code. */
+static int read_flags(struct cli *c, struct auth_method *m)
+{
+    const char *type = flag_text(c, "type"), *locality = flag_text(c, "token-locality"),
+               *ttl = flag_text(c, "max-token-ttl"), *format = flag_text(c, "token-name-format");
+    if (locality)
+        m->locality = locality;
+    if (type)
+        m->type = strcasecmp(type, "oidc") == 0  ? "OIDC"
+                  : strcasecmp(type, "jwt") == 0 ? "JWT"
+                                                 : "";
+    if (format)
+        m->token_name = format;
+    if (ttl && duration_parse(str_of(ttl), &m->max_ttl) < 0)
+        return fail(c, "invalid value \"%s\" for flag -max-token-ttl: parse error", ttl);
+    if (flag_text(c, "default"))
+        m->is_default = flag_on(c, "default");
+    if (!streq(m->locality, "local") && !streq(m->locality, "global"))
+        return fail(c, "Token locality must be set to either 'local' or 'global'");
+    if (m->max_ttl < 1)
+        return fail(c, "Max token TTL must be set to a value between min and max TTL configured "
+                       "for the server.");
+    if (isempty(m->type))
+        return fail(c, "ACL auth method type must be set to 'OIDC' or 'JWT'");
+    return isempty(flag_text(c, "config")) ? 0 : read_config(c, m);
+}
+
+static int run_create(struct cli *c)
+{
+    struct auth_method m = {.name = flag_text(c, "name")};
+    if (isempty(m.name))
+        return fail(c, "ACL auth method name must be specified using the -name flag");
+    int r = read_flags(c, &m);
+    if (r)
+        return r;
+    return m.config ? put_method(c, "/v1/acl/auth-method", &m, "creating ACL auth method")
+                    : fail(c, "Must provide ACL auth method config in JSON format");
+}
+
+static int run_update(struct cli *c)
+{
+    static const char *const flags[] = {"type",          "token-locality", "token-name-format",
+                                        "max-token-ttl", "config",         "default"};
+    struct auth_method *m;
+    bool any = false;
+    if (api_get(c, &auth_method_schema, method_path(c, c->args[0]), (void **)&m) || !m)
+        return fail(c, "Error when retrieving ACL auth method: %s", c->err.text);
+    for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+        any |= flag_text(c, flags[i]) != NULL;
+    if (!any)
+        return fail(c, "Please provide at least one flag to update the ACL auth method");
+    int r = read_flags(c, m);
+    return r ? r : put_method(c, method_path(c, c->args[0]), m, "updating ACL auth method");
+}
+
+static int run_delete(struct cli *c)
+{
+    if (api_send(c, "DELETE", method_path(c, c->args[0]), NULL, NULL, NULL))
+        return fail_api(c, "deleting ACL auth method");
+    say("ACL auth method %s successfully deleted", c->args[0]);
+    return 0;
+}
+
+static int run_info(struct cli *c)
+{
+    struct auth_method *m;
+    if (api_get(c, &auth_method_schema, method_path(c, c->args[0]), (void **)&m) || !m)
+        return fail_api(c, "reading ACL auth method");
+    return say_method(c, m);
+}
+
+static void list_row(struct cli *c, struct table *t, const void *o)
+{
+    const struct auth_method *m = o;
+    table_row(t, m->name, m->type, m->is_default ? "true" : "false");
+}
+
+static int run_list(struct cli *c)
+{
+    static const struct acl_listing all = {
+        .path = "/v1/acl/auth-methods",
+        .doing = "listing ACL auth methods",
+        .none = "No ACL auth methods found",
+        .schema = &auth_method_stub_schema,
+        .head = "Name|Type|Default",
+        .row = list_row,
+    };
+    return acl_list(c, &all);
+}
+
+#define CONTENT_FLAGS                                                                              \
+    {"type", FLAG_TEXT, "<type>", "\"OIDC\" (through a browser) or \"JWT\""},                      \
+        {"max-token-ttl", FLAG_TEXT, "<duration>", "How long its tokens are valid"},               \
+        {"token-locality", FLAG_TEXT, "<where>",                                                   \
+         "Its tokens are for this region (\"local\") or for all (\"global\")"},                    \
+        {"token-name-format", FLAG_TEXT, "<format>",                                               \
+         "Names of its tokens; default \"${auth_method_type}-${auth_method_name}\""},              \
+        {"default", FLAG_BOOL, NULL, "`nomad login` takes it where no method is named"},           \
+        {"config", FLAG_TEXT, "<json>",                                                            \
+         "Its settings as JSON, or \"@\" and a file, or \"-\" for standard input"},                \
+        {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG
+
+static const struct flag_def create_flags[] = {
+    {"name", FLAG_TEXT, "<name>", "Its name, of at most 128 characters"}, CONTENT_FLAGS, {NULL}};
+static const struct flag_def update_flags[] = {CONTENT_FLAGS, {NULL}};
+static const struct flag_def list_flags[] = {
+    LIST_FLAGS,
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def json_flag[] = {
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def no_flags[] = {{NULL}};
+
+const struct cli_command cmd_acl_auth_method_create = {"acl auth-method create",
+                                                       "",
+                                                       "Create a new ACL auth method",
+                                                       NULL,
+                                                       create_flags,
+                                                       0,
+                                                       0,
+                                                       run_create};
+const struct cli_command cmd_acl_auth_method_delete = {
+    "acl auth-method delete",
+    "<name>",
+    "Delete an existing ACL auth method",
+    "Delete an auth method and its binding rules. Tokens that it has given stay valid.",
+    no_flags,
+    1,
+    1,
+    run_delete};
+const struct cli_command cmd_acl_auth_method_info = {
+    "acl auth-method info",
+    "<name>",
+    "Fetch information on an existing ACL auth method",
+    NULL,
+    json_flag,
+    1,
+    1,
+    run_info};
+const struct cli_command cmd_acl_auth_method_list = {
+    "acl auth-method list", "", "List ACL auth methods", NULL, list_flags, 0, 0, run_list};
+const struct cli_command cmd_acl_auth_method_update = {
+    "acl auth-method update",
+    "<name>",
+    "Update an existing ACL auth method",
+    "Update an existing ACL auth method. A client secret that -config leaves out stays as it is.",
+    update_flags,
+    1,
+    1,
+    run_update};

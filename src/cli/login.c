@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+/* login: a token for who can show another party's, or signs in there with a browser. */
+#include "cli/verbs.h"
+#include "rpc/messages_login.h"
+
+/* 0; else the exit code. */
+static int pick_method(struct cli *c, const struct auth_method **ret)
+{
+    const char *name = flag_text(c, "method");
+    struct objs l;
+    if (api_get_list(c, &auth_method_stub_schema, "/v1/acl/auth-methods", &l))
+        return fail_api(c, "listing ACL auth methods");
+    OBJS_FOR (const struct auth_method, m, l)
+        if (isempty(name) ? m->is_default : streq(m->name, name)) {
+            *ret = m;
+            return 0;
+        }
+    return isempty(name) ? fail(c, "Must specify an auth method name, no default found")
+                         : fail(c, "Error: method %s not found in the state store.", name);
+}
+
+static int send_args(struct cli *c, const char *path, const struct schema *s,
+                     const struct login_args *args, const struct schema *reply, void **ret)
+{
+    cleanup_buf struct buf b = {0};
+    struct json_writer w = json_writer(&b, 0);
+    jw_obj_begin(&w);
+    for (size_t i = 0; i < s->n_fields; i++) {
+        const struct field *f = &s->fields[i];
+        if (f->offset < sizeof(struct rpc_common)) /* the address has what all requests have */
+            continue;
+        jw_key(&w, f->name);
+        jw_str(&w, nonull(*(const char *const *)field_ptr(f, args)));
+    }
+    jw_obj_end(&w);
+    return api_send(c, "PUT", path, b.p, reply, ret);
+}
+
+static void say_url(struct cli *c, const char *url)
+{
+    FILE *to = flag_on(c, "json") ? stderr : stdout;
+    fprintf(to,
+            "Automatic opening of the OIDC provider for login has failed. To complete the\n"
+            "authentication, please visit your provider using the URL below:\n\n%s\n\n",
+            url);
+    fflush(to);
+}
+
+static int with_browser(struct cli *c, struct login_args *args, struct acl_token **ret)
+{
+    const char *address = flag_text(c, "oidc-callback-addr");
+    struct auth_url_reply *where;
+    struct callback *cb;
+    if (callback_listen(c, isempty(address) ? "localhost:4649" : address, &cb) < 0)
+        return -1;
+    args->redirect = callback_url(cb);
+    args->nonce = callback_nonce(c);
+    int r = send_args(c, "/v1/acl/oidc/auth-url", &auth_url_args_schema, args,
+                      &auth_url_reply_schema, (void **)&where);
+    if (r == 0 && where) {
+        if (!browser_open(where->url))
+            say_url(c, where->url);
+        r = callback_wait(c, cb, args);
+    }
+    callback_close(cb);
+    return r ? r
+             : send_args(c, "/v1/acl/oidc/complete-auth", &complete_auth_args_schema, args,
+                         &acl_token_schema, (void **)ret);
+}
+
+static int run_login(struct cli *c)
+{
+    const struct auth_method *m;
+    struct acl_token *t = NULL;
+    if (flag_text(c, "type"))
+        fprintf(stderr, "warning: '-type' flag has been deprecated for nomad login command and "
+                        "will be ignored.\n");
+    int r = pick_method(c, &m);
+    if (r)
+        return r;
+    struct login_args args = {.method = m->name, .token = flag_text(c, "login-token")};
+    bool browser = streq(m->type, "OIDC");
+    if (!browser && isempty(args.token))
+        return fail(c, "You need to provide a login token.");
+    r = browser ? with_browser(c, &args, &t)
+                : send_args(c, "/v1/acl/login", &login_args_schema, &args, &acl_token_schema,
+                            (void **)&t);
+    if (r || !t)
+        return fail_api(c, "performing login");
+    if (!flag_on(c, "json"))
+        say("Successfully logged in via %s and %s\n", m->type, m->name);
+    return say_token(c, t);
+}
+
+static const struct flag_def login_flags[] = {
+    {"method", FLAG_TEXT, "<name>", "The auth method; default the cluster's"},
+    {"type", FLAG_TEXT, "<type>", "Has no effect: the method knows its type"},
+    {"oidc-callback-addr", FLAG_TEXT, "<host:port>",
+     "Where the browser comes back to; default localhost:4649"},
+    {"login-token", FLAG_TEXT, "<jwt>", "The other party's token, for methods without a browser"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_login = {
+    "login",
+    "",
+    "Login to Nomad using an auth method",
+    "Login to Nomad using an auth method: shows a token of this cluster for an account elsewhere.",
+    login_flags,
+    0,
+    0,
+    run_login};

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Identities of tasks: signed when a node asks for them, so that placing costs nothing more. */
+#include <errno.h>
+
+#include "rpc/messages_access.h"
+#include "server/server_parts.h"
+#include "server/signing.h"
+
+static int reject(struct rpc_call *call, const struct identity_handle *of, const char *why)
+{
+    struct sign_identities_reply *reply = call->reply;
+    struct identity_rejection *x = arena_new_of(call->arena, struct identity_rejection);
+    const char *reason = arena_strdup(call->arena, why);
+    if (!x || !reason)
+        return -ENOMEM;
+    *x = (struct identity_rejection){*of, reason};
+    return objs_add(call->arena, &reply->rejections, x);
+}
+
+/* 0, or an HTTP status with a text. */
+static int sign_one(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    const struct identity_handle *of)
+{
+    struct sign_identities_reply *reply = call->reply;
+    const struct allocation *al = state_get_alloc(snap, &of->alloc_id);
+    const struct node *n = al ? state_get_node(snap, &al->node_id) : NULL;
+    struct signed_token token;
+    struct err err = {0};
+    if (al && (!n || !server_is_node(s, call, n)))
+        return read_error(call, 403, "Permission denied");
+    int r = al ? server_sign(s, snap, call->arena, al, of, &token, &err)
+               : err_set(&err, -ENOENT, "allocation not found");
+    struct signed_identity *x = r == 0 ? arena_new_of(call->arena, struct signed_identity) : NULL;
+    if (x) {
+        *x = (struct signed_identity){*of, token.jwt, token.end};
+        r = objs_add(call->arena, &reply->signed_identities, x);
+    } else if (r == -ENOENT || r == -EOWNERDEAD) {
+        r = reject(call, of, err.text);
+    } else if (r == 0) {
+        r = -ENOMEM;
+    }
+    return r == 0         ? 0
+           : r == -ENOMEM ? read_error(call, 503, "out of memory")
+                          : read_error(call, 500, "cannot sign an identity: %s", err.text);
+}
+
+/* The caller's index is that of before its allocation was made: whoever does not know that yet
+ * waits. */
+static int read_signed(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    const struct sign_identities_args *args = call->args;
+    int code = args->identities.n ? 0 : read_error(call, 400, "no identities requested");
+    *ret_key = state_key_table(TABLE_ALLOCS);
+    OBJS_FOR (const struct identity_handle, of, args->identities)
+        code = code ? code : sign_one(s, call, snap, of);
+    return code;
+}
+
+struct signing {
+    struct server *s;
+    struct rpc_call *call;
+};
+
+static void sign(void *ctx)
+{
+    const struct signing *t = ctx;
+    server_read(t->s, t->call, read_signed);
+}
+
+static void signed_all(void *ctx)
+{
+    struct signing *t = ctx;
+    t->s->signing--;
+    free(t);
+}
+
+/* A signature with RSA takes a millisecond: heartbeats do not wait for a thousand of them. */
+static void handle_sign(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct signing *t = rpc_on_loop(s->rpc) && !s->closing ? malloc(sizeof(*t)) : NULL;
+    if (!t) {
+        server_read(s, call, read_signed);
+        return;
+    }
+    *t = (struct signing){s, call};
+    s->signing++;
+    s->env->work(s->env, sign, signed_all, t);
+}
+
+/* ACL.CreateClientIntroductionToken. No entry: the token says itself until when it is good. */
+static int read_introduction(struct server *s, struct rpc_call *call, const struct snap *snap,
+                             struct state_key *ret_key)
+{
+    const struct introduction_args *args = call->args;
+    struct introduction_reply *reply = call->reply;
+    const char *pool = isempty(args->node_pool) ? "default" : args->node_pool;
+    nsec_t ttl = MIN(args->ttl ? args->ttl : s->o.introduction.ttl, s->o.introduction.max_ttl);
+    struct err err = {{0}};
+    *ret_key = state_key_table(TABLE_ROOT_KEYS);
+    if (ttl <= 0)
+        return read_error(call, 400, "the TTL of an introduction token is to be positive");
+    int r = server_sign_introduction(s, snap, call->arena, nonull(args->node_name), pool, ttl,
+                                     &reply->jwt, &err);
+    return r == 0         ? 0
+           : r == -ENOMEM ? read_error(call, 503, "out of memory")
+                          : read_error(call, 500, "cannot sign an introduction: %s", err.text);
+}
+
+static void handle_introduction(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_introduction);
+}
+
+/* ACL.GetClaimPolicies: for agents that are no servers, where a task's token was shown. */
+static int read_policies(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         struct state_key *ret_key)
+{
+    struct access_map_reply *reply = call->reply;
+    const char *token = nonull(rpc_common_of(call)->auth_token);
+    struct objs policies = {0};
+    struct workload w;
+    struct err err = {0};
+    *ret_key = state_key_table(TABLE_ACL_POLICIES);
+    int r = server_find_workload(s, snap, call->arena, str_of(token), &w, &err);
+    if (r < 0 && r != -ENOMEM)
+        return read_error(call, 403, "Permission denied: %s", err.text);
+    if (r == 0)
+        r = server_policies_of_task(snap, call->arena, &w, &policies);
+    OBJS_FOR (struct acl_policy, p, policies)
+        r = r == 0 ? omap_set(call->arena, &reply->items, p->name, p) : r;
+    return r < 0 ? read_error(call, 503, "out of memory") : 0;
+}
+
+static void handle_policies(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_policies);
+}
+
+static int fill_claims(struct arena *a, const struct workload *w, struct caller_identity *ret)
+{
+    struct caller_claims *c = ret->claims = arena_new_of(a, struct caller_claims);
+    if (c)
+        *c = (struct caller_claims){w->ns, w->job, w->task, w->alloc_id};
+    return c ? 0 : -ENOMEM;
+}
+
+/* Who shows no token, or one that means nothing without access control. */
+static int fill_unknown(struct arena *a, bool acl, struct caller_identity *ret)
+{
+    struct acl_token *t = ret->token = model_new(&acl_token_schema, a);
+    if (!t)
+        return -ENOMEM;
+    t->name = acl ? "Anonymous Token" : "ACLs disabled token";
+    t->type = "client";
+    return acl ? strs_add(a, &t->policies, "anonymous") : 0;
+}
+
+/* ACL.WhoAmI: Nomad's client agents ask it about each token that they are shown, and for each
+ * request of a task and of a template. They look for these very words where it is refused. */
+static int read_caller(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    struct whoami_reply *reply = call->reply;
+    const char *token = nonull(rpc_common_of(call)->auth_token);
+    struct caller_identity *who = reply->identity =
+        arena_new_of(call->arena, struct caller_identity);
+    struct workload w;
+    struct err err = {0};
+    int r = who ? -EACCES : -ENOMEM;
+    *ret_key = state_key_table(TABLE_ACL_TOKENS);
+    if (who && jwt_is(str_of(token))) {
+        r = server_find_workload(s, snap, call->arena, str_of(token), &w, &err);
+        r = r == 0 ? fill_claims(call->arena, &w, who) : r;
+    } else if (who && s->o.acl && *token) {
+        who->token = (void *)server_token_of(s, snap, call);
+        r = who->token ? 0 : -EACCES;
+    } else if (who) {
+        r = fill_unknown(call->arena, s->o.acl, who);
+    }
+    return r == 0         ? 0
+           : r == -ENOMEM ? read_error(call, 503, "out of memory")
+                          : read_error(call, 403, "Permission denied");
+}
+
+/* It has the index and the waiting time of the request that it is asked for. */
+static void handle_whoami(void *impl, struct rpc_call *call)
+{
+    rpc_common_of(call)->min_query_index = 0;
+    server_read(impl, call, read_caller);
+}
+
+/* Keyring.GetConfig: how others find out what identities are checked with. */
+static int fill_discovery(struct arena *a, const char *issuer, struct oidc_discovery *ret)
+{
+    static const char *const algorithms[] = {"RS256", "EdDSA"};
+    size_t n = strlen(issuer);
+    const char *slash = issuer[n - 1] == '/' ? "" : "/";
+    ret->issuer = issuer;
+    ret->jwks = arena_printf(a, "%s%s.well-known/jwks.json", issuer, slash);
+    for (size_t i = 0; i < ARRAY_LEN(algorithms); i++)
+        if (strs_add(a, &ret->algorithms, algorithms[i]) < 0)
+            return -ENOMEM;
+    return !ret->jwks || strs_add(a, &ret->response_types, "code") < 0 ||
+                   strs_add(a, &ret->subjects, "public") < 0
+               ? -ENOMEM
+               : 0;
+}
+
+static void handle_config(void *impl, struct rpc_call *call)
+{
+    const struct server *s = impl;
+    struct keyring_config_reply *reply = rpc_reply(call);
+    bool wanted = !isempty(s->o.oidc_issuer);
+    if (reply && wanted)
+        reply->discovery = model_new(&oidc_discovery_schema, call->arena);
+    if (!reply || (wanted && (!reply->discovery ||
+                              fill_discovery(call->arena, s->o.oidc_issuer, reply->discovery) < 0)))
+        rpc_fail(call, 503, "out of memory");
+    else
+        rpc_finish(call);
+}
+
+const struct rpc_method identity_methods[] = {
+    {"Alloc.SignIdentities", &sign_identities_args_schema, &sign_identities_reply_schema,
+     RPC_ANY_THREAD | RPC_BLOCKING | RPC_NODE, CAP_NODE_SELF, handle_sign, NULL},
+    {"Keyring.GetConfig", &empty_args_schema, &keyring_config_reply_schema, 0, CAP_NONE,
+     handle_config, NULL},
+    {"ACL.CreateClientIntroductionToken", &introduction_args_schema, &introduction_reply_schema,
+     RPC_ANY_THREAD, CAP_NODE_WRITE, handle_introduction, NULL},
+    {"ACL.GetClaimPolicies", &empty_args_schema, &policy_map_reply_schema,
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_NONE, handle_policies, NULL},
+    {"ACL.WhoAmI", &empty_args_schema, &whoami_reply_schema, RPC_ANY_THREAD, CAP_NONE,
+     handle_whoami, NULL},
+};
+const size_t n_identity_methods = ARRAY_LEN(identity_methods);

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Signing in with a real OpenID Connect provider (oidc_provider.py)."""
+import json
+import os
+import re
+import time
+
+import cluster
+import pytest
+from cluster import NOMAD, Agent, wait_until
+from conftest import need_binary
+from oidc_provider import PROGRAM, SECRET
+
+PROVIDER = f"{cluster.ROOT}/tests/cluster/oidc_provider.py"
+FOLDER, PORT = "/run/provider", "4593"
+URL = f"http://127.0.0.1:{PORT}/api/oidc"
+CLAIMS = {"ClaimMappings": {"email": "email"}, "ListClaimMappings": {"groups": "groups"}}
+READ = 'namespace "default" { policy = "read" }'
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    if not os.access(PROGRAM, os.X_OK):
+        pytest.skip("glewlwyd is not installed (dist/deps test)")
+    config = 'acl { enabled = true  token_min_expiration_ttl = "1s" }'
+    one = Agent(host, ["-dev"], config).start()
+    host.start_unit("provider", "/usr/bin/python3", PROVIDER, "serve", FOLDER, PORT)
+    one.wait_leader()
+    one.token = re.search(r"Secret ID *= (\S+)", one.cli("acl", "bootstrap").stdout).group(1)
+    wait_until(lambda: host.run("test", "-e", f"{FOLDER}/ready", check=False).returncode == 0)
+    for name in ("reader", "ops"):
+        nomad(one, "acl", "policy", "apply", name, "-", stdin=READ)
+    nomad(one, "acl", "role", "create", "-name=dev", "-policy=reader")
+    return one
+
+
+def nomad(agent, *args, **more):
+    return agent.cli(*args, f"-token={agent.token}", **more)
+
+
+def add_method(agent, name, kind, config, *rules, ttl="1h"):
+    nomad(agent, "acl", "auth-method", "create", f"-name={name}", f"-type={kind}",
+          f"-max-token-ttl={ttl}", "-token-locality=local", "-config=-",
+          "-token-name-format=${auth_method_name}:${value.email}",
+          stdin=json.dumps({**CLAIMS, **config}))
+    for rule in rules:
+        nomad(agent, "acl", "binding-rule", "create", f"-auth-method={name}", *rule)
+
+
+def provider(agent, *args):
+    return agent.host.run("/usr/bin/python3", PROVIDER, *args).stdout.strip()
+
+
+def signed(agent, **claims):
+    now = int(time.time())
+    claims = {"iss": URL, "aud": "ci", "sub": "x", "iat": now, "exp": now + 60, **claims}
+    return provider(agent, "token", FOLDER, json.dumps(claims))
+
+
+def login(agent, method, token, **more):
+    return agent.cli("login", f"-method={method}", f"-login-token={token}", "-json", **more)
+
+
+def refused(agent, method, token):
+    done = login(agent, method, token, check=False)
+    assert done.returncode == 1 and not done.stdout
+    return done.stderr
+
+
+DEV = ["-bind-type=role", "-bind-name=${list.groups}"]
+OPS = ["-bind-type=policy", "-bind-name=ops", '-selector=value.email == "ann@example.org"']
+
+
+def browse(agent, method):
+    """What `nomad login` says while ann signs in with her browser."""
+    host = agent.host
+    out = f"/run/login-{method}"
+    command = f"env -i {NOMAD} login -method={method} -oidc-callback-addr=127.0.0.1:4649"
+    host.start_unit(f"login-{method}", "sh", "-c", f"{command} >{out} 2>&1")
+    address = r"^(http://\S+)$"
+    wait_until(lambda: re.search(address, host.run("cat", out, check=False).stdout, re.M))
+    url = re.search(address, host.read(out), re.M).group(1)
+    back = provider(agent, "sign-in", PORT, url)
+    assert host.run("curl", "-sf", back).stdout.startswith("<!doctype html>")
+    wait_until(lambda: "Roles" in host.read(out) or "Error" in host.read(out), what="it ends")
+    return host.read(out)
+
+
+CLIENT = {"OIDCDiscoveryURL": URL, "OIDCClientSecret": SECRET,
+          "AllowedRedirectURIs": ["http://127.0.0.1:4649/oidc/callback"]}
+
+
+def test_a_browser_brings_a_token(agent):
+    add_method(agent, "corp", "oidc",
+               {**CLIENT, "OIDCClientID": "nomad", "OIDCEnablePKCE": True}, DEV, OPS)
+    nomad(agent, "acl", "auth-method", "update", "-default", "corp")  # and the secret stays
+    assert SECRET not in nomad(agent, "acl", "auth-method", "info", "corp").stdout
+    said = browse(agent, "corp")
+    assert "Successfully logged in via OIDC and corp" in said
+    assert re.search(r"Name +.*= corp:ann@example.org", said)
+    assert "[ops]" in said and re.search(r"  dev$", said, re.M)
+    secret = re.search(r"Secret ID *= (\S+)", said).group(1)
+    assert agent.cli("job", "status", f"-token={secret}").stdout == "No running jobs\n"
+    assert agent.cli("acl", "token", "list", f"-token={secret}", check=False).returncode == 1
+    assert SECRET not in agent.host.journal() and secret not in agent.host.journal()
+
+
+def test_a_cluster_can_sign_who_it_is(agent):
+    how = {"KeySource": "client_secret", "Audience": [f"{URL}/token"]}
+    add_method(agent, "signer", "oidc",
+               {**CLIENT, "OIDCClientID": "signer", "OIDCClientAssertion": how}, DEV)
+    assert "Successfully logged in via OIDC and signer" in browse(agent, "signer")
+
+
+def test_tokens_of_other_parties_are_taken_by_their_keys(agent):
+    config = {"JWKSURL": f"{URL}/jwks", "BoundAudiences": ["ci"], "BoundIssuer": [URL]}
+    add_method(agent, "ci", "jwt", config, OPS)
+    good = json.loads(login(agent, "ci", signed(agent, email="ann@example.org")).stdout)
+    assert good["Policies"] == ["ops"] and good["Type"] == "client"
+    assert good["ExpirationTTL"] == "1h0m0s"
+    assert "no role or policy bindings matched" in refused(agent, "ci", signed(agent, email="b"))
+    assert "for another audience" in refused(agent, "ci", signed(agent, aud="wiki"))
+    assert "invalid JWT issuer: me" in refused(agent, "ci", signed(agent, iss="me"))
+    assert "has expired" in refused(agent, "ci", signed(agent, iat=1, exp=2))
+    head, claims, _ = signed(agent).split(".")
+    assert "validate" in refused(agent, "ci", f"{head}.{claims}.AAAA")
+    assert "no JSON Web Token" in refused(agent, "ci", "hello")
+
+
+def test_a_provider_that_is_away_is_named(agent):
+    add_method(agent, "gone", "jwt", {"OIDCDiscoveryURL": "http://127.0.0.1:9/x"})
+    assert "http://127.0.0.1:9/x/.well-known/openid-configuration" in refused(
+        agent, "gone", signed(agent))
+
+
+def test_tokens_end_and_are_forgotten(agent):
+    add_method(agent, "short", "jwt", {"JWKSURL": f"{URL}/jwks"}, ["-bind-type=management"],
+               ttl="2s")
+    token = json.loads(login(agent, "short", signed(agent)).stdout)
+    assert token["Type"] == "management"
+
+    def over():
+        ask = ["acl", "token", "self", f"-token={token['SecretID']}"]
+        return "expired" in agent.cli(*ask, check=False).stderr
+
+    wait_until(over, what="the token has expired")
+    assert token["AccessorID"] in nomad(agent, "acl", "token", "list").stdout
+    nomad(agent, "system", "gc")
+    assert token["AccessorID"] not in nomad(agent, "acl", "token", "list").stdout

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Whatever a provider answers, and whatever a binding rule says: names of roles and policies are
+ * names, and what is refused has a reason. */
+#include <jansson.h>
+
+#include "login/login.h"
+#include "login/oidc.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void need(bool is_so)
+{
+    if (!is_so)
+        abort();
+}
+
+static void as_answers(struct arena *a, struct str text)
+{
+    const struct auth_config c = {.client_id = "nomad", .client_secret = "s"};
+    const struct oidc_request r = {"n", "s", "http://localhost/", NULL};
+    struct oidc_provider p;
+    struct oidc_tokens t;
+    struct err err = {{0}};
+    json_t *claims = json_pack("{s:s}", "sub", "x");
+    if (oidc_read_provider(a, "x", text, &p, &err) == 0)
+        need(oidc_auth_url(a, &p, &c, &r) && oidc_code_form(a, &p, &c, &r, "c", NULL));
+    else
+        need(*err.text);
+    if (oidc_read_tokens(a, text, &t, &err) == 0)
+        need(*t.id && !strpbrk(t.access, " \r\n"));
+    (void)oidc_add_user(claims, text, &err);
+    need(streq(json_string_value(json_object_get(claims, "sub")), "x"));
+    json_decref(claims);
+}
+
+static void are_names(const struct strs *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        need(*l->items[i] && !strpbrk(l->items[i], "/ .\n\"$"));
+}
+
+/* The text is a claim, the name of a role, and what the token is called. */
+static void as_rule(struct arena *a, const char *text)
+{
+    struct skv value[] = {{"v", "x"}}, list[] = {{"/l", "x"}};
+    struct auth_config c = {.claims = {value, 1}, .list_claims = {list, 1}};
+    const struct auth_method m = {.name = "m", .type = "JWT", .token_name = text, .config = &c};
+    struct binding_rule role = {.method = "m", .bind_type = "role", .bind_name = text},
+                        by_value = {.method = "m", .bind_type = "policy"};
+    void *rules[] = {&role, &by_value};
+    json_t *claims = json_pack("{s:s, s:[s, s]}", "v", text, "l", text, "b");
+    struct login_claims read;
+    struct login_binding b;
+    struct err err = {{0}};
+    const char *name;
+    by_value.bind_name = "${value.x}";
+    if (claims && login_read_claims(a, &c, claims, &read, &err) == 0) {
+        if (login_bind(a, &(struct objs){rules, 2}, &m, &read, &b, &err) == 0) {
+            are_names(&b.roles);
+            are_names(&b.policies);
+        } else {
+            need(*err.text);
+        }
+        (void)login_token_name(a, &m, &read, &name, &err);
+    }
+    json_decref(claims);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct str text = str_n((const char *)data, size);
+    as_answers(a, text);
+    as_rule(a, arena_str(a, text));
+    return 0;
+}

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+test('jwt', executable('test-jwt', 'test_jwt.c', dependencies: [jwt, cmocka]), suite: 'unit')

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Auth methods and binding rules in the log: what points to what. */
+#include "server/documents.h"
+#include "server/sent_out.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/fixture.h"
+
+static struct auth_method *method(struct fx *f, const char *name, bool is_default)
+{
+    struct auth_method *m = model_new(&auth_method_schema, f->a);
+    m->name = name;
+    m->type = "JWT";
+    m->is_default = is_default;
+    return m;
+}
+
+static int put_method(struct fx *f, const char *name, bool is_default)
+{
+    struct command *c = fx_command(f, CMD_ACCESS);
+    objs_add(f->a, &c->access.methods, method(f, name, is_default));
+    return fx_apply(f, c)->code;
+}
+
+static int put_rule(struct fx *f, unsigned n, const char *method_name)
+{
+    struct command *c = fx_command(f, CMD_ACCESS);
+    struct binding_rule *r = model_new(&binding_rule_schema, f->a);
+    r->id = fx_id('r', n);
+    r->method = method_name;
+    objs_add(f->a, &c->access.rules, r);
+    return fx_apply(f, c)->code;
+}
+
+static bool has_rule(struct fx *f, unsigned n)
+{
+    struct uuid id = fx_id('r', n);
+    return state_get_binding_rule(fx_snap(f), &id);
+}
+
+static int delete_method(struct fx *f, const char *name)
+{
+    struct command *c = fx_command(f, CMD_ACCESS);
+    strs_add(f->a, &c->access.dead_methods, name);
+    return fx_apply(f, c)->code;
+}
+
+static void one_method_is_the_default(void **state)
+{
+    struct fx *f = *state;
+    assert_int_equal(put_method(f, "a", true), 0);
+    assert_int_equal(put_method(f, "b", true), 400);
+    assert_string_equal(f->r->err.text, "default method already exists: a");
+    assert_null(state_get_auth_method(fx_snap(f), "b"));
+    assert_int_equal(put_method(f, "b", false), 0);
+    assert_int_equal(put_method(f, "a", true), 0);
+    assert_int_equal(put_method(f, "a", false), 0);
+    assert_int_equal(put_method(f, "b", true), 0);
+}
+
+static void a_rule_comes_after_its_method_and_goes_with_it(void **state)
+{
+    struct fx *f = *state;
+    assert_int_equal(put_rule(f, 1, "a"), 400);
+    assert_string_equal(f->r->err.text, "ACL auth method a not found");
+    put_method(f, "a", false);
+    put_method(f, "b", false);
+    assert_int_equal(put_rule(f, 1, "a"), 0);
+    assert_int_equal(put_rule(f, 2, "b"), 0);
+    assert_int_equal(delete_method(f, "a"), 0);
+    assert_true(!has_rule(f, 1) && has_rule(f, 2));
+    assert_int_equal(delete_method(f, "a"), 404);
+}
+
+static void a_copy_may_come_in_any_order(void **state)
+{
+    struct fx *f = *state;
+    struct command *c = fx_command(f, CMD_ACCESS);
+    struct binding_rule *r = model_new(&binding_rule_schema, f->a);
+    r->id = fx_id('r', 1);
+    r->method = "later";
+    c->access.copied = true;
+    objs_add(f->a, &c->access.rules, r);
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_true(has_rule(f, 1));
+}
+
+static void a_key_set_is_kept_for_minutes_and_asked_for_again_when_a_key_is_missing(void **state)
+{
+    struct documents d;
+    documents_init(&d);
+    assert_null(documents_find(&d, "u", "", NOW));
+    documents_keep(&d, "u", NULL, str_of("one"), NOW);
+    assert_true(str_eqz(*documents_find(&d, "u", "", NOW + 5 * NSEC_MIN), "one"));
+    assert_null(documents_find(&d, "u", "another ca", NOW));
+    assert_false(documents_forget(&d, "u", "", NOW + NSEC_SEC)); /* it is new */
+    assert_true(documents_forget(&d, "u", "", NOW + 10 * NSEC_SEC));
+    assert_false(documents_forget(&d, "u", "", NOW + 10 * NSEC_SEC));
+    documents_keep(&d, "u", "", str_of("two"), NOW);
+    documents_keep(&d, "u", "", str_of("three"), NOW);
+    assert_true(str_eqz(*documents_find(&d, "u", "", NOW), "three"));
+    assert_null(documents_find(&d, "u", "", NOW + 5 * NSEC_MIN + 1));
+    for (unsigned i = 0; i < 1000; i++) {
+        struct uuid id = fx_id('d', i);
+        documents_keep(&d, UUID_Z(&id), "", str_of("x"), NOW);
+    }
+    assert_true(d.n <= 64);
+    documents_free(&d);
+}
+
+static void a_browser_may_come_back_for_five_minutes(void **state)
+{
+    struct sent_list l;
+    sent_init(&l);
+    const struct sent_out *a = sent_add(&l, "corp", "n1", "http://x", true, NOW);
+    const struct sent_out *b = sent_add(&l, "corp", "n2", "http://x", false, NOW + NSEC_MIN);
+    assert_true(strlen(a->r.verifier) >= 43 && !b->r.verifier); /* RFC 7636 */
+    assert_string_not_equal(a->r.state, b->r.state);
+    assert_ptr_equal(sent_find(&l, "n1", NOW + NSEC_MIN), a);
+    assert_null(sent_find(&l, "n3", NOW + NSEC_MIN));
+    assert_null(sent_find(&l, "n1", NOW + 5 * NSEC_MIN));
+    assert_int_equal(l.n, 1);
+    sent_free(&l);
+}
+
+int main(void)
+{
+#define T(f) cmocka_unit_test_setup_teardown(f, fx_setup, fx_teardown)
+    const struct CMUnitTest tests[] = {
+        T(one_method_is_the_default),
+        T(a_rule_comes_after_its_method_and_goes_with_it),
+        T(a_copy_may_come_in_any_order),
+        cmocka_unit_test(a_browser_may_come_back_for_five_minutes),
+        cmocka_unit_test(a_key_set_is_kept_for_minutes_and_asked_for_again_when_a_key_is_missing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
