@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+/* operator root keyring ... */
+#include <ctype.h>
+#include <errno.h>
+
+#include "base/base64.h"
+#include "cli/verbs.h"
+
+static const char *keys_table(struct cli *c, const struct objs *l, bool full)
+{
+    struct table t = {{0}};
+    table_head(&t, "Key|State|Create Time|Publish Time");
+    OBJS_FOR (const struct root_key, k, *l)
+        table_row(&t, full ? arena_strdup(c->arena, UUID_Z(&k->id)) : id_short(c, &k->id),
+                  enum_text(&root_key_state_texts, k->state), time_text(c, k->create_time),
+                  k->publish_time ? time_text(c, k->publish_time) : "");
+    return table_format(c->arena, &t);
+}
+
+/* --- list --- */
+
+static int run_list(struct cli *c)
+{
+    struct objs l;
+    if (api_get_list(c, &root_key_schema, "/v1/operator/keyring/keys", &l))
+        return fail(c, "error: %s", c->err.text);
+    say("%s", keys_table(c, &l, false));
+    return 0;
+}
+
+static const struct flag_def verbose_flag[] = {
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_operator_root_list = {"operator root keyring list",
+                                                   "",
+                                                   "Lists the root encryption keys",
+                                                   NULL,
+                                                   verbose_flag,
+                                                   0,
+                                                   0,
+                                                   run_list};
+
+/* --- rotate --- */
+
+static int run_rotate(struct cli *c)
+{
+    struct root_key_reply *reply;
+    const char *before = flag_text(c, "prepublish");
+    nsec_t ahead = 0;
+    if (!isempty(before) && (duration_parse(str_of(before), &ahead) < 0 || ahead <= 0))
+        return fail(c, "-prepublish wants a duration such as 1h, found \"%s\"", before);
+    if (flag_on(c, "now") == (ahead > 0))
+        return fail(c,
+                    "One of \"-now\" or \"-prepublish\" must be used.\n\n"
+                    "-now is for a key that others may know. -prepublish <duration> lets whoever "
+                    "checks\nidentities learn of the new key before it signs any.");
+    const char *path = arena_printf(c->arena, "/v1/operator/keyring/rotate?publish_time=%lld%s",
+                                    ahead ? (long long)(now_wall() + ahead) : 0,
+                                    flag_on(c, "full") ? "&full=true" : "");
+    if (api_send(c, "PUT", path, NULL, &root_key_reply_schema, (void **)&reply) || !reply->key)
+        return fail(c, "error: %s", c->err.text);
+    say("%s", keys_table(c, &(struct objs){(void *[]){reply->key}, 1}, false));
+    return 0;
+}
+
+static const struct flag_def rotate_flags[] = {
+    {"full", FLAG_BOOL, NULL, "Then encrypt all variables with the new key, bit by bit"},
+    {"now", FLAG_BOOL, NULL, "Use the new key at once"},
+    {"prepublish", FLAG_TEXT, "<duration>", "Use it after this time; until then it is published"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_operator_root_rotate = {
+    "operator root keyring rotate",
+    "",
+    "Rotates the root encryption key",
+    "Makes a new key to encrypt variables and sign identities with. Older keys stay for what they "
+    "have\n  encrypted and signed.",
+    rotate_flags,
+    0,
+    0,
+    run_rotate};
+
+/* --- remove --- */
+
+/* 0; else the exit code, after saying why. */
+static int find_key(struct cli *c, const char *prefix, const char **ret)
+{
+    struct objs l, found = {0};
+    if (api_get_list(c, &root_key_schema, "/v1/operator/keyring/keys", &l))
+        return fail(c, "error: %s", c->err.text);
+    OBJS_FOR (struct root_key, k, l)
+        if (has_prefix(UUID_Z(&k->id), prefix))
+            objs_add(c->arena, &found, k);
+    if (!found.n)
+        return fail(c, "No encryption key(s) with prefix or ID \"%s\" found", prefix);
+    if (found.n > 1)
+        return fail(c, "Prefix matched multiple keys\n\n%s", keys_table(c, &found, true));
+    *ret = arena_strdup(c->arena, UUID_Z(&((struct root_key *)found.items[0])->id));
+    return 0;
+}
+
+static int run_remove(struct cli *c)
+{
+    const char *id = NULL;
+    char *prefix = arena_strdup(c->arena, c->args[0]);
+    for (char *p = prefix; *p; p++)
+        *p = (char)tolower((unsigned char)*p);
+    if (find_key(c, prefix, &id))
+        return 1;
+    const char *path = arena_printf(c->arena, "/v1/operator/keyring/key/%s%s", id,
+                                    flag_on(c, "force") ? "?force=true" : "");
+    if (api_send(c, "DELETE", path, NULL, NULL, NULL))
+        return fail(c, "error: %s", c->err.text);
+    say("Removed encryption key %s", id);
+    return 0;
+}
+
+static const struct flag_def remove_flags[] = {
+    {"force", FLAG_BOOL, NULL, "Even if variables are encrypted with it: they are lost then"},
+    {NULL},
+};
+const struct cli_command cmd_operator_root_remove = {"operator root keyring remove",
+                                                     "<key ID>",
+                                                     "Removes a root encryption key",
+                                                     NULL,
+                                                     remove_flags,
+                                                     1,
+                                                     1,
+                                                     run_remove};
+
+/* --- export, import --- */
+
+static int run_export(struct cli *c)
+{
+    struct outer_key_reply *reply;
+    struct buf b = {0};
+    if (api_get(c, &outer_key_reply_schema, "/v1/operator/keyring/outer", (void **)&reply))
+        return fail(c, "error: %s", c->err.text);
+    base64_encode(&b, reply->key);
+    say("%s", nonull(b.p));
+    buf_free(&b);
+    if (isatty(1))
+        fprintf(stderr, "\nThis is outer key %s. Keep it where the snapshots are not.\n",
+                UUID_Z(&reply->id));
+    return 0;
+}
+
+static const struct flag_def no_flags[] = {{NULL}};
+
+const struct cli_command cmd_operator_root_export = {
+    "operator root keyring export",
+    "",
+    "Prints the key that snapshots need",
+    "Variables in a snapshot are encrypted with keys that are in it, and these with one key that "
+    "is not:\n  the region's outer key. Keep it apart from the snapshots. Who has both can read "
+    "all variables.",
+    no_flags,
+    0,
+    0,
+    run_export};
+
+static int run_import(struct cli *c)
+{
+    struct str text, key;
+    struct buf body = {0};
+    if (read_text(c, c->n_args ? c->args[0] : "-", &text) < 0)
+        return fail(c, "Error reading the key: %s", c->err.text);
+    while (text.n && isspace((unsigned char)text.p[text.n - 1]))
+        text.n--;
+    if (base64_decode(c->arena, text, &key) < 0 || key.n != 32)
+        return fail(c, "An outer key is one line of 44 characters, as `nomad operator root keyring "
+                       "export` prints it");
+    const struct outer_key_args args = {.key = key};
+    model_json(&outer_key_args_schema, &args, &body, JSONF_SECRETS);
+    int r = api_send(c, "PUT", "/v1/operator/keyring/outer", body.p, NULL, NULL);
+    buf_free(&body);
+    if (r)
+        return fail(c, "error: %s", c->err.text);
+    say("The region has the key");
+    return 0;
+}
+
+const struct cli_command cmd_operator_root_import = {
+    "operator root keyring import",
+    "[<file>]",
+    "Takes the key that a snapshot needs",
+    "Reads an outer key of another region, or of this one in other days, from a file or standard "
+    "input.\n  Then `nomad operator snapshot restore` takes snapshots that need it.",
+    no_flags,
+    0,
+    1,
+    run_import};

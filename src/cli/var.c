@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/var.h"
+
+#include <errno.h>
+
+#include "template/template.h"
+
+/* --- output --- */
+
+const char *var_format(struct cli *c, const char *def, const char *allowed)
+{
+    const char *out = flag_text(c, "out"), *template = flag_text(c, "template");
+    struct template *t;
+    out = out ? out : def;
+    if (!list_has(allowed, out)) {
+        fail(c, "Invalid value for \"-out\"; valid values are [%s]", allowed);
+        return NULL;
+    }
+    if (!streq(out, "go-template")) {
+        if (isempty(template))
+            return out;
+        fail(c, "The '-template' flag is only valid when using 'go-template' formatting");
+        return NULL;
+    }
+    if (isempty(template)) {
+        fail(c, "A template must be supplied using '-template' when using go-template formatting");
+        return NULL;
+    }
+    if (template_parse(c->arena, str_of(template), &t, &c->err) < 0) {
+        fail(c, "Error parsing the template: %s", c->err.text);
+        return NULL;
+    }
+    c->template = t; /* what is printed as JSON goes through it */
+    return out;
+}
+
+static void show_table(struct cli *c, const struct variable *v)
+{
+    struct table t = {{0}}, items = {{0}};
+    table_row(&t, "Namespace", v->ns);
+    table_row(&t, "Path", v->path);
+    table_row(&t, "Create Time", time_text(c, v->create_time));
+    if (v->create_time != v->modify_time)
+        table_row(&t, "Modify Time", time_text(c, v->modify_time));
+    table_row(&t, "Check Index", number(c, (int64_t)v->modify_index));
+    say("%s", kv_format(c->arena, &t));
+    say("%s", colorize(c, "\n[bold]Items[reset]"));
+    for (size_t i = 0; i < v->items.n; i++)
+        table_row(&items, v->items.items[i].key, nonull(v->items.items[i].value));
+    say("%s", kv_format(c->arena, &items));
+}
+
+/* As HCL has it; a template's beginning would be one. */
+static const char *quoted(struct cli *c, const char *z)
+{
+    struct buf b = {0};
+    buf_addc(&b, '"');
+    for (const char *p = nonull(z); *p; p++) {
+        static const char special[] = "\n\r\t\"\\", names[] = "nrt\"\\";
+        const char *at = strchr(special, *p);
+        if (at)
+            buf_printf(&b, "\\%c", names[at - special]);
+        else if ((*p == '$' || *p == '%') && p[1] == '{')
+            buf_printf(&b, "%c%c", *p, *p);
+        else if ((unsigned char)*p < ' ')
+            buf_printf(&b, "\\u%04x", (unsigned)*p);
+        else
+            buf_addc(&b, *p);
+    }
+    buf_addc(&b, '"');
+    const char *text = arena_strndup(c->arena, b.p, b.n);
+    buf_free(&b);
+    return text;
+}
+
+static bool is_identifier(const char *key)
+{
+    return !key[strspn(key, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-")] &&
+           *key && !strchr("0123456789-", *key);
+}
+
+static void show_hcl(struct cli *c, const struct variable *v)
+{
+    size_t width = 0;
+    say("\nnamespace    = %s", quoted(c, v->ns));
+    say("path         = %s", quoted(c, v->path));
+    say("create_index = %llu  # Set by server", (unsigned long long)v->create_index);
+    say("modify_index = %llu  # Set by server; consulted for check-and-set",
+        (unsigned long long)v->modify_index);
+    say("create_time  = %lld   # Set by server", (long long)v->create_time);
+    say("modify_time  = %lld   # Set by server", (long long)v->modify_time);
+    say("\nitems = {");
+    for (int printing = 0; printing < 2; printing++)
+        for (size_t i = 0; i < v->items.n; i++) {
+            const struct skv *e = &v->items.items[i];
+            const char *key = is_identifier(e->key) ? e->key : quoted(c, e->key);
+            if (printing)
+                say("  %*s = %s", (int)width, key, quoted(c, e->value));
+            width = MAX(width, strlen(key));
+        }
+    say("}");
+}
+
+int var_show(struct cli *c, const char *format, const struct variable *v)
+{
+    if (streq(format, "table"))
+        show_table(c, v);
+    else if (streq(format, "hcl"))
+        show_hcl(c, v);
+    else if (!streq(format, "none"))
+        say("%s", print_json(c, &variable_schema, v));
+    return 0;
+}
+
+/* --- asking --- */
+
+const char *var_path(struct cli *c, const char *text)
+{
+    if (streq(c->ns, "*")) {
+        fail(c, "The wildcard namespace (\"*\") is not valid for this command.");
+        return NULL;
+    }
+    text += strspn(text, " \t\n/");
+    size_t n = strlen(text);
+    while (n && strchr(" \t\n/", text[n - 1]))
+        n--;
+    return arena_strndup(c->arena, text, n);
+}
+
+/* Its slashes stay. */
+const char *var_url(struct cli *c, const char *path, const char *query)
+{
+    struct buf b = {0};
+    for (const char *p = url_escape(c, path); *p; p++) {
+        bool slash = strncmp(p, "%2F", 3) == 0;
+        buf_addc(&b, slash ? '/' : *p);
+        p += slash ? 2 : 0;
+    }
+    const char *url = arena_printf(c->arena, "/v1/var/%s%s", nonull(b.p), query);
+    buf_free(&b);
+    return url;
+}
+
+int var_send(struct cli *c, const char *method, const char *url, const struct variable *v,
+             struct variable **ret)
+{
+    struct buf body = {0};
+    *ret = NULL;
+    if (v)
+        model_json(&variable_schema, v, &body, 0);
+    struct answer a = api_call(c, method, url, body.p);
+    int r = a.status == 200 || a.status == 204 ? 0 : a.status ? (int)a.status : -EIO;
+    if ((a.status == 200 || a.status == 409) && a.body.n &&
+        model_from_json(&variable_schema, c->arena, buf_str(&a.body), "", 0, (void **)ret,
+                        &c->err) < 0 &&
+        r == 0)
+        r = -EBADMSG;
+    buf_free(&body);
+    buf_free(&a.body);
+    return r;
+}
+
+int var_conflict(struct cli *c, uint64_t index, const struct variable *there)
+{
+    unsigned long long stored = there ? there->modify_index : 0;
+    if (there && !stored && there->lock)
+        return fail(c, "Variable \"%s\" is locked by somebody else", there->path);
+    fail(c, "%s", colorize(c, "\n[bold]Check-and-Set conflict[reset]\n"));
+    fail(c, "    The check-index %llu does not match the server's, which is %llu.",
+         (unsigned long long)index, stored);
+    if (stored)
+        fail(c, "    The variable was last changed on %s.", time_text(c, there->modify_time));
+    return fail(c, "    To do it all the same, add -force or -check-index=%llu.\n", stored);
+}
+
+int var_check_index(struct cli *c, uint64_t *ret, bool *ret_given)
+{
+    const char *text = flag_text(c, "check-index");
+    *ret_given = !isempty(text);
+    int r = *ret_given ? parse_u64(str_of(text), ret) : 0;
+    return r < 0 ? fail(c, "Invalid -check-index value \"%s\": %s", text,
+                        r == -ERANGE ? "out of range for uint64" : "not parsable as uint64")
+                 : 0;
+}
+
+/* --- specifications --- */
+
+int var_read_spec(struct cli *c, const char *file, const char *path, struct variable **ret)
+{
+    struct variable *v;
+    if (file && read_spec(c, file, &variable_schema, NULL, (void **)&v) < 0)
+        return fail(c, "Failed to parse variable data: %s", c->err.text);
+    if (!file && !(v = model_new(&variable_schema, c->arena)))
+        return fail(c, "out of memory");
+    bool moved =
+        (!isempty(path) && !streq(path, v->path)) || (!isempty(c->ns) && !streq(c->ns, v->ns));
+    if (!isempty(path))
+        v->path = path;
+    if (!isempty(c->ns))
+        v->ns = c->ns;
+    if (moved) /* a copy: it is another variable */
+        v->create_index = v->modify_index = 0, v->create_time = v->modify_time = 0;
+    if (isempty(v->path))
+        return fail(c, "Failed to parse variable data: a path is missing");
+    *ret = v;
+    return 0;
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+/* var lock: a command that runs while its lock is held, and ends with it. */
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
+
+#include "cli/var.h"
+
+#define NO_ANSWER_WAIT NSEC_SEC
+
+struct holding {
+    struct cli *c;
+    struct variable *v; /* with the lock, once it is held */
+    nsec_t ttl, renewed;
+    int64_t failures, max_failures;
+};
+
+static volatile sig_atomic_t child;
+
+static void pass_on(int signal)
+{
+    if (child > 0)
+        (void)kill(child, signal);
+}
+
+static void explain(struct cli *c, const char *what)
+{
+    if (flag_on(c, "verbose"))
+        fprintf(stderr, "%s\n", what);
+}
+
+static void pause_for(nsec_t t)
+{
+    (void)poll(NULL, 0, (int)(t / NSEC_MSEC));
+}
+
+/* --- the lock --- */
+
+/* 0, 409: somebody else holds it; else as var_send(). */
+static int acquire(struct holding *h)
+{
+    struct variable *out;
+    int r = var_send(h->c, "PUT", var_url(h->c, h->v->path, "?lock-acquire"), h->v, &out);
+    if (r)
+        return r;
+    if (!out || !out->lock)
+        return err_set(&h->c->err, -EPROTO, "the answer has no lock");
+    h->v->lock = out->lock;
+    h->ttl = out->lock->ttl;
+    h->renewed = now_mono();
+    return 0;
+}
+
+static int wait_for_lock(struct holding *h)
+{
+    struct cli *c = h->c;
+    nsec_t wait = h->v->lock->ttl / 10 * 11;
+    const char *backoff = flag_text(c, "backoff");
+    if (!isempty(backoff) && (duration_parse(str_of(backoff), &wait) < 0 || wait <= 0))
+        return fail(c, "-backoff wants a duration such as 10s, found \"%s\"", backoff);
+    explain(c, "Attempting to acquire lock");
+    for (int r; (r = acquire(h));) {
+        if (r != 409 && (r >= 0 && r < 500))
+            return fail(c, "Lock error: %s", c->err.text);
+        if (r != 409 && h->failures++ >= h->max_failures)
+            return fail(c, "Lock error: %s", c->err.text);
+        if (r == 409 && flag_on(c, "early-return")) {
+            explain(c, "The lock is held by somebody else");
+            return -1;
+        }
+        pause_for(r == 409 ? wait : NO_ANSWER_WAIT);
+    }
+    h->failures = 0;
+    return 0;
+}
+
+/* False: it is lost. Without an answer it is held as long as it would be without this call. */
+static bool renew(struct holding *h)
+{
+    struct variable *out;
+    int r = var_send(h->c, "PUT", var_url(h->c, h->v->path, "?lock-renew"), h->v, &out);
+    if (r == 0) {
+        h->renewed = now_mono();
+        h->failures = 0;
+        return true;
+    }
+    return (r < 0 || r >= 500) && h->failures++ < h->max_failures &&
+           now_mono() - h->renewed < h->ttl;
+}
+
+static int release(struct holding *h)
+{
+    struct variable *out, bare = {.path = h->v->path, .ns = h->v->ns, .lock = h->v->lock};
+    explain(h->c, "Releasing the lock");
+    int r = var_send(h->c, "PUT", var_url(h->c, h->v->path, "?lock-release"), &bare, &out);
+    return r ? fail(h->c, "Lock error: lock release: %s", h->c->err.text) : 0;
+}
+
+/* --- the command --- */
+
+static pid_t start(struct cli *c, const char **args)
+{
+    const char *text = args[0], *shell = getenv("SHELL");
+    bool with_shell = !flag_text(c, "shell") || flag_on(c, "shell");
+    for (int i = 1; with_shell && args[i]; i++)
+        text = arena_printf(c->arena, "%s %s", text, args[i]);
+    shell = isempty(shell) ? "/bin/sh" : shell;
+    pid_t pid = fork();
+    if (pid != 0)
+        return pid;
+    if (with_shell)
+        execl(shell, shell, "-c", text, (char *)NULL);
+    else
+        execvp(args[0], (char *const *)(uintptr_t)args);
+    fprintf(stderr, "%s: %s\n", with_shell ? shell : args[0], strerror(errno));
+    _exit(127);
+}
+
+/* Until the command ends; it has to when the lock is lost. */
+static int watch(struct holding *h, pid_t pid)
+{
+    cleanup_fd int fd = pidfd_open(pid, 0);
+    struct pollfd end = {.fd = fd, .events = POLLIN};
+    bool held = true;
+    int status = 0;
+    while (poll(&end, 1, (int)((h->failures ? NO_ANSWER_WAIT : h->ttl / 2) / NSEC_MSEC)) <= 0) {
+        if (errno == EINTR && held && now_mono() - h->renewed < h->ttl / 2)
+            continue;
+        if (!held) {
+            (void)kill(pid, SIGKILL);
+        } else if (!(held = renew(h))) {
+            fprintf(stderr, "Lock error: the lock was lost: %s\n", h->c->err.text);
+            (void)kill(pid, SIGTERM);
+            h->ttl = h->v->lock->delay; /* by then another holder may begin */
+        }
+    }
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+        ;
+    if (held && release(h))
+        return 1;
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+        return held ? 0 : 1;
+    return WIFEXITED(status)
+               ? fail(h->c, "Lock error: the command ended with exit code %d", WEXITSTATUS(status))
+               : fail(h->c, "Lock error: the command was ended by signal %d", WTERMSIG(status));
+}
+
+/* --- the verb --- */
+
+static int set_duration(struct cli *c, const char *flag, nsec_t *ret)
+{
+    const char *text = flag_text(c, flag);
+    return !isempty(text) && duration_parse(str_of(text), ret) < 0
+               ? fail(c, "-%s wants a duration such as 30s, found \"%s\"", flag, text)
+               : 0;
+}
+
+/* [path] [@file] command…; *ret is the number of the command's first word. */
+static int read_args(struct cli *c, struct variable **ret_v, int *ret)
+{
+    const char *path = NULL, *file = NULL;
+    int i = 0;
+    if (c->args[i][0] != '@' && !(path = var_path(c, c->args[i++])))
+        return 1;
+    if (i < c->n_args && c->args[i][0] == '@')
+        file = c->args[i++] + 1;
+    if (i == c->n_args)
+        return fail(c, "Not enough arguments: a command to run is missing");
+    *ret = i;
+    return var_read_spec(c, file, path, ret_v);
+}
+
+static int run_lock(struct cli *c)
+{
+    struct holding h = {.c = c, .max_failures = 5};
+    const char *retries = flag_text(c, "max-retry");
+    int first = 0;
+    if (!isempty(retries) && parse_i64(str_of(retries), &h.max_failures) < 0)
+        return fail(c, "-max-retry wants a number, found \"%s\"", retries);
+    if (read_args(c, &h.v, &first))
+        return 1;
+    if (!h.v->lock) {
+        h.v->lock = arena_new_of(c->arena, struct variable_lock);
+        h.v->lock->ttl = h.v->lock->delay = 15 * NSEC_SEC;
+    }
+    if (set_duration(c, "ttl", &h.v->lock->ttl) || set_duration(c, "delay", &h.v->lock->delay))
+        return 1;
+    int r = wait_for_lock(&h);
+    if (r)
+        return r < 0 ? 0 : r;
+    explain(c, "Variable locked");
+    signal(SIGINT, pass_on);
+    signal(SIGTERM, pass_on);
+    child = start(c, c->args + first);
+    if (child < 0) {
+        (void)release(&h);
+        return fail(c, "Lock error: %s", strerror(errno));
+    }
+    return watch(&h, child);
+}
+
+static const struct flag_def lock_flags[] = {
+    {"ttl", FLAG_TEXT, "<duration>", "The lock is lost when it is not renewed for so long; 15s"},
+    {"delay", FLAG_TEXT, "<duration>", "How long nobody gets a lock that was lost; 15s"},
+    {"max-retry", FLAG_TEXT, "<number>", "How often servers may fail to answer in a row; 5"},
+    {"early-return", FLAG_BOOL, NULL, "End at once, well, if somebody else holds the lock"},
+    {"backoff", FLAG_TEXT, "<duration>", "Time between two tries; default 1.1 times the TTL"},
+    {"shell", FLAG_BOOL, NULL,
+     "Run the command by $SHELL -c (default) or, with -shell=false, alone"},
+    {"verbose", FLAG_BOOL, NULL, "Say on standard error what is done"},
+    {NULL},
+};
+const struct cli_command cmd_var_lock = {
+    .name = "var lock",
+    .args = "<path> | @<file> [@<file>] <command>...",
+    .synopsis = "Put a lock on a variable and run a child command if operation is successful",
+    .help = "Of all that run this with the same path, one at a time runs its command. What the "
+            "variable holds stays.",
+    .flags = lock_flags,
+    .min_args = 2,
+    .max_args = -1,
+    .run = run_lock,
+    .flags_first = true};

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/env/secrets.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "drivers/secrets_tree.h"
+
+#define MB (1 << 20)
+#define FILE_BYTES 1024 /* what one takes without content, about */
+
+static bool is_mount(int fd)
+{
+    struct statx st;
+    return fd >= 0 && statx(fd, "", AT_EMPTY_PATH, 0, &st) == 0 &&
+           st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
+/* ---- the node's ---- */
+
+static int open_place(const struct client_env *env)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/" SECRETS_TREES, env->config.run_dir);
+    return open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+bool secrets_are_shared(const struct client_env *env)
+{
+    cleanup_fd int fd = open_place(env);
+    return is_mount(fd);
+}
+
+bool secrets_are_in_use(const struct client_env *env)
+{
+    struct stat st;
+    cleanup_fd int fd = open_place(env);
+    return fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink > 2; /* each directory names its parent */
+}
+
+void secrets_remove_place(const struct client_env *env)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/" SECRETS_TREES, env->config.run_dir);
+    (void)rmdir(path);
+}
+
+/* As large as the machine's memory: what a task has there counts as its own, so its own limit comes
+ * first, and nobody can fill it for the others. */
+static int64_t all_memory(void)
+{
+    return MAX((int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) / MB, 1);
+}
+
+int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
+                void (*done)(struct client_env *env, struct network_ask *ask))
+{
+    struct network_ask *ask = network_ask_new(env, user, done);
+    struct helper_directory *d = ask ? arena_new_of(ask->a, struct helper_directory) : NULL;
+    if (!d || objs_add(ask->a, &ask->q.directories, d) < 0) {
+        network_ask_free(ask);
+        return -ENOMEM;
+    }
+    *d = (struct helper_directory){
+        .base = ask->run_dir, .path = SECRETS_TREES, .mb = all_memory(), .mode = 0711};
+    ask->q.verb = verb;
+    if (verb == HELPER_HIDE) {
+        const char *path = arena_printf(ask->a, "%s/" SECRETS_TREES, ask->run_dir);
+        (void)mkdir(nonull(path), 0711); /* else the helper says what is wrong */
+    }
+    network_ask_send(env, ask);
+    return 0;
+}
+
+/* Nobody but root writes in `at`. */
+static int make_dir(int at, const char *name, mode_t mode, const struct user_ids *user)
+{
+    if (mkdirat(at, name, 0700) < 0 && errno != EEXIST)
+        return -errno;
+    cleanup_fd int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return fd < 0 || fchmod(fd, mode) < 0 || (user && fchown(fd, user->uid, user->gid) < 0)
+               ? -errno
+               : take_fd(&fd);
+}
+
+static int make_tree(const struct alloc_dir *d, const char *task, const struct user_ids *user,
+                     bool for_all)
+{
+    cleanup_fd int tree = make_dir(AT_FDCWD, d->secrets, 0711, NULL);
+    cleanup_fd int above = tree < 0 ? tree : make_dir(tree, task, for_all ? 0700 : 0711, NULL);
+    cleanup_fd int fd = above < 0 ? above : make_dir(above, "secrets", for_all ? 0777 : 0700, user);
+    return MIN(fd, 0);
+}
+
+/* The task may write where the link is, and nobody here follows it. */
+static int put_link(const struct alloc_dir *d, const char *task, int dir,
+                    const struct user_ids *user)
+{
+    char to[PATH_MAX];
+    if (snprintf(to, sizeof(to), "%s/%s/secrets", d->secrets, task) >= (int)sizeof(to))
+        return -ENAMETOOLONG;
+    (void)unlinkat(dir, "secrets", 0);
+    return symlinkat(to, dir, "secrets") < 0 ||
+                   fchownat(dir, "secrets", user->uid, user->gid, AT_SYMLINK_NOFOLLOW) < 0
+               ? -errno
+               : 0;
+}
+
+int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
+                 bool for_all, struct err *err)
+{
+    cleanup_fd int dir = alloc_dir_open(d, task, O_RDONLY | O_DIRECTORY, 0, err);
+    if (dir < 0)
+        return dir;
+    if (unlinkat(dir, "secrets", AT_REMOVEDIR) < 0 &&
+        (errno == ENOTEMPTY || errno == EEXIST || errno == EBUSY))
+        return 0;
+    int r = make_tree(d, task, user, for_all);
+    if (r == 0)
+        r = put_link(d, task, dir, user);
+    return r < 0 ? err_errno(err, r, "%s/%s/secrets", d->secrets, task) : 0;
+}
+
+bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb)
+{
+    char path[PATH_MAX];
+    int64_t bytes = 0;
+    snprintf(path, sizeof(path), "%s/%s/secrets", d->secrets, task);
+    FTS *walk = fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    for (FTSENT *e; walk && bytes <= mb * MB && (e = fts_read(walk));)
+        if (e->fts_info != FTS_DP && e->fts_info != FTS_NS)
+            bytes += FILE_BYTES + (int64_t)e->fts_statp->st_blocks * 512;
+    if (walk)
+        fts_close(walk);
+    return bytes > mb * MB;
+}
+
+const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
+{
+    cleanup_fd int fd = secrets_tree_open(d->secrets, rel);
+    return fd < 0 ? d->path : d->secrets;
+}
+
+/* ---- a task's own mount ---- */
+
+struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc_dir *dir,
+                                     const char *task)
+{
+    struct helper_directory *d = ask ? arena_new_of(ask->a, struct helper_directory) : NULL;
+    if (!d)
+        return NULL;
+    d->base = arena_strdup(ask->a, dir->path);
+    d->path = arena_printf(ask->a, "%s/secrets", task);
+    return d->base && d->path && objs_add(ask->a, &ask->q.directories, d) == 0 ? d : NULL;
+}
+
+bool secrets_are_mounted(const struct alloc_dir *dir, const char *task)
+{
+    char rel[300];
+    snprintf(rel, sizeof(rel), "%s/secrets", task);
+    cleanup_fd int fd = alloc_dir_open(dir, rel, O_PATH | O_DIRECTORY, 0, NULL);
+    return is_mount(fd);
+}

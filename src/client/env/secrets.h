@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The directories of tasks for secrets, as they are in memory: in that of the node
+ * (drivers/secrets_tree.h), which nomad-helper mounts once, or each in a mount of its own, which
+ * has a hard limit but makes work for systemd and for each new mount namespace. */
+#pragma once
+#include "client/env/alloc_dir.h"
+#include "client/env/network.h"
+#include "client/env/user.h"
+
+/* ---- the node's ---- */
+
+bool secrets_are_shared(const struct client_env *env);
+/* Asks for it, or for its end. -errno: not sent. */
+int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
+                void (*done)(struct client_env *env, struct network_ask *ask));
+bool secrets_are_in_use(const struct client_env *env);   /* by any allocation of any agent */
+void secrets_remove_place(const struct client_env *env); /* where it was mounted */
+/* A directory there for the task, and a link to it in place of an empty one on disk. What is
+ * mounted or has files since an earlier agent stays. for_all: as alloc_dir_close_task(). */
+int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
+                 bool for_all, struct err *err);
+/* What earlier attempts have left there counts as no task's any more. */
+bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb);
+/* Below which path `rel` is, of the allocation's two. */
+const char *secrets_top_of(const struct alloc_dir *d, const char *rel);
+
+/* ---- a task's own mount ---- */
+
+/* Another one of the request. NULL: memory, or there is no request. */
+struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc_dir *dir,
+                                     const char *task);
+bool secrets_are_mounted(const struct alloc_dir *dir, const char *task);

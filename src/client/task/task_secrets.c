@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A step: a task's secrets are in memory, not on disk. Only nomad-helper may mount; where it
+ * cannot, they are on disk. */
+#include <errno.h>
+
+#include "base/log.h"
+#include "client/env/secrets.h"
+#include "client/env/user.h"
+#include "client/task/task_runner.h"
+
+#define ASK_AGAIN NSEC_MIN
+
+static bool is_for_all(const struct task_runner *tr)
+{
+    return driver_find(tr->task->driver)->own_image;
+}
+
+/* ---- a mount of its own ---- */
+
+/* Also for names that dockerd cannot have in a path but by a mount. */
+static bool wants_own(const struct task *t)
+{
+    return (t->resources && t->resources->secrets_mb > 0) || strchr(t->name, ':');
+}
+
+static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask)
+{
+    struct task_runner *tr = ask->user;
+    if (ask->error < 0)
+        log_warn("client", "alloc_id=%s task=%s: its secrets are on disk: %s",
+                 UUID_Z(&tr->home->id), tr->task->name, ask->err.text);
+    steps_went(&tr->steps, 0, NULL);
+}
+
+static int ask_own(struct task_runner *tr, const struct user_ids *user)
+{
+    const struct resources *res = tr->task->resources;
+    struct network_ask *ask = network_ask_new(tr->home->env, tr, on_hidden);
+    struct helper_directory *d = secrets_add(ask, &tr->home->dir, tr->task->name);
+    if (!d) {
+        network_ask_free(ask);
+        return -ENOMEM;
+    }
+    d->mb = res ? MAX(res->secrets_mb, 1) : 1;
+    d->uid = user->uid;
+    d->gid = user->gid;
+    d->mode = is_for_all(tr) ? 0777 : 0700; /* as on disk */
+    ask->q.verb = HELPER_HIDE;
+    network_ask_send(tr->home->env, ask);
+    return STEP_WAITS;
+}
+
+/* ---- in the node's ---- */
+
+/* While a task writes, its own limit holds. One that begins again and again gets a new one each
+ * time, and could fill the memory of all. */
+static int check_size(const struct task_runner *tr, struct err *err)
+{
+    const struct resources *res = tr->task->resources;
+    int64_t mb = res ? MAX(res->memory_mb, res->memory_max_mb) : 0;
+    return mb > 0 && secrets_exceed(&tr->home->dir, tr->task->name, mb)
+               ? err_set(err, -EDQUOT,
+                         "secrets/ is in memory and holds more than the task's %lld MB",
+                         (long long)mb)
+               : 0;
+}
+
+/* Without it the link that may be there since before a reboot becomes a directory again. */
+static int place(struct task_runner *tr, struct err *err)
+{
+    struct user_ids user = {0};
+    if (!secrets_are_shared(tr->home->env))
+        return task_runner_make_directory(tr, err);
+    int r = check_size(tr, err);
+    if (r == 0)
+        r = user_find(task_runner_user(tr), &user, err);
+    return r < 0 ? r : secrets_link(&tr->home->dir, tr->task->name, &user, is_for_all(tr), err);
+}
+
+static void on_shared(struct client_env *env, struct network_ask *ask)
+{
+    struct secrets_wait *w = &env->secrets;
+    if (ask->error < 0 && !w->ask_again)
+        log_warn("client", "the secrets of tasks are on disk: %s", ask->err.text);
+    w->ask_again = ask->error < 0 ? now_mono() + ASK_AGAIN : 0;
+    w->asking = false;
+    while (!list_empty(&w->tasks)) {
+        struct task_runner *tr = list_item(w->tasks.next, struct task_runner, secrets_node);
+        struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+        list_del(&tr->secrets_node);
+        int r = place(tr, &f.err);
+        steps_went(&tr->steps, r, &f);
+    }
+}
+
+/* One asks for all: a helper that is not there is waited for. */
+static int wait_for_shared(struct task_runner *tr)
+{
+    struct client_env *env = tr->home->env;
+    if (!env->secrets.asking) {
+        int r = secrets_ask(env, HELPER_HIDE, NULL, on_shared);
+        if (r < 0)
+            return r;
+        env->secrets.asking = true;
+    }
+    list_add_tail(&env->secrets.tasks, &tr->secrets_node);
+    return STEP_WAITS;
+}
+
+static int begin_secrets(void *of, struct step_failure *f)
+{
+    struct task_runner *tr = of;
+    struct client_env *env = tr->home->env;
+    struct user_ids user = {0};
+    if (wants_own(tr->task)) {
+        int r = user_find(task_runner_user(tr), &user, &f->err);
+        return r < 0 ? r : ask_own(tr, &user);
+    }
+    return secrets_are_shared(env) || now_mono() < env->secrets.ask_again ? place(tr, &f->err)
+                                                                          : wait_for_shared(tr);
+}
+
+static void leave(void *of)
+{
+    struct task_runner *tr = of;
+    if (tr->secrets_node.next)
+        list_del(&tr->secrets_node);
+}
+
+/* Each time, since a reboot takes it away. */
+const struct step step_secrets = {
+    .name = "secrets", .each = true, .begin = begin_secrets, .leave = leave};

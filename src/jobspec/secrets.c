@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+/* `secret` blocks: what ${secret.NAME.KEY} is. */
+#include "jobspec/validate.h"
+#include "model/provider.h"
+
+enum { NAME_MAX_LEN = 128 };
+
+static void validate_program(struct findings *f, const struct secret_source *s)
+{
+    if (!provider_name_is_valid(s->provider))
+        find(f,
+             "secret \"%s\": provider must be \"nomad\", \"vault\" or a program's name, not \"%s\"",
+             nonull(s->name), nonull(s->provider));
+    if (isempty(s->path))
+        find(f, "secret \"%s\": path must be there", nonull(s->name));
+    if (s->config.type == VAL_MAP && s->config.map.n)
+        find(f,
+             "secret \"%s\": config is for the providers \"nomad\" and \"vault\"; \"%s\" has env",
+             nonull(s->name), nonull(s->provider));
+    for (size_t i = 0; i < s->env.n; i++)
+        if (!provider_takes_variable(s->env.items[i].key))
+            find(f, "secret \"%s\": a job may not set the variable %s of its provider",
+                 nonull(s->name), s->env.items[i].key);
+}
+
+static void validate_builtin(struct findings *f, const struct task *t,
+                             const struct secret_source *s)
+{
+    if (isempty(s->path) || strpbrk(s->path, " \t\r\n\"`\\(){}"))
+        find(f, "secret \"%s\": path must be there, without blanks, quotes and brackets",
+             nonull(s->name));
+    if (s->env.n)
+        find(f, "secret \"%s\": env is for providers that are programs", nonull(s->name));
+    if (streq(s->provider, "vault") && !t->vault)
+        find(f, "secret \"%s\": the task needs a vault block for it", nonull(s->name));
+}
+
+static void validate_secret(struct findings *f, const struct task *t, const struct secret_source *s)
+{
+    size_t n = strspn(nonull(s->name), "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                       "0123456789_");
+    if (n == 0 || n > NAME_MAX_LEN || s->name[n])
+        find(f, "secret \"%.140s\": a name has 1 to %d letters, digits and '_'", nonull(s->name),
+             NAME_MAX_LEN);
+    if (provider_is_program(s->provider))
+        validate_program(f, s);
+    else
+        validate_builtin(f, t, s);
+}
+
+void validate_secrets(struct findings *f, const struct task *t)
+{
+    OBJS_FOR (const struct secret_source, s, t->secrets)
+        validate_secret(f, t, s);
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Variables and root keys. What they say is sealed; here only who may replace what is decided. */
+#include "server/apply/fsm_parts.h"
+
+static bool is_held(const struct variable *old, const struct variable *by)
+{
+    return old && old->lock && (!by->lock || !streq(by->lock->id, old->lock->id));
+}
+
+bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_id)
+{
+    bool opens = !sealed.n || state_get_root_key(f->snap, key_id);
+    f->result->outdated = !opens;
+    return opens;
+}
+
+/* Like placements: what does not grow may be over its limit, since that can be lowered. */
+static bool quota_has_room(struct fsm_apply *f, const struct variable *old,
+                           const struct variable *v)
+{
+    const struct quota *q = state_quota_of(f->snap, v->ns);
+    int64_t limit = q ? quota_variables_max(q, f->cmd->variable.region) : INT64_MAX;
+    int64_t growth = (int64_t)v->sealed.n - (old ? (int64_t)old->sealed.n : 0);
+    if (limit == INT64_MAX || growth <= 0)
+        return true;
+    int64_t needed = state_quota_sum(f->snap, q->name).variables + growth;
+    if (needed <= limit)
+        return true;
+    fsm_refuse(f, 400, "quota \"%s\": variables exhausted (%lld bytes needed > %lld limit)",
+               q->name, (long long)needed, (long long)limit);
+    return false;
+}
+
+/* Its lock stays with the holder. Who locks it and says nothing else leaves what it holds. */
+static void put(struct fsm_apply *f, const struct variable *old, struct variable *v)
+{
+    if (old && !v->sealed.n) {
+        v->key_id = old->key_id;
+        v->sealed = old->sealed;
+    }
+    if (!fsm_has_key(f, v->sealed, &v->key_id) || !quota_has_room(f, old, v))
+        return;
+    if (f->cmd->variable.op != VARIABLE_LOCK)
+        v->lock = old ? old->lock : NULL;
+    v->modify_time = f->cmd->now;
+    v->create_time = old ? old->create_time : f->cmd->now;
+    f->result->create_index = old ? old->create_index : f->result->index;
+    f->result->create_time = v->create_time;
+    f->result->modify_time = v->modify_time;
+    if (state_upsert_variable(f->st, v) < 0)
+        fsm_refuse(f, 400, "the path of the variable is too long");
+}
+
+/* The holder lets go, or its time is over; what the variable says stays. */
+static void release(struct fsm_apply *f, const struct variable *old, const struct variable *by)
+{
+    if (!old) {
+        fsm_refuse(f, 404, "variable doesn't exist");
+    } else if (!old->lock) {
+        fsm_refuse(f, 409, "variable doesn't hold a lock");
+    } else if (is_held(old, by)) {
+        f->result->variable = VARIABLE_IS_LOCKED;
+    } else {
+        struct variable unlocked = *old;
+        unlocked.lock = NULL;
+        f->result->create_index = old->create_index;
+        f->result->create_time = old->create_time;
+        f->result->modify_time = old->modify_time;
+        (void)state_upsert_variable(f->st, &unlocked); /* its key is as long as it was */
+    }
+}
+
+void fsm_variable(struct fsm_apply *f)
+{
+    int32_t op = f->cmd->variable.op;
+    struct variable *v = f->cmd->variable.object;
+    const struct variable *old = state_get_variable(f->snap, v->ns, v->path);
+    if (op == VARIABLE_RELEASE) {
+        release(f, old, v);
+        return;
+    }
+    if ((op == VARIABLE_CAS || op == VARIABLE_DELETE_CAS) &&
+        v->modify_index != (old ? old->modify_index : 0))
+        f->result->variable = VARIABLE_DIFFERS;
+    else if (is_held(old, v))
+        f->result->variable = VARIABLE_IS_LOCKED;
+    else if (op != VARIABLE_DELETE && op != VARIABLE_DELETE_CAS)
+        put(f, old, v);
+    else if (old)
+        (void)state_delete_variable(f->st, v->ns, v->path);
+}
+
+/* One that was changed meanwhile is sealed with the new key already, or is looked at again. */
+void fsm_variables_resealed(struct fsm_apply *f)
+{
+    OBJS_FOR (const struct variable, v, f->cmd->variables_resealed.objects) {
+        const struct variable *old = state_get_variable(f->snap, v->ns, v->path);
+        if (old && old->modify_index == v->modify_index && fsm_has_key(f, v->sealed, &v->key_id))
+            (void)state_reseal_variable(f->st, v);
+    }
+    OBJS_FOR (const struct auth_method, m, f->cmd->variables_resealed.methods) {
+        const struct auth_method *old = state_get_auth_method(f->snap, m->name);
+        if (old && old->modify_index == m->modify_index && fsm_has_key(f, m->sealed, &m->key_id))
+            (void)state_reseal_auth_method(f->st, m);
+    }
+}
+
+/* --- root keys --- */
+
+static void delete_key(struct fsm_apply *f, const struct uuid *id)
+{
+    const struct root_key *k = state_get_root_key(f->snap, id);
+    if (!k)
+        fsm_refuse(f, 404, "root key not found");
+    else if (k->state == ROOT_KEY_ACTIVE)
+        fsm_refuse(f, 400, "active root key cannot be deleted - call rotate first");
+    else if (!f->cmd->root_keys.force && state_is_sealed(f->snap, id))
+        fsm_refuse(f, 400, "root key in use, cannot delete");
+    else
+        (void)state_delete_root_key(f->st, id);
+}
+
+/* There is one active key. After a full rotation, whatever is sealed with an older one is due. */
+static void retire_others(struct fsm_apply *f, const struct root_key *active)
+{
+    struct objs others = {0};
+    struct state_iter it;
+    const struct root_key *k;
+    state_iter_all(&it, f->snap, TABLE_ROOT_KEYS);
+    while ((k = state_next(&it)))
+        if (!uuid_eq(&k->id, &active->id) &&
+            (k->state == ROOT_KEY_ACTIVE ||
+             (f->cmd->root_keys.rekey && k->state == ROOT_KEY_INACTIVE)) &&
+            objs_add(f->arena, &others, (void *)k) < 0)
+            abort(); /* as for any entry that cannot be applied */
+    OBJS_FOR (const struct root_key, other, others) {
+        struct root_key now = *other;
+        now.state = f->cmd->root_keys.rekey ? ROOT_KEY_REKEYING : ROOT_KEY_INACTIVE;
+        (void)state_upsert_root_key(f->st, &now);
+    }
+}
+
+/* It was made for the state as it is. A restore or another change may have come between: then it
+ * would bring back a key that is gone, or one that is sealed with another outer key than the
+ * region's, and no single outer key would open the state any more. */
+static bool fits(const struct fsm_apply *f, const struct root_key *k)
+{
+    const struct root_key *active = state_active_root_key(f->snap),
+                          *old = state_get_root_key(f->snap, &k->id);
+    bool replaces_lost = active && k->state == ROOT_KEY_ACTIVE &&
+                         uuid_eq(&f->cmd->root_keys.lost, &active->outer_id);
+    return k->modify_index == (old ? old->modify_index : 0) &&
+           (!active || uuid_eq(&k->outer_id, &active->outer_id) || replaces_lost);
+}
+
+void fsm_root_keys(struct fsm_apply *f)
+{
+    OBJS_FOR (const struct root_key, k, f->cmd->root_keys.stored)
+        if (!fits(f, k)) {
+            f->result->outdated = true;
+            fsm_refuse(f, 409, "the region's root keys have changed meanwhile");
+            return;
+        }
+    OBJS_FOR (struct root_key, k, f->cmd->root_keys.stored) {
+        if (k->state == ROOT_KEY_ACTIVE)
+            retire_others(f, k);
+        (void)state_upsert_root_key(f->st, k);
+    }
+    for (size_t i = 0; i < f->cmd->root_keys.deleted.n && !f->result->code; i++)
+        delete_key(f, &f->cmd->root_keys.deleted.items[i]);
+}

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Keyring.*: the region's root keys. What is secret of them leaves no server here. */
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <openssl/x509.h>
+
+#include "server/server_parts.h"
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+/* --- the public halves of what identities are signed with --- */
+
+/* As Nomad's: 32 bytes of Ed25519, PKCS #1 of RSA. */
+static struct str public_half(struct arena *a, EVP_PKEY *key)
+{
+    unsigned char raw[32], *der = NULL;
+    size_t n = sizeof(raw);
+    if (EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519)
+        return EVP_PKEY_get_raw_public_key(key, raw, &n) == 1 ? str_n(arena_memdup(a, raw, n), n)
+                                                              : str_of(NULL);
+    int size = i2d_PublicKey(key, &der);
+    struct str s = size > 0 ? str_n(arena_memdup(a, der, (size_t)size), (size_t)size) : str_of("");
+    OPENSSL_free(der);
+    return s;
+}
+
+static int add_public(struct rpc_call *call, const struct ring_key *k, EVP_PKEY *key,
+                      const char *algorithm)
+{
+    struct public_keys_reply *reply = call->reply;
+    struct public_key *p = key ? model_new(&public_key_schema, call->arena) : NULL;
+    if (!key)
+        return 0;
+    if (!p || objs_add(call->arena, &reply->keys, p) < 0)
+        return -ENOMEM;
+    p->id = k->id;
+    p->algorithm = algorithm;
+    p->use = "sig";
+    p->create_time = k->create_time;
+    p->key = public_half(call->arena, key);
+    return p->key.p ? 0 : -ENOMEM;
+}
+
+static int read_public(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    struct public_keys_reply *reply = call->reply;
+    struct state_iter it;
+    const struct root_key *root;
+    *ret_key = state_key_table(TABLE_ROOT_KEYS);
+    reply->rotation_threshold = s->key_care.rotate_after;
+    state_iter_all(&it, snap, TABLE_ROOT_KEYS);
+    while ((root = state_next(&it))) {
+        cleanup_ring_key struct ring_key *k = NULL;
+        struct err err;
+        int r = keyring_find(s->keys, snap, &root->id, &k, &err);
+        if (r == -ENOKEY && root->state != ROOT_KEY_ACTIVE)
+            continue; /* lost for good, maybe: the others go on */
+        if (r < 0)
+            return read_error(call, 500, "%s", err.text);
+        if (add_public(call, k, k->rsa, "RS256") < 0 ||
+            add_public(call, k, k->ed25519, "EdDSA") < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    return 0;
+}
+
+/* --- root keys --- */
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    struct root_keys_reply *reply = call->reply;
+    struct state_iter it;
+    const struct root_key *k;
+    *ret_key = state_key_table(TABLE_ROOT_KEYS);
+    state_iter_all(&it, snap, TABLE_ROOT_KEYS);
+    while ((k = state_next(&it)))
+        if (objs_add(call->arena, &reply->keys, (void *)k) < 0)
+            return read_error(call, 503, "out of memory");
+    return 0;
+}
+
+struct rotation {
+    struct server *s;
+    struct rpc_call *call;
+    struct uuid id, outer;
+    struct uuid lost; /* as in the command */
+    struct root_key *key;
+    int r;
+    struct err err;
+};
+
+static void on_rotated(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct root_key *k = ((struct root_key_reply *)call->reply)->key;
+    k->create_index = k->modify_index = res->index;
+}
+
+static void make(void *ctx)
+{
+    struct rotation *t = ctx;
+    t->r = keyring_make(t->s->keys, t->call->arena, &t->id, &t->outer, t->key, &t->err);
+}
+
+static void made(void *ctx)
+{
+    struct rotation t = *(struct rotation *)ctx;
+    const struct key_rotate_args *args = t.call->args;
+    free(ctx);
+    if (t.r < 0) {
+        rpc_fail(t.call, 500, "%s", t.err.text);
+        return;
+    }
+    struct command *c = server_command(t.s, t.call, CMD_ROOT_KEYS);
+    if (!c)
+        return;
+    t.key->create_time = c->now;
+    t.key->publish_time = args->publish_time;
+    t.key->state = args->publish_time ? ROOT_KEY_PREPUBLISHED : ROOT_KEY_ACTIVE;
+    c->root_keys.rekey = args->full;
+    c->root_keys.lost = t.lost;
+    ((struct root_key_reply *)t.call->reply)->key = t.key;
+    if (objs_add(t.call->arena, &c->root_keys.stored, t.key) < 0)
+        rpc_fail(t.call, 503, "out of memory");
+    else
+        server_write_derived(t.s, t.call, c, on_rotated);
+}
+
+/* Only a new key that is used at once can take the place of one that is lost. */
+static bool find_outer(struct server *s, struct rpc_call *call, struct rotation *t)
+{
+    const struct key_rotate_args *args = call->args;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    cleanup_ring_key struct ring_key *k = NULL;
+    struct err err;
+    int r = keyring_active(s->keys, snap, &k, &err);
+    if (r == -ENOENT || (r == -ENOKEY && args->publish_time)) {
+        rpc_fail(call, 500, "%s", err.text);
+        return false;
+    }
+    if (r == -ENOKEY)
+        t->lost = state_active_root_key(snap)->outer_id;
+    if (keyring_region_outer(s->keys, snap, &t->outer))
+        return true;
+    rpc_fail(call, 500, "the leader makes an outer key first: try again in half a minute");
+    return false;
+}
+
+static void handle_rotate(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct key_rotate_args *args = call->args;
+    if (!isempty(args->algorithm) && !streq(args->algorithm, ROOT_KEY_ALGORITHM)) {
+        rpc_fail(call, 400, "unknown algorithm \"%s\": there is " ROOT_KEY_ALGORITHM,
+                 args->algorithm);
+        return;
+    }
+    if (args->full && args->publish_time) {
+        rpc_fail(call, 400, "keyring cannot be prepublished and full rotated at the same time");
+        return;
+    }
+    struct rotation *t = calloc(1, sizeof(*t));
+    struct root_key *k = t ? model_new(&root_key_schema, call->arena) : NULL;
+    if (!k) {
+        free(t);
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    *t = (struct rotation){.s = s, .call = call, .key = k};
+    if (!find_outer(s, call, t)) {
+        free(t);
+        return;
+    }
+    env_uuid(s->env, &t->id);
+    s->env->work(s->env, make, made, t);
+}
+
+static void handle_delete(void *impl, struct rpc_call *call)
+{
+    const struct key_delete_args *args = call->args;
+    struct command *c = server_command(impl, call, CMD_ROOT_KEYS);
+    if (!c)
+        return;
+    c->root_keys.force = args->force;
+    if (uuid_is_zero(&args->id))
+        rpc_fail(call, 400, "root key ID is required");
+    else if (uuids_add(call->arena, &c->root_keys.deleted, &args->id) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else
+        server_write(impl, call, c, NULL);
+}
+
+/* --- the outer key, for a restore elsewhere --- */
+
+/* The one that opens the state as it is: a restore may just have changed it. */
+static void handle_export(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct outer_key_reply *reply = rpc_reply(call);
+    uint8_t secret[KEY_SIZE];
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    cleanup_ring_key struct ring_key *k = NULL;
+    struct err err;
+    if (!reply) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (keyring_active(s->keys, snap, &k, &err) < 0) {
+        rpc_fail(call, 404, "%s", err.text);
+        return;
+    }
+    reply->id = state_active_root_key(snap)->outer_id;
+    if (keyring_get_outer(s->keys, &reply->id, secret))
+        reply->key = str_n(arena_memdup(call->arena, secret, KEY_SIZE), KEY_SIZE);
+    OPENSSL_cleanse(secret, sizeof(secret));
+    if (reply->key.p)
+        rpc_finish(call);
+    else
+        rpc_fail(call, 503, "out of memory");
+}
+
+static void handle_import(void *impl, struct rpc_call *call)
+{
+    const struct outer_key_args *args = call->args;
+    if (args->key.n != KEY_SIZE)
+        rpc_fail(call, 400, "an outer key is 32 bytes in base64, 44 characters");
+    else
+        server_keep_outer(impl, call, (const uint8_t *)args->key.p);
+}
+
+/* Whoever restores a snapshot asks before. */
+static void handle_find(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct key_delete_args *args = call->args;
+    if (!keyring_get_outer(s->keys, &args->id, NULL))
+        rpc_fail(call, 404, "there is no outer key %s", UUID_Z(&args->id));
+    else if (rpc_reply(call))
+        rpc_finish(call);
+    else
+        rpc_fail(call, 503, "out of memory");
+}
+
+#define READ(FN)                                                                                   \
+    static void handle_##FN(void *impl, struct rpc_call *call)                                     \
+    {                                                                                              \
+        server_read(impl, call, FN);                                                               \
+    }
+READ(read_public)
+READ(read_list)
+
+const struct rpc_method keyring_methods[] = {
+    {"Keyring.ListPublic", &empty_args_schema, &public_keys_reply_schema, READ_FLAGS, CAP_NONE,
+     handle_read_public, NULL},
+    {"Keyring.List", &empty_args_schema, &root_keys_reply_schema, READ_FLAGS, CAP_KEYRING_READ,
+     handle_read_list, NULL},
+    {"Keyring.Rotate", &key_rotate_args_schema, &root_key_reply_schema, RPC_WRITE,
+     CAP_KEYRING_ROTATE, handle_rotate, NULL},
+    {"Keyring.Delete", &key_delete_args_schema, &index_reply_schema, RPC_WRITE, CAP_KEYRING_DELETE,
+     handle_delete, NULL},
+    {"Keyring.FindOuter", &key_delete_args_schema, &empty_reply_schema, RPC_WRITE, CAP_SERVER,
+     handle_find, NULL},
+    /* Nothing is written, but nobody should read it who may not write. */
+    {"Keyring.ExportOuter", &empty_args_schema, &outer_key_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
+     handle_export, NULL},
+    {"Keyring.ImportOuter", &outer_key_args_schema, &empty_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
+     handle_import, NULL},
+};
+const size_t n_keyring_methods = ARRAY_LEN(keyring_methods);

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Variables.*: a variable is sealed before it is proposed, and opened for each answer. */
+#include <errno.h>
+
+#include "rpc/gate.h"
+#include "server/await.h"
+#include "server/methods/variable_sent.h"
+#include "server/variable_rules.h"
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+static bool may(struct rpc_call *call, enum capability c, const char *ns, const char *path)
+{
+    if (caller_may(call, c, ns, path))
+        return true;
+    rpc_fail(call, 403, "Permission denied");
+    return false;
+}
+
+/* A copy for an answer. Who knows the ID of a lock could end it. */
+static struct variable *copy_of(struct rpc_call *call, const struct variable *stored)
+{
+    struct variable *v = arena_memdup(call->arena, stored, sizeof(*stored));
+    if (v && !caller_may(call, CAP_MANAGEMENT, NULL, NULL))
+        v->lock = NULL;
+    return v;
+}
+
+/* --- changes --- */
+
+/* What stands there instead. Who may not read it learns when it was changed, and of one that is
+ * locked everybody learns only that. */
+static struct variable *find_conflict(struct server *s, struct rpc_call *call,
+                                      const struct variable *asked, bool locked)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct variable *stored = state_get_variable(snap, asked->ns, asked->path);
+    struct variable *v = arena_new_of(call->arena, struct variable);
+    struct err err;
+    if (!v)
+        return NULL;
+    *v = (struct variable){.ns = asked->ns, .path = asked->path};
+    if (locked)
+        v->lock = arena_new_of(call->arena, struct variable_lock);
+    if (locked || !stored || !(v = model_copy(&variable_schema, call->arena, stored)))
+        return v;
+    v->lock = NULL;
+    if (caller_may(call, CAP_READ_VARIABLE, v->ns, v->path) &&
+        keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0)
+        log_warn("server", "%s", err.text);
+    if (variable_close(s, call, snap, v, &err) < 0)
+        log_warn("server", "%s", err.text);
+    return v;
+}
+
+static void answer_conflict(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct variable_apply_reply *reply = call->reply;
+    const struct variable *asked = take_ptr(reply->output);
+    reply->conflict = find_conflict(s, call, asked, res->variable == VARIABLE_IS_LOCKED);
+    if (!reply->conflict)
+        return;
+    reply->result = caller_may(call, CAP_READ_VARIABLE, reply->conflict->ns, reply->conflict->path)
+                        ? "conflict"
+                        : "conflict-redacted";
+    rpc_meta_of(call)->index = reply->conflict->modify_index;
+}
+
+/* It is the holder's to know. */
+static struct variable_lock *lock_now(struct server *s, struct rpc_call *call,
+                                      const struct variable *v)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct variable *stored = state_get_variable(snap, v->ns, v->path);
+    return stored && stored->lock && v->lock && streq(stored->lock->id, v->lock->id)
+               ? model_copy(&variable_lock_schema, call->arena, stored->lock)
+               : NULL;
+}
+
+static void close_written(struct server *s, struct rpc_call *call, struct variable *v)
+{
+    struct err err;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (variable_close(s, call, snap, v, &err) < 0)
+        log_warn("server", "%s", err.text); /* it is written */
+}
+
+static void on_applied(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    const struct variable_apply_args *args = call->args;
+    struct variable_apply_reply *reply = call->reply;
+    int op = variable_op(args->op);
+    reply->op = args->op;
+    reply->result = "ok";
+    if (res->variable != VARIABLE_DONE) {
+        answer_conflict(s, call, res);
+        return;
+    }
+    struct variable *v = reply->output;
+    if (op == VARIABLE_DELETE || op == VARIABLE_DELETE_CAS) {
+        reply->output = NULL;
+        return;
+    }
+    close_written(s, call, v);
+    v->create_index = res->create_index;
+    v->create_time = res->create_time;
+    v->modify_index = res->index;
+    v->modify_time = res->modify_time;
+    v->lock = lock_now(s, call, v);
+}
+
+/* The variable that is asked for, as it came from its writer. NULL: the call has failed. */
+static struct variable *take_variable(struct server *s, struct rpc_call *call)
+{
+    const struct variable *sent = ((struct variable_apply_args *)call->args)->var;
+    struct err err;
+    if (!sent) {
+        rpc_fail(call, 400, "variable must not be nil");
+        return NULL;
+    }
+    struct variable *v = arena_memdup(call->arena, sent, sizeof(*v));
+    if (!v) {
+        rpc_fail(call, 503, "out of memory");
+        return NULL;
+    }
+    variable_complete(call, v);
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (!isempty(v->path) && keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0) {
+        rpc_fail(call, 500, "%s", err.text);
+        return NULL;
+    }
+    variable_forget_seal(v);
+    return v;
+}
+
+static bool is_refused(struct server *s, struct rpc_call *call, int op, struct variable *v)
+{
+    const struct variable_apply_args *args = call->args;
+    struct uuid id;
+    struct err err;
+    if (op < 0) {
+        rpc_fail(call, 400, "unknown operation \"%s\"", nonull(args->op));
+        return true;
+    }
+    bool deletes = op == VARIABLE_DELETE || op == VARIABLE_DELETE_CAS;
+    if (!may(call, deletes ? CAP_DESTROY_VARIABLE : CAP_WRITE_VARIABLE, v->ns, v->path))
+        return true;
+    env_uuid(s->env, &id);
+    int r = variable_check(call->arena, (enum variable_op)op, v, &id, &err);
+    if (r < 0)
+        rpc_fail(call, r == -EINVAL ? 400 : 503, "%s", err.text);
+    return r < 0;
+}
+
+static int seal(struct server *s, struct rpc_call *call, struct variable *v, struct err *err)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    return keyring_seal_variable(s->keys, snap, call->arena, v, err);
+}
+
+static void handle_apply(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    int op = variable_op(((const struct variable_apply_args *)call->args)->op);
+    struct err err;
+    struct variable *v = take_variable(s, call);
+    struct command *c =
+        !v || is_refused(s, call, op, v) ? NULL : server_command(s, call, CMD_VARIABLE);
+    if (!c)
+        return;
+    int r = v->items.n ? seal(s, call, v, &err) : 0;
+    if (r == -ENOENT)
+        server_await_root_key(s, call, handle_apply);
+    else if (r < 0)
+        rpc_fail(call, 500, "%s", err.text);
+    if (r < 0)
+        return;
+    c->variable.op = op;
+    c->variable.object = v;
+    c->variable.region = s->o.region;
+    ((struct variable_apply_reply *)call->reply)->output = v;
+    server_write_derived(s, call, c, on_applied); /* its root key may be gone by then */
+}
+
+/* Costs no entry: only the leader's clock ends a lock. */
+static void handle_renew(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct variable_args *args = call->args;
+    if (!may(call, CAP_WRITE_VARIABLE, args->c.ns, nonull(args->path)))
+        return;
+    struct variable_reply *reply = rpc_reply(call);
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct variable *v = state_get_variable(snap, args->c.ns, nonull(args->path));
+    if (isempty(args->path) || isempty(args->lock_id))
+        rpc_fail(call, 400, isempty(args->path) ? "missing path" : "missing lock ID");
+    else if (!v)
+        rpc_fail(call, 404, "variable doesn't exist");
+    else if (!v->lock)
+        rpc_fail(call, 409, "variable doesn't hold a lock");
+    else if (!streq(v->lock->id, args->lock_id) || !locks_renew(s->locks, v))
+        rpc_fail(call, 409, "attempting to modify locked variable");
+    else if (!reply || !(reply->data = model_copy(&variable_schema, call->arena, v)))
+        rpc_fail(call, 503, "out of memory");
+    else {
+        rpc_meta_of(call)->index = v->modify_index;
+        rpc_finish(call);
+    }
+}
+
+/* --- reads --- */
+
+static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    struct state_key *ret_key)
+{
+    const struct variable_read_args *args = call->args;
+    struct variable_reply *reply = call->reply;
+    struct err err;
+    const struct variable *stored = state_get_variable(snap, args->c.ns, nonull(args->path));
+    *ret_key = state_key_text(TABLE_VARIABLES, STATE_BY_ID, args->c.ns, nonull(args->path));
+    if (!stored)
+        return 0;
+    if (!(reply->data = copy_of(call, stored)))
+        return read_error(call, 503, "out of memory");
+    if (keyring_open_variable(s->keys, snap, call->arena, reply->data, &err) < 0 ||
+        variable_close(s, call, snap, reply->data, &err) < 0)
+        return read_error(call, 500, "%s", err.text);
+    return 0;
+}
+
+/* Sealed anew, it says what it said. */
+static uint64_t digest_one(const struct rpc_call *call, const struct snap *snap)
+{
+    const struct variable_read_args *args = call->args;
+    const struct variable *v = state_get_variable(snap, args->c.ns, nonull(args->path));
+    return v ? v->modify_index : 0;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    const struct rpc_common *c = call->args;
+    struct variables_reply *reply = call->reply;
+    const struct variable *v;
+    struct state_iter it;
+    bool everywhere = streq(c->ns, "*");
+    *ret_key = state_key_table(TABLE_VARIABLES);
+    if (everywhere)
+        state_iter_all(&it, snap, TABLE_VARIABLES);
+    else
+        state_iter_id_prefix(&it, snap, TABLE_VARIABLES, c->ns, c->prefix);
+    while ((v = state_next(&it))) {
+        if (!has_prefix(v->path, nonull(c->prefix)))
+            continue;
+        if (v->lock && !(v = copy_of(call, v)))
+            return read_error(call, 503, "out of memory");
+        if (objs_add(call->arena, &reply->data, (void *)v) < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    return read_page(call, &variable_schema, PAGE_BY_NAMESPACE, &reply->data);
+}
+
+static void handle_read(void *impl, struct rpc_call *call)
+{
+    const struct variable_read_args *args = call->args;
+    if (may(call, CAP_READ_VARIABLE, args->c.ns, nonull(args->path)))
+        server_read_news(impl, call, read_one, digest_one);
+}
+
+static void handle_list(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_list);
+}
+
+const struct rpc_method variable_methods[] = {
+    {"Variables.Apply", &variable_apply_args_schema, &variable_apply_reply_schema, RPC_WRITE,
+     CAP_WRITE_VARIABLE, handle_apply, NULL},
+    {"Variables.RenewLock", &variable_renew_args_schema, &variable_renew_reply_schema, RPC_WRITE,
+     CAP_WRITE_VARIABLE, handle_renew, NULL},
+    {"Variables.Read", &variable_args_schema, &variable_reply_schema, READ_FLAGS, CAP_READ_VARIABLE,
+     handle_read, NULL},
+    {"Variables.List", &empty_args_schema, &variables_reply_schema, READ_FLAGS, CAP_LIST_VARIABLE,
+     handle_list, NULL},
+};
+const size_t n_variable_methods = ARRAY_LEN(variable_methods);

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Variables between servers of a region: whoever sends a call on to the leader seals what it says,
+ * and names the key that the answer is to be sealed with. One that has no key yet sends it as it
+ * came. */
+#include "server/methods/variable_sent.h"
+
+void variable_forget_seal(struct variable *v)
+{
+    v->key_id = (struct uuid){{0}};
+    v->sealed = (struct str){0};
+}
+
+void variable_complete(const struct rpc_call *call, struct variable *v)
+{
+    const char *ns = ((const struct rpc_common *)call->args)->ns;
+    if (isempty(v->ns))
+        v->ns = isempty(ns) ? "default" : ns;
+}
+
+/* NULL: the call is about no variable's items. */
+static struct uuid *answer_key(struct rpc_call *call)
+{
+    if (call->method->reply == &variable_reply_schema)
+        return &((struct variable_read_args *)call->args)->key_id;
+    struct variable *v = call->method->args == &variable_apply_args_schema
+                             ? ((struct variable_apply_args *)call->args)->var
+                             : NULL;
+    return v ? &v->key_id : NULL;
+}
+
+/* --- who sends it on --- */
+
+void server_seal_call(void *ctx, struct rpc_call *call)
+{
+    struct server *s = ctx;
+    struct uuid *key = answer_key(call);
+    cleanup_ring_key struct ring_key *k = NULL;
+    struct err err;
+    if (!key || !uuid_is_zero(key))
+        return;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (keyring_active(s->keys, snap, &k, &err) < 0)
+        return;
+    if (call->method->args == &variable_apply_args_schema) {
+        struct variable *v = ((struct variable_apply_args *)call->args)->var;
+        variable_complete(call, v);
+        if (v->items.n && !isempty(v->path)) {
+            if (keyring_seal_variable_with(s->keys, snap, call->arena, &k->id, v, &err) < 0)
+                return;
+            v->items = (struct smap){0};
+        }
+    }
+    *key = k->id;
+}
+
+static void open_here(struct server *s, struct rpc_call *call, struct variable *v)
+{
+    struct err err;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (v && keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0) {
+        call->code = 500;
+        call->err = err;
+    } else if (v) {
+        variable_forget_seal(v);
+    }
+}
+
+void server_open_call(struct server *s, struct rpc_call *call)
+{
+    struct uuid *key = answer_key(call);
+    if (!key || uuid_is_zero(key) || (call->from && rpc_common_of(call)->forwarded))
+        return;
+    if (call->method->args == &variable_apply_args_schema)
+        open_here(s, call, ((struct variable_apply_args *)call->args)->var);
+    *key = (struct uuid){{0}};
+}
+
+void server_open_answer(void *ctx, struct rpc_call *call)
+{
+    const struct uuid *key = answer_key(call);
+    if (!key || uuid_is_zero(key) || !call->reply)
+        return;
+    if (call->method->reply == &variable_reply_schema) {
+        open_here(ctx, call, ((struct variable_reply *)call->reply)->data);
+        return;
+    }
+    struct variable_apply_reply *reply = call->reply;
+    open_here(ctx, call, reply->conflict);
+    open_here(ctx, call, reply->output);
+}
+
+/* --- who answers --- */
+
+int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,
+                   struct variable *v, struct err *err)
+{
+    const struct uuid *key = answer_key(call);
+    variable_forget_seal(v);
+    if (!key || uuid_is_zero(key) || !v->items.n)
+        return 0;
+    int r = keyring_seal_variable_with(s->keys, snap, call->arena, key, v, err);
+    v->items = (struct smap){0};
+    return r;
+}

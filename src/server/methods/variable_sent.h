@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What of a variable goes from server to server: variable_sent.c. */
+#pragma once
+#include "rpc/messages_variable.h"
+#include "server/server_parts.h"
+
+/* As it is for callers: neither key nor sealed text. */
+void variable_forget_seal(struct variable *v);
+/* Its namespace, from the call's if it says none. */
+void variable_complete(const struct rpc_call *call, struct variable *v);
+/* For an answer, of a variable that is open: seals it if another server asks for that. On failure
+ * it says nothing secret. */
+int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,
+                   struct variable *v, struct err *err);

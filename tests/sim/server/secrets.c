@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/* People who keep variables, lock them and rotate keys; and what has to be true of those. */
+#include "rpc/messages_access.h"
+#include "tests/sim/server/world.h"
+
+static const char *const paths[] = {"a", "a/b", "nomad/jobs/web", "z"};
+
+static void ended(struct rpc_call *call)
+{
+    rpc_call_free(call);
+}
+
+static void rotate(struct world *w)
+{
+    struct rpc_call *call = world_call("Keyring.Rotate");
+    ((struct key_rotate_args *)call->args)->full = !venv_roll(&w->v, 2);
+    call->done = ended;
+    world_send(w, call);
+}
+
+static void change_access(struct world *w)
+{
+    struct rpc_call *call = world_call("ACL.UpsertPolicies");
+    struct acl_policy *p = model_new(&acl_policy_schema, call->arena);
+    p->name = "people";
+    p->rules = venv_roll(&w->v, 2) ? "node { policy = \"read\" }" : "agent { policy = \"read\" }";
+    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, p);
+    call->done = ended;
+    world_send(w, call);
+    call = world_call("ACL.UpsertTokens");
+    struct acl_token *t = model_new(&acl_token_schema, call->arena);
+    t->type = "client";
+    strs_add(call->arena, &t->policies, "people");
+    objs_add(call->arena, &((struct tokens_args *)call->args)->tokens, t);
+    call->done = ended;
+    world_send(w, call);
+}
+
+/* For a browser. */
+static void show_token_once(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_ACL_TOKENS);
+    const struct acl_token *t = state_next(&it);
+    if (!t) {
+        change_access(w);
+        return;
+    }
+    struct rpc_call *call = world_call("ACL.UpsertOneTimeToken");
+    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&t->secret_id));
+    call->done = ended;
+    world_send(w, call);
+}
+
+/* Its value says where it belongs. */
+void people_keep_secrets(struct world *w)
+{
+    static const char *const ops[] = {"set",    "set",        "set",          "cas",
+                                      "delete", "delete-cas", "lock-acquire", "lock-release"};
+    if (!venv_roll(&w->v, 10)) {
+        static void (*const rare[])(struct world * w) = {rotate, change_access, show_token_once};
+        rare[venv_roll(&w->v, ARRAY_LEN(rare))](w);
+        return;
+    }
+    struct rpc_call *call = world_call("Variables.Apply");
+    struct variable_apply_args *args = call->args;
+    struct variable *v = args->var = model_new(&variable_schema, call->arena);
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    args->op = ops[venv_roll(&w->v, ARRAY_LEN(ops))];
+    v->path = paths[venv_roll(&w->v, ARRAY_LEN(paths))];
+    const struct variable *old = state_get_variable(snap, "default", v->path);
+    v->modify_index = old && venv_roll(&w->v, 4) ? old->modify_index : 0;
+    if (old && old->lock && venv_roll(&w->v, 2)) { /* the holder */
+        v->lock = arena_new_of(call->arena, struct variable_lock);
+        v->lock->id = arena_strdup(call->arena, old->lock->id);
+    }
+    if (has_prefix(args->op, "set") || streq(args->op, "cas"))
+        smap_set(call->arena, &v->items, "path", v->path);
+    call->done = ended;
+    world_send(w, call);
+}
+
+/* Whatever keys came and went meanwhile, each opens and says what it was given. */
+void check_secrets(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    const struct variable *v;
+    struct err err;
+    size_t active = 0;
+    const struct root_key *k;
+    state_iter_all(&it, snap, TABLE_ROOT_KEYS);
+    while ((k = state_next(&it)))
+        active += k->state == ROOT_KEY_ACTIVE;
+    if (active > 1)
+        world_fail(w, "%zu root keys are active", active);
+    state_iter_all(&it, snap, TABLE_VARIABLES);
+    while ((v = state_next(&it))) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct variable open = *v;
+        if (keyring_open_variable(world_keys(), snap, a, &open, &err) < 0)
+            world_fail(w, "%s", err.text);
+        else if (open.items.n && !streq(smap_get(&open.items, "path"), v->path))
+            world_fail(w, "variable %s says something else", v->path);
+    }
+}
