@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "acl/acl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "model/access.h"
+
+#define BIT(ID) (1ULL << (CAP_##ID % CAPS_OF_A_KIND))
+
+struct acl {
+    unsigned refs; /* 0: of the program, never freed */
+    uint64_t caller, area;
+    uint64_t everywhere; /* in every namespace, beside the rules */
+    struct arena *arena;
+    struct acl_task *task;  /* or NULL */
+    struct acl_rule *rules; /* of unique names within what they are about */
+    size_t n;
+};
+
+struct acl acl_management = {.caller = UINT64_MAX & ~(BIT(NODE_SELF) | BIT(SERVER)),
+                             .area = UINT64_MAX};
+struct acl acl_of_nodes = {.caller = BIT(NONE) | BIT(FILTERED) | BIT(NODE_SELF) | BIT(SIGNED_IN),
+                           .everywhere = BIT(READ_SERVICES) | BIT(DELETE_SERVICE)};
+struct acl acl_of_nobody = {.caller = BIT(NONE)};
+
+/* --- putting policies together --- */
+
+static struct acl_rule *same_name(struct acl *a, const struct acl_rule *r)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if (a->rules[i].about == r->about && streq(a->rules[i].name, r->name) &&
+            streq(a->rules[i].path, r->path))
+            return &a->rules[i];
+    return NULL;
+}
+
+static bool add(struct acl *a, const struct acl_rule *r)
+{
+    struct acl_rule *there = same_name(a, r);
+    if (there) {
+        there->deny |= r->deny;
+        there->caps |= r->caps;
+        return true;
+    }
+    there = &a->rules[a->n++];
+    *there = *r;
+    there->name = arena_strdup(a->arena, r->name);
+    there->path = r->path ? arena_strdup(a->arena, r->path) : NULL;
+    return there->name && (there->path || !r->path);
+}
+
+static bool add_task(struct acl *a, const struct acl_task *t)
+{
+    struct acl_task *own = a->task = arena_alloc(a->arena, sizeof(*own));
+    if (!own)
+        return false;
+    *own = (struct acl_task){
+        arena_strdup(a->arena, nonull(t->ns)), arena_strdup(a->arena, nonull(t->job)),
+        arena_strdup(a->arena, nonull(t->group)), arena_strdup(a->arena, nonull(t->task))};
+    return own->ns && own->job && own->group && own->task;
+}
+
+struct acl *acl_new(const struct acl_rules *const *policies, size_t n, const struct acl_task *task,
+                    bool known)
+{
+    size_t rules = 0;
+    uint64_t denied = 0;
+    struct acl *a = calloc(1, sizeof(*a));
+    for (size_t i = 0; i < n; i++)
+        rules += policies[i]->n;
+    bool ok = a && (a->arena = arena_new(0)) &&
+              (a->rules = arena_alloc(a->arena, (rules + 1) * sizeof(*a->rules)));
+    if (a)
+        *a = (struct acl){.refs = 1,
+                          .arena = a->arena,
+                          .rules = a->rules,
+                          .caller = BIT(NONE) | BIT(FILTERED) | (known ? BIT(SIGNED_IN) : 0)};
+    for (size_t i = 0; ok && i < n; i++) {
+        a->area |= policies[i]->area;
+        denied |= policies[i]->area_denied;
+        for (size_t k = 0; ok && k < policies[i]->n; k++)
+            ok = add(a, &policies[i]->items[k]);
+    }
+    if (!ok || (task && !add_task(a, task)))
+        return acl_unref(a);
+    a->area &= ~denied;
+    for (size_t i = 0; i < a->n; i++)
+        if (a->rules[i].deny)
+            a->rules[i].caps = 0;
+    return a;
+}
+
+struct acl *acl_of_policies(const struct objs *policies, const struct acl_task *task, bool known)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct acl_rules *rules = a ? arena_array(a, struct acl_rules, policies->n + 1) : NULL;
+    const struct acl_rules **all =
+        rules ? arena_array(a, const struct acl_rules *, policies->n + 1) : NULL;
+    size_t n = 0;
+    if (!all)
+        return NULL;
+    OBJS_FOR (const struct acl_policy, p, *policies) {
+        int r = acl_parse(a, str_of(nonull(p->rules)), false, &rules[n], NULL);
+        if (r == -ENOMEM) /* it may deny something */
+            return NULL;
+        if (r == 0) {
+            all[n] = &rules[n];
+            n++;
+        }
+    }
+    return acl_new(all, n, task, known);
+}
+
+struct acl *acl_ref(struct acl *a)
+{
+    if (a && a->refs)
+        __atomic_add_fetch(&a->refs, 1, __ATOMIC_RELAXED);
+    return a;
+}
+
+struct acl *acl_unref(struct acl *a)
+{
+    if (a && a->refs && __atomic_sub_fetch(&a->refs, 1, __ATOMIC_ACQ_REL) == 0) {
+        arena_free(a->arena);
+        free(a);
+    }
+    return NULL;
+}
+
+/* --- deciding --- */
+
+/* `*` stands for any text. */
+static bool matches(const char *pattern, const char *text)
+{
+    const char *star = NULL, *from = NULL;
+    while (*text) {
+        if (*pattern == '*') {
+            star = pattern++;
+            from = text;
+        } else if (*pattern == *text) {
+            pattern++;
+            text++;
+        } else if (star) {
+            pattern = star + 1;
+            text = ++from;
+        } else {
+            return false;
+        }
+    }
+    while (*pattern == '*')
+        pattern++;
+    return !*pattern;
+}
+
+/* Characters that stars stand for; 0 only for the name itself. */
+static size_t distance(const char *pattern, const char *text)
+{
+    size_t stars = 0, letters = 0;
+    for (const char *p = nonull(pattern); *p; p++)
+        *p == '*' ? stars++ : letters++;
+    return stars ? 1 + strlen(nonull(text)) - letters : 0;
+}
+
+/* The rule that counts for the name. */
+static const struct acl_rule *closest(const struct acl *a, enum cap_about about, const char *name,
+                                      const char *path)
+{
+    const struct acl_rule *best = NULL;
+    size_t least = SIZE_MAX;
+    for (size_t i = 0; i < a->n; i++) {
+        const struct acl_rule *r = &a->rules[i];
+        if (r->about != about || !matches(r->name, name) ||
+            (r->path && !matches(r->path, nonull(path))))
+            continue;
+        size_t d = distance(r->name, name) + distance(r->path, path);
+        if (d < least) {
+            least = d;
+            best = r;
+        }
+    }
+    return best;
+}
+
+static bool in_any(const struct acl *a, enum cap_about about, uint64_t bit)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if (a->rules[i].about == about && a->rules[i].caps & bit)
+            return true;
+    return false;
+}
+
+/* nomad/jobs[/JOB[/GROUP[/TASK]]] */
+static bool is_own_path(const struct acl_task *t, const char *path)
+{
+    static const char all[] = "nomad/jobs";
+    const char *const parts[] = {t->job, t->group, t->task};
+    if (!has_prefix(path, all))
+        return false;
+    path += sizeof(all) - 1;
+    for (size_t i = 0; *path; i++) {
+        if (i == ARRAY_LEN(parts) || *path != '/' || isempty(parts[i]) ||
+            !has_prefix(path + 1, parts[i]))
+            return false;
+        path += 1 + strlen(parts[i]);
+    }
+    return true;
+}
+
+static bool may_as_task(const struct acl_task *t, enum capability c, const char *ns,
+                        const char *path)
+{
+    if (!t || !streq(ns, t->ns))
+        return false;
+    return c == CAP_READ_SERVICES ||
+           ((c == CAP_READ_VARIABLE || c == CAP_LIST_VARIABLE) && is_own_path(t, nonull(path)));
+}
+
+bool acl_may(const struct acl *a, enum capability c, const char *ns, const char *name)
+{
+    enum cap_about about = cap_about(c);
+    uint64_t bit = cap_bit(c);
+    if (about == ABOUT_CALLER)
+        return a->caller & bit;
+    if (about == ABOUT_AREA)
+        return a->area & bit;
+    if (acl_is_management(a) || (about == ABOUT_NAMESPACE && a->everywhere & bit))
+        return true;
+    const char *in =
+        about == ABOUT_NAMESPACE || about == ABOUT_VARIABLE ? nonull(ns) : nonull(name);
+    if (streq(in, "*"))
+        return in_any(a, about, bit) || (a->task && may_as_task(a->task, c, a->task->ns, name));
+    const struct acl_rule *r = closest(a, about, in, about == ABOUT_VARIABLE ? name : NULL);
+    bool exact = r && !distance(r->name, in) && !distance(r->path, name);
+    if (!exact && may_as_task(a->task, c, ns, name))
+        return true;
+    return r && r->caps & bit;
+}
+
+bool acl_is_management(const struct acl *a)
+{
+    return a->caller & BIT(MANAGEMENT);
+}

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The gate before every call of this agent. A server knows tokens and policies from its state. An
+ * agent without one answers for its own node only: to its servers, which have checked the call, and
+ * to callers of its HTTP API, after it has asked a server what their tokens allow. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "agent/parts.h"
+#include "jwt/jwt.h"
+#include "rpc/gate.h"
+#include "rpc/messages_access.h"
+#include "server/access.h"
+
+/* --- asking: the token, its roles, their policies --- */
+
+struct question {
+    struct agent *a;
+    struct rpc_call *call; /* whose caller is asked about */
+    struct rpc_call *ask;
+    struct arena *arena;
+    struct caller who; /* as far as it is known by now */
+    struct strs policies;
+    void (*learned)(void *arg);
+    void *arg;
+};
+
+static void finish(struct question *q, struct acl *acl, int code, const char *text)
+{
+    if (acl) {
+        q->who.acl = acl;
+        callers_keep(&q->a->access.callers, nonull(rpc_common_of(q->call)->auth_token), &q->who);
+        q->call->acl = acl;
+    } else {
+        q->call->code = code;
+        err_set(&q->call->err, 0, "%s", text);
+    }
+    void (*learned)(void *) = q->learned;
+    void *arg = q->arg;
+    arena_free(q->arena);
+    free(q);
+    learned(arg);
+}
+
+static void on_policies(struct question *q)
+{
+    const struct access_map_reply *reply = q->ask->reply;
+    const bool known = !isempty(rpc_common_of(q->call)->auth_token);
+    struct objs policies = {0};
+    struct acl *acl = NULL;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < reply->items.n; i++)
+        r = objs_add(q->arena, &policies, reply->items.items[i].value);
+    if (r == 0)
+        acl = acl_of_policies(&policies, NULL, known);
+    finish(q, acl, 503, "out of memory");
+}
+
+static void ask(struct question *q, const char *method, void (*then)(struct question *q));
+
+static void ask_policies(struct question *q)
+{
+    ask(q, "ACL.GetPolicies", on_policies);
+}
+
+static int add_all(struct question *q, const struct acl_role *r)
+{
+    int e = 0;
+    for (size_t i = 0; e == 0 && i < r->policies.n; i++) {
+        const char *name = ((const struct acl_link *)r->policies.items[i])->name;
+        e = strs_add(q->arena, &q->policies, arena_strdup(q->arena, nonull(name)));
+    }
+    return e;
+}
+
+static void on_roles(struct question *q)
+{
+    const struct access_map_reply *reply = q->ask->reply;
+    for (size_t i = 0; i < reply->items.n; i++)
+        if (add_all(q, reply->items.items[i].value) < 0) {
+            finish(q, NULL, 503, "out of memory");
+            return;
+        }
+    ask_policies(q);
+}
+
+static void on_token(struct question *q)
+{
+    const struct acl_token *t = ((const struct token_reply *)q->ask->reply)->token;
+    int e = 0;
+    if (!t) {
+        finish(q, NULL, 403, "Permission denied: ACL token not found");
+        return;
+    }
+    if (t->expiration_time && t->expiration_time <= now_wall()) {
+        finish(q, NULL, 403, "Permission denied: ACL token expired");
+        return;
+    }
+    q->who = (struct caller){
+        .accessor = t->accessor_id,
+        .name = arena_strdup(q->arena, nonull(t->name)),
+        .expires = t->expiration_time,
+    };
+    if (streq(t->type, "management")) {
+        finish(q, &acl_management, 0, NULL);
+        return;
+    }
+    for (size_t i = 0; e == 0 && i < t->policies.n; i++)
+        e = strs_add(q->arena, &q->policies, arena_strdup(q->arena, t->policies.items[i]));
+    if (e < 0)
+        finish(q, NULL, 503, "out of memory");
+    else if (t->roles.n)
+        ask(q, "ACL.GetRolesByID", on_roles);
+    else
+        ask_policies(q);
+}
+
+struct answered {
+    struct question *q;
+    void (*then)(struct question *q);
+};
+
+static void take(void *arg)
+{
+    struct answered x = *(struct answered *)arg;
+    struct rpc_call *ask_call = x.q->ask;
+    free(arg);
+    if (ask_call->code)
+        finish(x.q, NULL, ask_call->code, ask_call->err.text);
+    else
+        x.then(x.q); /* frees the question, or asks the next one */
+    rpc_call_free(ask_call);
+}
+
+static void on_done(struct rpc_call *call)
+{
+    struct answered *x = call->ctx;
+    if (rpc_post(x->q->a->rpc, take, x) < 0)
+        take(x);
+}
+
+/* The IDs of the roles that the token named, or the names of its policies. */
+static int fill(struct question *q, struct rpc_call *call, const struct rpc_call *before)
+{
+    const char *method = call->method->name;
+    if (streq(method, "ACL.GetClaimPolicies")) /* of the token itself */
+        return 0;
+    if (streq(method, "ACL.ResolveToken"))
+        return uuid_parse(str_of(nonull(rpc_common_of(q->call)->auth_token)),
+                          &((struct token_args *)call->args)->secret_id);
+    if (streq(method, "ACL.GetRolesByID")) {
+        struct role_ids_args *args = call->args;
+        const struct acl_token *t = ((const struct token_reply *)before->reply)->token;
+        OBJS_FOR (const struct acl_link, l, t->roles) {
+            struct uuid id;
+            if (uuid_parse(str_of(nonull(l->id)), &id) == 0 &&
+                uuids_add(call->arena, &args->ids, &id) < 0)
+                return -ENOMEM;
+        }
+        return 0;
+    }
+    ((struct access_names_args *)call->args)->names = q->policies;
+    return 0;
+}
+
+static void ask(struct question *q, const char *method, void (*then)(struct question *q))
+{
+    struct rpc_call *call = rpc_call_new(q->a->rpc, method), *before = q->ask;
+    struct answered *x = malloc(sizeof(*x));
+    int r = call && x ? fill(q, call, before) : -ENOMEM;
+    if (r < 0) {
+        rpc_call_free(call);
+        free(x);
+        finish(q, NULL, r == -EINVAL ? 403 : 503,
+               r == -EINVAL ? "Permission denied: ACL token is invalid" : "out of memory");
+        return;
+    }
+    *x = (struct answered){q, then};
+    struct rpc_common *c = rpc_common_of(call);
+    c->region = q->a->config->region;
+    c->allow_stale = true;
+    c->auth_token = rpc_common_of(q->call)->auth_token;
+    call->own = true;
+    call->ctx = x;
+    call->done = on_done;
+    q->ask = call;
+    rpc_invoke(q->a->rpc, call);
+}
+
+static void learn(void *ctx, struct rpc_call *call, void (*learned)(void *arg), void *arg)
+{
+    struct question *q = calloc(1, sizeof(*q));
+    const char *secret = nonull(rpc_common_of(call)->auth_token);
+    if (q)
+        *q = (struct question){.a = ctx, .call = call, .learned = learned, .arg = arg};
+    if (!q || !(q->arena = arena_new(0))) {
+        free(q);
+        call->code = 503;
+        err_set(&call->err, 0, "out of memory");
+        learned(arg);
+        return;
+    }
+    if (jwt_is(str_of(secret)))
+        ask(q, "ACL.GetClaimPolicies", on_policies);
+    else if (*secret)
+        ask(q, "ACL.ResolveToken", on_token);
+    else if (strs_add(q->arena, &q->policies, "anonymous") == 0)
+        ask_policies(q);
+    else
+        finish(q, NULL, 503, "out of memory");
+}
+
+/* --- the gate --- */
+
+static const char *namespace_of(struct agent *a, const struct rpc_call *call)
+{
+    const struct field *f = schema_field(call->method->args, str_of("AllocID"));
+    const char *ns = f && a->client ? client_alloc_namespace(a->client, field_ptr(f, call->args))
+                                    : ((const struct rpc_common *)call->args)->ns;
+    return isempty(ns) ? "*" : ns;
+}
+
+static int admit(void *ctx, struct rpc_call *call)
+{
+    struct agent *a = ctx;
+    enum capability need = call->method->capability;
+    if (a->config->server.enabled)
+        return a->server ? server_admit(a->server, call) : 503;
+    if (!a->config->acl.enabled || call->from || need == CAP_NONE)
+        return 0;
+    if (!call->acl &&
+        !(call->acl = callers_rights(&a->access.callers, nonull(rpc_common_of(call)->auth_token))))
+        return -EAGAIN;
+    if (caller_may(call, need, namespace_of(a, call), NULL))
+        return 0;
+    err_set(&call->err, 0, "Permission denied: it needs %s", cap_name(need));
+    return 403;
+}
+
+void agent_guard(struct agent *a)
+{
+    a->access.gate = (struct rpc_gate){.ctx = a, .admit = admit, .learn = learn};
+    rpc_table_guard(a->rpc, &a->access.gate);
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a server notes of changes that agents bring which keep no log themselves, such as Nomad's.
+ */
+#include <errno.h>
+
+#include "agent/audit.h"
+#include "agent/parts.h"
+#include "rpc/witness.h"
+#include "server/access.h"
+
+static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note)
+{
+    struct agent *a = ctx;
+    const struct http_auditor *to = agent_auditor(a);
+    struct token_name token;
+    if (!a->server)
+        return 0; /* its servers have noted what they send here */
+    server_name_token(a->server, call, &token);
+    if (token.node)
+        return 0;
+    struct http_event *e = arena_new_of(call->arena, struct http_event);
+    struct audit_caller *who = audit_visitor(call->arena, v);
+    if (!e || !who)
+        return -ENOMEM;
+    who->accessor = token.accessor;
+    who->name = token.name;
+    *e = (struct http_event){.operation = "RPC",
+                             .endpoint = call->method->name,
+                             .method = call->method->name,
+                             .object = rpc_object_of(call),
+                             .ns = rpc_common_of(call)->ns,
+                             .arena = call->arena,
+                             .own = who};
+    uuid_random(&e->id);
+    *ret_note = e;
+    return to->note(to->ctx, e) ? 0 : -EIO;
+}
+
+static void answered(void *ctx, void *note, const struct rpc_call *call)
+{
+    const struct http_auditor *to = agent_auditor(ctx);
+    struct http_event *e = note;
+    e->complete = true;
+    e->status = call->code ? call->code : 200;
+    e->error = call->code ? call->err.text : NULL;
+    e->who = call->who;
+    to->note(to->ctx, e);
+}
+
+int agent_audit_calls(struct agent *a)
+{
+    if (!a->audit)
+        return 0;
+    struct rpc_witness *w = arena_new_of(a->arena, struct rpc_witness);
+    if (!w)
+        return -ENOMEM;
+    *w = (struct rpc_witness){a, came, answered};
+    rpc_table_witness(a->rpc, w);
+    return 0;
+}

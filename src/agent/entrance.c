@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Who may change things through this agent while there is no access control: on its own machine
+ * that follows from whom the kernel knows the caller as (rpc/neighbour.h). */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdio.h>
+
+#include "agent/parts.h"
+#include "base/log.h"
+#include "jwt/jwt.h"
+#include "rpc/entrance.h"
+#include "rpc/neighbour.h"
+#include "systemd/unit_name.h"
+#include "systemd/units.h"
+
+struct agent_entrance {
+    struct rpc_entrance rpc;
+    struct neighbour_rule people, agents; /* the same, but that groups are for people */
+    struct cgroup_tree cgroups;
+    bool closed; /* there is access control */
+};
+
+enum { GROUP_ROOM = 32 * 1024, GROUPS_MAX = 1024 };
+
+static bool look_up_member(const char *group, const struct net_owner *o)
+{
+    char room[GROUP_ROOM];
+    struct group g, *found = NULL;
+    struct passwd user, *known = NULL;
+    gid_t all[GROUPS_MAX];
+    int n = GROUPS_MAX;
+    if (getgrnam_r(group, &g, room, sizeof(room), &found) != 0 || !found)
+        return false;
+    const gid_t wanted = g.gr_gid;
+    if (o->gid == wanted)
+        return true;
+    if (getpwuid_r(o->uid, &user, room, sizeof(room), &known) != 0 || !known ||
+        getgrouplist(user.pw_name, user.pw_gid, all, &n) < 0)
+        return false;
+    for (int i = 0; i < n; i++)
+        if (all[i] == wanted)
+            return true;
+    return false;
+}
+
+static bool is_member(const char *group, struct net_owner *o)
+{
+    if (!o->member)
+        o->member = look_up_member(group, o) ? 1 : -1;
+    return o->member > 0;
+}
+
+struct cgroup_tree agent_cgroups(void)
+{
+    return (struct cgroup_tree){units_cgroup_root(), UNIT_ROOT_SLICE};
+}
+
+static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, struct err *err)
+{
+    struct net_owner *o = v->owner(v, &e->cgroups);
+    return o ? neighbour_judge(v->agents ? &e->agents : &e->people, o, err)
+             : err_set(err, -ENOMEM, "out of memory");
+}
+
+/* With access control tokens decide, but for the first one: who makes that has all rights. Without,
+ * tasks read variables with their identity, which the server checks. */
+static bool matters(const struct agent_entrance *e, struct rpc_call *call)
+{
+    const struct rpc_method *m = call->method;
+    if (e->closed)
+        return streq(m->name, "ACL.Bootstrap");
+    if (m->capability == CAP_READ_VARIABLE)
+        return !jwt_is(str_of(nonull(rpc_common_of(call)->auth_token)));
+    return rpc_changes(m);
+}
+
+static int enter(void *ctx, struct rpc_call *call, const struct rpc_visitor *v)
+{
+    if (!matters(ctx, call))
+        return 0;
+    int r = judge(ctx, v, &call->err);
+    if (r < 0)
+        log_info("agent", "refused: method=%s remote_addr=%s: %s", call->method->name, v->address,
+                 call->err.text);
+    return r;
+}
+
+static struct net_owner *owner_of_stream(const struct rpc_visitor *v,
+                                         const struct cgroup_tree *cgroups)
+{
+    return net_peer_owner(((const struct net_stream *)v->ctx)->peer, cgroups);
+}
+
+void agent_take_raft(void *agent, struct net_stream *s, const void *p, size_t n)
+{
+    struct agent *a = agent;
+    const struct rpc_visitor v = {
+        .address = s->peer->text, .agents = true, .owner = owner_of_stream, .ctx = s};
+    struct err err;
+    if (!a->entrance || judge(a->entrance, &v, &err) == 0) {
+        server_take_raft(a->server, s, p, n);
+        return;
+    }
+    log_warn("agent", "no server: remote_addr=%s: %s", s->peer->text, err.text);
+    net_reset(s);
+}
+
+/* ---- start ---- */
+
+/* What the kernel says of a connection of our own: a unit with other settings, or a container, may
+ * keep it from us. */
+static void try_out(const struct cgroup_tree *cgroups)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)},
+                       from;
+    socklen_t n = sizeof(at);
+    struct net_owner o = {0};
+    cleanup_fd int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    cleanup_fd int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (bind(listener, (const void *)&at, sizeof(at)) < 0 || listen(listener, 1) < 0 ||
+        getsockname(listener, (void *)&at, &n) < 0 ||
+        connect(client, (void *)&at, sizeof(at)) < 0 || getsockname(client, (void *)&from, &n) < 0)
+        return;
+    net_owner_of_tcp(cgroups, (const void *)&from, (const void *)&at, &o);
+    if (o.place != OWNER_HERE)
+        log_warn(
+            "agent",
+            "local_operators: the kernel does not say who calls on this machine (%s), so nobody "
+            "there may change anything; it takes Linux 5.9, cgroup v2 and AF_NETLINK",
+            strerror(-o.why));
+}
+
+static bool group_exists(const char *name)
+{
+    char room[GROUP_ROOM];
+    struct group g, *found = NULL;
+    return getgrnam_r(name, &g, room, sizeof(room), &found) == 0 && found;
+}
+
+static bool wants_certificates(const struct agent_config *c)
+{
+    return c->tls.http && c->tls.verify_https_client && c->tls.rpc;
+}
+
+int agent_watch_entrance(struct agent *a)
+{
+    const struct agent_config *c = a->config;
+    if (isempty(c->local_operators)) {
+        if (!c->acl.enabled && !wants_certificates(c))
+            log_warn(
+                "agent",
+                "every user and task of this machine can change the cluster and run programs as "
+                "root; to keep that to root and a group: local_operators = \"nomad\"");
+        return 0;
+    }
+    struct agent_entrance *e = a->entrance = arena_new_of(a->arena, struct agent_entrance);
+    if (!e)
+        return -ENOMEM;
+    e->cgroups = agent_cgroups();
+    e->people = e->agents = (struct neighbour_rule){
+        .group = c->local_operators,
+        .tasks = "/" UNIT_ROOT_SLICE,
+        .bridge = c->client.bridge_network_name,
+        .agent = geteuid(),
+    };
+    e->people.is_member = is_member;
+    e->closed = c->acl.enabled;
+    e->rpc = (struct rpc_entrance){e, enter};
+    rpc_table_open(a->rpc, &e->rpc);
+    if (streq(c->local_operators, "*"))
+        return 0;
+    if (!group_exists(c->local_operators))
+        log_warn("agent", "local_operators: there is no group \"%s\": only root may change things",
+                 c->local_operators);
+    try_out(&e->cgroups);
+    return 0;
+}

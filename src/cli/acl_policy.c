@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+/* acl policy ... */
+#include "cli/acl_verbs.h"
+#include "rpc/messages_access.h"
+
+static const char *policy_path(struct cli *c, const char *name)
+{
+    return arena_printf(c->arena, "/v1/acl/policy/%s", url_escape(c, name));
+}
+
+/* Whose tasks have the policy. 0; else the exit code. */
+static int read_job_acl(struct cli *c, struct job_acl *ret)
+{
+    *ret = (struct job_acl){flag_text(c, "namespace"), flag_text(c, "job"), flag_text(c, "group"),
+                            flag_text(c, "task")};
+    if (!isempty(ret->job_id) && isempty(ret->ns))
+        return fail(c, "-namespace is required if -job is set");
+    if (!isempty(ret->group) && isempty(ret->job_id))
+        return fail(c, "-job is required if -group is set");
+    if (!isempty(ret->task) && isempty(ret->group))
+        return fail(c, "-group is required if -task is set");
+    return 0;
+}
+
+static int run_apply(struct cli *c)
+{
+    struct acl_policy p = {.name = c->args[0], .description = flag_text(c, "description")};
+    struct job_acl of;
+    struct str rules;
+    cleanup_buf struct buf b = {0};
+    if (read_text(c, c->args[1], &rules) < 0)
+        return fail(c, "Failed to read %s: %s", streq(c->args[1], "-") ? "stdin" : "file",
+                    c->err.text);
+    int r = read_job_acl(c, &of);
+    if (r)
+        return r;
+    p.rules = arena_strndup(c->arena, rules.p, rules.n);
+    p.job_acl = isempty(of.ns) ? NULL : &of;
+    model_json(&acl_policy_schema, &p, &b, 0);
+    if (api_send(c, "PUT", policy_path(c, p.name), b.p, NULL, NULL))
+        return fail_api(c, "writing ACL policy");
+    say("Successfully wrote \"%s\" ACL policy!", p.name);
+    return 0;
+}
+
+static int run_delete(struct cli *c)
+{
+    if (api_send(c, "DELETE", policy_path(c, c->args[0]), NULL, NULL, NULL))
+        return fail_api(c, "deleting ACL policy");
+    say("Successfully deleted %s policy!", c->args[0]);
+    return 0;
+}
+
+static int run_info(struct cli *c)
+{
+    struct table t = {{0}}, of = {{0}};
+    struct acl_policy *p;
+    if (api_get(c, &acl_policy_schema, policy_path(c, c->args[0]), (void **)&p) || !p)
+        return fail_api(c, "fetching info on ACL policy");
+    if (flag_on(c, "json")) {
+        say("%s", print_json(c, &acl_policy_schema, p));
+        return 0;
+    }
+    table_row(&t, "Name", p->name);
+    table_row(&t, "Description", p->description);
+    table_row(&t, "CreateIndex", number(c, (int64_t)p->create_index));
+    table_row(&t, "ModifyIndex", number(c, (int64_t)p->modify_index));
+    say("%s", kv_format(c->arena, &t));
+    if (p->job_acl) {
+        table_row(&of, "Namespace", p->job_acl->ns);
+        table_row(&of, "JobID", p->job_acl->job_id);
+        table_row(&of, "Group", p->job_acl->group);
+        table_row(&of, "Task", p->job_acl->task);
+        say("%s", colorize(c, "\n[bold]Associated Workload[reset]"));
+        say("%s", kv_format(c->arena, &of));
+    }
+    say("%s\n\n%s", colorize(c, "\n[bold]Rules[reset]"), nonull(p->rules));
+    return 0;
+}
+
+static void list_row(struct cli *c, struct table *t, const void *o)
+{
+    const struct acl_policy *p = o;
+    table_row(t, p->name, p->description);
+}
+
+static int run_list(struct cli *c)
+{
+    static const struct acl_listing all = {
+        .path = "/v1/acl/policies",
+        .doing = "listing ACL policies",
+        .none = "No policies found",
+        .schema = &acl_policy_schema,
+        .head = "Name|Description",
+        .row = list_row,
+    };
+    return acl_list(c, &all);
+}
+
+static const char *given(const char *text)
+{
+    return isempty(text) ? "<not specified>" : text;
+}
+
+static int run_self(struct cli *c)
+{
+    struct table t = {{0}};
+    struct acl_token *own;
+    struct uuid secret;
+    struct objs l;
+    if (uuid_parse(str_of(nonull(c->token)), &secret) == 0) {
+        if (api_get(c, &acl_token_schema, "/v1/acl/token/self", (void **)&own) || !own)
+            return fail_api(c, "fetching token");
+        if (streq(own->type, "management")) {
+            say("This is a management token. No individual policies are assigned.");
+            return 0;
+        }
+    }
+    if (api_get_list(c, &acl_policy_schema, "/v1/acl/policy/self", &l))
+        return fail_api(c, "fetching WI policies");
+    if (l.n && flag_on(c, "json")) {
+        say("%s", print_json_list(c, &acl_policy_schema, &l));
+        return 0;
+    }
+    table_head(&t, "Name|Job ID|Group Name|Task Name");
+    OBJS_FOR (const struct acl_policy, p, l) {
+        const struct job_acl *of = p->job_acl;
+        table_row(&t, p->name, of ? given(of->job_id) : "<unavailable>",
+                  of ? given(of->group) : "<unavailable>", of ? given(of->task) : "<unavailable>");
+    }
+    const char *text = table_format(c->arena, &t);
+    say("%s", l.n ? text : "No policies found.");
+    return 0;
+}
+
+static const struct flag_def apply_flags[] = {
+    {"description", FLAG_TEXT, "<text>", "What the policy is for"},
+    {"job", FLAG_TEXT, "<job>", "With -namespace: tasks of this job have the policy"},
+    {"group", FLAG_TEXT, "<group>", "With -job: only those of this group"},
+    {"task", FLAG_TEXT, "<task>", "With -group: only this task"},
+    {NULL},
+};
+static const struct flag_def list_flags[] = {
+    LIST_FLAGS,
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def json_flag[] = {
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def no_flags[] = {{NULL}};
+
+const struct cli_command cmd_acl_policy_apply = {"acl policy apply",
+                                                 "<name> <path>",
+                                                 "Create or update an ACL policy",
+                                                 "Create or update an ACL policy from the rules in "
+                                                 "the file <path> (\"-\": standard input). With "
+                                                 "-namespace, all tasks there have the policy.",
+                                                 apply_flags,
+                                                 2,
+                                                 2,
+                                                 run_apply};
+const struct cli_command cmd_acl_policy_delete = {
+    "acl policy delete", "<name>", "Delete an existing ACL policy", NULL, no_flags, 1, 1,
+    run_delete};
+const struct cli_command cmd_acl_policy_info = {
+    "acl policy info", "<name>", "Fetch info on an existing ACL policy", NULL, json_flag, 1, 1,
+    run_info};
+const struct cli_command cmd_acl_policy_list = {
+    "acl policy list", "", "List ACL policies", NULL, list_flags, 0, 0, run_list};
+const struct cli_command cmd_acl_policy_self = {
+    "acl policy self",
+    "",
+    "Lookup self ACL policy assigned to the workload identity or ACL token",
+    NULL,
+    json_flag,
+    0,
+    0,
+    run_self};

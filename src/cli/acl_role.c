@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+/* acl role ... */
+#include "cli/acl_verbs.h"
+#include "rpc/messages_access.h"
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static const char *policies_text(struct cli *c, const struct objs *policies)
+{
+    struct strs names = {0};
+    OBJS_FOR (const struct acl_link, l, *policies)
+        strs_add(c->arena, &names, nonull(l->name));
+    if (names.n)
+        qsort(names.items, names.n, sizeof(*names.items), by_text);
+    return strs_text(c, &names, ",");
+}
+
+static int say_role(struct cli *c, const struct acl_role *r)
+{
+    struct table t = {{0}};
+    if (flag_on(c, "json")) {
+        say("%s", print_json(c, &acl_role_schema, r));
+        return 0;
+    }
+    table_row(&t, "ID", arena_strdup(c->arena, UUID_Z(&r->id)));
+    table_row(&t, "Name", r->name);
+    table_row(&t, "Description", r->description);
+    table_row(&t, "Policies", policies_text(c, &r->policies));
+    table_row(&t, "Create Index", number(c, (int64_t)r->create_index));
+    table_row(&t, "Modify Index", number(c, (int64_t)r->modify_index));
+    say("%s", kv_format(c->arena, &t));
+    return 0;
+}
+
+static const char *role_path(struct cli *c, const char *id)
+{
+    return arena_printf(c->arena, "/v1/acl/role/%s", url_escape(c, id));
+}
+
+static int put_role(struct cli *c, const char *path, const struct acl_role *r, const char *doing)
+{
+    struct acl_role *made;
+    int e = acl_put(c, &acl_role_schema, path, r, doing, "role", (void **)&made);
+    return e ? e : say_role(c, made);
+}
+
+/* Those of -policy, once each, behind what is there. */
+static void add_policies(struct cli *c, struct objs *ret)
+{
+    for (const char **l = flag_list(c, "policy"); *l; l++) {
+        struct acl_link *link = arena_new_of(c->arena, struct acl_link);
+        bool there = false;
+        link->name = *l;
+        OBJS_FOR (const struct acl_link, old, *ret)
+            there |= streq(old->name, *l);
+        if (!there)
+            objs_add(c->arena, ret, link);
+    }
+}
+
+/* A whole role from the flags. 0; else the exit code. */
+static int read_role(struct cli *c, struct acl_role *ret)
+{
+    ret->name = flag_text(c, "name");
+    ret->description = flag_text(c, "description");
+    add_policies(c, &ret->policies);
+    if (isempty(ret->name))
+        return fail(c, "ACL role name must be specified using the -name flag");
+    if (!ret->policies.n)
+        return fail(c, "At least one policy name must be specified using the -policy flag");
+    return 0;
+}
+
+static int run_create(struct cli *c)
+{
+    struct acl_role role = {.name = NULL};
+    int r = read_role(c, &role);
+    return r ? r : put_role(c, "/v1/acl/role", &role, "creating ACL role");
+}
+
+static int run_update(struct cli *c)
+{
+    const char *name = flag_text(c, "name"), *description = flag_text(c, "description");
+    struct acl_role *old, role;
+    int r;
+    if (api_get(c, &acl_role_schema, role_path(c, c->args[0]), (void **)&old) || !old)
+        return fail(c, "Error when retrieving ACL role: %s", c->err.text);
+    role = *old;
+    if (flag_on(c, "no-merge")) {
+        role.policies = (struct objs){0};
+        if ((r = read_role(c, &role)))
+            return r;
+    } else {
+        if (isempty(name) && isempty(description) && !*flag_list(c, "policy")) {
+            fail(c, "Please provide at least one flag to update the ACL role");
+            return misused(c->cmd);
+        }
+        if (!isempty(name))
+            role.name = name;
+        if (!isempty(description))
+            role.description = description;
+        add_policies(c, &role.policies);
+    }
+    return put_role(c, role_path(c, c->args[0]), &role, "updating ACL role");
+}
+
+static int run_delete(struct cli *c)
+{
+    if (api_send(c, "DELETE", role_path(c, c->args[0]), NULL, NULL, NULL))
+        return fail_api(c, "deleting ACL role");
+    say("ACL role %s successfully deleted", c->args[0]);
+    return 0;
+}
+
+static int run_info(struct cli *c)
+{
+    struct acl_role *role;
+    const char *path = flag_on(c, "by-name") ? arena_printf(c->arena, "/v1/acl/role/name/%s",
+                                                            url_escape(c, c->args[0]))
+                                             : role_path(c, c->args[0]);
+    if (api_get(c, &acl_role_schema, path, (void **)&role) || !role)
+        return fail_api(c, "reading ACL role");
+    return say_role(c, role);
+}
+
+static void list_row(struct cli *c, struct table *t, const void *o)
+{
+    const struct acl_role *r = o;
+    table_row(t, arena_strdup(c->arena, UUID_Z(&r->id)), r->name, r->description,
+              policies_text(c, &r->policies));
+}
+
+static int run_list(struct cli *c)
+{
+    static const struct acl_listing all = {
+        .path = "/v1/acl/roles",
+        .doing = "listing ACL roles",
+        .none = "No ACL roles found",
+        .schema = &acl_role_schema,
+        .head = "ID|Name|Description|Policies",
+        .row = list_row,
+    };
+    return acl_list(c, &all);
+}
+
+#define CONTENT_FLAGS                                                                              \
+    {"name", FLAG_TEXT, "<name>", "Its name, of at most 128 characters"},                          \
+        {"description", FLAG_TEXT, "<text>", "What the role is for"},                              \
+        {"policy", FLAG_LIST, "<name>", "A policy of it; may be repeated"},                        \
+        {"json", FLAG_BOOL, NULL, "As JSON"}, TEMPLATE_FLAG
+
+static const struct flag_def create_flags[] = {CONTENT_FLAGS, {NULL}};
+static const struct flag_def update_flags[] = {
+    {"no-merge", FLAG_BOOL, NULL, "Replace all of it instead of adding to it"},
+    CONTENT_FLAGS,
+    {NULL},
+};
+static const struct flag_def info_flags[] = {
+    {"by-name", FLAG_BOOL, NULL, "The argument is the role's name"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def list_flags[] = {
+    LIST_FLAGS,
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+static const struct flag_def no_flags[] = {{NULL}};
+
+const struct cli_command cmd_acl_role_create = {
+    "acl role create", "", "Create a new ACL role", NULL, create_flags, 0, 0, run_create};
+const struct cli_command cmd_acl_role_delete = {
+    "acl role delete", "<acl_role_id>", "Delete an existing ACL role", NULL, no_flags, 1, 1,
+    run_delete};
+const struct cli_command cmd_acl_role_info = {"acl role info",
+                                              "<acl_role_id>",
+                                              "Fetch information on an existing ACL role",
+                                              NULL,
+                                              info_flags,
+                                              1,
+                                              1,
+                                              run_info};
+const struct cli_command cmd_acl_role_list = {
+    "acl role list", "", "List ACL roles", NULL, list_flags, 0, 0, run_list};
+const struct cli_command cmd_acl_role_update = {
+    "acl role update", "<acl_role_id>", "Update an existing ACL role", NULL, update_flags, 1, 1,
+    run_update};

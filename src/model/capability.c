@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "model/capability.h"
+
+#define CAP(ID, text) [CAP_##ID] = (text),
+static const char *const names[CAP_MAX] = {
+    CALLER_CAPABILITIES(CAP) AREA_CAPABILITIES(CAP) NAMESPACE_CAPABILITIES(CAP)
+        VARIABLE_CAPABILITIES(CAP) NODE_POOL_CAPABILITIES(CAP) HOST_VOLUME_CAPABILITIES(CAP)};
+#undef CAP
+
+const char *cap_name(enum capability c)
+{
+    return nonull(names[c]);
+}
+
+const char *cap_kind(enum capability c)
+{
+    static const char *const kinds[ABOUT_MAX] = {[ABOUT_VARIABLE] = "variables:",
+                                                 [ABOUT_NODE_POOL] = "node_pool:",
+                                                 [ABOUT_HOST_VOLUME] = "host_volume:"};
+    return nonull(kinds[cap_about(c)]);
+}
+
+uint64_t cap_find(enum cap_about about, struct str name)
+{
+    if (!name.n || memchr(name.p, ' ', name.n) || memchr(name.p, ':', name.n))
+        return 0;
+    for (unsigned i = CAPS_OF_A_KIND; i--;) { /* the last one of a name is its own */
+        const char *z = names[about * CAPS_OF_A_KIND + i];
+        if (z && str_eqz(name, z))
+            return 1ULL << i;
+    }
+    return 0;
+}

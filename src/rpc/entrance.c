@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rpc/entrance.h"
+
+#include "rpc/table.h"
+
+void rpc_table_open(struct rpc_table *t, const struct rpc_entrance *e)
+{
+    t->entrance = e;
+}
+
+bool rpc_enter(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v)
+{
+    if (!t->entrance || t->entrance->enter(t->entrance->ctx, call, v) == 0)
+        return true;
+    call->code = 403;
+    return false;
+}
+
+/* Capabilities of methods that only show something. What shows all of the state, or belongs to
+ * agents alone, is not among them. */
+static const enum capability looks[] = {
+    CAP_NONE,
+    CAP_FILTERED,
+    CAP_SIGNED_IN,
+    CAP_AGENT_READ,
+    CAP_NODE_READ,
+    CAP_OPERATOR_READ,
+    CAP_QUOTA_READ,
+    CAP_PLUGIN_LIST,
+    CAP_PLUGIN_READ,
+    CAP_LICENSE_READ,
+    CAP_READ_SERVICES,
+    CAP_ANY_IN_NAMESPACE,
+    CAP_LIST_JOBS,
+    CAP_PARSE_JOB,
+    CAP_READ_JOB,
+    CAP_PLAN_JOB,
+    CAP_READ_LOGS,
+    CAP_READ_FS,
+    CAP_READ_JOB_SCALING,
+    CAP_CSI_READ_VOLUME,
+    CAP_CSI_LIST_VOLUME,
+    CAP_HOST_VOLUME_READ,
+    CAP_LIST_SCALING_POLICIES,
+    CAP_READ_SCALING_POLICY,
+    CAP_LIST_VARIABLE,
+    CAP_READ_NODE_POOL,
+};
+
+/* RPC_WRITE alone says little: the leader has to answer some questions, too. */
+bool rpc_changes(const struct rpc_method *m)
+{
+    size_t i = 0;
+    if (cap_about(m->capability) == ABOUT_CALLER && m->flags & RPC_WRITE)
+        return true;
+    while (i < ARRAY_LEN(looks) && looks[i] != m->capability)
+        i++;
+    return i == ARRAY_LEN(looks);
+}

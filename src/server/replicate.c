@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/replicate.h"
+
+#include <errno.h>
+
+#include "rpc/messages_access.h"
+#include "rpc/messages_login.h"
+#include "server/apply/named.h"
+#include "server/login_secrets.h"
+#include "server/server_parts.h"
+
+#define LOOK_AGAIN (30 * NSEC_SEC) /* also without news: what was refused then may fit now */
+#define AFTER_FAILURE (10 * NSEC_SEC)
+
+static const void *own_role(const struct snap *snap, const void *id)
+{
+    return state_get_role(snap, id);
+}
+
+static const void *own_token(const struct snap *snap, const void *id)
+{
+    return state_get_token(snap, id);
+}
+
+static const void *own_rule(const struct snap *snap, const void *id)
+{
+    return state_get_binding_rule(snap, id);
+}
+
+/* What is copied: listed over there; and where the list has only part of it, asked for by key. Each
+ * begins with its key: its name; or, of kinds with `own`, its ID. */
+struct copied {
+    const char *list, *get;
+    const char *text;
+    enum state_table table;
+    enum command_type command;
+    const struct schema *schema;
+    size_t fresh, dead; /* in the command: the objects, the keys of what is gone */
+    const void *(*own)(const struct snap *snap, const void *id);
+};
+#define NAMED offsetof(struct command, named.objects), offsetof(struct command, named.names), NULL
+#define ACCESS(FRESH, DEAD)                                                                        \
+    offsetof(struct command, access.FRESH), offsetof(struct command, access.DEAD)
+static const struct copied copied[] = {
+    {"Quota.ListQuotaSpecs", NULL, "quotas", TABLE_QUOTAS, CMD_QUOTAS, &quota_schema, NAMED},
+    {"Namespace.ListNamespaces", NULL, "namespaces", TABLE_NAMESPACES, CMD_NAMESPACES,
+     &namespace_schema, NAMED},
+    {"NodePool.List", NULL, "node pools", TABLE_NODE_POOLS, CMD_NODE_POOLS, &node_pool_schema,
+     NAMED},
+    {"ACL.ListPolicies", "ACL.GetPolicies", "policies", TABLE_ACL_POLICIES, CMD_ACL_POLICIES,
+     &acl_policy_schema, NAMED},
+    {"ACL.ListRoles", "ACL.GetRolesByID", "roles", TABLE_ACL_ROLES, CMD_ACCESS, &acl_role_schema,
+     ACCESS(roles, dead_roles), own_role},
+    {"ACL.ListTokens", "ACL.GetTokens", "global tokens", TABLE_ACL_TOKENS, CMD_ACCESS,
+     &acl_token_schema, ACCESS(tokens, dead_tokens), own_token},
+    {"ACL.ListAuthMethods", "ACL.GetAuthMethods", "auth methods", TABLE_AUTH_METHODS, CMD_ACCESS,
+     &auth_method_schema, ACCESS(methods, dead_methods), NULL},
+    {"ACL.ListBindingRules", "ACL.GetBindingRules", "binding rules", TABLE_BINDING_RULES,
+     CMD_ACCESS, &binding_rule_schema, ACCESS(rules, dead_rules), own_rule},
+};
+_Static_assert(offsetof(struct acl_token, accessor_id) == 0 && offsetof(struct acl_role, id) == 0 &&
+                   offsetof(struct binding_rule, id) == 0 &&
+                   offsetof(struct auth_method, name) == 0,
+               "each begins with its key");
+
+struct copier {
+    struct replication *r;
+    const struct copied *what;
+    struct rpc_call *call; /* under way, or NULL */
+    struct env_timer *timer;
+    uint64_t seen; /* index over there */
+    bool failed;   /* and the log says so */
+};
+struct replication {
+    struct server *s;
+    struct copier copiers[ARRAY_LEN(copied)];
+    size_t calls; /* that were not answered yet: they keep this */
+    bool stopped;
+};
+
+/* --- comparing --- */
+
+static bool is_token(const struct copier *c)
+{
+    return c->what->table == TABLE_ACL_TOKENS;
+}
+
+static const char *name_of(const void *o)
+{
+    return *(const char *const *)o;
+}
+
+static const void *own_one(const struct copied *k, const struct snap *snap, const void *o)
+{
+    return k->own ? k->own(snap, o) : state_get_named(snap, k->table, name_of(o));
+}
+
+static bool is_same(const struct schema *s, const void *own, void *o)
+{
+    static const char *const bookkeeping[] = {"CreateIndex", "ModifyIndex"};
+    for (size_t i = 0; own && i < ARRAY_LEN(bookkeeping); i++) {
+        const struct field *f = schema_field(s, str_of(bookkeeping[i]));
+        *(uint64_t *)field_ptr(f, o) = *(const uint64_t *)field_ptr(f, own);
+    }
+    return own && model_equal(s, own, o, true);
+}
+
+static bool is_in(const struct copied *k, const struct objs *all, const void *own)
+{
+    for (size_t i = 0; i < all->n; i++)
+        if (k->own ? uuid_eq(all->items[i], own) : streq(name_of(all->items[i]), name_of(own)))
+            return true;
+    return false;
+}
+
+static bool is_fixed(const struct copier *c, const void *own)
+{
+    const char *const *fixed = named_rules[c->what->table].fixed;
+    for (size_t i = 0; c->what->command != CMD_ACCESS && fixed[i]; i++)
+        if (streq(fixed[i], name_of(own)))
+            return true;
+    return is_token(c) && !((const struct acl_token *)own)->global;
+}
+
+/* To a list of the kind's keys: struct uuids or struct strs. */
+static int add_key(const struct copied *k, struct arena *a, void *list, const void *o)
+{
+    return k->own ? uuids_add(a, list, o) : strs_add(a, list, arena_strdup(a, name_of(o)));
+}
+
+/* Secrets of auth methods come in clear, and are kept sealed. */
+static int open_own(struct server *s, const struct snap *snap, struct arena *a, const void **own)
+{
+    struct auth_method *m = *own ? model_copy(&auth_method_schema, a, *own) : NULL;
+    struct err err;
+    if (*own && !m)
+        return -ENOMEM;
+    if (m)
+        (void)login_open(s->keys, snap, a, m, &err); /* one that does not open is replaced */
+    *own = m;
+    return 0;
+}
+
+/* Adds it to those that are to be stored, unless it is here. */
+static int compare(struct copier *c, const struct snap *snap, struct arena *a, void *o,
+                   struct objs *fresh, struct err *err)
+{
+    struct server *s = c->r->s;
+    const struct copied *k = c->what;
+    const void *own = own_one(k, snap, o);
+    bool sealed = k->table == TABLE_AUTH_METHODS;
+    int r = sealed ? open_own(s, snap, a, &own) : 0;
+    if (r < 0 || is_same(k->schema, own, o))
+        return r;
+    if (sealed && (r = login_seal(s->keys, snap, a, o, err)) < 0)
+        return r;
+    return objs_add(a, fresh, o);
+}
+
+/* The difference, through the log. */
+static int take(struct copier *c, struct rpc_call *call, const struct objs *all, struct err *err)
+{
+    struct server *s = c->r->s;
+    const struct copied *k = c->what;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct command *cmd = command_new(call->arena, k->command);
+    struct state_iter it;
+    const void *own;
+    int r = cmd ? 0 : -ENOMEM;
+    err_set(err, r, "out of memory");
+    struct objs *fresh = cmd ? (void *)((char *)cmd + k->fresh) : NULL;
+    for (size_t i = 0; r == 0 && i < all->n; i++)
+        r = compare(c, snap, call->arena, all->items[i], fresh, err);
+    size_t changes = fresh ? fresh->n : 0;
+    state_iter_all(&it, snap, k->table);
+    while (r == 0 && (own = state_next(&it)))
+        if (!is_fixed(c, own) && !is_in(k, all, own)) {
+            r = add_key(k, call->arena, (char *)cmd + k->dead, own);
+            changes++;
+        }
+    if (r < 0 || !changes)
+        return r;
+    cmd->now = server_stamp(s);
+    if (k->command == CMD_ACCESS)
+        cmd->access.copied = true;
+    r = server_write_own(s, cmd);
+    return r < 0 ? err_set(err, r, "%s", strerror(-r)) : 0;
+}
+
+/* --- asking --- */
+
+static void ask_list(void *ctx);
+
+static void look_later(struct copier *c, nsec_t delay)
+{
+    struct server_env *env = c->r->s->env;
+    c->timer = env->timer(env, delay, ask_list, c);
+}
+
+static void fail(struct copier *c, const char *why)
+{
+    if (!c->failed)
+        log_warn("server", "the %s of region %s cannot be copied: %s", c->what->text,
+                 c->r->s->o.authoritative_region, why);
+    c->failed = true;
+    look_later(c, AFTER_FAILURE);
+}
+
+static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc_call *call))
+{
+    struct rpc_common *common = rpc_common_of(call);
+    common->region = c->r->s->o.authoritative_region;
+    common->auth_token = c->r->s->o.replication_token;
+    common->ns = "*";
+    call->own = true;
+    call->ctx = c;
+    call->done = done;
+    c->call = call;
+    c->r->calls++;
+    rpc_invoke(c->r->s->rpc, call);
+}
+
+/* Ours again. False: nobody wants the answer. */
+static bool came_back(struct copier *c, struct rpc_call *call)
+{
+    struct replication *r = c->r;
+    c->call = NULL;
+    r->calls--;
+    if (!r->stopped)
+        return true;
+    rpc_call_free(call);
+    if (!r->calls)
+        free(r);
+    return false;
+}
+
+static void finish(struct copier *c, struct rpc_call *call, const struct objs *all)
+{
+    struct err err;
+    if (take(c, call, all, &err) < 0) {
+        fail(c, err.text);
+    } else {
+        if (c->failed)
+            log_info("server", "the %s of region %s are copied again", c->what->text,
+                     c->r->s->o.authoritative_region);
+        c->failed = false;
+        look_later(c, 0);
+    }
+    rpc_call_free(call);
+}
+
+static void on_objects(struct rpc_call *call)
+{
+    struct copier *c = call->ctx;
+    struct objs all = {0};
+    int r = 0;
+    if (!came_back(c, call))
+        return;
+    const struct access_map_reply *reply = call->reply;
+    for (size_t i = 0; !call->code && r == 0 && i < reply->items.n; i++)
+        r = objs_add(call->arena, &all, reply->items.items[i].value);
+    if (call->code || r < 0) {
+        c->seen = 0;
+        fail(c, call->code ? call->err.text : strerror(-r));
+        rpc_call_free(call);
+        return;
+    }
+    finish(c, call, &all);
+}
+
+/* The keys of what was listed. */
+static int fill_keys(const struct copier *c, const struct objs *all, struct rpc_call *get)
+{
+    void *keys = c->what->own ? (void *)&((struct role_ids_args *)get->args)->ids
+                              : (void *)&((struct access_names_args *)get->args)->names;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < all->n; i++)
+        r = add_key(c->what, get->arena, keys, all->items[i]);
+    return r;
+}
+_Static_assert(offsetof(struct role_ids_args, ids) == offsetof(struct token_ids_args, ids) &&
+                   offsetof(struct role_ids_args, ids) == offsetof(struct binding_ids_args, ids) &&
+                   offsetof(struct access_names_args, names) ==
+                       offsetof(struct auth_names_args, names) &&
+                   offsetof(struct access_map_reply, items) ==
+                       offsetof(struct login_map_reply, items),
+               "see fill_keys()");
+
+static void on_list(struct rpc_call *call)
+{
+    struct copier *c = call->ctx;
+    if (!came_back(c, call))
+        return;
+    if (call->code) {
+        fail(c, call->err.text);
+        rpc_call_free(call);
+        return;
+    }
+    const struct objs *all = &((struct named_list_reply *)call->reply)->objects;
+    c->seen = rpc_meta_of(call)->index;
+    if (!c->what->get) {
+        finish(c, call, all);
+        return;
+    }
+    struct rpc_call *get = rpc_call_new(c->r->s->rpc, c->what->get);
+    if (!get || fill_keys(c, all, get) < 0) {
+        rpc_call_free(get);
+        fail(c, "out of memory");
+    } else {
+        rpc_common_of(get)->allow_stale = false;
+        ask(c, get, on_objects);
+    }
+    rpc_call_free(call);
+}
+_Static_assert(offsetof(struct named_list_reply, objects) == offsetof(struct roles_reply, roles) &&
+                   offsetof(struct named_list_reply, objects) ==
+                       offsetof(struct tokens_reply, tokens) &&
+                   offsetof(struct named_list_reply, objects) ==
+                       offsetof(struct auth_methods_reply, methods) &&
+                   offsetof(struct named_list_reply, objects) ==
+                       offsetof(struct binding_rules_reply, rules),
+               "see on_list()");
+
+static void ask_list(void *ctx)
+{
+    struct copier *c = ctx;
+    struct rpc_call *call = rpc_call_new(c->r->s->rpc, c->what->list);
+    c->timer = NULL;
+    if (!call) {
+        fail(c, "out of memory");
+        return;
+    }
+    rpc_common_of(call)->min_query_index = c->seen;
+    rpc_common_of(call)->max_query_time = LOOK_AGAIN;
+    if (is_token(c))
+        ((struct token_list_args *)call->args)->global_only = true;
+    ask(c, call, on_list);
+}
+
+/* --- life --- */
+
+struct replication *replication_start(struct server *s)
+{
+    const char *from = s->o.authoritative_region;
+    if (isempty(from) || streq(from, s->o.region))
+        return NULL;
+    struct replication *r = calloc(1, sizeof(*r));
+    for (size_t i = 0; r && i < ARRAY_LEN(copied); i++) {
+        struct copier *c = &r->copiers[i];
+        bool access = copied[i].command == CMD_ACCESS || copied[i].command == CMD_ACL_POLICIES;
+        *c = (struct copier){.r = r, .what = &copied[i]};
+        r->s = s;
+        if (!access || s->o.acl)
+            look_later(c, 0);
+    }
+    return r;
+}
+
+struct replication *replication_stop(struct replication *r)
+{
+    if (!r)
+        return NULL;
+    r->stopped = true;
+    r->calls++; /* the last answer frees it, but not before this loop has ended */
+    for (size_t i = 0; i < ARRAY_LEN(r->copiers); i++) {
+        struct copier *c = &r->copiers[i];
+        if (c->timer)
+            r->s->env->cancel(r->s->env, c->timer);
+        if (c->call)
+            rpc_cancel(c->call);
+    }
+    if (--r->calls == 0)
+        free(r);
+    return NULL;
+}
