@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/deployment.h"
+
+#define LAST_LINES 5
+#define TROUBLES_MAX 5
+
+const char *deployment_table(struct cli *c, const struct objs *deployments)
+{
+    struct table t = {{0}};
+    if (!deployments->n)
+        return "No deployments found";
+    table_head(&t, "ID|Job ID|Job Version|Status|Description");
+    OBJS_FOR (const struct deployment, d, *deployments)
+        table_row(&t, id_short(c, &d->id), d->job_id, number(c, (int64_t)d->job_version),
+                  enum_text(&deployment_status_texts, d->status), nonull(d->status_description));
+    return table_format(c->arena, &t);
+}
+
+/* --- groups --- */
+
+/* Columns that say something of one group at least. */
+struct columns {
+    bool reverts, canaries, deadline;
+};
+
+static struct columns columns_of(const struct deployment *d)
+{
+    struct columns k = {0};
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        const struct deployment_state *s = d->task_groups.items[i].value;
+        k.reverts |= s->auto_revert;
+        k.canaries |= s->desired_canaries > 0;
+        k.deadline |= s->progress_deadline != 0;
+    }
+    return k;
+}
+
+static void add_group(struct cli *c, struct table *t, struct columns k, const char *name,
+                      const struct deployment_state *s)
+{
+    table_cells(t, name);
+    if (k.reverts)
+        table_cells(t, s->auto_revert ? "true" : "false");
+    if (k.canaries)
+        table_cells(t, !s->desired_canaries ? "N/A" : s->promoted ? "true" : "false");
+    table_cells(t, number(c, s->desired_total));
+    if (k.canaries)
+        table_cells(t, number(c, s->desired_canaries));
+    table_cells(t, number(c, s->placed), number(c, s->healthy), number(c, s->unhealthy));
+    if (k.deadline)
+        table_cells(t, time_text(c, s->require_progress_by));
+    table_end(t);
+}
+
+static const char *groups_text(struct cli *c, const struct deployment *d)
+{
+    struct table t = {{0}};
+    struct columns k = columns_of(d);
+    table_head(&t,
+               arena_printf(c->arena, "Task Group|%s%sDesired|%sPlaced|Healthy|Unhealthy%s",
+                            k.reverts ? "Auto Revert|" : "", k.canaries ? "Promoted|" : "",
+                            k.canaries ? "Canaries|" : "", k.deadline ? "|Progress Deadline" : ""));
+    for (size_t i = 0; i < d->task_groups.n; i++)
+        add_group(c, &t, k, d->task_groups.items[i].key, d->task_groups.items[i].value);
+    return table_format(c->arena, &t);
+}
+
+/* --- what went wrong --- */
+
+static bool to_buf(void *ctx, const char *p, size_t n)
+{
+    buf_add(ctx, p, n);
+    return true;
+}
+
+/* What it wrote to stderr, else to stdout. */
+static void add_last_lines(struct cli *c, struct buf *to, const struct alloc_stub *a,
+                           const char *task)
+{
+    static const char *const streams[] = {"stderr", "stdout"};
+    cleanup_buf struct buf text = {0};
+    for (size_t i = 0; i < ARRAY_LEN(streams) && !text.n; i++)
+        if (api_stream(c,
+                       arena_printf(c->arena,
+                                    "/v1/client/fs/logs/%s?task=%s&type=%s&plain=true&origin=end&"
+                                    "offset=600&lines=%d",
+                                    UUID_Z(&a->id), url_escape(c, task), streams[i], LAST_LINES),
+                       to_buf, &text))
+            text.n = 0; /* its node may be gone */
+    for (const char *p = text.n ? text.p : "", *end; *p; p = end + (*end == '\n')) {
+        end = strchrnul(p, '\n');
+        buf_printf(to, "\n    | %.*s", (int)(end - p), p);
+    }
+}
+
+/* How it ended, and what became of that. */
+static const char *last_words(struct cli *c, const struct task_state *s)
+{
+    const struct task_event *last = s->events.n ? s->events.items[s->events.n - 1] : NULL;
+    const struct task_event *before = s->events.n > 1 ? s->events.items[s->events.n - 2] : NULL;
+    if (!last)
+        return "";
+    return before && streq(last->type, "Not Restarting")
+               ? arena_printf(c->arena, "%s; %s", nonull(before->display_message),
+                              nonull(last->display_message))
+               : nonull(last->display_message);
+}
+
+/* The one that failed, else any. */
+static const char *task_of(struct cli *c, const struct alloc_stub *a, const char **ret_event)
+{
+    const char *name = NULL;
+    *ret_event = "";
+    for (size_t i = 0; i < a->task_states.n; i++) {
+        const struct task_state *s = a->task_states.items[i].value;
+        if (name && !s->failed)
+            continue;
+        name = a->task_states.items[i].key;
+        *ret_event = last_words(c, s);
+        if (s->failed)
+            break;
+    }
+    return name;
+}
+
+/* Its allocations that are not well, each with what it wrote last; "" where there are none. */
+static const char *troubles_text(struct cli *c, const struct deployment *d)
+{
+    struct objs allocs;
+    struct buf b = {0};
+    size_t n = 0;
+    const char *path = arena_printf(c->arena, "/v1/deployment/allocations/%s", UUID_Z(&d->id));
+    if (api_get_list(c, &alloc_stub_schema, path, &allocs))
+        return "";
+    OBJS_FOR (const struct alloc_stub, a, allocs) {
+        const char *event, *task = task_of(c, a, &event);
+        if (!a->deployment_status || a->deployment_status->healthy != 0 || n++ >= TROUBLES_MAX)
+            continue;
+        buf_printf(&b, "\n%s on %s", id_short(c, &a->id), nonull(a->node_name));
+        if (!task)
+            continue;
+        buf_printf(&b, ", task \"%s\": %s", task, event);
+        add_last_lines(c, &b, a, task);
+    }
+    if (n > TROUBLES_MAX)
+        buf_printf(&b, "\nand %zu more", n - TROUBLES_MAX);
+    const char *text = b.n ? arena_strdup(c->arena, b.p) : "";
+    buf_free(&b);
+    return text;
+}
+
+const char *deployment_detail(struct cli *c, const struct deployment *d)
+{
+    bool went_well = deployment_terminal(d) && d->status != DEPLOYMENT_FAILED;
+    const char *troubles = went_well ? "" : troubles_text(c, d);
+    return arena_printf(c->arena, "%s\n%s%s%s%s", colorize(c, "[bold]Deployed[reset]"),
+                        groups_text(c, d), *troubles ? "\n\n" : "",
+                        *troubles ? colorize(c, "[bold]Unhealthy Allocations[reset]") : "",
+                        troubles);
+}
+
+const char *deployment_text(struct cli *c, const struct deployment *d)
+{
+    struct table t = {{0}};
+    table_row(&t, "ID", id_short(c, &d->id));
+    table_row(&t, "Job ID", d->job_id);
+    table_row(&t, "Job Version", number(c, (int64_t)d->job_version));
+    table_row(&t, "Status", enum_text(&deployment_status_texts, d->status));
+    table_row(&t, "Description", d->status_description);
+    return arena_printf(c->arena, "%s\n\n%s", kv_format(c->arena, &t), deployment_detail(c, d));
+}

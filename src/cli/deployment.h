@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Deployments as the verbs show them, and following one. */
+#pragma once
+#include "cli/internal.h"
+
+const char *deployment_table(struct cli *c, const struct objs *deployments);
+/* The groups: what is wanted, placed and healthy; unless it went well also its allocations that are
+ * not, each with what it wrote last. */
+const char *deployment_detail(struct cli *c, const struct deployment *d);
+/* All of it, as `deployment status` has it. */
+const char *deployment_text(struct cli *c, const struct deployment *d);
+
+/* Until it is over: in place in a terminal, else a line for each change. If the job goes back to an
+ * older version, that is followed too. 0 only if this one was successful. */
+int deployment_follow(struct cli *c, const struct uuid *id);

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "cli/deployment.h"
+
+/* What stands at the end of the terminal, and is drawn anew with each change. */
+struct screen {
+    bool live; /* false: lines are only added */
+    size_t rows;
+    const char *shown;
+};
+
+static struct winsize size_of_screen(void)
+{
+    struct winsize w = {0};
+    bool known = ioctl(1, TIOCGWINSZ, &w) == 0 && w.ws_col && w.ws_row;
+    return known ? w : (struct winsize){.ws_row = 24, .ws_col = 80};
+}
+
+static size_t rows_of(const char *text)
+{
+    size_t width = size_of_screen().ws_col, rows = 0;
+    for (const char *p = text, *end; *p; p = end + (*end == '\n')) {
+        end = strchrnul(p, '\n');
+        rows += MAX((size_t)(end - p), (size_t)1) / width + 1;
+    }
+    return rows;
+}
+
+static void show(struct screen *s, const char *text)
+{
+    if (streq(s->shown, text))
+        return;
+    if (s->live && s->rows && s->rows < size_of_screen().ws_row) /* else its head is gone */
+        printf("\033[%zuA\033[J", s->rows);
+    say("%s", text);
+    fflush(stdout);
+    s->rows = rows_of(text);
+    s->shown = text;
+}
+
+/* "web 2/3 healthy, 1 unhealthy; db 1/1 healthy" */
+static const char *line_text(struct cli *c, const struct deployment *d)
+{
+    struct buf b = {0};
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        const struct deployment_state *s = d->task_groups.items[i].value;
+        bool canaries = s->desired_canaries > 0 && !s->promoted;
+        buf_printf(&b, "%s%s %lld/%lld %shealthy", i ? "; " : "", d->task_groups.items[i].key,
+                   (long long)s->healthy,
+                   (long long)(canaries ? s->desired_canaries : s->desired_total),
+                   canaries ? "canaries " : "");
+        if (s->unhealthy)
+            buf_printf(&b, ", %lld unhealthy", (long long)s->unhealthy);
+    }
+    const char *text =
+        arena_printf(c->arena, "%s: %s", nonull(d->status_description), b.n ? b.p : "");
+    buf_free(&b);
+    return text;
+}
+
+static int read_next(struct cli *c, const char *path, uint64_t *index, struct deployment **ret)
+{
+    path = arena_printf(c->arena, "%s?index=%llu&wait=10s", path, (unsigned long long)*index);
+    if (api_get(c, &deployment_schema, path, (void **)ret) || !*ret)
+        return fail(c, "==> Error reading the deployment: %s", c->err.text);
+    *index = c->last_index;
+    return 0;
+}
+
+/* The deployment of the version that the job goes back to. NULL: that needs none. */
+static struct deployment *find_revert(struct cli *c, const struct deployment *failed)
+{
+    const char *path =
+        arena_printf(c->arena, "/v1/job/%s/deployment", url_escape(c, failed->job_id));
+    struct deployment *d;
+    uint64_t index = 0;
+    for (int i = 0; i < 5 && !read_next(c, path, &index, &d); i++)
+        if (!uuid_eq(&d->id, &failed->id))
+            return d;
+    return NULL;
+}
+
+static int follow(struct cli *c, const struct uuid *id, struct deployment **ret)
+{
+    struct screen s = {.live = isatty(1), .shown = ""};
+    const char *path =
+        arena_printf(c->arena, "/v1/deployment/%s", arena_strdup(c->arena, UUID_Z(id)));
+    uint64_t index = 0;
+    do {
+        int r = read_next(c, path, &index, ret);
+        if (r)
+            return r;
+        show(&s, s.live ? deployment_text(c, *ret)
+                        : arena_printf(c->arena, "    %s", line_text(c, *ret)));
+    } while (!deployment_terminal(*ret));
+    if (!s.live)
+        say("\n%s", deployment_text(c, *ret));
+    return 0;
+}
+
+int deployment_follow(struct cli *c, const struct uuid *id)
+{
+    struct deployment *d;
+    say("==> Monitoring deployment \"%s\"", id_short(c, id));
+    int r = follow(c, id, &d);
+    if (r || d->status == DEPLOYMENT_SUCCESSFUL)
+        return r;
+    bool reverts = strstr(nonull(d->status_description), " - rolling back to job version ");
+    struct deployment *next = reverts ? find_revert(c, d) : NULL;
+    if (next) {
+        say("\n==> The job goes back: monitoring deployment \"%s\"", id_short(c, &next->id));
+        follow(c, &next->id, &next);
+    }
+    return 1;
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a deployment means for a group: canaries first, then a few at a time, each step when those
+ * before are healthy; and nothing but replacements while it is paused, has failed or waits for its
+ * promotion. A replacement is of the version of what it replaces then, so that nothing spreads. */
+#include "model/deployment.h"
+#include "sched/reconcile_impl.h"
+
+#define RESCHEDULE_WINDOW NSEC_SEC
+
+static bool is_of(const struct deployment *d, const struct allocation *x)
+{
+    return d && uuid_eq(&d->id, &x->deployment_id);
+}
+
+void rollout_init(struct reconciler *r)
+{
+    const struct deployment *d = r->in->deployment;
+    const struct job *j = r->in->job;
+    bool counts = d && j && !j->stop && deployment_is_of(d, j) &&
+                  (!deployment_terminal(d) || d->status == DEPLOYMENT_FAILED);
+    r->deployment = counts ? d : NULL;
+    r->all_done = r->deployment;
+}
+
+bool rollout_keeps(const struct reconciler *r, const struct allocation *x)
+{
+    if (!is_of(r->deployment, x))
+        return false;
+    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
+    return r->deployment->status == DEPLOYMENT_FAILED || (s && s->progress_deadline == 0);
+}
+
+/* --- failed allocations --- */
+
+enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at)
+{
+    bool eligible = !rollout_keeps(r, x) && reschedule_time(x, ret_at);
+    bool planned = !uuid_is_zero(&x->followup_eval_id);
+    if (alloc_is_forced(x) ||
+        (eligible && ((planned && uuid_eq(&x->followup_eval_id, &r->in->eval->id)) ||
+                      *ret_at - r->in->now <= RESCHEDULE_WINDOW)))
+        return REPLACE_NOW;
+    if (!eligible)
+        return REPLACE_NEVER;
+    /* A follow-up that found no room is over, and what took its place may come too early. */
+    return planned && r->in->open_cb(r->in->ctx, &x->followup_eval_id) ? REPLACE_WAITS
+                                                                       : REPLACE_LATER;
+}
+
+/* --- canaries that are there --- */
+
+static int see_dead_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
+{
+    nsec_t at = 0;
+    if (x->client_status != ALLOC_FAILED || x->desired_status != ALLOC_RUN ||
+        !uuid_is_zero(&x->next_allocation))
+        return 0;
+    enum replace when = replace_when(r, x, &at);
+    if (when == REPLACE_NOW)
+        return alloc_list_add(r->a, &s->canaries_again, x);
+    if (when == REPLACE_LATER && add_later(r, s, x, at) < 0)
+        return -ENOMEM;
+    return alloc_list_add(r->a, &s->canaries, x);
+}
+
+static int see_absent_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
+{
+    enum absent a;
+    if (see_absent(r, x, &a) < 0)
+        return -ENOMEM;
+    return a <= ABSENT_OVER ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
+                            : alloc_list_add(r->a, &s->canaries, x);
+}
+
+int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
+{
+    bool current = is_of(r->deployment, x) && r->deployment->status != DEPLOYMENT_FAILED;
+    if (alloc_terminal(x))
+        return current ? see_dead_canary(r, s, x) : 0;
+    if (!current)
+        return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
+                               : add_stop(r, x, STOP_NOT_NEEDED, -1);
+    if (node_lost(r, x))
+        return see_absent_canary(r, s, x);
+    if (x->desired_transition && x->desired_transition->migrate == 1)
+        return add_stop(r, x, STOP_MIGRATING, -1); /* another one comes as one is missing */
+    return alloc_list_add(r->a, &s->canaries, x);
+}
+
+/* --- canaries to come --- */
+
+/* They have the names of what they may replace; then names that are free. */
+static int64_t next_canary(struct name_index *taken, const struct name_index *names,
+                           const struct alloc_list *replaced, size_t *at)
+{
+    for (; *at < replaced->n; (*at)++) {
+        int64_t i = alloc_name_index(replaced->items[*at]->name);
+        if (i < 0 || name_index_has(taken, i))
+            continue;
+        name_index_set(taken, i);
+        return i;
+    }
+    for (int64_t i = 0;; i++)
+        if (!name_index_has(taken, i) && !name_index_has(names, i)) {
+            name_index_set(taken, i);
+            return i;
+        }
+}
+
+static int place_canary(struct reconciler *r, struct task_group *g, int64_t index,
+                        struct reconcile_group *out)
+{
+    struct place_request p = {.name = member_name(r, g, index), .group = g, .canary = true};
+    out->updates.canary++;
+    return p.name ? add_place(r, p, out) : -ENOMEM;
+}
+
+static int place_canaries(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                          const struct alloc_list *replaced, struct name_index *names,
+                          int64_t wanted, struct reconcile_group *out)
+{
+    struct name_index taken;
+    size_t at = 0;
+    int64_t n = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
+    if (name_index_init(r->a, &taken, (size_t)(MAX(g->count, (int64_t)0) + wanted)) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < s->canaries.n; i++)
+        name_index_set(&taken, alloc_name_index(s->canaries.items[i]->name));
+    for (size_t i = 0; i < s->canaries_again.n; i++) {
+        const struct allocation *x = s->canaries_again.items[i];
+        struct place_request p = reschedule_of(r, g, x);
+        p.canary = true;
+        name_index_set(&taken, alloc_name_index(x->name));
+        out->updates.canary++;
+        if (!p.tracker || add_place(r, p, out) < 0)
+            return -ENOMEM;
+    }
+    for (; n > 0; n--)
+        if (place_canary(r, g, next_canary(&taken, names, replaced, &at), out) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* --- the group's step --- */
+
+int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                  struct alloc_list *replaced, struct name_index *names, struct rollout *ro,
+                  struct reconcile_group *out)
+{
+    const struct deployment *d = r->deployment;
+    const struct update_strategy *u = g->update;
+    *ro = (struct rollout){.on = r->in->job->type == JOB_SERVICE && u && u->max_parallel > 0 &&
+                                 (d || r->in->deploys)};
+    if (!ro->on)
+        return 0;
+    ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
+    ro->canaries = ro->known           ? (deployment_waits_for_promotion(ro->known) ? u->canary : 0)
+                   : replaced->n && !d ? u->canary
+                                       : 0;
+    bool held = d && !deployment_runs(d);
+    ro->waits = held || ro->canaries > 0;
+    r->holds_back = ro->waits;
+    if (held || !ro->canaries)
+        return 0;
+    if (replaced->n > 1)
+        alloc_list_sort(replaced);
+    return place_canaries(r, g, s, replaced, names, ro->canaries, out);
+}
+
+size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
+                     const struct group_sets *s, const struct rollout *ro)
+{
+    int64_t limit = ro->waits ? 0 : g->update->max_parallel;
+    for (size_t i = 0; limit > 0 && i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        if (!is_of(r->deployment, x))
+            continue;
+        limit = deployment_health_of(x) == 0 ? 0 : limit - (deployment_health_of(x) != 1);
+    }
+    return (size_t)MAX(limit, (int64_t)0);
+}
+
+/* --- its beginning and its end --- */
+
+static bool is_done(const struct reconciler *r, const struct group_sets *s,
+                    const struct reconcile_group *out, const struct rollout *ro, size_t n_replaced)
+{
+    const struct desired_updates *u = &out->updates;
+    if (ro->waits || n_replaced || u->in_place || u->place || s->migrate.n || s->reschedule.n ||
+        s->n_later || out->queued)
+        return false;
+    for (size_t i = 0; i < s->keep.n; i++)
+        if (is_of(r->deployment, s->keep.items[i]) && deployment_health_of(s->keep.items[i]) != 1)
+            return false;
+    return true;
+}
+
+static struct deployment *new_deployment(struct reconciler *r)
+{
+    const struct job *j = r->in->job;
+    struct deployment *d = model_new(&deployment_schema, r->a);
+    if (!d)
+        return NULL;
+    uuid_from_seed(r->seed, &d->id);
+    d->ns = j->ns;
+    d->job_id = j->id;
+    d->job_version = j->version;
+    d->job_modify_index = j->modify_index;
+    d->job_spec_modify_index = j->job_modify_index;
+    d->job_create_index = j->create_index;
+    d->status = DEPLOYMENT_RUNNING;
+    d->eval_priority = r->in->eval->priority;
+    return d;
+}
+
+/* The first of a job that is new or says something else. */
+static int begin(struct reconciler *r, const struct task_group *g, int64_t total, int64_t canaries)
+{
+    struct deployment_state *s = model_new(&deployment_state_schema, r->a);
+    if (!r->out->begun && !(r->out->begun = new_deployment(r)))
+        return -ENOMEM;
+    if (!s)
+        return -ENOMEM;
+    s->auto_revert = g->update->auto_revert == 1;
+    s->auto_promote = g->update->auto_promote == 1;
+    s->progress_deadline = MAX(g->update->progress_deadline, (nsec_t)0);
+    s->desired_total = total;
+    s->desired_canaries = canaries;
+    return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
+}
+
+int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out)
+{
+    const struct desired_updates *u = &out->updates;
+    int64_t total = (int64_t)n_replaced + u->in_place + u->place;
+    r->holds_back = false;
+    r->all_done &= is_done(r, s, out, ro, n_replaced);
+    bool news = !s->ran || n_replaced || u->in_place;
+    return ro->on && !r->deployment && total && news ? begin(r, g, total, ro->canaries) : 0;
+}
+
+int rollout_finish(struct reconciler *r)
+{
+    struct reconcile_result *out = r->out;
+    const struct deployment *d = r->deployment;
+    if (out->begun) {
+        if (map_sort(r->a, &out->begun->task_groups) < 0)
+            return -ENOMEM;
+        out->begun->status_description = deployment_running_text(out->begun);
+        d = out->begun;
+    }
+    if (!d || deployment_terminal(d))
+        return 0;
+    out->deployment_id = d->id;
+    out->deployed = r->all_done && deployment_runs(r->deployment);
+    for (size_t i = 0; i < out->n_place; i++) {
+        struct place_request *p = &out->place[i];
+        p->joins = !p->job && omap_get(&d->task_groups, p->group->name);
+    }
+    return 0;
+}

@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Moves of deployments (model/deployment.h), each with what belongs to it: a failure with the
+ * return to the version before, a promotion with the end of what the canaries replace, and a change
+ * of the job with the end of the deployment that it outdates. */
+#include "model/deployment.h"
+
+#include "base/hash.h"
+#include "sched/sched.h"
+#include "server/apply/fsm_parts.h"
+
+static struct deployment *copy_of(struct fsm_apply *f, const struct deployment *d)
+{
+    struct deployment *own = model_copy(&deployment_schema, f->arena, d);
+    if (!own)
+        abort();
+    own->modify_time = f->cmd->now;
+    return own;
+}
+
+static struct allocation *own_alloc(struct fsm_apply *f, const struct allocation *x)
+{
+    struct allocation *own = model_copy(&allocation_schema, f->arena, x);
+    if (!own || (!own->deployment_status &&
+                 !(own->deployment_status = model_new(&alloc_deployment_status_schema, f->arena))))
+        abort();
+    own->modify_time = f->cmd->now;
+    return own;
+}
+
+void fsm_end_deployment(struct fsm_apply *f, const struct deployment *d, int32_t event,
+                        const char *description)
+{
+    int status = d ? deployment_move(d->status, (enum deployment_event)event) : -1;
+    if (status < 0)
+        return;
+    struct deployment *own = copy_of(f, d);
+    own->status = status;
+    own->status_description = description;
+    state_upsert_deployment(f->st, own);
+}
+
+void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job_id)
+{
+    const struct deployment *d = state_latest_deployment(f->snap, ns, job_id);
+    const struct job *j = state_get_job(f->snap, ns, job_id);
+    bool stops = !j || j->stop;
+    if (d && (stops || !deployment_is_of(d, j)))
+        fsm_end_deployment(f, d, DEPLOYMENT_CANCEL,
+                           stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
+}
+
+/* --- failure --- */
+
+static const struct job *stable_version(struct fsm_apply *f, const struct deployment *d)
+{
+    struct state_iter it;
+    const struct job *j;
+    state_job_versions(&it, f->snap, d->ns, d->job_id);
+    while ((j = state_next(&it)) && !(j->stable && j->create_index == d->job_create_index))
+        ;
+    return j;
+}
+
+/* The stable version's content becomes the newest version, with the text that it was made from. */
+static void go_back(struct fsm_apply *f, const struct job *stable)
+{
+    struct job *j = model_copy(&job_schema, f->arena, stable);
+    const struct job_submission *text =
+        state_get_job_submission(f->snap, stable->ns, stable->id, stable->version);
+    struct job_submission *own = text ? model_copy(&job_submission_schema, f->arena, text) : NULL;
+    if (!j || (text && !own))
+        abort();
+    j->stable = false;
+    state_keep_versions(f->st, f->cmd->deployment.versions_kept);
+    state_upsert_job(f->st, j, JOB_NEW_VERSION);
+    const struct job *now = state_get_job(f->snap, stable->ns, stable->id);
+    if (own) {
+        own->version = now->version;
+        state_upsert_job_submission(f->st, own);
+    }
+    f->result->reverted = true;
+    f->result->reverted_version = now->version;
+}
+
+/* What failed keeps the job only if there is nothing better. */
+static const char *revert(struct fsm_apply *f, const struct deployment *d, const char *why)
+{
+    const struct job *stable = stable_version(f, d),
+                     *now = state_get_job(f->snap, d->ns, d->job_id);
+    bool same = stable && now && model_equal(&job_schema, stable, now, false);
+    const char *text =
+        !stable || !now
+            ? arena_printf(f->arena, "%s - no stable job version to auto revert to", why)
+        : same ? arena_printf(f->arena,
+                              "%s - not rolling back to stable job version %llu as current job has "
+                              "same specification",
+                              why, (unsigned long long)stable->version)
+               : arena_printf(f->arena, "%s - rolling back to job version %llu", why,
+                              (unsigned long long)stable->version);
+    if (!text)
+        abort();
+    if (stable && now && !same)
+        go_back(f, stable);
+    return text;
+}
+
+static void fail(struct fsm_apply *f, struct deployment *d)
+{
+    const char *why = f->cmd->deployment.why;
+    d->status_description = f->cmd->deployment.revert ? revert(f, d, why) : why;
+}
+
+/* --- promotion --- */
+
+static bool is_asked_for(const struct fsm_apply *f, const char *group)
+{
+    const struct strs *groups = &f->cmd->deployment.groups;
+    return groups->n == 0 || strs_has(groups, group);
+}
+
+static bool is_good_canary(const struct allocation *x)
+{
+    return alloc_is_canary(x) && deployment_health_of(x) == 1 && !alloc_terminal(x);
+}
+
+static int64_t count_good_canaries(const struct fsm_apply *f, const struct deployment *d,
+                                   const char *group)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    int64_t n = 0;
+    state_allocs_by_deployment(&it, f->snap, &d->id);
+    while ((x = state_next(&it)))
+        n += streq(x->task_group, group) && is_good_canary(x);
+    return n;
+}
+
+static bool may_promote(struct fsm_apply *f, const struct deployment *d)
+{
+    for (size_t i = 0; i < f->cmd->deployment.groups.n; i++)
+        if (!omap_get(&d->task_groups, f->cmd->deployment.groups.items[i])) {
+            fsm_refuse(f, 400, "Task group \"%s\" is not part of the deployment",
+                       f->cmd->deployment.groups.items[i]);
+            return false;
+        }
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        const char *group = d->task_groups.items[i].key;
+        const struct deployment_state *s = d->task_groups.items[i].value;
+        int64_t good = is_asked_for(f, group) && deployment_waits_for_promotion(s)
+                           ? count_good_canaries(f, d, group)
+                           : s->desired_canaries;
+        if (good >= s->desired_canaries)
+            continue;
+        fsm_refuse(f, 400, "Task group \"%s\" has %lld/%lld healthy allocations", group,
+                   (long long)good, (long long)s->desired_canaries);
+        return false;
+    }
+    return true;
+}
+
+/* The names of canaries are those of what they replace: with the promotion only they have them. */
+static void end_replaced(struct fsm_apply *f, const struct deployment *d, const struct map *names)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    struct objs ended = {0};
+    state_allocs_by_job(&it, f->snap, d->ns, d->job_id);
+    while ((x = state_next(&it)))
+        if (!alloc_terminal(x) && map_get(names, str_of(x->name)) &&
+            !uuid_eq(&x->deployment_id, &d->id) &&
+            objs_add(f->arena, &ended, (void *)(uintptr_t)x) < 0)
+            abort();
+    OBJS_FOR (const struct allocation, old, ended) {
+        struct allocation *own = own_alloc(f, old);
+        own->desired_status = ALLOC_STOP;
+        own->desired_description = STOP_NOT_NEEDED;
+        state_upsert_alloc(f->st, own);
+    }
+}
+
+static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    struct objs good = {0};
+    struct map names = {0};
+    state_allocs_by_deployment(&it, f->snap, &d->id);
+    while ((x = state_next(&it)))
+        if (is_asked_for(f, x->task_group) && is_good_canary(x) &&
+            objs_add(f->arena, &good, own_alloc(f, x)) < 0)
+            abort();
+    OBJS_FOR (struct allocation, own, good)
+        if (map_put(&names, str_of(own->name), own, NULL) < 0)
+            abort();
+    end_replaced(f, d, &names);
+    OBJS_FOR (struct allocation, own, good) {
+        own->deployment_status->canary = false;
+        own->deployment_status->modify_index = f->result->index;
+        state_upsert_alloc(f->st, own);
+    }
+    map_free(&names);
+}
+
+static void promote(struct fsm_apply *f, struct deployment *d)
+{
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        struct deployment_state *s = d->task_groups.items[i].value;
+        if (!is_asked_for(f, d->task_groups.items[i].key))
+            continue;
+        s->promoted = true;
+        if (s->require_progress_by)
+            s->require_progress_by =
+                (d->paused_at ? d->paused_at : f->cmd->now) + s->progress_deadline;
+    }
+    if (d->status == DEPLOYMENT_RUNNING)
+        d->status_description = deployment_running_text(d);
+}
+
+/* --- pause and health --- */
+
+static void go_on(struct deployment *d, nsec_t now)
+{
+    for (size_t i = 0; d->paused_at && i < d->task_groups.n; i++) {
+        struct deployment_state *s = d->task_groups.items[i].value;
+        if (s->require_progress_by)
+            s->require_progress_by += now - d->paused_at;
+    }
+    d->paused_at = 0;
+    d->status_description = deployment_running_text(d);
+}
+
+static void set_health(struct fsm_apply *f, const struct deployment *d, const struct uuids *ids,
+                       bool healthy)
+{
+    for (size_t i = 0; i < ids->n; i++) {
+        const struct allocation *x = state_get_alloc(f->snap, &ids->items[i]);
+        if (!x || !uuid_eq(&x->deployment_id, &d->id))
+            continue;
+        struct allocation *own = own_alloc(f, x);
+        own->deployment_status->healthy = healthy;
+        own->deployment_status->timestamp = f->cmd->now;
+        state_upsert_alloc(f->st, own);
+    }
+}
+
+static bool knows_all(struct fsm_apply *f, const struct deployment *d, const struct uuids *ids)
+{
+    for (size_t i = 0; i < ids->n; i++) {
+        const struct allocation *x = state_get_alloc(f->snap, &ids->items[i]);
+        if (x && uuid_eq(&x->deployment_id, &d->id))
+            continue;
+        fsm_refuse(f, 400, "Allocation \"%s\" %s", UUID_Z(&ids->items[i]),
+                   x ? "is not part of the deployment" : "does not exist");
+        return false;
+    }
+    return true;
+}
+
+static bool may_happen(struct fsm_apply *f, const struct deployment *d)
+{
+    return knows_all(f, d, &f->cmd->deployment.healthy) &&
+           knows_all(f, d, &f->cmd->deployment.unhealthy) &&
+           (f->cmd->deployment.event != DEPLOYMENT_PROMOTE || may_promote(f, d));
+}
+
+/* Of the deployment itself; what follows for allocations comes after it is stored. */
+static void change(struct fsm_apply *f, struct deployment *d, enum deployment_event e)
+{
+    switch (e) {
+    case DEPLOYMENT_PAUSE:
+        d->paused_at = d->paused_at ? d->paused_at : f->cmd->now;
+        d->status_description = DEPLOYMENT_IS_PAUSED;
+        break;
+    case DEPLOYMENT_RESUME:
+        go_on(d, f->cmd->now);
+        break;
+    case DEPLOYMENT_PROMOTE:
+        promote(f, d);
+        break;
+    case DEPLOYMENT_FAIL:
+        fail(f, d);
+        break;
+    default:
+        break;
+    }
+}
+
+void fsm_deployment(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    enum deployment_event e = (enum deployment_event)c->deployment.event;
+    const struct deployment *d = state_get_deployment(f->snap, &c->deployment.id);
+    int status = d ? deployment_move(d->status, e) : -1;
+    if (!d) {
+        fsm_refuse(f, 404, "deployment not found");
+        return;
+    }
+    if (status < 0) {
+        fsm_refuse(f, 400, "can't %s terminal deployment", deployment_event_text(e));
+        return;
+    }
+    if (!may_happen(f, d))
+        return;
+    set_health(f, d, &c->deployment.healthy, true);
+    set_health(f, d, &c->deployment.unhealthy, false);
+    struct deployment *own = copy_of(f, state_get_deployment(f->snap, &c->deployment.id));
+    own->status = status;
+    change(f, own, e);
+    state_upsert_deployment(f->st, own);
+    if (e == DEPLOYMENT_PROMOTE)
+        promote_canaries(f, own);
+    const struct job *j = state_get_job(f->snap, own->ns, own->job_id);
+    OBJS_FOR (struct evaluation, v, c->evals)
+        v->job_modify_index = j ? j->job_modify_index : 0;
+    fsm_put_evals(f);
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/duties/deployments.h"
+
+#include <errno.h>
+
+#include "model/deployment.h"
+#include "sched/sched.h"
+
+struct look {
+    struct arena *a;
+    const struct deployment_options *o;
+    const struct snap *snap;
+    const struct deployment *d;
+    const struct job *job; /* its version */
+    nsec_t now;
+    uint64_t *seed;
+    struct duty_result *out;
+};
+
+/* The allocations of a group that count. */
+struct counted {
+    int64_t healthy, canaries; /* canaries: healthy ones that are not promoted */
+    bool hopeless;             /* one is unhealthy, and nothing may take its place */
+    bool open;                 /* one is not healthy, or of an older version */
+};
+
+static bool may_be_replaced(const struct task_group *g, const struct deployment_state *s,
+                            const struct allocation *x)
+{
+    const struct reschedule_policy *p = g->reschedule;
+    nsec_t at;
+    if (s->progress_deadline == 0 || !p)
+        return false;
+    return x->client_status == ALLOC_FAILED ? reschedule_time(x, &at)
+                                            : p->unlimited == 1 || p->attempts > 0;
+}
+
+static struct counted count(const struct look *l, const struct task_group *g,
+                            const struct deployment_state *s)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    struct counted c = {0};
+    state_allocs_by_job(&it, l->snap, l->d->ns, l->d->job_id);
+    while ((x = state_next(&it))) {
+        const int8_t health = deployment_health_of(x);
+        bool stays = x->desired_status == ALLOC_RUN && uuid_is_zero(&x->next_allocation);
+        bool ours = uuid_eq(&x->deployment_id, &l->d->id);
+        if (!stays || !streq(x->task_group, g->name))
+            continue;
+        bool good = ours && health == 1 && !alloc_terminal(x);
+        c.healthy += good;
+        c.canaries += good && alloc_is_canary(x);
+        c.hopeless |= ours && health == 0 && !may_be_replaced(g, s, x);
+        c.open |= !good;
+    }
+    return c;
+}
+
+/* Where all that there is is well, the rest waits for room, and there is nothing to go back to. */
+static bool is_late(const struct look *l, const struct deployment_state *s, struct counted c)
+{
+    return c.open && s->require_progress_by && s->require_progress_by <= l->now;
+}
+
+static bool has_enough(const struct deployment_state *s, struct counted c)
+{
+    return deployment_waits_for_promotion(s) ? c.canaries >= s->desired_canaries
+                                             : c.healthy >= s->desired_total;
+}
+
+/* --- what follows --- */
+
+static struct evaluation *new_eval(struct look *l)
+{
+    struct evaluation *v = duty_eval(l->a, l->seed, l->job, TRIGGER_DEPLOYMENT);
+    if (v && l->d->eval_priority)
+        v->priority = l->d->eval_priority;
+    if (v)
+        v->deployment_id = l->d->id;
+    return v;
+}
+
+static struct command *change(struct look *l, enum deployment_event e)
+{
+    struct command *c = command_new(l->a, CMD_DEPLOYMENT);
+    struct evaluation *v = new_eval(l);
+    if (!c || !v || objs_add(l->a, &c->evals, v) < 0 || objs_add(l->a, &l->out->commands, c) < 0)
+        return NULL;
+    c->deployment.id = l->d->id;
+    c->deployment.event = e;
+    c->deployment.versions_kept = l->o->versions_kept;
+    return c;
+}
+
+static int fail(struct look *l, const char *why, bool revert)
+{
+    struct command *c = change(l, DEPLOYMENT_FAIL);
+    if (!c)
+        return -ENOMEM;
+    c->deployment.why = why;
+    c->deployment.revert = revert;
+    return 0;
+}
+
+static void look_again(struct duty_result *out, nsec_t at)
+{
+    if (!out->next || at < out->next)
+        out->next = at;
+}
+
+/* All are healthy: the scheduler ends it, unless it finds more to do. */
+static int look_for_end(struct look *l)
+{
+    struct command *c = command_new(l->a, CMD_EVAL_UPDATE);
+    struct evaluation *v = new_eval(l);
+    return c && v && objs_add(l->a, &c->evals, v) == 0 && objs_add(l->a, &l->out->commands, c) == 0
+               ? 0
+               : -ENOMEM;
+}
+
+static int look_at(struct look *l)
+{
+    bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
+    for (size_t i = 0; i < l->d->task_groups.n; i++) {
+        const struct deployment_state *s = l->d->task_groups.items[i].value;
+        const struct task_group *g = job_find_group(l->job, l->d->task_groups.items[i].key);
+        if (!g)
+            continue;
+        struct counted c = count(l, g, s);
+        bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
+        bool late_here = !enough && is_late(l, s, c);
+        hopeless |= c.hopeless;
+        late |= late_here;
+        revert |= (c.hopeless || late_here) && s->auto_revert;
+        all &= enough;
+        waits |= waits_here;
+        promotes &= !waits_here || (enough && s->auto_promote);
+        if (!enough && s->require_progress_by > l->now)
+            look_again(l->out, s->require_progress_by);
+    }
+    if (hopeless || late)
+        return fail(l, hopeless ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE, revert);
+    if (waits)
+        return promotes && !change(l, DEPLOYMENT_PROMOTE) ? -ENOMEM : 0;
+    return all ? look_for_end(l) : 0;
+}
+
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
+                  struct duty_result *ret)
+{
+    struct state_iter it;
+    struct look l = {.a = a, .o = ctx, .snap = snap, .now = now, .seed = seed, .out = ret};
+    int r = 0;
+    state_deployments_active(&it, snap);
+    while (r == 0 && (l.d = state_next(&it))) {
+        ret->busy = true;
+        l.job = state_get_job_version(snap, l.d->ns, l.d->job_id, l.d->job_version);
+        if (deployment_runs(l.d) && l.job)
+            r = look_at(&l);
+    }
+    return r;
+}
+
+/* Deployments, and the health of what belongs to one. */
+static bool cares(const struct store_change *c, bool busy unused_arg)
+{
+    if (c->table == TABLE_DEPLOYMENTS)
+        return c->now;
+    const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;
+    return x && !uuid_is_zero(&x->deployment_id) &&
+           deployment_health_of(x) != deployment_health_of(state_data(c->old));
+}
+
+const struct duty_rules deployment_rules = {cares, decide};

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What the leader does for deployments under way; the scheduler does their steps.
+ *  - When all allocations are healthy, the job is looked at once more: that ends it.
+ *  - Canaries that are all healthy are promoted, where their groups ask for that.
+ *  - A deployment fails when an allocation is unhealthy and nothing may take its place, or when a
+ *    group has made no progress until its deadline, though not for lack of room alone. Where the
+ *    group says so, its job goes back to the last version that was deployed well.
+ * Deadlines are in the state: another leader knows them, and while a deployment is paused they
+ * stand still, as does everything here. */
+#pragma once
+#include "server/duties/duty.h"
+
+struct deployment_options {
+    uint64_t versions_kept; /* of a job that goes back */
+};
+extern const struct duty_rules deployment_rules; /* ctx: struct deployment_options */

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Deployment.*: what people and programs do to one that is under way. Whether it may happen, the
+ * log decides (server/apply/fsm_deployment.c). */
+#include <errno.h>
+
+#include "model/deployment.h"
+#include "server/server_parts.h"
+
+static void applied(struct server *s unused_arg, struct rpc_call *call,
+                    const struct fsm_result *res)
+{
+    struct deployment_change_reply *reply = call->reply;
+    reply->deployment_modify_index = res->index;
+    if (!uuid_is_zero(&reply->eval_id))
+        reply->eval_create_index = res->index;
+    if (res->reverted)
+        reply->reverted_version = (int64_t)res->reverted_version;
+}
+
+static int add_eval(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    const struct deployment *d, struct command *c)
+{
+    const struct job *j = state_get_job(snap, d->ns, d->job_id);
+    struct deployment_change_reply *reply = call->reply;
+    if (!j)
+        return 0;
+    struct evaluation *e = server_new_eval(
+        s, call->arena, arena_strdup(call->arena, d->ns), arena_strdup(call->arena, d->job_id),
+        j->type, d->eval_priority ? d->eval_priority : j->priority, TRIGGER_DEPLOYMENT);
+    if (!e)
+        return -ENOMEM;
+    e->deployment_id = d->id;
+    reply->eval_id = e->id;
+    return objs_add(call->arena, &c->evals, e);
+}
+
+static bool reverts(const struct deployment *d, const char *group)
+{
+    for (size_t i = 0; i < d->task_groups.n; i++)
+        if ((!group || streq(d->task_groups.items[i].key, group)) &&
+            ((const struct deployment_state *)d->task_groups.items[i].value)->auto_revert)
+            return true;
+    return false;
+}
+
+/* The caller is told what it got wrong about the call; the rest is the log's. */
+static struct command *begin(struct server *s, struct rpc_call *call, enum deployment_event event)
+{
+    const struct deployment_change_args *args = call->args;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct deployment *d = state_get_deployment(snap, &args->deployment_id);
+    struct command *c = NULL;
+    if (uuid_is_zero(&args->deployment_id))
+        rpc_fail(call, 400, "missing deployment ID");
+    else if (!d)
+        rpc_fail(call, 404, "deployment not found");
+    else if (s->env->command_version < 5)
+        rpc_fail(call, 501, "deployments need all servers to be upgraded");
+    else if (deployment_move(d->status, event) < 0)
+        rpc_fail(call, 400, "can't %s terminal deployment", deployment_event_text(event));
+    else if ((c = server_command(s, call, CMD_DEPLOYMENT)) && event != DEPLOYMENT_PAUSE &&
+             add_eval(s, call, snap, d, c) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return NULL;
+    }
+    if (!c)
+        return NULL;
+    c->deployment.id = args->deployment_id;
+    c->deployment.event = event;
+    c->deployment.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->deployment.revert = event == DEPLOYMENT_FAIL && reverts(d, NULL);
+    return c;
+}
+
+static void handle_promote(void *impl, struct rpc_call *call)
+{
+    const struct deployment_change_args *args = call->args;
+    if (!args->all && !args->groups.n) {
+        rpc_fail(call, 400, "missing groups to promote: name them, or set All");
+        return;
+    }
+    struct command *c = begin(impl, call, DEPLOYMENT_PROMOTE);
+    if (!c)
+        return;
+    if (!args->all)
+        c->deployment.groups = args->groups;
+    server_write(impl, call, c, applied);
+}
+
+static void handle_pause(void *impl, struct rpc_call *call)
+{
+    const struct deployment_change_args *args = call->args;
+    struct command *c = begin(impl, call, args->pause ? DEPLOYMENT_PAUSE : DEPLOYMENT_RESUME);
+    if (c)
+        server_write(impl, call, c, applied);
+}
+
+static void handle_fail(void *impl, struct rpc_call *call)
+{
+    struct command *c = begin(impl, call, DEPLOYMENT_FAIL);
+    if (!c)
+        return;
+    c->deployment.why = DEPLOYMENT_FAILED_BY_USER;
+    server_write(impl, call, c, applied);
+}
+
+static bool reverts_for(struct server *s, const struct deployment_change_args *args)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct deployment *d = state_get_deployment(snap, &args->deployment_id);
+    for (size_t i = 0; d && i < args->unhealthy.n; i++) {
+        const struct allocation *x = state_get_alloc(snap, &args->unhealthy.items[i]);
+        if (x && reverts(d, x->task_group))
+            return true;
+    }
+    return false;
+}
+
+/* One that is not well ends the deployment. */
+static void handle_health(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct deployment_change_args *args = call->args;
+    if (!args->healthy.n && !args->unhealthy.n) {
+        rpc_fail(call, 400, "must specify at least one healthy/unhealthy allocation ID");
+        return;
+    }
+    struct command *c = begin(s, call, DEPLOYMENT_HEALTH);
+    if (!c)
+        return;
+    c->deployment.healthy = args->healthy;
+    c->deployment.unhealthy = args->unhealthy;
+    if (args->unhealthy.n) {
+        c->deployment.event = DEPLOYMENT_FAIL;
+        c->deployment.why = DEPLOYMENT_BAD_ALLOCS;
+        c->deployment.revert = reverts_for(s, args);
+    }
+    server_write(impl, call, c, applied);
+}
+
+const struct rpc_method deployment_change_methods[] = {
+    {"Deployment.Promote", &deployment_change_args_schema, &deployment_change_reply_schema,
+     RPC_WRITE, CAP_PROMOTE_DEPLOYMENT, handle_promote, NULL},
+    {"Deployment.Pause", &deployment_change_args_schema, &deployment_change_reply_schema, RPC_WRITE,
+     CAP_PAUSE_DEPLOYMENT, handle_pause, NULL},
+    {"Deployment.Fail", &deployment_change_args_schema, &deployment_change_reply_schema, RPC_WRITE,
+     CAP_FAIL_DEPLOYMENT, handle_fail, NULL},
+    {"Deployment.SetAllocHealth", &deployment_change_args_schema, &deployment_change_reply_schema,
+     RPC_WRITE, CAP_SET_ALLOC_HEALTH, handle_health, NULL},
+};
+const size_t n_deployment_change_methods = ARRAY_LEN(deployment_change_methods);

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Deployment.*, and lists of what this server has none of: others ask for them by the way. */
+#include "server/server_parts.h"
+
+static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    struct state_key *ret_key)
+{
+    const struct deployment_args *args = call->args;
+    *ret_key = state_key_uuid(TABLE_DEPLOYMENTS, STATE_BY_ID, &args->deployment_id);
+    ((struct deployment_reply *)call->reply)->deployment =
+        (struct deployment *)state_get_deployment(snap, &args->deployment_id);
+    return 0;
+}
+
+static int read_latest(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    const struct job_args *args = call->args;
+    *ret_key = state_key_table(TABLE_DEPLOYMENTS);
+    ((struct deployment_reply *)call->reply)->deployment =
+        (struct deployment *)state_latest_deployment(snap, args->c.ns, args->job_id);
+    return 0;
+}
+
+static int add_all(struct rpc_call *call, struct state_iter *it, const char *ns)
+{
+    struct deployments_reply *reply = call->reply;
+    const struct deployment *d;
+    while ((d = state_next(it)))
+        if ((streq(ns, "*") || streq(d->ns, ns)) &&
+            objs_add(call->arena, &reply->deployments, (void *)d) < 0)
+            return read_error(call, 503, "out of memory");
+    return 0;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    const struct rpc_common *c = call->args;
+    struct state_iter it;
+    *ret_key = state_key_table(TABLE_DEPLOYMENTS);
+    if (state_iter_uuid_prefix(&it, snap, TABLE_DEPLOYMENTS, nonull(c->prefix)) < 0)
+        return read_error(call, 400, "\"%s\" is not the beginning of an ID", c->prefix);
+    int code = add_all(call, &it, c->ns);
+    struct objs *list = &((struct deployments_reply *)call->reply)->deployments;
+    return code ? code : read_page(call, &deployment_schema, PAGE_BY_CREATION, list);
+}
+
+static int read_of_job(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    const struct job_args *args = call->args;
+    struct state_iter it;
+    *ret_key = state_key_table(TABLE_DEPLOYMENTS);
+    state_deployments_by_job(&it, snap, args->c.ns, args->job_id);
+    return add_all(call, &it, args->c.ns);
+}
+
+static int read_allocations(struct server *s, struct rpc_call *call, const struct snap *snap,
+                            struct state_key *ret_key)
+{
+    const struct deployment_args *args = call->args;
+    struct state_iter it;
+    *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_DEPLOYMENT, &args->deployment_id);
+    state_allocs_by_deployment(&it, snap, &args->deployment_id);
+    return read_alloc_stubs(call, &it, (struct alloc_listing){0});
+}
+
+/* Whoever waits for the first of them waits for a job without a name. */
+static int read_none(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, "", "");
+    return 0;
+}
+
+#define READ(FN)                                                                                   \
+    static void handle_##FN(void *impl, struct rpc_call *call)                                     \
+    {                                                                                              \
+        server_read(impl, call, FN);                                                               \
+    }
+READ(read_one)
+READ(read_latest)
+READ(read_list)
+READ(read_of_job)
+READ(read_allocations)
+READ(read_none)
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+const struct rpc_method deployment_methods[] = {
+    {"Deployment.List", &empty_args_schema, &deployments_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_list, NULL},
+    {"Deployment.GetDeployment", &deployment_args_schema, &deployment_reply_schema, READ_FLAGS,
+     CAP_READ_JOB, handle_read_one, NULL},
+    {"Deployment.Allocations", &deployment_args_schema, &allocs_reply_schema, READ_FLAGS,
+     CAP_READ_JOB, handle_read_allocations, NULL},
+    {"Job.Deployments", &job_args_schema, &deployments_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_of_job, NULL},
+    {"Job.LatestDeployment", &job_args_schema, &deployment_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_latest, NULL},
+    {"CSIVolume.List", &empty_args_schema, &volumes_reply_schema, READ_FLAGS, CAP_CSI_LIST_VOLUME,
+     handle_read_none, NULL},
+    {"CSIPlugin.List", &empty_args_schema, &plugins_reply_schema, READ_FLAGS, CAP_PLUGIN_LIST,
+     handle_read_none, NULL},
+};
+const size_t n_deployment_methods = ARRAY_LEN(deployment_methods);

@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Deployments: a new version comes step by step, and goes again if it is no good."""
+
+import ast
+
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import blocks_of, job, purge, restart_hard, start_agent
+
+FAST = """
+update {
+  max_parallel     = 1
+  min_healthy_time = "100ms"
+  health_check     = "task_states"
+  %s
+}
+restart {
+  attempts = 0
+  mode     = "fail"
+}
+"""
+BAD = "echo no database; sleep 0.3; exit 1"
+SERVICE = """
+shutdown_delay = "3s"
+
+network {
+  port "http" {}
+}
+
+service {
+  name     = "api"
+  port     = "http"
+  provider = "nomad"
+
+  check {
+    type     = "http"
+    path     = "/"
+    interval = "1s"
+    timeout  = "1s"
+  }
+}
+"""
+# Longer than the balancer takes to ask for names again, each second: so docs/services.md says.
+SLOW = FAST.replace("100ms", "3s").replace("task_states", "checks")
+SERVES = "cd $NOMAD_TASK_DIR; echo %s >index.html; exec python3 -m http.server $NOMAD_PORT_http"
+# Asks without a pause, and writes down each version that answers, and each failure.
+VISITOR = """
+import collections, urllib.request
+seen = collections.Counter()
+while True:
+    try:
+        with urllib.request.urlopen("http://127.0.0.1/", timeout=10) as page:
+            answer = page.read().decode().strip()
+    except OSError as error:
+        answer = f"failed: {error}"
+    seen[answer] += 1
+    if seen[answer] == 1 or seen.total() % 50 == 0:
+        with open("/tmp/seen.new", "w") as file:
+            file.write(repr(dict(seen)))
+        __import__("os").rename("/tmp/seen.new", "/tmp/seen")
+"""
+
+
+def good(word):
+    return f"echo {word}; exec sleep 100000"
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return start_agent(host)
+
+
+def run(agent, name, script, update="", count=3, **more):
+    agent.run_job(job(name, script, count, in_group=FAST % update, **more), name)
+    return agent.get(f"/v1/job/{name}")["Version"]
+
+
+def latest(agent, name):
+    return agent.get(f"/v1/job/{name}/deployment")
+
+
+def wait_status(agent, name, version, status):
+    def there():
+        found = latest(agent, name)
+        return found and found["JobVersion"] == version and found["Status"] == status and found
+
+    return wait_until(there, 60, f"deployment of version {version} of {name}: {status}")
+
+
+def running(agent, name):
+    """Versions of what is to run, by name; a canary has a star."""
+    found = [a for a in agent.allocs(name) if a["DesiredStatus"] == "run"]
+    star = [(a.get("DeploymentStatus") or {}).get("Canary") for a in found]
+    return sorted(f"{a['Name'][-2]}:{a['JobVersion']}{'*' * bool(c)}" for a, c in zip(found, star))
+
+
+def test_a_new_version_comes_one_by_one(agent):
+    first = wait_status(agent, "roll", run(agent, "roll", good("one")), "successful")
+    assert first["StatusDescription"] == "Deployment completed successfully"
+    group = first["TaskGroups"]["g"]
+    assert (group["DesiredTotal"], group["PlacedAllocs"], group["HealthyAllocs"]) == (3, 3, 3)
+    wait_status(agent, "roll", run(agent, "roll", good("two")), "successful")
+    assert running(agent, "roll") == ["0:1", "1:1", "2:1"]
+    assert agent.get("/v1/job/roll")["Stable"]
+
+
+def test_a_version_with_a_tag_is_kept_and_found_by_it(agent):
+    for number in range(8):
+        run(agent, "kept", good(number), count=1)
+        if number == 0:
+            agent.cli("job", "tag", "apply", "-name", "gold", "-description", "it works", "kept")
+    history = agent.cli("job", "history", "kept").stdout
+    assert "Tag Name    = gold\nDescription = it works" in history
+    assert [v["Version"] for v in agent.get("/v1/job/kept/versions")["Versions"]][-1] == 0
+    again = agent.cli("job", "tag", "apply", "-name", "gold", "kept", check=False)
+    assert 'tag "gold" already exists on a different version of job "kept"' in again.stderr
+    agent.cli("job", "revert", "-detach", "kept", "gold")
+    assert "echo 0;" in str(agent.get("/v1/job/kept"))
+    agent.cli("job", "tag", "unset", "-name", "gold", "kept")
+    assert "gold" not in agent.cli("job", "history", "kept").stdout
+
+
+def test_canaries_wait_for_their_promotion(agent):
+    wait_status(agent, "can", run(agent, "can", good("one")), "successful")
+    version = run(agent, "can", good("two"), "canary = 1")
+    wait_until(lambda: running(agent, "can") == ["0:0", "0:1*", "1:0", "2:0"], 60, "a canary")
+    found = latest(agent, "can")
+    assert found["StatusDescription"] == "Deployment is running but requires manual promotion"
+    wait_until(lambda: latest(agent, "can")["TaskGroups"]["g"]["HealthyAllocs"] == 1, 60, "health")
+    answer = agent.put(f"/v1/deployment/promote/{found['ID']}", {"All": True})
+    assert answer["EvalID"]
+    wait_status(agent, "can", version, "successful")
+    assert running(agent, "can") == ["0:1", "1:1", "2:1"]
+
+
+def test_a_bad_version_goes_back_by_itself(agent):
+    wait_status(agent, "back", run(agent, "back", good("one")), "successful")
+    version = run(agent, "back", BAD, 'auto_revert = true\nprogress_deadline = "0"')
+    wait_status(agent, "back", version + 1, "successful")
+    failed = [d for d in agent.get("/v1/job/back/deployments") if d["JobVersion"] == version]
+    assert failed[0]["Status"] == "failed"
+    text = "Failed due to unhealthy allocations - rolling back to job version 0"
+    assert failed[0]["StatusDescription"] == text
+    assert running(agent, "back") == ["0:2", "1:2", "2:2"]
+
+
+def test_a_paused_deployment_goes_on_after_the_server_died(agent):
+    wait_status(agent, "halt", run(agent, "halt", good("one"), count=2), "successful")
+    version = run(agent, "halt", good("two"), "canary = 1", count=2)
+    wait_until(lambda: latest(agent, "halt")["TaskGroups"]["g"]["HealthyAllocs"] == 1, 60, "health")
+    found = latest(agent, "halt")
+    assert "paused" in agent.cli("deployment", "pause", found["ID"]).stdout
+    agent.cli("job", "promote", "-detach", "halt")
+    restart_hard(agent)
+    assert latest(agent, "halt")["Status"] == "paused"
+    assert running(agent, "halt") == ["0:1", "1:0"]
+    agent.cli("deployment", "resume", found["ID"][:8])
+    assert latest(agent, "halt")["Status"] == "successful"
+    assert running(agent, "halt") == ["0:1", "1:1"]
+    assert version == 1
+
+
+def serve(agent, version, update, script=SERVES):
+    """`job run` as people use it: its exit code and what it says."""
+    script = script % version if "%s" in script else script
+    text = job("api", script, 2, in_group=SERVICE + SLOW % update, memory=64)
+    agent.host.write("/tmp/api.hcl", text)
+    return agent.cli("job", "run", "/tmp/api.hcl", check=False, timeout=120)
+
+
+def answers(agent):
+    text = agent.host.run("cat", "/tmp/seen", check=False).stdout
+    return ast.literal_eval(text) if text else {}
+
+
+def test_who_asks_all_the_time_notices_no_update(agent):
+    """Behind HAProxy, as docs/services.md has it."""
+    host = agent.host
+    assert serve(agent, "1.3", "").returncode == 0
+    host.write("/etc/haproxy/haproxy.cfg", blocks_of("services.md", "Load balancers")[0])
+    host.start_unit("balancer", "haproxy", "-f", "/etc/haproxy/haproxy.cfg")
+    wait_until(lambda: host.http("GET", "/", port=80)[0] == 200, 60, "the balancer")
+    host.write("/tmp/visitor.py", VISITOR)
+    host.start_unit("visitor", "python3", "/tmp/visitor.py")
+    wait_until(lambda: answers(agent).get("1.3"), 60, "answers of 1.3")
+
+    agent.run_job(
+        job("api", SERVES % "1.4", 2, in_group=SERVICE + SLOW % "canary = 1", memory=64), "api"
+    )
+    wait_until(lambda: answers(agent).get("1.4"), 60, "an answer of the canary")
+    wait_until(lambda: latest(agent, "api")["TaskGroups"]["g"]["HealthyAllocs"] == 1, 60, "health")
+    assert agent.cli("job", "promote", "api", timeout=120).returncode == 0
+    green = serve(agent, "1.4.1", "canary = 2\nauto_promote = true")
+    assert green.returncode == 0, green.stdout
+    wait_until(lambda: answers(agent).get("1.4.1"), 60, "answers of 1.4.1")
+
+    bad = serve(agent, "1.5", 'auto_revert = true\nprogress_deadline = "0"', BAD)
+    assert bad.returncode == 1
+    assert "rolling back to job version" in bad.stdout
+    assert "| no database" in bad.stdout, bad.stdout
+    asked = sum(answers(agent).values())
+    wait_until(lambda: sum(answers(agent).values()) > asked + 100, 60, "more answers")
+    host.run("systemctl", "stop", "visitor", "balancer")
+    assert set(answers(agent)) == {"1.3", "1.4", "1.4.1"}
+    purge(agent, "api")

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Deployments: people who update step by step, promote, pause and give up, and what must hold. */
+#include "model/deployment.h"
+#include "tests/sim/server/world.h"
+
+static const void *any_of(struct world *w, struct state_iter it)
+{
+    struct state_iter again = it;
+    size_t n = 0;
+    while (state_next(&it))
+        n++;
+    for (size_t i = n ? venv_roll(&w->v, n) : 0; i > 0; i--)
+        state_next(&again);
+    return n ? state_next(&again) : NULL;
+}
+
+static void answered(struct rpc_call *call)
+{
+    struct world *w = call->ctx;
+    w->refused += call->code != 0;
+    rpc_call_free(call);
+}
+
+static void ask(struct world *w, struct rpc_call *call)
+{
+    call->done = answered;
+    call->ctx = w;
+    world_send(w, call);
+}
+
+/* Another value of an environment variable, so that each allocation is replaced. */
+static void update(struct world *w, const struct job *old, bool plain)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct job_register_args *args = call->args;
+    args->job = model_copy(&job_schema, call->arena, old);
+    rpc_common_of(call)->ns = args->job->ns;
+    OBJS_FOR (struct task_group, g, args->job->task_groups) {
+        struct update_strategy *u = g->update = model_new(&update_strategy_schema, call->arena);
+        struct task *t = g->tasks.items[0];
+        u->max_parallel = 1 + (int64_t)venv_roll(&w->v, 2);
+        u->canary = plain ? 0 : (int64_t)venv_roll(&w->v, 3);
+        u->auto_promote = u->canary && venv_roll(&w->v, 2);
+        u->auto_revert = !plain && venv_roll(&w->v, 2);
+        u->progress_deadline = plain || venv_roll(&w->v, 2) ? 10 * NSEC_MIN : 0;
+        smap_set(call->arena, &t->env, "V",
+                 arena_printf(call->arena, "%llu", (unsigned long long)w->v.index));
+    }
+    ask(w, call);
+}
+
+static void update_some(struct world *w)
+{
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    const struct job *j = any_of(w, it);
+    if (j && j->type == JOB_SERVICE && !j->stop)
+        update(w, j, false);
+    state_unpin(snap);
+}
+
+static struct rpc_call *change(const struct deployment *d, const char *method)
+{
+    struct rpc_call *call = world_call(method);
+    struct deployment_change_args *args = call->args;
+    rpc_common_of(call)->ns = arena_strdup(call->arena, d->ns);
+    args->deployment_id = d->id;
+    args->all = true;
+    return call;
+}
+
+static void say_health(struct world *w, const struct snap *snap, const struct deployment *d)
+{
+    struct rpc_call *call = change(d, "Deployment.SetAllocHealth");
+    struct deployment_change_args *args = call->args;
+    struct state_iter it;
+    state_allocs_by_deployment(&it, snap, &d->id);
+    const struct allocation *a = any_of(w, it);
+    if (a)
+        uuids_add(call->arena, venv_roll(&w->v, 4) ? &args->healthy : &args->unhealthy, &a->id);
+    ask(w, call);
+}
+
+static void change_some(struct world *w)
+{
+    static const char *const methods[] = {"Deployment.Promote", "Deployment.Promote",
+                                          "Deployment.Pause", "Deployment.Pause",
+                                          "Deployment.Fail"};
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_deployments_active(&it, snap);
+    const struct deployment *d = any_of(w, it);
+    if (d && !venv_roll(&w->v, 5)) {
+        say_health(w, snap, d);
+    } else if (d) {
+        struct rpc_call *call = change(d, methods[venv_roll(&w->v, ARRAY_LEN(methods))]);
+        ((struct deployment_change_args *)call->args)->pause = d->status == DEPLOYMENT_RUNNING;
+        ask(w, call);
+    }
+    state_unpin(snap);
+}
+
+static void tag_some(struct world *w)
+{
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_JOB_VERSIONS);
+    const struct job *j = any_of(w, it);
+    struct rpc_call *call = j ? world_call("Job.TagVersion") : NULL;
+    if (call) {
+        struct job_tag_args *args = call->args;
+        rpc_common_of(call)->ns = arena_strdup(call->arena, j->ns);
+        args->job_id = arena_strdup(call->arena, j->id);
+        args->name = "good";
+        args->version = j->version;
+        if (!j->tag && (args->tag = model_new(&version_tag_schema, call->arena)))
+            args->tag->name = args->name;
+        ask(w, call);
+    }
+    state_unpin(snap);
+}
+
+void people_keep_deployments(struct world *w)
+{
+    static void (*const acts[])(struct world * w) = {update_some, change_some, tag_some};
+    acts[venv_roll(&w->v, ARRAY_LEN(acts))](w);
+}
+
+/* What waits for people or has failed is run once more, so that it comes to a good end. */
+void people_end_deployments(struct world *w)
+{
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    const struct job *j;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    while ((j = state_next(&it))) {
+        const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+        if (!j->stop && d && deployment_is_of(d, j) && d->status != DEPLOYMENT_SUCCESSFUL)
+            update(w, j, true);
+    }
+    state_unpin(snap);
+}
+
+/* Of a job that has all it wants. */
+void rest_deployment(struct world *w, const struct snap *snap, const struct job *j)
+{
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    if (d && !deployment_terminal(d))
+        world_fail(w, "at rest: the deployment of %s v%llu does not end: %s", j->id,
+                   (unsigned long long)d->job_version, d->status_description);
+}
