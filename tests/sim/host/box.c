@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Time, chance, timers and threads. */
+#include "tests/sim/host/box.h"
+
+#include <time.h>
+
+static struct box *here;
+static uint64_t dice[2]; /* while nobody is here */
+
+void box_enter(struct box *b)
+{
+    here = b;
+    if (!b)
+        dice[0] = dice[1] = 0; /* a seed means the same in each process */
+}
+
+struct box *box_here(void)
+{
+    return here;
+}
+
+uint64_t box_roll(struct box *b, uint64_t n)
+{
+    return b->world->random(b->world) % n;
+}
+
+nsec_t box_moment(struct box *b)
+{
+    return (nsec_t)(1 + box_roll(b, box_roll(b, 20) ? 5000 : 200000)) * NSEC_USEC;
+}
+
+bool box_refuses(struct box *b)
+{
+    return b->fails && box_roll(b, 1000) < b->fails;
+}
+
+struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), void *ctx)
+{
+    return b->world->timer(b->world, delay, cb, ctx);
+}
+
+void box_init(struct box *b, struct server_env *world, const struct box_ops *ops)
+{
+    *b = (struct box){.world = world, .ops = ops};
+    list_init(&b->asks);
+}
+
+void box_cut_power(struct box *b)
+{
+    box_forget_units(b);
+    box_forget_records(b, false);
+    b->networks.n = 0;
+}
+
+void box_free(struct box *b)
+{
+    box_forget_units(b);
+    box_forget_records(b, true);
+    vec_free(&b->units);
+    vec_free(&b->records);
+    vec_free(&b->dirs);
+    vec_free(&b->networks);
+    vec_free(&b->data);
+}
+
+/* ---- base/outside.c ---- */
+
+static nsec_t real(clockid_t id)
+{
+    struct timespec ts;
+    clock_gettime(id, &ts);
+    return ts.tv_sec * NSEC_SEC + ts.tv_nsec;
+}
+
+nsec_t now_wall(void)
+{
+    return here ? here->world->now(here->world) : real(CLOCK_REALTIME);
+}
+
+nsec_t now_mono(void)
+{
+    return here ? here->world->mono(here->world) : real(CLOCK_MONOTONIC);
+}
+
+void uuid_random(struct uuid *ret)
+{
+    if (here)
+        env_uuid(here->world, ret);
+    else
+        uuid_from_seed(dice, ret);
+}
+
+/* ---- client/env/timer.c ---- */
+
+struct client_timer {
+    struct box *b;
+    struct env_timer *timer;
+    client_timer_cb cb;
+    void *user;
+};
+
+struct client_timer *env_timer_new(const struct client_env *env, void *user)
+{
+    struct client_timer *t = calloc(1, sizeof(*t));
+    *t = (struct client_timer){.b = here, .user = user};
+    return t;
+}
+
+void env_timer_stop(struct client_timer *t)
+{
+    if (t->timer)
+        t->b->world->cancel(t->b->world, t->timer);
+    t->timer = NULL;
+}
+
+struct client_timer *env_timer_free(struct client_timer *t)
+{
+    if (t)
+        env_timer_stop(t);
+    free(t);
+    return NULL;
+}
+
+static void on_time(void *ctx)
+{
+    struct client_timer *t = ctx;
+    t->timer = NULL;
+    here = t->b;
+    t->cb(t->user);
+}
+
+void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
+{
+    env_timer_stop(t);
+    t->cb = cb;
+    t->timer = box_later(t->b, (nsec_t)ms * NSEC_MSEC, on_time, t);
+}
+
+bool env_timer_is_set(const struct client_timer *t)
+{
+    return t->timer;
+}
+
+/* ---- client/env/pool.c ---- */
+
+struct queued {
+    struct box *b;
+    struct env_work *w;
+};
+
+static void on_worked(void *ctx)
+{
+    struct queued *j = ctx;
+    struct env_work *w = j->w;
+    struct client_env *env = w->env;
+    here = j->b;
+    free(j);
+    w->run(w);
+    list_del(&w->node);
+    w->done(w, env);
+    if (env)
+        env->ops->ended(env);
+}
+
+void env_work_queue(struct client_env *env, struct env_work *w)
+{
+    struct queued *j = malloc(sizeof(*j));
+    *j = (struct queued){here, w};
+    w->env = env;
+    list_add_tail(&env->works, &w->node);
+    box_later(here, box_moment(here), on_worked, j);
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A machine in virtual time for the client agent of src/client: its systemd, disk, threads, timers
+ * and clock. The functions are those of client/env/, systemd/units.h and base/outside.c; whoever
+ * links these files gets them instead of the real ones. What they ask for takes a while, so an
+ * agent can die between any two of its steps. */
+#pragma once
+#include "base/vec.h"
+#include "client/env/env.h"
+#include "server/duties/env.h"
+
+struct box;
+struct box_unit;
+
+struct box_ops {
+    /* A task is to start: for how long its process will run, and its exit code then. 0: until it
+     * is stopped. */
+    nsec_t (*life)(struct box *b, const struct unit_name_parts *task, int *ret_code);
+    void (*stopping)(struct box *b, const struct unit_name_parts *task);        /* one that runs */
+    void (*ended)(struct box *b, const struct unit_name_parts *task, int code); /* by itself */
+    void (*doubled)(struct box *b,
+                    const struct unit_name_parts *task); /* starts, and runs already */
+    void (*asked)(struct box *b); /* its agent wants something of it. May be NULL */
+};
+
+struct box_record {
+    struct uuid alloc;
+    struct buf written, durable; /* the latter survives a power cut; empty: there is none */
+};
+
+/* Of an allocation whose group takes its data along. */
+struct box_data {
+    struct uuid alloc;
+    bool aside; /* on their way to it */
+};
+
+struct box {
+    struct server_env *world; /* clock, timers and dice */
+    const struct box_ops *ops;
+    unsigned fails; /* of a thousand things that are asked of it */
+    VEC(struct box_unit *) units;
+    VEC(struct box_record) records;
+    VEC(struct uuid) dirs;     /* of allocations */
+    VEC(struct uuid) networks; /* likewise */
+    VEC(struct box_data) data;
+    struct list asks; /* on their way to systemd, or not answered yet */
+};
+
+/* Whose client agent is called next. NULL: nobody's, and the clocks are the real ones. */
+void box_enter(struct box *b);
+struct box *box_here(void);
+void box_init(struct box *b, struct server_env *world, const struct box_ops *ops);
+/* Nothing runs any more, and what was not synced is lost. Its agent is dead. */
+void box_cut_power(struct box *b);
+/* Everything is lost. */
+void box_free(struct box *b);
+
+/* Calls back with its processes: once for each task that runs. */
+void box_each_task(struct box *b,
+                   void (*cb)(struct box *b, const struct unit_name_parts *task, void *ctx),
+                   void *ctx);
+
+bool box_has_data(const struct box *b, const struct uuid *alloc, bool aside);
+void box_set_data(struct box *b, const struct uuid *alloc, bool aside, bool there);
+/* The allocation that such a path below its directory is of. */
+bool box_parse_aside(const char *path, struct uuid *ret);
+bool box_has_network(const struct box *b, const struct uuid *alloc);
+
+/* For the files of this directory. */
+uint64_t box_roll(struct box *b, uint64_t n); /* 0 .. n-1 */
+nsec_t box_moment(struct box *b);             /* that something takes */
+bool box_refuses(struct box *b);
+struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), void *ctx);
+void box_forget_records(struct box *b, bool all);
+void box_forget_units(struct box *b);

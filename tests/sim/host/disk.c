@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Records and directories of allocations. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "client/env/secrets.h"
+#include "client/env/records.h"
+#include "tests/sim/host/box.h"
+
+#define LAZY (100 * NSEC_MSEC)
+
+/* ---- client/env/record_store.c ---- */
+
+struct write {
+    struct list node; /* record_store.writes */
+    struct record_store *store;
+    struct env_timer *timer;
+    nsec_t at;
+    struct uuid alloc;
+    struct buf bytes;
+    bool remove, sync;
+    record_saved_cb cb;
+    void *user;
+};
+
+struct record_store {
+    struct box *b;
+    struct list writes; /* in the order of their time, for one allocation */
+};
+
+static struct box_record *find(struct box *b, const struct uuid *alloc)
+{
+    for (size_t i = 0; i < b->records.n; i++)
+        if (uuid_eq(&b->records.items[i].alloc, alloc))
+            return &b->records.items[i];
+    return NULL;
+}
+
+static void drop_record(struct box *b, struct box_record *r)
+{
+    buf_free(&r->written);
+    buf_free(&r->durable);
+    vec_swap_del(&b->records, (size_t)(r - b->records.items));
+}
+
+static void set(struct buf *to, const struct buf *from)
+{
+    buf_free(to);
+    buf_add(to, from->p, from->n);
+}
+
+static void perform(struct box *b, struct write *w)
+{
+    struct box_record *r = find(b, &w->alloc);
+    if (w->remove) {
+        if (r)
+            drop_record(b, r);
+        return;
+    }
+    if (!r && vec_push(&b->records, (struct box_record){.alloc = w->alloc}) < 0)
+        abort();
+    r = find(b, &w->alloc);
+    set(&r->written, &w->bytes);
+    if (w->sync)
+        set(&r->durable, &w->bytes);
+}
+
+static void drop_write(struct write *w)
+{
+    list_del(&w->node);
+    buf_free(&w->bytes);
+    free(w);
+}
+
+static void on_written(void *ctx)
+{
+    struct write *w = ctx;
+    struct box *b = w->store->b;
+    record_saved_cb cb = w->cb;
+    void *user = w->user;
+    bool refused = !w->remove && box_refuses(b);
+    if (!refused)
+        perform(b, w);
+    drop_write(w);
+    box_enter(b);
+    if (cb)
+        cb(user, refused ? -ENOSPC : 0);
+}
+
+/* After what is under way for this allocation. What nobody waits for is replaced by newer bytes. */
+static nsec_t time_of(struct record_store *s, struct write *new)
+{
+    nsec_t now = s->b->world->mono(s->b->world), at = now + (new->cb ? box_moment(s->b) : LAZY);
+    list_for_each_safe (it, &s->writes) {
+        struct write *w = list_item(it, struct write, node);
+        if (!uuid_eq(&w->alloc, &new->alloc))
+            continue;
+        if (w->cb || w->remove) {
+            at = MAX(at, w->at + 1);
+            continue;
+        }
+        new->sync |= w->sync;
+        s->b->world->cancel(s->b->world, w->timer);
+        drop_write(w);
+    }
+    return at;
+}
+
+static int put(struct record_store *s, struct write new)
+{
+    struct write *w = malloc(sizeof(*w));
+    nsec_t now = s->b->world->mono(s->b->world);
+    if (s->b->ops->asked)
+        s->b->ops->asked(s->b);
+    new.store = s;
+    new.at = time_of(s, &new);
+    *w = new;
+    list_init(&w->node);
+    list_add_tail(&s->writes, &w->node);
+    w->timer = box_later(s->b, new.at - now, on_written, w);
+    return 0;
+}
+
+int record_store_save(struct record_store *s, const struct uuid *alloc, struct buf *bytes,
+                      bool sync, record_saved_cb cb, void *user)
+{
+    struct buf taken = *bytes;
+    *bytes = (struct buf){0};
+    return put(
+        s, (struct write){.alloc = *alloc, .bytes = taken, .sync = sync, .cb = cb, .user = user});
+}
+
+int record_store_remove(struct record_store *s, const struct uuid *alloc)
+{
+    return put(s, (struct write){.alloc = *alloc, .remove = true});
+}
+
+void record_store_cancel(struct record_store *s, void *user)
+{
+    list_for_each (it, &s->writes) {
+        struct write *w = list_item(it, struct write, node);
+        if (w->user == user)
+            w->cb = NULL;
+    }
+}
+
+int record_store_create(uv_loop_t *loop, const char *dir, struct record_store **ret,
+                        struct err *err)
+{
+    struct record_store *s = calloc(1, sizeof(*s));
+    s->b = box_here();
+    list_init(&s->writes);
+    *ret = s;
+    return 0;
+}
+
+/* Its agent was killed: of what was under way a first part has been done. */
+struct record_store *record_store_free(struct record_store *s)
+{
+    if (!s)
+        return NULL;
+    uint64_t done = box_roll(s->b, 3);
+    list_for_each_safe (it, &s->writes) {
+        struct write *w = list_item(it, struct write, node);
+        s->b->world->cancel(s->b->world, w->timer);
+        if (done && done--)
+            perform(s->b, w);
+        drop_write(w);
+    }
+    free(s);
+    return NULL;
+}
+
+/* ---- client/env/record_files.c ---- */
+
+int records_load(const char *dir, records_load_cb cb, void *user, struct err *err)
+{
+    struct box *b = box_here();
+    for (size_t i = 0; i < b->records.n; i++) {
+        struct arena *a = arena_new(0);
+        struct alloc_record *rec;
+        int r = records_decode(a, buf_str(&b->records.items[i].written), &rec, err);
+        if (r < 0) {
+            arena_free(a);
+            return r;
+        }
+        cb(user, a, rec);
+    }
+    return 0;
+}
+
+/* A directory that was made after its record is lost with it. */
+static void forget_dir(struct box *b, const struct uuid *alloc)
+{
+    for (size_t i = 0; i < b->dirs.n; i++)
+        if (uuid_eq(&b->dirs.items[i], alloc)) {
+            vec_swap_del(&b->dirs, i);
+            return;
+        }
+}
+
+void box_forget_records(struct box *b, bool all)
+{
+    for (size_t i = b->records.n; i-- > 0;) {
+        struct box_record *r = &b->records.items[i];
+        if (!all && r->durable.n) {
+            set(&r->written, &r->durable);
+            continue;
+        }
+        forget_dir(b, &r->alloc);
+        drop_record(b, r);
+    }
+}
+
+/* ---- what tasks have written ---- */
+
+static size_t find_data(const struct box *b, const struct uuid *alloc, bool aside)
+{
+    size_t i = 0;
+    while (i < b->data.n &&
+           !(uuid_eq(&b->data.items[i].alloc, alloc) && b->data.items[i].aside == aside))
+        i++;
+    return i;
+}
+
+bool box_has_data(const struct box *b, const struct uuid *alloc, bool aside)
+{
+    return find_data(b, alloc, aside) < b->data.n;
+}
+
+void box_set_data(struct box *b, const struct uuid *alloc, bool aside, bool there)
+{
+    const struct box_data d = {*alloc, aside};
+    size_t i = find_data(b, alloc, aside);
+    if (!there && i < b->data.n)
+        vec_swap_del(&b->data, i);
+    else if (there && i == b->data.n && vec_push(&b->data, d) < 0)
+        abort();
+}
+
+bool box_parse_aside(const char *path, struct uuid *ret)
+{
+    const char *end = strstr(path, "/.nomad-moved-");
+    return end && end - path > UUID_TEXT_LEN &&
+           uuid_parse(str_n(end - UUID_TEXT_LEN, UUID_TEXT_LEN), ret) == 0;
+}
+
+/* Whose they are that are in that directory. */
+static bool parse_dir(const struct alloc_dir *d, struct uuid *ret, bool *ret_aside)
+{
+    const char *name = strrchr(d->path, '/');
+    *ret_aside = box_parse_aside(d->path, ret);
+    return *ret_aside || (name && alloc_dir_parse_name(name + 1, ret) == 0);
+}
+
+/* ---- client/env/alloc_dir.c ---- */
+
+int alloc_dir_parse_name(const char *name, struct uuid *ret)
+{
+    return strlen(name) == UUID_TEXT_LEN ? uuid_parse(str_of(name), ret) : -EINVAL;
+}
+
+int alloc_dir_of(const char *base, const char *run_dir, const struct uuid *alloc,
+                 struct alloc_dir *ret)
+{
+    return asprintf(&ret->path, "%s/%s", base, UUID_Z(alloc)) < 0 ? -ENOMEM : 0;
+}
+
+void alloc_dir_free(struct alloc_dir *d)
+{
+    free(take_ptr(d->path));
+}
+
+static size_t place_of(const struct alloc_dir *d)
+{
+    const struct box *b = box_here();
+    struct uuid id = {0};
+    size_t i = 0;
+    const char *name = strrchr(d->path, '/');
+    if (!name || alloc_dir_parse_name(name + 1, &id) < 0)
+        return SIZE_MAX;
+    while (i < b->dirs.n && !uuid_eq(&b->dirs.items[i], &id))
+        i++;
+    return i < b->dirs.n ? i : SIZE_MAX;
+}
+
+static int fail(struct err *err, const char *what)
+{
+    return err_errno(err, -ENOSPC, "%s", what);
+}
+
+int alloc_dir_make(const struct alloc_dir *d, struct err *err)
+{
+    struct uuid id;
+    if (box_refuses(box_here()))
+        return fail(err, "cannot make the directory of an allocation");
+    if (place_of(d) == SIZE_MAX && alloc_dir_parse_name(strrchr(d->path, '/') + 1, &id) == 0 &&
+        vec_push(&box_here()->dirs, id) < 0)
+        abort();
+    return 0;
+}
+
+int alloc_dir_make_task(const struct alloc_dir *d, const char *task, uid_t uid, gid_t gid,
+                        struct err *err)
+{
+    if (place_of(d) == SIZE_MAX)
+        return err_errno(err, -ENOENT, "%s", d->path);
+    return box_refuses(box_here()) ? fail(err, "cannot make the directory of a task") : 0;
+}
+
+int alloc_dir_close_task(const struct alloc_dir *d, const char *task, struct err *err)
+{
+    return 0;
+}
+
+int alloc_dir_check_task_name(const char *task, struct err *err)
+{
+    return 0;
+}
+
+int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t mode,
+                   struct err *err)
+{
+    return err_errno(err, -ENOENT, "%s", rel);
+}
+
+int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *rel, int flags,
+                      struct err *err)
+{
+    struct uuid id;
+    bool aside;
+    if (streq(rel, "data") && parse_dir(d, &id, &aside) && box_has_data(box_here(), &id, aside))
+        return open("/", flags | O_CLOEXEC); /* something is in it */
+    return err_errno(err, -ENOENT, "%s/%s", dir, rel);
+}
+
+int plain_file_open(int path_fd, struct stat *ret)
+{
+    return -EINVAL;
+}
+
+int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *err)
+{
+    return 0;
+}
+
+int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,
+                   const char *name, struct err *err)
+{
+    struct box *b = box_here();
+    struct uuid old, new;
+    bool aside, unused;
+    if (!streq(name, "data") || !parse_dir(from, &old, &aside) || !parse_dir(to, &new, &unused) ||
+        !box_has_data(b, &old, aside) || box_has_data(b, &new, false))
+        return 0;
+    box_set_data(b, &old, aside, false);
+    box_set_data(b, &new, false, true);
+    return 0;
+}
+
+int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
+{
+    size_t i = place_of(d);
+    struct uuid id;
+    bool aside;
+    if (parse_dir(d, &id, &aside))
+        box_set_data(box_here(), &id, aside, false);
+    if (i != SIZE_MAX && box_refuses(box_here()))
+        return fail(err, "cannot remove the directory of an allocation");
+    if (i != SIZE_MAX)
+        vec_swap_del(&box_here()->dirs, i);
+    return 0;
+}
+
+/* ---- client/env/secrets.c: all have theirs in the node's memory ---- */
+
+bool secrets_are_shared(const struct client_env *env)
+{
+    return true;
+}
+
+bool secrets_are_in_use(const struct client_env *env)
+{
+    return false;
+}
+
+void secrets_remove_place(const struct client_env *env)
+{
+}
+
+int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
+                void (*done)(struct client_env *env, struct network_ask *ask))
+{
+    return -ENOTSUP;
+}
+
+int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
+                 bool for_all, struct err *err)
+{
+    return box_refuses(box_here()) ? fail(err, "cannot make the secrets of a task") : 0;
+}
+
+bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb)
+{
+    return false;
+}
+
+const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
+{
+    return d->path;
+}
+
+struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc_dir *dir,
+                                     const char *task)
+{
+    return NULL;
+}
+
+bool secrets_are_mounted(const struct alloc_dir *dir, const char *task)
+{
+    return false;
+}

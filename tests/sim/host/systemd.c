@@ -1,0 +1,582 @@
+// SPDX-License-Identifier: Apache-2.0
+/* systemd/units.h over units in memory. What was sent to systemd happens, whether or not the agent
+ * that sent it lives to hear of it. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "systemd/relay_unit.h"
+#include "systemd/socket_unit.h"
+#include "tests/sim/host/box.h"
+
+struct box_unit {
+    struct box *b;
+    struct unit_name name;
+    struct unit_name_parts parts;
+    struct unit_state state;
+    struct unit_exit end; /* UNIT_END_NONE: it runs, or is a slice */
+    struct env_timer *life;
+    bool stopping;
+    bool late; /* its agent died before systemd took the start up */
+};
+
+struct units {
+    struct box *b;
+    const struct units_ops *ops;
+    void *user;
+    struct env_timer *hello;
+    struct list watches;
+};
+
+struct unit_watch {
+    struct list node;
+    struct units *u;
+    struct unit_name name;
+    unit_exit_cb cb;
+    void *user;
+    uint8_t invocation_id[16];
+    bool has_invocation, armed;
+    struct env_timer *news;
+    struct unit_exit end;
+};
+
+/* A verb on its way, or waiting for its unit to be gone. */
+struct ask {
+    struct list node; /* box.asks */
+    struct box *b;
+    struct units *u; /* NULL: nobody wants the answer */
+    struct env_timer *timer;
+    struct unit_name name;
+    struct uuid node_id;
+    nsec_t life; /* of what it starts */
+    int code;
+    void (*act)(struct ask *q); /* answers, or lets it wait */
+    units_done_cb done;
+    units_started_cb started;
+    units_list_cb list;
+    void *user;
+    bool waits;
+    bool late; /* its loss is told when the bus is back */
+};
+
+static struct box_unit *find(struct box *b, const char *name)
+{
+    for (size_t i = 0; i < b->units.n; i++)
+        if (streq(b->units.items[i]->name.z, name))
+            return b->units.items[i];
+    return NULL;
+}
+
+static bool runs(const struct box_unit *unit)
+{
+    return unit->state.main_pid;
+}
+
+void box_each_task(struct box *b,
+                   void (*cb)(struct box *b, const struct unit_name_parts *task, void *ctx),
+                   void *ctx)
+{
+    for (size_t i = 0; i < b->units.n; i++)
+        if (runs(b->units.items[i]))
+            cb(b, &b->units.items[i]->parts, ctx);
+}
+
+/* ---- answers ---- */
+
+static void ask_free(struct ask *q)
+{
+    if (q->timer)
+        q->b->world->cancel(q->b->world, q->timer);
+    list_del(&q->node);
+    free(q);
+}
+
+static void answer(struct ask *q, int r)
+{
+    struct ask a = *q;
+    struct err err = {0};
+    ask_free(q);
+    if (r < 0)
+        err_errno(&err, r, "%s", a.name.z);
+    box_enter(a.b);
+    if (a.u && a.done)
+        a.done(a.user, r, r < 0 ? &err : NULL);
+    if (a.u && a.started)
+        a.started(a.user, r, NULL, r < 0 ? &err : NULL);
+    if (a.u && a.list)
+        a.list(a.user, r, NULL, 0, &err);
+}
+
+static void on_turn(void *ctx)
+{
+    struct ask *q = ctx;
+    q->timer = NULL;
+    box_enter(q->b);
+    q->act(q);
+}
+
+static void lose_bus(struct units *u);
+
+static int ask(struct units *u, struct ask q)
+{
+    if (units_is_up(u) && box_refuses(u->b))
+        lose_bus(u);
+    if (!units_is_up(u))
+        return -ENOTCONN;
+    struct ask *new = malloc(sizeof(*new));
+    if (u->b->ops->asked)
+        u->b->ops->asked(u->b);
+    q.b = u->b;
+    q.u = u;
+    *new = q;
+    list_init(&new->node);
+    list_add_tail(&u->b->asks, &new->node);
+    new->timer = box_later(u->b, box_moment(u->b), on_turn, new);
+    return 0;
+}
+
+static struct unit_name name_of(const char *name)
+{
+    struct unit_name n;
+    snprintf(n.z, sizeof(n.z), "%s", name);
+    return n;
+}
+
+/* ---- ends ---- */
+
+static void on_news(void *ctx)
+{
+    struct unit_watch *w = ctx;
+    w->news = NULL;
+    box_enter(w->u->b);
+    w->cb(w->user, &w->end, &(struct unit_state){0});
+}
+
+static void tell(struct unit_watch *w, const struct unit_exit *end)
+{
+    w->armed = false;
+    w->end = *end;
+    w->news = box_later(w->u->b, box_moment(w->u->b), on_news, w);
+}
+
+/* Whoever agent it is that lives by now. */
+static struct units *manager_of(const struct box *b);
+
+static void tell_all(struct box_unit *unit)
+{
+    struct units *u = manager_of(unit->b);
+    if (!u)
+        return;
+    list_for_each (it, &u->watches) {
+        struct unit_watch *w = list_item(it, struct unit_watch, node);
+        if (w->armed && streq(w->name.z, unit->name.z))
+            tell(w, &unit->end);
+    }
+}
+
+static void unit_free(struct box_unit *unit)
+{
+    struct box *b = unit->b;
+    if (unit->life)
+        b->world->cancel(b->world, unit->life);
+    for (size_t i = 0; i < b->units.n; i++)
+        if (b->units.items[i] == unit) {
+            vec_swap_del(&b->units, i);
+            break;
+        }
+    free(unit);
+}
+
+/* Those that wait for this look again. */
+static void go_on(struct box *b)
+{
+    list_for_each (it, &b->asks) {
+        struct ask *q = list_item(it, struct ask, node);
+        if (q->waits && !q->timer)
+            q->timer = box_later(b, 0, on_turn, q);
+    }
+}
+
+static void on_end(void *ctx)
+{
+    struct box_unit *unit = ctx;
+    struct box *b = unit->b;
+    unit->life = NULL;
+    unit->state.main_pid = 0;
+    unit->end.at = b->world->now(b->world);
+    if (!unit->stopping)
+        b->ops->ended(b, &unit->parts, unit->end.code);
+    else
+        unit->end = (struct unit_exit){.end = UNIT_END_SIGNAL, .sig = 2, .stopped = true};
+    tell_all(unit);
+    if (unit->stopping) /* a stopped transient unit leaves nothing */
+        unit_free(unit);
+    go_on(b);
+}
+
+static void stop(struct box_unit *unit)
+{
+    struct box *b = unit->b;
+    if (unit->stopping || !runs(unit))
+        return;
+    b->ops->stopping(b, &unit->parts);
+    unit->stopping = true;
+    if (unit->life)
+        b->world->cancel(b->world, unit->life);
+    unit->life = box_later(b, (nsec_t)box_roll(b, 2000) * NSEC_MSEC, on_end, unit);
+}
+
+/* ---- verbs ---- */
+
+static struct box_unit *add(struct ask *q)
+{
+    struct box_unit *unit = calloc(1, sizeof(*unit));
+    unit->b = q->b;
+    unit->name = q->name;
+    if (unit_name_parse(str_of(q->name.z), &unit->parts) < 0 || vec_push(&q->b->units, unit) < 0)
+        abort();
+    unit->state.loaded = true;
+    unit->state.node_id = q->node_id;
+    return unit;
+}
+
+static void act_start(struct ask *q)
+{
+    struct box *b = q->b;
+    if (box_refuses(b)) {
+        answer(q, box_roll(b, 2) ? -ECONNRESET : -EIO);
+        return;
+    }
+    struct box_unit *unit = add(q);
+    struct uuid run;
+    /* The real one takes what was sent in its order, so the next agent would have found it. */
+    unit->late = !q->u;
+    for (size_t i = 0; i < b->units.n; i++)
+        if (!unit->late && runs(b->units.items[i]) && !b->units.items[i]->stopping &&
+            !b->units.items[i]->late &&
+            uuid_eq(&b->units.items[i]->parts.alloc, &unit->parts.alloc) &&
+            streq(b->units.items[i]->parts.task, unit->parts.task))
+            b->ops->doubled(b, &unit->parts);
+    uuid_random(&run);
+    memcpy(unit->state.invocation_id, run.b, sizeof(run.b));
+    unit->state.main_pid = unit->state.exec_main_pid = 1 + (int)box_roll(b, 30000);
+    unit->end = (struct unit_exit){.end = UNIT_END_EXIT, .code = q->code};
+    if (q->life)
+        unit->life = box_later(b, q->life, on_end, unit);
+    struct units *u = q->u;
+    units_started_cb started = q->started;
+    void *user = q->user;
+    struct unit_state state = unit->state;
+    ask_free(q);
+    if (!u || !started)
+        return;
+    list_for_each (it, &u->watches) {
+        struct unit_watch *w = list_item(it, struct unit_watch, node);
+        w->armed |= streq(w->name.z, unit->name.z);
+    }
+    started(user, 0, &state, NULL);
+}
+
+int units_start(struct units *u, const struct unit_spec *spec, units_started_cb cb, void *user,
+                struct err *err)
+{
+    struct ask q = {.act = act_start, .name = name_of(spec->name), .started = cb, .user = user};
+    struct unit_name_parts task;
+    if (uuid_parse(str_of(spec->node_id), &q.node_id) < 0 ||
+        unit_name_parse(str_of(spec->name), &task) < 0)
+        return -EINVAL;
+    if (!units_is_up(u))
+        return -ENOTCONN;
+    q.life = u->b->ops->life(u->b, &task, &q.code);
+    return ask(u, q);
+}
+
+static void act_slice(struct ask *q)
+{
+    if (!find(q->b, q->name.z))
+        add(q);
+    answer(q, 0);
+}
+
+int units_ensure_slice(struct units *u, const struct unit_spec *spec, units_done_cb cb, void *user,
+                       struct err *err)
+{
+    return ask(
+        u, (struct ask){.act = act_slice, .name = name_of(spec->name), .done = cb, .user = user});
+}
+
+/* A slice ends once all that is in it has. */
+static bool is_empty(struct box *b, const struct box_unit *slice)
+{
+    bool empty = true;
+    for (size_t i = b->units.n; i-- > 0;) {
+        struct box_unit *unit = b->units.items[i];
+        if (unit == slice || !uuid_eq(&unit->parts.alloc, &slice->parts.alloc))
+            continue;
+        empty &= !runs(unit);
+        if (runs(unit))
+            stop(unit);
+        else
+            unit_free(unit);
+    }
+    return empty;
+}
+
+static void act_stop(struct ask *q)
+{
+    struct box_unit *unit = find(q->b, q->name.z);
+    bool slice = unit && unit->parts.kind == UNIT_NAME_SLICE;
+    q->waits = true;
+    if (unit && !slice)
+        stop(unit);
+    if (unit && (slice ? !is_empty(q->b, unit) : runs(unit)))
+        return;
+    if (unit)
+        unit_free(unit);
+    answer(q, 0);
+}
+
+int units_stop(struct units *u, const char *name, units_done_cb cb, void *user)
+{
+    return ask(u, (struct ask){.act = act_stop, .name = name_of(name), .done = cb, .user = user});
+}
+
+int units_reap(struct units *u, const char *name, units_done_cb cb, void *user)
+{
+    return units_stop(u, name, cb, user);
+}
+
+static void act_nothing(struct ask *q)
+{
+    answer(q, 0);
+}
+
+int units_kill(struct units *u, const char *name, enum unit_kill_who who, int sig, units_done_cb cb,
+               void *user)
+{
+    return ask(u,
+               (struct ask){.act = act_nothing, .name = name_of(name), .done = cb, .user = user});
+}
+
+int units_set_limits(struct units *u, const char *name, const char *slice,
+                     const struct unit_limits *limits, bool best_effort, units_done_cb cb,
+                     void *user)
+{
+    return ask(u,
+               (struct ask){.act = act_nothing, .name = name_of(name), .done = cb, .user = user});
+}
+
+int units_get(struct units *u, const char *name, units_started_cb cb, void *user)
+{
+    return -ENOTCONN;
+}
+
+static void act_list(struct ask *q)
+{
+    struct box *b = q->b;
+    struct unit_item *items = calloc(b->units.n + 1, sizeof(*items));
+    for (size_t i = 0; i < b->units.n; i++) {
+        const struct box_unit *unit = b->units.items[i];
+        items[i] = (struct unit_item){
+            .name = unit->name.z, .description = "", .parts = unit->parts, .state = unit->state};
+    }
+    if (q->u && q->list)
+        q->list(q->user, 0, items, b->units.n, NULL);
+    free(items);
+    ask_free(q);
+}
+
+int units_list(struct units *u, units_list_cb cb, void *user)
+{
+    return ask(u, (struct ask){.act = act_list, .list = cb, .user = user});
+}
+
+/* ---- watches ---- */
+
+int unit_watch_create(struct units *u, const char *name, bool launched, unit_exit_cb cb, void *user,
+                      struct unit_watch **ret)
+{
+    struct unit_watch *w = calloc(1, sizeof(*w));
+    *w = (struct unit_watch){.u = u, .name = name_of(name), .cb = cb, .user = user};
+    list_init(&w->node);
+    list_add_tail(&u->watches, &w->node);
+    assert(!*ret); /* else that one is lost */
+    *ret = w;
+    return 0;
+}
+
+bool units_is_watched(const struct units *u, const char *name)
+{
+    list_for_each (it, &u->watches)
+        if (streq(list_item(it, struct unit_watch, node)->name.z, name))
+            return true;
+    return false;
+}
+
+static void on_attached(void *ctx)
+{
+    struct unit_watch *w = ctx;
+    const struct box_unit *unit = find(w->u->b, w->name.z);
+    bool ours = unit && (!w->has_invocation ||
+                         memcmp(w->invocation_id, unit->state.invocation_id, 16) == 0);
+    w->news = NULL;
+    w->armed = true;
+    if (!ours)
+        tell(w, &(struct unit_exit){.end = UNIT_END_GONE});
+    else if (!runs(unit))
+        tell(w, &unit->end);
+}
+
+int unit_watch_attach(struct units *u, const char *name, bool launched,
+                      const uint8_t invocation_id[16], unit_exit_cb cb, void *user,
+                      struct unit_watch **ret)
+{
+    (void)unit_watch_create(u, name, launched, cb, user, ret);
+    struct unit_watch *w = *ret;
+    w->has_invocation = invocation_id;
+    if (invocation_id)
+        memcpy(w->invocation_id, invocation_id, sizeof(w->invocation_id));
+    w->news = box_later(u->b, box_moment(u->b), on_attached, w);
+    return 0;
+}
+
+struct unit_watch *unit_watch_free(struct unit_watch *w)
+{
+    if (w && w->news)
+        w->u->b->world->cancel(w->u->b->world, w->news);
+    if (w)
+        list_del(&w->node);
+    free(w);
+    return NULL;
+}
+
+/* ---- the manager ---- */
+
+/* One agent a machine: the last one made. */
+static VEC(struct units *) managers;
+
+static struct units *manager_of(const struct box *b)
+{
+    for (size_t i = 0; i < managers.n; i++)
+        if (managers.items[i]->b == b)
+            return managers.items[i];
+    return NULL;
+}
+
+static void on_hello(void *ctx)
+{
+    struct units *u = ctx;
+    u->hello = NULL;
+    box_enter(u->b);
+    u->ops->relist_cb(u->user);
+}
+
+/* As with the real ones, who asked for a start or a slice hears only afterwards that systemd has
+ * not: the others at once. */
+static void act_lost(struct ask *q)
+{
+    if (q->u && q->late && !units_is_up(q->u))
+        q->timer = box_later(q->b, box_moment(q->b), on_turn, q);
+    else
+        answer(q, -ECONNRESET);
+}
+
+/* For a while. What is on its way arrives, or is lost. */
+static void lose_bus(struct units *u)
+{
+    struct box *b = u->b;
+    u->hello = box_later(b, NSEC_MSEC + (nsec_t)box_roll(b, 500) * NSEC_MSEC, on_hello, u);
+    list_for_each (it, &b->asks) {
+        struct ask *q = list_item(it, struct ask, node);
+        if (q->u != u || q->waits || box_roll(b, 2) || !q->timer) /* the last: answered just now */
+            continue;
+        q->late = q->act == act_start || q->act == act_slice;
+        q->act = act_lost;
+        if (q->late)
+            continue;
+        b->world->cancel(b->world, q->timer);
+        q->timer = box_later(b, 0, on_turn, q);
+    }
+}
+
+int units_create(uv_loop_t *loop, const struct units_ops *ops, void *user, struct units **ret)
+{
+    struct units *u = calloc(1, sizeof(*u));
+    *u = (struct units){.b = box_here(), .ops = ops, .user = user};
+    list_init(&u->watches);
+    u->hello = box_later(u->b, box_moment(u->b), on_hello, u);
+    *ret = u;
+    return vec_push(&managers, u);
+}
+
+struct units *units_free(struct units *u)
+{
+    if (!u)
+        return NULL;
+    list_for_each (it, &u->b->asks)
+        list_item(it, struct ask, node)->u = NULL;
+    if (u->hello)
+        u->b->world->cancel(u->b->world, u->hello);
+    for (size_t i = 0; i < managers.n; i++)
+        if (managers.items[i] == u) {
+            vec_swap_del(&managers, i);
+            break;
+        }
+    if (!managers.n)
+        vec_free(&managers);
+    free(u);
+    return NULL;
+}
+
+bool units_is_up(const struct units *u)
+{
+    return !u->hello;
+}
+
+void units_cancel(struct units *u, void *user)
+{
+    list_for_each (it, &u->b->asks) {
+        struct ask *q = list_item(it, struct ask, node);
+        if (q->user == user)
+            q->u = NULL;
+    }
+}
+
+const char *units_cgroup_root(void)
+{
+    return "/nowhere";
+}
+
+void box_forget_units(struct box *b)
+{
+    while (b->units.n)
+        unit_free(b->units.items[b->units.n - 1]);
+    list_for_each_safe (it, &b->asks)
+        ask_free(list_item(it, struct ask, node));
+}
+
+/* ---- systemd/socket_unit.h, systemd/relay_unit.h ---- */
+
+int socket_unit_ensure(struct units *u, const struct socket_unit *s,
+                       const struct socket_unit_at *at, units_done_cb cb, void *user,
+                       struct err *err)
+{
+    return ask(u, (struct ask){.act = act_nothing, .done = cb, .user = user});
+}
+
+int relay_ensure(struct units *u, const struct relay_config *c, units_done_cb cb, void *user,
+                 struct err *err)
+{
+    return ask(u, (struct ask){.act = act_nothing, .done = cb, .user = user});
+}
+
+int relay_stream_register(const struct relay_stream_spec *s, struct err *err,
+                          struct relay_stream *ret)
+{
+    *ret = (struct relay_stream){.write_fd = -1};
+    return box_refuses(box_here()) ? err_errno(err, -ENOTCONN, "%s", s->prefix) : 0;
+}
+
+bool relay_is_writing(const char *dir, const char *target_dir, const char *prefix)
+{
+    return false;
+}

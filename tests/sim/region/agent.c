@@ -1,0 +1,608 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Machines with the client agent of src/client on them. What of it asks the network, the hardware
+ * or the drivers is replaced here, the rest of the machine is tests/sim/host. */
+#include "client/node/client_internal.h"
+#include "client/node/client_node.h"
+#include "drivers/raw_exec.h"
+#include "model/moving.h"
+#include "tests/sim/region/region.h"
+
+#define LONG (10 * NSEC_SEC) /* between two heartbeats */
+
+static nsec_t now_of(const struct agent *m)
+{
+    return m->g->w.v.now;
+}
+
+static struct agent *agent_of(struct box *b)
+{
+    return container_of(b, struct agent, box);
+}
+
+static struct agent *agent_here(void)
+{
+    return agent_of(box_here());
+}
+
+/* ---- client/node/client_calls.c ---- */
+
+struct pending {
+    struct list node; /* client.calls */
+    struct agent *m;
+    struct client *c; /* NULL: nobody wants the answer */
+    const struct rpc_call *call;
+    client_call_cb cb;
+    void *user;
+};
+
+struct rpc_call *client_call_new(struct client *c, const char *method)
+{
+    struct rpc_call *call = world_call(method);
+    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&c->secret_id));
+    return call;
+}
+
+static void note_contact(struct agent *m, const struct rpc_call *call)
+{
+    if (streq(call->method->name, "Node.GetClientAllocs") && !call->code)
+        m->listed = ((const struct client_allocs_reply *)call->reply)->m.index;
+    if (!streq(call->method->name, "Node.UpdateStatus"))
+        return;
+    if (call->code)
+        m->in_touch_since = 0;
+    else if (!m->in_touch_since || now_of(m) - m->heard > LONG)
+        m->in_touch_since = now_of(m);
+    if (!call->code)
+        m->heard = now_of(m);
+}
+
+static void on_answer(struct rpc_call *call)
+{
+    struct pending *p = call->ctx;
+    struct agent *m = p->m;
+    if (call->code >= 500) /* the next one may know more */
+        m->server = venv_roll(&m->g->w.v, m->g->n);
+    list_del(&p->node);
+    if (p->c) {
+        box_enter(&m->box);
+        note_contact(m, call);
+        p->cb(p->c, call, p->user);
+    }
+    rpc_call_free(call);
+    free(p);
+}
+
+/* Now and then its connection has broken, and another server lags behind, or is ahead. */
+bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+{
+    struct agent *m = agent_here();
+    struct pending *p = malloc(sizeof(*p));
+    *p = (struct pending){.m = m, .c = c, .call = call, .cb = cb, .user = user};
+    list_init(&p->node);
+    list_add_tail(&c->calls, &p->node);
+    call->ctx = p;
+    call->done = on_answer;
+    if (!m->g->w.quiet && venv_roll(&m->g->w.v, 16) == 0)
+        m->server = venv_roll(&m->g->w.v, m->g->n);
+    post_call(m->g, agent_end(m), m->server, call);
+    return true;
+}
+
+/* call NULL: all. */
+static void drop(struct client *c, const struct rpc_call *call)
+{
+    list_for_each_safe (it, &c->calls) {
+        struct pending *p = list_item(it, struct pending, node);
+        if (call && p->call != call)
+            continue;
+        p->c = NULL;
+        list_del(&p->node);
+    }
+}
+
+void client_call_drop(struct rpc_call *call)
+{
+    drop(agent_here()->c, call);
+}
+
+void client_calls_drop(struct client *c)
+{
+    drop(c, NULL);
+}
+
+/* ---- client/node: identity, hardware, drivers ---- */
+
+int client_load_identity(struct client *c, struct err *err)
+{
+    const struct agent *m = agent_here();
+    c->env.node_id = m->h->id;
+    c->secret_id = m->h->secret;
+    return 0;
+}
+
+void client_keep_identity(struct client *c unused_arg)
+{
+}
+
+/* Nobody changes a node's metadata here. */
+int client_write_text(const char *dir unused_arg, const char *path unused_arg,
+                      const char *text unused_arg, struct err *err unused_arg)
+{
+    abort();
+}
+
+int client_node_build(struct client *c, struct err *err)
+{
+    c->node_arena = arena_new(0);
+    struct node *n = host_describe(c->node_arena, agent_here()->h);
+    n->http_addr = "host:4646";
+    c->env.node = n;
+    return 0;
+}
+
+void client_look(struct client *c)
+{
+}
+
+bool node_is_news(const struct node *told, const struct node *now)
+{
+    return false;
+}
+
+int client_node_legacy(struct arena *a, struct node *n)
+{
+    return 0;
+}
+
+void client_look_at_drivers(struct client *c)
+{
+    struct err err = {0};
+    c->drivers_known = true;
+    if (client_restore(c, &err) < 0)
+        world_fail(&agent_here()->g->w, "an agent cannot begin: %s", err.text);
+}
+
+/* ---- what becomes of its tasks ---- */
+
+static uint64_t fate(const struct uuid *alloc)
+{
+    return hash_bytes(alloc->b, sizeof(alloc->b), 7);
+}
+
+static struct alloc_runner *runner_of(const struct agent *m, const struct uuid *alloc)
+{
+    return m->c ? client_find(m->c, alloc) : NULL;
+}
+
+static bool is_batch(const struct job *j)
+{
+    return j->type == JOB_BATCH || j->type == JOB_SYSBATCH;
+}
+
+static nsec_t life_of_main(const struct agent *m, const struct alloc_runner *ar, int *ret_code)
+{
+    uint64_t f = fate(&ar->home.id);
+    bool quiet = m->g->w.quiet;
+    *ret_code = 1;
+    if (!quiet && (f >> 16) % 10 == 0)
+        return (nsec_t)(1 + f % 100) * NSEC_MSEC;
+    if (is_batch(ar->home.alloc->job)) {
+        *ret_code = !quiet && (f >> 20) % 4 == 0;
+        return NSEC_SEC + (nsec_t)(f % 9000) * NSEC_MSEC;
+    }
+    return !quiet && (f >> 24) % 6 == 0 ? (nsec_t)(1 + f % 20000) * NSEC_MSEC : 0;
+}
+
+static struct uuid *find_cut(struct agent *m, const struct uuid *alloc)
+{
+    for (size_t i = 0; i < m->cut_short.n; i++)
+        if (uuid_eq(&m->cut_short.items[i], alloc))
+            return &m->cut_short.items[i];
+    return NULL;
+}
+
+static void ended(struct box *b, const struct unit_name_parts *task, int code)
+{
+    struct agent *m = agent_of(b);
+    if (code == 0 && streq(task->task, "main") && vec_push(&m->done, task->alloc) < 0)
+        abort();
+}
+
+static void doubled(struct box *b, const struct unit_name_parts *task)
+{
+    world_fail(&agent_of(b)->g->w, "host %u runs task %s of %.8s twice", agent_of(b)->h->number,
+               task->task, UUID_Z(&task->alloc));
+}
+
+/* A restored state may want it again. */
+static void check_done(const struct agent *m, const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < m->done.n && !m->g->restored_at; i++)
+        if (uuid_eq(&m->done.items[i], &ar->home.id))
+            world_fail(&m->g->w, "host %u starts %s again, which has ended well", m->h->number,
+                       ar->home.alloc->name);
+}
+
+static bool was_wiped(const struct agent *m, const struct uuid *alloc)
+{
+    size_t i = 0;
+    while (i < m->wiped.n && !uuid_eq(&m->wiped.items[i], alloc))
+        i++;
+    return i < m->wiped.n;
+}
+
+/* Whose data it should have; NULL: nobody's, or they may be lost. */
+static const struct allocation *bequeather(const struct snap *snap, const struct alloc_runner *ar)
+{
+    const struct allocation *a = state_get_alloc(snap, &ar->home.alloc->previous_allocation);
+    while (a && alloc_passes_data(a))
+        a = state_get_alloc(snap, &a->previous_allocation);
+    const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
+    bool ended = a && (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED);
+    return ended && n && n->status == NODE_READY &&
+                   n->status_updated_at * NSEC_SEC < a->modify_time - NSEC_SEC
+               ? a
+               : NULL;
+}
+
+/* It begins. */
+static void check_data(struct agent *m, const struct alloc_runner *ar)
+{
+    struct voter *leader = region_leader(m->g);
+    if (!alloc_wants_data(ar->home.alloc) || box_has_data(&m->box, &ar->home.id, false))
+        return;
+    box_set_data(&m->box, &ar->home.id, false, true);
+    if (!leader || m->g->restored_at)
+        return;
+    cleanup_snap struct snap *snap = state_pin(leader->v.state);
+    const struct allocation *a = bequeather(snap, ar);
+    const struct agent *had = a ? &m->g->agents[a->node_id.b[0] / 2] : NULL;
+    if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id)))
+        world_fail(&m->g->w, "host %u starts %s (%.8s) without the data that host %u %s",
+                   m->h->number, ar->home.alloc->name, UUID_Z(&ar->home.id), had->h->number,
+                   was_wiped(had, &a->id) ? "had when it was drained" : "has");
+}
+
+static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_code)
+{
+    struct agent *m = agent_of(b);
+    const struct alloc_runner *ar = runner_of(m, &task->alloc);
+    if (!streq(network_mode_of(ar->home.group), "host") &&
+        (!ar->home.network || !box_has_network(b, &task->alloc)))
+        world_fail(&m->g->w, "host %u starts %s without its network", m->h->number,
+                   ar->home.alloc->name);
+    enum alloc_task_role role = alloc_task_role(task_home_find(&ar->home, task->task)->task);
+    *ret_code = 0;
+    if (alloc_task_is_sidecar(role))
+        return 0;
+    if (role != ROLE_MAIN)
+        return (nsec_t)(1 + box_roll(b, 500)) * NSEC_MSEC;
+    struct uuid *cut = find_cut(m, &task->alloc);
+    if (cut)
+        vec_swap_del(&m->cut_short, (size_t)(cut - m->cut_short.items));
+    check_done(m, ar);
+    check_data(m, ar);
+    return life_of_main(m, ar, ret_code);
+}
+
+/* Nobody but a server that lags could have left it out. Of what is lost a copy may come back. */
+static void check_unlisted(struct agent *m, const struct alloc_runner *ar)
+{
+    struct region *g = m->g;
+    struct voter *leader = region_leader(g);
+    const char *name = ar->home.alloc->name;
+    if (g->blank && g->chaos && m->listed == 1)
+        world_fail(&g->w, "host %u ends %s (%.8s), as its servers begin anew", m->h->number, name,
+                   UUID_Z(&ar->home.id));
+    if (!leader || g->restored_at)
+        return;
+    cleanup_snap struct snap *snap = state_pin(leader->v.state);
+    const struct allocation *a = state_get_alloc(snap, &ar->home.id);
+    if (a && !alloc_terminal(a) && state_index(snap) >= m->listed)
+        world_fail(&g->w, "host %u ends %s (%.8s), which is to run", m->h->number, name,
+                   UUID_Z(&ar->home.id));
+}
+
+static void stopping(struct box *b, const struct unit_name_parts *task)
+{
+    struct agent *m = agent_of(b);
+    const struct alloc_runner *ar = runner_of(m, &task->alloc);
+    const struct task_runner *tr = ar ? task_home_find(&ar->home, task->task) : NULL;
+    if (!tr || alloc_task_role(tr->task) != ROLE_MAIN)
+        return;
+    if (is_batch(ar->home.alloc->job) && !find_cut(m, &task->alloc) &&
+        vec_push(&m->cut_short, task->alloc) < 0)
+        abort();
+    if (ar->removed && ar->home.alloc->desired_status == ALLOC_RUN)
+        check_unlisted(m, ar);
+}
+
+/* ---- life of the agent ---- */
+
+static void die(struct agent *m)
+{
+    box_enter(&m->box);
+    m->c = client_free(m->c);
+    m->in_touch_since = 0;
+}
+
+static void start(void *ctx)
+{
+    struct agent *m = ctx;
+    static const struct raw_exec_options raw_exec = {.enabled = true};
+    struct err err = {0};
+    const struct client_config config = {
+        .host = {.root = "", .systemd = true, .is_root = true, .own = {.settings = &raw_exec}},
+        .data_dir = m->g->data_dir,
+        .node_name = "host",
+        .bridge = {"nomad", "172.26.64.0/20", ""},
+        .artifact = artifact_limits_default,
+        .gc = {.interval = NSEC_MIN,
+               .max_allocs = 50,
+               .disk_usage_threshold = 101,
+               .inode_usage_threshold = 101,
+               .parallel_destroys = 2}};
+    m->start = NULL;
+    box_enter(&m->box);
+    int r = client_create(NULL, world_table(), &config, &m->c, &err);
+    if (r == 0) {
+        steps_let_fail(&m->c->env);
+        r = client_start(m->c, &err);
+    }
+    if (r < 0)
+        world_fail(&m->g->w, "an agent does not start: %s", err.text);
+}
+
+static void start_in(struct agent *m, nsec_t delay)
+{
+    if (!m->start)
+        m->start = box_later(&m->box, delay, start, m);
+}
+
+static void on_death(void *ctx)
+{
+    struct agent *m = ctx;
+    m->death = NULL;
+    m->g->deaths++;
+    die(m);
+    start_in(m, (nsec_t)box_roll(&m->box, 3000) * NSEC_MSEC);
+}
+
+/* It may die at each of its steps, before or after that has been done. */
+static void asked(struct box *b)
+{
+    struct agent *m = agent_of(b);
+    if (m->g->chaos && !m->death && box_roll(b, 400) == 0)
+        m->death = box_later(b, box_roll(b, 2) ? 0 : box_moment(b), on_death, m);
+}
+
+static struct agent *machine(struct host *h)
+{
+    return &container_of(h->w, struct region, w)->agents[h->number];
+}
+
+static void forget(struct agent *m, struct env_timer **t)
+{
+    if (*t)
+        m->box.world->cancel(m->box.world, *t);
+    *t = NULL;
+}
+
+/* What runs goes on without it. */
+void host_restart_agent(struct host *h)
+{
+    struct agent *m = machine(h);
+    if (h->alive && !m->death && m->c)
+        m->death = box_later(&m->box, 0, on_death, m);
+}
+
+void host_boot(struct host *h)
+{
+    if (!h->alive)
+        start_in(machine(h), NSEC_MSEC);
+    h->alive = true;
+}
+
+void host_kill(struct host *h)
+{
+    struct agent *m = machine(h);
+    if (!h->alive)
+        return;
+    h->alive = false;
+    forget(m, &m->death);
+    forget(m, &m->start);
+    die(m);
+    box_cut_power(&m->box);
+    m->done.n = 0; /* what was not on disk yet is not known to have ended */
+}
+
+size_t agent_end(const struct agent *m)
+{
+    return SERVERS_MAX + m->h->number % RACKS;
+}
+
+void agent_init(struct region *g, size_t number)
+{
+    static const struct box_ops ops = {
+        .life = life, .stopping = stopping, .ended = ended, .doubled = doubled, .asked = asked};
+    struct agent *m = &g->agents[number];
+    struct host *h = &g->w.hosts[number];
+    *h = (struct host){.w = &g->w, .number = (unsigned)number};
+    h->id.b[0] = (uint8_t)(number * 2 + 1);
+    h->secret.b[0] = (uint8_t)(number + 1);
+    *m = (struct agent){.g = g, .h = h, .server = number % g->n};
+    box_init(&m->box, &g->w.v.env, &ops);
+    m->box.fails = g->mishaps;
+}
+
+void agent_free(struct agent *m)
+{
+    vec_free(&m->cut_short);
+    vec_free(&m->done);
+    vec_free(&m->wiped);
+    box_free(&m->box);
+}
+
+/* ---- what must hold ---- */
+
+#define PATIENCE (25 * NSEC_SEC) /* a poll that was lost, clocks that differ, a slow end */
+
+static const char *stray(const struct agent *m, const struct snap *snap,
+                         const struct alloc_runner *ar)
+{
+    const struct allocation *a = state_get_alloc(snap, &ar->home.id);
+    if (m->g->chaos && ar->home.alloc->alloc_modify_index > state_index(snap))
+        return NULL; /* so may other servers be */
+    if (!a)
+        return "nobody knows of it";
+    if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > PATIENCE)
+        return "it was to stop";
+    return alloc_client_terminal(a) && a->client_status != ALLOC_LOST ? "it had ended" : NULL;
+}
+
+static bool is_in_touch(const struct agent *m)
+{
+    return m->h->alive && m->c && m->in_touch_since && now_of(m) - m->in_touch_since > PATIENCE &&
+           now_of(m) - m->heard < LONG;
+}
+
+/* A main task that runs, by its allocation; NULL for others. */
+static const struct alloc_runner *main_of(struct agent *m, const struct unit_name_parts *task)
+{
+    const struct alloc_runner *ar = runner_of(m, &task->alloc);
+    const struct task_runner *tr = ar ? task_home_find(&ar->home, task->task) : NULL;
+    if (!ar)
+        world_fail(&m->g->w, "host %u runs %.8s, and its agent does not know it", m->h->number,
+                   UUID_Z(&task->alloc));
+    return tr && alloc_task_role(tr->task) == ROLE_MAIN ? ar : NULL;
+}
+
+static void must_not_run(struct box *b, const struct unit_name_parts *task, void *ctx)
+{
+    struct agent *m = agent_of(b);
+    const struct alloc_runner *ar = main_of(m, task);
+    if (ar && ar->home.alloc->job->type != JOB_SYSTEM)
+        world_fail(&m->g->w, "host %u is drained, and %s runs there", m->h->number,
+                   ar->home.alloc->name);
+}
+
+void agent_check_empty(struct agent *m)
+{
+    if (is_in_touch(m))
+        box_each_task(&m->box, must_not_run, NULL);
+    while (m->box.data.n) {
+        const struct box_data d = m->box.data.items[0];
+        if (!d.aside && vec_push(&m->wiped, d.alloc) < 0)
+            abort();
+        box_set_data(&m->box, &d.alloc, d.aside, false);
+    }
+}
+
+static void must_be_wanted(struct box *b, const struct unit_name_parts *task, void *ctx)
+{
+    struct agent *m = agent_of(b);
+    const struct alloc_runner *ar = main_of(m, task);
+    const char *why = ar ? stray(m, ctx, ar) : NULL;
+    if (why)
+        world_fail(&m->g->w, "host %u runs %s (%.8s), and %s", m->h->number, ar->home.alloc->name,
+                   UUID_Z(&ar->home.id), why);
+}
+
+/* Neither ready nor gone, and nobody will look at it. */
+static bool is_forgotten(const struct agent *m, const struct alloc_runner *ar)
+{
+    const struct alloc_runner *before = runner_of(m, &ar->home.alloc->previous_allocation);
+    while (before && before->gone) /* one that never began has left the one before it to wait for */
+        before = runner_of(m, &before->home.alloc->previous_allocation);
+    if (!ar->allocs->units_known || !units_is_up(ar->home.env->units) || ar->held ||
+        !list_empty(&ar->dirty_node) || ar->steps.doing != STEPS_REST)
+        return false;
+    return ar->done ? ar->end_recorded && !ar->gone : !ar->ready && !before;
+}
+
+static void must_go_on(const struct agent *m)
+{
+    list_for_each (it, &m->c->allocs.all) {
+        const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (is_forgotten(m, ar))
+            world_fail(&m->g->w, "host %u does not go on with %s (%.8s)", m->h->number,
+                       ar->home.alloc->name, UUID_Z(&ar->home.id));
+    }
+}
+
+void agents_check(struct region *g)
+{
+    for (size_t i = 0; i < AGENTS; i++)
+        if (g->agents[i].c)
+            must_go_on(&g->agents[i]);
+    struct voter *leader = region_leader(g);
+    if (!leader || g->blank || !g->led_since || g->w.v.now - g->led_since < PATIENCE ||
+        g->w.v.now - g->restored_at < PATIENCE)
+        return;
+    cleanup_snap struct snap *snap = state_pin(leader->v.state);
+    for (size_t i = 0; i < AGENTS; i++)
+        if (is_in_touch(&g->agents[i]))
+            box_each_task(&g->agents[i].box, must_be_wanted, snap);
+}
+
+/* Whatever is left on a disk, its agent knows of: it will remove it. */
+static void check_disk(const struct agent *m)
+{
+    const struct box *b = &m->box;
+    for (size_t i = 0; i < b->dirs.n; i++)
+        if (!runner_of(m, &b->dirs.items[i]))
+            world_fail(&m->g->w, "at rest: host %u has the directory of %.8s, and nobody knows",
+                       m->h->number, UUID_Z(&b->dirs.items[i]));
+    for (size_t i = 0; i < b->records.n; i++)
+        if (!runner_of(m, &b->records.items[i].alloc))
+            world_fail(&m->g->w, "at rest: host %u has a record of %.8s, which is gone",
+                       m->h->number, UUID_Z(&b->records.items[i].alloc));
+}
+
+/* Those of what runs, and no others. */
+static void check_networks(const struct agent *m)
+{
+    const struct box *b = &m->box;
+    for (size_t i = 0; i < b->networks.n; i++) {
+        const struct alloc_runner *ar = runner_of(m, &b->networks.items[i]);
+        if (!ar || ar->gone)
+            world_fail(&m->g->w, "at rest: host %u has the network of %.8s, which %s", m->h->number,
+                       UUID_Z(&b->networks.items[i]), ar ? "has ended" : "nobody knows");
+    }
+}
+
+struct search {
+    struct uuid alloc;
+    bool found;
+};
+
+static void is_it(struct box *b, const struct unit_name_parts *task, void *ctx)
+{
+    struct search *s = ctx;
+    s->found |= uuid_eq(&task->alloc, &s->alloc);
+}
+
+/* What the servers take for running does run; check_rest() has counted it. */
+void agents_rest(struct region *g)
+{
+    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
+    struct state_iter it;
+    const struct allocation *a;
+    for (size_t i = 0; i < AGENTS; i++)
+        if (g->agents[i].c) {
+            box_each_task(&g->agents[i].box, must_be_wanted, snap);
+            check_disk(&g->agents[i]);
+            check_networks(&g->agents[i]);
+        }
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    while ((a = state_next(&it))) {
+        struct agent *m = &g->agents[a->node_id.b[0] / 2];
+        struct search s = {.alloc = a->id};
+        box_each_task(&m->box, is_it, &s);
+        if (a->desired_status == ALLOC_RUN && a->client_status == ALLOC_COMPLETE &&
+            find_cut(m, &a->id))
+            world_fail(&g->w, "at rest: %s was stopped, and counts as done", a->name);
+        if (a->client_status == ALLOC_RUNNING && m->h->alive && !s.found)
+            world_fail(&g->w, "at rest: %s does not run on host %u", a->name, m->h->number);
+    }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The client's steps, each of which fails now and then, at its begin or when it is undone. */
+#include <errno.h>
+
+#include "client/node/client_internal.h"
+#include "tests/sim/region/region.h"
+
+enum { ROWS_MAX = 16 };
+
+static struct step tables[2][ROWS_MAX]; /* tasks, allocations */
+static const struct step *faulty[2][ROWS_MAX + 1];
+static size_t failures[2][ROWS_MAX];
+
+static const struct step *const *table(size_t which)
+{
+    return which ? client_alloc_steps : client_task_steps;
+}
+
+static int begin(size_t which, size_t row, void *of, struct step_failure *f)
+{
+    const struct step *s = table(which)[row];
+    if (box_refuses(box_here())) {
+        failures[which][row]++;
+        return err_set(&f->err, -EIO, "%s fails", s->name);
+    }
+    return s->begin ? s->begin(of, f) : 0;
+}
+
+static int undo(size_t which, size_t row, void *of, struct err *err)
+{
+    const struct step *s = table(which)[row];
+    int r = s->undo ? s->undo(of, err) : 0;
+    return r || !box_refuses(box_here()) ? r : err_set(err, -EIO, "%s fails", s->name);
+}
+
+/* A row knows only its subject, so each has functions of its own. */
+#define ROW(t, i)                                                                                  \
+    static int begin_##t##_##i(void *of, struct step_failure *f)                                   \
+    {                                                                                              \
+        return begin(t, i, of, f);                                                                 \
+    }                                                                                              \
+    static int undo_##t##_##i(void *of, struct err *err)                                           \
+    {                                                                                              \
+        return undo(t, i, of, err);                                                                \
+    }
+#define EIGHT(F, t) F(t, 0) F(t, 1) F(t, 2) F(t, 3) F(t, 4) F(t, 5) F(t, 6) F(t, 7)
+#define ROWS(F, t) EIGHT(F, t) F(t, 8) F(t, 9) F(t, 10) F(t, 11) F(t, 12) F(t, 13) F(t, 14) F(t, 15)
+ROWS(ROW, 0)
+ROWS(ROW, 1)
+
+static const struct {
+    int (*begin)(void *of, struct step_failure *f);
+    int (*undo)(void *of, struct err *err);
+} functions[2][ROWS_MAX] = {
+#define PAIR(t, i) {begin_##t##_##i, undo_##t##_##i},
+    {ROWS(PAIR, 0)},
+    {ROWS(PAIR, 1)},
+};
+
+void steps_let_fail(struct client_env *env)
+{
+    for (size_t t = 0; t < 2; t++)
+        for (size_t i = 0; table(t)[i]; i++) {
+            assert(i < ROWS_MAX);
+            tables[t][i] = *table(t)[i];
+            tables[t][i].begin = functions[t][i].begin;
+            tables[t][i].undo = functions[t][i].undo;
+            faulty[t][i] = &tables[t][i];
+        }
+    env->task_steps = faulty[0];
+    env->alloc_steps = faulty[1];
+}
+
+const char *steps_without_failure(void)
+{
+    for (size_t t = 0; t < 2; t++)
+        for (size_t i = 0; table(t)[i]; i++)
+            if (!failures[t][i])
+                return table(t)[i]->name;
+    return NULL;
+}

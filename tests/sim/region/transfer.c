@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/* client/env/fetch_unit.h: data of allocations that go from one machine to another. */
+#include <errno.h>
+
+#include "client/env/fetch_unit.h"
+#include "client/node/client_internal.h"
+#include "rpc/move_token.h"
+#include "tests/sim/region/region.h"
+
+struct fetch_unit {
+    struct box *b;
+    const struct fetch_unit_ops *ops;
+    void *user;
+    struct uuid to, from; /* allocations */
+    char token[200];
+    struct env_timer *timer;
+};
+
+int fetch_unit_make_target(const char *path unused_arg, struct err *err)
+{
+    return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for data") : 0;
+}
+
+/* The machine that has them, while its agent gives them away. */
+static struct agent *giver(const struct fetch_unit *u)
+{
+    struct region *g = container_of(u->b, struct agent, box)->g;
+    for (size_t i = 0; i < AGENTS; i++) {
+        struct agent *m = &g->agents[i];
+        const struct alloc_runner *ar = m->c ? client_find(m->c, &u->from) : NULL;
+        if (ar && ar->done && !ar->removed)
+            return m;
+    }
+    return NULL;
+}
+
+static void on_end(void *ctx)
+{
+    struct fetch_unit *u = ctx;
+    struct agent *m = giver(u);
+    struct errand_result r = {0};
+    u->timer = NULL;
+    box_enter(u->b);
+    if (!m || box_refuses(u->b))
+        r = (struct errand_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
+    else if (!move_token_is(u->token, &u->from, &m->h->secret))
+        r = (struct errand_result){.error = -EACCES, .text = "Permission denied"};
+    else
+        box_set_data(u->b, &u->to, true, box_has_data(&m->box, &u->from, false));
+    const struct fetch_unit_ops *ops = u->ops;
+    void *user = u->user;
+    free(u);
+    ops->done(user, &r);
+}
+
+int fetch_unit_start(struct client_env *env unused_arg, const struct fetch_unit_spec *spec,
+                     const struct fetch_unit_ops *ops, void *user, struct fetch_unit **ret,
+                     struct err *err)
+{
+    static const char before[] = "/v1/client/allocation/";
+    const char *id = strstr(spec->order->url, before);
+    struct fetch_unit *u = calloc(1, sizeof(*u));
+    *u = (struct fetch_unit){.b = box_here(), .ops = ops, .user = user};
+    snprintf(u->token, sizeof(u->token), "%s",
+             nonull(smap_get(&spec->order->headers, "X-Nomad-Token")));
+    if (!id || !box_parse_aside(spec->target, &u->to) ||
+        uuid_parse(str_n(id + strlen(before), UUID_TEXT_LEN), &u->from) < 0)
+        abort();
+    u->timer = box_later(u->b, (nsec_t)box_roll(u->b, 2000) * NSEC_MSEC, on_end, u);
+    *ret = u;
+    return 0;
+}
+
+struct fetch_unit *fetch_unit_cancel(struct fetch_unit *u)
+{
+    if (u && u->timer)
+        u->b->world->cancel(u->b->world, u->timer);
+    free(u);
+    return NULL;
+}
+
+struct fetch_unit *fetch_unit_discard(struct fetch_unit *u)
+{
+    return fetch_unit_cancel(u);
+}
