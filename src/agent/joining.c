@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/* `retry_max`: an agent that finds no server may be told to end instead of going on. */
+#include <signal.h>
+
+#include "agent/parts.h"
+#include "base/log.h"
+
+struct patience {
+    int64_t tries;
+    nsec_t interval;
+};
+
+static struct patience patience_of(const struct agent_config *c)
+{
+    const struct joining *j = c->server.enabled ? &c->server.server_join : &c->client.server_join;
+    if (!j->retry_max && c->server.enabled)
+        return (struct patience){c->server.retry_max, c->server.retry_interval};
+    return (struct patience){j->retry_max, j->retry_interval};
+}
+
+static bool has_met_a_server(const struct agent *a)
+{
+    nsec_t last = 0;
+    if (a->server)
+        return server_has_met_others(a->server);
+    client_heartbeat(a->client, &last);
+    return last > 0;
+}
+
+void agent_look_for_servers(struct agent *a, nsec_t now)
+{
+    struct patience p = patience_of(a->config);
+    agent_consul_look(a, now);
+    a->joined = a->joined || !p.tries || has_met_a_server(a);
+    if (a->joined || a->gave_up || (now - a->started) / p.interval < p.tries)
+        return;
+    a->gave_up = true;
+    log_error("agent", "no server has answered after %lld tries (retry_max): the agent ends",
+              (long long)p.tries);
+    kill(getpid(), SIGTERM);
+}

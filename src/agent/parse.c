@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Agent.ParseJob: the text of a job file as a job, for /v1/jobs/parse. Never reads the agent's
+ * files or environment. */
+#include "agent/parse.h"
+
+#include <errno.h>
+
+#include "jobspec/jobspec.h"
+#include "model/table.h"
+#include "rpc/messages_table.h"
+
+#define S struct job_parse_args
+static const struct field job_parse_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, hcl, "JobHCL", NULL, FT_STR, CHG_NONE),
+    F(2, variables, "Variables", NULL, FT_STR, CHG_NONE),
+    F(3, canonicalize, "Canonicalize", NULL, FT_BOOL, CHG_NONE),
+};
+static SCHEMA(job_parse_args_schema, "JobsParseRequest", job_parse_fields);
+#undef S
+
+static void handle_parse(void *impl unused_arg, struct rpc_call *call)
+{
+    const struct job_parse_args *args = call->args;
+    struct hcl_var_file file = {"variables", str_of(nonull(args->variables))};
+    struct hcl_options opts = {.var_files = &file, .n_var_files = !isempty(args->variables)};
+    struct job_reply *reply = rpc_reply(call);
+    struct err err = {{0}};
+    struct job *job = NULL;
+    if (isempty(args->hcl)) {
+        rpc_fail(call, 400, "Job spec is empty");
+        return;
+    }
+    int r = jobspec_parse_hcl(call->arena, "job.nomad", str_of(args->hcl), &opts, &job, &err);
+    if (r == 0 && args->canonicalize)
+        r = job_canonicalize(call->arena, job);
+    if (r < 0 || !reply) {
+        rpc_fail(call, r == -EINVAL ? 400 : 503, "%s", err.text[0] ? err.text : "out of memory");
+        return;
+    }
+    reply->job = job;
+    rpc_finish(call);
+}
+
+const struct rpc_method agent_parse_method = {"Agent.ParseJob",
+                                              &job_parse_args_schema,
+                                              &job_reply_schema,
+                                              RPC_ANY_THREAD | RPC_AGENT,
+                                              CAP_PARSE_JOB,
+                                              handle_parse,
+                                              NULL};

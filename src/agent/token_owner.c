@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "agent/token_owner.h"
+
+#include <pthread.h>
+#include <time.h>
+
+#include "rpc/messages_access.h"
+
+enum { PATIENCE_S = 2 };
+
+/* Whoever asks may leave before the answer is there. */
+struct question {
+    struct rpc_call *call;
+    pthread_mutex_t lock;
+    pthread_cond_t cond;
+    bool done, left;
+};
+
+static void question_free(struct question *q)
+{
+    rpc_call_free(q->call);
+    pthread_cond_destroy(&q->cond);
+    pthread_mutex_destroy(&q->lock);
+    free(q);
+}
+
+static void on_done(struct rpc_call *call)
+{
+    struct question *q = call->ctx;
+    pthread_mutex_lock(&q->lock);
+    q->done = true;
+    bool left = q->left;
+    pthread_cond_signal(&q->cond);
+    pthread_mutex_unlock(&q->lock);
+    if (left)
+        question_free(q);
+}
+
+/* False: it comes too late, and the question is its own. */
+static bool wait_for(struct question *q)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec += PATIENCE_S;
+    pthread_mutex_lock(&q->lock);
+    while (!q->done && pthread_cond_timedwait(&q->cond, &q->lock, &until) == 0)
+        ;
+    bool done = q->done;
+    q->left = true;
+    pthread_mutex_unlock(&q->lock);
+    return done;
+}
+
+static struct question *ask(struct agent *a, const struct uuid *secret)
+{
+    struct question *q = calloc(1, sizeof(*q));
+    struct rpc_call *call = q ? rpc_call_new(a->rpc, "ACL.ResolveToken") : NULL;
+    if (!call) {
+        free(q);
+        return NULL;
+    }
+    q->call = call;
+    pthread_mutex_init(&q->lock, NULL);
+    pthread_cond_init(&q->cond, NULL);
+    rpc_common_of(call)->region = a->config->region;
+    rpc_common_of(call)->allow_stale = true;
+    ((struct token_args *)call->args)->secret_id = *secret;
+    call->own = true;
+    call->ctx = q;
+    call->done = on_done;
+    rpc_invoke(a->rpc, call);
+    return wait_for(q) ? q : NULL;
+}
+
+void token_owner_find(struct agent *a, const char *secret, struct arena *arena,
+                      const char **ret_accessor, const char **ret_name)
+{
+    struct caller who;
+    struct uuid id;
+    if (uuid_parse(str_of(secret), &id) < 0) /* a task's, or nobody's */
+        return;
+    if (!callers_name(&a->access.callers, secret, arena, &who)) {
+        struct question *q = ask(a, &id);
+        const struct token_reply *reply = q && !q->call->code ? q->call->reply : NULL;
+        const struct acl_token *t = reply ? reply->token : NULL;
+        if (t) {
+            who = (struct caller){t->accessor_id, t->name, t->expiration_time, NULL};
+            callers_keep(&a->access.callers, secret, &who);
+            who.name = arena_strdup(arena, nonull(t->name));
+        }
+        if (q)
+            question_free(q);
+        if (!t)
+            return;
+    }
+    *ret_accessor = arena_strdup(arena, UUID_Z(&who.accessor));
+    *ret_name = who.name;
+}

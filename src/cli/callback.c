@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A browser that is sent away to sign in, and where it comes back to: a listener for one request on
+ * this machine. */
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/address.h"
+#include "cli/verbs.h"
+#include "http/uri.h"
+#include "rpc/messages_login.h"
+
+enum { REQUEST_MAX = 16384, CLIENT_PATIENCE_MS = 5000 };
+
+struct callback {
+    int fd;
+    const char *url;
+};
+
+static int listen_at(const char *host, const char *port)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
+    struct addrinfo *all;
+    int fd = -1, r = -EADDRNOTAVAIL, one = 1;
+    if (getaddrinfo(host, port, &hints, &all) != 0)
+        return r;
+    for (struct addrinfo *a = all; a && fd < 0; a = a->ai_next) {
+        if ((fd = socket(a->ai_family, a->ai_socktype | SOCK_CLOEXEC, 0)) < 0)
+            continue;
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
+        if (bind(fd, a->ai_addr, a->ai_addrlen) == 0 && listen(fd, 8) == 0)
+            break;
+        r = -errno;
+        close(fd);
+        fd = -1;
+    }
+    freeaddrinfo(all);
+    return fd < 0 ? r : fd;
+}
+
+int callback_listen(struct cli *c, const char *address, struct callback **ret)
+{
+    const struct address at = address_of(address);
+    struct callback *cb = arena_new_of(c->arena, struct callback);
+    if (!at.port.n)
+        return err_set(&c->err, -EINVAL, "%s: no port; <host>:<port> is wanted", address);
+    const char *host = arena_strndup(c->arena, at.host.p, at.host.n);
+    cb->fd = listen_at(isempty(host) ? NULL : host, at.port.p);
+    if (cb->fd < 0)
+        return err_errno(&c->err, cb->fd, "listening at %s", address);
+    cb->url = arena_printf(c->arena, "http://%s/oidc/callback", address);
+    *ret = cb;
+    return 0;
+}
+
+const char *callback_url(const struct callback *cb)
+{
+    return cb->url;
+}
+
+const char *callback_nonce(struct cli *c)
+{
+    struct uuid a, b;
+    uuid_random(&a);
+    uuid_random(&b);
+    const char *first = arena_strdup(c->arena, UUID_Z(&a));
+    return arena_printf(c->arena, "n_%s-%s", first, UUID_Z(&b));
+}
+
+void callback_close(struct callback *cb)
+{
+    close(cb->fd);
+}
+
+bool browser_open(const char *url)
+{
+    char *argv[] = {(char *)"xdg-open", (char *)url, NULL};
+    posix_spawn_file_actions_t quiet;
+    pid_t pid;
+    posix_spawn_file_actions_init(&quiet);
+    posix_spawn_file_actions_addopen(&quiet, 1, "/dev/null", O_WRONLY, 0);
+    posix_spawn_file_actions_addopen(&quiet, 2, "/dev/null", O_WRONLY, 0);
+    int r = posix_spawnp(&pid, argv[0], &quiet, NULL, argv, environ);
+    posix_spawn_file_actions_destroy(&quiet);
+    return r == 0;
+}
+
+/* The request's head; "": it is none. */
+static const char *read_head(struct cli *c, int fd)
+{
+    char *text = arena_alloc(c->arena, REQUEST_MAX);
+    size_t n = 0;
+    while (n < REQUEST_MAX - 1 && !strstr(text, "\r\n\r\n")) {
+        struct pollfd p = {.fd = fd, .events = POLLIN};
+        if (poll(&p, 1, CLIENT_PATIENCE_MS) <= 0)
+            break;
+        ssize_t got = read(fd, text + n, REQUEST_MAX - 1 - n);
+        if (got <= 0)
+            break;
+        n += (size_t)got;
+    }
+    return text;
+}
+
+static void answer(int fd, const char *status, const char *text)
+{
+    char all[1024];
+    int n = snprintf(all, sizeof(all),
+                     "HTTP/1.1 %s\r\nContent-Type: text/html; charset=utf-8\r\n"
+                     "Content-Length: %zu\r\nConnection: close\r\n\r\n%s",
+                     status, strlen(text), text);
+    if (send(fd, all, (size_t)n, MSG_NOSIGNAL) == n)
+        shutdown(fd, SHUT_WR);
+}
+
+/* What the provider has put into the address. False: another request, such as for an icon. */
+static bool take(struct cli *c, int fd, struct login_args *args)
+{
+    static const char path[] = "GET /oidc/callback?";
+    const char *head = read_head(c, fd);
+    struct uri uri;
+    if (!has_prefix(head, path) ||
+        uri_parse(c->arena, str_n(head + 4, strcspn(head + 4, " \r\n")), &uri) < 0) {
+        answer(fd, "404 Not Found", "Not found");
+        return false;
+    }
+    args->state = uri_param(&uri, "state");
+    args->code = uri_param(&uri, "code");
+    args->iss = uri_param(&uri, "iss");
+    const char *error = uri_param(&uri, "error"), *more = uri_param(&uri, "error_description");
+    if (!isempty(args->code)) {
+        answer(fd, "200 OK",
+               "<!doctype html><title>Nomad</title><p>You are signed in at your provider. Go on in "
+               "the terminal; this page may be closed.");
+        return true;
+    }
+    err_set(&c->err, -EACCES, "the provider says: %.200s%s%.500s",
+            isempty(error) ? "nothing" : error, isempty(more) ? "" : ", ", nonull(more));
+    answer(fd, "200 OK",
+           "<!doctype html><title>Nomad</title><p>You are not signed in. The terminal says why.");
+    return true;
+}
+
+int callback_wait(struct cli *c, struct callback *cb, struct login_args *args)
+{
+    for (;;) {
+        int fd = accept4(cb->fd, NULL, NULL, SOCK_CLOEXEC);
+        if (fd < 0 && errno != EINTR && errno != ECONNABORTED)
+            return err_errno(&c->err, -errno, "waiting for the browser");
+        if (fd < 0)
+            continue;
+        bool taken = take(c, fd, args);
+        close(fd);
+        if (taken)
+            return isempty(args->code) ? -EACCES : 0;
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/* eval delete. */
+#include "cli/verbs.h"
+
+/* How many the filter means. 0; else the exit code, after saying why. */
+static int count(struct cli *c, int64_t *ret)
+{
+    struct eval_delete_reply *reply;
+    if (api_get(c, &eval_delete_reply_schema, list_path(c, "/v1/evaluations/count"),
+                (void **)&reply) ||
+        !reply)
+        return fail_api(c, "counting evaluations");
+    *ret = reply->count;
+    return 0;
+}
+
+static int ask(struct cli *c, bool *ret_go_on)
+{
+    int64_t n = 0;
+    int code = count(c, &n);
+    const char *question =
+        arena_printf(c->arena, "Are you sure you want to delete %lld evals? [y/N]", (long long)n);
+    *ret_go_on = code == 0 && confirmed(c, question, "Cancelling eval deletion", &code);
+    return code;
+}
+
+static int run_delete(struct cli *c)
+{
+    const char *filter = flag_text(c, "filter");
+    struct eval_delete_reply *reply;
+    struct evaluation *e = NULL;
+    cleanup_buf struct buf body = {0};
+    bool go_on = true;
+    if ((filter != NULL) == (c->n_args > 0))
+        return fail(c, "This command takes an evaluation's ID or -filter");
+    int code = filter ? (flag_on(c, "yes") ? 0 : ask(c, &go_on)) : find_eval(c, c->args[0], &e);
+    if (code || !go_on)
+        return code;
+    buf_addz(&body, filter ? "{\"Filter\":" : "{\"EvalIDs\":[");
+    val_to_json(val_str(str_of(filter ? filter : arena_strdup(c->arena, UUID_Z(&e->id)))), &body,
+                0);
+    buf_addz(&body, filter ? "}" : "]}");
+    if (api_send(c, "DELETE", "/v1/evaluations", body.p, &eval_delete_reply_schema,
+                 (void **)&reply) ||
+        !reply)
+        return fail_api(c, "deleting evaluations");
+    if (reply->count)
+        say("Successfully deleted %lld evaluation%s", (long long)reply->count,
+            reply->count == 1 ? "" : "s");
+    else
+        say("No evaluations were deleted");
+    return 0;
+}
+
+static const struct flag_def delete_flags[] = {
+    {"filter", FLAG_TEXT, "<expression>", "All that it is true of: 'Status == \"pending\"'"},
+    {"yes", FLAG_BOOL, NULL, "Do not ask"},
+    {NULL},
+};
+const struct cli_command cmd_eval_delete = {
+    "eval delete",
+    "[<evaluation>]",
+    "Delete evaluations by ID or using a filter",
+    "For a flood of evaluations that the scheduler cannot cope with. Pause it first:\n"
+    "  nomad operator scheduler set-config -pause-eval-broker=true\n"
+    "  Evaluations that allocations came from stay.",
+    delete_flags,
+    0,
+    1,
+    run_delete};

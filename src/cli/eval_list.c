@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* eval list. */
+#include "cli/verbs.h"
+
+static const char *eval_table(struct cli *c, const struct objs *evals)
+{
+    struct table t = {{0}};
+    table_head(&t, "ID|Priority|Triggered By|Job ID|Namespace|Node ID|Status|Placement Failures");
+    OBJS_FOR (const struct evaluation, e, *evals)
+        table_row(&t, id_short(c, &e->id), number(c, e->priority), e->triggered_by, e->job_id,
+                  e->ns, uuid_is_zero(&e->node_id) ? NULL : id_short(c, &e->node_id),
+                  enum_text(&eval_status_texts, e->status),
+                  e->status == EVAL_BLOCKED ? "N/A - In Progress"
+                  : e->failed_tg_allocs.n   ? "true"
+                                            : "false");
+    return table_format(c->arena, &t);
+}
+
+static int run_list(struct cli *c)
+{
+    struct objs evals;
+    const char *job = flag_text(c, "job"), *status = flag_text(c, "status");
+    const char *path = arena_printf(c->arena, "/v1/evaluations?job=%s&status=%s",
+                                    url_escape(c, job), url_escape(c, status));
+    if (api_get_list(c, &evaluation_schema, list_path(c, path), &evals))
+        return fail_api(c, "querying evaluations");
+    newest_first(&evals, struct evaluation); /* each page in itself, as Nomad's command does */
+    if (flag_on(c, "json")) {
+        say("%s", print_json_list(c, &evaluation_schema, &evals));
+        return 0;
+    }
+    if (evals.n)
+        web_page(c, "View evaluations", "/evaluations", NULL, NULL);
+    say("%s", evals.n ? eval_table(c, &evals) : "No evals found");
+    say_next_page(c);
+    return 0;
+}
+
+static const struct flag_def list_flags[] = {
+    {"job", FLAG_TEXT, "<job>", "Only those of this job"},
+    {"status", FLAG_TEXT, "<status>",
+     "Only those that are blocked, pending, complete, failed or canceled"},
+    LIST_FLAGS,
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    WEB_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_eval_list = {
+    "eval list", "", "List evaluations", NULL, list_flags, 0, 0, run_list};

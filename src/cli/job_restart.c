@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+/* job restart: a few allocations at a time, each in its place or, with -reschedule, by another. */
+#include <errno.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/verbs.h"
+
+struct restarting {
+    const struct job *job;
+    const char **groups, **tasks; /* none: all */
+    size_t batch;
+    nsec_t wait;
+    bool reschedule, ask_always, may_ask;
+    size_t n_errors;
+    const char *errors; /* a line each */
+};
+
+static bool listed(const char **names, const char *name)
+{
+    for (const char **p = names; *p; p++)
+        if (streq(*p, name))
+            return true;
+    return !*names;
+}
+
+static void tell(struct cli *c, const char *text)
+{
+    say("%s", colorize(c, arena_printf(c->arena, "[bold]==> %s: %s[reset]",
+                                       time_text(c, now_wall()), text)));
+    fflush(stdout);
+}
+
+/* ---- the allocations of a batch, at the same time ---- */
+
+static bool has_task(const struct restarting *r, const struct alloc_stub *a, const char *task)
+{
+    const struct task_group *g = job_find_group(r->job, a->task_group);
+    return omap_get(&a->task_states, task) || (g && group_find_task(g, task));
+}
+
+/* One allocation of a batch. */
+struct turn {
+    const struct alloc_stub *alloc;
+    const char *error;   /* NULL: all is well */
+    uint64_t stopped_at; /* index */
+};
+
+static bool ignore(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
+{
+    return true;
+}
+
+static struct api_source restart_of(struct cli *c, const struct alloc_stub *a, const char *task,
+                                    bool all)
+{
+    struct buf body = {0};
+    buf_addz(&body, "{\"TaskName\":");
+    val_to_json(val_str(str_of(nonull(task))), &body, 0);
+    buf_printf(&body, ",\"AllTasks\":%s}", all ? "true" : "false");
+    say("    %s: Restarting %s%s%s in allocation \"%s\" for group \"%s\"", time_text(c, now_wall()),
+        task  ? "task \""
+        : all ? "all tasks"
+              : "running tasks",
+        nonull(task), task ? "\"" : "", id_short(c, &a->id), a->task_group);
+    struct api_source q = {
+        .path = arena_printf(c->arena, "/v1/client/allocation/%s/restart", UUID_Z(&a->id)),
+        .cb = ignore,
+        .put = arena_strdup(c->arena, body.p),
+    };
+    buf_free(&body);
+    return q;
+}
+
+/* The same task of all allocations at once, or all of their tasks. */
+static void restart_task(struct cli *c, const struct restarting *r, struct turn *t, size_t n,
+                         const char *task)
+{
+    struct api_source *q = arena_array(c->arena, struct api_source, n);
+    struct turn **of = arena_array(c->arena, struct turn *, n);
+    const char **errors = arena_array(c->arena, const char *, n);
+    size_t k = 0;
+    for (size_t i = 0; i < n; i++)
+        if (!t[i].error && (!task || has_task(r, t[i].alloc, task))) {
+            of[k] = &t[i];
+            q[k++] = restart_of(c, t[i].alloc, task, !task && flag_on(c, "all-tasks"));
+        }
+    fflush(stdout);
+    (void)api_each(c, q, k, errors);
+    for (size_t i = 0; i < k; i++)
+        of[i]->error = errors[i];
+}
+
+static void restart_in_place(struct cli *c, const struct restarting *r, struct turn *t, size_t n)
+{
+    if (!*r->tasks)
+        restart_task(c, r, t, n, NULL);
+    for (const char **task = r->tasks; *task; task++)
+        restart_task(c, r, t, n, *task);
+}
+
+/* An evaluation since that index found no room for the group. */
+static bool has_no_room(struct cli *c, const struct restarting *r, const char *group,
+                        uint64_t index)
+{
+    struct objs evals;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/evaluations", url_escape(c, r->job->id));
+    if (api_get_list(c, &evaluation_schema, path, &evals))
+        return false;
+    OBJS_FOR (const struct evaluation, e, evals) {
+        const struct alloc_metric *m = omap_get(&e->failed_tg_allocs, group);
+        if (e->create_index < index || !m)
+            continue;
+        err_set(&c->err, -ENOSPC, "Evaluation \"%s\" has placement failures for group \"%s\":\n%s",
+                id_short(c, &e->id), group, alloc_metrics_text(c, m, false, "    "));
+        return true;
+    }
+    return false;
+}
+
+/* Follows the replacements until one runs. */
+static int await_replacement(struct cli *c, const struct restarting *r,
+                             const struct alloc_stub *old, uint64_t stopped_at)
+{
+    struct uuid id = old->id;
+    uint64_t index = 0;
+    for (;;) {
+        struct allocation *a;
+        const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=2s",
+                                        UUID_Z(&id), (unsigned long long)index);
+        int q = api_get(c, &allocation_schema, path, (void **)&a);
+        if (q || !a)
+            return q ? q : err_set(&c->err, -ENOENT, "the allocation is gone");
+        index = c->last_index;
+        if (!uuid_is_zero(&a->next_allocation)) {
+            say("    %s: Allocation \"%s\" replaced by \"%s\"", time_text(c, now_wall()),
+                id_short(c, &id), id_short(c, &a->next_allocation));
+            id = a->next_allocation;
+            index = 0;
+        } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_RUNNING) {
+            say("    %s: Allocation \"%s\" is \"running\"", time_text(c, now_wall()),
+                id_short(c, &id));
+            return 0;
+        } else if (has_no_room(c, r, old->task_group, stopped_at)) {
+            return -ENOSPC;
+        }
+        fflush(stdout);
+    }
+}
+
+static void stop_one(struct cli *c, const struct restarting *r, struct turn *t)
+{
+    const struct alloc_stub *a = t->alloc;
+    const char *path =
+        arena_printf(c->arena, "/v1/allocation/%s/stop?no_shutdown_delay=%s%s", UUID_Z(&a->id),
+                     flag_on(c, "no-shutdown-delay") ? "true" : "false",
+                     r->job->type == JOB_BATCH ? "&reschedule=true" : "");
+    say("    %s: Rescheduling allocation \"%s\" for group \"%s\"", time_text(c, now_wall()),
+        id_short(c, &a->id), a->task_group);
+    fflush(stdout);
+    if (api_send(c, "PUT", path, NULL, NULL, NULL))
+        t->error = arena_strdup(c->arena, c->err.text);
+    t->stopped_at = c->last_index;
+}
+
+/* All are told to stop before the first replacement is waited for. */
+static void replace(struct cli *c, const struct restarting *r, struct turn *t, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        stop_one(c, r, &t[i]);
+    for (size_t i = 0; i < n; i++)
+        if (!t[i].error && await_replacement(c, r, t[i].alloc, t[i].stopped_at))
+            t[i].error = arena_strdup(c->arena, c->err.text);
+}
+
+/* ---- batches ---- */
+
+static void restart_batch(struct cli *c, struct restarting *r, void *const *allocs, size_t n)
+{
+    struct turn *t = arena_array(c->arena, struct turn, n);
+    for (size_t i = 0; i < n; i++)
+        t[i].alloc = allocs[i];
+    (r->reschedule ? replace : restart_in_place)(c, r, t, n);
+    for (size_t i = 0; i < n; i++) {
+        if (!t[i].error)
+            continue;
+        r->n_errors++;
+        r->errors = arena_printf(c->arena, "%s\n* Error restarting allocation \"%s\": %s",
+                                 r->errors, id_short(c, &t[i].alloc->id), t[i].error);
+    }
+}
+
+/* False: no further batch. */
+static bool goes_on(struct cli *c, struct restarting *r, bool failed)
+{
+    int unused_code;
+    if (failed && !r->may_ask && !flag_on(c, "yes")) {
+        tell(c, "Stopping job restart due to error");
+        return false;
+    }
+    if (r->may_ask && (failed || r->ask_always)) {
+        if (failed)
+            fprintf(stderr, "%s\n", r->errors + 1);
+        if (!confirmed(c,
+                       failed ? "Ignore the errors above and proceed with the next batch? [y/N]"
+                              : "Proceed with the next batch? [y/N]",
+                       "Job restart canceled", &unused_code))
+            return false;
+    }
+    if (r->wait > 0) {
+        struct timespec t = {r->wait / NSEC_SEC, r->wait % NSEC_SEC};
+        tell(c, arena_printf(c->arena, "Waiting %s before restarting the next batch",
+                             flag_text(c, "batch-wait")));
+        nanosleep(&t, NULL);
+    }
+    return true;
+}
+
+static int restart_all(struct cli *c, struct restarting *r, const struct objs *allocs)
+{
+    tell(c, arena_printf(c->arena, "Restarting %zu allocation%s", allocs->n,
+                         allocs->n == 1 ? "" : "s"));
+    for (size_t i = 0; i < allocs->n;) {
+        size_t errors = r->n_errors, end = MIN(allocs->n, i + r->batch);
+        if (r->batch > 1)
+            tell(c, arena_printf(c->arena, "Restarting batch %zu of %zu allocations",
+                                 i / r->batch + 1, end - i));
+        restart_batch(c, r, allocs->items + i, end - i);
+        i = end;
+        if (i < allocs->n && !goes_on(c, r, r->n_errors > errors))
+            return r->n_errors ? fail(c, "%s", r->errors + 1) : 0;
+    }
+    if (r->n_errors) {
+        tell(c, "Job restart finished with errors");
+        return fail(c, "%s", r->errors + 1);
+    }
+    tell(c, "Job restart finished");
+    say("\nJob restarted successfully!");
+    return 0;
+}
+
+/* ---- what is asked for ---- */
+
+static int read_batch(struct cli *c, const char *text, size_t n_allocs, size_t *ret)
+{
+    struct str s = str_of(text);
+    bool percent = s.n && s.p[s.n - 1] == '%';
+    uint64_t n;
+    s.n -= percent;
+    if (parse_u64(s, &n) < 0 || n == 0 || n > INT32_MAX)
+        return fail(c, "Invalid -batch-size value \"%s\": it is a number above 0 or a percentage",
+                    text);
+    *ret = percent ? ((size_t)n * n_allocs + 99) / 100 : (size_t)n;
+    return 0;
+}
+
+static int read_options(struct cli *c, struct restarting *r)
+{
+    const char *wait = flag_text(c, "batch-wait"), *on_error = flag_text(c, "on-error");
+    *r = (struct restarting){
+        .groups = flag_list(c, "group"),
+        .tasks = flag_list(c, "task"),
+        .reschedule = flag_on(c, "reschedule"),
+        .ask_always = wait && streq(wait, "ask"),
+        .may_ask = !flag_on(c, "yes") && isatty(0) && !(on_error && streq(on_error, "fail")),
+        .errors = "",
+    };
+    if (on_error && !streq(on_error, "ask") && !streq(on_error, "fail"))
+        return fail(c, "Invalid -on-error value \"%s\": it is \"ask\" or \"fail\"", on_error);
+    if (wait && !r->ask_always && duration_parse(str_of(wait), &r->wait) < 0)
+        return fail(c, "Invalid -batch-wait value \"%s\": it is a time such as \"30s\", or \"ask\"",
+                    wait);
+    if (*r->tasks && (flag_on(c, "all-tasks") || r->reschedule))
+        return fail(c, "-task cannot be used with %s",
+                    r->reschedule ? "-reschedule" : "-all-tasks");
+    return 0;
+}
+
+static bool is_wanted(const struct restarting *r, const struct alloc_stub *a)
+{
+    bool has = !*r->tasks;
+    for (const char **t = r->tasks; *t; t++)
+        has |= has_task(r, a, *t);
+    return has && a->client_status == ALLOC_RUNNING && a->desired_status == ALLOC_RUN &&
+           listed(r->groups, a->task_group);
+}
+
+/* A restart would count as bad health, and hide what the new version does. */
+static int await_deployment(struct cli *c, const struct job *j)
+{
+    struct deployment *d = NULL;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/deployment", url_escape(c, j->id)),
+               *path_now;
+    for (uint64_t index = 0;; index = c->last_index) {
+        path_now =
+            arena_printf(c->arena, "%s?index=%llu&wait=10s", path, (unsigned long long)index);
+        int r = api_get(c, &deployment_schema, path_now, (void **)&d);
+        if (r && r != 404)
+            return fail_api(c, "retrieving deployment");
+        if (r || !d || deployment_terminal(d))
+            return 0;
+        if (d->status != DEPLOYMENT_RUNNING || strstr(nonull(d->status_description), "promotion"))
+            return fail(c, "Deployment \"%s\" is under way: %s", id_short(c, &d->id),
+                        nonull(d->status_description));
+        if (!index)
+            tell(c, arena_printf(c->arena, "Waiting for the end of deployment \"%s\"",
+                                 id_short(c, &d->id)));
+    }
+}
+
+static int run_restart(struct cli *c)
+{
+    struct restarting r;
+    struct job *j;
+    struct objs all, wanted = {0};
+    const char *batch = flag_text(c, "batch-size");
+    int q = read_options(c, &r);
+    if (q || (q = read_batch(c, batch ? batch : "1", 1, &r.batch)) ||
+        (q = find_job(c, c->args[0], &j)))
+        return q;
+    c->ns = j->ns;
+    r.job = j;
+    if ((q = await_deployment(c, j)))
+        return q;
+    if (r.reschedule && j->type == JOB_SYSBATCH)
+        return fail(c, "Jobs of type \"sysbatch\" are not allowed to be rescheduled.");
+    if (api_get_list(c, &alloc_stub_schema,
+                     arena_printf(c->arena, "/v1/job/%s/allocations", url_escape(c, j->id)), &all))
+        return fail_api(c, "retrieving allocations");
+    OBJS_FOR (struct alloc_stub, a, all)
+        if (is_wanted(&r, a) && objs_add(c->arena, &wanted, a) < 0)
+            return fail(c, "out of memory");
+    if (!wanted.n) {
+        say("No allocations to restart");
+        return 0;
+    }
+    q = read_batch(c, batch ? batch : "1", wanted.n, &r.batch);
+    return q ? q : restart_all(c, &r, &wanted);
+}
+
+static const struct flag_def restart_flags[] = {
+    {"all-tasks", FLAG_BOOL, NULL, "All tasks from the beginning, also those that have ended"},
+    {"batch-size", FLAG_TEXT, "<n|n%>", "Allocations, or their share, between waits (default 1)"},
+    {"batch-wait", FLAG_TEXT, "<time|ask>", "Wait so long between batches, or for an answer"},
+    {"group", FLAG_LIST, "<group>", "Only allocations of this group; may be repeated"},
+    {"no-shutdown-delay", FLAG_BOOL, NULL, "With -reschedule: ignore shutdown_delay"},
+    {"on-error", FLAG_TEXT, "<ask|fail>", "After a batch with errors; without a terminal: fail"},
+    {"reschedule", FLAG_BOOL, NULL, "Stop the allocations and wait for what replaces them"},
+    {"task", FLAG_LIST, "<task>", "Only this task; may be repeated"},
+    {"yes", FLAG_BOOL, NULL, "Do not ask, and go on after errors"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_job_restart = {"job restart",
+                                            "<job>",
+                                            "Restart or reschedule allocations for a job",
+                                            NULL,
+                                            restart_flags,
+                                            1,
+                                            1,
+                                            run_restart};

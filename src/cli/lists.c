@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tables of jobs and of allocations. */
+#include "cli/internal.h"
+
+struct places {
+    size_t id, index; /* of an object's members */
+};
+
+static int by_index_cb(const void *pa, const void *pb, void *ctx)
+{
+    const struct places *at = ctx;
+    const char *a = *(const char *const *)pa, *b = *(const char *const *)pb;
+    uint64_t ia, ib;
+    memcpy(&ia, a + at->index, sizeof(ia));
+    memcpy(&ib, b + at->index, sizeof(ib));
+    if (ia != ib)
+        return ia < ib ? 1 : -1;
+    return uuid_cmp((const struct uuid *)(a + at->id), (const struct uuid *)(b + at->id));
+}
+
+void sort_newest_first(struct objs *l, size_t id, size_t index)
+{
+    struct places at = {id, index};
+    if (l->n > 1)
+        qsort_r(l->items, l->n, sizeof(*l->items), by_index_cb, &at);
+}
+
+const char *alloc_table(struct cli *c, struct objs *stubs)
+{
+    struct table t = {{0}};
+    bool verbose = flag_on(c, "verbose");
+    if (stubs->n == 0)
+        return "No allocations placed";
+    newest_first(stubs, struct alloc_stub);
+    table_head(&t, verbose ? "ID|Eval ID|Node ID|Node Name|Task Group|Version|Desired|Status|"
+                             "Created|Modified"
+                           : "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified");
+    OBJS_FOR (struct alloc_stub, a, *stubs) {
+        const char *desired = enum_text(&alloc_desired_texts, a->desired_status);
+        const char *client = enum_text(&alloc_client_texts, a->client_status);
+        if (verbose)
+            table_row(&t, id_short(c, &a->id), id_short(c, &a->eval_id), id_short(c, &a->node_id),
+                      a->node_name, a->task_group, number(c, a->job_version), desired, client,
+                      time_text(c, a->create_time), time_text(c, a->modify_time));
+        else
+            table_row(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
+                      number(c, a->job_version), desired, client, time_ago(c, a->create_time),
+                      time_ago(c, a->modify_time));
+    }
+    return table_format(c->arena, &t);
+}
+
+const char *job_status_text(const struct cli *c, int32_t status, bool stop)
+{
+    const char *z = enum_text(&job_status_texts, status);
+    return stop ? arena_printf(c->arena, "%s (stopped)", z) : z;
+}
+
+const char *job_table(struct cli *c, const struct objs *stubs)
+{
+    struct table t = {{0}};
+    bool all = streq(c->ns, "*");
+    table_head(&t, all ? "ID|Namespace|Type|Priority|Status|Submit Date"
+                       : "ID|Type|Priority|Status|Submit Date");
+    OBJS_FOR (struct job_stub, j, *stubs) {
+        table_cells(&t, j->id);
+        if (all)
+            table_cells(&t, j->ns);
+        table_row(&t, enum_text(&job_type_texts, j->type), number(c, j->priority),
+                  job_status_text(c, j->status, j->stop), time_text(c, j->submit_time));
+    }
+    return table_format(c->arena, &t);
+}

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+/* operator debug: what agents and servers say of themselves for a while, in one archive. */
+#include <archive.h>
+#include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "base/vec.h"
+#include "cli/verbs.h"
+
+struct capture {
+    struct cli *c;
+    const char *name; /* "nomad-debug-2026-11-20-120000Z", the first part of all paths */
+    const char *dir;  /* files are written below it; NULL: into `tar` */
+    struct archive *tar;
+    struct buf index; /* the paths, for index.json */
+    nsec_t duration, interval;
+};
+
+/* ---- files ---- */
+
+static void write_file(const struct capture *k, const char *path, struct str text)
+{
+    const char *whole = arena_printf(k->c->arena, "%s/%s", k->dir, path);
+    for (char *p = strchr(whole + strlen(k->dir) + 1, '/'); p; p = strchr(p + 1, '/')) {
+        *p = '\0';
+        (void)mkdir(whole, 0700);
+        *p = '/';
+    }
+    cleanup_fd int fd = open(whole, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0 || write(fd, text.p, text.n) != (ssize_t)text.n)
+        fprintf(stderr, "%s: %s\n", whole, strerror(errno));
+}
+
+static void write_entry(const struct capture *k, const char *path, struct str text)
+{
+    struct archive_entry *e = archive_entry_new();
+    archive_entry_set_pathname(e, path);
+    archive_entry_set_size(e, (la_int64_t)text.n);
+    archive_entry_set_filetype(e, AE_IFREG);
+    archive_entry_set_perm(e, 0600);
+    archive_entry_set_mtime(e, time(NULL), 0);
+    if (archive_write_header(k->tar, e) != ARCHIVE_OK ||
+        archive_write_data(k->tar, text.p, text.n) != (la_ssize_t)text.n)
+        fprintf(stderr, "%s: %s\n", path, archive_error_string(k->tar));
+    archive_entry_free(e);
+}
+
+static void put(struct capture *k, const char *path, struct str text)
+{
+    const char *whole = arena_printf(k->c->arena, "%s/%s", k->name, path);
+    buf_printf(&k->index, "%s\"%s\"", k->index.n ? "," : "", path);
+    if (k->dir)
+        write_file(k, whole, text);
+    else
+        write_entry(k, whole, text);
+}
+
+/* What cannot be had says why in its file. */
+static void take(struct capture *k, const char *path, const char *url)
+{
+    struct answer a = api_call(k->c, "GET", url, NULL);
+    put(k, path, a.status == 200 ? buf_str(&a.body) : str_of(k->c->err.text));
+    buf_free(&a.body);
+}
+
+static const struct {
+    const char *file, *url;
+} of_cluster[] = {{"members.json", "/v1/agent/members"}, {"leader.json", "/v1/status/leader"},
+                  {"agent-self.json", "/v1/agent/self"}, {"agent-host.json", "/v1/agent/host"},
+                  {"namespaces.json", "/v1/namespaces"}, {"regions.json", "/v1/regions"}},
+  of_interval[] = {{"jobs.json", "/v1/jobs?namespace=*"},
+                   {"deployments.json", "/v1/deployments?namespace=*"},
+                   {"evaluations.json", "/v1/evaluations?namespace=*"},
+                   {"allocations.json", "/v1/allocations?namespace=*"},
+                   {"nodes.json", "/v1/nodes"},
+                   {"metrics.json", "/v1/metrics"},
+                   {"operator-raft.json", "/v1/operator/raft/configuration"},
+                   {"operator-scheduler.json", "/v1/operator/scheduler/configuration"},
+                   {"operator-autopilot-health.json", "/v1/operator/autopilot/health"}};
+
+/* ---- logs, by a thread ---- */
+
+struct log_source {
+    const char *path; /* in the archive */
+    const char *url;
+    struct buf text;
+};
+struct monitors {
+    struct cli c; /* with an arena of its own */
+    VEC(struct log_source) all;
+    pthread_t thread;
+};
+
+static bool keep(void *ctx, const char *p, size_t n)
+{
+    buf_add(ctx, p, n);
+    return true;
+}
+
+static void *listen_to_all(void *arg)
+{
+    struct monitors *m = arg;
+    struct api_source *from = arena_array(m->c.arena, struct api_source, m->all.n);
+    for (size_t i = 0; i < m->all.n; i++)
+        from[i] = (struct api_source){m->all.items[i].url, keep, &m->all.items[i].text, NULL};
+    (void)api_each(&m->c, from, m->all.n, NULL); /* ends by its time limit */
+    return NULL;
+}
+
+static void add_monitor(struct monitors *m, const char *level, const char *kind, const char *id)
+{
+    struct arena *a = m->c.arena;
+    bool client = streq(kind, "client");
+    struct log_source s = {.path = arena_printf(a, "%s/%s/monitor.log", kind, id),
+                           .url = arena_printf(a, "/v1/agent/monitor?plain=true&log_level=%s&%s=%s",
+                                               level, client ? "node_id" : "server_id",
+                                               url_escape(&m->c, id))};
+    (void)vec_push(&m->all, s);
+}
+
+/* Is one of the words the beginning of the id? */
+static bool is_chosen(const char *words, const char *id)
+{
+    if (isempty(words) || streq(words, "all"))
+        return true;
+    for (const char *p = words; *p; p += strspn(p, ",")) {
+        size_t n = strcspn(p, ",");
+        if (n && strncmp(id, p, n) == 0)
+            return true;
+        p += n;
+    }
+    return false;
+}
+
+static int choose_servers(struct capture *k, struct monitors *m, const char *level)
+{
+    struct val v;
+    if (api_value(k->c, "/v1/agent/members", &v))
+        return fail_api(k->c, "retrieving server list");
+    const struct val *l = val_get(v, str_of("Members"));
+    for (size_t i = 0; l && l->type == VAL_LIST && i < l->list.n; i++) {
+        const struct val *name = val_get(l->list.items[i], str_of("Name"));
+        if (name && name->type == VAL_STR && is_chosen(flag_text(k->c, "server-id"), name->s.p))
+            add_monitor(m, level, "server", name->s.p);
+    }
+    return 0;
+}
+
+static int choose_nodes(struct capture *k, struct monitors *m, const char *level)
+{
+    struct objs l;
+    const char *class = flag_text(k->c, "node-class"), *text = flag_text(k->c, "max-nodes");
+    int64_t left = 10;
+    if (text && parse_i64(str_of(text), &left) < 0)
+        return fail(k->c, "-max-nodes wants a number, found \"%s\"", text);
+    if (left == 0)
+        left = INT64_MAX;
+    if (api_get_list(k->c, &node_stub_schema, "/v1/nodes", &l))
+        return fail_api(k->c, "querying node info");
+    OBJS_FOR (const struct node_stub, n, l) {
+        const char *id = arena_strdup(k->c->arena, UUID_Z(&n->id));
+        if (left <= 0 || !is_chosen(flag_text(k->c, "node-id"), id) ||
+            (class && !streq(class, n->node_class)) || n->status != NODE_READY)
+            continue;
+        add_monitor(m, level, "client", id);
+        take(k, arena_printf(k->c->arena, "client/%s/stats.json", id),
+             arena_printf(k->c->arena, "/v1/client/stats?node_id=%s", id));
+        left--;
+    }
+    return 0;
+}
+
+/* ---- the whole ---- */
+
+static void capture_intervals(struct capture *k)
+{
+    nsec_t end = now_mono() + k->duration;
+    for (unsigned n = 0; n == 0 || now_mono() < end; n++) {
+        nsec_t next = MIN(now_mono() + k->interval, end);
+        say("    Capture interval %04u", n);
+        for (size_t i = 0; i < ARRAY_LEN(of_interval); i++)
+            take(k, arena_printf(k->c->arena, "nomad/%04u/%s", n, of_interval[i].file),
+                 of_interval[i].url);
+        nsec_t left = next - now_mono();
+        if (left > 0)
+            nanosleep(&(struct timespec){left / NSEC_SEC, left % NSEC_SEC}, NULL);
+    }
+}
+
+static int capture(struct capture *k)
+{
+    const char *level = flag_text(k->c, "log-level");
+    struct monitors m = {.c = *k->c};
+    m.c.arena = arena_new(0);
+    m.c.connect_to = NULL;
+    m.c.timeout_ms = (long)(k->duration / NSEC_MSEC);
+    level = level ? level : "TRACE";
+    int r = choose_servers(k, &m, level);
+    if (r == 0)
+        r = choose_nodes(k, &m, level);
+    if (r == 0 && pthread_create(&m.thread, NULL, listen_to_all, &m) != 0)
+        r = fail(k->c, "out of memory");
+    if (r == 0) {
+        say("Capturing cluster data...");
+        for (size_t i = 0; i < ARRAY_LEN(of_cluster); i++)
+            take(k, arena_printf(k->c->arena, "cluster/%s", of_cluster[i].file), of_cluster[i].url);
+        capture_intervals(k);
+        pthread_join(m.thread, NULL);
+    }
+    for (size_t i = 0; i < m.all.n; i++) {
+        if (r == 0)
+            put(k, m.all.items[i].path, buf_str(&m.all.items[i].text));
+        buf_free(&m.all.items[i].text);
+    }
+    vec_free(&m.all);
+    arena_free(m.c.arena);
+    return r;
+}
+
+static int read_time(struct cli *c, const char *flag, nsec_t *value)
+{
+    const char *text = flag_text(c, flag);
+    return text && (duration_parse(str_of(text), value) < 0 || *value <= 0)
+               ? fail(c, "Error parsing %s: %s: not a duration such as 30s", flag, text)
+               : 0;
+}
+
+static int open_archive(struct capture *k, const char *file)
+{
+    k->tar = archive_write_new();
+    if (archive_write_add_filter_gzip(k->tar) == ARCHIVE_OK &&
+        archive_write_set_format_pax_restricted(k->tar) == ARCHIVE_OK &&
+        archive_write_open_filename(k->tar, file) == ARCHIVE_OK)
+        return 0;
+    return fail(k->c, "Error creating archive: %s", archive_error_string(k->tar));
+}
+
+static int run_debug(struct cli *c)
+{
+    char stamp[64];
+    time_t now = time(NULL);
+    struct tm tm;
+    struct capture k = {
+        .c = c, .dir = flag_text(c, "output"), .duration = 5 * NSEC_MIN, .interval = 30 * NSEC_SEC};
+    strftime(stamp, sizeof(stamp), "nomad-debug-%Y-%m-%d-%H%M%SZ", gmtime_r(&now, &tm));
+    k.name = stamp;
+    const char *file = arena_printf(c->arena, "%s.tar.gz", stamp);
+    int r = read_time(c, "duration", &k.duration);
+    if (r == 0)
+        r = read_time(c, "interval", &k.interval);
+    if (r == 0 && k.dir && mkdir(k.dir, 0700) < 0 && errno != EEXIST)
+        r = fail(c, "Error creating output directory: %s: %s", k.dir, strerror(errno));
+    if (r == 0 && !k.dir)
+        r = open_archive(&k, file);
+    if (r == 0)
+        r = capture(&k);
+    if (r == 0) {
+        const char *index = arena_printf(c->arena, "[%s]\n", nonull(k.index.p));
+        put(&k, "index.json", str_of(index));
+    }
+    if (k.tar && archive_write_free(k.tar) != ARCHIVE_OK && r == 0)
+        r = fail(c, "Error creating archive: %s", file);
+    buf_free(&k.index);
+    if (r == 0)
+        say(k.dir ? "Created debug directory: %s/%s" : "Created debug archive: %s",
+            k.dir ? k.dir : file, stamp);
+    return r;
+}
+
+static const struct flag_def debug_flags[] = {
+    {"duration", FLAG_TEXT, "<time>", "How long logs are captured (default 5m)"},
+    {"interval", FLAG_TEXT, "<time>", "Time between two looks at the state (default 30s)"},
+    {"log-level", FLAG_TEXT, "<level>", "Lowest severity of the logs (default TRACE)"},
+    {"max-nodes", FLAG_TEXT, "<n>", "At most so many clients; 0 is no limit (default 10)"},
+    {"node-id", FLAG_TEXT, "<nodes>",
+     "Clients, by the beginning of their IDs, separated by commas"},
+    {"node-class", FLAG_TEXT, "<class>", "Only clients of this class"},
+    {"server-id", FLAG_TEXT, "<servers>", "Servers by name, separated by commas"},
+    {"output", FLAG_TEXT, "<path>", "Write a directory there instead of an archive here"},
+    {NULL},
+};
+const struct cli_command cmd_operator_debug = {
+    "operator debug",
+    "",
+    "Build a debug archive",
+    "  The archive holds the logs of servers and clients, the state of jobs, nodes and\n"
+    "  allocations, and metrics. Jobs may have secrets in their environment: look at it\n"
+    "  before you give it away.\n",
+    debug_flags,
+    0,
+    0,
+    run_debug};

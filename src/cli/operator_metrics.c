@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/* operator metrics. */
+#include "cli/verbs.h"
+
+static int run_metrics(struct cli *c)
+{
+    const char *format = flag_text(c, "format");
+    struct val metrics;
+    if (flag_on(c, "json")) {
+        if (api_value(c, "/v1/metrics", &metrics))
+            return fail_api(c, "querying metrics");
+        say("%s", print_val(c, metrics));
+        return 0;
+    }
+    const char *path = arena_printf(c->arena, "/v1/metrics?format=%s%s", url_escape(c, format),
+                                    flag_on(c, "pretty") ? "&pretty=1" : "");
+    if (api_stream(c, path, to_stdout, NULL))
+        return fail_api(c, "getting metrics");
+    say("%s", "");
+    return 0;
+}
+
+static const struct flag_def metrics_flags[] = {
+    {"format", FLAG_TEXT, "<format>", "\"prometheus\"; default JSON as the agent answers it"},
+    {"pretty", FLAG_BOOL, NULL, "Indent the agent's JSON"},
+    {"json", FLAG_BOOL, NULL, "As JSON for people"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_operator_metrics = {
+    "operator metrics", "", "Retrieve Nomad metrics", NULL, metrics_flags, 0, 0, run_metrics};

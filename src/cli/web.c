@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Pages of the web interface: `nomad ui`, and -ui of commands that show what has a page. */
+#include "base/percent.h"
+#include "cli/verbs.h"
+#include "rpc/messages_access.h"
+
+/* Each part of it; the slashes stay. */
+static const char *path_escape(struct cli *c, const char *path)
+{
+    cleanup_buf struct buf b = {0};
+    for (;; path++) {
+        size_t n = strcspn(path, "/@");
+        percent_encode(&b, str_n(path, n));
+        path += n;
+        if (!*path)
+            break;
+        buf_addc(&b, *path);
+    }
+    return arena_strndup(c->arena, b.n ? b.p : "", b.n);
+}
+
+static const char *below_address(struct cli *c, const char *path)
+{
+    size_t n = strlen(c->address);
+    while (n > 0 && c->address[n - 1] == '/')
+        n--;
+    return arena_printf(c->arena, "%.*s%s", (int)n, c->address, path);
+}
+
+/* ---- -ui ---- */
+
+void web_page(struct cli *c, const char *what, const char *path, const char *id, const char *ns)
+{
+    if (flag_on(c, "ui"))
+        c->page = arena_printf(c->arena, "%s%s%s%s", path, path_escape(c, nonull(id)),
+                               ns ? "@" : "", path_escape(c, nonull(ns)));
+    c->page_about = what;
+}
+
+void web_show(struct cli *c)
+{
+    if (!c->page)
+        return;
+    const char *url = below_address(c, arena_printf(c->arena, "/ui%s", c->page));
+    c->page = NULL;
+    if (!browser_open(url))
+        fprintf(stderr, "Failed to open browser: xdg-open is not there\n");
+    fflush(stdout);
+    fprintf(stderr, "\n\n==> %s in the Web UI: %s\n", c->page_about, url);
+}
+
+/* ---- ui ---- */
+
+static const struct {
+    const char *context, *title, *path;
+} kinds[] = {
+    {"jobs", "Jobs", "/ui/jobs/"},
+    {"allocs", "Allocs", "/ui/allocations/"},
+    {"nodes", "Nodes", "/ui/clients/"},
+};
+
+static int several(struct cli *c, const char *id, const struct val *const *lists)
+{
+    fail(c, "Multiple matches found for id \"%s\"", id);
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        struct strs ids = {0};
+        for (size_t k = 0; lists[i] && k < lists[i]->list.n; k++)
+            if (lists[i]->list.items[k].type == VAL_STR)
+                strs_add(c->arena, &ids, lists[i]->list.items[k].s.p);
+        if (ids.n)
+            fail(c, "\n%s:\n%s", kinds[i].title, strs_text(c, &ids, ", "));
+    }
+    return 1;
+}
+
+/* The page of the one job, allocation or node that the ID or its beginning names. 0; else the exit
+ * code. */
+static int find_page(struct cli *c, const char *id, const char **ret)
+{
+    struct search_reply *found;
+    const struct val *lists[ARRAY_LEN(kinds)];
+    size_t which = 0, hits = 0;
+    bool whole = false;
+    if (api_search(c, id, "all", &found) || !found)
+        return fail_api(c, "querying search with id");
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const struct val *l = val_get(found->matches, str_of(kinds[i].context));
+        lists[i] =
+            l && l->type == VAL_LIST && l->list.n && l->list.items[0].type == VAL_STR ? l : NULL;
+        if (!lists[i] || whole)
+            continue;
+        whole = str_eqz(l->list.items[0].s, id);
+        hits = whole ? 1 : hits + l->list.n;
+        which = i;
+    }
+    if (hits == 0)
+        return fail(c, "Unable to resolve ID: \"%s\"", id);
+    if (hits > 1)
+        return several(c, id, lists);
+    bool with_ns = which == 0 && !isempty(c->ns);
+    const char *full = lists[which]->list.items[0].s.p;
+    *ret = path_escape(c, arena_printf(c->arena, "%s%s%s%s", kinds[which].path, full,
+                                       with_ns ? "@" : "", with_ns ? c->ns : ""));
+    return 0;
+}
+
+/* A secret for the browser that is worth nothing once the page has used it. */
+static int one_time_secret(struct cli *c, const char **ret)
+{
+    struct one_time_reply *r;
+    if (api_send(c, "PUT", "/v1/acl/token/onetime", NULL, &one_time_reply_schema, (void **)&r) ||
+        !r || !r->token)
+        return fail(c, "Could not get one-time token: %s", c->err.text);
+    *ret = arena_strdup(c->arena, UUID_Z(&r->token->secret_id));
+    return 0;
+}
+
+static const char *with_query(struct cli *c, const char *url, const char *secret)
+{
+    const char *const query[][2] = {{"namespace", c->ns}, {"ott", secret}, {"region", c->region}};
+    const char *glue = "?";
+    for (size_t i = 0; i < ARRAY_LEN(query); i++)
+        if (!isempty(query[i][1])) {
+            url = arena_printf(c->arena, "%s%s%s=%s", url, glue, query[i][0],
+                               url_escape(c, query[i][1]));
+            glue = "&";
+        }
+    return url;
+}
+
+static int run_ui(struct cli *c)
+{
+    const char *path = "", *secret = NULL;
+    if (flag_on(c, "authenticate") && one_time_secret(c, &secret))
+        return 1;
+    if (c->n_args && find_page(c, c->args[0], &path))
+        return 1;
+    const char *page = below_address(c, path), *url = with_query(c, page, secret);
+    if (flag_on(c, "show-url")) {
+        say("URL for web UI: %s", url);
+        return 0;
+    }
+    say("Opening URL \"%s\"%s", with_query(c, page, NULL), secret ? " with one-time token" : "");
+    fflush(stdout);
+    return browser_open(url) ? 0 : fail(c, "Error opening URL: xdg-open is not there");
+}
+
+static const struct flag_def ui_flags[] = {
+    {"authenticate", FLAG_BOOL, NULL,
+     "Sign the browser in with your token, by a secret that counts once and for ten minutes"},
+    {"show-url", FLAG_BOOL, NULL, "Print the address instead of opening it"},
+    {NULL},
+};
+const struct cli_command cmd_ui = {
+    "ui",
+    "[<identifier>]",
+    "Open the Nomad Web UI",
+    "Open the Nomad Web UI in the browser, at the page of a job, an allocation or a node if one is "
+    "named.\n  Agents of Nomad's have these pages; those of this program have none yet.",
+    ui_flags,
+    0,
+    1,
+    run_ui};

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Methods of Nomad's that nobody here answers, and what is missing for them. A name that ends with
+ * a dot stands for all that begin with it. */
+#include "rpc/rpc.h"
+
+static const struct {
+    const char *method, *what;
+} absent[] = {
+#define INNER "calls that Nomad's servers of one region make to each other"
+    {"Eval.Dequeue", INNER},
+    {"Eval.Ack", INNER},
+    {"Eval.Nack", INNER},
+    {"Eval.Update", INNER},
+    {"Eval.Create", INNER},
+    {"Eval.Reblock", INNER},
+    {"Eval.Reap", INNER},
+    {"Plan.Submit", INNER},
+    {"Deployment.Reap", INNER},
+    {"Alloc.UpdateDesiredTransition", INNER},
+    {"Status.RaftStats", INNER},
+    {"Namespace.GetNamespaces", "a copy of another region's namespaces"},
+    {"ACL.", "access control"},
+    {"Keyring.Get", INNER},
+    {"Keyring.Update", INNER},
+    {"ClientAllocations.SetPauseState", "schedules of tasks"},
+    {"ClientAllocations.GetPauseState", "schedules of tasks"},
+    {"Allocations.SetPauseState", "schedules of tasks"},
+    {"Allocations.GetPauseState", "schedules of tasks"},
+    {"ClientCSI.", "volumes"},
+    {"CSI.", "volumes"},
+    {"CSIVolume.", "volumes"},
+    {"CSIPlugin.", "volumes"},
+    {"ClientHostVolume.", "volumes"},
+    {"Deployment.", "jobs of several regions"},
+    {"Job.BatchDeregister", "stopping several jobs at once"},
+    {"Job.Dispatch", "parameterized jobs"},
+    {"Periodic.Force", "periodic jobs"},
+    {"Job.GetActions", "actions"},
+    {"Node.BatchDeregister", "purging several nodes at once"},
+    {"Event.Stream", "the event stream"},
+    {"Agent.Profile", "profiles of the agent"},
+    {"Agent.Host", "the host of another agent"},
+    {"Agent.MonitorExport", "the journal of another agent"},
+    {"Operator.SnapshotRestore", "restoring a state through another region"},
+    {"Operator.UpgradeCheckVaultWorkloadIdentity", "vault"},
+};
+
+const char *rpc_absent(const char *method)
+{
+    for (size_t i = 0; i < ARRAY_LEN(absent); i++) {
+        size_t n = strlen(absent[i].method);
+        if (absent[i].method[n - 1] == '.' ? strncmp(method, absent[i].method, n) == 0
+                                           : streq(method, absent[i].method))
+            return absent[i].what;
+    }
+    return NULL;
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The life of a call after it is made. */
+#include <stdio.h>
+
+#include "acl/acl.h"
+#include "rpc/table.h"
+
+struct rpc_call *rpc_call_free(struct rpc_call *call)
+{
+    if (!call)
+        return NULL;
+    if (call->release)
+        call->release(call->pin);
+    acl_unref(call->acl);
+    arena_free(call->arena);
+    free(call);
+    return NULL;
+}
+
+void rpc_cancel(struct rpc_call *call)
+{
+    void (*cancel)(struct rpc_call *) = take_ptr(call->cancel);
+    call->cancelled = true;
+    if (cancel)
+        cancel(call);
+}
+
+void *rpc_reply(struct rpc_call *call)
+{
+    call->reply = model_new(call->method->reply, call->arena);
+    return call->reply;
+}
+
+void rpc_finish(struct rpc_call *call)
+{
+    if (call->began)
+        rpc_measure(call);
+    call->done(call);
+}
+
+void rpc_fail(struct rpc_call *call, int code, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(call->err.text, sizeof(call->err.text), fmt, ap);
+    va_end(ap);
+    call->code = code;
+    rpc_finish(call);
+}

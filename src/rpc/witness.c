@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rpc/witness.h"
+
+#include "rpc/table.h"
+
+struct noted {
+    const struct rpc_witness *w;
+    void *note;
+    void (*done)(struct rpc_call *call); /* the caller's, ... */
+    void *ctx;
+};
+
+void rpc_table_witness(struct rpc_table *t, const struct rpc_witness *w)
+{
+    t->witness = w;
+}
+
+static void on_done(struct rpc_call *call)
+{
+    const struct noted *n = call->ctx;
+    call->done = n->done; /* ... which has the call back */
+    call->ctx = n->ctx;
+    n->w->answered(n->w->ctx, n->note, call);
+    call->done(call);
+}
+
+static bool matters(const struct rpc_method *m)
+{
+    return rpc_changes(m) && !(m->flags & (RPC_ANY_THREAD | RPC_NODE)) &&
+           m->capability != CAP_NODE_SELF && m->capability != CAP_SERVER;
+}
+
+bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v)
+{
+    const struct rpc_witness *w = t->witness;
+    void *note = NULL;
+    if (!w || !matters(call->method))
+        return true;
+    struct noted *n = arena_new_of(call->arena, struct noted);
+    if (!n || w->came(w->ctx, call, v, &note) < 0) {
+        err_set(&call->err, 0, "the audit log cannot be written, so nothing was done");
+        call->code = 500;
+        return false;
+    }
+    if (!note)
+        return true;
+    *n = (struct noted){w, note, call->done, call->ctx};
+    call->done = on_done;
+    call->ctx = n;
+    return true;
+}
+
+/* --- what a call is about --- */
+
+static const char *name_in(const struct schema *s, const void *object)
+{
+    static const char *const names[] = {"ID", "Name", "Path"};
+    for (size_t i = 0; object && i < ARRAY_LEN(names); i++) {
+        const struct field *f = schema_field(s, str_of(names[i]));
+        if (f && f->type == FT_STR && !(f->flags & FF_SECRET) && !field_is_empty(f, object))
+            return *(const char *const *)field_ptr(f, object);
+    }
+    return NULL;
+}
+
+static const char *text_of(struct arena *a, const struct field *f, const void *p)
+{
+    switch ((enum ftype)f->type) {
+    case FT_STR:
+        return *(const char *const *)p;
+    case FT_UUID:
+        return arena_strdup(a, UUID_Z((const struct uuid *)p));
+    case FT_STRS:
+        return ((const struct strs *)p)->items[0];
+    case FT_UUIDS:
+        return arena_strdup(a, UUID_Z(&((const struct uuids *)p)->items[0]));
+    default:
+        return NULL;
+    }
+}
+
+/* Others may hold what nobody is to see. */
+static const char *key_of(const struct rpc_call *call)
+{
+    static const char *const keys[] = {
+        "JobID", "AllocID",     "NodeID",     "DeploymentID",     "KeyID", "ID", "Name",
+        "Names", "AccessorIDs", "ACLRoleIDs", "ACLBindingRuleIDs"};
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        const struct field *f = schema_field(call->method->args, str_of(keys[i]));
+        if (f && !(f->flags & FF_SECRET) && !field_is_empty(f, call->args))
+            return text_of(call->arena, f, field_ptr(f, call->args));
+    }
+    return NULL;
+}
+
+const char *rpc_object_of(const struct rpc_call *call)
+{
+    for (size_t i = 0; i < call->method->args->n_fields; i++) {
+        const struct field *f = &call->method->args->fields[i];
+        const void *p = field_ptr(f, call->args);
+        const struct objs *list = p;
+        const char *name = f->type == FT_OBJ               ? name_in(f->sub, *(void *const *)p)
+                           : f->type == FT_OBJS && list->n ? name_in(f->sub, list->items[0])
+                                                           : NULL;
+        if (name)
+            return name;
+    }
+    return key_of(call);
+}

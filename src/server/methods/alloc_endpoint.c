@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Alloc.* */
+#include <errno.h>
+#include <stdio.h>
+
+#include "server/server_parts.h"
+#include "server/signing.h"
+
+struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x)
+{
+    struct alloc_stub *b = arena_new_of(a, struct alloc_stub);
+    if (!b)
+        return NULL;
+    *b = (struct alloc_stub){
+        .id = x->id,
+        .eval_id = x->eval_id,
+        .node_id = x->node_id,
+        .followup_eval_id = x->followup_eval_id,
+        .preempted_by = x->preempted_by,
+        .preempted = x->preempted_allocations,
+        .next = x->next_allocation,
+        .name = x->name,
+        .ns = x->ns,
+        .node_name = x->node_name,
+        .job_id = x->job_id,
+        .task_group = x->task_group,
+        .desired_description = x->desired_description,
+        .client_description = x->client_description,
+        .job_type = x->job ? x->job->type : JOB_SERVICE,
+        .desired_status = x->desired_status,
+        .client_status = x->client_status,
+        .job_version = x->job_version,
+        .create_index = x->create_index,
+        .modify_index = x->modify_index,
+        .task_states = x->task_states,
+        .deployment_status = x->deployment_status,
+        .reschedule_tracker = x->reschedule_tracker,
+        .desired_transition = x->desired_transition,
+        .create_time = x->create_time,
+        .modify_time = x->modify_time,
+    };
+    return b;
+}
+
+int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_listing l)
+{
+    struct objs *list = &((struct allocs_reply *)call->reply)->allocations;
+    const struct allocation *a;
+    while ((a = state_next(it)))
+        if ((!l.ns || streq(l.ns, a->ns)) &&
+            (!l.job_create_index || l.job_create_index == a->job_create_index) &&
+            objs_add(call->arena, list, (void *)a) < 0)
+            return read_error(call, 503, "out of memory");
+    int code = read_page(call, &allocation_schema, l.order, list);
+    for (size_t i = 0; code == 0 && i < list->n; i++) {
+        struct alloc_stub *b = server_alloc_stub(call->arena, a = list->items[i]);
+        if (!b)
+            return read_error(call, 503, "out of memory");
+        list->items[i] = b;
+        if (l.resources)
+            b->resources = a->resources;
+        if (l.no_task_states)
+            b->task_states = (struct omap){0};
+    }
+    return code;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    struct alloc_list_args *args = call->args;
+    struct state_iter it;
+    *ret_key = state_key_table(TABLE_ALLOCS);
+    if (state_iter_uuid_prefix(&it, snap, TABLE_ALLOCS, nonull(args->c.prefix)) < 0)
+        return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
+    return read_alloc_stubs(call, &it,
+                            (struct alloc_listing){
+                                .ns = streq(args->c.ns, "*") ? NULL : nonull(args->c.ns),
+                                .order = PAGE_BY_CREATION,
+                                .resources = args->fields && args->fields->resources,
+                                .no_task_states = args->fields && !args->fields->task_states,
+                            });
+}
+
+/* A node is to know when the allocation that one of its own replaces has ended, and where its data
+ * are. */
+static bool is_followed_here(struct server *s, struct rpc_call *call, const struct snap *snap,
+                             const struct allocation *a)
+{
+    const struct allocation *next = state_get_alloc(snap, &a->next_allocation);
+    const struct node *own = state_get_node(snap, &a->node_id),
+                      *other = next ? state_get_node(snap, &next->node_id) : NULL;
+    return (own && server_is_node(s, call, own)) || (other && server_is_node(s, call, other));
+}
+
+static int read_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
+                      struct state_key *ret_key)
+{
+    struct alloc_args *args = call->args;
+    const struct allocation *a = state_get_alloc(snap, &args->alloc_id);
+    *ret_key = state_key_uuid(TABLE_ALLOCS, STATE_BY_ID, &args->alloc_id);
+    if (a && call->acl == &acl_of_nodes && !is_followed_here(s, call, snap, a))
+        return read_error(call, 403, "Permission denied");
+    ((struct alloc_reply *)call->reply)->alloc = (struct allocation *)a;
+    return 0;
+}
+
+static bool expose_is_set(const struct objs *services, bool clear)
+{
+    bool is_set = false;
+    OBJS_FOR (struct service, service, *services)
+        OBJS_FOR (struct service_check, check, service->checks) {
+            is_set |= check->expose;
+            check->expose &= !clear;
+        }
+    return is_set;
+}
+
+static bool job_exposes(const struct job *j, bool clear)
+{
+    bool is_set = false;
+    OBJS_FOR (struct task_group, g, j->task_groups) {
+        is_set |= expose_is_set(&g->services, clear);
+        OBJS_FOR (struct task, t, g->tasks)
+            is_set |= expose_is_set(&t->services, clear);
+    }
+    return is_set;
+}
+
+/* A client of 0.1.0 cannot read `Expose = true`, and no client looks at it. NULL: out of memory. */
+static struct allocation *for_client(struct rpc_call *call, const struct allocation *a,
+                                     const struct node *n)
+{
+    if (smap_get(&n->attributes, "nomad.release") || !job_exposes(a->job, false))
+        return (struct allocation *)a;
+    struct allocation *copy = model_copy(&allocation_schema, call->arena, a);
+    struct job *job = copy ? model_copy(&job_schema, call->arena, a->job) : NULL;
+    if (!job)
+        return NULL;
+    job_exposes(job, true);
+    copy->job = job;
+    call->shared = NULL; /* which knows objects of the state alone */
+    return copy;
+}
+
+/* Clients of Nomad want the default identities with the allocation, since 1.4. */
+static bool wants_identities(const struct node *n)
+{
+    int major = 0, minor = 0;
+    const char *version = smap_get(&n->attributes, "nomad.version");
+    return !smap_get(&n->attributes, "nomad.release") &&
+           sscanf(nonull(version), "%d.%d", &major, &minor) == 2 &&
+           (major > 1 || (major == 1 && minor >= 4));
+}
+
+/* Without the region's key it goes without them. NULL: memory. */
+static struct allocation *with_identities(struct server *s, struct rpc_call *call,
+                                          const struct snap *snap, const struct allocation *a)
+{
+    const struct task_group *g = job_find_group(a->job, a->task_group);
+    struct allocation *copy = arena_memdup(call->arena, a, sizeof(*a));
+    if (!g || !copy || alloc_client_terminal(a))
+        return copy;
+    OBJS_FOR (const struct task, t, g->tasks) {
+        const struct identity_handle of = {
+            .alloc_id = a->id, .identity = IDENTITY_DEFAULT, .workload = t->name};
+        struct signed_token token;
+        struct err err = {0};
+        int r = server_sign(s, snap, call->arena, a, &of, &token, &err);
+        if (r == 0)
+            r = smap_set(call->arena, &copy->signed_identities, t->name, token.jwt);
+        if (r == -ENOMEM)
+            return NULL;
+        if (r < 0)
+            log_warn("server", "alloc_id=%s task=%s: no identity: %s", UUID_Z(&a->id), t->name,
+                     err.text);
+    }
+    return copy;
+}
+
+/* What a client fetches: those of the wanted ones that exist. */
+static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    struct alloc_ids_args *args = call->args;
+    struct full_allocs_reply *reply = call->reply;
+    *ret_key = state_key_table(TABLE_ALLOCS);
+    for (size_t i = 0; i < args->alloc_ids.n; i++) {
+        const struct allocation *a = state_get_alloc(snap, &args->alloc_ids.items[i]);
+        const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
+        if (a && (!n || !server_is_node(s, call, n)))
+            return read_error(call, 403, "Permission denied");
+        struct allocation *sent = a && n ? for_client(call, a, n) : (struct allocation *)a;
+        if (a && sent && wants_identities(n))
+            sent = with_identities(s, call, snap, sent);
+        if (a && (!sent || objs_add(call->arena, &reply->allocs, sent) < 0))
+            return read_error(call, 503, "out of memory");
+    }
+    return 0;
+}
+
+static void handle_list(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_list);
+}
+
+static void handle_get(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_alloc);
+}
+
+static void handle_get_many(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_allocs);
+}
+
+/* Stop means: let the scheduler replace it. */
+static void handle_stop(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct alloc_stop_args *args = call->args;
+    struct eval_id_reply *reply = rpc_reply(call);
+    struct command *c = command_new(call->arena, CMD_ALLOC_TRANSITION);
+    struct snap *snap = state_pin(s->state);
+    const struct allocation *a = state_get_alloc(snap, &args->alloc_id);
+    struct evaluation *e = NULL;
+    if (a && reply && c) {
+        const struct job *j = a->job;
+        e = server_new_eval(s, call->arena, arena_strdup(call->arena, a->ns),
+                            arena_strdup(call->arena, a->job_id), j->type, j->priority,
+                            TRIGGER_ALLOC_STOP);
+        c->alloc_transition.transition = model_new(&desired_transition_schema, call->arena);
+    }
+    state_unpin(snap);
+    if (!a) {
+        rpc_fail(call, 404, "alloc not found");
+        return;
+    }
+    if (!e || !c->alloc_transition.transition || objs_add(call->arena, &c->evals, e) < 0 ||
+        uuids_add(call->arena, &c->alloc_transition.ids, &args->alloc_id) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    c->now = server_stamp(s);
+    c->alloc_transition.transition->migrate = 1;
+    if (args->no_shutdown_delay)
+        c->alloc_transition.transition->no_shutdown_delay = 1;
+    if (args->reschedule) /* it is replaced in any case; who reads the allocation is told */
+        c->alloc_transition.transition->reschedule = 1;
+    reply->eval_id = e->id;
+    server_write(s, call, c, NULL);
+}
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+const struct rpc_method alloc_methods[] = {
+    {"Alloc.List", &alloc_list_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_list, NULL},
+    {"Alloc.GetAlloc", &alloc_args_schema, &alloc_reply_schema, READ_FLAGS | RPC_NODE_TOO,
+     CAP_READ_JOB, handle_get, NULL},
+    {"Alloc.GetAllocs", &alloc_ids_args_schema, &full_allocs_reply_schema, READ_FLAGS | RPC_NODE,
+     CAP_NODE_SELF, handle_get_many, NULL},
+    {"Alloc.Stop", &alloc_stop_args_schema, &eval_id_reply_schema, RPC_WRITE, CAP_ALLOC_LIFECYCLE,
+     handle_stop, NULL},
+};
+const size_t n_alloc_methods = ARRAY_LEN(alloc_methods);

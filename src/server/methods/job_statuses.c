@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Job.Statuses: what a page of Nomad's web UI shows of its jobs, in one answer. */
+#include "server/server_parts.h"
+
+static struct alloc_overview *overview_of_alloc(struct arena *a, const struct allocation *x)
+{
+    struct alloc_overview *o = arena_new_of(a, struct alloc_overview);
+    if (o)
+        *o = (struct alloc_overview){
+            .id = x->id,
+            .node_id = x->node_id,
+            .followup_eval_id = x->followup_eval_id,
+            .group = x->task_group,
+            .client_status = x->client_status,
+            .deployment_status = x->deployment_status,
+            .job_version = x->job_version,
+        };
+    return o;
+}
+
+static struct job_overview *overview_of(struct arena *a, const struct job *j,
+                                        const struct snap *snap)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    struct job_overview *o = arena_new_of(a, struct job_overview);
+    if (!o)
+        return NULL;
+    *o = (struct job_overview){
+        .id = j->id,
+        .ns = j->ns,
+        .parent_id = j->parent_id,
+        .name = j->name,
+        .node_pool = j->node_pool,
+        .datacenters = j->datacenters,
+        .type = j->type,
+        .status = j->status,
+        .priority = j->priority,
+        .submit_time = j->submit_time,
+        .stop = j->stop,
+        .is_pack = smap_get(&j->meta, "pack.name"),
+        .version = j->version,
+        .modify_index = j->modify_index,
+    };
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        o->count += g->count;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    while ((x = state_next(&it))) {
+        struct alloc_overview *one = overview_of_alloc(a, x);
+        if (!one || objs_add(a, &o->allocs, one) < 0)
+            return NULL;
+    }
+    return o;
+}
+
+/* Who names jobs gets those, whatever the namespace of the request. */
+static bool is_wanted(const struct job_statuses_args *args, const struct job *j)
+{
+    if (!args->include_children && !isempty(j->parent_id))
+        return false;
+    OBJS_FOR (const struct asked_job, r, args->jobs)
+        if (streq(r->id, j->id) && streq(r->ns, j->ns))
+            return true;
+    return !args->jobs.n && (streq(args->c.ns, "*") || streq(args->c.ns, j->ns));
+}
+
+static int read_statuses(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         struct state_key *ret_key)
+{
+    const struct job_statuses_args *args = call->args;
+    struct objs *jobs = &((struct job_statuses_reply *)call->reply)->jobs;
+    struct state_key own = state_key_table(TABLE_JOBS);
+    struct state_iter it;
+    const struct job *j;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    while ((j = state_next(&it)))
+        if (is_wanted(args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
+            return read_error(call, 503, "out of memory");
+    int code = read_page(call, &job_schema, PAGE_BY_CHANGE, jobs);
+    for (size_t i = 0; code == 0 && i < jobs->n; i++)
+        if (!(jobs->items[i] = overview_of(call->arena, jobs->items[i], snap)))
+            return read_error(call, 503, "out of memory");
+    *ret_key = state_key_table(TABLE_ALLOCS);
+    if (state_key_index(snap, &own) > state_key_index(snap, ret_key))
+        *ret_key = own;
+    return code;
+}
+
+void server_job_statuses(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_statuses);
+}

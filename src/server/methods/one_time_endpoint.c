@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+/* ACL.*OneTimeToken*: a secret that can be passed on in an address, because it counts once and not
+ * for long. */
+#include "rpc/messages_access.h"
+#include "server/duties/garbage.h"
+#include "server/methods/access_reads.h"
+
+#define LIFE (10 * NSEC_MIN)
+
+static void show_made(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct one_time_token *t = ((struct one_time_reply *)call->reply)->token;
+    t->create_index = t->modify_index = res->index;
+}
+
+static void handle_make(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct command *c = access_is_on(s, call) ? server_command(s, call, CMD_ONE_TIME_TOKEN) : NULL;
+    if (!c)
+        return;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct acl_token *own = server_token_of(s, snap, call);
+    if (!own) { /* a task or a node has none */
+        rpc_fail(call, 403, "Permission denied");
+        return;
+    }
+    struct one_time_token *t = &c->one_time.token;
+    env_uuid(s->env, &t->secret_id);
+    t->accessor_id = own->accessor_id;
+    t->expires_at = c->now + LIFE;
+    ((struct one_time_reply *)call->reply)->token = t;
+    server_write(s, call, c, show_made);
+}
+
+/* The token itself, which the call has kept the accessor of. */
+static void show_token(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct token_reply *reply = call->reply;
+    struct snap *snap = state_pin(s->state);
+    reply->token = (void *)state_get_token(snap, &reply->token->accessor_id);
+    call->pin = snap;
+    call->release = (void (*)(void *))state_unpin;
+}
+
+static void handle_exchange(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct one_time_args *args = call->args;
+    if (!access_is_on(s, call))
+        return;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct one_time_token *t =
+        uuid_is_zero(&args->secret_id) ? NULL
+                                       : state_get_one_time_token_by_secret(snap, &args->secret_id);
+    if (!t) { /* a guess costs no entry */
+        rpc_fail(call, 403, "Permission denied");
+        return;
+    }
+    struct command *c = server_command(s, call, CMD_ONE_TIME_TOKEN);
+    struct acl_token *its = c ? model_new(&acl_token_schema, call->arena) : NULL;
+    if (!its) {
+        if (c)
+            rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    c->one_time.token = *t;
+    c->one_time.used = true;
+    its->accessor_id = t->accessor_id;
+    ((struct token_reply *)call->reply)->token = its;
+    server_write(s, call, c, show_token);
+}
+
+/* The leader collects them anyway. */
+static void handle_expire(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct command *c = server_command(s, call, CMD_REAP);
+    if (!c)
+        return;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    c->reap.seen_index = state_index(snap);
+    if (garbage_find_one_time_tokens(call->arena, snap, c->now, &c->reap.one_time_tokens) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else
+        server_write(s, call, c, NULL);
+}
+
+const struct rpc_method one_time_methods[] = {
+    {"ACL.UpsertOneTimeToken", &empty_args_schema, &one_time_reply_schema, RPC_WRITE, CAP_SIGNED_IN,
+     handle_make, NULL},
+    {"ACL.ExchangeOneTimeToken", &one_time_args_schema, &one_time_exchange_reply_schema, RPC_WRITE,
+     CAP_NONE, handle_exchange, NULL},
+    {"ACL.ExpireOneTimeTokens", &empty_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
+     handle_expire, NULL},
+};
+const size_t n_one_time_methods = ARRAY_LEN(one_time_methods);

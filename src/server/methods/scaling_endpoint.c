@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Scaling.*: the scaling policies of jobs. They are where the jobs are; an autoscaler reads them
+ * here by IDs that follow from what each is for. */
+#include "rpc/gate.h"
+#include "server/server_parts.h"
+
+static struct uuid id_of(const struct job *j, const struct task_group *g)
+{
+    struct uuid id;
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t h = i + 1;
+        const char *const parts[] = {j->ns, j->id, g->name, g->scaling->type};
+        for (size_t k = 0; k < ARRAY_LEN(parts); k++)
+            h = hash_bytes(nonull(parts[k]), strlen(nonull(parts[k])) + 1, h);
+        memcpy(id.b + i * sizeof(h), &h, sizeof(h));
+    }
+    return id;
+}
+
+static struct scaling_view *view_of(struct arena *a, const struct job *j,
+                                    const struct task_group *g)
+{
+    const struct scaling_policy *p = g->scaling;
+    struct scaling_view *v = arena_new_of(a, struct scaling_view);
+    if (!v)
+        return NULL;
+    *v = (struct scaling_view){
+        .id = id_of(j, g),
+        .type = p->type,
+        .enabled = p->enabled && !j->stop,
+        .policy = p->policy,
+        .min = p->min == INT_UNSET ? g->count : p->min,
+        .max = p->max,
+        .create_index = j->create_index,
+        .modify_index = j->job_modify_index,
+    };
+    return smap_push(a, &v->target, "Group", g->name) < 0 ||
+                   smap_push(a, &v->target, "Job", j->id) < 0 ||
+                   smap_push(a, &v->target, "Namespace", j->ns) < 0
+               ? NULL
+               : v;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    const struct scaling_list_args *args = call->args;
+    struct scaling_list_reply *reply = call->reply;
+    struct state_iter it;
+    const struct job *j;
+    *ret_key = state_key_table(TABLE_JOBS);
+    state_iter_all(&it, snap, TABLE_JOBS);
+    while ((j = state_next(&it))) {
+        if ((!streq(args->c.ns, "*") && !streq(args->c.ns, j->ns)) ||
+            !caller_may(call, CAP_LIST_SCALING_POLICIES, j->ns, NULL) ||
+            (!isempty(args->job) && !streq(args->job, j->id)))
+            continue;
+        OBJS_FOR (const struct task_group, g, j->task_groups) {
+            if (!g->scaling || (!isempty(args->type) && !streq(args->type, g->scaling->type)))
+                continue;
+            struct scaling_view *v = view_of(call->arena, j, g);
+            if (!v || objs_add(call->arena, &reply->policies, v) < 0)
+                return read_error(call, 503, "out of memory");
+        }
+    }
+    return 0;
+}
+
+static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    struct state_key *ret_key)
+{
+    const struct scaling_args *args = call->args;
+    struct state_iter it;
+    const struct job *j;
+    *ret_key = state_key_table(TABLE_JOBS);
+    state_iter_all(&it, snap, TABLE_JOBS);
+    while ((j = state_next(&it)))
+        OBJS_FOR (const struct task_group, g, j->task_groups) {
+            struct uuid id = g->scaling ? id_of(j, g) : (struct uuid){{0}};
+            if (!g->scaling || !uuid_eq(&id, &args->id) ||
+                !caller_may(call, CAP_READ_SCALING_POLICY, j->ns, NULL))
+                continue;
+            struct scaling_view *v = view_of(call->arena, j, g);
+            ((struct scaling_reply *)call->reply)->policy = v;
+            return v ? 0 : read_error(call, 503, "out of memory");
+        }
+    return 0;
+}
+
+static void handle_list(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_list);
+}
+
+static void handle_one(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_one);
+}
+
+const struct rpc_method scaling_methods[] = {
+    {"Scaling.ListPolicies", &scaling_list_args_schema, &scaling_list_reply_schema,
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_LIST_SCALING_POLICIES, handle_list, NULL},
+    {"Scaling.GetPolicy", &scaling_args_schema, &scaling_reply_schema,
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_READ_SCALING_POLICY, handle_one, NULL},
+};
+const size_t n_scaling_methods = ARRAY_LEN(scaling_methods);

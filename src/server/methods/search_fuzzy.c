@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Search.FuzzySearch: names that have the text anywhere, whatever its case; what has no name by the
+ * beginning of its ID. The best match comes first: the one that has the text at its begin, then the
+ * shortest. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "server/methods/search.h"
+
+enum { FUZZY_MAX = 100, TEXT_MIN = 2, SCOPE_MAX = 4 };
+
+/* All that are named in the answer. */
+enum context {
+    IN_JOBS,
+    IN_GROUPS,
+    IN_SERVICES,
+    IN_TASKS,
+    IN_IMAGES,
+    IN_COMMANDS,
+    IN_CLASSES,
+    IN_ALLOCS,
+    IN_NODES,
+    IN_NODE_POOLS,
+    IN_NAMESPACES,
+    CONTEXTS
+};
+static const char *const names[] = {"jobs",   "groups",     "services",  "tasks",
+                                    "images", "commands",   "classes",   "allocs",
+                                    "nodes",  "node_pools", "namespaces"};
+static const char *const by_prefix[] = {"deployment", "evals"};
+
+struct hit {
+    const char *name;
+    size_t at;
+    const char *scope[SCOPE_MAX]; /* IDs of what it is in, the outermost first */
+};
+
+struct fuzzy {
+    const struct rpc_call *call;
+    struct arena *arena;
+    const char *text, *ns;
+    struct hit *hits[CONTEXTS]; /* FUZZY_MAX each */
+    size_t n[CONTEXTS];
+    bool cut[CONTEXTS], failed;
+};
+
+#define LOOK(f, context, name, ...)                                                                \
+    look((f), (context), (name), (const char *[SCOPE_MAX]){__VA_ARGS__})
+
+static void look(struct fuzzy *f, enum context c, const char *name, const char *const *scope)
+{
+    const char *at = isempty(name) ? NULL : strcasestr(name, f->text);
+    if (!at)
+        return;
+    if (f->n[c] == FUZZY_MAX) {
+        f->cut[c] = true;
+        return;
+    }
+    if (!f->hits[c] && !(f->hits[c] = arena_array(f->arena, struct hit, FUZZY_MAX))) {
+        f->failed = true;
+        return;
+    }
+    struct hit *h = &f->hits[c][f->n[c]++];
+    *h = (struct hit){.name = name, .at = (size_t)(at - name)};
+    memcpy(h->scope, scope, sizeof(h->scope));
+}
+
+/* ---- what is looked at ---- */
+
+/* What a task runs is in its driver's words. */
+static const char *config_text(const struct task *t, const char *key)
+{
+    const struct val *v = val_get(t->config, str_of(key));
+    return v && v->type == VAL_STR ? v->s.p : NULL;
+}
+
+static void look_at_task(struct fuzzy *f, const struct job *j, const char *group,
+                         const struct task *t)
+{
+    LOOK(f, IN_TASKS, t->name, j->ns, j->id, group);
+    OBJS_FOR (const struct service, s, t->services)
+        LOOK(f, IN_SERVICES, s->name, j->ns, j->id, group, t->name);
+    LOOK(f, IN_IMAGES, config_text(t, "image"), j->ns, j->id, group, t->name);
+    LOOK(f, IN_COMMANDS, config_text(t, "command"), j->ns, j->id, group, t->name);
+    LOOK(f, IN_CLASSES, config_text(t, "class"), j->ns, j->id, group, t->name);
+}
+
+static void look_at_job(struct fuzzy *f, const void *o)
+{
+    const struct job *j = o;
+    if ((!streq(f->ns, "*") && !streq(f->ns, j->ns)) ||
+        !caller_may(f->call, CAP_READ_JOB, j->ns, NULL))
+        return;
+    LOOK(f, IN_JOBS, j->name, j->ns, j->id);
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        LOOK(f, IN_GROUPS, g->name, j->ns, j->id);
+        OBJS_FOR (const struct service, s, g->services)
+            LOOK(f, IN_SERVICES, s->name, j->ns, j->id, g->name);
+        OBJS_FOR (const struct task, t, g->tasks)
+            look_at_task(f, j, g->name, t);
+    }
+}
+
+static void look_at_alloc(struct fuzzy *f, const void *o)
+{
+    const struct allocation *a = o;
+    if ((streq(f->ns, "*") || streq(f->ns, a->ns)) &&
+        caller_may(f->call, CAP_READ_JOB, a->ns, NULL) && strcasestr(nonull(a->name), f->text))
+        LOOK(f, IN_ALLOCS, a->name, a->ns, arena_strdup(f->arena, UUID_Z(&a->id)));
+}
+
+static void look_at_node(struct fuzzy *f, const void *o)
+{
+    const struct node *n = o;
+    if (caller_may(f->call, CAP_NODE_READ, NULL, NULL) && strcasestr(nonull(n->name), f->text))
+        LOOK(f, IN_NODES, n->name, arena_strdup(f->arena, UUID_Z(&n->id)));
+}
+
+static const struct {
+    enum context context;
+    enum state_table table;
+    void (*look)(struct fuzzy *f, const void *o); /* NULL: it begins with its name */
+} sources[] = {
+    {IN_JOBS, TABLE_JOBS, look_at_job},      {IN_ALLOCS, TABLE_ALLOCS, look_at_alloc},
+    {IN_NODES, TABLE_NODES, look_at_node},   {IN_NODE_POOLS, TABLE_NODE_POOLS, NULL},
+    {IN_NAMESPACES, TABLE_NAMESPACES, NULL},
+};
+
+static int look_at_all(struct fuzzy *f, const struct snap *snap, size_t source)
+{
+    struct state_iter it;
+    struct objs named = {0};
+    const void *o;
+    if (!sources[source].look) {
+        if (server_named(f->arena, snap, sources[source].table, "", &named) < 0)
+            return -ENOMEM;
+        for (size_t i = 0; i < named.n; i++) {
+            const char *name = *(char *const *)named.items[i];
+            bool scoped = sources[source].context == IN_NODE_POOLS;
+            if (scoped ? caller_may(f->call, CAP_READ_NODE_POOL, NULL, name)
+                       : caller_may(f->call, CAP_ANY_IN_NAMESPACE, name, NULL))
+                LOOK(f, sources[source].context, name, scoped ? name : NULL);
+        }
+        return 0;
+    }
+    state_iter_all(&it, snap, sources[source].table);
+    while ((o = state_next(&it)))
+        sources[source].look(f, o);
+    return f->failed ? -ENOMEM : 0;
+}
+
+/* ---- the answer: {"jobs": [{"ID": …, "Scope": […]}]} ---- */
+
+static int best_first(const void *pa, const void *pb)
+{
+    const struct hit *a = pa, *b = pb;
+    size_t na = strlen(a->name), nb = strlen(b->name);
+    if (a->at != b->at)
+        return a->at < b->at ? -1 : 1;
+    return na != nb ? (na < nb ? -1 : 1) : strcmp(a->name, b->name);
+}
+
+static struct val list_of(struct val *items, size_t n)
+{
+    struct val v = {.type = VAL_LIST};
+    v.list.items = items;
+    v.list.n = n;
+    return v;
+}
+
+static int match_val(struct arena *a, const char *id, const char *const *scope, struct val *ret)
+{
+    struct val_entry *e = arena_array(a, struct val_entry, 2);
+    struct val *ids = arena_array(a, struct val, SCOPE_MAX);
+    size_t n = 0;
+    if (!e || !ids)
+        return -ENOMEM;
+    for (; scope && n < SCOPE_MAX && scope[n]; n++)
+        ids[n] = val_str(str_of(scope[n]));
+    e[0] = (struct val_entry){str_of("ID"), val_str(str_of(id))};
+    e[1] = (struct val_entry){str_of("Scope"), list_of(ids, n)};
+    *ret = val_map_of(e, n ? 2 : 1);
+    return 0;
+}
+
+/* The keys of both maps, and how much of them is filled. */
+struct answer {
+    struct val_entry *found, *cut;
+    size_t n_found, n_cut;
+};
+
+static void add_cut(struct answer *r, const char *context, bool cut)
+{
+    r->cut[r->n_cut++] = (struct val_entry){str_of(context), val_bool(cut)};
+}
+
+static int add_hits(struct fuzzy *f, enum context c, struct answer *r)
+{
+    struct val *items = arena_array(f->arena, struct val, f->n[c] + 1);
+    if (!items)
+        return -ENOMEM;
+    if (f->n[c] == 0)
+        return 0;
+    qsort(f->hits[c], f->n[c], sizeof(*f->hits[c]), best_first);
+    for (size_t i = 0; i < f->n[c]; i++)
+        if (match_val(f->arena, f->hits[c][i].name, f->hits[c][i].scope, &items[i]) < 0)
+            return -ENOMEM;
+    r->found[r->n_found++] = (struct val_entry){str_of(names[c]), list_of(items, f->n[c])};
+    if (f->cut[c])
+        add_cut(r, names[c], true);
+    return 0;
+}
+
+static int add_prefixed(struct fuzzy *f, const struct snap *snap, const char *context,
+                        struct answer *r)
+{
+    struct matches m = {.call = f->call, .arena = f->arena, .ns = f->ns, .prefix = f->text};
+    if (search_prefix(&m, snap, context) < 0)
+        return -ENOMEM;
+    size_t n = MIN(m.n, (size_t)MATCHES_MAX);
+    for (size_t i = 0; i < n; i++)
+        if (match_val(f->arena, m.items[i].s.p, NULL, &m.items[i]) < 0)
+            return -ENOMEM;
+    r->found[r->n_found++] = (struct val_entry){str_of(context), list_of(m.items, n)};
+    add_cut(r, context, m.n > MATCHES_MAX);
+    return 0;
+}
+
+static int collect(struct fuzzy *f, const struct snap *snap, const char *context, struct answer *r)
+{
+    bool all = isempty(context) || streq(context, "all");
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+        const char *name = names[sources[i].context];
+        if (!all && !streq(context, name))
+            continue;
+        add_cut(r, name, false); /* the last of a key wins */
+        if (look_at_all(f, snap, i) < 0)
+            return -ENOMEM;
+    }
+    for (size_t c = 0; c < CONTEXTS; c++)
+        if (add_hits(f, (enum context)c, r) < 0)
+            return -ENOMEM;
+    for (size_t i = 0; i < ARRAY_LEN(by_prefix); i++)
+        if ((all || streq(context, by_prefix[i])) && add_prefixed(f, snap, by_prefix[i], r) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+static int read_fuzzy(struct server *s, struct rpc_call *call, const struct snap *snap,
+                      struct state_key *ret_key)
+{
+    const struct fuzzy_args *args = call->args;
+    struct search_reply *reply = call->reply;
+    enum { KEYS = 2 * CONTEXTS + ARRAY_LEN(by_prefix) };
+    struct fuzzy f = {
+        .call = call, .arena = call->arena, .text = nonull(args->text), .ns = nonull(args->c.ns)};
+    struct answer r = {.found = arena_array(call->arena, struct val_entry, KEYS),
+                       .cut = arena_array(call->arena, struct val_entry, KEYS)};
+    *ret_key = state_key_table(TABLE_JOBS);
+    if (strlen(f.text) < TEXT_MIN)
+        return read_error(call, 400, "fuzzy search query must be at least %d characters, got %zu",
+                          TEXT_MIN, strlen(f.text));
+    if (!r.found || !r.cut || collect(&f, snap, args->context, &r) < 0)
+        return read_error(call, 503, "out of memory");
+    reply->matches = val_map_of(r.found, r.n_found);
+    reply->truncations = val_map_of(r.cut, r.n_cut);
+    return 0;
+}
+
+void search_fuzzy(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_fuzzy);
+}

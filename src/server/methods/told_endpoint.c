@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What clients of Nomad tell that is not kept here: they would fail tasks, or say it again and
+ * again, if nobody took it. */
+#include "server/server_parts.h"
+
+static void take(struct rpc_call *call)
+{
+    if (rpc_reply(call))
+        rpc_finish(call);
+    else
+        rpc_fail(call, 503, "out of memory");
+}
+
+static void handle_events(void *impl, struct rpc_call *call)
+{
+    const struct node_events_args *args = call->args;
+    for (size_t i = 0; i < args->events.n; i++)
+        OBJS_FOR (const struct node_event, e, *(const struct objs *)args->events.items[i].value)
+            log_info("server", "node %s, %s: %s", args->events.items[i].key, nonull(e->subsystem),
+                     nonull(e->message));
+    take(call);
+}
+
+const struct rpc_method told_methods[] = {
+    {"Node.EmitEvents", &node_events_args_schema, &index_reply_schema, RPC_SELF, CAP_NODE_SELF,
+     handle_events, NULL},
+};
+const size_t n_told_methods = ARRAY_LEN(told_methods);

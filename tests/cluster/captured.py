@@ -1,0 +1,158 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Facts about an agent's answers to captured_requests.py: status, headers, fields and their types.
+
+Beside a fresh agent of Nomad, where raw_exec is enabled:
+
+    python3 tests/cluster/captured.py http://127.0.0.1:4646 >tests/cluster/captured.json
+"""
+
+import json
+import re
+import sys
+import urllib.error
+import urllib.request
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from captured_requests import REQUESTS, Ask
+from cluster import wait_until
+from shapes import missing, packed, shape, unpacked
+
+Answer = tuple[int, Mapping[str, str], Any]
+Send = Callable[[str, str, Any], Answer]
+Fact = dict[str, Any]
+
+# Longer texts are for people; no program looks for them.
+SENTENCE = 90
+
+
+def place(answer: Answer, path: str) -> Any:
+    """The value at "0.Status" of the body, the header "X-...", or the "status"."""
+    status, headers, found = answer
+    if path == "status":
+        return status
+    if path.startswith("X-"):
+        return headers[path]
+    for part in path.split("."):
+        found = found[int(part)] if isinstance(found, list) else found[part]
+    return found
+
+
+def seen(answer: Answer, path: str) -> Any:
+    """The value there, or that there is none."""
+    try:
+        return place(answer, path)
+    except (LookupError, TypeError):
+        return "(missing)"
+
+
+def named(value: Any, kept: dict[str, Any]) -> Any:
+    """A value that is another on each run, by the name that it was kept under."""
+    if value == kept.get("index"):
+        return "{index}"
+    if isinstance(value, str):
+        for name, old in kept.items():
+            value = re.sub(rf"\b{re.escape(str(old))}\b", f"{{{name}}}", value)
+    return value
+
+
+def filled(template: Any, kept: dict[str, Any]) -> Any:
+    if isinstance(template, dict):
+        return {key: filled(item, kept) for key, item in template.items()}
+    if isinstance(template, str):
+        return re.sub(r"\{(\w+)\}", lambda m: str(kept.get(m[1], m[0])), template)
+    return template
+
+
+def differences(theirs: Fact, ours: Fact) -> Iterator[str]:
+    """One line for each fact of theirs that is not one of ours."""
+    for name, value in theirs.items():
+        if name == "shape":
+            found = list(missing(value, ours.get(name, "no JSON")))
+        elif name == "values":
+            pairs = [(path, ours[name][path], wanted) for path, wanted in value.items()]
+            found = [f" {path}: {a!r}, not {b!r}" for path, a, b in pairs if a != b]
+        else:
+            same = set(value) <= set(ours[name]) if name == "headers" else ours.get(name) == value
+            found = [] if same else [f" {name}: {ours.get(name)!r}, not {value!r}"]
+        yield from (f"{theirs['ask']}{line}" for line in found)
+
+
+def ask(send: Send, step: Ask, kept: dict[str, Any]) -> Answer:
+    path, body = filled(step.path, kept), filled(step.body, kept)
+
+    def answered() -> Answer | None:
+        answer = send(step.method, path, body)
+        done = all(seen(answer, where) == value for where, value in step.until.items())
+        return answer if done else None
+
+    return wait_until(answered, what=f"{step.method} {step.path}: {step.until}")
+
+
+def fact(step: Ask, answer: Answer, kept: dict[str, Any]) -> Fact:
+    status, headers, body = answer
+    found: Fact = {"ask": f"{step.method} {step.path}", "status": status}
+    names = [name.lower() for name in headers]
+    found["headers"] = sorted(name for name in names if name.startswith("x-nomad-"))
+    found["type"] = headers.get("Content-Type", "").split(";")[0]
+    if isinstance(body, str):
+        if len(body) < SENTENCE and "\n" not in body.strip() and step.skip != "text":
+            found["text"] = named(body, kept)
+    else:
+        found["shape"] = shape(body)
+        if step.skip:
+            del found["shape"][step.skip]
+    for path in step.values:
+        found.setdefault("values", {})[path] = named(seen(answer, path), kept)
+    return found
+
+
+def play(send: Send) -> Iterator[Fact]:
+    kept: dict[str, Any] = {}
+    for step in REQUESTS:
+        answer = ask(send, step, kept)
+        for name, path in step.keep.items():
+            kept[name] = place(answer, path)
+        yield fact(step, answer, kept)
+
+
+def sender(address: str) -> Send:
+    def send(method: str, path: str, body: Any) -> Answer:
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(address + path, data, method=method)
+        try:
+            answer = urllib.request.urlopen(request, timeout=60)
+        except urllib.error.HTTPError as error:
+            answer = error
+        with answer:
+            text = answer.read()
+        if "json" in answer.headers.get("Content-Type", ""):
+            return answer.status, answer.headers, json.loads(text) if text else None
+        return answer.status, answer.headers, text.decode()
+
+    return send
+
+
+def load(path: str) -> list[Fact]:
+    with open(path, encoding="utf-8") as text:
+        stored = json.load(text)
+    shapes = (
+        {"shape": unpacked(f["shape"], stored["objects"])} if "shape" in f else {}
+        for f in stored["answers"]
+    )
+    return [found | whole for found, whole in zip(stored["answers"], shapes)]
+
+
+def main() -> None:
+    objects: dict[str, str] = {}
+    answers = []
+    for found in play(sender(sys.argv[1])):
+        if "shape" in found:
+            found["shape"] = packed(found["shape"], objects)
+        answers.append(json.dumps(found, separators=(",", ":")))
+    table = [f'"{name}":{text}' for text, name in objects.items()]
+    print('{"objects":{\n' + ",\n".join(table) + '\n},"answers":[\n' + ",\n".join(answers) + "\n]}")
+
+
+if __name__ == "__main__":
+    main()

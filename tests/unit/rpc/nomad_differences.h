@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Where our types are not Nomad's, on purpose or because something is missing. */
+#pragma once
+
+struct difference {
+    const char *type, *fields; /* names, separated by blanks */
+};
+
+/* Only agents and programs of ours know them; Nomad's skip them. */
+static const struct difference ours_alone[] = {
+    {"Job", "Follows FollowsIndex"},
+    {"Template", "Rolling"},
+    {"Allocation", "Turn"},
+    {"HostStats", "Timestamp"},
+    {"JobApplyTagRequest", "Description"},
+    {"AllocMetric", "VolumesMissing"},
+    {"HostVolume", "Snapshots Unfinished FromNodeID CopyNodeIDs Failure FailingSince FailedNodeID"},
+    {"HostVolumeStub", "Unfinished FromNodeID Failure FailingSince"},
+    {"TaskGroupHostVolumeClaim", "AllocName"},
+    {"HostCPUStats", "TotalPercent"},
+    {"Node", "ReschedulingHeld IneligibleUntilStart"},
+    {"DrainStrategy", "UntilStart"},
+    {"FsLogsRequest", "Lines"},
+    {"JobSpecificRequest", "Diffs"},
+    {"NodeListStub", "Release"},
+    {"ServerHealth", "Release"},
+    {"ServiceRegistration", "Meta Status TaggedAddresses"},
+    {"SchedulerSetConfigurationResponse", "Warnings"},
+    {"VariableDecrypted", "Data KeyID"},
+    {"VariablesReadRequest", "KeyID"},
+    {"Vault", "Policies"},
+    {NULL, NULL},
+};
+
+/* Of features that do not exist here yet, of Nomad Enterprise, or for Nomad's servers alone. Of the
+ * rest: Node.Drain is written by http/legacy.c, JobUILink has Url for both spellings, and answers
+ * add the allocations of a HostVolume (HostVolumeView). */
+static const struct difference absent[] = {
+    {"Job", "ConsulNamespace DispatchIdempotencyToken Multiregion NomadTokenID "
+            "VaultNamespace"},
+    {"ScalingPolicy", "CreateIndex ID ModifyIndex Namespace Target"},
+    {"Task", "CSIPluginConfig Schedule"},
+    {"Service", "Connect"},
+    {"Template", "VaultGrace"},
+    {"LogConfig", "Enabled"},
+    {"JobUILink", "URL"},
+    {"Node", "CSIControllerPlugins CSINodePlugins CgroupParent Drain "
+             "IdentitySigningKeyID LastAllocUpdateIndex LastMissedHeartbeatIndex"},
+    {"NodeResources", "Devices Processors"},
+    {"HostStats", "DeviceStats"},
+    {"HostVolume", "Allocations"},
+    {"Allocation", "AllocStates Resources Services SharedResources SigningKeyID "
+                   "TaskResources"},
+    {"AllocatedTaskResources", "Devices"},
+    {"AllocatedPortMapping", "IgnoreCollision"},
+    {"AllocMetric", "NodePool Scores"},
+    {"TaskState", "Paused"},
+    {"TaskEvent", "DiskSize"},
+    {"RescheduleTracker", "LastReschedule"},
+    {"Evaluation", "LeaderACL MissingNonNodeResources PlanAnnotations"},
+    {"Deployment", "IsMultiregion"},
+    {"DesiredUpdates", "Disconnect Reconnect RescheduleLater RescheduleNow"},
+    {"PlanAnnotations", "PreemptedAllocs"},
+    {"SchedulerConfiguration", "NodeLimitForFeasibilityChecks"},
+    {"Namespace", "ConsulConfiguration Hash VaultConfiguration"},
+    {"NodePool", "Hash NodeIdentityTTL SchedulerConfiguration"},
+    {"AllocsGetResponse", "SignedIdentities"},
+    {"AllocExecRequest", "Action JobID"},
+    {"JobDeregisterRequest", "Eval SubmitTime"},
+    {"JobListStub", "Multiregion"},
+    {"JobRegisterRequest", "Deployment Eval"},
+    {"NodeRegisterRequest", "CreateNodePool NodeEvent"},
+    {"AllocUpdateRequest", "Evals"},
+    {"NodeUpdateDrainRequest", "NodeEvent UpdatedAt UpdatedBy"},
+    {"NodeUpdateEligibilityRequest", "NodeEvent UpdatedAt"},
+    {"NodeUpdateStatusRequest", "IdentitySigningKeyID NodeEvent"},
+    {"AutopilotConfig", "DisableUpgradeMigration EnableCustomUpgrades EnableRedundancyZones"},
+    {"AutopilotSetConfigRequest", "Datacenter"},
+    {"OperatorHealthReply", "OptimisticFailureTolerance ReadReplicas RedundancyZones Upgrade"},
+    {"NodeConnQueryResponse", "Established"},
+    {"VariablesApplyResponse", "Error"},
+    {NULL, NULL},
+};
+
+/* Never null in Nomad's JSON. */
+static const struct difference may_be_null[] = {
+    {"JobEvaluateRequest", "EvalOptions"}, /* requests are not printed */
+    {"AutopilotSetConfigRequest", "Config"},
+    {"SchedulerSetConfigRequest", "Config"},
+    {"Job", "Update"}, /* an object without values would replace what groups take from it */
+    {NULL, NULL},
+};
