@@ -117,7 +117,7 @@ static const char *page_name(const char *command, char out[128])
     return out;
 }
 
-static void command_page(const struct command *c)
+static void command_page(const struct cli_command *c)
 {
     char name[128];
     FILE *f = page(page_name(c->name, name), 1, c->synopsis);
@@ -140,12 +140,11 @@ static void command_page(const struct command *c)
 static void agent_page(void)
 {
     FILE *f = page("nomad-agent", 1, "Runs a Nomad agent");
-    fputs(
-        ".SH SYNOPSIS\n\\fBnomad agent\\fR [options]\n.SH DESCRIPTION\n"
-        "Runs until it is stopped: a server, a client or both. Its tasks are units of systemd and "
-        "go on\nrunning without it; with \\fB\\-dev\\fR they end with it. SIGHUP reads the "
-        "configuration again.\n.SH OPTIONS\n",
-        f);
+    fputs(".SH SYNOPSIS\n\\fBnomad agent\\fR [options]\n.SH DESCRIPTION\n"
+          "Runs a server, a client or both until it is stopped. Tasks are systemd units and keep "
+          "running\nwithout the agent, except with \\fB\\-dev\\fR. SIGHUP reloads the "
+          "configuration.\n.SH OPTIONS\n",
+          f);
     struct agent_flag flag;
     for (size_t i = 0; agent_flag_next(&i, &flag);)
         put_flag(f, flag.name, flag.arg, flag.text, flag.def);
@@ -155,13 +154,15 @@ static void agent_page(void)
 static void settings_page(void)
 {
     FILE *f = page("nomad.hcl", 5, "configuration of the nomad agent");
-    fputs(".SH DESCRIPTION\nThe agent reads the files and directories given by \\fB\\-config\\fR, "
-          "those of a directory in the order of\ntheir names; a package's unit reads "
-          "\\fI/etc/nomad.d\\fR. A later file changes what it names and nothing\nelse. Files are "
-          "HCL, or JSON where their name ends so. Check them with\n\\fBnomad config "
-          "validate\\fR; /usr/share/doc/nomad/configuration.md has examples.\n.SH SETTINGS\n"
-          "The name before a dot is a block: \\fBserver { enabled = true }\\fR.\n",
-          f);
+    fputs(
+        ".SH DESCRIPTION\nThe agent reads the files and directories that \\fB\\-config\\fR names. "
+        "The packaged service reads\n\\fI/etc/nomad.d\\fR. Files of a directory are read in "
+        "the order of their names, and a later file\noverrides only the settings that it names. "
+        "Files are HCL, or JSON if their name ends in .json. Check them\nwith \\fBnomad config "
+        "validate\\fR. /usr/share/doc/nomad/configuration.md has examples.\n.SH SETTINGS\n"
+        "The part of a name before a dot is a block: \\fBserver.enabled\\fR is\n"
+        "\\fBserver { enabled = true }\\fR.\n",
+        f);
     for (size_t i = 0; i < n_settings; i++) {
         const struct setting *s = &settings[i];
         if (!setting_has_value(s))
@@ -186,8 +187,8 @@ static void top_page(void)
     char name[128];
     FILE *f = page("nomad", 1, "cluster orchestrator for bare metal");
     fputs(".SH SYNOPSIS\n\\fBnomad\\fR \\fIcommand\\fR [options] [arguments]\n.SH DESCRIPTION\n"
-          "A job file says what should run. Servers find machines with room for it, and the agents "
-          "there fetch\nthe programs and run them as units of systemd.\n.SH COMMANDS\n",
+          "A job file describes what should run. Servers place it on nodes with enough room. The "
+          "agents there\ndownload the programs and run them as systemd units.\n.SH COMMANDS\n",
           f);
     fputs(".TP\n.BR nomad\\-agent (1)\nRuns a Nomad agent\n", f);
     for (size_t i = 0; commands[i]; i++) {

@@ -26,9 +26,11 @@ if lowdown.found()
   )
 endif
 install_data(
-  'architecture.md', 'certificates.md', 'configuration.md', 'differences.md', 'docker.md',
-  'exec.md', 'getting-started.md', 'interoperability.md', 'java.md', 'job-files.md', 'qemu.md',
-  'raft.md', 'raw_exec.md', 'servers.md', 'troubleshooting.md',
+  'architecture.md', 'certificates.md', 'configuration.md', 'deploying.md', 'differences.md', 'docker.md',
+  'exec.md', 'getting-started.md', 'identity.md', 'interoperability.md', 'java.md', 'job-files.md', 'login.md', 'metrics.md', 'networking.md',
+  'qemu.md',
+  'raft.md', 'raw_exec.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md', 'variables.md',
+  'volumes.md',
   '../README.md', '../CHANGELOG.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
 )

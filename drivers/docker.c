@@ -6,11 +6,14 @@
 #include "base/log.h"
 #include "drivers/caps.h"
 #include "drivers/docker/attendant.h"
+#include "drivers/docker/dial.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_ref.h"
+#include "drivers/docker/options.h"
 #include "drivers/docker/order.h"
 #include "drivers/docker/request.h"
 #include "drivers/docker/tidy.h"
+#include "drivers/table.h"
 #include "model/json.h"
 #include "systemd/units_loaded.h"
 
@@ -53,25 +56,39 @@ static void set_bridge(struct engine *e, struct arena *a, struct driver_info *re
         set(a, ret, "driver.docker.bridge_ip", text_at(config->list.items[0], "Gateway"));
 }
 
+static const struct docker_options *options(const struct driver_host *h)
+{
+    return h->own.settings;
+}
+
+static int find_dockerd(const struct driver_host *h, struct arena *a, const char **ret,
+                        struct err *err)
+{
+    const struct docker_options *o = options(h);
+    const struct dial_target t = {o->endpoint, o->tls.ca, o->tls.cert, o->tls.key, h->own.program};
+    return dial_address(&t, a, ret, err);
+}
+
 /* For its full answer dockerd runs programs. */
 static bool is_well(const struct driver_host *h)
 {
-    struct engine e = {.timeout = 5 * NSEC_SEC};
-    return engine_socket(h->docker->endpoint, &e.socket, NULL) == 0 &&
+    cleanup_arena struct arena *a = arena_new(0);
+    struct engine e = {.timeout = 5 * NSEC_SEC, .stop_fd = h->stop_fd};
+    return a && find_dockerd(h, a, &e.socket, NULL) == 0 &&
            engine_call(&e, "GET", "/_ping", (struct str){0}, NULL, NULL) == 200;
 }
 
 static void fingerprint(const struct driver_host *h, struct arena *a, struct driver_info *ret)
 {
     struct err err = {0};
-    struct engine e = {.timeout = 10 * NSEC_SEC};
-    if (!h->systemd || !h->is_root || !h->docker_program) {
+    struct engine e = {.timeout = 10 * NSEC_SEC, .stop_fd = h->stop_fd};
+    if (!h->systemd || !h->is_root || !h->own.program) {
         ret->health_description = !h->systemd   ? "systemd is not the first process of this host"
                                   : !h->is_root ? "docker needs an agent that runs as root"
                                                 : "the program " DOCKER_PROGRAM " is not installed";
         return;
     }
-    int r = engine_socket(h->docker->endpoint, &e.socket, &err);
+    int r = find_dockerd(h, a, &e.socket, &err);
     struct val info = r == 0 ? ask(&e, a, "/info", &err) : val_null();
     if (info.type != VAL_MAP) {
         ret->health_description = arena_strdup(a, err.text);
@@ -86,15 +103,15 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
     set(a, ret, "driver.docker", "1");
     set(a, ret, "driver.docker.version", text_at(info, "ServerVersion"));
     set(a, ret, "driver.docker.os_type", text_at(info, "OSType"));
-    set(a, ret, "driver.docker.volumes.enabled", h->docker->volumes.enabled ? "true" : NULL);
-    set(a, ret, "driver.docker.privileged.enabled", h->docker->allow_privileged ? "true" : NULL);
+    set(a, ret, "driver.docker.volumes.enabled", options(h)->volumes.enabled ? "true" : NULL);
+    set(a, ret, "driver.docker.privileged.enabled", options(h)->allow_privileged ? "true" : NULL);
     set_runtimes(a, ret, info);
     set_bridge(&e, a, ret);
 }
 
 static const char *image_dir(const struct driver_host *h, struct arena *a)
 {
-    return h->docker->gc.image ? arena_printf(a, "%s/docker-images", h->state_dir) : NULL;
+    return options(h)->gc.image ? arena_printf(a, "%s/docker-images", h->state_dir) : NULL;
 }
 
 /* Asked once a round, and only if there is a container to ask for. */
@@ -116,8 +133,8 @@ static bool has_unit(void *user, const char *unit)
 static void tidy(const struct driver_host *h)
 {
     struct known_units units = {0};
-    const struct docker_options *o = h->docker;
-    struct engine e = {.timeout = NSEC_MIN};
+    const struct docker_options *o = options(h);
+    struct engine e = {.timeout = NSEC_MIN, .stop_fd = h->stop_fd};
     const struct container_tidy t = {.node_id = h->node_id,
                                      .grace = o->gc.dangling_containers.creation_grace,
                                      .running_only = !o->gc.container,
@@ -125,7 +142,7 @@ static void tidy(const struct driver_host *h)
                                      .has_unit = has_unit,
                                      .user = &units};
     cleanup_arena struct arena *a = arena_new(0);
-    if (!a || engine_socket(o->endpoint, &e.socket, NULL) < 0)
+    if (!a || find_dockerd(h, a, &e.socket, NULL) < 0)
         return;
     if (o->gc.dangling_containers.enabled)
         containers_tidy(&e, &t);
@@ -137,7 +154,9 @@ static int check_image(const struct docker_config *c, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct image_ref image;
-    return strstr(c->image, "${") ? 0 : a ? image_ref_parse(a, c->image, &image, err) : -ENOMEM;
+    return strstr(c->image, "${") || text_awaits_value(c->image) ? 0
+           : a ? image_ref_parse(a, c->image, &image, err)
+               : -ENOMEM;
 }
 
 static int validate(const void *config, struct err *err)
@@ -167,7 +186,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
 {
     static const char *const run[] = {DOCKER_PROGRAM, "run", NULL};
     static const char *const remove[] = {DOCKER_PROGRAM, "remove", NULL};
-    static const char *const after[] = {"docker.service", NULL};
+    static const char *const after[] = {"docker.service", "containerd.service", NULL};
     const struct docker_config *c = config;
     struct docker_request q;
     struct image_ref image;
@@ -178,10 +197,10 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .run_dir = h->run_dir,
                              .image_dir = image_dir(h, a),
                              .tty = c->tty,
-                             .no_logs = h->docker->disable_log_collection,
-                             .keep = !h->docker->gc.container};
+                             .no_logs = options(h)->disable_log_collection,
+                             .keep = !options(h)->gc.container};
     const struct limit_options limits = {.cpu_hard_limit = c->cpu_hard_limit};
-    int r = engine_socket(h->docker->endpoint, &o.socket, err);
+    int r = find_dockerd(h, a, &o.socket, err);
     if (r == 0)
         r = limit_options_apply(&limits, t, &ret->spec.limits, err);
     if (r == 0)
@@ -194,14 +213,43 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     o.image = image.name;
     o.create = q.create;
     o.sources = q.sources;
+    for (size_t i = 0; r == 0 && i < t->n_mounts; i++)
+        r = strs_add(a, &o.volumes, t->mounts[i].source);
+    if (r < 0)
+        return r;
     o.alloc_path = arena_strndup(a, t->alloc_dir, strlen(t->alloc_dir) - strlen("/alloc"));
-    ret->spec.exec = h->docker_program;
+    ret->spec.exec = h->own.program;
     ret->spec.argv = run;
     ret->spec.stop_post = remove;
     ret->spec.after = after;
     ret->spec.type = "notify";
     ret->spec.kill_signal = DOCKER_STOP_SIGNAL;
     ret->spec.limits = (struct unit_limits){0}; /* they are the container's */
+    return encode(&docker_order_schema, &o, a, &ret->order);
+}
+
+static int hold_network(const struct driver_host *h, const struct driver_task *t,
+                        const void *config, struct arena *a, struct driver_unit *ret,
+                        struct err *err)
+{
+    static const char *const hold[] = {DOCKER_PROGRAM, "hold", NULL};
+    static const char *const remove[] = {DOCKER_PROGRAM, "remove", NULL};
+    static const char *const after[] = {"docker.service", "containerd.service", NULL};
+    struct docker_order o = {.name = docker_holder_name(a, t),
+                             .unit = t->unit,
+                             .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
+                             .run_dir = h->run_dir,
+                             .no_logs = true};
+    int r = find_dockerd(h, a, &o.socket, err);
+    o.create = docker_holder_request(h, t, config, a);
+    if (r < 0 || !o.create || !o.name)
+        return r < 0 ? r : -ENOMEM;
+    ret->spec.exec = h->own.program;
+    ret->spec.argv = hold;
+    ret->spec.stop_post = remove;
+    ret->spec.after = after;
+    ret->spec.type = "notify";
+    ret->spec.kill_signal = DOCKER_STOP_SIGNAL;
     return encode(&docker_order_schema, &o, a, &ret->order);
 }
 
@@ -217,15 +265,15 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .image_dir = image_dir(h, a),
                             .force = c->force_pull,
                             .timeout = c->image_pull_timeout,
-                            .activity_timeout = h->docker->pull_activity_timeout,
+                            .activity_timeout = options(h)->pull_activity_timeout,
                             .auth = c->auth,
-                            .auth_file = h->docker->auth.config,
-                            .auth_helper = h->docker->auth.helper,
+                            .auth_file = options(h)->auth.config,
+                            .auth_helper = options(h)->auth.helper,
                             .auth_soft_fail = c->auth_soft_fail};
-    int r = engine_socket(h->docker->endpoint, &o.socket, err);
+    int r = find_dockerd(h, a, &o.socket, err);
     if (r < 0)
         return r;
-    ret->spec.exec = h->docker_program;
+    ret->spec.exec = h->own.program;
     ret->spec.argv = pull;
     return encode(&docker_pull_schema, &o, a, &ret->order);
 }
@@ -236,14 +284,14 @@ static int session(const struct driver_host *h, const struct driver_task *t,
 {
     const char *socket;
     const char **argv = arena_array(a, const char *, t->command->n + 6);
-    int r = argv ? engine_socket(h->docker->endpoint, &socket, err) : -ENOMEM;
+    int r = argv ? find_dockerd(h, a, &socket, err) : -ENOMEM;
     if (r < 0)
         return r;
     const char *const own[] = {DOCKER_PROGRAM, "exec", socket, docker_container_name(a, t),
                                t->terminal ? "tty" : "pipes"};
     memcpy(argv, own, sizeof(own));
     memcpy(argv + ARRAY_LEN(own), t->command->items, t->command->n * sizeof(*argv));
-    ret->launch = (struct launch){.path = h->docker_program, .argv = argv};
+    ret->launch = (struct launch){.path = h->own.program, .argv = argv};
     ret->spec.limits = (struct unit_limits){0};
     return 0;
 }
@@ -257,11 +305,14 @@ const struct driver docker_driver = {
     .has_daemon = true,
     .config = &docker_config_schema,
     .required = required,
+    .settings = &docker_settings,
+    .program = DOCKER_PROGRAM,
     .fingerprint = fingerprint,
     .is_well = is_well,
     .tidy = tidy,
     .validate = validate,
     .translate = translate,
     .prepare = prepare,
+    .network = hold_network,
     .session = session,
 };

@@ -4,22 +4,58 @@
 #include <errno.h>
 
 #include "drivers/limits.h"
-
-static const struct driver *const all[] = {&docker_driver, &exec_driver, &java_driver,
-                                           &mock_driver,   &qemu_driver, &raw_exec_driver};
+#include "drivers/table.h"
 
 const struct driver *const *driver_all(size_t *ret_n)
 {
-    *ret_n = ARRAY_LEN(all);
-    return all;
+    *ret_n = 0;
+    while (driver_table[*ret_n])
+        ++*ret_n;
+    return driver_table;
 }
 
 const struct driver *driver_find(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(all); i++)
-        if (streq(all[i]->name, name))
-            return all[i];
+    for (const struct driver *const *d = driver_table; *d; d++)
+        if (streq((*d)->name, name))
+            return *d;
     return NULL;
+}
+
+struct driver_host driver_host_of(const struct driver_host *h, const struct driver *d)
+{
+    struct driver_host own = *h;
+    for (size_t i = 0; h->all && driver_table[i]; i++)
+        if (driver_table[i] == d)
+            own.own = h->all[i];
+    return own;
+}
+
+const struct user_limits *driver_user_limits(const struct driver_host *h, const struct driver *d)
+{
+    return d->settings && d->settings->limits_users ? driver_host_of(h, d).own.settings : NULL;
+}
+
+static int check_ids(const char *const *ranges, const void **ret_member, struct err *err)
+{
+    if (ranges_have(*ranges, 0) >= 0)
+        return 0;
+    *ret_member = ranges;
+    return err_set(err, -EINVAL, "wants numbers and ranges, such as \"0,10-20\", not \"%s\"",
+                   *ranges);
+}
+
+int driver_settings_check(const struct driver *d, const void *settings, const void **ret_member,
+                          struct err *err)
+{
+    const struct driver_settings *s = d->settings;
+    const struct user_limits *l = settings;
+    int r = s && s->check ? s->check(settings, ret_member, err) : 0;
+    if (r == 0 && s && s->limits_users)
+        r = check_ids(&l->denied_uids, ret_member, err);
+    if (r == 0 && s && s->limits_users)
+        r = check_ids(&l->denied_gids, ret_member, err);
+    return r;
 }
 
 bool driver_is_offered(const struct driver_host *h, const char *name)
@@ -55,7 +91,8 @@ int driver_work(const struct driver *d, driver_method *work, const struct driver
     driver_limits(t->resources, &u.spec.limits);
     u.spec.limits.cpu_weight = driver_weight(t->alloc ? t->alloc->resources : NULL, t->resources);
     u.spec.limits.allowed_cpus = t->cpus;
-    r = work(h, t, config, a, &u, err);
+    const struct driver_host own = driver_host_of(h, d);
+    r = work(&own, t, config, a, &u, err);
     if (r == 0)
         *ret = u;
     return r;

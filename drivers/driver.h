@@ -4,17 +4,16 @@
  * unit manager do, alike for every driver. All methods are synchronous, thread-compatible and keep
  * no state; memory of what they return is in the arena that comes with the call. */
 #pragma once
-#include "drivers/docker/options.h"
-#include "drivers/qemu/options.h"
+#include "drivers/settings.h"
 #include "model/alloc.h"
 #include "model/node.h"
 #include "systemd/launch.h"
 #include "systemd/unit_spec.h"
 
-/* What the agent allows tasks with a root of their own, by driver. */
-struct exec_rules {
-    uint64_t caps;            /* allow_caps as bits; 0: Nomad's default set */
-    bool host_pids, host_ipc; /* for tasks that do not say */
+/* What one driver alone has of its host. */
+struct driver_own {
+    const void *settings; /* the struct of its driver_settings; NULL: it has none */
+    const char *program;  /* absolute path; NULL: it has none, or it is not installed */
 };
 
 /* What the agent's configuration and host offer to drivers. Borrowed. */
@@ -22,24 +21,27 @@ struct driver_host {
     const char *root; /* "" = /; a fake tree in tests */
     bool systemd;     /* PID 1 is systemd */
     bool is_root;
-    bool raw_exec_enabled;     /* plugin "raw_exec" { config { enabled = true } }, or -dev */
-    bool mock_enabled;         /* the same of "mock_driver", without -dev */
+    bool dev;                  /* `nomad agent -dev` */
     const char *only, *except; /* drivers by name, "a,b"; NULL or "": all, none */
     const char *path;          /* the agent's PATH; NULL: none */
     const char *launcher;      /* absolute path of nomad-launcher */
     const char *run_dir;       /* for files of this boot */
     const char *state_dir;     /* for files that last */
     const char *node_id;
-    const struct strs *denied_env;     /* names kept from tasks of raw_exec; NULL: none */
-    const struct strs *raw_exec_paths; /* where its programs must be; NULL or none: anywhere */
-    struct exec_rules exec, java;
-    const struct smap
-        *chroot_env; /* host path -> place in the task's root, beside the usual ones */
-    const struct docker_options *docker;
-    const char *docker_program; /* absolute path of nomad-docker */
-    const struct qemu_options *qemu;
-    const char *qemu_program; /* absolute path of nomad-qemu */
-    int stop_fd;              /* readable once nobody waits for a fingerprint any more; 0: never */
+    const struct smap *options; /* client.options; NULL: none */
+    /* Host path to the place in the task's root, beside the usual ones. */
+    const struct smap *chroot_env;
+    const struct driver_own *all; /* by place in driver_all(); NULL: `own` says it */
+    struct driver_own own;        /* of the driver that is asked */
+    int stop_fd;                  /* readable once nobody waits for a fingerprint; 0: never */
+};
+
+/* A volume of the machine's that the task sees at `target`. */
+struct driver_mount {
+    const char *source; /* for volume_open() */
+    const char *target; /* absolute, for a task with its own root as it sees it; without ".." */
+    const char *propagation, *selinux_label; /* as jobs say it; NULL or "": the default */
+    bool read_only;
 };
 
 /* One task of one allocation about to start; config, env and paths are interpolated already. */
@@ -55,8 +57,13 @@ struct driver_task {
     struct val config;
     const char *alloc_dir; /* shared: <root>/<id>/alloc */
     const char *task_dir;  /* <root>/<id>/<task> */
-    const char *local_dir, *secrets_dir;
-    const char *const *env;     /* NULL-terminated "NAME=value" */
+    const char *local_dir;
+    const char *secrets_dir; /* where it really is: perhaps in memory, drivers/secrets_tree.h */
+    const char *const *env;  /* NULL-terminated "NAME=value" */
+    bool own_network;        /* its allocation has one: struct driver's `network` */
+    const char *etc_dir;     /* of its group: `hosts` and `resolv.conf`; NULL: the host's hold */
+    const struct driver_mount *mounts;
+    size_t n_mounts;
     const struct strs *command; /* of a session; NULL: the task's own */
     bool terminal;              /* it has one */
 };
@@ -89,6 +96,8 @@ struct driver {
     const struct schema *config;
     /* NULL-terminated HCL names that must be set. */
     const char *const *required;
+    const struct driver_settings *settings; /* of the agent; NULL: none */
+    const char *program; /* that runs beside its tasks, built in drivers/<name>/; NULL: none */
 
     /* Is it usable on this host, and what should the node say about it: detected, healthy, health
      * description and the attributes "driver.<name>" and "driver.<name>.*". Never fails: what
@@ -120,17 +129,34 @@ struct driver {
      * nothing. */
     driver_method *prepare;
 
+    /* The unit that holds the network of a group with tasks of this driver, since they cannot join
+     * one by its path: the network is that of the processes in its cgroup (DRIVER_CGROUPS). Asked
+     * of the first such task. NULL: they can. */
+    driver_method *network;
+
     /* The unit of t->command beside the running task, as a launch; it joins the task's namespaces
      * if that has its own root but no image. NULL: that of translate with another command. */
     driver_method *session;
 };
 
-extern const struct driver docker_driver, exec_driver, java_driver, mock_driver, qemu_driver,
-    raw_exec_driver;
-
-/* All drivers, in the order they are reported. */
+/* All drivers, in the order of drivers/table.h. */
 const struct driver *const *driver_all(size_t *ret_n);
 const struct driver *driver_find(const char *name); /* NULL: unknown */
+
+/* The host with what is this driver's own, as its methods want it. */
+struct driver_host driver_host_of(const struct driver_host *h, const struct driver *d);
+/* NULL: its settings limit nobody. */
+const struct user_limits *driver_user_limits(const struct driver_host *h, const struct driver *d);
+/* driver_settings.check, and the limits of users. */
+int driver_settings_check(const struct driver *d, const void *settings, const void **ret_member,
+                          struct err *err);
+
+/* Where a task finds the name servers: /etc/resolv.conf is often a link. */
+static inline const char *driver_resolv_conf(struct arena *a)
+{
+    char path[4096];
+    return realpath("/etc/resolv.conf", path) ? arena_strdup(a, path) : "/etc/resolv.conf";
+}
 
 /* For the unit. */
 static inline const char *driver_user(const struct driver *d, const struct driver_task *t)

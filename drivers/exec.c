@@ -13,6 +13,7 @@
 
 #include "drivers/caps.h"
 #include "drivers/command.h"
+#include "drivers/table.h"
 
 struct exec_config {
     const char *command;
@@ -27,6 +28,18 @@ static const struct field fields[] = {
     EXEC_OPTIONS,
 };
 static SCHEMA(exec_schema, "exec", fields);
+#undef S
+
+#define S struct exec_rules
+#define DRIVER "exec"
+static const struct setting rows[] = {
+    EXEC_SETTINGS,
+    DRIVER_KNOWN("config.no_pivot_root", USE_MOOT,
+                 "the driver works with a root file system in memory, too"),
+    DRIVER_ARGS,
+};
+static const struct driver_settings settings =
+    DRIVER_SETTINGS(rows, .limits_users = true, .check = exec_rules_check);
 #undef S
 
 /* Nomad's default chroot_env. */
@@ -61,6 +74,23 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
     ret->detected = ret->healthy = true;
     ret->health_description = "Healthy";
     smap_set(a, &ret->attributes, "driver.exec", "1");
+}
+
+int exec_rules_check(const void *values, const void **ret_member, struct err *err)
+{
+    const struct exec_rules *rules = values;
+    const char *const *modes[] = {&rules->default_pid_mode, &rules->default_ipc_mode};
+    struct err text;
+    uint64_t caps;
+    for (size_t i = 0; i < ARRAY_LEN(modes); i++)
+        if (!streq(*modes[i], "private") && !streq(*modes[i], "host")) {
+            *ret_member = modes[i];
+            return err_set(err, -EINVAL, "must be \"private\" or \"host\", got \"%s\"", *modes[i]);
+        }
+    if (caps_parse(&rules->allow_caps, "allow_caps", &caps, &text) == 0)
+        return 0;
+    *ret_member = &rules->allow_caps;
+    return err_set(err, -EINVAL, "is wrong: %s", text.text);
 }
 
 static int check_mode(const char *option, const char *mode, struct err *err)
@@ -107,13 +137,27 @@ static bool is_usual(const struct skv *more)
     return false;
 }
 
+static struct launch_bind volume_bind(struct arena *a, const struct driver_mount *m)
+{
+    char kind[4] = LAUNCH_MOUNT_VOLUME;
+    size_t n = strlen(kind);
+    if (m->read_only)
+        kind[n++] = LAUNCH_VOLUME_READ;
+    if (streq(m->propagation, "host-to-task"))
+        kind[n++] = LAUNCH_VOLUME_HEAR;
+    if (streq(m->propagation, "bidirectional"))
+        kind[n++] = LAUNCH_VOLUME_SHARE;
+    return (struct launch_bind){arena_strdup(a, kind), m->source, m->target};
+}
+
 static int add_binds(const struct driver_host *h, const struct driver_task *t,
                      const struct exec_call *c, struct arena *a, struct launch_sandbox *s)
 {
     const struct smap *more = h->chroot_env;
     size_t n = 0, n_more = more ? more->n : 0;
-    struct launch_bind *b = arena_array(
-        a, struct launch_bind, ARRAY_LEN(host_dirs) + ARRAY_LEN(secrets) + 1 + n_more + c->n_binds);
+    struct launch_bind *b = arena_array(a, struct launch_bind,
+                                        ARRAY_LEN(host_dirs) + ARRAY_LEN(secrets) + 4 + n_more +
+                                            c->n_binds + t->n_mounts);
     if (!b)
         return -ENOMEM;
     for (size_t i = 0; i < ARRAY_LEN(host_dirs); i++)
@@ -127,8 +171,19 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_HIDE, NULL, secrets[i]};
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
+    if (t->secrets_dir && !path_is_below(t->secrets_dir, t->task_dir)) /* where its link leads */
+        b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
+    if (t->etc_dir) {
+        b[n++] = (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/hosts", t->etc_dir),
+                                      "/etc/hosts"};
+        b[n++] =
+            (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/resolv.conf", t->etc_dir),
+                                 driver_resolv_conf(a)};
+    }
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
+    for (size_t i = 0; i < t->n_mounts; i++)
+        b[n++] = volume_bind(a, &t->mounts[i]);
     s->binds = b;
     s->n_binds = n;
     return 0;
@@ -142,13 +197,22 @@ static bool below_chroot_env(const struct driver_host *h, const char *path)
     return false;
 }
 
+bool exec_has_volume(const struct driver_task *t, const char *path)
+{
+    for (size_t i = 0; i < t->n_mounts; i++)
+        if (streq(path, t->mounts[i].target) || path_is_below(path, t->mounts[i].target))
+            return true;
+    return false;
+}
+
 /* Mounted from somewhere else on the host: only the launcher sees whether the program is there. */
-static bool is_elsewhere(const struct driver_host *h, const struct exec_call *c)
+static bool is_elsewhere(const struct driver_host *h, const struct driver_task *t,
+                         const struct exec_call *c)
 {
     for (size_t i = 0; i < c->n_binds; i++)
         if (streq(c->command, c->binds[i].target))
             return true;
-    return below_chroot_env(h, c->command);
+    return below_chroot_env(h, c->command) || exec_has_volume(t, c->command);
 }
 
 static int not_there(const char *option, const char *path, struct err *err)
@@ -169,7 +233,7 @@ int exec_find_file(const struct driver_host *h, const struct driver_task *t, con
     const char *seen = path_clean(a, path);
     if (!seen)
         return -ENOMEM;
-    if (below_host_dirs(seen) || below_chroot_env(h, seen))
+    if (below_host_dirs(seen) || below_chroot_env(h, seen) || exec_has_volume(t, seen))
         return 0;
     bool shared = has_prefix(seen, "/alloc/");
     const char *rel = seen + (shared ? strlen("/alloc/") : 1);
@@ -194,7 +258,7 @@ static int find_program(const struct driver_host *h, const struct driver_task *t
     size_t n = strlen(t->task_dir);
     struct command_where where = {
         .root = h->root, .task_dir = t->task_dir, .alloc_dir = t->alloc_dir, .own_root = true};
-    if (*nonull(command) == '/' && is_elsewhere(h, c)) {
+    if (*nonull(command) == '/' && is_elsewhere(h, t, c)) {
         l->path = command;
         return command_argv(a, command, c->args, &l->argv);
     }
@@ -217,9 +281,9 @@ static int find_program(const struct driver_host *h, const struct driver_task *t
     return r;
 }
 
-static bool is_host(const char *mode, bool fallback)
+static bool is_host(const char *mode, const char *fallback)
 {
-    return isempty(mode) ? fallback : streq(mode, "host");
+    return streq(isempty(mode) ? fallback : mode, "host");
 }
 
 int exec_unit(const struct driver_host *h, const struct driver_task *t, const struct exec_call *c,
@@ -228,17 +292,19 @@ int exec_unit(const struct driver_host *h, const struct driver_task *t, const st
     const struct exec_rules *rules = c->rules;
     const struct exec_options *o = c->options;
     struct launch_sandbox *s = arena_array(a, struct launch_sandbox, 1);
+    uint64_t caps;
     int r = s ? find_program(h, t, c, a, &ret->launch, err) : -ENOMEM;
     if (r == 0)
-        r = caps_of_task(rules->caps ? rules->caps : CAPS_DEFAULT, &o->cap_add, &o->cap_drop,
-                         &s->caps, err);
+        r = caps_parse(&rules->allow_caps, "allow_caps", &caps, err);
+    if (r == 0)
+        r = caps_of_task(caps ? caps : CAPS_DEFAULT, &o->cap_add, &o->cap_drop, &s->caps, err);
     if (r == 0)
         r = add_binds(h, t, c, a, s);
     if (r < 0)
         return r;
     s->root = t->task_dir;
-    s->host_pids = is_host(o->pid_mode, rules->host_pids);
-    s->host_ipc = is_host(o->ipc_mode, rules->host_ipc);
+    s->host_pids = is_host(o->pid_mode, rules->default_pid_mode);
+    s->host_ipc = is_host(o->ipc_mode, rules->default_ipc_mode);
     ret->launch.sandbox = s;
     ret->launch.cwd = isempty(o->work_dir) ? "/" : o->work_dir;
     launch_lend(s, &ret->spec);
@@ -251,8 +317,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
     const struct exec_config *c = config;
-    return exec_unit(h, t, &(struct exec_call){&h->exec, &c->exec, c->command, &c->args, NULL, 0},
-                     a, ret, err);
+    const struct exec_call call = {h->own.settings, &c->exec, c->command, &c->args, NULL, 0};
+    return exec_unit(h, t, &call, a, ret, err);
 }
 
 static const char *const required[] = {"command", NULL};
@@ -264,6 +330,7 @@ const struct driver exec_driver = {
     .own_root = true,
     .config = &exec_schema,
     .required = required,
+    .settings = &settings,
     .fingerprint = fingerprint,
     .validate = validate,
     .translate = translate,

@@ -20,10 +20,36 @@ struct exec_options {
         F(7, exec.cap_drop, "cap_drop", "cap_drop", FT_STRS, CHG_DESTROY),                         \
         LIMIT_OPTIONS(exec.limits)
 
+/* What the agent's settings allow such tasks. */
+struct exec_rules {
+    struct user_limits users;
+    struct strs allow_caps; /* none: Nomad's default set */
+    /* Of tasks that do not say: "host" or "private". */
+    const char *default_pid_mode, *default_ipc_mode;
+};
+
+/* Their rows, for a driver's table. */
+#define EXEC_SETTINGS                                                                              \
+    DRIVER_SETTING(allow_caps, "AllowCaps", FT_STRS, NULL,                                         \
+                   "Capabilities that tasks may have; Nomad's default set if empty "               \
+                   "(docs/exec.md)"),                                                              \
+        DRIVER_SETTING(default_pid_mode, "DefaultModePID", FT_STR, "private",                      \
+                       "Default for `pid_mode` of tasks: `private`, or `host` to see the "         \
+                       "machine's processes"),                                                     \
+        DRIVER_SETTING(default_ipc_mode, "DefaultModeIPC", FT_STR, "private",                      \
+                       "Default for `ipc_mode` of tasks: `private`, or `host` to share the "       \
+                       "machine's IPC objects"),                                                   \
+        DRIVER_DENIED_IDS(users)
+/* The check of them. */
+int exec_rules_check(const void *settings, const void **ret_member, struct err *err);
+
 /* -EINVAL names the option and what it takes. */
 int exec_options_check(const struct exec_options *o, struct err *err);
 /* False, with the reason in ret: this host cannot run such tasks. */
 bool exec_is_possible(const struct driver_host *h, struct driver_info *ret);
+
+/* The path, as the task sees it, is in a volume or is one. */
+bool exec_has_volume(const struct driver_task *t, const char *path);
 
 struct exec_call {
     const struct exec_rules *rules;

@@ -8,6 +8,7 @@
 #include "drivers/command.h"
 #include "drivers/exec.h"
 #include "drivers/program.h"
+#include "drivers/table.h"
 
 #define JVM_DIR "/usr/lib/jvm"
 
@@ -28,6 +29,13 @@ static const struct field fields[] = {
     F(23, java_home, "java_home", "java_home", FT_STR, CHG_DESTROY),
 };
 static SCHEMA(java_schema, "java", fields);
+#undef S
+
+#define S struct exec_rules
+#define DRIVER "java"
+static const struct setting rows[] = {EXEC_SETTINGS, DRIVER_ARGS};
+static const struct driver_settings settings =
+    DRIVER_SETTINGS(rows, .limits_users = true, .check = exec_rules_check);
 #undef S
 
 static bool has_java(const struct driver_host *h, struct arena *a, const char *home)
@@ -159,8 +167,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                 : 0;
     if (r < 0)
         return r;
-    return exec_unit(h, t, &(struct exec_call){&h->java, &c->exec, command, &args, NULL, 0}, a, ret,
-                     err);
+    const struct exec_call call = {h->own.settings, &c->exec, command, &args, NULL, 0};
+    return exec_unit(h, t, &call, a, ret, err);
 }
 
 static int session(const struct driver_host *h, const struct driver_task *t, const void *config,
@@ -168,7 +176,7 @@ static int session(const struct driver_host *h, const struct driver_task *t, con
 {
     const struct java_config *c = config;
     const struct strs args = {.items = t->command->items + 1, .n = t->command->n - 1};
-    const struct exec_call call = {&h->java, &c->exec, t->command->items[0], &args, NULL, 0};
+    const struct exec_call call = {h->own.settings, &c->exec, t->command->items[0], &args, NULL, 0};
     return exec_unit(h, t, &call, a, ret, err);
 }
 
@@ -178,6 +186,7 @@ const struct driver java_driver = {
     .own_user = true,
     .own_root = true,
     .config = &java_schema,
+    .settings = &settings,
     .fingerprint = fingerprint,
     .is_well = is_well,
     .validate = validate,

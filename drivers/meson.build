@@ -3,10 +3,10 @@ subdir('docker')
 subdir('qemu')
 drivers_lib = static_library(
   'drivers',
-  'caps.c', 'command.c', 'config.c', 'cores.c', 'docker.c', 'docker/config.c', 'docker/request.c',
-  'docker/request_files.c', 'docker/request_network.c', 'docker/request_rights.c', 'driver.c',
-  'exec.c', 'java.c', 'limit_options.c', 'limits.c', 'mock.c', 'program.c', 'qemu.c',
-  'qemu/command.c', 'raw_exec.c',
+  'caps.c', 'command.c', 'config.c', 'cores.c', 'docker.c', 'docker/config.c', 'docker/options.c',
+  'docker/request.c', 'docker/request_files.c', 'docker/request_holder.c', 'docker/request_network.c',
+  'docker/request_rights.c', 'driver.c', 'exec.c', 'java.c', 'limit_options.c', 'limits.c', 'mock.c', 'program.c', 'qemu.c',
+  'qemu/command.c', 'raw_exec.c', 'secrets_tree.c', 'table.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [systemd, model, docker],

@@ -5,7 +5,8 @@
 #include <errno.h>
 #include <signal.h>
 
-#include "drivers/driver.h"
+#include "drivers/mock.h"
+#include "drivers/table.h"
 #include "model/table.h"
 
 struct mock_output {
@@ -64,6 +65,16 @@ static const struct field fields[] = {
 static SCHEMA(mock_schema, "mock_driver", fields);
 #undef S
 
+#define S struct mock_options
+#define DRIVER "mock_driver"
+static const struct setting rows[] = {
+    DRIVER_SETTING(
+        enabled, "Enabled", FT_BOOL, NULL,
+        "Allow the driver `mock_driver`, whose tasks simulate a program (docs/job-files.md)"),
+};
+static const struct driver_settings settings = DRIVER_SETTINGS(rows);
+#undef S
+
 /* Told to stop it prints nothing more. */
 static const char script[] =
     "PATH=/usr/bin:/bin run_for=$1 code=$2 signal=$3 message=$4 kill_after=$5 stop=$6\n"
@@ -88,7 +99,8 @@ static const char script[] =
 
 static void fingerprint(const struct driver_host *h, struct arena *a, struct driver_info *ret)
 {
-    if (!h->mock_enabled || !h->systemd)
+    const struct mock_options *o = h->own.settings;
+    if (!o->enabled || !h->systemd)
         return;
     ret->detected = ret->healthy = true;
     ret->health_description = "Healthy";
@@ -119,7 +131,7 @@ static int validate(const void *config, struct err *err)
     const struct {
         const char *name, *value, *why;
     } absent[] = {
-        {"plugin_exit_after", c->plugin_exit_after, "drivers are no programs of their own"},
+        {"plugin_exit_after", c->plugin_exit_after, "drivers are part of the agent"},
         {"driver_ip", c->driver_ip, "drivers make no networks"},
         {"driver_advertise", c->driver_advertise, "drivers make no networks"},
         {"driver_port_map", c->driver_port_map, "drivers make no networks"},
@@ -172,6 +184,8 @@ static int translate(const struct driver_host *h unused_arg, const struct driver
                      const void *config, struct arena *a, struct driver_unit *ret, struct err *err)
 {
     const struct mock_config *c = config;
+    if (t->n_mounts > 0)
+        return err_set(err, -EINVAL, "not supported: volumes in mock_driver");
     if (!isempty(c->start_error))
         return err_set(err, c->start_error_recoverable ? -EIO : -EINVAL, "%s", c->start_error);
     ret->spec.kill_signal = SIGTERM;
@@ -208,6 +222,7 @@ const struct driver mock_driver = {
     .default_user = "nobody",
     .own_user = true,
     .config = &mock_schema,
+    .settings = &settings,
     .fingerprint = fingerprint,
     .validate = validate,
     .translate = translate,

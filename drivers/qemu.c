@@ -7,22 +7,50 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "drivers/caps.h"
 #include "drivers/command.h"
 #include "drivers/exec.h"
 #include "drivers/program.h"
 #include "drivers/qemu/attendant.h"
 #include "drivers/qemu/command.h"
+#include "drivers/table.h"
 
 #define BIN_DIR "/usr/bin"
 #define KVM "/dev/kvm"
-#define ATTENDANT "/run/" QEMU_PROGRAM       /* in the task's root */
-#define OVERHEAD (UINT64_C(128) << 20)       /* what the emulator needs beside the guest's memory */
-#define NET_BIND_SERVICE (UINT64_C(1) << 10) /* for ports of the host below 1024 */
+#define ATTENDANT "/run/" QEMU_PROGRAM /* in the task's root */
+#define OVERHEAD (UINT64_C(128) << 20) /* what the emulator needs beside the guest's memory */
+
+#define S struct qemu_options
+#define DRIVER "qemu"
+static const struct setting rows[] = {
+    DRIVER_SETTING(
+        image_paths, "ImagePaths", FT_STRS, NULL,
+        "Directories of the machine with images that tasks may use, in addition to their own"),
+    DRIVER_SETTING(args_allowlist, "ArgsAllowList", FT_STRS, NULL,
+                   "Emulator options allowed in `args` of a job, such as `-smp`; all if empty"),
+    DRIVER_SETTING(emulators_allowlist, "EmulatorsAllowList", FT_STRS, NULL,
+                   "Architectures that may be emulated, such as `x86_64`; all if empty"),
+    DRIVER_ARGS,
+};
+
+/* Images are mounted into the task's root, which cannot be replaced. */
+static int check_settings(const void *settings, const void **ret_member, struct err *err)
+{
+    const struct strs *dirs = &((const struct qemu_options *)settings)->image_paths;
+    for (size_t i = 0; i < dirs->n; i++)
+        if (*dirs->items[i] != '/' || !dirs->items[i][strspn(dirs->items[i], "/")]) {
+            *ret_member = dirs;
+            return err_set(err, -EINVAL, "wants directories below /, not \"%s\"", dirs->items[i]);
+        }
+    return 0;
+}
+
+static const struct driver_settings settings = DRIVER_SETTINGS(rows, .check = check_settings);
+#undef S
 
 static bool is_allowed(const struct driver_host *h, const char *arch)
 {
-    const struct strs *only = &h->qemu->emulators_allowlist;
+    const struct qemu_options *o = h->own.settings;
+    const struct strs *only = &o->emulators_allowlist;
     for (size_t i = 0; i < only->n; i++)
         if (streq(qemu_arch(only->items[i]), arch))
             return true;
@@ -55,7 +83,7 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
 {
     if (!exec_is_possible(h, ret))
         return;
-    if (!h->qemu_program) {
+    if (!h->own.program) {
         ret->health_description = "the program " QEMU_PROGRAM " is not installed";
         return;
     }
@@ -79,7 +107,7 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
 static bool is_well(const struct driver_host *h)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    return a && h->qemu_program && *find_emulators(h, a);
+    return a && h->own.program && *find_emulators(h, a);
 }
 
 /* For everybody, or for a group the task can be in; never for root's. */
@@ -94,14 +122,15 @@ static bool find_kvm(const struct driver_host *h, struct arena *a, gid_t *ret_gr
 }
 
 /* NULL: in the task's own root. */
-static int find_image_dir(const struct driver_host *h, const char *path, const char **ret,
-                          struct err *err)
+static int find_image_dir(const struct driver_host *h, const struct driver_task *t,
+                          const char *path, const char **ret, struct err *err)
 {
     static const char *const own[] = {"/local", "/alloc", "/secrets"};
-    const struct strs *dirs = &h->qemu->image_paths;
+    const struct qemu_options *o = h->own.settings;
+    const struct strs *dirs = &o->image_paths;
     bool leaves = strstr(path, "/../") || has_prefix(path, "../");
     *ret = NULL;
-    if (*path != '/' && !leaves)
+    if (!leaves && (*path != '/' || exec_has_volume(t, path)))
         return 0;
     for (size_t i = 0; !leaves && i < ARRAY_LEN(own); i++)
         if (path_is_below(path, own[i]))
@@ -162,7 +191,8 @@ static void make_room(struct unit_limits *l)
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
-    static const struct exec_rules rules = {.caps = NET_BIND_SERVICE};
+    static const char *bind_ports[] = {"net_bind_service"}; /* of the host below 1024 */
+    static const struct exec_rules rules = {.allow_caps = {bind_ports, 1}};
     const struct qemu_config *c = config;
     const struct exec_options options = {.limits = c->limits};
     const char *images, *emulator;
@@ -173,7 +203,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     bool kvm = find_kvm(h, a, &group);
     int r = find_emulator(h, c, a, &emulator, err);
     if (r == 0)
-        r = find_image_dir(h, c->image_path, &images, err);
+        r = find_image_dir(h, t, c->image_path, &images, err);
     if (r == 0 && !images)
         r = exec_find_file(h, t, "image_path", c->image_path, a, err);
     if (r == 0 && !kvm && streq(c->accelerator, "kvm"))
@@ -188,13 +218,13 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     if (kvm)
         binds[call.n_binds++] = (struct launch_bind){LAUNCH_MOUNT_DEVICE, KVM, KVM};
     if (c->graceful_shutdown) {
-        binds[call.n_binds++] = (struct launch_bind){LAUNCH_MOUNT_READ, h->qemu_program, ATTENDANT};
+        binds[call.n_binds++] = (struct launch_bind){LAUNCH_MOUNT_READ, h->own.program, ATTENDANT};
         ret->spec.kill_signal = QEMU_STOP_SIGNAL;
         call.command = ATTENDANT;
         r = strs_add(a, &args, emulator);
     }
     if (r == 0)
-        r = qemu_arguments(c, t, h->qemu, kvm, a, &args, err);
+        r = qemu_arguments(c, t, h->own.settings, kvm, a, &args, err);
     if (r == 0)
         r = exec_unit(h, t, &call, a, ret, err);
     if (r == 0 && kvm)
@@ -219,6 +249,8 @@ const struct driver qemu_driver = {
     .own_root = true,
     .config = &qemu_schema,
     .required = required,
+    .settings = &settings,
+    .program = QEMU_PROGRAM,
     .fingerprint = fingerprint,
     .is_well = is_well,
     .validate = validate,

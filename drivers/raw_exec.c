@@ -5,9 +5,11 @@
 #include <stdlib.h>
 
 #include "drivers/command.h"
-#include "drivers/driver.h"
 #include "drivers/limit_options.h"
+#include "drivers/raw_exec.h"
+#include "drivers/table.h"
 #include "model/constraint.h"
+#include "systemd/volume_open.h"
 
 struct raw_exec_config {
     const char *command, *work_dir, *cgroup_v2_override;
@@ -31,9 +33,54 @@ static const struct field fields[] = {
 static SCHEMA(raw_exec_schema, "raw_exec", fields);
 #undef S
 
+#define S struct raw_exec_options
+#define DRIVER "raw_exec"
+static const struct setting rows[] = {
+    DRIVER_SETTING(enabled, "Enabled", FT_TRI, NULL,
+                   "Allow the driver. Its tasks run without isolation, as root unless they name a "
+                   "`user`. Allowed with -dev unless this is false"),
+    DRIVER_DENIED_IDS(users),
+    DRIVER_SETTING(
+        denied_envvars, "DeniedEnvvars", FT_STRS, NULL,
+        "Environment variables withheld from tasks. Patterns such as `AWS_*` are possible"),
+    DRIVER_SETTING_AT("allowed_users", users.allowed_users, "AllowedUsers", FT_STRS, NULL,
+                      "The only users that tasks may run as, by name or number; all if empty. A "
+                      "task without `user` runs as `root`. Nomad has no such setting"),
+    DRIVER_SETTING(allowed_paths, "AllowedPaths", FT_STRS, NULL,
+                   "The only programs that tasks may run, as files or directories; all if empty. "
+                   "Links are followed first. Programs from artifacts are in `client.alloc_dir`. "
+                   "Nomad has no such setting"),
+    DRIVER_KNOWN("config.no_cgroups", USE_NEVER, "every task has a cgroup"),
+    DRIVER_ARGS,
+};
+
+static int check_settings(const void *settings, const void **ret_member, struct err *err)
+{
+    const struct strs *dirs = &((const struct raw_exec_options *)settings)->allowed_paths;
+    for (size_t i = 0; i < dirs->n; i++)
+        if (*dirs->items[i] != '/') {
+            *ret_member = dirs;
+            return err_set(err, -EINVAL, "wants absolute paths, not \"%s\"", dirs->items[i]);
+        }
+    return 0;
+}
+
+static const struct driver_settings settings =
+    DRIVER_SETTINGS(rows, .limits_users = true, .check = check_settings);
+#undef S
+
+static bool is_enabled(const struct driver_host *h)
+{
+    const struct raw_exec_options *o = h->own.settings;
+    const char *option = h->options ? smap_get(h->options, DRIVERS_OPTION) : NULL;
+    if (o->enabled != TRI_UNSET)
+        return o->enabled;
+    return option ? streq(option, "1") || streq(option, "true") : h->dev;
+}
+
 static void fingerprint(const struct driver_host *h, struct arena *a, struct driver_info *ret)
 {
-    if (!h->raw_exec_enabled) {
+    if (!is_enabled(h)) {
         ret->health_description =
             "disabled: the agent's plugin \"raw_exec\" does not say enabled = true";
         return;
@@ -102,19 +149,13 @@ static const char *loader_names[] = {
 };
 static const struct strs loader_env = {loader_names, ARRAY_LEN(loader_names)};
 
-static bool is_limited(const struct driver_host *h)
-{
-    return h->raw_exec_paths && h->raw_exec_paths->n > 0;
-}
-
 /* The agent may say where programs of this driver are. What then runs is the file behind all links:
  * putting another one at its path takes the right to write where the allowed ones are. */
-static int check_path(const struct driver_host *h, struct arena *a, const char *command,
+static int check_path(const struct strs *dirs, struct arena *a, const char *command,
                       const char **path, struct err *err)
 {
-    const struct strs *dirs = h->raw_exec_paths;
     char file[PATH_MAX], dir[PATH_MAX];
-    if (!is_limited(h))
+    if (dirs->n == 0)
         return 0;
     if (!realpath(*path, file))
         return err_errno(err, -errno, "command \"%s\"", command);
@@ -140,32 +181,84 @@ static const char *const *limit_env(struct arena *a, const char *const *env, con
     return own ? out : NULL;
 }
 
+/* systemd mounts them, for this task alone; it follows links and shares nothing with the host. */
+static int check_mount(const struct driver_mount *m, const struct raw_exec_options *o,
+                       struct err *err)
+{
+    if (strstr(m->source, VOLUME_TRAP))
+        return err_set(err, -EPERM,
+                       "volume %s is in another one, where tasks can write: raw_exec cannot mount "
+                       "it",
+                       m->source);
+    if (streq(m->propagation, "bidirectional"))
+        return err_set(err, -EINVAL,
+                       "not supported: propagation_mode \"bidirectional\" in raw_exec");
+    if (o->allowed_paths.n > 0)
+        return err_set(err, -EPERM,
+                       "volumes are disallowed, since one could hide what allowed_paths of the "
+                       "agent's plugin \"raw_exec\" allows");
+    return 0;
+}
+
+/* These files and volumes are all that such a task sees differently. */
+static int add_binds(const struct driver_task *t, const struct raw_exec_options *o, struct arena *a,
+                     struct unit_sandbox *s, struct err *err)
+{
+    struct unit_bind *b = arena_array(a, struct unit_bind, 2 + t->n_mounts);
+    size_t n = 0;
+    int r = b ? 0 : -ENOMEM;
+    if (b && t->etc_dir) {
+        b[n++] =
+            (struct unit_bind){.src = arena_printf(a, "%s/hosts", t->etc_dir), .dst = "/etc/hosts"};
+        b[n++] = (struct unit_bind){.src = arena_printf(a, "%s/resolv.conf", t->etc_dir),
+                                    .dst = driver_resolv_conf(a)};
+        r = b[0].src && b[1].src && b[1].dst ? 0 : -ENOMEM;
+    }
+    for (size_t i = 0; r == 0 && i < t->n_mounts; i++) {
+        const struct driver_mount *m = &t->mounts[i];
+        r = check_mount(m, o, err);
+        b[n++] = (struct unit_bind){
+            .src = m->source, .dst = m->target, .writable = !m->read_only, .recursive = true};
+    }
+    s->binds = b;
+    s->n_binds = n;
+    /* A set-id program must not take a volume's files for the machine's. */
+    s->no_new_privileges |= t->n_mounts > 0 && !isempty(t->task->user) &&
+                            !streq(t->task->user, "root") && !streq(t->task->user, "0");
+    return r;
+}
+
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
     const struct raw_exec_config *c = config;
+    const struct raw_exec_options *o = h->own.settings;
+    const bool limited = o->allowed_paths.n > 0;
     const char *own = isempty(h->path) ? COMMAND_PATH : h->path;
     struct command_where where = {.root = h->root,
                                   .task_dir = t->task_dir,
                                   .alloc_dir = t->alloc_dir,
-                                  .path = is_limited(h) ? own : env_value(t->env, "PATH")};
+                                  .path = limited ? own : env_value(t->env, "PATH")};
     int r =
         command_resolve(a, &where, c->command, &c->args, &ret->launch.path, &ret->launch.argv, err);
     if (r == 0)
-        r = check_path(h, a, c->command, &ret->launch.path, err);
+        r = check_path(&o->allowed_paths, a, c->command, &ret->launch.path, err);
     if (r < 0)
         return r;
-    if (is_limited(h) && !(ret->launch.env = limit_env(a, ret->launch.env, own)))
+    if (limited && !(ret->launch.env = limit_env(a, ret->launch.env, own)))
         return -ENOMEM;
-    const struct strs *denied[] = {&c->denied_envvars, h->denied_env};
+    const struct strs *denied[] = {&c->denied_envvars, &o->denied_envvars};
     for (size_t i = 0; i < ARRAY_LEN(denied); i++) {
-        if (!denied[i] || denied[i]->n == 0)
+        if (denied[i]->n == 0)
             continue;
         ret->launch.env = filter_env(a, ret->launch.env, denied[i]);
         if (!ret->launch.env)
             return -ENOMEM;
     }
     ret->launch.cwd = isempty(c->work_dir) ? t->task_dir : c->work_dir;
+    r = t->etc_dir || t->n_mounts ? add_binds(t, o, a, &ret->spec.sandbox, err) : 0;
+    if (r < 0)
+        return r;
     if (!isempty(t->task->user))
         ret->spec.user = t->task->user;
     if (c->oom_score_adj) {
@@ -181,6 +274,7 @@ const struct driver raw_exec_driver = {
     .name = "raw_exec",
     .config = &raw_exec_schema,
     .required = required,
+    .settings = &settings,
     .fingerprint = fingerprint,
     .validate = validate,
     .translate = translate,

@@ -14,6 +14,7 @@ struct fingerprint_input {
     int64_t cpu_total;                    /* MHz in all, 0: detect */
     int64_t memory_total_mb;              /* 0: detect */
     int64_t disk_total_mb;                /* 0: detect */
+    int64_t disk_free_mb;                 /* what allocations may take of it; 0: all */
     const char *preferred_address_family; /* "ipv4" [default] or "ipv6": whose address is first */
     /* Lists of processors, "0-3,8": what tasks may use, else what they may not. */
     const char *reservable_cores, *reserved_cores;

@@ -10,6 +10,8 @@ static int run(const struct fingerprint_input *in, struct arena *a, struct node 
     if (fp_set(a, n, "nomad.revision", "%s", "") < 0 ||
         (!isempty(in->release) && fp_set(a, n, "nomad.release", "%s", in->release) < 0))
         return -1;
+    if (fp_set(a, n, "nomad.service_discovery", "true") < 0) /* Nomad's servers place by it */
+        return -1;
     return fp_set(a, n, "nomad.version", "%s", isempty(in->version) ? "unknown" : in->version);
 }
 

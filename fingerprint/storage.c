@@ -55,7 +55,9 @@ static int run(const struct fingerprint_input *in, struct arena *a, struct node 
     struct node_disk *d = model_new(&node_disk_schema, a);
     if (!d)
         return -ENOMEM;
-    d->mb = (int64_t)(total >> 20);
+    if (in->disk_free_mb > 0)
+        avail = (uint64_t)in->disk_free_mb << 20;
+    d->mb = in->disk_free_mb > 0 ? in->disk_free_mb : (int64_t)(total >> 20);
     n->resources->disk = d;
     return fp_set_text(a, n, "unique.storage.volume", volume_of(in, a, in->alloc_dir)) < 0 ||
                    fp_set(a, n, "unique.storage.bytestotal", "%llu", (unsigned long long)total) <

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The one binary: the agent, the artifact fetcher it starts in a sandbox, and the command line. */
+/* The one binary: the agent, what it starts to fetch artifacts and to make volumes, and the command
+ * line. */
 #include <string.h>
 
 #include "agent/agent.h"
 #include "cli/cli.h"
 #include "client/fetch/fetch.h"
+#include "client/volume/maker_main.h"
 
 int main(int argc, char **argv)
 {
@@ -12,5 +14,7 @@ int main(int argc, char **argv)
         return agent_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "artifact-fetch") == 0)
         return fetch_main(0, 1);
+    if (argc > 1 && strcmp(argv[1], "volume-make") == 0)
+        return maker_main(0, 1);
     return cli_main(argc, argv);
 }

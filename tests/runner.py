@@ -18,6 +18,7 @@ import tempfile
 import time
 import xml.etree.ElementTree as ElementTree
 
+import cycles
 import lint
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -225,11 +226,25 @@ def gate(name, problems, results):
         results.ok()
 
 
+def formatted_files(code_files):
+    """Those that changed since .clang-format did; None without git. The others follow its rules of
+    before, and are formatted anew when somebody changes them."""
+    _, rules = run(["git", "log", "-1", "--format=%H", "--", ".clang-format"], capture=True)
+    code, text = run(["git", "diff", "--name-only", rules.strip() or "HEAD"], capture=True)
+    if code != 0:
+        return None
+    _, fresh = run(["git", "ls-files", "--others", "--exclude-standard"], capture=True)
+    return [name for name in code_files if name in {*text.split(), *fresh.split()}]
+
+
 def gates(results):
     files = sources()
     code_files = [f for f in files if re.match(r"(src|drivers|fingerprint|tests|dist)/.*\.[ch]$", f)]
-    if shutil.which("clang-format", path=CLEAN_ENV["PATH"]):
-        _, text = run(["clang-format", "--dry-run", "-Werror"] + code_files, capture=True)
+    names = formatted_files(code_files)
+    if names is None:
+        results.skip("format", "there is no git history to tell which files it binds")
+    elif shutil.which("clang-format", path=CLEAN_ENV["PATH"]):
+        _, text = run(["clang-format", "--dry-run", "-Werror"] + names, capture=True)
         gate("format", [line for line in text.splitlines() if "error:" in line], results)
     else:
         results.skip("format", "clang-format is not installed")
@@ -322,7 +337,12 @@ def room_of(path, allowed):
 
 def forbidden_includes(code_files):
     allowed = use_table()
-    problems = []
+    problems = [
+        f"docs/architecture.md: {one} and {other} use each other"
+        for one in allowed
+        for other in allowed[one]
+        if one < other and one in allowed.get(other, ())
+    ]
     for name in code_files:
         path = name.removeprefix("src/")
         if path.split("/")[0] in ("tests", "dist", "main.c"):
@@ -353,6 +373,7 @@ def layer_unit(results, seconds):
     build("build", results)
     gates(results)
     if built:
+        gate("files in a circle", cycles.problems("build-san"), results)
         linters(results)
         meson_suite("build-san", "unit", results, seconds)
 
@@ -526,14 +547,15 @@ def layer_bench(results, seconds):
         results.ok()
     else:
         results.fail("bench_servers.py")
-    say("-- bench_tasks.py")
-    tasks = as_root([PYTHON, "tests/bench/bench_tasks.py"])
-    if tasks is None:
-        results.skip("bench_tasks.py", "needs root, and sudo asks for a password")
-    elif run(tasks, timeout=seconds)[0] == 0:
-        results.ok()
-    else:
-        results.fail("bench_tasks.py")
+    for name in ("bench_tasks.py", "bench_checks.py", "bench_templates.py"):
+        say(f"-- {name}")
+        argv = as_root([PYTHON, f"tests/bench/{name}"])
+        if argv is None:
+            results.skip(name, "needs root, and sudo asks for a password")
+        elif run(argv, timeout=seconds)[0] == 0:
+            results.ok()
+        else:
+            results.fail(name)
 
 
 LAYERS = {

@@ -2,7 +2,8 @@
 # Paths in these files are those of a package: configure with --prefix=/usr.
 systemd_dir = get_option('systemd_dir')
 install_data(
-  'nomad.service', 'nomad.slice', 'nomad-relay.service', 'nomad-relay.socket',
+  'nomad.service', 'nomad.slice', 'nomad-helper.service', 'nomad-helper.socket',
+  'nomad-relay.service', 'nomad-relay.socket',
   install_dir: systemd_dir / 'system',
 )
 install_data('90-nomad.preset', install_dir: systemd_dir / 'system-preset')

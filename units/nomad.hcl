@@ -5,7 +5,8 @@
 data_dir = "/var/lib/nomad"
 
 # Commands and API on this machine only: a port on loopback, and a socket for root and the members
-# of the group "nomad". Who may use either may run programs as root.
+# of the group "nomad". Who may change things by either may run programs as root: see
+# local_operators.hcl.
 bind_addr = "127.0.0.1"
 addresses {
   http              = "127.0.0.1 unix:///run/nomad/http.sock"

@@ -9,6 +9,8 @@
 
 /* Runs the container and ends as it ended. */
 int attendant_run(const void *order);
+/* The same for one that holds a network: its image is made where it is missing. */
+int hold_run(const void *order);
 /* After that, and whatever became of it: removes the container of this attempt. */
 int attendant_remove(const void *order);
 /* The command's exit code. */

@@ -7,26 +7,12 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 
+#include "drivers/docker/dial.h"
 #include "model/json.h"
 
 #define ANSWER_MAX ((size_t)16 << 20)
-
-int engine_socket(const char *endpoint, const char **ret, struct err *err)
-{
-    struct sockaddr_un un;
-    const char *path = isempty(endpoint) ? ENGINE_SOCKET : endpoint;
-    if (has_prefix(path, "unix://"))
-        path += strlen("unix://");
-    if (*path != '/' || strlen(path) >= sizeof(un.sun_path))
-        return err_set(err, -EINVAL,
-                       "docker: endpoint \"%s\" is not the Unix socket of a dockerd on this host, "
-                       "such as \"unix:///var/run/docker.sock\"",
-                       endpoint);
-    *ret = path;
-    return 0;
-}
+#define CONNECT_MS 10000
 
 bool engine_is_away(int r)
 {
@@ -41,10 +27,11 @@ static int wait_for(const struct engine *e, int fd, short events)
     nsec_t end = e->timeout ? now_mono() + e->timeout : 0;
     for (;;) {
         nsec_t left = e->timeout ? end - now_mono() : 0;
-        struct pollfd p = {.fd = fd, .events = events};
-        int r = poll(&p, 1, e->timeout ? (int)(MAX(left, 0) / NSEC_MSEC) : -1);
+        struct pollfd p[] = {{.fd = fd, .events = events},
+                             {.fd = e->stop_fd ? e->stop_fd : -1, .events = POLLIN}};
+        int r = poll(p, 2, e->timeout ? (int)(MAX(left, 0) / NSEC_MSEC) : -1);
         if (r > 0)
-            return 0;
+            return p[1].revents ? -ECANCELED : 0;
         if (r == 0)
             return -ETIMEDOUT;
         if (errno != EINTR)
@@ -54,12 +41,7 @@ static int wait_for(const struct engine *e, int fd, short events)
 
 static int connect_to(const struct engine *e)
 {
-    struct sockaddr_un un = {.sun_family = AF_UNIX};
-    snprintf(un.sun_path, sizeof(un.sun_path), "%s", e->socket);
-    cleanup_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || connect(fd, (struct sockaddr *)&un, sizeof(un)) < 0)
-        return errno == ENOENT ? -ECONNREFUSED : -errno;
-    return take_fd(&fd);
+    return dial(e->socket, e->timeout ? (int)MIN(e->timeout / NSEC_MSEC, CONNECT_MS) : CONNECT_MS);
 }
 
 static int send_all(const struct engine *e, int fd, struct str s)
@@ -179,6 +161,7 @@ static int read_head(struct engine *e, struct engine_stream *s)
 static int open_stream(struct engine *e, const struct engine_request *q, struct engine_stream *s,
                        struct err *err)
 {
+    char at[300];
     *s = (struct engine_stream){.fd = connect_to(e)};
     int r = s->fd < 0 ? s->fd : send_request(e, s->fd, q);
     if (s->fd >= 0 && (r == 0 || r == -EPIPE || r == -ECONNRESET)) {
@@ -187,7 +170,7 @@ static int open_stream(struct engine *e, const struct engine_request *q, struct 
     }
     if (r < 0) {
         engine_close(s);
-        return err_errno(err, r, "dockerd at %s", e->socket);
+        return err_errno(err, r, "dockerd at %s", dial_name(e->socket, at, sizeof(at)));
     }
     if (s->answer.status >= 400) {
         cleanup_buf struct buf b = {0};
@@ -250,10 +233,14 @@ void engine_close(struct engine_stream *s)
 int engine_call(struct engine *e, const char *method, const char *path, struct str body,
                 struct buf *answer, struct err *err)
 {
+    char at[300];
     struct engine_stream s;
     const struct engine_request q = {.method = method, .path = path, .body = body};
     int status = engine_open(e, &q, &s, err);
     int r = status < 0 || status >= 400 ? status : read_rest(e, &s, answer);
     engine_close(&s);
-    return r < 0 ? status < 0 ? r : err_errno(err, r, "dockerd at %s", e->socket) : status;
+    return r < 0 ? status < 0
+                       ? r
+                       : err_errno(err, r, "dockerd at %s", dial_name(e->socket, at, sizeof(at)))
+                 : status;
 }

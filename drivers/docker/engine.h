@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* dockerd's API over its Unix socket, with calls that block; each has a time to end by, because a
+/* dockerd's API, with calls that block; each has a time to end by, because a
  * daemon may hang. A connection serves one request. */
 #pragma once
 #include "base/buf.h"
 #include "base/clock.h"
 #include "drivers/docker/http.h"
 
-#define ENGINE_SOCKET "/var/run/docker.sock"
 /* The oldest version that knows all we ask for, and the newest we were made for. */
 #define ENGINE_API_MIN 41
 #define ENGINE_API_MAX 51
 
 struct engine {
-    const char *socket; /* absolute path */
+    const char *socket; /* dial_address() */
     int api;            /* 41: version 1.41; 0: not asked yet */
     nsec_t timeout;     /* of a call, and of each wait for the next piece of a stream; 0: none */
+    int stop_fd;        /* readable once nobody waits for an answer any more; 0: never */
 };
 
 struct engine_request {
@@ -34,12 +34,9 @@ struct engine_stream {
     char in[8192];
 };
 
-/* "unix:///x.sock" or a path; NULL: the default. -EINVAL: another kind of endpoint. */
-int engine_socket(const char *endpoint, const char **ret, struct err *err);
-
 /* Sends it and waits for the answer's head, whose status is returned. An answer of 400 and more is
  * read and its message put into err. -ECONNREFUSED: nobody listens there; -ETIMEDOUT;
- * -ECONNRESET: it went away; -EPROTONOSUPPORT: too old. */
+ * -ECONNRESET: it went away; -EPROTONOSUPPORT: too old; -ECANCELED: by stop_fd. */
 int engine_open(struct engine *e, const struct engine_request *q, struct engine_stream *ret,
                 struct err *err);
 /* 1: a piece of the body, until the next call; 0: the end; -ECONNRESET: cut off before it. */

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/core.h"
 #include "drivers/docker/attendant.h"
 
 /* By its read position the agent sees what became of the order: it is the main process that moves
@@ -37,9 +38,11 @@ int main(int argc, char **argv)
         int (*run)(const void *order);
         bool takes;
     } verbs[] = {{"run", &docker_order_schema, attendant_run, true},
+                 {"hold", &docker_order_schema, hold_run, true},
                  {"remove", &docker_order_schema, attendant_remove},
                  {"pull", &docker_pull_schema, pull_run}};
     void *order = NULL;
+    leave_no_core();
     if (argc > 1 && streq(argv[1], "exec"))
         return run_exec(argc, argv);
     struct arena *a = arena_new(0);
@@ -51,7 +54,8 @@ int main(int argc, char **argv)
             report_never_ran(r, "nomad-docker got no order");
         return verbs[i].run(order) < 0;
     }
-    fprintf(stderr, "usage: %s run|remove|pull, with an order of the agent as standard input\n",
+    fprintf(stderr,
+            "usage: %s run|hold|remove|pull, with an order of the agent as standard input\n",
             argc > 0 ? argv[0] : DOCKER_PROGRAM);
     return 2;
 }

@@ -2,7 +2,7 @@
 # What the agent and the program beside each container share, and the program.
 docker_lib = static_library(
   'docker',
-  'container.c', 'engine.c', 'frames.c', 'http.c', 'image_ref.c', 'log_frames.c', 'order.c',
+  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_ref.c', 'log_frames.c', 'order.c',
   'pull_status.c', 'registry_auth.c', 'tidy.c',
   include_directories: root_inc,
   implicit_include_directories: false,
@@ -11,11 +11,31 @@ docker_lib = static_library(
 docker = declare_dependency(link_with: docker_lib, dependencies: [model])
 executable(
   'nomad-docker',
-  'attendant.c', 'exec.c', 'main.c', 'mounts.c', 'output.c', 'pull.c', 'report.c',
-  'scope.c',
+  'attendant.c', 'exec.c', 'hold.c', 'main.c', 'mounts.c', 'output.c', 'pull.c', 'report.c',
+  'scope.c', '../secrets_tree.c', '../../src/systemd/volume_open.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [docker, relay_dep],
+  install: true,
+  install_dir: get_option('libexecdir') / 'nomad',
+)
+# The program in the image of containers that hold a network: static, like the launcher.
+executable(
+  'nomad-pause',
+  'pause.c',
+  override_options: ['b_sanitize=none'],
+  c_args: ['-Os'] + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
+  link_args: ['-static'],
+  install: true,
+  install_dir: get_option('libexecdir') / 'nomad',
+)
+# For a dockerd that is reached over TLS.
+executable(
+  'nomad-docker-tls',
+  'dial.c', 'tls_main.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [base, openssl],
   install: true,
   install_dir: get_option('libexecdir') / 'nomad',
 )

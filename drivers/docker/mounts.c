@@ -9,6 +9,9 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "drivers/secrets_tree.h"
+#include "systemd/volume_open.h"
+
 static int open_beneath(int root, const char *path)
 {
     const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
@@ -54,9 +57,11 @@ static int make_target(const char *path, bool dir)
 
 static int make_one(const struct docker_order *o, int root, size_t i)
 {
-    char target[4096], source[64];
+    char target[4096], source[64], tree[4096];
     struct stat st;
-    cleanup_fd int fd = open_or_make(root, o->sources.items[i]);
+    snprintf(tree, sizeof(tree), "%s/" SECRETS_TREES "/%s", nonull(o->run_dir), nonull(o->alloc));
+    cleanup_fd int secrets = secrets_tree_open(tree, o->sources.items[i]);
+    cleanup_fd int fd = open_or_make(secrets < 0 ? root : secrets, o->sources.items[i]);
     if (fd < 0 || fstat(fd, &st) < 0)
         return fd < 0 ? fd : -errno;
     docker_mount_path(o->run_dir, o->unit, i, target);
@@ -65,8 +70,26 @@ static int make_one(const struct docker_order *o, int root, size_t i)
     return r < 0 ? r : mount(source, target, NULL, MS_BIND, NULL) < 0 ? -errno : 0;
 }
 
+static int make_volume(const struct docker_order *o, size_t i)
+{
+    char target[4096], source[64];
+    struct stat st;
+    cleanup_fd int fd = volume_open(o->volumes.items[i]);
+    if (fd < 0 || fstat(fd, &st) < 0)
+        return fd < 0 ? fd : -errno;
+    docker_volume_path(o->run_dir, o->unit, i, target);
+    int r = make_target(target, S_ISDIR(st.st_mode));
+    snprintf(source, sizeof(source), "/proc/self/fd/%d", fd);
+    return r < 0 ? r : mount(source, target, NULL, MS_BIND | MS_REC, NULL) < 0 ? -errno : 0;
+}
+
 int mounts_make(const struct docker_order *o, struct err *err)
 {
+    for (size_t i = 0; i < o->volumes.n; i++) {
+        int r = make_volume(o, i);
+        if (r < 0)
+            return err_errno(err, r, "mounting the volume %s", o->volumes.items[i]);
+    }
     if (o->sources.n == 0)
         return 0;
     cleanup_fd int root = open(o->alloc_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -82,16 +105,27 @@ int mounts_make(const struct docker_order *o, struct err *err)
     return r < 0 ? err_errno(err, r, "%s", o->alloc_path) : 0;
 }
 
+static void drop_one(const char *path)
+{
+    (void)umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
+    if (rmdir(path) < 0)
+        (void)unlink(path);
+}
+
 void mounts_drop(const struct docker_order *o)
 {
     char path[4096];
     for (size_t i = 0; i < o->sources.n; i++) {
         docker_mount_path(o->run_dir, o->unit, i, path);
-        (void)umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
-        if (rmdir(path) < 0)
-            (void)unlink(path);
+        drop_one(path);
     }
-    if (o->sources.n > 0) {
+    for (size_t i = 0; i < o->volumes.n; i++) {
+        docker_volume_path(o->run_dir, o->unit, i, path);
+        /* Else what is mounted below the volume would go at its own place, too. */
+        if (mount(NULL, path, NULL, MS_REC | MS_SLAVE, NULL) == 0)
+            drop_one(path);
+    }
+    if (o->sources.n + o->volumes.n > 0) {
         *strrchr(path, '/') = '\0';
         (void)rmdir(path);
     }

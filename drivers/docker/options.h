@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plugin "docker" { config { ... } } of the agent: what its tables of settings fill in. */
+/* plugin "docker" { config { ... } } */
 #pragma once
 #include "base/clock.h"
-#include "model/schema.h"
+#include "drivers/settings.h"
 
 struct docker_options {
     const char *endpoint; /* "unix:///var/run/docker.sock"; empty: that one */
+    struct {
+        const char *ca, *cert, *key;
+    } tls;
     struct {
         const char *config, *helper;
     } auth;
@@ -33,3 +36,5 @@ struct docker_options {
     int64_t pids_limit;
     nsec_t pull_activity_timeout;
 };
+
+extern const struct driver_settings docker_settings;

@@ -21,6 +21,7 @@ static const struct field fields[] = {
     F(12, run_dir, "run_dir", NULL, FT_STR, CHG_NONE),
     F(13, image, "image", NULL, FT_STR, CHG_NONE),
     F(14, image_dir, "image_dir", NULL, FT_STR, CHG_NONE),
+    F(15, volumes, "volumes", NULL, FT_STRS, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S
@@ -45,9 +46,20 @@ SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S
 
 /* dockerd takes a colon for the end of a path. */
-void docker_mount_path(const char *run_dir, const char *unit, size_t i, char ret[4096])
+static void mount_path(const char *run_dir, const char *unit, const char *kind, size_t i,
+                       char ret[4096])
 {
-    snprintf(ret, 4096, "%s/mounts/%s/%zu", run_dir, unit, i);
+    snprintf(ret, 4096, "%s/mounts/%s/%s%zu", run_dir, unit, kind, i);
     for (char *p = strstr(ret, "/mounts/"); p && (p = strchr(p, ':'));)
         *p = '_';
+}
+
+void docker_mount_path(const char *run_dir, const char *unit, size_t i, char ret[4096])
+{
+    mount_path(run_dir, unit, "", i, ret);
+}
+
+void docker_volume_path(const char *run_dir, const char *unit, size_t i, char ret[4096])
+{
+    mount_path(run_dir, unit, "volume", i, ret);
 }

@@ -5,9 +5,13 @@
 #include "drivers/docker/registry_auth.h"
 
 #define DOCKER_PROGRAM "nomad-docker"
+/* Beside it: the program of containers that hold a network, and their image. */
+#define DOCKER_PAUSE "nomad-pause"
+#define DOCKER_PAUSE_TAG "1" /* raise it when the program changes */
+#define DOCKER_PAUSE_IMAGE DOCKER_PAUSE ":" DOCKER_PAUSE_TAG
 
 struct docker_order {
-    const char *socket;      /* dockerd's */
+    const char *socket;      /* dial_address() */
     const char *name;        /* of the container */
     const char *unit;        /* the label of this attempt */
     const char *alloc;       /* whose containers of that name may be replaced */
@@ -15,13 +19,15 @@ struct docker_order {
     const char *stop_signal; /* "": the image's */
     const char *alloc_path;  /* the allocation's directory, for */
     struct strs sources;     /* what of it is mounted; see request.h */
+    struct strs volumes;     /* likewise, behind them: for volume_open() */
     const char *run_dir;
     const char *image, *image_dir; /* its name, and where its use is recorded: tidy.h */
     bool tty, no_logs, keep;       /* keep: it stays when it has ended */
 };
 extern const struct schema docker_order_schema;
-/* Where the i-th source is mounted: mounts.h. */
+/* Where the i-th source or volume is mounted: mounts.h. */
 void docker_mount_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
+void docker_volume_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
 
 /* For the errand that brings an image. */
 struct docker_pull {

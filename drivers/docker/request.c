@@ -286,8 +286,9 @@ static int put_all(const struct request_env *e, const struct unit_limits *l)
     put_env(e);
     request_put_str(e->w, "User", e->t->task->user);
     request_put_str(e->w, "WorkingDir", c->work_dir);
-    request_put_str(e->w, "Hostname", c->hostname);
-    request_put_str(e->w, "MacAddress", c->mac_address);
+    bool joins = isempty(c->network_mode) && e->t->own_network; /* and has its names from there */
+    request_put_str(e->w, "Hostname", joins ? NULL : c->hostname);
+    request_put_str(e->w, "MacAddress", joins ? NULL : c->mac_address);
     request_put_true(e->w, "Tty", c->tty);
     request_put_true(e->w, "OpenStdin", c->interactive);
     put_healthcheck(e);
@@ -307,7 +308,7 @@ int docker_request(const struct driver_host *h, const struct driver_task *t,
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
     struct docker_request q = {0};
-    const struct request_env e = {h->docker, h, t, c, a, &w, &q.sources, err};
+    const struct request_env e = {h->own.settings, h, t, c, a, &w, &q.sources, err};
     if (!isempty(c->isolation))
         return err_set(err, -EINVAL, "cannot use isolation mode \"%s\" on linux", c->isolation);
     int r = put_all(&e, limits);

@@ -3,6 +3,7 @@
  * Pure, but for a seccomp profile, which is a file. */
 #pragma once
 #include "drivers/docker/config.h"
+#include "drivers/docker/options.h"
 #include "drivers/driver.h"
 
 struct json_writer;
@@ -29,6 +30,11 @@ struct request_env {
 /* "web-<alloc id>", as Nomad calls it; what dockerd takes in no name becomes '_',
  * and a checksum at the end keeps "a b" and "a_b" apart. */
 const char *docker_container_name(struct arena *a, const struct driver_task *t);
+/* The container that holds the network of the allocation, and the request that creates it. NULL
+ * when memory is short. */
+const char *docker_holder_name(struct arena *a, const struct driver_task *t);
+const char *docker_holder_request(const struct driver_host *h, const struct driver_task *t,
+                                  const struct docker_config *c, struct arena *a);
 /* limits: of the task, with the processors' quota. -EINVAL: what the job asks for cannot be;
  * -EPERM: it is not allowed on this node. */
 int docker_request(const struct driver_host *h, const struct driver_task *t,
@@ -36,7 +42,12 @@ int docker_request(const struct driver_host *h, const struct driver_task *t,
                    struct docker_request *ret, struct err *err);
 
 /* Members of the request's object or of its HostConfig. */
-int request_put_files(const struct request_env *e);   /* request_files.c */
+int request_put_files(const struct request_env *e); /* request_files.c */
+bool request_joins(const struct request_env *e);    /* the network of another container */
+const struct network_resource *request_group_network(const struct driver_task *t); /* NULL: none */
+/* Name servers and further hosts, in HostConfig. */
+void request_put_names(struct json_writer *w, const struct driver_task *t,
+                       const struct docker_config *c);
 int request_put_network(const struct request_env *e); /* request_network.c */
 int request_put_exposed(const struct request_env *e); /* likewise */
 int request_put_rights(const struct request_env *e);  /* request_rights.c */

@@ -76,6 +76,38 @@ static int put_own(const struct request_env *e)
     return r;
 }
 
+/* dockerd writes its own where the task says further hosts or other servers. */
+static void put_names(const struct request_env *e)
+{
+    const struct docker_config *c = e->c;
+    if (!e->t->etc_dir || !e->t->own_network || !isempty(c->network_mode))
+        return;
+    if (c->extra_hosts.n == 0)
+        jw_str(e->w, nonull(arena_printf(e->a, "%s/hosts:/etc/hosts:ro", e->t->etc_dir)));
+    if (c->dns_servers.n + c->dns_search_domains.n + c->dns_options.n == 0)
+        jw_str(e->w,
+               nonull(arena_printf(e->a, "%s/resolv.conf:/etc/resolv.conf:ro", e->t->etc_dir)));
+}
+
+/* Beside the path a colon begins the options. */
+static int put_job_volume(const struct request_env *e, size_t i)
+{
+    const struct driver_mount *m = &e->t->mounts[i];
+    const char *label = isempty(m->selinux_label) ? e->o->volumes.selinuxlabel : m->selinux_label;
+    char at[4096];
+    if (strchr(m->target, ':'))
+        return err_set(e->err, -EINVAL, "volume_mount: dockerd takes no \":\" in \"%s\"",
+                       m->target);
+    docker_volume_path(e->host->run_dir, e->t->unit, i, at);
+    jw_str(e->w,
+           nonull(arena_printf(e->a, "%s:%s:%s,%s%s%s", at, m->target, m->read_only ? "ro" : "rw",
+                               streq(m->propagation, "host-to-task")    ? "rslave"
+                               : streq(m->propagation, "bidirectional") ? "rshared"
+                                                                        : "rprivate",
+                               isempty(label) ? "" : ",", nonull(label))));
+    return 0;
+}
+
 static int put_binds(const struct request_env *e)
 {
     const struct docker_config *c = e->c;
@@ -87,8 +119,11 @@ static int put_binds(const struct request_env *e)
     jw_key(e->w, "Binds");
     jw_arr_begin(e->w);
     int r = put_own(e);
+    put_names(e);
     for (size_t i = 0; r == 0 && i < c->volumes.n; i++)
         r = put_volume(e, c->volumes.items[i]);
+    for (size_t i = 0; r == 0 && i < e->t->n_mounts; i++)
+        r = put_job_volume(e, i);
     jw_arr_end(e->w);
     return r;
 }

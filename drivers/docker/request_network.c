@@ -6,7 +6,45 @@
 #include "drivers/docker/request.h"
 #include "model/json.h"
 
+/* ---- names, and the container that holds the network of an allocation ---- */
+
+/* As Nomad calls it. No task's is called so: those have a "-" before the id. */
+const char *docker_holder_name(struct arena *a, const struct driver_task *t)
+{
+    return arena_printf(a, "nomad_init_%s", UUID_Z(&t->alloc->id));
+}
+
+const struct network_resource *request_group_network(const struct driver_task *t)
+{
+    const struct job *j = t->alloc->job;
+    const struct task_group *g = j ? job_find_group(j, t->alloc->task_group) : NULL;
+    return g && g->networks.n ? g->networks.items[0] : NULL;
+}
+
+/* What the task says itself comes first. */
+void request_put_names(struct json_writer *w, const struct driver_task *t,
+                       const struct docker_config *c)
+{
+    const struct network_resource *n = request_group_network(t);
+    const struct dns_config *dns = n ? n->dns : NULL;
+    static const struct dns_config none;
+    const struct dns_config *d = dns ? dns : &none;
+    request_put_strs(w, "Dns", c->dns_servers.n ? &c->dns_servers : &d->servers);
+    request_put_strs(w, "DnsSearch",
+                     c->dns_search_domains.n ? &c->dns_search_domains : &d->searches);
+    request_put_strs(w, "DnsOptions", c->dns_options.n ? &c->dns_options : &d->options);
+    request_put_strs(w, "ExtraHosts", &c->extra_hosts);
+}
+
+/* ---- ports ---- */
+
 static const char *const protocols[] = {"tcp", "udp"};
+
+bool request_joins(const struct request_env *e)
+{
+    return isempty(e->c->network_mode) ? e->t->own_network
+                                       : has_prefix(e->c->network_mode, "container:");
+}
 
 typedef void put_port(const struct request_env *e, const struct port_mapping *p, const char *key);
 
@@ -15,8 +53,8 @@ static bool own_port(const struct request_env *e, size_t *i, struct port_mapping
 {
     static const struct objs none;
     size_t n = (*i)++;
-    OBJS_FOR(const struct network_resource, w, e->t->resources ? e->t->resources->networks : none)
-    {
+    OBJS_FOR (const struct network_resource, w,
+              e->t->resources ? e->t->resources->networks : none) {
         size_t fixed = w->reserved_ports.n;
         if (n < fixed + w->dynamic_ports.n) {
             const struct port *p =
@@ -72,7 +110,7 @@ static int for_ports(const struct request_env *e, put_port *put)
     const struct smap *map = &e->c->port_map;
     struct port_mapping own;
     int r = 0;
-    if (has_prefix(e->c->network_mode, "container:")) /* which has its own */
+    if (request_joins(e)) /* another container, which has its own */
         return 0;
     for (size_t i = 0; r == 0 && i < named->n; i++)
         r = put_one(e, named->items[i], put);
@@ -104,6 +142,8 @@ static void put_binding(const struct request_env *e, const struct port_mapping *
 
 static const char *mode_of(const struct request_env *e)
 {
+    if (isempty(e->c->network_mode) && e->t->own_network)
+        return arena_printf(e->a, "container:%s", nonull(docker_holder_name(e->a, e->t)));
     return isempty(e->c->network_mode) ? "default" : e->c->network_mode;
 }
 
@@ -150,10 +190,8 @@ int request_put_network(const struct request_env *e)
             return err_set(e->err, -EINVAL, "dns_servers: \"%s\" is not an IP address",
                            c->dns_servers.items[i]);
     request_put_str(e->w, "NetworkMode", mode_of(e));
-    request_put_strs(e->w, "Dns", &c->dns_servers);
-    request_put_strs(e->w, "DnsSearch", &c->dns_search_domains);
-    request_put_strs(e->w, "DnsOptions", &c->dns_options);
-    request_put_strs(e->w, "ExtraHosts", &c->extra_hosts);
+    if (!isempty(c->network_mode) || !e->t->own_network)
+        request_put_names(e->w, e->t, c);
     jw_key(e->w, "PortBindings");
     jw_obj_begin(e->w);
     int r = for_ports(e, put_binding);

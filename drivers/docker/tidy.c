@@ -2,6 +2,7 @@
 #include "drivers/docker/tidy.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -106,7 +107,10 @@ void containers_tidy(struct engine *e, const struct container_tidy *t)
             continue;
         log_warn("docker", "container %.12s belongs to no task any more%s", id,
                  t->dry_run ? "" : "; removing it");
-        if (!t->dry_run && container_remove(e, id, &err) < 0)
+        int r = t->dry_run ? 0 : container_remove(e, id, &err);
+        if (r == -ECANCELED)
+            return;
+        if (r < 0)
             log_warn("docker", "cannot remove container %.12s: %s", id, err.text);
     }
 }

@@ -24,7 +24,7 @@ static const struct field fields[] = {
 SCHEMA(qemu_schema, "qemu", fields);
 #undef S
 
-struct command {
+struct qemu_command {
     const struct qemu_config *c;
     const struct driver_task *t;
     const struct qemu_options *o;
@@ -61,7 +61,7 @@ int qemu_config_check(const struct qemu_config *c, struct err *err)
     return limit_options_check(&c->limits, err);
 }
 
-static void add(struct command *k, const char *option, const char *value)
+static void add(struct qemu_command *k, const char *option, const char *value)
 {
     k->failed |=
         !value || strs_add(k->a, &k->args, option) < 0 || strs_add(k->a, &k->args, value) < 0;
@@ -76,12 +76,12 @@ static const char *escaped(struct arena *a, const char *value)
     return nonull(arena_strdup(a, nonull(b.p)));
 }
 
-static bool job_says(const struct command *k, const char *option)
+static bool job_says(const struct qemu_command *k, const char *option)
 {
     return strs_has(&k->c->args, option);
 }
 
-static void add_accelerator(struct command *k, bool kvm)
+static void add_accelerator(struct qemu_command *k, bool kvm)
 {
     const char *asked = k->c->accelerator;
     bool any = isempty(asked);
@@ -102,7 +102,7 @@ static int64_t count_processors(const struct driver_task *t)
     return MAX(MIN(n, all->total_cores), (int64_t)1);
 }
 
-static void add_machine(struct command *k, bool kvm)
+static void add_machine(struct qemu_command *k, bool kvm)
 {
     const struct qemu_config *c = k->c;
     const struct allocated_memory *m = k->t->resources ? k->t->resources->memory : NULL;
@@ -132,7 +132,7 @@ static const struct port_mapping *find_port(const struct driver_task *t, const c
     return NULL;
 }
 
-static int add_ports(struct command *k)
+static int add_ports(struct qemu_command *k)
 {
     cleanup_buf struct buf b = {0};
     buf_printf(&b, "user,id=user.0");
@@ -152,7 +152,7 @@ static int add_ports(struct command *k)
     return 0;
 }
 
-static void add_channels(struct command *k)
+static void add_channels(struct qemu_command *k)
 {
     if (k->c->graceful_shutdown) {
         add(k, "-chardev", arena_printf(k->a, "socket,id=qmp0,fd=%d", QEMU_QMP_FD));
@@ -165,7 +165,7 @@ static void add_channels(struct command *k)
     }
 }
 
-static int add_own_args(struct command *k)
+static int add_own_args(struct qemu_command *k)
 {
     const struct strs *allowed = &k->o->args_allowlist;
     for (size_t i = 0; i < k->c->args.n; i++) {
@@ -181,7 +181,7 @@ int qemu_arguments(const struct qemu_config *c, const struct driver_task *t,
                    const struct qemu_options *o, bool kvm, struct arena *a, struct strs *to,
                    struct err *err)
 {
-    struct command k = {.c = c, .t = t, .o = o, .a = a, .args = *to, .err = err};
+    struct qemu_command k = {.c = c, .t = t, .o = o, .a = a, .args = *to, .err = err};
     add_machine(&k, kvm);
     add_channels(&k);
     int r = add_own_args(&k);

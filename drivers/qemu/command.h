@@ -3,6 +3,7 @@
 #pragma once
 #include "drivers/driver.h"
 #include "drivers/limit_options.h"
+#include "drivers/qemu/options.h"
 
 #define QEMU_PREFIX "qemu-system-"
 

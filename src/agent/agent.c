@@ -12,8 +12,7 @@
 #include "agent/listen.h"
 #include "agent/parts.h"
 #include "base/log.h"
-#include "client/job_check.h"
-#include "drivers/caps.h"
+#include "job-check/job_check.h"
 #include "jobspec/jobspec.h"
 
 static int mkdir_parents(const char *dir, mode_t mode)
@@ -31,6 +30,18 @@ static int mkdir_parents(const char *dir, mode_t mode)
     return mkdir(path, mode) < 0 && errno != EEXIST ? -errno : 0;
 }
 
+static int refuse_dir(const struct agent *a, int r, const char *path, struct err *err)
+{
+    if (r != -EACCES || geteuid() == 0)
+        return err_errno(err, r, "%s", path);
+    return err_set(
+        err, r,
+        "%s: Permission denied. An agent needs root for its data directory and to start "
+        "tasks as systemd units: use sudo%s",
+        path,
+        a->config->dev ? ", or have a look without tasks by -data-dir=<directory of yours>" : "");
+}
+
 /* Two agents on one directory would each undo the other's work. */
 static int lock_data_dir(struct agent *a, struct err *err)
 {
@@ -38,11 +49,11 @@ static int lock_data_dir(struct agent *a, struct err *err)
     char path[PATH_MAX];
     int r = mkdir_parents(dir, 0755);
     if (r < 0)
-        return err_errno(err, r, "data_dir %s", dir);
+        return refuse_dir(a, r, arena_printf(a->arena, "data_dir %s", dir), err);
     snprintf(path, sizeof(path), "%s/agent.lock", dir);
     a->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (a->lock_fd < 0)
-        return err_errno(err, -errno, "%s", path);
+        return refuse_dir(a, -errno, path, err);
     if (flock(a->lock_fd, LOCK_EX | LOCK_NB) < 0)
         return errno == EWOULDBLOCK
                    ? err_set(err, -EBUSY, "another agent is running on data_dir %s", dir)
@@ -79,12 +90,18 @@ static const char *self_path(struct arena *a)
     return n > 0 ? arena_strndup(a, exe, (size_t)n) : NULL;
 }
 
-static bool raw_exec_enabled(const struct agent_config *c)
+/* What each driver has of its own, in their order. */
+static const struct driver_own *drivers_own(struct arena *a, const struct agent_config *c)
 {
-    const char *opt = smap_get(&c->client.options, "driver.raw_exec.enable");
-    if (c->plugin.raw_exec.enabled != TRI_UNSET)
-        return c->plugin.raw_exec.enabled;
-    return opt ? streq(opt, "1") || streq(opt, "true") : c->dev;
+    size_t n;
+    const struct driver *const *all = driver_all(&n);
+    struct driver_own *own = arena_array(a, struct driver_own, n);
+    for (size_t i = 0; own && i < n; i++) {
+        const char *dir = arena_printf(a, "drivers/%s", all[i]->name);
+        own[i].settings = agent_config_of_driver(c, i);
+        own[i].program = all[i]->program ? find_helper(a, nonull(dir), all[i]->program) : NULL;
+    }
+    return own;
 }
 
 static int fill_reserved(struct arena *a, const struct agent_config *c,
@@ -137,19 +154,28 @@ static void on_host_goes(void *ctx)
         client_leave(a->client, let_host_go, a);
 }
 
-static struct exec_rules exec_rules(const struct plugin_exec *p)
+static void serve_task(void *ctx, int fd)
 {
-    struct exec_rules r = {.host_pids = streq(p->default_pid_mode, "host"),
-                           .host_ipc = streq(p->default_ipc_mode, "host")};
-    (void)caps_parse(&p->allow_caps, "allow_caps", &r.caps, NULL); /* checked, too */
-    return r;
+    const struct agent *a = ctx;
+    if (a->http)
+        http_server_take(a->http, fd);
+    else
+        close(fd);
 }
 
-static int start_client(struct agent *a, struct err *err)
+/* Where the configuration does not say: below the agent's own. */
+static const char *dir_or(struct agent *a, const char *dir, const char *name)
+{
+    return isempty(dir) ? arena_printf(a->arena, "%s/%s", a->config->data_dir, name) : dir;
+}
+
+static struct client_config client_config_of(struct agent *a)
 {
     const struct agent_config *c = a->config;
-    struct client_config cc = {
+    const char *intro = getenv("NOMAD_CLIENT_INTRO_TOKEN");
+    return (struct client_config){
         .data_dir = c->data_dir,
+        .state_dir = c->client.state_dir,
         .alloc_dir = c->client.alloc_dir,
         .region = c->region,
         .datacenter = c->datacenter,
@@ -157,17 +183,32 @@ static int start_client(struct agent *a, struct err *err)
         .node_class = c->client.node_class,
         .node_pool = c->client.node_pool,
         .http_addr = a->http_addr,
-        .version = NOMAD_COMPATIBLE,
+        .intro_token = intro ? intro : c->client.intro_token,
+        .version = NOMAD_COMPATIBLE_CLIENT,
         .release = NOMAD_RELEASE,
         .network_interface = c->client.network_interface,
         .network_speed = c->client.network_speed,
+        .min_dynamic_port = c->client.min_dynamic_port,
+        .max_dynamic_port = c->client.max_dynamic_port,
         .cpu_total_compute = c->client.cpu_total_compute,
         .memory_total_mb = c->client.memory_total_mb,
         .disk_total_mb = c->client.disk_total_mb,
+        .disk_free_mb = c->client.disk_free_mb,
+        .max_allocs = c->client.node_max_allocs,
+        .consul = agent_consul_config(c),
+        .consul_auth_method = c->consul.task_auth_method,
+        .names_domain = c->client.names_domain,
+        .names_address = c->client.names_address,
+        .default_ineligible = c->client.default_ineligible,
         .preferred_address_family = c->client.preferred_address_family,
         .reservable_cores = c->client.reservable_cores,
         .reserved_cores = c->client.reserved.cores,
         .host_networks = c->client.host_network,
+        .volumes = c->client.host_volume,
+        .volumes_dir = dir_or(a, c->client.host_volumes_dir, "host_volumes"),
+        .volume_plugin_dir = dir_or(a, c->client.host_volume_plugin_dir, "host_volume_plugins"),
+        .thin_pool = c->client.host_volume_thin_pool,
+        .gc_volumes = c->client.gc_volumes_on_node_gc,
         .meta = c->client.meta,
         .options = c->client.options,
         .artifact = {.http_read_timeout = c->client.artifact.http_read_timeout,
@@ -177,46 +218,68 @@ static int start_client(struct agent *a, struct err *err)
                          size_of(c->client.artifact.decompression_size_limit),
                      .decompression_file_count_limit =
                          c->client.artifact.decompression_file_count_limit,
+                     .variables = c->client.artifact.set_environment_variables,
                      .cache_size = size_of(c->client.artifact.cache_size)},
         .gc = {.interval = c->client.gc_interval,
                .max_allocs = c->client.gc_max_allocs,
                .disk_usage_threshold = c->client.gc_disk_usage_threshold,
                .inode_usage_threshold = c->client.gc_inode_usage_threshold,
                .parallel_destroys = c->client.gc_parallel_destroys},
+        .metric_labels = {.meta = c->telemetry.include_alloc_metadata_in_metrics,
+                          .keys = c->telemetry.allowed_metadata_keys_in_metrics},
+        .templates = {.denied = c->client.template.function_denylist,
+                      .any_file = c->client.template.disable_file_sandbox,
+                      .agents_consul_token = c->client.template.use_client_consul_token,
+                      .wait_min = c->client.template.wait.min,
+                      .wait_max = c->client.template.wait.max,
+                      .bounds_min = c->client.template.wait_bounds.min,
+                      .bounds_max = c->client.template.wait_bounds.max},
         .launcher = find_helper(a->arena, "src/launcher", "nomad-launcher"),
+        .bridge = {c->client.bridge_network_name, c->client.bridge_network_subnet,
+                   c->client.bridge_network_subnet_ipv6},
+        .cni_config_dir = c->client.cni_config_dir,
+        .cni_path = c->client.cni_path,
+        .common_plugin_dir = c->client.common_plugin_dir,
+        .helper = find_helper(a->arena, "src/helper", "nomad-helper"),
         .relay = find_helper(a->arena, "src/relay", "nomad-relay"),
+        .renderer = find_helper(a->arena, "src/client/render", "nomad-render"),
         .self = self_path(a->arena),
+        .https_ca = c->tls.http ? c->tls.ca_file : NULL,
+        .https_cert = c->tls.http ? c->tls.cert_file : NULL,
+        .https_key = c->tls.http ? c->tls.key_file : NULL,
         .dev = c->dev,
         .wire = a->server ? NULL : a->wire,
         .host = {.root = "",
                  .systemd = access("/run/systemd/system", F_OK) == 0,
                  .is_root = geteuid() == 0,
                  .path = getenv("PATH"),
-                 .raw_exec_enabled = raw_exec_enabled(c),
-                 .mock_enabled = c->plugin.mock_driver.enabled,
-                 .docker = &c->plugin.docker,
-                 .docker_program = find_helper(a->arena, "drivers/docker", "nomad-docker"),
-                 .qemu = &c->plugin.qemu,
-                 .qemu_program = find_helper(a->arena, "drivers/qemu", "nomad-qemu"),
-                 .denied_env = &c->plugin.raw_exec.denied_envvars,
-                 .raw_exec_paths = &c->plugin.raw_exec.allowed_paths,
-                 .exec = exec_rules(&c->plugin.exec),
-                 .java = exec_rules(&c->plugin.java)},
-        .denied_ids = {{"raw_exec", c->plugin.raw_exec.denied_host_uids,
-                        c->plugin.raw_exec.denied_host_gids, &c->plugin.raw_exec.allowed_users},
-                       {"exec", c->plugin.exec.denied_host_uids, c->plugin.exec.denied_host_gids},
-                       {"java", c->plugin.java.denied_host_uids, c->plugin.java.denied_host_gids}},
+                 .dev = c->dev,
+                 .options = &c->client.options,
+                 .all = drivers_own(a->arena, c)},
         .max_kill_timeout = c->client.max_kill_timeout,
         .chroot_env = c->client.chroot_env,
         .disable_remote_exec = c->client.disable_remote_exec,
+        .serve = serve_task,
+        .serve_ctx = a,
     };
+}
+
+static int start_client(struct agent *a, struct err *err)
+{
+    const struct agent_config *c = a->config;
+    struct client_config cc = client_config_of(a);
     if (drains(c))
         cc.drain = (struct drain_strategy){
             .deadline =
                 c->client.drain_on_shutdown.force ? -1 : c->client.drain_on_shutdown.deadline,
             .ignore_system_jobs = c->client.drain_on_shutdown.ignore_system_jobs};
-    if (fill_reserved(a->arena, c, &cc.reserved) < 0 ||
+    int r = isempty(cc.state_dir) ? 0 : mkdir_parents(cc.state_dir, 0700);
+    if (r < 0)
+        return err_errno(err, r, "%s", cc.state_dir);
+    if (!cc.host.all || fill_reserved(a->arena, c, &cc.reserved) < 0 ||
+        agent_vaults(a->arena, c, &cc.vaults) < 0 ||
         add_all(a->arena, &cc.servers, &c->client.servers) < 0 ||
+        add_all(a->arena, &cc.servers, &c->client.server_join.start_join) < 0 ||
         add_all(a->arena, &cc.servers, &c->client.server_join.retry_join) < 0)
         return -ENOMEM;
     if (!cc.launcher || !cc.relay)
@@ -227,7 +290,7 @@ static int start_client(struct agent *a, struct err *err)
     if (!cc.host.systemd)
         log_warn("agent",
                  "PID 1 of this host is not systemd: drivers that need units are not offered");
-    int r = client_create(a->loop, a->rpc, &cc, &a->client, err);
+    r = client_create(a->loop, a->rpc, &cc, &a->client, err);
     if (r < 0)
         return r;
     a->node_id = client_node(a->client)->id;
@@ -251,6 +314,15 @@ static int fill_gossip(struct agent *a, struct server_options *so)
     so->gossip.port = (uint16_t)c->ports.serf;
     so->gossip.encrypt = c->server.encrypt;
     return so->gossip.advertise ? 0 : -ENOMEM;
+}
+
+static void fill_scheduler(const struct agent_config *c, struct scheduler_config *ret)
+{
+    (void)enum_parse(&scheduler_algorithm_texts, /* checked with the configuration */
+                     str_of(c->server.default_scheduler_config.scheduler_algorithm),
+                     &ret->algorithm);
+    ret->reject_job_registration = c->server.default_scheduler_config.reject_job_registration;
+    ret->pause_eval_broker = c->server.default_scheduler_config.pause_eval_broker;
 }
 
 static int start_server(struct agent *a, struct err *err)
@@ -284,19 +356,46 @@ static int start_server(struct agent *a, struct err *err)
         .job_gc_interval = c->server.job_gc_interval,
         .deployment_gc_threshold = c->server.deployment_gc_threshold,
         .node_gc_threshold = c->server.node_gc_threshold,
+        .token_gc_threshold = c->server.acl_token_gc_threshold,
+        .root_key_rotation_threshold = c->server.root_key_rotation_threshold,
+        .root_key_gc_threshold = c->server.root_key_gc_threshold,
         .gc_max_ended = c->server.gc_max_ended,
         .job_max_count = c->server.job_max_count,
-        .check_job = client_check_job,
+        .job_max_source_size = size_of(c->server.job_max_source_size),
+        .job_default_priority = c->server.job_default_priority,
+        .job_max_priority = c->server.job_max_priority,
+        .job_tracked_versions = c->server.job_tracked_versions,
+        .check_job = job_check_tasks,
+        .acl = c->acl.enabled,
+        .token_min_ttl = c->acl.token_min_expiration_ttl,
+        .token_max_ttl = c->acl.token_max_expiration_ttl,
+        .replication_token = c->acl.replication_token,
+        .authoritative_region =
+            isempty(c->server.authoritative_region) ? c->region : c->server.authoritative_region,
         .version = NOMAD_COMPATIBLE,
         .release = NOMAD_RELEASE,
         .legacy_clients = c->server.legacy_clients,
+        .services_without_consul = c->server.services_without_consul,
+        .consul_identity = agent_consul_identity(a->arena, c),
+        .oidc_issuer = c->server.oidc_issuer,
+        .introduction = {.ttl = c->server.client_introduction.default_identity_ttl,
+                         .max_ttl = c->server.client_introduction.max_identity_ttl},
     };
-    if (fill_gossip(a, &so) < 0 ||
+    fill_scheduler(c, &so.scheduler);
+    (void)enum_parse(&introduction_texts, /* checked with the configuration */
+                     str_of(c->server.client_introduction.enforcement),
+                     &so.introduction.enforcement);
+    if (fill_gossip(a, &so) < 0 || agent_vault_identities(a->arena, c, &so.vault_identities) < 0 ||
+        add_all(a->arena, &so.join, &c->server.server_join.start_join) < 0 ||
+        add_all(a->arena, &so.join, &c->server.start_join) < 0 ||
         add_all(a->arena, &so.join, &c->server.server_join.retry_join) < 0 ||
         add_all(a->arena, &so.join, &c->server.retry_join) < 0)
         return -ENOMEM;
-    /* Told of nobody, it is the cluster. */
-    so.bootstrap_expect = c->server.bootstrap_expect ? c->server.bootstrap_expect : !so.join.n;
+    /* Told of nobody, it is the cluster; told that it is to expect nobody, it waits to be joined.
+     */
+    so.bootstrap_expect = c->server.bootstrap_expect;
+    if (!so.bootstrap_expect && !agent_config_names(c, "server.bootstrap_expect"))
+        so.bootstrap_expect = !so.join.n;
     int r = so.data_dir ? mkdir_parents(so.data_dir, 0700) : 0;
     if (r < 0)
         return err_errno(err, r, "%s", so.data_dir);
@@ -318,21 +417,12 @@ static int start_parts(struct agent *a, struct err *err)
     if (r < 0)
         return r;
     agent_register_methods(a);
+    agent_guard(a);
     if (!c->client.enabled)
         client_declare_methods(a->rpc);
     else if ((r = start_client(a, err)) < 0)
         return err_wrap(err, r, "starting the client");
     return c->server.enabled ? agent_listen_rpc(a, err) : 0;
-}
-
-/* /v1/jobs/parse: the request's text, never the server's files or environment. */
-static int parse_job(struct arena *m, struct str hcl, const char *variables, bool canonicalize,
-                     struct job **ret, struct err *err)
-{
-    struct hcl_var_file file = {"variables", str_of(variables)};
-    struct hcl_options opts = {.var_files = &file, .n_var_files = variables ? 1 : 0};
-    int r = jobspec_parse_hcl(m, "job.nomad", hcl, &opts, ret, err);
-    return r == 0 && canonicalize ? job_canonicalize(m, *ret) : r;
 }
 
 static int start_http(struct agent *a, struct err *err)
@@ -348,7 +438,12 @@ static int start_http(struct agent *a, struct err *err)
         .tls = c->tls.http ? a->tls : NULL,
         .verify_client = c->tls.verify_https_client,
         .handshake_timeout = c->limits.https_handshake_timeout,
-        .api = {.rpc = a->rpc, .region = c->region, .routes = http_routes, .parse_job = parse_job},
+        .names_callers = a->entrance,
+        .auditor = agent_auditor(a),
+        .api = {.rpc = a->rpc,
+                .region = c->region,
+                .routes = http_routes,
+                .strange_servers = !a->server},
     };
     a->http = http_server_start(a->loop, &hc, err);
     return a->http ? 0 : -EADDRINUSE;
@@ -365,7 +460,7 @@ static int find_addresses(struct agent *a)
         const char *one = a->http_addresses.items[i];
         if (!address_is_ip(one))
             continue;
-        if (!address_is_loopback(one) && !asks_who && !a->open_address)
+        if (!address_is_loopback(one) && !asks_who && !c->acl.enabled && !a->open_address)
             a->open_address = one;
         if (!bound || (address_is_loopback(bound) && !address_is_loopback(one)))
             bound = one;
@@ -380,9 +475,15 @@ int agent_start(uv_loop_t *loop, const struct agent_config *c, struct agent **re
 {
     struct agent *a = calloc(1, sizeof(*a));
     int r;
-    if (!a || !(a->arena = arena_new(0)) || !(a->rpc = rpc_table_new(loop)))
+    if (!a || !(a->arena = arena_new(0)) || !(a->rpc = rpc_table_new(loop))) {
+        if (a)
+            arena_free(a->arena);
+        free(a);
         return err_set(err, -ENOMEM, "out of memory");
+    }
     *a = (struct agent){.loop = loop, .config = c, .arena = a->arena, .rpc = a->rpc, .lock_fd = -1};
+    callers_init(&a->access.callers,
+                 MIN(MIN(c->acl.token_ttl, c->acl.policy_ttl), c->acl.role_ttl));
     *ret = a; /* half-built: the caller frees it on error too */
     a->started = now_mono();
     a->now = c;
@@ -396,11 +497,18 @@ int agent_start(uv_loop_t *loop, const struct agent_config *c, struct agent **re
             "the HTTP API on %s has no access control: whoever reaches it can run programs as root "
             "here; tls.verify_https_client lets in only who has a certificate",
             a->open_address);
+    if (agent_watch_entrance(a) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
     if ((r = lock_data_dir(a, err)) < 0 || (r = agent_start_wire(a, err)) < 0 ||
-        (r = start_parts(a, err)) < 0)
+        (r = agent_start_metrics(a)) < 0 || (r = agent_start_audit(a, err)) < 0 ||
+        (r = agent_audit_calls(a)) < 0 || (r = start_parts(a, err)) < 0)
         return r;
+    if (c->client.enabled && geteuid() != 0)
+        log_warn("agent", "not started as root: systemd starts no tasks for it");
     if ((r = start_http(a, err)) < 0)
         return err_wrap(err, r, "starting the HTTP server");
+    if (agent_consul_start(a) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
     agent_apply_live(a);
     agent_watch_status(a);
     return notify_watchdog_start(loop, &a->watchdog);
@@ -419,8 +527,11 @@ static void client_stopped(void *ctx)
     bool server = a->server;
     a->client = client_free(a->client);
     a->http = http_server_free(a->http);
+    agent_stop_audit(a);
+    agent_consul_stop(a);
     if (server)
         server_close(a->server, server_closed, a);
+    agent_stop_metrics(a);
     agent_stop_wire(a);
     if (!server)
         a->rpc = rpc_table_free(a->rpc);
@@ -435,13 +546,18 @@ void agent_leave(struct agent *a, void (*left_cb)(void *user), void *user)
         left_cb(user);
 }
 
-static void server_left(void *ctx)
+static void stop_client(void *ctx)
 {
     struct agent *a = ctx;
     if (a->client)
         client_stop(a->client, client_stopped, a);
     else
         client_stopped(a);
+}
+
+static void server_left(void *ctx)
+{
+    agent_consul_leave(ctx, stop_client);
 }
 
 void agent_stop(struct agent *a, bool leave)
@@ -476,6 +592,8 @@ struct agent *agent_free(struct agent *a)
         close(a->lock_fd);
     arena_free(a->now_arena);
     arena_free(a->arena);
+    callers_free(&a->access.callers);
+    free(a->metrics);
     free(a);
     return NULL;
 }

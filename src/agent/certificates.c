@@ -93,7 +93,7 @@ void agent_certificate_metrics(struct agent *a, nsec_t now, metric_cb cb, void *
         if (ends[i])
             cb(ctx, &(struct metric){.name = "nomad.tls.days_left",
                                      .value = (double)days_left(ends[i], now),
-                                     .labels = {{"file", labels[i]}},
+                                     .labels = &(struct metric_label){"file", labels[i]},
                                      .n_labels = 1});
 }
 

@@ -6,9 +6,10 @@
 #include <stdio.h>
 #include <sys/resource.h>
 
+#include "agent/log_outputs.h"
 #include "agent/parts.h"
 #include "agent/settings.h"
-#include "base/log.h"
+#include "base/core.h"
 #include "systemd/notify.h"
 
 static void print_usage(void)
@@ -154,16 +155,19 @@ static int run(const struct agent_config *c)
     uv_loop_t loop;
     struct running r = {.config = c};
     struct err err = {{0}};
-    log_set_level((enum log_level)log_level_parse(c->log_level));
+    log_set_level((enum log_level)log_level_of(c));
+    log_outputs_start(c);
     ignore_signals();
     raise_descriptor_limit();
+    leave_no_core();
     keep_memory_small();
     if (uv_loop_init(&loop) < 0)
         return 1;
     if (agent_start(&loop, c, &r.agent, &err) < 0) {
         fprintf(stderr, "==> Error starting agent: %s\n", err.text);
         notify_status("%s", err.text);
-        return 1; /* the process ends: nothing was promised to anybody yet */
+        fflush(stdout);
+        _exit(1); /* at once: threads of the parts that did start run, and nothing was promised */
     }
     for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
         uv_signal_init(&loop, &r.sig[i]);
@@ -173,9 +177,11 @@ static int run(const struct agent_config *c)
     banner(r.agent);
     notify_ready(r.agent->status);
     uv_run(&loop, UV_RUN_DEFAULT);
+    int code = r.agent->gave_up;
     agent_free(r.agent);
     uv_loop_close(&loop);
-    return 0;
+    uv_library_shutdown(); /* ends its threads, which would outlive main() */
+    return code;
 }
 
 int agent_main(int argc, char **argv)

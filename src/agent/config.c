@@ -15,7 +15,7 @@
 
 struct agent_config *agent_config_new(struct arena *a)
 {
-    struct agent_config *c = arena_new_of(a, struct agent_config);
+    struct agent_config *c = arena_alloc(a, agent_config_size());
     if (!c || !(c->places = arena_array(a, struct config_place, n_settings)))
         return NULL;
     for (size_t i = 0; i < n_settings; i++)
@@ -49,9 +49,22 @@ static bool is_group(const char *path)
     return false;
 }
 
+/* "telemetry.circonus_*" */
+static const struct setting *find_pattern(const char *path)
+{
+    for (size_t i = 0; i < n_settings; i++)
+        if (has_suffix(settings[i].f.hcl, "*") &&
+            strncmp(path, settings[i].f.hcl, strlen(settings[i].f.hcl) - 1) == 0)
+            return &settings[i];
+    return NULL;
+}
+
 /* `acl` stands for `acl.token_ttl`. */
 static const struct setting *find_above(struct arena *a, const char *path)
 {
+    const struct setting *like = find_pattern(path);
+    if (like)
+        return like;
     char *up = arena_strdup(a, path);
     for (char *dot; up && (dot = strrchr(up, '.'));) {
         *dot = '\0';
@@ -193,6 +206,36 @@ static int read_named(struct reading *r, const struct setting *s, const struct h
     return q;
 }
 
+/* One with a name of its own describes a further cluster. */
+static int read_vault(struct reading *r, const struct hcl_body *body)
+{
+    const struct hcl_attr *at = hcl_body_attr(body, "name");
+    struct agent_config *c = r->c, *aside;
+    struct val name = val_null();
+    int q = at ? hcl_eval(r->d.ctx, at, &name, r->d.err) : 0;
+    if (q < 0 || name.type != VAL_STR || name.s.n == 0 || str_eqz(name.s, VAULT_CLUSTER))
+        return q < 0 ? q : read_body(r, "vault", body);
+    if (name.s.n != strspn(name.s.p, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                     "0123456789_-"))
+        return hcl_error(r->d.err, at->range,
+                         "the name of a vault has letters, digits, '-' and '_' alone");
+    struct vault_settings *v = omap_get(&c->other_vaults, name.s.p);
+    if (!(aside = agent_config_new(r->d.arena)))
+        return -ENOMEM;
+    if (v)
+        aside->vault = *v;
+    else if (!(v = arena_new_of(r->d.arena, struct vault_settings)) ||
+             omap_set(r->d.arena, &c->other_vaults, name.s.p, v) < 0)
+        return -ENOMEM;
+    aside->warnings = c->warnings;
+    r->c = aside;
+    q = read_body(r, "vault", body);
+    r->c = c;
+    c->warnings = aside->warnings;
+    *v = aside->vault;
+    return q;
+}
+
 static int read_block(struct reading *r, const char *path, const struct hcl_block *b)
 {
     const struct setting *s = find_setting(path);
@@ -208,6 +251,8 @@ static int read_block(struct reading *r, const char *path, const struct hcl_bloc
                        : unknown(r, group, b->labels[i].text, b->labels[i].range);
         s = find_setting(path);
     }
+    if (streq(path, "vault"))
+        return read_vault(r, b->body);
     if (is_group(path))
         return read_body(r, path, b->body);
     if (!setting_has_value(s))
@@ -313,14 +358,6 @@ static int read_text(struct arena *a, const char *path, struct str *ret, struct 
     return ret->p ? text_file_check(path, ret, err) : -ENOMEM;
 }
 
-static bool is_json(const char *path, struct str text)
-{
-    size_t i = 0;
-    while (i < text.n && strchr(" \t\r\n", text.p[i]))
-        i++;
-    return has_suffix(path, ".json") || (i < text.n && text.p[i] == '{');
-}
-
 static int read_file(struct arena *a, struct agent_config *c, const char *path, struct err *err)
 {
     struct reading r = {.d = {.arena = a, .err = err, .hcl1 = true}, .c = c};
@@ -330,8 +367,8 @@ static int read_file(struct arena *a, struct agent_config *c, const char *path, 
     int q = read_text(a, path, &text, err);
     if (q < 0)
         return q;
-    q = is_json(path, text) ? hcl_parse_json(a, path, text, &root, err)
-                            : hcl_parse_hcl1(a, path, text, &root, err);
+    q = has_suffix(path, ".json") || text_is_json(text) ? hcl_parse_json(a, path, text, &root, err)
+                                                        : hcl_parse_hcl1(a, path, text, &root, err);
     if (q < 0 || (q = hcl_load_variables(a, NULL, &opts, &r.d.ctx, err)) < 0 ||
         (q = read_body(&r, "", root)) < 0)
         return q;

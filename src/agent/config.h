@@ -3,8 +3,6 @@
  * (agent/settings.h) says what there is; members here are called as in the files. */
 #pragma once
 #include "base/err.h"
-#include "drivers/docker/options.h"
-#include "drivers/qemu/options.h"
 #include "model/schema.h"
 
 /* Of -dev where nothing else is said; removed at the end. */
@@ -12,8 +10,33 @@
 
 struct config_place;
 
+/* How other servers are looked for. */
+struct joining {
+    struct strs retry_join, start_join;
+    int64_t retry_max; /* 0: for ever */
+    nsec_t retry_interval;
+};
+
+/* A cluster of Vault's or OpenBao's. */
+struct vault_settings {
+    const char *name, *address, *namespace, *create_from_role, *jwt_auth_backend_path, *token,
+        *ca_file, *ca_path, *cert_file, *key_file, *tls_server_name;
+    bool enabled, tls_skip_verify;
+    struct {
+        struct strs aud;
+        bool env, file;
+        const char *filepath;
+        nsec_t ttl;
+    } default_identity;
+};
+
 struct agent_config {
     const char *region, *datacenter, *name, *data_dir, *bind_addr, *log_level;
+    const char *local_operators;
+    const char *log_file, *syslog_facility;
+    bool log_json, enable_syslog;
+    int64_t log_rotate_bytes, log_rotate_max_files;
+    nsec_t log_rotate_duration;
     bool enable_debug, leave_on_interrupt, leave_on_terminate;
     struct smap http_api_response_headers;
     struct {
@@ -35,19 +58,37 @@ struct agent_config {
         const char *ca_file, *cert_file, *key_file, *tls_min_version, *tls_cipher_suites;
     } tls;
     struct {
-        bool enabled, legacy_clients;
-        const char *data_dir, *encrypt;
+        bool enabled, legacy_clients, services_without_consul;
+        const char *data_dir, *encrypt, *authoritative_region;
         int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect 0: not given */
         nsec_t heartbeat_grace, min_heartbeat_ttl, failover_heartbeat_ttl, mass_loss_window;
         int64_t mass_loss_share;
         nsec_t eval_gc_threshold, batch_eval_gc_threshold, job_gc_threshold, job_gc_interval,
-            deployment_gc_threshold, node_gc_threshold;
+            deployment_gc_threshold, node_gc_threshold, acl_token_gc_threshold,
+            root_key_rotation_threshold, root_key_gc_threshold;
         int64_t gc_max_ended, job_max_count, raft_multiplier;
-        struct strs retry_join;
+        const char *job_max_source_size; /* parse_size() */
+        const char *oidc_issuer;
         struct {
-            struct strs retry_join;
-        } server_join;
+            const char *enforcement;
+            nsec_t default_identity_ttl, max_identity_ttl;
+        } client_introduction;
+        int64_t job_default_priority, job_max_priority, job_tracked_versions;
+        struct strs retry_join, start_join;
+        int64_t retry_max;
+        nsec_t retry_interval;
+        struct joining server_join;
+        struct {
+            const char *scheduler_algorithm;
+            bool reject_job_registration, pause_eval_broker;
+        } default_scheduler_config;
     } server;
+    struct {
+        bool enabled;
+        nsec_t token_ttl, policy_ttl, role_ttl;
+        nsec_t token_min_expiration_ttl, token_max_expiration_ttl;
+        const char *replication_token;
+    } acl;
     struct {
         bool cleanup_dead_servers;
         nsec_t last_contact_threshold, server_stabilization_time;
@@ -55,15 +96,23 @@ struct agent_config {
     } autopilot;
     struct {
         bool enabled;
-        const char *alloc_dir, *node_class, *node_pool, *network_interface;
+        const char *alloc_dir, *node_class, *node_pool, *network_interface, *intro_token;
         const char *preferred_address_family, *reservable_cores;
         int64_t network_speed, cpu_total_compute, memory_total_mb, disk_total_mb;
+        int64_t min_dynamic_port, max_dynamic_port;
         struct strs servers;
-        struct {
-            struct strs retry_join;
-        } server_join;
+        struct joining server_join;
+        const char *state_dir;
+        int64_t disk_free_mb, node_max_allocs;
+        const char *names_domain, *names_address;
+        bool default_ineligible;
         struct smap meta, options, chroot_env;
+        const char *bridge_network_name, *bridge_network_subnet, *bridge_network_subnet_ipv6;
+        const char *host_volumes_dir, *host_volume_plugin_dir, *host_volume_thin_pool;
+        bool gc_volumes_on_node_gc;
+        const char *cni_path, *cni_config_dir, *common_plugin_dir;
         struct omap host_network; /* struct host_network by name */
+        struct omap host_volume;  /* struct volume_config, likewise */
         bool disable_remote_exec;
         nsec_t max_kill_timeout;
         struct {
@@ -80,26 +129,49 @@ struct agent_config {
         struct {
             nsec_t http_read_timeout, git_timeout;
             const char *http_max_size, *decompression_size_limit, *cache_size; /* parse_size() */
+            const char *set_environment_variables;
             int64_t decompression_file_count_limit;
         } artifact;
+        struct {
+            struct strs function_denylist;
+            bool disable_file_sandbox, use_client_consul_token;
+            struct {
+                nsec_t min, max;
+            } wait, wait_bounds;
+        } template;
     } client;
     struct {
+        const char *address, *token, *auth, *namespace, *ca_file, *cert_file, *key_file;
+        bool ssl, verify_ssl, auto_advertise, server_auto_join, client_auto_join,
+            checks_use_advertise;
+        nsec_t timeout;
+        struct strs tags;
+        const char *server_service_name, *server_http_check_name, *server_rpc_check_name,
+            *server_serf_check_name, *client_service_name, *client_http_check_name;
+        int64_t server_failures_before_critical, server_failures_before_warning,
+            client_failures_before_critical, client_failures_before_warning;
+        const char *task_auth_method, *follow_keys;
         struct {
-            int8_t enabled; /* TRI_UNSET: as client.options and -dev say */
-            const char *denied_host_uids, *denied_host_gids; /* ranges_have() */
-            struct strs denied_envvars, allowed_users, allowed_paths;
-        } raw_exec;
-        struct plugin_exec {
-            struct strs allow_caps; /* none: Nomad's default set */
-            const char *default_pid_mode, *default_ipc_mode;
-            const char *denied_host_uids, *denied_host_gids;
-        } exec, java;
-        struct {
-            bool enabled;
-        } mock_driver;
-        struct qemu_options qemu;
-        struct docker_options docker;
-    } plugin;
+            struct strs aud;
+            bool env, file;
+            const char *filepath;
+            nsec_t ttl;
+        } task_identity;
+    } consul;
+    struct vault_settings vault; /* the one without a name, or "default" */
+    struct omap other_vaults;    /* vault_settings by name: each from a block of its own */
+    struct telemetry {
+        nsec_t collection_interval;
+        const char *statsd_address, *statsite_address, *datadog_address;
+        struct strs datadog_tags, prefix_filter, allowed_metadata_keys_in_metrics;
+        bool publish_allocation_metrics, publish_node_metrics, disable_hostname, use_node_name,
+            filter_default, include_alloc_metadata_in_metrics,
+            disable_dispatched_job_summary_metrics;
+    } telemetry;
+    struct {
+        bool enabled;
+        struct omap sink, filter; /* agent/audit.h, by name */
+    } audit;
     /* Not settings. */
     bool dev;
     int argc; /* what it was made from, for a reload */
@@ -107,10 +179,14 @@ struct agent_config {
     struct strs loaded;          /* the files read, in order */
     struct strs warnings;        /* what was read and has no effect, with its place */
     struct config_place *places; /* where each setting was set */
+    /* What drivers say of themselves is behind it: agent_config_of_driver(). */
 };
 
 /* All defaults. NULL: memory. */
 struct agent_config *agent_config_new(struct arena *a);
+/* What a driver's settings are, by its place in driver_all(): the struct that it has for them.
+ * NULL: it has none. */
+const void *agent_config_of_driver(const struct agent_config *c, size_t driver);
 /* Reads one file, or the *.hcl and *.json of a directory in lexical order, over what `c` holds: a
  * setting that a file does not name is left as it is; maps are merged by key. */
 int agent_config_read(struct arena *a, struct agent_config *c, const char *path, struct err *err);
@@ -130,6 +206,8 @@ int agent_config_check_tls(const struct agent_config *c, nsec_t now, struct err 
 int agent_config_changes(struct arena *a, const struct agent_config *old,
                          const struct agent_config *new, struct strs *ret_live,
                          struct strs *ret_restart);
+/* Does a file or a flag set something whose path begins so? */
+bool agent_config_names(const struct agent_config *c, const char *prefix);
 /* With Nomad's field names, for /v1/agent/self. -ENOMEM. */
 int agent_config_value(struct arena *a, const struct agent_config *c, struct val *ret);
 /* Every setting as "path = value", in the table's order. */

@@ -4,10 +4,14 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "agent/audit.h"
 #include "agent/config_parts.h"
 #include "agent/listen.h"
-#include "base/log.h"
-#include "drivers/caps.h"
+#include "agent/log_outputs.h"
+#include "client/volume_config.h"
+#include "drivers/table.h"
+#include "model/cluster.h"
+#include "server/server.h"
 
 int config_refuse(const struct agent_config *c, const void *member, struct err *err,
                   const char *fmt, ...)
@@ -29,9 +33,33 @@ int config_refuse(const struct agent_config *c, const void *member, struct err *
     return -EINVAL;
 }
 
+static int check_log(const struct agent_config *c, struct err *err)
+{
+    if (log_level_of(c) < 0)
+        return config_refuse(c, &c->log_level, err,
+                             "\"%s\" is not known (TRACE, DEBUG, INFO, WARN, ERROR, OFF)",
+                             c->log_level);
+    if (c->enable_syslog && log_facility(c->syslog_facility) < 0)
+        return config_refuse(c, &c->syslog_facility, err, "\"%s\" is not known (LOCAL0, DAEMON …)",
+                             c->syslog_facility);
+    return 0;
+}
+
+static int check_telemetry(const struct agent_config *c, struct err *err)
+{
+    const struct strs *l = &c->telemetry.prefix_filter;
+    for (size_t i = 0; i < l->n; i++)
+        if (*l->items[i] != '+' && *l->items[i] != '-')
+            return config_refuse(c, l, err, "wants `+` or `-` before each name, found \"%s\"",
+                                 l->items[i]);
+    return 0;
+}
+
 static int check_paths(const struct agent_config *c, struct err *err)
 {
-    const char *const *paths[] = {&c->data_dir, &c->server.data_dir, &c->client.alloc_dir};
+    const char *const *paths[] = {
+        &c->data_dir,         &c->server.data_dir,         &c->client.alloc_dir,
+        &c->client.state_dir, &c->client.host_volumes_dir, &c->client.host_volume_plugin_dir};
     if (isempty(c->data_dir))
         return err_set(err, -EINVAL,
                        "Must specify \"data_dir\" config option or \"data-dir\" CLI flag");
@@ -50,13 +78,44 @@ static int check_roles(const struct agent_config *c, struct err *err)
     if (!c->server.enabled && c->server.bootstrap_expect)
         return config_refuse(c, &c->server.bootstrap_expect, err,
                              "requires server mode to be enabled");
-    if (!c->server.enabled && !c->client.servers.n && !c->client.server_join.retry_join.n)
-        return config_refuse(c, &c->client.servers, err,
-                             "is empty: a client without a server in the same agent needs one");
+    bool asks_consul = c->consul.client_auto_join && agent_config_names(c, "consul");
+    if (!c->server.enabled && !c->client.servers.n && !c->client.server_join.retry_join.n &&
+        !c->client.server_join.start_join.n && !asks_consul)
+        return config_refuse(
+            c, &c->client.servers, err,
+            "is empty: a client without a server in the same agent needs one, or a "
+            "consul block to find it by");
     if (c->server.bootstrap_expect > 1 && c->dev)
         return config_refuse(c, &c->server.bootstrap_expect, err,
                              "= %lld does not go with -dev, whose server is always alone",
                              (long long)c->server.bootstrap_expect);
+    return 0;
+}
+
+static int check_scheduling(const struct agent_config *c, struct err *err)
+{
+    const char *const *algorithm = &c->server.default_scheduler_config.scheduler_algorithm;
+    const int64_t *priority = &c->server.job_default_priority;
+    int32_t known;
+    if (enum_parse(&scheduler_algorithm_texts, str_of(nonull(*algorithm)), &known) < 0)
+        return config_refuse(c, algorithm, err, "\"%s\" is not known (binpack, spread)",
+                             nonull(*algorithm));
+    if (*priority >= c->server.job_max_priority)
+        return config_refuse(c, priority, err, "= %lld is not below server.job_max_priority",
+                             (long long)*priority);
+    return 0;
+}
+
+static int check_introduction(const struct agent_config *c, struct err *err)
+{
+    const char *const *rule = &c->server.client_introduction.enforcement;
+    const nsec_t *ttl = &c->server.client_introduction.default_identity_ttl;
+    int32_t known;
+    if (enum_parse(&introduction_texts, str_of(nonull(*rule)), &known) < 0)
+        return config_refuse(c, rule, err, "\"%s\" is not known (none, warn, strict)",
+                             nonull(*rule));
+    if (*ttl > c->server.client_introduction.max_identity_ttl)
+        return config_refuse(c, ttl, err, "is more than max_identity_ttl");
     return 0;
 }
 
@@ -120,60 +179,27 @@ static int check_headers(const struct agent_config *c, struct err *err)
     return 0;
 }
 
-static int check_ids(const struct agent_config *c, const char *const *ranges, struct err *err)
-{
-    return ranges_have(*ranges, 0) >= 0
-               ? 0
-               : config_refuse(c, ranges, err,
-                               "wants numbers and ranges, such as \"0,10-20\", not "
-                               "\"%s\"",
-                               *ranges);
-}
-
-static int check_exec(const struct agent_config *c, const struct plugin_exec *p, struct err *err)
-{
-    const char *const *modes[] = {&p->default_pid_mode, &p->default_ipc_mode};
-    struct err text;
-    uint64_t caps;
-    for (size_t i = 0; i < ARRAY_LEN(modes); i++)
-        if (!streq(*modes[i], "private") && !streq(*modes[i], "host"))
-            return config_refuse(c, modes[i], err, "must be \"private\" or \"host\", got \"%s\"",
-                                 *modes[i]);
-    if (caps_parse(&p->allow_caps, "allow_caps", &caps, &text) < 0)
-        return config_refuse(c, &p->allow_caps, err, "is wrong: %s", text.text);
-    int r = check_ids(c, &p->denied_host_uids, err);
-    return r < 0 ? r : check_ids(c, &p->denied_host_gids, err);
-}
-
 static int check_drivers(const struct agent_config *c, struct err *err)
 {
-    const struct strs *dirs = &c->plugin.raw_exec.allowed_paths,
-                      *images = &c->plugin.qemu.image_paths;
-    for (size_t i = 0; i < dirs->n; i++)
-        if (*dirs->items[i] != '/')
-            return config_refuse(c, dirs, err, "wants absolute paths, not \"%s\"", dirs->items[i]);
-    /* They are mounted into the task's root, which cannot be replaced. */
-    for (size_t i = 0; i < images->n; i++)
-        if (*images->items[i] != '/' || !images->items[i][strspn(images->items[i], "/")])
-            return config_refuse(c, images, err, "wants directories below /, not \"%s\"",
-                                 images->items[i]);
-    int r = check_ids(c, &c->plugin.raw_exec.denied_host_uids, err);
-    if (r == 0)
-        r = check_ids(c, &c->plugin.raw_exec.denied_host_gids, err);
-    if (r == 0)
-        r = check_exec(c, &c->plugin.exec, err);
-    return r == 0 ? check_exec(c, &c->plugin.java, err) : r;
+    size_t n;
+    const struct driver *const *all = driver_all(&n);
+    const void *member;
+    struct err why;
+    for (size_t i = 0; i < n; i++)
+        if (driver_settings_check(all[i], agent_config_of_driver(c, i), &member, &why) < 0)
+            return config_refuse(c, member, err, "%s", why.text);
+    return 0;
 }
 
 /* An option is a word like any other here: what nobody reads is said. */
 static int check_options(struct arena *a, struct agent_config *c)
 {
     static const char *const known[] = {
-        "driver.raw_exec.enable", "driver.allowlist",      "driver.denylist",
-        "driver.whitelist",       "driver.blacklist",      "fingerprint.allowlist",
-        "fingerprint.denylist",   "fingerprint.whitelist", "fingerprint.blacklist",
-        "user.denylist",          "user.blacklist",        "user.checked_drivers",
-        "env.denylist",           "env.blacklist",
+        DRIVERS_OPTION,         "driver.allowlist",      "driver.denylist",
+        "driver.whitelist",     "driver.blacklist",      "fingerprint.allowlist",
+        "fingerprint.denylist", "fingerprint.whitelist", "fingerprint.blacklist",
+        "user.denylist",        "user.blacklist",        "user.checked_drivers",
+        "env.denylist",         "env.blacklist",
     };
     const struct smap *m = &c->client.options;
     int r = 0;
@@ -192,11 +218,36 @@ static int check_options(struct arena *a, struct agent_config *c)
     return r;
 }
 
+/* Of a sink, what would surprise only when it is written to. */
+static int check_audit(const struct agent_config *c, struct err *err)
+{
+    for (size_t i = 0; i < c->audit.sink.n; i++) {
+        const char *name = c->audit.sink.items[i].key;
+        const struct audit_sink *s = c->audit.sink.items[i].value;
+        const char *what =
+            !streq(s->type, "file") && !streq(s->type, "journal")
+                ? "type must be \"file\" or \"journal\""
+            : !streq(s->format, "json") ? "format must be \"json\""
+            : !streq(s->delivery_guarantee, "enforced") &&
+                    !streq(s->delivery_guarantee, "best-effort")
+                ? "delivery_guarantee must be \"enforced\" or \"best-effort\""
+            : !*s->mode || strspn(s->mode, "01234567") != strlen(s->mode)
+                ? "mode must be in octal, such as \"0600\""
+            : !isempty(s->path) && *s->path != '/' ? "path must be absolute"
+            : s->rotate_bytes < 0 || s->rotate_max_files < 0 || s->rotate_duration < 0
+                ? "rotation takes no negative numbers"
+                : NULL;
+        if (what)
+            return config_refuse(c, &c->audit.sink, err, "\"%s\": %s", name, what);
+    }
+    return 0;
+}
+
 static int check_sizes(const struct agent_config *c, struct err *err)
 {
-    const char *const *const sizes[] = {&c->client.artifact.http_max_size,
-                                        &c->client.artifact.decompression_size_limit,
-                                        &c->client.artifact.cache_size};
+    const char *const *const sizes[] = {
+        &c->client.artifact.http_max_size, &c->client.artifact.decompression_size_limit,
+        &c->client.artifact.cache_size, &c->server.job_max_source_size};
     int64_t n;
     for (size_t i = 0; i < ARRAY_LEN(sizes); i++)
         if (parse_size(str_of(nonull(*sizes[i])), &n) < 0)
@@ -205,26 +256,43 @@ static int check_sizes(const struct agent_config *c, struct err *err)
     return 0;
 }
 
+static int check_volumes(const struct agent_config *c, struct err *err)
+{
+    const struct omap *all = &c->client.host_volume;
+    struct err why;
+    for (size_t i = 0; i < all->n; i++)
+        if (volume_config_check(all->items[i].key, all->items[i].value, &why) < 0)
+            return config_refuse(c, all, err, "%s", why.text);
+    return !isempty(c->client.host_volume_thin_pool) &&
+                   volume_pool_check(c->client.host_volume_thin_pool, &why) < 0
+               ? config_refuse(c, &c->client.host_volume_thin_pool, err, "%s", why.text)
+               : 0;
+}
+
 int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err)
 {
     char host[256];
     int r;
     if (c->dev) {
         c->server.enabled = c->client.enabled = true;
+        c->telemetry.publish_node_metrics = c->telemetry.publish_allocation_metrics = true;
         if (isempty(c->data_dir))
             c->data_dir = DEV_DATA_DIR;
+        if (!agent_config_names(c, "local_operators"))
+            c->local_operators = "*";
     }
     if (isempty(c->name))
         c->name = gethostname(host, sizeof(host)) == 0 ? arena_strdup(a, host) : "localhost";
-    if (log_level_parse(c->log_level) < 0)
-        return config_refuse(c, &c->log_level, err,
-                             "\"%s\" is not known (TRACE, DEBUG, INFO, WARN, ERROR)", c->log_level);
-    if ((r = config_find_addresses(a, c, err)) < 0 || (r = check_paths(c, err)) < 0 ||
-        (r = check_roles(c, err)) < 0 || (r = check_ports(c, err)) < 0 ||
+    if ((r = check_log(c, err)) < 0 || (r = config_find_addresses(a, c, err)) < 0 ||
+        (r = check_paths(c, err)) < 0 || (r = check_telemetry(c, err)) < 0 ||
+        (r = check_roles(c, err)) < 0 || (r = check_scheduling(c, err)) < 0 ||
+        (r = check_introduction(c, err)) < 0 || (r = check_ports(c, err)) < 0 ||
         (r = config_check_net(c, err)) < 0 || (r = check_headers(c, err)) < 0 ||
         (r = check_tls(c, err)) < 0 || (r = check_drivers(c, err)) < 0 ||
         (r = check_options(a, c)) < 0 || (r = check_sizes(c, err)) < 0 ||
+        (r = check_audit(c, err)) < 0 || (r = check_volumes(c, err)) < 0 ||
         (r = config_check_host(a, c, err)) < 0)
         return r;
-    return check_addresses(a, c, err);
+    r = check_addresses(a, c, err);
+    return r == 0 ? config_warn_addresses(a, c) : r;
 }

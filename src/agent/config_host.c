@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What this machine has to say to the configuration: its files, interfaces, processors, memory. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
+#include <sys/socket.h>
 
 #include "agent/config_parts.h"
 #include "fingerprint/fingerprint.h"
@@ -83,6 +85,41 @@ static int check_reserved(struct arena *a, const struct agent_config *c, struct 
     if (has->memory && *memory > has->memory->mb)
         return config_refuse(c, memory, err, "= %lld is more than the %lld MB of this machine",
                              (long long)*memory, (long long)has->memory->mb);
+    return 0;
+}
+
+static bool is_elsewhere(const char *ip)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    bool is_v4 = inet_pton(AF_INET, ip, &v4.sin_addr) == 1;
+    if (!is_v4 && inet_pton(AF_INET6, ip, &v6.sin6_addr) != 1)
+        return false;
+    cleanup_fd int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int r = is_v4 ? bind(fd, (struct sockaddr *)&v4, sizeof(v4))
+                  : bind(fd, (struct sockaddr *)&v6, sizeof(v6));
+    return fd >= 0 && r < 0 && errno == EADDRNOTAVAIL;
+}
+
+int config_warn_addresses(struct arena *a, struct agent_config *c)
+{
+    const char *const *members[] = {&c->bind_addr, &c->addresses.http, &c->addresses.rpc,
+                                    &c->addresses.serf};
+    for (size_t i = 0; i < ARRAY_LEN(members); i++)
+        for (const char *p = nonull(*members[i]); *p; p += strspn(p, " ")) {
+            size_t n = strcspn(p, " ");
+            const char *ip = arena_strndup(a, p, n);
+            struct err why = {{0}};
+            p += n;
+            if (!ip)
+                return -ENOMEM;
+            if (!is_elsewhere(ip))
+                continue;
+            config_refuse(c, members[i], &why, "= \"%s\" is no address of this machine", ip);
+            const char *text = arena_strdup(a, why.text);
+            if (!text || strs_add(a, &c->warnings, text) < 0)
+                return -ENOMEM;
+        }
     return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "agent/address_template.h"
 #include "agent/config_parts.h"
 #include "agent/listen.h"
+#include "helper/address.h"
 #include "model/node.h"
 
 /* Region and datacenter stand in job files, certificates and URLs; there `*` is a pattern. */
@@ -37,8 +38,18 @@ static int refuse_place(const struct agent_config *c, const void *member, const 
 static int check_places(const struct agent_config *c, struct err *err)
 {
     const char *const *own[] = {&c->advertise.http, &c->advertise.rpc, &c->advertise.serf};
-    const struct strs *const others[] = {&c->client.servers, &c->client.server_join.retry_join,
-                                         &c->server.retry_join, &c->server.server_join.retry_join};
+    const struct strs *const others[] = {&c->client.servers,
+                                         &c->client.server_join.retry_join,
+                                         &c->client.server_join.start_join,
+                                         &c->server.retry_join,
+                                         &c->server.start_join,
+                                         &c->server.server_join.retry_join,
+                                         &c->server.server_join.start_join};
+    const char *const *sinks[] = {&c->telemetry.statsd_address, &c->telemetry.statsite_address,
+                                  &c->telemetry.datadog_address};
+    for (size_t i = 0; i < ARRAY_LEN(sinks); i++)
+        if (!isempty(*sinks[i]) && !address_is_place(*sinks[i]))
+            return refuse_place(c, sinks[i], *sinks[i], err);
     for (size_t i = 0; i < ARRAY_LEN(own); i++)
         if (!isempty(*own[i]) && !address_is_place(*own[i]))
             return refuse_place(c, own[i], *own[i], err);
@@ -64,6 +75,16 @@ static int check_port_list(const struct agent_config *c, const void *member, con
         p += n;
     }
     return 0;
+}
+
+static int check_dynamic_ports(const struct agent_config *c, struct err *err)
+{
+    int64_t min = c->client.min_dynamic_port, max = c->client.max_dynamic_port;
+    return !min || !max || min <= max
+               ? 0
+               : config_refuse(c, &c->client.min_dynamic_port, err,
+                               "= %lld is higher than client.max_dynamic_port = %lld",
+                               (long long)min, (long long)max);
 }
 
 static int check_reserved_ports(const struct agent_config *c, struct err *err)
@@ -96,10 +117,30 @@ int config_find_addresses(struct arena *a, struct agent_config *c, struct err *e
     return 0;
 }
 
+static int check_bridge(const struct agent_config *c, struct err *err)
+{
+    struct subnet subnet;
+    struct err why = {{0}};
+    const char *const *name = &c->client.bridge_network_name;
+    const char *const *four = &c->client.bridge_network_subnet,
+                      *const *six = &c->client.bridge_network_subnet_ipv6;
+    if (!bridge_name_is_valid(*name))
+        return config_refuse(c, name, err, "= \"%s\" is no name of an interface", nonull(*name));
+    if (subnet_parse(*four, NULL, &subnet, &why) < 0)
+        return config_refuse(c, four, err, "= %s", why.text);
+    if (subnet_parse(*four, *six, &subnet, &why) < 0)
+        return config_refuse(c, six, err, "= %s", why.text);
+    return 0;
+}
+
 int config_check_net(const struct agent_config *c, struct err *err)
 {
     int r = check_names(c, err);
     if (r == 0)
         r = check_places(c, err);
+    if (r == 0)
+        r = check_dynamic_ports(c, err);
+    if (r == 0)
+        r = check_bridge(c, err);
     return r == 0 ? check_reserved_ports(c, err) : r;
 }

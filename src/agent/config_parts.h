@@ -9,6 +9,8 @@ struct config_place {
     const char *flag;
 };
 
+/* Of struct agent_config with all that is behind it. */
+size_t agent_config_size(void);
 /* An error about the setting whose member is at `member` of `c`, with the place where it was set;
  * -EINVAL. */
 int config_refuse(const struct agent_config *c, const void *member, struct err *err,
@@ -20,3 +22,5 @@ int config_find_addresses(struct arena *a, struct agent_config *c, struct err *e
 /* Names, addresses and ports that nobody could use; and what this machine does not have. */
 int config_check_net(const struct agent_config *c, struct err *err);
 int config_check_host(struct arena *a, const struct agent_config *c, struct err *err);
+/* Warns of addresses to listen on that this machine does not have: the file may be another's. */
+int config_warn_addresses(struct arena *a, struct agent_config *c);

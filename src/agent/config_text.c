@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "agent/config_parts.h"
+#include "drivers/table.h"
 #include "model/json.h"
 
 static void add_value(const struct setting *s, const struct agent_config *c, struct buf *out)
@@ -89,19 +90,19 @@ static const char *type_name(const struct setting *s)
     switch ((enum ftype)s->f.type) {
     case FT_BOOL:
     case FT_TRI:
-        return "true or false";
+        return "boolean";
     case FT_INT:
         return "number";
     case FT_DUR:
         return "duration";
     case FT_SMAP:
-        return "map of texts";
+        return "map of strings";
     case FT_OMAP:
         return "named blocks";
     case FT_STRS:
-        return "list of texts";
+        return "list of strings";
     default:
-        return "text";
+        return "string";
     }
 }
 
@@ -128,13 +129,12 @@ bool agent_flag_next(size_t *i, struct agent_flag *ret)
 {
     static const struct agent_flag no_settings[] = {
         {"dev", NULL,
-         "Server and client in one, state in memory, raw_exec allowed; everything it started is "
-         "stopped and removed at the end",
+         "Run a server and a client in one agent, with the state in memory and " DRIVERS_OF_DEV
+         " allowed. At the end everything it started is stopped and removed",
          ""},
         {"config", "<path>",
-         "A file, or a directory whose *.hcl and *.json are read in lexical order. May be "
-         "repeated; "
-         "later files win, and flags win over files",
+         "Configuration file, or directory whose *.hcl and *.json are read in lexical order. May "
+         "be repeated. Later files override earlier ones, and flags override files",
          ""},
     };
     const size_t before = ARRAY_LEN(no_settings);
@@ -172,26 +172,54 @@ static void add_row(const struct setting *s, struct buf *out)
     buf_addz(out, " |\n");
 }
 
+/* The settings from `first` on that do nothing for the same reason, in one row. */
+static void add_reason(const struct setting *first, struct buf *out)
+{
+    const struct setting *end = settings + n_settings;
+    const char *sep = "";
+    buf_printf(out, "| %s | ", first->text);
+    for (const struct setting *s = first; s < end; s++)
+        if (!setting_has_value(s) && s->use == first->use && streq(s->text, first->text)) {
+            buf_printf(out, "%s`%s`", sep, s->f.hcl);
+            sep = ", ";
+        }
+    buf_printf(out, " | %s |\n", first->use == USE_MOOT ? "" : "yes");
+}
+
+static bool has_row(const struct setting *s)
+{
+    for (const struct setting *before = settings; before < s; before++)
+        if (!setting_has_value(before) && before->use == s->use && streq(before->text, s->text))
+            return true;
+    return false;
+}
+
 void settings_reference(struct buf *out)
 {
-    static const struct {
-        enum setting_use use;
-        const char *title;
-    } without[] = {
-        {USE_REFUSED, "Refused when switched on"},
-        {USE_LATER, "Accepted with a warning: no effect yet"},
-        {USE_NEVER, "Accepted with a warning: not supported"},
-        {USE_MOOT, "Accepted: nothing to switch off or to tune"},
-    };
+    static const enum setting_use uses[] = {USE_LATER, USE_NEVER, USE_MOOT};
     buf_addz(out, "## Settings\n\n| setting | type | default | what it does |\n"
                   "| --- | --- | --- | --- |\n");
     for (size_t i = 0; i < n_settings; i++)
         if (setting_has_value(&settings[i]))
             add_row(&settings[i], out);
-    for (size_t k = 0; k < ARRAY_LEN(without); k++) {
-        buf_printf(out, "\n## %s\n\n| setting | why |\n| --- | --- |\n", without[k].title);
+    for (size_t i = 0; i < n_settings; i++)
+        if (settings[i].use == USE_REFUSED)
+            buf_printf(out, "\n`%s` is refused if enabled: %s.\n", settings[i].f.hcl,
+                       settings[i].text);
+    buf_addz(out,
+             "\n## Settings of Nomad without effect\n\n| why | settings | warning in the log |\n"
+             "| --- | --- | --- |\n");
+    for (size_t k = 0; k < ARRAY_LEN(uses); k++)
         for (size_t i = 0; i < n_settings; i++)
-            if (!setting_has_value(&settings[i]) && settings[i].use == without[k].use)
-                buf_printf(out, "| `%s` | %s |\n", settings[i].f.hcl, settings[i].text);
-    }
+            if (!setting_has_value(&settings[i]) && settings[i].use == uses[k] &&
+                !has_row(&settings[i]))
+                add_reason(&settings[i], out);
+}
+
+bool agent_config_names(const struct agent_config *c, const char *prefix)
+{
+    for (size_t i = 0; i < n_settings; i++)
+        if (has_prefix(settings[i].f.hcl, prefix) && (c->places[i].range.src || c->places[i].flag))
+            return true;
+    return false;
 }

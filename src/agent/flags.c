@@ -115,9 +115,11 @@ static int apply(struct arena *a, struct agent_config *c, const struct given *g,
         *(const char **)p = g->value;
         return 0;
     }
-    assert(s->f.type == FT_INT);
-    if (parse_i64(str_of(g->value), p) < 0)
-        return err_set(err, -EINVAL, "-%s wants a number, found \"%s\"", g->name, g->value);
+    assert(s->f.type == FT_INT || s->f.type == FT_DUR);
+    if (s->f.type == FT_DUR ? duration_parse(str_of(g->value), p) < 0
+                            : parse_i64(str_of(g->value), p) < 0)
+        return err_set(err, -EINVAL, "-%s wants a %s, found \"%s\"", g->name,
+                       s->f.type == FT_DUR ? "duration such as 30s" : "number", g->value);
     return config_check_range(c, s, err);
 }
 

@@ -5,12 +5,16 @@ configure_file(
 )
 agent_lib = static_library(
   'agent',
-  'address_template.c', 'agent.c', 'certificates.c', 'command.c', 'config.c', 'config_check.c',
+  'access.c', 'address_template.c', 'agent.c', 'audit.c', 'audit_calls.c', 'audit_line.c', 'callers.c', 'certificates.c', 'command.c', 'config.c', 'config_check.c',
   'config_host.c', 'config_net.c',
-  'config_text.c', 'flags.c', 'host.c', 'listen.c', 'methods.c', 'metrics.c', 'monitor.c',
+  'config_text.c', 'consul.c', 'consul_keys.c', 'entrance.c', 'flags.c', 'host.c', 'joining.c', 'listen.c', 'log_file.c', 'log_outputs.c', 'methods.c', 'metric_set.c', 'metric_sinks.c', 'metrics.c', 'monitor.c', 'parse.c',
+  'token_owner.c', 'vault.c',
   'reload.c', 'settings.c', 'status.c', 'wire.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [client, http, jobspec, server, systemd],
+  dependencies: [client, http, job_check, jobspec, server, systemd],
 )
-agent = declare_dependency(link_with: agent_lib, dependencies: [client, http, jobspec, server, systemd])
+agent = declare_dependency(
+  link_with: agent_lib,
+  dependencies: [client, http, job_check, jobspec, server, systemd],
+)

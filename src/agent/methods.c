@@ -2,6 +2,8 @@
 /* Agent.*: what an agent says of itself. */
 #include <errno.h>
 
+#include "agent/listen.h"
+#include "agent/parse.h"
 #include "agent/parts.h"
 #include "model/json.h"
 
@@ -203,12 +205,98 @@ static void handle_servers(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
+static void handle_set_servers(void *impl, struct rpc_call *call)
+{
+    struct agent *a = impl;
+    const struct join_args *args = call->args;
+    for (size_t i = 0; i < args->addresses.n; i++)
+        if (!address_is_place(args->addresses.items[i])) {
+            rpc_fail(call, 400, "\"%s\" is no address of a server", args->addresses.items[i]);
+            return;
+        }
+    /* One whose server is in the same process asks nobody else. */
+    if (!a->client)
+        rpc_fail(call, 501, "client not enabled");
+    else if (!rpc_reply(call) ||
+             (!a->server && client_set_servers(a->client, &args->addresses) < 0))
+        rpc_fail(call, 503, "out of memory");
+    else
+        rpc_finish(call);
+}
+
+/* ---- schedulers: there is one, which makes all plans ---- */
+
+static struct val list_of(struct val *items, size_t n)
+{
+    return items ? (struct val){.type = VAL_LIST, .list = {items, n}} : val_null();
+}
+
+static struct val kinds_of_work(struct arena *m)
+{
+    static const char *const names[] = {"batch", "service", "sysbatch", "system", "_core"};
+    struct val *v = arena_array(m, struct val, ARRAY_LEN(names));
+    for (size_t i = 0; v && i < ARRAY_LEN(names); i++)
+        v[i] = val_str(str_of(names[i]));
+    return list_of(v, ARRAY_LEN(names));
+}
+
+static struct val scheduler_of(struct agent *a, struct arena *m)
+{
+    struct obj_builder b = builder(m, 5);
+    struct val *one = arena_array(m, struct val, 1);
+    cleanup_buf struct buf started = {0};
+    bool leads = server_is_leader(a->server);
+    time_format_rfc3339(&started, now_wall() - (now_mono() - a->started));
+    put_text(&b, "id", "placer");
+    put(&b, "enabled_schedulers", kinds_of_work(m));
+    put_text(&b, "started", arena_strdup(m, started.p));
+    put_text(&b, "status", leads ? "Started" : "Paused");
+    put_text(&b, "workload_status", leads ? "Running" : "Paused");
+    if (one)
+        *one = built(&b);
+    return list_of(one, 1);
+}
+
+static void answer_schedulers(struct agent *a, struct rpc_call *call, bool config)
+{
+    struct stats_reply *reply = rpc_reply(call);
+    struct obj_builder b = builder(call->arena, 3);
+    if (!a->server) {
+        rpc_fail(call, 400, "Server only endpoint");
+        return;
+    }
+    if (!reply || !b.items) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    put_text(&b, "server_id",
+             arena_printf(call->arena, "%s.%s", a->config->name, a->config->region));
+    if (config) {
+        put(&b, "num_schedulers", val_int(1));
+        put(&b, "enabled_schedulers", kinds_of_work(call->arena));
+    } else {
+        put(&b, "schedulers", scheduler_of(a, call->arena));
+    }
+    reply->stats = built(&b);
+    rpc_finish(call);
+}
+
+static void handle_schedulers(void *impl, struct rpc_call *call)
+{
+    answer_schedulers(impl, call, false);
+}
+
+static void handle_schedulers_config(void *impl, struct rpc_call *call)
+{
+    answer_schedulers(impl, call, true);
+}
+
 static const struct rpc_method methods[] = {
     {"Agent.Self", &empty_args_schema, &stats_reply_schema, RPC_AGENT, CAP_AGENT_READ, handle_self,
      NULL},
     {"Agent.Health", &agent_args_schema, &stats_reply_schema, RPC_AGENT, CAP_NONE, handle_health,
      NULL},
-    {"Agent.Reload", &empty_args_schema, &index_reply_schema, RPC_AGENT, CAP_OPERATOR_WRITE,
+    {"Agent.Reload", &empty_args_schema, &index_reply_schema, RPC_AGENT, CAP_AGENT_WRITE,
      handle_reload, NULL},
     {"Agent.Host", &empty_args_schema, &stats_reply_schema, RPC_AGENT, CAP_AGENT_READ,
      agent_handle_host, NULL},
@@ -216,6 +304,12 @@ static const struct rpc_method methods[] = {
      agent_handle_metrics, NULL},
     {"Agent.Servers", &empty_args_schema, &texts_reply_schema, RPC_AGENT, CAP_AGENT_READ,
      handle_servers, NULL},
+    {"Agent.SetServers", &join_args_schema, &index_reply_schema, RPC_AGENT, CAP_AGENT_WRITE,
+     handle_set_servers, NULL},
+    {"Agent.Schedulers", &empty_args_schema, &stats_reply_schema, RPC_AGENT, CAP_AGENT_READ,
+     handle_schedulers, NULL},
+    {"Agent.SchedulersConfig", &empty_args_schema, &stats_reply_schema, RPC_AGENT, CAP_AGENT_READ,
+     handle_schedulers_config, NULL},
     {.name = "Agent.Monitor",
      .args = &monitor_args_schema,
      .flags = RPC_STREAM | RPC_SELF | RPC_CLIENT,
@@ -226,4 +320,5 @@ static const struct rpc_method methods[] = {
 void agent_register_methods(struct agent *a)
 {
     rpc_register(a->rpc, methods, ARRAY_LEN(methods), a);
+    rpc_register(a->rpc, &agent_parse_method, 1, a);
 }

@@ -1,153 +1,152 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Agent.Metrics: the figures as Nomad's summary in JSON, or as Prometheus reads them. */
+/* The agent's metrics: Agent.Metrics, and what is sent to others every second. */
 #include <errno.h>
 #include <malloc.h>
+#include <stdio.h>
 
+#include "agent/metric_sinks.h"
 #include "agent/parts.h"
-#include "base/number.h"
-#include "base/vec.h"
 #include "model/json.h"
 
-struct collected {
-    struct arena *arena;
-    VEC(struct metric) all;
-    bool failed;
+struct agent_metrics {
+    struct metric_rules rules;
+    char host[256];
+    struct metric_sinks *sinks; /* NULL: nobody wants them sent */
+    struct net_tick tick;
+    nsec_t sent;
+    struct agent *agent;
 };
 
-/* Labels point into the state, which outlives only the call: copied. */
-static void collect(void *ctx, const struct metric *m)
+/* ---- gathering ---- */
+
+static void gauge(metric_cb cb, void *ctx, const char *name, double value)
 {
-    struct collected *c = ctx;
-    struct metric own = *m;
-    for (size_t i = 0; i < m->n_labels; i++)
-        c->failed |= !(own.labels[i].value = arena_strdup(c->arena, nonull(m->labels[i].value)));
-    c->failed |= vec_push(&c->all, own) < 0;
+    cb(ctx, &(struct metric){.name = name, .value = value});
 }
 
-static void runtime_figures(struct agent *a, struct collected *c)
+/* Of the process, its certificates and its server. Any thread. */
+static void gather_here(struct agent *a, metric_cb cb, void *ctx)
 {
     struct mallinfo2 m = mallinfo2();
-    collect(c, &(struct metric){.name = "nomad.runtime.alloc_bytes", .value = (double)m.uordblks});
-    collect(c, &(struct metric){.name = "nomad.runtime.sys_bytes",
-                                .value = (double)(m.arena + m.hblkhd)});
-    collect(c, &(struct metric){.name = "nomad.uptime",
-                                .value = (double)(now_mono() - a->started) / NSEC_SEC});
+    gauge(cb, ctx, "nomad.runtime.alloc_bytes", (double)m.uordblks);
+    gauge(cb, ctx, "nomad.runtime.sys_bytes", (double)(m.arena + m.hblkhd));
+    gauge(cb, ctx, "nomad.uptime", (double)(now_mono() - a->started) / NSEC_SEC);
+    agent_certificate_metrics(a, now_wall(), cb, ctx);
+    if (a->server)
+        server_metrics(a->server, !a->config->telemetry.disable_dispatched_job_summary_metrics, cb,
+                       ctx);
 }
 
-static void add_quoted(struct buf *b, const char *text)
+/* On the loop's thread. */
+static void gather_client(struct agent *a, metric_cb cb, void *ctx)
 {
-    buf_addc(b, '"');
-    for (const char *p = text; *p; p++) {
-        if (*p == '"' || *p == '\\')
-            buf_addc(b, '\\');
-        if (*p == '\n')
-            buf_addz(b, "\\n");
-        else
-            buf_addc(b, *p);
+    const struct client_metrics_options o = {
+        .host = a->config->telemetry.publish_node_metrics,
+        .tasks = a->config->telemetry.publish_allocation_metrics,
+        .label_all = a->metrics->rules.label_all,
+        .cb = cb,
+        .ctx = ctx,
+    };
+    if (a->client)
+        client_metrics(a->client, &o);
+}
+
+/* ---- Agent.Metrics ---- */
+
+struct asked {
+    struct agent *agent;
+    struct rpc_call *call;
+    struct metric_set set;
+};
+
+static int answer(struct asked *x, struct stats_reply *reply)
+{
+    const struct agent_args *args = x->call->args;
+    cleanup_buf struct buf b = {0};
+    metrics_recorded(metric_set_add, &x->set, now_mono());
+    metric_set_sort(&x->set);
+    if (streq(args->format, "prometheus")) {
+        metric_set_prometheus(&x->set, &b);
+        reply->text = b.failed ? NULL : arena_strndup(x->call->arena, nonull(b.p), b.n);
+        return reply->text && !x->set.failed ? 0 : -ENOMEM;
     }
-    buf_addc(b, '"');
+    metric_set_json(&x->set, now_wall(), &b);
+    return b.failed || x->set.failed
+               ? -ENOMEM
+               : val_from_json(x->call->arena, buf_str(&b), &reply->stats, NULL);
 }
 
-/* One TYPE line a name: all values of one name stand together. */
-static void print_prometheus(const struct collected *c, struct buf *b)
+static void finish(struct asked *x)
 {
-    const char *last = "";
-    for (size_t i = 0; i < c->all.n; i++) {
-        const struct metric *m = &c->all.items[i];
-        if (!streq(last, m->name)) {
-            last = m->name;
-            buf_addz(b, "# TYPE ");
-            for (const char *p = m->name; *p; p++)
-                buf_addc(b, *p == '.' ? '_' : *p);
-            buf_addz(b, " gauge\n");
-        }
-        for (const char *p = m->name; *p; p++)
-            buf_addc(b, *p == '.' ? '_' : *p);
-        for (size_t k = 0; k < m->n_labels; k++) {
-            buf_printf(b, "%s%s=", k ? "," : "{", m->labels[k].key);
-            add_quoted(b, m->labels[k].value);
-        }
-        buf_addz(b, m->n_labels ? "} " : " ");
-        number_add(b, val_num(m->value));
-        buf_addc(b, '\n');
-    }
+    struct rpc_call *call = x->call;
+    struct stats_reply *reply = rpc_reply(call);
+    int r = reply ? answer(x, reply) : -ENOMEM;
+    vec_free(&x->set.all);
+    free(x);
+    if (r < 0)
+        rpc_fail(call, 503, "out of memory");
+    else
+        rpc_finish(call);
 }
 
-static void write_gauge(struct json_writer *w, const struct metric *m)
+static void on_loop(void *arg)
 {
-    jw_obj_begin(w);
-    jw_key(w, "Name");
-    jw_str(w, m->name);
-    jw_key(w, "Value");
-    jw_num(w, m->value);
-    jw_key(w, "Labels");
-    jw_obj_begin(w);
-    for (size_t i = 0; i < m->n_labels; i++) {
-        jw_key(w, m->labels[i].key);
-        jw_str(w, m->labels[i].value);
-    }
-    jw_obj_end(w);
-    jw_obj_end(w);
-}
-
-static void print_summary(const struct collected *c, struct buf *b)
-{
-    static const char *const none[] = {"Points", "Counters", "Samples"};
-    struct json_writer w = json_writer(b, 0);
-    struct buf now = {0};
-    time_format_rfc3339(&now, now_wall());
-    jw_obj_begin(&w);
-    jw_key(&w, "Timestamp");
-    jw_str(&w, now.p);
-    jw_key(&w, "Gauges");
-    jw_arr_begin(&w);
-    for (size_t i = 0; i < c->all.n; i++)
-        write_gauge(&w, &c->all.items[i]);
-    jw_arr_end(&w);
-    for (size_t i = 0; i < ARRAY_LEN(none); i++) {
-        jw_key(&w, none[i]);
-        jw_arr_begin(&w);
-        jw_arr_end(&w);
-    }
-    jw_obj_end(&w);
-    buf_free(&now);
-}
-
-static int by_name(const void *x, const void *y)
-{
-    const struct metric *a = x, *b = y;
-    int r = strcmp(a->name, b->name);
-    for (size_t i = 0; r == 0 && i < a->n_labels && i < b->n_labels; i++)
-        r = strcmp(a->labels[i].value, b->labels[i].value);
-    return r;
+    struct asked *x = arg;
+    gather_client(x->agent, metric_set_add, &x->set);
+    finish(x);
 }
 
 void agent_handle_metrics(void *impl, struct rpc_call *call)
 {
     struct agent *a = impl;
-    const struct agent_args *args = call->args;
-    struct stats_reply *reply = rpc_reply(call);
-    struct collected c = {.arena = call->arena};
-    cleanup_buf struct buf b = {0};
-    int r = reply ? 0 : -ENOMEM;
-    runtime_figures(a, &c);
-    agent_certificate_metrics(a, now_wall(), collect, &c);
-    if (a->server)
-        server_metrics(a->server, &a->node_id, collect, &c);
-    if (c.all.n)
-        qsort(c.all.items, c.all.n, sizeof(*c.all.items), by_name);
-    if (streq(args->format, "prometheus")) {
-        print_prometheus(&c, &b);
-        if (reply && !(reply->text = arena_strndup(call->arena, nonull(b.p), b.n)))
-            r = -ENOMEM;
-    } else {
-        print_summary(&c, &b);
-        if (reply && !b.failed)
-            r = val_from_json(call->arena, buf_str(&b), &reply->stats, NULL);
-    }
-    vec_free(&c.all);
-    if (r < 0 || c.failed || b.failed)
+    struct asked *x = calloc(1, sizeof(*x));
+    if (!x) {
         rpc_fail(call, 503, "out of memory");
-    else
-        rpc_finish(call);
+        return;
+    }
+    *x = (struct asked){a, call, {.rules = &a->metrics->rules, .arena = call->arena}};
+    gather_here(a, metric_set_add, &x->set);
+    if (rpc_on_loop(a->rpc))
+        on_loop(x);
+    else if (rpc_post(a->rpc, on_loop, x) < 0)
+        finish(x); /* without what only the loop may look at */
+}
+
+/* ---- sending ---- */
+
+static void on_tick(struct net_tick *t, nsec_t now)
+{
+    struct agent_metrics *m = container_of(t, struct agent_metrics, tick);
+    if (now - m->sent + NSEC_SEC / 4 < m->rules.t->collection_interval || m->agent->stopping)
+        return;
+    m->sent = now;
+    gather_here(m->agent, metric_sinks_send, m->sinks);
+    gather_client(m->agent, metric_sinks_send, m->sinks);
+}
+
+int agent_start_metrics(struct agent *a)
+{
+    struct agent_metrics *m = a->metrics = calloc(1, sizeof(*m));
+    const struct telemetry *t = &a->config->telemetry;
+    if (!m)
+        return -ENOMEM;
+    m->agent = a;
+    if (t->use_node_name || gethostname(m->host, sizeof(m->host) - 1) < 0)
+        snprintf(m->host, sizeof(m->host), "%s", a->config->name);
+    m->rules = (struct metric_rules){
+        .t = t, .host = m->host, .label_all = agent_config_names(a->config, "telemetry.")};
+    int r = metric_sinks_new(&m->rules, &m->sinks);
+    if (r < 0 || !m->sinks)
+        return r;
+    m->tick.tick = on_tick;
+    net_tick_add(a->net, &m->tick);
+    return 0;
+}
+
+void agent_stop_metrics(struct agent *a)
+{
+    if (!a->metrics || !a->metrics->sinks)
+        return;
+    net_tick_remove(&a->metrics->tick);
+    a->metrics->sinks = metric_sinks_free(a->metrics->sinks);
 }

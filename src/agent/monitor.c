@@ -4,10 +4,9 @@
 #include <pthread.h>
 #include <stdio.h>
 
+#include "agent/log_outputs.h"
 #include "agent/parts.h"
 #include "base/base64.h"
-#include "base/log.h"
-#include "model/json.h"
 
 enum { KEPT_MAX = 512 * 1024, HEARTBEAT_MS = 1000 };
 
@@ -30,26 +29,6 @@ static struct list monitors = {&monitors, &monitors};
 
 /* ---- keeping lines, on any thread ---- */
 
-static void add_json(struct buf *b, enum log_level level, const char *subsystem,
-                     const char *message)
-{
-    struct json_writer w = json_writer(b, 0);
-    cleanup_buf struct buf name = {0};
-    buf_addz(&name, log_level_name(level));
-    for (size_t i = 0; i < name.n; i++)
-        name.p[i] |= 0x20;
-    jw_obj_begin(&w);
-    jw_key(&w, "@level");
-    jw_strn(&w, buf_str(&name));
-    jw_key(&w, "@message");
-    jw_str(&w, message);
-    jw_key(&w, "@module");
-    jw_str(&w, subsystem);
-    jw_key(&w, "@timestamp");
-    jw_time(&w, now_wall());
-    jw_obj_end(&w);
-}
-
 static void keep(struct monitor *m, enum log_level level, const char *subsystem,
                  const char *message)
 {
@@ -59,7 +38,7 @@ static void keep(struct monitor *m, enum log_level level, const char *subsystem,
         return;
     }
     if (m->json) {
-        add_json(&m->kept, level, subsystem, message);
+        log_json_line(&m->kept, level, subsystem, message);
     } else {
         log_begin_line(head, sizeof(head), level, subsystem);
         buf_addz(&m->kept, head);

@@ -3,16 +3,18 @@
 #include <errno.h>
 
 #include "agent/config_parts.h"
+#include "agent/log_outputs.h"
 #include "agent/parts.h"
-#include "base/log.h"
 
 void agent_apply_live(struct agent *a)
 {
-    log_set_level((enum log_level)log_level_parse(a->now->log_level));
+    log_set_level((enum log_level)log_level_of(a->now));
+    log_outputs_reopen();
+    agent_reopen_audit(a);
     if (a->http && http_server_set_headers(a->http, &a->now->http_api_response_headers) < 0)
         log_warn("agent", "http_api_response_headers: out of memory, the old ones stay");
-    if (a->client)
-        client_look(a->client);
+    if (a->client && client_reload(a->client, &a->now->client.host_volume) < 0)
+        log_warn("agent", "client.host_volume: out of memory, the old ones stay");
 }
 
 /* Settings that wait for a restart keep the values the agent runs with. */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "agent/settings.h"
 
+#include "agent/audit.h"
+#include "agent/config_parts.h"
+#include "client/volume_config.h"
+#include "drivers/table.h"
 #include "model/node.h"
 
 #define MEMBER(m) (((struct agent_config *)0)->m)
@@ -19,34 +23,6 @@
 /* Blocks with a name, each an object of that schema. */
 #define BLOCKS(PATH, GO, SCHEMA, TEXT)                                                             \
     SETTING(PATH, GO, FT_OMAP, NULL, USE_START, TEXT, .f.sub = &SCHEMA)
-/* The same as SETTING in a driver's block, whose path has a part more than the member. */
-#define PLUGIN(PATH, MEMBER_OF_IT, GO, TYPE, DEFAULT, TEXT)                                        \
-    {                                                                                              \
-        .f = {.hcl = "plugin." PATH,                                                               \
-              .name = "Plugins." GO,                                                               \
-              .type = (TYPE),                                                                      \
-              .change = CHG_NONE,                                                                  \
-              .def = (DEFAULT),                                                                    \
-              .offset = offsetof(struct agent_config, plugin.MEMBER_OF_IT),                        \
-              .size = sizeof(MEMBER(plugin.MEMBER_OF_IT))},                                        \
-        .use = USE_START, .text = (TEXT)                                                           \
-    }
-#define DOCKER(PATH, GO, TYPE, DEFAULT, TEXT)                                                      \
-    PLUGIN("docker.config." #PATH, docker.PATH, "docker." GO, TYPE, DEFAULT, TEXT)
-/* Of drivers whose tasks have a root of their own. */
-#define EXEC(NAME, MEMBER)                                                                         \
-    PLUGIN(NAME ".config.allow_caps", MEMBER.allow_caps, NAME ".AllowCaps", FT_STRS, NULL,         \
-           "Capabilities that tasks may have; Nomad's default set if empty (docs/exec.md)"),       \
-        PLUGIN(NAME ".config.default_pid_mode", MEMBER.default_pid_mode, NAME ".DefaultModePID",   \
-               FT_STR, "private",                                                                  \
-               "`host`: tasks that do not say otherwise see the machine's processes"),             \
-        PLUGIN(NAME ".config.default_ipc_mode", MEMBER.default_ipc_mode, NAME ".DefaultModeIPC",   \
-               FT_STR, "private",                                                                  \
-               "`host`: tasks that do not say otherwise share the machine's IPC objects"),         \
-        PLUGIN(NAME ".config.denied_host_uids", MEMBER.denied_host_uids, NAME ".DeniedHostUids",   \
-               FT_STR, NULL, "Users, as `0,10-20`, that tasks may not have"),                      \
-        PLUGIN(NAME ".config.denied_host_gids", MEMBER.denied_host_gids, NAME ".DeniedHostGids",   \
-               FT_STR, NULL, "Groups, as `0,10-20`, that the users of tasks may not be in")
 /* Nomad's settings without a member here. */
 #define KNOWN(PATH, USE, TEXT, ...)                                                                \
     {                                                                                              \
@@ -55,83 +31,118 @@
 #define FLAG(NAME, ARG) .flag = (NAME), .arg = (ARG)
 #define SECONDS(N) ((N)*NSEC_SEC)
 
-static const char for_ever[] = "other servers are tried for ever, each every second or two";
-static const char no_gc[] = "no collection of old objects yet";
-static const char no_log[] = "the log goes to standard error, to the journal under systemd";
-static const char no_templates[] = "no templates yet";
-static const char no_bridges[] = "no bridge networks yet";
+static const char same_as_join[] = "The same as `retry_join`";
+static const char retry_max[] =
+    "The agent gives up and ends if no server has answered after so many times `retry_interval`; 0 "
+    "is never";
+static const char retry_interval[] =
+    "See `retry_max`. Servers are asked more often than that, at least every 15 seconds";
+static const char by_size[] = "the size of the log decides when a snapshot is taken";
+static const char one_placer[] = "one placer makes all plans, so they never conflict";
+static const char no_service_identities[] =
+    "services are registered with the token of `consul.token`";
+static const char no_events[] = "no event stream yet";
+static const char enterprise[] = "Nomad Enterprise";
+static const char monitor_export[] =
+    "there is no `monitor export`; `journalctl -u nomad` has the log";
+static const char no_such_metrics[] = "there are no such metrics";
+static const char asked_forever[] =
+    "sources are asked until they answer, at most every half a minute";
+static const char no_connect[] = "Consul Connect";
 
-const struct setting settings[] = {
+static const struct setting own[] = {
     SETTING(region, "Region", FT_STR, "global", USE_START, "Region of this agent",
             FLAG("region", "<name>")),
     SETTING(datacenter, "Datacenter", FT_STR, "dc1", USE_START,
-            "Datacenter of this agent; jobs choose by it", FLAG("dc", "<name>")),
+            "Datacenter of this agent, which jobs select by `datacenters`", FLAG("dc", "<name>")),
     SETTING(name, "NodeName", FT_STR, NULL, USE_START, "Name of this agent; the host name if empty",
             FLAG("node", "<name>")),
     SETTING(data_dir, "DataDir", FT_STR, NULL, USE_START,
-            "Absolute path of the directory for state and allocations; required but with -dev",
+            "Absolute path of the directory for state and allocations; required except with -dev",
             FLAG("data-dir", "<path>")),
     SETTING(bind_addr, "BindAddr", FT_STR, "127.0.0.1", USE_START,
-            "IP address to listen on where `addresses` says nothing else. Nomad's default is every "
-            "address, which waits here until there is access control",
+            "IP address to listen on, unless `addresses` names another. Nomad listens on every "
+            "address by default; without access control that would be open to everybody",
             FLAG("bind", "<addr>")),
+    SETTING(
+        local_operators, "LocalOperators", FT_STR, NULL, USE_START,
+        "Group whose members, like root, may change things through this agent when they call from "
+        "its own machine. Other users, tasks and containers there may only look. `*` stands for "
+        "everybody but tasks, which is the default of -dev; empty: everybody. Counts while there "
+        "is no access control; see `access.md`. Nomad has no such setting"),
     SETTING(log_level, "LogLevel", FT_STR, "INFO", USE_LIVE,
-            "Least serious messages that are logged: TRACE, DEBUG, INFO, WARN or ERROR",
+            "Lowest severity that is logged: TRACE, DEBUG, INFO, WARN, ERROR or OFF",
             FLAG("log-level", "<level>")),
+    SETTING(log_json, "LogJson", FT_BOOL, NULL, USE_START, "Log one JSON object a line",
+            FLAG("log-json", NULL)),
+    SETTING(log_file, "LogFile", FT_STR, NULL, USE_START,
+            "File for the log, in addition to standard error and under systemd the journal. A path "
+            "that ends in `/` stands for `nomad.log` there. A reload opens it again"),
+    SETTING(log_rotate_bytes, "LogRotateBytes", FT_INT, NULL, USE_START,
+            "Size at which that file is put aside, under a name with the time; 0 is no limit"),
+    SETTING(log_rotate_duration, "LogRotateDuration", FT_DUR, "24h", USE_START,
+            "Age at which it is put aside", .min = SECONDS(1)),
+    SETTING(log_rotate_max_files, "LogRotateMaxFiles", FT_INT, NULL, USE_START,
+            "Number of files put aside that are kept; 0 keeps all"),
+    SETTING(enable_syslog, "EnableSyslog", FT_BOOL, NULL, USE_START, "Log to syslog too"),
+    SETTING(syslog_facility, "SyslogFacility", FT_STR, "LOCAL0", USE_START,
+            "Facility of those messages"),
     SETTING(enable_debug, "EnableDebug", FT_BOOL, NULL, USE_LIVE,
-            "Answer `/v1/agent/host`, which shows the agent's network and environment"),
+            "Serve `/v1/agent/host`, which shows the agent's network and environment"),
     SETTING(http_api_response_headers, "HTTPAPIResponseHeaders", FT_SMAP, NULL, USE_LIVE,
-            "Headers added to every answer of the HTTP API, as a map or a block"),
+            "Headers added to every response of the HTTP API, as a map or a block"),
 
     SETTING(ports.http, "Ports.HTTP", FT_INT, "4646", USE_START, "TCP port of the HTTP API",
             .max = 65535, FLAG("http-port", "<port>")),
     SETTING(ports.rpc, "Ports.RPC", FT_INT, "4647", USE_START, "TCP port for RPC between agents",
             .max = 65535, FLAG("rpc-port", "<port>")),
     SETTING(ports.serf, "Ports.Serf", FT_INT, "4648", USE_START,
-            "Port of gossip between servers, UDP and TCP. 0 keeps it out: the servers of a region "
-            "still find each other by `retry_join`, but regions do not. Nomad knows no 0",
+            "Port for gossip between servers, UDP and TCP. 0 turns gossip off: servers of a region "
+            "still find each other by `retry_join`, but regions do not. Nomad has no such value",
             .max = 65535),
 
     SETTING(addresses.http, "Addresses.HTTP", FT_STR, NULL, USE_START,
             "Where the HTTP API listens: IP addresses and Unix sockets (`unix:///run/nomad.sock`), "
-            "separated by blanks; `bind_addr` if empty"),
+            "separated by spaces; `bind_addr` if empty"),
     SETTING(addresses.http_socket_mode, "Addresses.HTTPSocketMode", FT_STR, "0660", USE_START,
-            "Mode of those sockets, in octal. Who may write to one may run programs as root"),
+            "Mode of those sockets, in octal. Whoever may write to one can run programs as root"),
     SETTING(addresses.http_socket_group, "Addresses.HTTPSocketGroup", FT_STR, NULL, USE_START,
-            "Group of those sockets; the agent's own if empty"),
+            "Group of those sockets; the agent's own group if empty"),
     SETTING(addresses.rpc, "Addresses.RPC", FT_STR, NULL, USE_START,
             "IP address for RPC; `bind_addr` if empty"),
     SETTING(addresses.serf, "Addresses.Serf", FT_STR, NULL, USE_START,
             "IP address for gossip; `bind_addr` if empty"),
     SETTING(advertise.http, "AdvertiseAddrs.HTTP", FT_STR, NULL, USE_START,
-            "Address others are told for the HTTP API, with or without a port; detected if empty"),
+            "Address of the HTTP API that is given to others, with or without a port; detected if "
+            "empty"),
     SETTING(advertise.rpc, "AdvertiseAddrs.RPC", FT_STR, NULL, USE_START,
             "Address that other agents use for RPC; detected if empty"),
-    SETTING(advertise.serf, "AdvertiseAddrs.Serf", FT_STR, NULL, USE_START,
-            "IP address other servers are told for gossip, with or without a port; found out if "
-            "empty"),
+    SETTING(
+        advertise.serf, "AdvertiseAddrs.Serf", FT_STR, NULL, USE_START,
+        "IP address that other servers use for gossip, with or without a port; detected if empty"),
 
     SETTING(limits.http_max_conns_per_client, "Limits.HTTPMaxConnsPerClient", FT_INT, "100",
-            USE_START, "Connections to the HTTP API that one address may hold; 0 is no limit",
+            USE_START,
+            "Maximum number of connections to the HTTP API from one address; 0 is no limit",
             .max = 1000000),
     SETTING(limits.https_handshake_timeout, "Limits.HTTPSHandshakeTimeout", FT_DUR, "5s", USE_START,
-            "How long a connection to the HTTP API may take to agree on TLS", .min = SECONDS(1),
+            "Time limit for the TLS handshake of the HTTP API", .min = SECONDS(1),
             .max = NSEC_HOUR),
     SETTING(limits.rpc_handshake_timeout, "Limits.RPCHandshakeTimeout", FT_DUR, "5s", USE_START,
-            "How long another agent may take to open an RPC connection, TLS included",
+            "Time limit for another agent to open an RPC connection, TLS handshake included",
             .min = SECONDS(1), .max = NSEC_HOUR),
     SETTING(limits.rpc_max_conns_per_client, "Limits.RPCMaxConnsPerClient", FT_INT, "100",
-            USE_START, "Connections for RPC that one address may hold; 0 is no limit",
+            USE_START, "Maximum number of RPC connections from one address; 0 is no limit",
             .max = 1000000),
 
     SETTING(tls.http, "TLSConfig.EnableHTTP", FT_BOOL, NULL, USE_START,
-            "Serve the HTTP API over TLS only; Unix sockets stay as they are"),
+            "Serve the HTTP API over TLS only. Unix sockets do not use TLS"),
     SETTING(tls.rpc, "TLSConfig.EnableRPC", FT_BOOL, NULL, USE_START,
-            "Agents talk to each other over TLS, and show certificates of the same CA"),
+            "Use TLS between agents. Each shows a certificate of the same CA"),
     SETTING(tls.ca_file, "TLSConfig.CAFile", FT_STR, NULL, USE_LIVE,
-            "Certificate of the CA that signs those of all agents"),
+            "Certificate of the CA that signs the certificates of all agents"),
     SETTING(tls.cert_file, "TLSConfig.CertFile", FT_STR, NULL, USE_LIVE,
-            "Certificate of this agent. Connections keep the one they started with"),
+            "Certificate of this agent. Open connections keep the one they started with"),
     SETTING(tls.key_file, "TLSConfig.KeyFile", FT_STR, NULL, USE_LIVE,
             "Private key of `tls.cert_file`"),
     SETTING(tls.verify_server_hostname, "TLSConfig.VerifyServerHostname", FT_BOOL, NULL, USE_START,
@@ -142,40 +153,40 @@ const struct setting settings[] = {
     SETTING(tls.rpc_upgrade_mode, "TLSConfig.RPCUpgradeMode", FT_BOOL, NULL, USE_START,
             "Accept agents without TLS too, while a cluster changes to TLS"),
     SETTING(tls.tls_min_version, "TLSConfig.TLSMinVersion", FT_STR, "tls12", USE_LIVE,
-            "Oldest version of TLS that is spoken: tls10, tls11, tls12 or tls13"),
+            "Oldest accepted version of TLS: tls10, tls11, tls12 or tls13"),
     SETTING(tls.tls_cipher_suites, "TLSConfig.TLSCipherSuites", FT_STR, NULL, USE_LIVE,
             "Cipher suites up to TLS 1.2, by their standard names, separated by commas"),
     SETTING(tls.tls_prefer_server_cipher_suites, "TLSConfig.TLSPreferServerCipherSuites", FT_BOOL,
-            NULL, USE_LIVE, "The server chooses among the suites both sides know"),
+            NULL, USE_LIVE, "The server's order of cipher suites decides, not the client's"),
 
     SETTING(server.enabled, "Server.Enabled", FT_BOOL, NULL, USE_START,
             "This agent is a server: it keeps the state and decides what runs where",
             FLAG("server", NULL)),
-    SETTING(
-        server.bootstrap_expect, "Server.BootstrapExpect", FT_INT, NULL, USE_START,
-        "Number of servers that begin a new cluster at their first start, once they have met; the "
-        "same on all of them. 1 begins alone, and so does a server that is told of no other; "
-        "without a number an existing cluster is joined",
-        .max = 15, FLAG("bootstrap-expect", "<n>")),
+    SETTING(server.bootstrap_expect, "Server.BootstrapExpect", FT_INT, NULL, USE_START,
+            "Number of servers that form a new cluster at their first start, the same on all of "
+            "them. With 1, or with neither a number nor `retry_join`, a server starts a cluster "
+            "alone. With 0, or with `retry_join` and no number, it joins an existing cluster",
+            .max = 15, FLAG("bootstrap-expect", "<n>")),
     SETTING(server.data_dir, "Server.DataDir", FT_STR, NULL, USE_START,
             "Absolute path for the server's state; `<data_dir>/server` if empty"),
     SETTING(server.heartbeat_grace, "Server.HeartbeatGrace", FT_DUR, "10s", USE_START,
             "How late a client's heartbeat may be before its node is marked down",
             .max = NSEC_HOUR),
     SETTING(server.min_heartbeat_ttl, "Server.MinHeartbeatTTL", FT_DUR, "10s", USE_START,
-            "Shortest time between two heartbeats of a client", .min = SECONDS(1),
+            "Shortest interval between two heartbeats of a client", .min = SECONDS(1),
             .max = NSEC_HOUR),
     SETTING(server.max_heartbeats_per_second, "Server.MaxHeartbeatsPerSecond", FT_INT, "50",
             USE_START,
-            "Heartbeats a second that the servers aim for; with more nodes, each sends fewer",
+            "Target rate of heartbeats of all clients together. With more nodes, each sends them "
+            "less often",
             .min = 1),
     SETTING(server.failover_heartbeat_ttl, "Server.FailoverHeartbeatTTL", FT_DUR, "5m", USE_START,
-            "How long clients have for their first heartbeat to a new leader", .min = SECONDS(1),
+            "Time that clients have to send a new leader their first heartbeat", .min = SECONDS(1),
             .max = NSEC_HOUR),
     SETTING(server.mass_loss_share, "Server.MassLossShare", FT_INT, "50", USE_START,
-            "When more than so many percent of the nodes, and at least three, fall silent within "
-            "`mass_loss_window`, their work is not moved until they return or are drained; 0: it "
-            "always is. Nomad has no such setting",
+            "Percentage of nodes. When more than this share, and at least three nodes, fall silent "
+            "within `mass_loss_window`, their work stays on them until they return or are drained. "
+            "0 always moves it. Nomad has no such setting",
             .max = 100),
     SETTING(server.mass_loss_window, "Server.MassLossWindow", FT_DUR, "1m", USE_START,
             "See `mass_loss_share`", .min = SECONDS(1), .max = NSEC_HOUR),
@@ -183,7 +194,7 @@ const struct setting settings[] = {
             "How long an evaluation is kept after its end, together with its allocations",
             .min = SECONDS(1)),
     SETTING(server.batch_eval_gc_threshold, "Server.BatchEvalGCThreshold", FT_DUR, "24h", USE_START,
-            "The same for those of batch jobs", .min = SECONDS(1)),
+            "The same for evaluations of batch jobs", .min = SECONDS(1)),
     SETTING(server.job_gc_threshold, "Server.JobGCThreshold", FT_DUR, "4h", USE_START,
             "How long a dead job is kept", .min = SECONDS(1)),
     SETTING(server.job_gc_interval, "Server.JobGCInterval", FT_DUR, "5m", USE_START,
@@ -191,99 +202,155 @@ const struct setting settings[] = {
     SETTING(server.deployment_gc_threshold, "Server.DeploymentGCThreshold", FT_DUR, "1h", USE_START,
             "How long a deployment is kept after its end", .min = SECONDS(1)),
     SETTING(server.node_gc_threshold, "Server.NodeGCThreshold", FT_DUR, "24h", USE_START,
-            "How long a node that is down and empty is kept", .min = SECONDS(1)),
+            "How long a node without allocations is kept after it went down", .min = SECONDS(1)),
     SETTING(server.job_max_count, "Server.JobMaxCount", FT_INT, "50000", USE_START,
-            "Most allocations a job may ask for, all its groups together; 0 is no limit",
+            "Maximum number of allocations of a job, all groups together; 0 is no limit",
             .max = 1000000000),
+    SETTING(server.job_max_source_size, "Server.JobMaxSourceSize", FT_STR, "1M", USE_START,
+            "Maximum size of a job file that is kept beside its job; 0 keeps none"),
     SETTING(server.gc_max_ended, "Server.GCMaxEnded", FT_INT, "50000", USE_START,
-            "Of the jobs, allocations and evaluations that ended, those beyond this number are "
-            "forgotten before their time, the oldest first. Nomad has no such limit",
+            "Number of ended jobs, allocations and evaluations to keep. Beyond it, the oldest are "
+            "removed before their threshold. Nomad has no such limit",
             .min = 1000),
     SETTING(server.legacy_clients, "Server.LegacyClients", FT_BOOL, NULL, USE_START,
-            "Accept client agents that do not prove which node they are (Nomad before 1.6). Anyone "
-            "who reaches the port can then act for them. Nomad has no such setting"),
+            "Accept client agents that do not prove which node they are (Nomad before 1.6). "
+            "Whoever reaches the port can then act for them. Nomad has no such setting"),
+    SETTING(server.services_without_consul, "Server.ServicesWithoutConsul", FT_BOOL, NULL,
+            USE_START,
+            "Keep the services of jobs that mean Consul, which is the default of `provider`, as if "
+            "they said `provider = \"nomad\"`. Counts when a job is registered; the same on all "
+            "servers. Nomad has no such setting"),
     SETTING(server.server_join.retry_join, "Server.ServerJoin.RetryJoin", FT_STRS, NULL, USE_START,
-            "Addresses of other servers, as `host:port`. The port is 4647 if it is missing. A name "
-            "stands for all its addresses. One that answers is enough: it names the others"),
+            "Addresses of other servers, as `host:port`. The default port is 4647. A name stands "
+            "for all its addresses. One server that answers is enough: it names the others"),
     SETTING(server.retry_join, "Server.RetryJoin", FT_STRS, NULL, USE_START,
-            "The same, as Nomad wrote it before", FLAG("retry-join", "<addr>")),
-    KNOWN("server.server_join.start_join", USE_LATER, "use `retry_join`"),
-    KNOWN("server.server_join.retry_interval", USE_LATER, for_ever),
-    KNOWN("server.server_join.retry_max", USE_LATER, for_ever),
-    KNOWN("server.retry_interval", USE_LATER, for_ever, FLAG("retry-interval", "<time>")),
-    KNOWN("server.retry_max", USE_LATER, for_ever, FLAG("retry-max", "<n>")),
-    KNOWN("server.start_join", USE_LATER, "use `retry_join`", FLAG("join", "<addr>")),
+            "Addresses of other servers, as `host:port`: the older form of `server_join`",
+            FLAG("retry-join", "<addr>")),
+    SETTING(server.server_join.start_join, "Server.ServerJoin.StartJoin", FT_STRS, NULL, USE_START,
+            same_as_join),
+    SETTING(server.server_join.retry_max, "Server.ServerJoin.RetryMaxAttempts", FT_INT, NULL,
+            USE_START, retry_max),
+    SETTING(server.server_join.retry_interval, "Server.ServerJoin.RetryInterval", FT_DUR, "30s",
+            USE_START, retry_interval, .min = SECONDS(1)),
+    SETTING(server.start_join, "Server.StartJoin", FT_STRS, NULL, USE_START, same_as_join,
+            FLAG("join", "<addr>")),
+    SETTING(server.retry_max, "Server.RetryMaxAttempts", FT_INT, NULL, USE_START,
+            "The older form of `server_join.retry_max`", FLAG("retry-max", "<n>")),
+    SETTING(server.retry_interval, "Server.RetryInterval", FT_DUR, "30s", USE_START,
+            "The older form of `server_join.retry_interval`", .min = SECONDS(1),
+            FLAG("retry-interval", "<time>")),
     KNOWN("server.rejoin_after_leave", USE_MOOT, "the log remembers the other servers",
           FLAG("rejoin", NULL)),
-    KNOWN("server.start_timeout", USE_LATER, for_ever),
-    SETTING(
-        server.encrypt, "Server.EncryptKey", FT_STR, NULL, USE_START,
-        "Key for gossip, the same on all servers (`nomad operator gossip keyring generate`). It "
-        "begins a keyring in the data directory, which counts from then on",
-        .f.flags = FF_SECRET, FLAG("encrypt", "<key>")),
-    KNOWN("server.authoritative_region", USE_LATER, "there is one region"),
-    KNOWN("server.raft_protocol", USE_MOOT, "the servers' log has a protocol of its own",
+    KNOWN("server.start_timeout", USE_MOOT, "nothing keeps a server from starting"),
+    SETTING(server.encrypt, "Server.EncryptKey", FT_STR, NULL, USE_START,
+            "Gossip key, the same on all servers (`nomad operator gossip keyring generate`). It "
+            "starts a keyring in the data directory; after that only the keyring counts",
+            .f.flags = FF_SECRET, FLAG("encrypt", "<key>")),
+    SETTING(server.authoritative_region, "Server.AuthoritativeRegion", FT_STR, NULL, USE_START,
+            "Region where policies, roles, global tokens and namespaces are made; this one if "
+            "empty"),
+    KNOWN("server.raft_protocol", USE_MOOT, "servers use a Raft protocol of their own",
           FLAG("raft-protocol", "<n>")),
-    KNOWN("server.protocol_version", USE_MOOT, "the servers' log has a protocol of its own"),
+    KNOWN("server.protocol_version", USE_MOOT, "servers use a Raft protocol of their own"),
     SETTING(server.raft_multiplier, "Server.RaftMultiplier", FT_INT, "1", USE_START,
-            "Of the times after which servers miss each other: at 1 a leader is replaced 1 to 2 "
-            "seconds after it was heard last",
+            "Multiplies the election timeouts. With 1, a leader that falls silent is replaced "
+            "after 1 to 2 seconds",
             .min = 1, .max = 10),
-    KNOWN("server.raft_boltdb", USE_MOOT, "the servers' log has a format of its own"),
-    KNOWN("server.raft_logstore", USE_MOOT, "the servers' log has a format of its own"),
-    KNOWN("server.raft_snapshot_threshold", USE_LATER, "snapshots follow the size of the log"),
-    KNOWN("server.raft_snapshot_interval", USE_LATER, "snapshots follow the size of the log"),
-    KNOWN("server.raft_trailing_logs", USE_LATER, "snapshots follow the size of the log"),
-    KNOWN("server.num_schedulers", USE_LATER, "as many as there are processors"),
-    KNOWN("server.enabled_schedulers", USE_LATER, "all are enabled"),
-    KNOWN("server.plan_apply_pipeline", USE_MOOT, "plans of one placer do not conflict"),
-    KNOWN("server.plan_rejection_tracker", USE_MOOT, "plans of one placer do not conflict"),
-    KNOWN("server.default_scheduler_config", USE_LATER,
-          "use `nomad operator scheduler set-config`"),
+    KNOWN("server.raft_boltdb", USE_MOOT, "the Raft log has a format of its own"),
+    KNOWN("server.raft_logstore", USE_MOOT, "the Raft log has a format of its own"),
+    KNOWN("server.raft_snapshot_threshold", USE_MOOT, by_size),
+    KNOWN("server.raft_snapshot_interval", USE_MOOT, by_size),
+    KNOWN("server.raft_trailing_logs", USE_MOOT, by_size),
+    KNOWN("server.num_schedulers", USE_MOOT, one_placer),
+    KNOWN("server.enabled_schedulers", USE_MOOT, one_placer),
+    KNOWN("server.plan_apply_pipeline", USE_MOOT, one_placer),
+    KNOWN("server.plan_rejection_tracker", USE_MOOT, one_placer),
+    SETTING(server.default_scheduler_config.scheduler_algorithm,
+            "Server.DefaultSchedulerConfig.SchedulerAlgorithm", FT_STR, "binpack", USE_START,
+            "Scheduler algorithm of a new cluster. The settings of this block are only a new "
+            "cluster's; later use `nomad operator scheduler set-config`"),
+    SETTING(server.default_scheduler_config.reject_job_registration,
+            "Server.DefaultSchedulerConfig.RejectJobRegistration", FT_BOOL, NULL, USE_START,
+            "Refuse new jobs and changes of jobs"),
+    SETTING(server.default_scheduler_config.pause_eval_broker,
+            "Server.DefaultSchedulerConfig.PauseEvalBroker", FT_BOOL, NULL, USE_START,
+            "Work on no evaluations"),
+    KNOWN("server.default_scheduler_config.preemption_config", USE_LATER, "no preemption yet"),
+    KNOWN("server.default_scheduler_config.memory_oversubscription_enabled", USE_MOOT,
+          "`memory_max` of tasks always holds"),
+    KNOWN("server.default_scheduler_config.node_limit_for_feasibility_checks", USE_MOOT,
+          "all nodes are looked at"),
     KNOWN("server.csi_volume_claim_gc_interval", USE_NEVER, "CSI volumes"),
     KNOWN("server.csi_volume_claim_gc_threshold", USE_NEVER, "CSI volumes"),
     KNOWN("server.csi_plugin_gc_threshold", USE_NEVER, "CSI volumes"),
-    KNOWN("server.acl_token_gc_threshold", USE_LATER, "no access control yet"),
-    KNOWN("server.root_key_gc_interval", USE_LATER, "no variables yet"),
-    KNOWN("server.root_key_gc_threshold", USE_LATER, "no variables yet"),
-    KNOWN("server.root_key_rotation_threshold", USE_LATER, "no variables yet"),
-    KNOWN("server.enable_event_broker", USE_LATER, "no event stream yet"),
-    KNOWN("server.event_buffer_size", USE_LATER, "no event stream yet"),
-    KNOWN("server.search", USE_LATER, "search has fixed limits"),
-    KNOWN("server.deploy_query_rate_limit", USE_LATER, "no deployments yet"),
-    KNOWN("server.job_default_priority", USE_LATER, "it is 50"),
-    KNOWN("server.job_max_priority", USE_LATER, "it is 100"),
-    KNOWN("server.job_max_source_size", USE_LATER, "job files are not kept"),
-    KNOWN("server.job_tracked_versions", USE_LATER, "it is 6"),
-    KNOWN("server.oidc_issuer", USE_LATER, "no workload identities yet"),
-    KNOWN("server.client_introduction", USE_LATER, "no workload identities yet"),
-    KNOWN("server.log_file", USE_LATER, no_log),
-    KNOWN("server.non_production", USE_LATER, "nothing depends on it"),
-    KNOWN("server.license_path", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("server.redundancy_zone", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("server.non_voting_server", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("server.upgrade_version", USE_NEVER, "Nomad Enterprise"),
+    SETTING(server.acl_token_gc_threshold, "Server.ACLTokenGCThreshold", FT_DUR, "1h", USE_START,
+            "Expired tokens are forgotten after so long"),
+    SETTING(server.root_key_rotation_threshold, "Server.RootKeyRotationThreshold", FT_DUR, "720h",
+            USE_START,
+            "Age at which the key that seals variables and signs identities is replaced; the next "
+            "one is published after half of it",
+            .min = SECONDS(1)),
+    SETTING(server.root_key_gc_threshold, "Server.RootKeyGCThreshold", FT_DUR, "1h", USE_START,
+            "How long beyond that a key is kept that nothing needs any more", .min = SECONDS(1)),
+    KNOWN("server.root_key_gc_interval", USE_MOOT, "keys are looked at when they are due"),
+    KNOWN("server.enable_event_broker", USE_LATER, no_events),
+    KNOWN("server.event_buffer_size", USE_LATER, no_events),
+    KNOWN("server.search", USE_LATER, "the limits of a search are fixed"),
+    KNOWN("server.deploy_query_rate_limit", USE_MOOT, "deployments are looked at when they change"),
+    SETTING(server.job_default_priority, "Server.JobDefaultPriority", FT_INT, "50", USE_START,
+            "Priority of jobs that come without one. The command line sends 50", .min = 50,
+            .max = 32765),
+    SETTING(server.job_max_priority, "Server.JobMaxPriority", FT_INT, "100", USE_START,
+            "Highest priority that a job may have", .min = 100, .max = 32766),
+    SETTING(server.job_tracked_versions, "Server.JobTrackedVersions", FT_INT, "6", USE_START,
+            "Number of versions that are kept of a job", .min = 1, .max = 1000),
+    SETTING(
+        server.oidc_issuer, "Server.OIDCIssuer", FT_STR, NULL, USE_START,
+        "URL by which others, such as Vault or a cloud, reach this agent's /.well-known to check "
+        "identities of tasks; it is their issuer"),
+    SETTING(server.client_introduction.enforcement, "Server.ClientIntroduction.Enforcement", FT_STR,
+            "warn", USE_START,
+            "What becomes of a node that is new to the servers and shows no introduction token: "
+            "`none` and `warn` let it in, `strict` refuses it. Tokens come from `nomad node intro "
+            "create`"),
+    SETTING(server.client_introduction.default_identity_ttl,
+            "Server.ClientIntroduction.DefaultIdentityTTL", FT_DUR, "5m", USE_START,
+            "How long an introduction token is good if its maker does not say", .min = SECONDS(1)),
+    SETTING(server.client_introduction.max_identity_ttl, "Server.ClientIntroduction.MaxIdentityTTL",
+            FT_DUR, "30m", USE_START, "... and at most", .min = SECONDS(1)),
+    KNOWN("server.log_file", USE_MOOT, monitor_export),
+    KNOWN("server.non_production", USE_MOOT, enterprise),
+    KNOWN("server.license_path", USE_NEVER, enterprise),
+    KNOWN("server.redundancy_zone", USE_NEVER, enterprise),
+    KNOWN("server.non_voting_server", USE_NEVER, enterprise),
+    KNOWN("server.upgrade_version", USE_NEVER, enterprise),
 
     SETTING(client.enabled, "Client.Enabled", FT_BOOL, NULL, USE_START,
             "This agent is a client: it runs tasks on its machine", FLAG("client", NULL)),
     SETTING(client.alloc_dir, "Client.AllocDir", FT_STR, NULL, USE_START,
-            "Absolute path for the allocations' directories; `<data_dir>/alloc` if empty",
+            "Absolute path of the directory for allocations; `<data_dir>/alloc` if empty",
             FLAG("alloc-dir", "<path>")),
     SETTING(client.node_class, "Client.NodeClass", FT_STR, NULL, USE_START,
             "Class of the node, for constraints on `${node.class}`", FLAG("node-class", "<class>")),
     SETTING(client.node_pool, "Client.NodePool", FT_STR, "default", USE_START, "Pool of the node",
             FLAG("node-pool", "<pool>")),
+    SETTING(client.intro_token, "Client.IntroToken", FT_STR, NULL, USE_START,
+            "Introduces a new node to servers that ask for it, made there by `nomad node intro "
+            "create`. The environment variable `NOMAD_CLIENT_INTRO_TOKEN` comes before it, the "
+            "file `<data_dir>/client/intro_token.jwt` after it",
+            .f.flags = FF_SECRET, FLAG("client-intro-token", "<token>")),
     SETTING(client.meta, "Client.Meta", FT_SMAP, NULL, USE_START,
             "Metadata of the node, for constraints on `${meta.<key>}`, as a map or a block",
             FLAG("meta", "<key=value>")),
-    SETTING(
-        client.options, "Client.Options", FT_SMAP, NULL, USE_START,
-        "`driver.allowlist` and `driver.denylist`: drivers, separated by commas; the same for "
-        "`fingerprint`; `user.denylist` (`root`): users that tasks of the drivers in "
-        "`user.checked_drivers` (`exec,qemu,java`) may not have; `env.denylist`: variables of the "
-        "agent that tasks do not get; `driver.raw_exec.enable`"),
+    SETTING(client.options, "Client.Options", FT_SMAP, NULL, USE_START,
+            "Further options by name. `driver.allowlist`, `driver.denylist`: drivers, separated by "
+            "commas. `fingerprint.allowlist`, `fingerprint.denylist`: the same for fingerprints. "
+            "`user.denylist` (`root`): users that tasks may not run as, with the drivers in "
+            "`user.checked_drivers` (`" DRIVERS_WITHOUT_ROOT
+            "`). `env.denylist`: variables of the agent that tasks do not get. `" DRIVERS_OPTION
+            "`: allow that driver"),
     SETTING(client.network_interface, "Client.NetworkInterface", FT_STR, NULL, USE_START,
-            "Interface whose address tasks are told; that of the default route if empty",
+            "Interface whose address tasks get; that of the default route if empty",
             FLAG("network-interface", "<name>")),
     SETTING(client.network_speed, "Client.NetworkSpeed", FT_INT, NULL, USE_START,
             "Speed of that interface in Mbit/s; detected if 0", FLAG("network-speed", "<n>")),
@@ -292,53 +359,84 @@ const struct setting settings[] = {
     SETTING(client.memory_total_mb, "Client.MemoryMB", FT_INT, NULL, USE_START,
             "Memory of the machine in MB; detected if 0"),
     SETTING(client.reserved.cpu, "Client.Reserved.CPU", FT_INT, NULL, USE_START,
-            "MHz kept from tasks"),
+            "CPU in MHz that tasks cannot use"),
     SETTING(client.reserved.memory, "Client.Reserved.MemoryMB", FT_INT, NULL, USE_START,
-            "MB of memory kept from tasks"),
+            "Memory in MB that tasks cannot use"),
     SETTING(client.reserved.disk, "Client.Reserved.DiskMB", FT_INT, NULL, USE_START,
-            "MB of disk kept from tasks"),
+            "Disk space in MB that tasks cannot use"),
     SETTING(client.reserved.reserved_ports, "Client.Reserved.ReservedPorts", FT_STR, NULL,
-            USE_START, "Ports kept from tasks, as in `22,80,8500-8600`"),
-    SETTING(client.reserved.cores, "Client.Reserved.Cores", FT_STR, NULL, USE_START,
-            "Processors kept from tasks, as in `0-1,8`; moot with `client.reservable_cores`"),
-    SETTING(client.reservable_cores, "Client.ReservableCores", FT_STR, NULL, USE_START,
-            "Processors that tasks may use, as in `2-7`; all but the reserved ones if empty"),
+            USE_START, "Ports that tasks cannot use, such as `22,80,8500-8600`"),
     SETTING(
-        client.servers, "Client.Servers", FT_STRS, NULL, USE_START,
-        "Servers to register with, as `host:port`; port 4647 if there is none. One that answers "
-        "is enough: it names the others",
-        FLAG("servers", "<addr>")),
+        client.reserved.cores, "Client.Reserved.Cores", FT_STR, NULL, USE_START,
+        "CPU cores that tasks cannot use, such as `0-1,8`; ignored with `client.reservable_cores`"),
+    SETTING(
+        client.reservable_cores, "Client.ReservableCores", FT_STR, NULL, USE_START,
+        "CPU cores that tasks can use, such as `2-7`; all but `client.reserved.cores` if empty"),
+    SETTING(client.servers, "Client.Servers", FT_STRS, NULL, USE_START,
+            "Servers to register with, as `host:port`. The default port is 4647. One server that "
+            "answers is enough: it names the others",
+            FLAG("servers", "<addr>")),
     SETTING(client.server_join.retry_join, "Client.ServerJoin.RetryJoin", FT_STRS, NULL, USE_START,
-            "The same, as Nomad writes it today"),
-    KNOWN("client.server_join.start_join", USE_LATER, "use `retry_join`"),
-    KNOWN("client.server_join.retry_max", USE_LATER, "servers are tried for ever"),
-    KNOWN("client.server_join.retry_interval", USE_LATER, "it grows from 1 to 15 seconds"),
-    KNOWN("client.stats", USE_MOOT, "nothing: Nomad knows only its name, too"),
-    KNOWN("client.state_dir", USE_LATER, "it is `<data_dir>/client`", FLAG("state-dir", "<path>")),
-    KNOWN("client.alloc_mounts_dir", USE_LATER, "allocations are not mounted elsewhere"),
-    KNOWN("client.host_volumes_dir", USE_LATER, "no host volumes yet"),
-    KNOWN("client.host_volume_plugin_dir", USE_LATER, "no host volumes yet"),
-    KNOWN("client.host_volume", USE_LATER, "no host volumes yet"),
-    KNOWN("client.common_plugin_dir", USE_LATER, "no host volumes yet"),
+            "The same, in Nomad's newer form"),
+    SETTING(client.server_join.start_join, "Client.ServerJoin.StartJoin", FT_STRS, NULL, USE_START,
+            same_as_join),
+    SETTING(client.server_join.retry_max, "Client.ServerJoin.RetryMaxAttempts", FT_INT, NULL,
+            USE_START, retry_max),
+    SETTING(client.server_join.retry_interval, "Client.ServerJoin.RetryInterval", FT_DUR, "30s",
+            USE_START, retry_interval, .min = SECONDS(1)),
+    KNOWN("client.stats", USE_MOOT, "Nomad ignores this block, too"),
+    SETTING(client.state_dir, "Client.StateDir", FT_STR, NULL, USE_START,
+            "Absolute path of the client's own records; `<data_dir>/client` if empty",
+            FLAG("state-dir", "<path>")),
+    KNOWN("client.alloc_mounts_dir", USE_MOOT, "allocations are only in `client.alloc_dir`"),
+    SETTING(
+        client.host_volume, "Client.HostVolumes", FT_OMAP, NULL, USE_LIVE,
+        "A directory of this machine that jobs can mount by its name: a block with `path` and "
+        "`read_only`. With `create = true` the directory is made if it is missing; `owner` "
+        "(`user` or `user:group`) and `mode` (`0750`) are what it gets then. Nomad has only the "
+        "first two (docs/volumes.md)",
+        .f.sub = &volume_config_schema),
+    SETTING(client.host_volumes_dir, "Client.HostVolumesDir", FT_STR, NULL, USE_START,
+            "Absolute path of the directory for volumes that `nomad volume create` makes on this "
+            "node; `<data_dir>/host_volumes` if empty",
+            FLAG("host-volumes-dir", "<path>")),
+    SETTING(client.host_volume_plugin_dir, "Client.HostVolumePluginDir", FT_STR, NULL, USE_START,
+            "Absolute path of the directory with programs that make volumes; "
+            "`<data_dir>/host_volume_plugins` if empty. They run as root. A reload looks there "
+            "again",
+            FLAG("host-volume-plugin-dir", "<path>")),
+    SETTING(
+        client.host_volume_thin_pool, "Client.HostVolumeThinPool", FT_STR, NULL, USE_START,
+        "Thin pool of LVM, `volume-group/pool`, in which `nomad volume create` may make volumes "
+        "with `plugin_id = \"lvm\"`; without one there are none. Nomad has no such setting "
+        "(docs/volumes.md)"),
+    SETTING(client.common_plugin_dir, "Client.CommonPluginDir", FT_STR, NULL, USE_START,
+            "Absolute path of a directory whose `secrets` has programs that are providers of "
+            "`secret` blocks; `<data_dir>/common_plugins` if empty"),
     BLOCKS(client.host_network, "Client.HostNetworks", host_network_schema,
-           "A network that ports can ask for by `host_network`, as a block with its name: the "
-           "addresses in `cidr` (several are separated by commas) and on `interface`, less "
-           "`reserved_ports`"),
-    KNOWN("client.bind_wildcard_default_host_network", USE_LATER, "there is one host network"),
-    SETTING(client.preferred_address_family, "Client.PreferredAddressFamily", FT_STR, NULL,
-            USE_START,
-            "`ipv4` or `ipv6`: whose address of an interface comes first; `ipv4` if empty",
-            FLAG("preferred-address-family", "<family>")),
-    KNOWN("client.cpu_disable_dmidecode", USE_MOOT, "no program is run to look at the processor"),
+           "A network that ports can select by `host_network`: a block with its name. It has the "
+           "addresses in `cidr` (separated by commas) and those of `interface`, without the ports "
+           "in `reserved_ports`"),
+    KNOWN("client.bind_wildcard_default_host_network", USE_LATER,
+          "mapped ports answer on all addresses"),
+    SETTING(
+        client.preferred_address_family, "Client.PreferredAddressFamily", FT_STR, NULL, USE_START,
+        "Preferred address of an interface with both families: `ipv4` or `ipv6`; `ipv4` if empty",
+        FLAG("preferred-address-family", "<family>")),
+    KNOWN("client.cpu_disable_dmidecode", USE_MOOT, "the agent does not run dmidecode"),
     SETTING(client.disk_total_mb, "Client.DiskTotalMB", FT_INT, NULL, USE_START,
-            "Size in MB of the disk with the allocations; detected if 0"),
-    KNOWN("client.disk_free_mb", USE_LATER, "the whole disk counts, less `client.reserved.disk`"),
+            "Size in MB of the disk that holds the allocations; detected if 0"),
+    SETTING(client.disk_free_mb, "Client.DiskFreeMB", FT_INT, NULL, USE_START,
+            "Disk space in MB that tasks can use, less `client.reserved.disk`; the size of the "
+            "disk if 0"),
     SETTING(client.max_kill_timeout, "Client.MaxKillTimeout", FT_DUR, "30s", USE_START,
             "Upper limit for the `kill_timeout` of tasks on this node"),
     KNOWN("client.client_min_port", USE_MOOT, "no helper process needs a port"),
     KNOWN("client.client_max_port", USE_MOOT, "no helper process needs a port"),
-    KNOWN("client.min_dynamic_port", USE_LATER, "it is 20000"),
-    KNOWN("client.max_dynamic_port", USE_LATER, "it is 32000"),
+    SETTING(client.min_dynamic_port, "Client.MinDynamicPort", FT_INT, "20000", USE_START,
+            "Lowest port that a job gets for a `port` without `static`", .max = 65535),
+    SETTING(client.max_dynamic_port, "Client.MaxDynamicPort", FT_INT, "32000", USE_START,
+            "Highest port of that range", .max = 65535),
     SETTING(client.gc_interval, "Client.GCInterval", FT_DUR, "1m", USE_START,
             "How often the client checks whether to remove ended allocations", .min = SECONDS(1)),
     SETTING(client.gc_max_allocs, "Client.GCMaxAllocs", FT_INT, "50", USE_START,
@@ -348,212 +446,396 @@ const struct setting settings[] = {
             "Remove ended allocations when more than this percentage of their disk is in use",
             .max = 100),
     SETTING(client.gc_inode_usage_threshold, "Client.GCInodeUsageThreshold", FT_INT, "70",
-            USE_START, "The same for inodes", .max = 100),
+            USE_START, "The same for its inodes", .max = 100),
     SETTING(client.gc_parallel_destroys, "Client.GCParallelDestroys", FT_INT, "2", USE_START,
-            "How many allocations are removed at the same time", .min = 1),
-    KNOWN("client.gc_volumes_on_node_gc", USE_LATER, no_gc),
-    KNOWN("client.node_max_allocs", USE_LATER, "there is no limit"),
+            "Number of allocations that are removed at the same time", .min = 1),
+    SETTING(client.gc_volumes_on_node_gc, "Client.GCVolumesOnNodeGC", FT_BOOL, NULL, USE_START,
+            "Volumes that were made on this node are forgotten when the servers forget the node"),
+    SETTING(client.node_max_allocs, "Client.NodeMaxAllocs", FT_INT, NULL, USE_START,
+            "Number of allocations that the node gets at most; 0: as many as it has room for"),
+    SETTING(client.names_domain, "Client.NamesDomain", FT_STR, "nomad", USE_START,
+            "Domain of services' names: `api.service.nomad` (docs/services.md)"),
+    SETTING(client.names_address, "Client.NamesAddress", FT_STR, "127.0.0.46", USE_START,
+            "Address at whose port 53 the node answers DNS for them; empty: none"),
     KNOWN("client.no_host_uuid", USE_MOOT, "a node's ID is always random"),
-    SETTING(
-        client.drain_on_shutdown.deadline, "Client.DrainOnShutdown.Deadline", FT_DUR, NULL,
-        USE_START,
-        "The node is drained before its host reboots or powers off, and when the agent gets a "
-        "signal on which it leaves (`leave_on_interrupt`, `leave_on_terminate`); it may be used "
-        "again when the agent is back. Without a deadline or `force` it is not",
-        .max = 24 * NSEC_HOUR),
+    SETTING(client.drain_on_shutdown.deadline, "Client.DrainOnShutdown.Deadline", FT_DUR, NULL,
+            USE_START,
+            "Drain the node, within this time, before its host reboots or powers off and when the "
+            "agent leaves (`leave_on_interrupt`, `leave_on_terminate`). The node is eligible again "
+            "when the agent is back. Without a deadline or `force` there is no drain",
+            .max = 24 * NSEC_HOUR),
     SETTING(client.drain_on_shutdown.force, "Client.DrainOnShutdown.Force", FT_BOOL, NULL,
-            USE_START, "All allocations move at once"),
+            USE_START, "Stop all allocations at once instead"),
     SETTING(client.drain_on_shutdown.ignore_system_jobs, "Client.DrainOnShutdown.IgnoreSystemJobs",
-            FT_BOOL, NULL, USE_START, "System jobs are not stopped"),
+            FT_BOOL, NULL, USE_START, "Leave system jobs running during that drain"),
     SETTING(client.disable_remote_exec, "Client.DisableRemoteExec", FT_BOOL, NULL, USE_START,
-            "`nomad alloc exec` is refused on this machine"),
-    KNOWN("client.template", USE_LATER, no_templates),
+            "Refuse `nomad alloc exec` on this node"),
+    SETTING(client.template.function_denylist, "Client.TemplateConfig.FunctionDenylist", FT_STRS,
+            NULL, USE_START,
+            "Functions that `template` blocks may not use; `*` stands for any letters"),
+    SETTING(client.template.disable_file_sandbox, "Client.TemplateConfig.DisableSandbox", FT_BOOL,
+            NULL, USE_START,
+            "Let `source` and the function `file` of `template` blocks read all files of the "
+            "machine, not only the task's"),
+    SETTING(client.template.wait.min, "Client.TemplateConfig.Wait.Min", FT_DUR, NULL, USE_START,
+            "How long values must stay as they are before a template that runs is rendered again, "
+            "unless the job says it; 0 is 200 ms"),
+    SETTING(client.template.wait.max, "Client.TemplateConfig.Wait.Max", FT_DUR, NULL, USE_START,
+            "After this time it is rendered all the same; 0 is four times the minimum, or 1 s"),
+    SETTING(client.template.wait_bounds.min, "Client.TemplateConfig.WaitBounds.Min", FT_DUR, NULL,
+            USE_START, "The least that a job may say for the first; 0 is no limit"),
+    SETTING(client.template.wait_bounds.max, "Client.TemplateConfig.WaitBounds.Max", FT_DUR, NULL,
+            USE_START, "The most that a job may say for the second; 0 is no limit"),
+    KNOWN("client.template.function_blacklist", USE_NEVER, "it is `function_denylist`"),
+    KNOWN("client.template.max_stale", USE_MOOT, "every server answers"),
+    KNOWN("client.template.block_query_wait", USE_MOOT, "changes are told when they happen"),
+    KNOWN("client.template.consul_retry", USE_MOOT, asked_forever),
+    KNOWN("client.template.nomad_retry", USE_MOOT, asked_forever),
+    KNOWN("client.template.vault_retry", USE_MOOT, asked_forever),
+    KNOWN("client.template.vault_default_lease_duration", USE_LATER,
+          "secrets without a lease are read every five minutes"),
     SETTING(
-        client.chroot_env, "Client.ChrootEnv", FT_SMAP, NULL, USE_START,
-        "What tasks of `exec` see read-only beside the usual directories: path on the machine to "
-        "path in the task's root"),
-    KNOWN("client.cni_path", USE_LATER, no_bridges),
-    KNOWN("client.cni_config_dir", USE_LATER, no_bridges),
-    KNOWN("client.bridge_network_name", USE_LATER, no_bridges),
-    KNOWN("client.bridge_network_subnet", USE_LATER, no_bridges),
-    KNOWN("client.bridge_network_subnet_ipv6", USE_LATER, no_bridges),
-    KNOWN("client.bridge_network_hairpin_mode", USE_LATER, no_bridges),
-    KNOWN("client.cgroup_parent", USE_LATER, "it is nomad.slice"),
-    KNOWN("client.nomad_service_discovery", USE_LATER, "no service registration yet"),
+        client.template.use_client_consul_token, "Client.TemplateConfig.UseClientConsulToken",
+        FT_BOOL, NULL, USE_START,
+        "Templates of tasks without a token of their own ask Consul with that of `consul.token`"),
+    SETTING(client.chroot_env, "Client.ChrootEnv", FT_SMAP, NULL, USE_START,
+            "Further paths that tasks of `exec` see, read-only: path on the machine to path in the "
+            "task's root"),
+    SETTING(client.cni_path, "Client.CNIPath", FT_STR, "/opt/cni/bin:/usr/lib/cni", USE_START,
+            "Directories with CNI plugins, with `:` in between"),
+    SETTING(client.cni_config_dir, "Client.CNIConfigDir", FT_STR, "/opt/cni/config", USE_START,
+            "Directory with the CNI networks that groups select by `mode = \"cni/NAME\"`: "
+            "`*.conflist`, `*.conf` and `*.json`"),
+    SETTING(client.bridge_network_name, "Client.BridgeNetworkName", FT_STR, "nomad", USE_START,
+            "Bridge of the allocations whose group has `mode = \"bridge\"`; made if it is missing"),
+    SETTING(client.bridge_network_subnet, "Client.BridgeNetworkAllocSubnet", FT_STR,
+            "172.26.64.0/20", USE_START, "IPv4 addresses of those allocations"),
+    SETTING(client.bridge_network_subnet_ipv6, "Client.BridgeNetworkAllocSubnetIPv6", FT_STR, NULL,
+            USE_START,
+            "IPv6 addresses of those allocations, such as `fd00:a110:c8::/64`; none if empty"),
+    KNOWN("client.bridge_network_hairpin_mode", USE_MOOT,
+          "an allocation always reaches itself through its mapped ports"),
+    KNOWN("client.cgroup_parent", USE_NEVER, "tasks are units below nomad.slice"),
+    KNOWN("client.nomad_service_discovery", USE_NEVER, "every node registers services"),
     SETTING(client.artifact.http_read_timeout, "Client.Artifact.HTTPReadTimeout", FT_DUR, "30m",
-            USE_START, "Longest time a download may take; 0 is no limit"),
+            USE_START, "Time limit for a download; 0 is no limit"),
     SETTING(client.artifact.http_max_size, "Client.Artifact.HTTPMaxSize", FT_STR, "100GB",
-            USE_START, "Largest download; 0 is no limit"),
+            USE_START, "Maximum size of a download; 0 is no limit"),
     SETTING(client.artifact.git_timeout, "Client.Artifact.GitTimeout", FT_DUR, "30m", USE_START,
-            "Longest time a repository may take; 0 is no limit"),
+            "Time limit for fetching a git repository; 0 is no limit"),
     SETTING(client.artifact.decompression_size_limit, "Client.Artifact.DecompressionSizeLimit",
-            FT_STR, "100GB", USE_START, "Most that an archive may unpack to; 0 is no limit"),
+            FT_STR, "100GB", USE_START, "Maximum size of an unpacked archive; 0 is no limit"),
     SETTING(client.artifact.decompression_file_count_limit,
             "Client.Artifact.DecompressionFileCountLimit", FT_INT, "4096", USE_START,
-            "Most files an archive may hold; 0 is no limit"),
+            "Maximum number of files in an archive; 0 is no limit"),
     SETTING(client.artifact.cache_size, "Client.Artifact.CacheSize", FT_STR, "10GB", USE_START,
-            "Downloads with a strong checksum that the node keeps for the next allocation; 0 keeps "
-            "none. Nomad has no such setting"),
-    KNOWN("client.artifact.gcs_timeout", USE_MOOT, "such sources are refused"),
-    KNOWN("client.artifact.hg_timeout", USE_MOOT, "such sources are refused"),
-    KNOWN("client.artifact.s3_timeout", USE_MOOT, "such sources are refused"),
+            "Space for downloads with a `sha256` or `sha512` checksum, which later allocations on "
+            "the node reuse; 0 turns the cache off. Nomad has no such setting"),
+    KNOWN("client.artifact.gcs_timeout", USE_MOOT, "artifacts from such sources are refused"),
+    KNOWN("client.artifact.hg_timeout", USE_MOOT, "artifacts from such sources are refused"),
+    KNOWN("client.artifact.s3_timeout", USE_MOOT, "artifacts from such sources are refused"),
     KNOWN("client.artifact.disable_filesystem_isolation", USE_NEVER,
           "artifacts are always fetched in isolation"),
     KNOWN("client.artifact.disable_artifact_inspection", USE_NEVER,
-          "what leads out of an archive is always refused"),
+          "archive entries that lead out of their directory are always refused"),
     KNOWN("client.artifact.filesystem_isolation_extra_paths", USE_NEVER,
-          "the fetcher reads what everybody may read"),
-    KNOWN("client.artifact.set_environment_variables", USE_LATER,
-          "the fetcher gets the agent's proxy variables"),
+          "downloads can read only what every user may read"),
+    SETTING(client.artifact.set_environment_variables, "Client.Artifact.SetEnvironmentVariables",
+            FT_STR, NULL, USE_START,
+            "Variables of the agent, separated by commas, that downloads get in addition to those "
+            "for proxies"),
     KNOWN("client.users", USE_LATER, "no dynamic users yet"),
-    KNOWN("client.fingerprint", USE_LATER, "clouds are not looked for"),
-    KNOWN("client.log_file", USE_LATER, no_log),
-    KNOWN("client.default_ineligible", USE_LATER, "use `nomad node eligibility`"),
+    KNOWN("client.fingerprint", USE_LATER, "cloud platforms are not detected"),
+    KNOWN("client.log_file", USE_MOOT, monitor_export),
+    SETTING(client.default_ineligible, "Client.DefaultIneligible", FT_BOOL, NULL, USE_START,
+            "A new node gets no work until `nomad node eligibility -enable`"),
 
-    PLUGIN("raw_exec.config.enabled", raw_exec.enabled, "raw_exec.Enabled", FT_TRI, NULL,
-           "Jobs may run programs without isolation, as root if they say so; allowed with -dev"),
-    PLUGIN("raw_exec.config.denied_host_uids", raw_exec.denied_host_uids, "raw_exec.DeniedHostUids",
-           FT_STR, NULL, "Users, as `0,10-20`, that tasks may not have"),
-    PLUGIN("raw_exec.config.denied_host_gids", raw_exec.denied_host_gids, "raw_exec.DeniedHostGids",
-           FT_STR, NULL, "Groups, as `0,10-20`, that the users of tasks may not be in"),
-    PLUGIN("raw_exec.config.denied_envvars", raw_exec.denied_envvars, "raw_exec.DeniedEnvvars",
-           FT_STRS, NULL,
-           "Environment variables withheld from tasks; patterns such as `AWS_*` are possible"),
-    PLUGIN("raw_exec.config.allowed_users", raw_exec.allowed_users, "raw_exec.AllowedUsers",
-           FT_STRS, NULL,
-           "The only users that tasks may have, by name or number; `root` is who runs a task that "
-           "names none. All if empty. Not Nomad's"),
-    PLUGIN("raw_exec.config.allowed_paths", raw_exec.allowed_paths, "raw_exec.AllowedPaths",
-           FT_STRS, NULL,
-           "The only directories, or files, with programs that tasks may run, wherever links lead; "
-           "what artifacts bring is in `client.alloc_dir`. All if empty. Not Nomad's"),
-    KNOWN("plugin.raw_exec.config.no_cgroups", USE_NEVER, "tasks outside of cgroups"),
-    KNOWN("plugin.raw_exec.args", USE_MOOT, "drivers are no programs of their own"),
-    EXEC("exec", exec),
-    KNOWN("plugin.exec.config.no_pivot_root", USE_MOOT, "a root in memory works too"),
-    KNOWN("plugin.exec.args", USE_MOOT, "drivers are no programs of their own"),
-    EXEC("java", java),
-    KNOWN("plugin.java.args", USE_MOOT, "drivers are no programs of their own"),
-    PLUGIN("mock_driver.config.enabled", mock_driver.enabled, "mock_driver.Enabled", FT_BOOL, NULL,
-           "Jobs may use the driver `mock_driver`, whose tasks do as they are told "
-           "(docs/job-files.md)"),
-    PLUGIN("qemu.config.image_paths", qemu.image_paths, "qemu.ImagePaths", FT_STRS, NULL,
-           "Directories of the machine with images that tasks may use, beside their own"),
-    PLUGIN("qemu.config.args_allowlist", qemu.args_allowlist, "qemu.ArgsAllowList", FT_STRS, NULL,
-           "Options that a job's `args` may have, such as `-smp`; all if empty"),
-    PLUGIN("qemu.config.emulators_allowlist", qemu.emulators_allowlist, "qemu.EmulatorsAllowList",
-           FT_STRS, NULL, "Architectures that may be emulated, such as `x86_64`; all if empty"),
-    KNOWN("plugin.qemu.args", USE_MOOT, "drivers are no programs of their own"),
-    DOCKER(endpoint, "Endpoint", FT_STR, "unix:///var/run/docker.sock",
-           "Unix socket of the dockerd that runs the tasks"),
-    DOCKER(auth.config, "Auth.Config", FT_STR, NULL,
-           "File with credentials for registries, such as `/root/.docker/config.json`"),
-    DOCKER(auth.helper, "Auth.Helper", FT_STR, NULL,
-           "Credential helper for registries: the program's name without `docker-credential-`"),
-    DOCKER(extra_labels, "ExtraLabels", FT_STRS, NULL,
-           "Labels that containers get beside the allocation's id: `job_id`, `job_name`, "
-           "`namespace`, `node_id`, `node_name`, `task_group_name`, `task_name`, or patterns such "
-           "as `task*`"),
-    DOCKER(logging.type, "Logging.Type", FT_STR, "json-file",
-           "dockerd's own logging driver for tasks that do not say"),
-    DOCKER(logging.config, "Logging.Config", FT_SMAP, NULL,
-           "Options of the logging driver; `max-file = 2` and `max-size = 2m` if empty"),
-    DOCKER(gc.image, "GC.Image", FT_BOOL, "true",
-           "Images that were downloaded for tasks are removed when no task uses them"),
-    DOCKER(gc.image_delay, "GC.ImageDelay", FT_DUR, "3m",
-           "How long an image stays after its last use"),
-    DOCKER(gc.container, "GC.Container", FT_BOOL, "true",
-           "Containers are removed when they have ended; else with their allocation's successor"),
-    DOCKER(gc.dangling_containers.enabled, "GC.DanglingContainers.Enabled", FT_BOOL, "true",
-           "Containers of this node whose task is gone are removed"),
-    DOCKER(gc.dangling_containers.dry_run, "GC.DanglingContainers.DryRun", FT_BOOL, NULL,
-           "Only log such containers"),
-    KNOWN("plugin.docker.config.gc.dangling_containers.period", USE_MOOT,
-          "they are looked for every minute"),
-    DOCKER(gc.dangling_containers.creation_grace, "GC.DanglingContainers.CreationGrace", FT_DUR,
-           "5m", "Minimum age of a container before it is removed so"),
-    DOCKER(volumes.enabled, "Volumes.Enabled", FT_BOOL, NULL,
-           "Tasks may use paths and devices of the host, and named volumes. Who may do that is "
-           "root on it"),
-    DOCKER(volumes.selinuxlabel, "Volumes.SelinuxLabel", FT_STR, NULL,
-           "SELinux label of what is mounted: `z` or `Z`"),
-    DOCKER(allow_privileged, "AllowPrivileged", FT_BOOL, NULL,
-           "Tasks may run with `privileged = true`, which keeps nothing of the host from them"),
-    DOCKER(allow_caps, "AllowCaps", FT_STRS, NULL,
-           "Capabilities that tasks may have; Nomad's default set if empty (docs/exec.md)"),
-    DOCKER(allow_devices, "AllowDevices", FT_STRS, NULL,
-           "Devices, also as `/dev/ttyUSB*`, and directories of them that tasks may use without "
-           "`volumes.enabled`; if empty those for sound, video, graphics and serial lines, "
-           "`/dev/net/tun`, `/dev/fuse` and `/dev/kvm`. Not Nomad's"),
-    DOCKER(allow_runtimes, "AllowRuntimes", FT_STRS, NULL,
-           "Runtimes that tasks may ask for; `runc` and `nvidia` if empty"),
-    DOCKER(allowed_modes.pid, "AllowedModes.PID", FT_STRS, NULL,
-           "Values of `pid_mode` that tasks may use beside `private`, such as `host`"),
-    DOCKER(allowed_modes.ipc, "AllowedModes.IPC", FT_STRS, NULL, "The same of `ipc_mode`"),
-    DOCKER(allowed_modes.uts, "AllowedModes.UTS", FT_STRS, NULL, "The same of `uts_mode`"),
-    DOCKER(allowed_modes.userns, "AllowedModes.UserNS", FT_STRS, NULL, "The same of `userns_mode`"),
-    DOCKER(pids_limit, "PidsLimit", FT_INT, NULL, "Most processes of a container; 0 is no limit"),
-    DOCKER(pull_activity_timeout, "PullActivityTimeout", FT_DUR, "2m",
-           "How long a registry may say nothing while an image is downloaded"),
-    DOCKER(disable_log_collection, "DisableLogCollection", FT_BOOL, NULL,
-           "The output of tasks stays with dockerd; `nomad alloc logs` has none"),
-    KNOWN("plugin.docker.config.tls", USE_NEVER, "dockerd is spoken to by its Unix socket"),
-    KNOWN("plugin.docker.config.infra_image", USE_MOOT, "group networks need no container"),
-    KNOWN("plugin.docker.config.infra_image_pull_timeout", USE_MOOT,
-          "group networks need no container"),
-    KNOWN("plugin.docker.config.nvidia_runtime", USE_LATER, "no devices yet"),
-    KNOWN("plugin.docker.config.oom_score_adj", USE_LATER, "set it in the job's `config`"),
-    KNOWN("plugin.docker.config.container_exists_attempts", USE_MOOT,
-          "a container in the way is replaced or is an error"),
-    KNOWN("plugin.docker.config.windows_allow_insecure_container_admin", USE_MOOT, "Windows"),
-    KNOWN("plugin.docker.args", USE_MOOT, "drivers are no programs of their own"),
+    {.text = NULL}, /* here stand those of the drivers */
     KNOWN("plugin_dir", USE_NEVER, "external plugins", FLAG("plugin-dir", "<path>")),
 
-    KNOWN("acl.enabled", USE_REFUSED,
-          "there is no access control yet, and without it whoever reaches the API may do anything",
-          FLAG("acl-enabled", NULL)),
-    KNOWN("acl", USE_LATER, "no access control yet"),
-    KNOWN("rpc", USE_LATER, "connections between agents have fixed limits"),
-    KNOWN("telemetry", USE_LATER, "figures are at /v1/metrics and are sent nowhere"),
+    SETTING(acl.enabled, "ACL.Enabled", FT_BOOL, NULL, USE_START,
+            "Who calls needs a token, or does what the policy `anonymous` allows (docs/access.md)",
+            FLAG("acl-enabled", NULL)),
+    SETTING(acl.token_ttl, "ACL.TokenTTL", FT_DUR, "30s", USE_START,
+            "So long an agent that is no server remembers what a token allows", .min = SECONDS(0)),
+    SETTING(acl.policy_ttl, "ACL.PolicyTTL", FT_DUR, "30s", USE_START,
+            "Likewise; the shorter of the two counts", .min = SECONDS(0)),
+    SETTING(acl.role_ttl, "ACL.RoleTTL", FT_DUR, "30s", USE_START, "Likewise", .min = SECONDS(0)),
+    SETTING(acl.token_min_expiration_ttl, "ACL.TokenMinExpirationTTL", FT_DUR, "1m", USE_START,
+            "Shortest life of a token that expires"),
+    SETTING(acl.token_max_expiration_ttl, "ACL.TokenMaxExpirationTTL", FT_DUR, "24h", USE_START,
+            "Longest life of such a token"),
+    SETTING(acl.replication_token, "ACL.ReplicationToken", FT_STR, NULL, USE_START,
+            "Management token of the authoritative region, with which the servers of this one copy "
+            "policies, roles and global tokens from there",
+            .f.flags = FF_SECRET, FLAG("acl-replication-token", "<token>")),
+    KNOWN("rpc", USE_MOOT, "connections between agents need no tuning"),
+    SETTING(telemetry.publish_allocation_metrics, "Telemetry.PublishAllocationMetrics", FT_BOOL,
+            NULL, USE_START, "Metrics of the resources that each task uses; always with -dev"),
+    SETTING(telemetry.publish_node_metrics, "Telemetry.PublishNodeMetrics", FT_BOOL, NULL,
+            USE_START, "Metrics of this machine's CPU, memory and disks; always with -dev"),
+    SETTING(telemetry.collection_interval, "Telemetry.CollectionInterval", FT_DUR, "1s", USE_START,
+            "How often metrics are sent to the addresses below", .min = SECONDS(1),
+            .max = NSEC_HOUR),
+    SETTING(telemetry.statsd_address, "Telemetry.StatsdAddr", FT_STR, NULL, USE_START,
+            "`host:port` of a statsd server that gets all metrics, over UDP"),
+    SETTING(telemetry.statsite_address, "Telemetry.StatsiteAddr", FT_STR, NULL, USE_START,
+            "The same for statsite, over TCP"),
+    SETTING(telemetry.datadog_address, "Telemetry.DataDogAddr", FT_STR, NULL, USE_START,
+            "The same for DogStatsD, over UDP, with labels as tags"),
+    SETTING(telemetry.datadog_tags, "Telemetry.DataDogTags", FT_STRS, NULL, USE_START,
+            "Tags added to each of those, such as `team:web`"),
+    SETTING(telemetry.disable_hostname, "Telemetry.DisableHostname", FT_BOOL, NULL, USE_START,
+            "Leave out the label `host`"),
+    SETTING(telemetry.use_node_name, "Telemetry.UseNodeName", FT_BOOL, NULL, USE_START,
+            "`host` is the name of this agent instead of the machine's"),
+    SETTING(telemetry.prefix_filter, "Telemetry.PrefixFilter", FT_STRS, NULL, USE_START,
+            "Metrics to leave out (`-nomad.raft`) or to have all the same (`+nomad.raft.apply`), "
+            "by the beginning of their name; the longest one counts"),
+    SETTING(telemetry.filter_default, "Telemetry.FilterDefault", FT_BOOL, "true", USE_START,
+            "Have the metrics that `prefix_filter` does not name"),
+    SETTING(telemetry.include_alloc_metadata_in_metrics, "Telemetry.IncludeAllocMetadataInMetrics",
+            FT_BOOL, NULL, USE_START, "The `meta` of a task is among the labels of its metrics"),
+    SETTING(telemetry.allowed_metadata_keys_in_metrics, "Telemetry.AllowedMetadataKeysInMetrics",
+            FT_STRS, NULL, USE_START, "Only these keys of it; all if empty"),
+    SETTING(telemetry.disable_dispatched_job_summary_metrics,
+            "Telemetry.DisableDispatchedJobSummaryMetrics", FT_BOOL, NULL, USE_START,
+            "Leave out the metrics of jobs that another job has started"),
+    KNOWN("telemetry.prometheus_metrics", USE_MOOT, "they are always there"),
+    KNOWN("telemetry.in_memory_collection_interval", USE_MOOT, "it is always 10 seconds"),
+    KNOWN("telemetry.in_memory_retention_period", USE_MOOT, "it is always 10 seconds"),
+    KNOWN("telemetry.disable_rpc_rate_metrics_labels", USE_MOOT, no_such_metrics),
+    KNOWN("telemetry.disable_allocation_hook_metrics", USE_MOOT, no_such_metrics),
+    KNOWN("telemetry.disable_quota_utilization_metrics", USE_MOOT, enterprise),
+    KNOWN("telemetry.circonus_*", USE_NEVER, "Circonus"),
     SETTING(autopilot.cleanup_dead_servers, "Autopilot.CleanupDeadServers", FT_BOOL, "true",
             USE_START,
-            "Dead servers are removed when others have taken their place. This block is for a new "
-            "cluster; later use `nomad operator autopilot set-config`"),
+            "Remove dead servers once others have replaced them. The `autopilot` block only sets "
+            "up a new cluster; later use `nomad operator autopilot set-config`"),
     SETTING(autopilot.last_contact_threshold, "Autopilot.LastContactThreshold", FT_DUR, "200ms",
-            USE_START, "Longest silence of a healthy server", .min = NSEC_MSEC, .max = NSEC_HOUR),
+            USE_START, "Longest time without contact to the leader for a healthy server",
+            .min = NSEC_MSEC, .max = NSEC_HOUR),
     SETTING(autopilot.max_trailing_logs, "Autopilot.MaxTrailingLogs", FT_INT, "250", USE_START,
-            "Log entries that a healthy server may lag behind"),
+            "Number of log entries that a healthy server may lag behind"),
     SETTING(autopilot.min_quorum, "Autopilot.MinQuorum", FT_INT, NULL, USE_START,
-            "Servers with a vote that are left in any case"),
+            "Never remove dead servers when fewer voters than this would be left"),
     SETTING(autopilot.server_stabilization_time, "Autopilot.ServerStabilizationTime", FT_DUR, "10s",
             USE_START, "How long a new server must be healthy before it gets a vote",
             .max = NSEC_HOUR),
-    KNOWN("autopilot.enable_redundancy_zones", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("autopilot.disable_upgrade_migration", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("autopilot.enable_custom_upgrades", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("keyring", USE_LATER, "no variables yet"),
+    KNOWN("autopilot.enable_redundancy_zones", USE_NEVER, enterprise),
+    KNOWN("autopilot.disable_upgrade_migration", USE_NEVER, enterprise),
+    KNOWN("autopilot.enable_custom_upgrades", USE_NEVER, enterprise),
+    KNOWN("keyring", USE_LATER,
+          "no key services: the servers share a key, which systemd-creds keeps"),
     KNOWN("ui", USE_LATER, "no web interface yet"),
-    KNOWN("log_json", USE_LATER, no_log, FLAG("log-json", NULL)),
-    KNOWN("log_include_location", USE_LATER, no_log, FLAG("log-include-location", NULL)),
-    KNOWN("log_file", USE_LATER, no_log),
-    KNOWN("log_rotate_duration", USE_LATER, no_log),
-    KNOWN("log_rotate_bytes", USE_LATER, no_log),
-    KNOWN("log_rotate_max_files", USE_LATER, no_log),
-    KNOWN("enable_syslog", USE_LATER, no_log),
-    KNOWN("syslog_facility", USE_LATER, no_log),
-    SETTING(
-        leave_on_interrupt, "LeaveOnInt", FT_BOOL, NULL, USE_START,
-        "An agent that gets SIGINT leaves for good instead of being missed: a server the cluster, "
-        "a client its work (`drain_on_shutdown`)"),
+    KNOWN("log_include_location", USE_MOOT, "each line names its part of the program",
+          FLAG("log-include-location", NULL)),
+    SETTING(leave_on_interrupt, "LeaveOnInt", FT_BOOL, NULL, USE_START,
+            "On SIGINT the agent leaves for good: a server gives up its membership, a client "
+            "drains its node (`drain_on_shutdown`). Without this the agent only stops"),
     SETTING(leave_on_terminate, "LeaveOnTerm", FT_BOOL, NULL, USE_START,
-            "The same for SIGTERM, and for `systemctl stop` whichever of the two it sends"),
-    KNOWN("disable_update_check", USE_MOOT, "nothing is asked of anybody"),
-    KNOWN("disable_anonymous_signature", USE_MOOT, "nothing is told to anybody"),
-    KNOWN("consul", USE_NEVER, "Consul"),
-    KNOWN("vault", USE_NEVER, "Vault"),
-    KNOWN("audit", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("sentinel", USE_NEVER, "Nomad Enterprise"),
-    KNOWN("reporting", USE_NEVER, "Nomad Enterprise"),
+            "The same for SIGTERM and for `systemctl stop nomad`, whichever signal that sends"),
+    KNOWN("disable_update_check", USE_MOOT, "the agent never checks for updates"),
+    KNOWN("disable_anonymous_signature", USE_MOOT, "the agent sends no usage data"),
+    SETTING(consul.address, "Consul.Addr", FT_STR, "127.0.0.1:8500", USE_START,
+            "Where Consul's agent of this machine answers: `host:port`, a URL or a Unix socket "
+            "(`unix:///run/consul.sock`). Empty: there is none. Where no file sets them, this and "
+            "the settings below follow the variables of Consul's own programs, such as "
+            "`CONSUL_HTTP_ADDR` and `CONSUL_HTTP_TOKEN`"),
+    SETTING(consul.token, "Consul.Token", FT_STR, NULL, USE_START, "Token for Consul's agent",
+            .f.flags = FF_SECRET),
+    SETTING(consul.auth, "Consul.Auth", FT_STR, NULL, USE_START,
+            "`user:password` for a proxy before Consul's agent", .f.flags = FF_SECRET),
+    SETTING(consul.namespace, "Consul.Namespace", FT_STR, NULL, USE_START,
+            "Namespace of Consul Enterprise for all that is registered"),
+    SETTING(consul.ssl, "Consul.EnableSSL", FT_BOOL, NULL, USE_START,
+            "Talk to Consul's agent over TLS"),
+    SETTING(consul.verify_ssl, "Consul.VerifySSL", FT_BOOL, "true", USE_START,
+            "Refuse a Consul agent whose certificate does not fit"),
+    SETTING(consul.ca_file, "Consul.CAFile", FT_STR, NULL, USE_START,
+            "Certificate of the CA that signs those of Consul's agents; the machine's if empty"),
+    SETTING(consul.cert_file, "Consul.CertFile", FT_STR, NULL, USE_START,
+            "Certificate that is shown to Consul's agent"),
+    SETTING(consul.key_file, "Consul.KeyFile", FT_STR, NULL, USE_START,
+            "Private key of `consul.cert_file`"),
+    SETTING(consul.timeout, "Consul.Timeout", FT_DUR, "5s", USE_START,
+            "Time limit for an answer of Consul's agent", .min = NSEC_MSEC, .max = NSEC_HOUR),
+    SETTING(consul.auto_advertise, "Consul.AutoAdvertise", FT_BOOL, "true", USE_START,
+            "Register this agent with Consul, as a service with checks"),
+    SETTING(consul.server_auto_join, "Consul.ServerAutoJoin", FT_BOOL, "true", USE_START,
+            "A server that knows no other looks for them in Consul"),
+    SETTING(consul.client_auto_join, "Consul.ClientAutoJoin", FT_BOOL, "true", USE_START,
+            "A client that reaches no server looks for them in Consul"),
+    SETTING(consul.checks_use_advertise, "Consul.ChecksUseAdvertise", FT_BOOL, NULL, USE_START,
+            "Consul checks this agent at its advertised address, not where it listens"),
+    SETTING(consul.tags, "Consul.Tags", FT_STRS, NULL, USE_START,
+            "More tags of the agent's services"),
+    SETTING(consul.server_service_name, "Consul.ServerServiceName", FT_STR, "nomad", USE_START,
+            "Name of the servers' service"),
+    SETTING(consul.server_http_check_name, "Consul.ServerHTTPCheckName", FT_STR,
+            "Nomad Server HTTP Check", USE_START, "Name of a server's check of its HTTP API"),
+    SETTING(consul.server_rpc_check_name, "Consul.ServerRPCCheckName", FT_STR,
+            "Nomad Server RPC Check", USE_START, "Name of a server's check of its RPC port"),
+    SETTING(consul.server_serf_check_name, "Consul.ServerSerfCheckName", FT_STR,
+            "Nomad Server Serf Check", USE_START, "Name of a server's check of its gossip port"),
+    SETTING(consul.server_failures_before_critical, "Consul.ServerFailuresBeforeCritical", FT_INT,
+            NULL, USE_START, "Failures in a row before a server's check is critical", .max = 1000),
+    SETTING(consul.server_failures_before_warning, "Consul.ServerFailuresBeforeWarning", FT_INT,
+            NULL, USE_START, "Failures in a row before it is a warning", .max = 1000),
+    SETTING(consul.client_service_name, "Consul.ClientServiceName", FT_STR, "nomad-client",
+            USE_START, "Name of the clients' service"),
+    SETTING(consul.client_http_check_name, "Consul.ClientHTTPCheckName", FT_STR,
+            "Nomad Client HTTP Check", USE_START, "Name of a client's check of its HTTP API"),
+    SETTING(consul.client_failures_before_critical, "Consul.ClientFailuresBeforeCritical", FT_INT,
+            NULL, USE_START, "Failures in a row before a client's check is critical", .max = 1000),
+    SETTING(consul.client_failures_before_warning, "Consul.ClientFailuresBeforeWarning", FT_INT,
+            NULL, USE_START, "Failures in a row before it is a warning", .max = 1000),
+    SETTING(consul.follow_keys, "Consul.FollowKeys", FT_STR, NULL, USE_START,
+            "Servers copy Consul's keys below this path to variables of the same path in the "
+            "namespace `default` when they change, so that jobs can follow them (`deploying.md`)"),
+    KNOWN("consul.name", USE_MOOT, "there is one Consul agent"),
+    KNOWN("consul.grpc_address", USE_NEVER, no_connect),
+    KNOWN("consul.grpc_ca_file", USE_NEVER, no_connect),
+    KNOWN("consul.share_ssl", USE_NEVER, no_connect),
+    KNOWN("consul.allow_unauthenticated", USE_MOOT, "jobs bring no tokens of Consul"),
+    SETTING(consul.task_auth_method, "Consul.TaskIdentityAuthMethod", FT_STR, "nomad-workloads",
+            USE_START,
+            "Clients: auth method of Consul's where tasks log in with their identity for Consul"),
+    SETTING(consul.task_identity.aud, "Consul.TaskIdentity.Audience", FT_STRS, NULL, USE_START,
+            "Servers: who the identity is for that tasks with a `consul` block get to log in to "
+            "Consul. Empty: they get none"),
+    SETTING(consul.task_identity.ttl, "Consul.TaskIdentity.TTL", FT_DUR, "1h", USE_START,
+            "How long such an identity is valid", .min = NSEC_SEC),
+    SETTING(consul.task_identity.env, "Consul.TaskIdentity.Env", FT_BOOL, NULL, USE_START,
+            "Tasks see it as `NOMAD_TOKEN_consul_default`"),
+    SETTING(consul.task_identity.file, "Consul.TaskIdentity.File", FT_BOOL, NULL, USE_START,
+            "Tasks find it in `secrets/nomad_consul_default.jwt`"),
+    SETTING(consul.task_identity.filepath, "Consul.TaskIdentity.Filepath", FT_STR, NULL, USE_START,
+            "... or there"),
+    KNOWN("consul.task_identity.extra_claims", USE_LATER,
+          "identities have no extra claims of it yet"),
+    KNOWN("consul.service_auth_method", USE_LATER, no_service_identities),
+    KNOWN("consul.service_identity", USE_LATER, no_service_identities),
+    SETTING(vault.enabled, "Vault.Enabled", FT_BOOL, NULL, USE_START,
+            "Jobs may have a `vault` block: servers sign the identities for it, clients get the "
+            "tokens. A block with a `name` describes a further cluster, which `cluster` in the "
+            "job's block chooses",
+            FLAG("vault-enabled", NULL)),
+    SETTING(vault.name, "Vault.Name", FT_STR, "default", USE_START, "Name of the cluster"),
+    SETTING(vault.address, "Vault.Addr", FT_STR, "https://vault.service.consul:8200", USE_START,
+            "URL of Vault or OpenBao, or a Unix socket (`unix:///run/vault.sock`)",
+            FLAG("vault-address", "<url>")),
+    SETTING(vault.namespace, "Vault.Namespace", FT_STR, NULL, USE_START,
+            "Namespace there; the variable `VAULT_NAMESPACE` if no file sets it",
+            FLAG("vault-namespace", "<name>")),
+    SETTING(vault.jwt_auth_backend_path, "Vault.JWTAuthBackendPath", FT_STR, "jwt-nomad", USE_START,
+            "Where its JWT method is mounted, by which tasks sign in with their identity"),
+    SETTING(vault.create_from_role, "Vault.Role", FT_STR, NULL, USE_START,
+            "Role of tasks whose job names none; that method's own default if empty",
+            FLAG("vault-create-from-role", "<role>")),
+    SETTING(vault.default_identity.aud, "Vault.DefaultIdentity.Audience", FT_STRS, NULL, USE_START,
+            "Audience of the identity that tasks show to Vault, where the job gives them none; "
+            "`vault.io` if empty"),
+    SETTING(vault.default_identity.ttl, "Vault.DefaultIdentity.TTL", FT_DUR, "1h", USE_START,
+            "How long a signed one is valid; 0 is for ever"),
+    SETTING(vault.default_identity.env, "Vault.DefaultIdentity.Env", FT_BOOL, NULL, USE_START,
+            "The task sees it too, as `NOMAD_TOKEN_vault_default`"),
+    SETTING(vault.default_identity.file, "Vault.DefaultIdentity.File", FT_BOOL, NULL, USE_START,
+            "The task has it in a file, too: `secrets/nomad_vault_default.jwt`"),
+    SETTING(vault.default_identity.filepath, "Vault.DefaultIdentity.Filepath", FT_STR, NULL,
+            USE_START, "Another place for that file, from the task's directory on"),
+    KNOWN("vault.default_identity.extra_claims", USE_LATER,
+          "a namespace's `required_extra_claims` say what identities have"),
+    SETTING(vault.token, "Vault.Token", FT_STR, NULL, USE_START,
+            "Token by which a client makes those of tasks, with the `policies` of their block, for "
+            "a Vault without a JWT method. Identities need none",
+            .f.flags = FF_SECRET),
+    SETTING(vault.ca_file, "Vault.TLSCaFile", FT_STR, NULL, USE_START,
+            "Certificate of the CA that signs Vault's; the machine's if empty",
+            FLAG("vault-ca-file", "<path>")),
+    SETTING(vault.ca_path, "Vault.TLSCaPath", FT_STR, NULL, USE_START,
+            "Directory with such certificates, as `openssl rehash` makes it",
+            FLAG("vault-ca-path", "<path>")),
+    SETTING(vault.cert_file, "Vault.TLSCertFile", FT_STR, NULL, USE_START,
+            "Certificate that is shown to Vault", FLAG("vault-cert-file", "<path>")),
+    SETTING(vault.key_file, "Vault.TLSKeyFile", FT_STR, NULL, USE_START,
+            "Private key of `vault.cert_file`", FLAG("vault-key-file", "<path>")),
+    SETTING(vault.tls_server_name, "Vault.TLSServerName", FT_STR, NULL, USE_START,
+            "Name that Vault's certificate is for, if not that of its address",
+            FLAG("vault-tls-server-name", "<name>")),
+    SETTING(vault.tls_skip_verify, "Vault.TLSSkipVerify", FT_BOOL, NULL, USE_START,
+            "Take any certificate of Vault's", FLAG("vault-tls-skip-verify", NULL)),
+    KNOWN("vault.allow_unauthenticated", USE_MOOT, "jobs bring no tokens of Vault"),
+    KNOWN("vault.task_token_ttl", USE_MOOT, "the role says how long a token is valid"),
+    SETTING(audit.enabled, "Audit.Enabled", FT_BOOL, NULL, USE_START,
+            "Keep an audit log of the requests to the HTTP API of this agent (`access.md`)"),
+    BLOCKS(audit.sink, "Audit.Sinks", audit_sink_schema,
+           "Where it goes: a block with a name. `type` is `file` or `journal`; `path` is "
+           "`<data_dir>/audit/audit.log` if empty; `mode` (`0600`); `rotate_bytes`, "
+           "`rotate_duration` (`24h`) and `rotate_max_files` as for `log_file`. With "
+           "`delivery_guarantee` `enforced` a request that cannot be logged is refused, with "
+           "`best-effort` it is not. Without a sink: one file"),
+    BLOCKS(audit.filter, "Audit.Filters", audit_filter_schema,
+           "What is left out: a block with a name, and lists with patterns in it: `endpoints` "
+           "(`/v1/metrics`), `stages` (`OperationReceived`, `OperationComplete`) and `operations` "
+           "(`GET`). An empty list stands for all"),
+    KNOWN("sentinel", USE_NEVER, enterprise),
+    KNOWN("reporting", USE_NEVER, enterprise),
     KNOWN("eventlog", USE_NEVER, "Windows"),
 };
-const size_t n_settings = ARRAY_LEN(settings);
+const struct setting *settings;
+size_t n_settings;
+
+/* In bytes behind the start of struct agent_config. */
+static size_t place_of_driver(size_t i)
+{
+    size_t n, at = sizeof(struct agent_config);
+    const struct driver *const *all = driver_all(&n);
+    for (size_t k = 0; k < i; k++)
+        at += all[k]->settings ? (all[k]->settings->size + 7) & ~(size_t)7 : 0;
+    return at;
+}
+
+const void *agent_config_of_driver(const struct agent_config *c, size_t i)
+{
+    size_t n;
+    return driver_all(&n)[i]->settings ? (const char *)c + place_of_driver(i) : NULL;
+}
+
+size_t agent_config_size(void)
+{
+    size_t n;
+    driver_all(&n);
+    return place_of_driver(n);
+}
+
+/* Their rows, to `to` if that is not NULL. */
+static size_t add_drivers(struct setting *to)
+{
+    size_t n, n_rows = 0;
+    const struct driver *const *all = driver_all(&n);
+    for (size_t i = 0; i < n; i++) {
+        const struct driver_settings *s = all[i]->settings;
+        for (size_t k = 0; s && k < s->n; k++, n_rows++) {
+            if (!to)
+                continue;
+            to[n_rows] = s->rows[k];
+            to[n_rows].f.offset += (uint32_t)place_of_driver(i);
+        }
+    }
+    return n_rows;
+}
+
+/* Before main(), as whoever looks at the table expects it to be there. */
+__attribute__((constructor)) static void join_tables(void)
+{
+    struct setting *all = calloc(ARRAY_LEN(own) + add_drivers(NULL), sizeof(*all));
+    if (!all)
+        abort();
+    for (size_t i = 0; i < ARRAY_LEN(own); i++)
+        if (own[i].text)
+            all[n_settings++] = own[i];
+        else
+            n_settings += add_drivers(all + n_settings);
+    settings = all;
+}

@@ -57,6 +57,7 @@ static void on_tick(struct net_tick *t, nsec_t now)
     agent_look_at_status(a);
     if (!streq(before, a->status))
         notify_status("%s", a->status);
+    agent_look_for_servers(a, now);
     if (now - a->reminded < REMIND)
         return;
     a->reminded = now;

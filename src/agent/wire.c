@@ -48,7 +48,7 @@ int agent_listen_rpc(struct agent *a, struct err *err)
     if (!(a->dispatcher = net_dispatcher_new(&d)))
         return err_set(err, -ENOMEM, "out of memory");
     rpc_wire_serve(a->wire, a->dispatcher);
-    net_dispatcher_add(a->dispatcher, NET_RAFT, server_take_raft, a->server);
+    net_dispatcher_add(a->dispatcher, NET_RAFT, agent_take_raft, a);
     const struct net_listen_options l = {
         .address = isempty(c->addresses.rpc) ? c->bind_addr : c->addresses.rpc,
         .port = (uint16_t)c->ports.rpc,

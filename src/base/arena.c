@@ -95,15 +95,20 @@ static void *memcpy_of(void *to, const void *from, size_t n)
     return to && n ? memcpy(to, from, n) : to;
 }
 
-/* The block whose last piece is the one that ends at `end`. Few blocks lie before one that grows.
- */
+/* The block whose last piece is the one that ends at `end`. It comes to the front, so that few
+ * blocks lie before one that grows, whatever else is allocated meanwhile. */
 static struct block *block_ending_at(struct arena *a, const char *end)
 {
-    struct block *b = a->head;
-    for (int i = 0; b && i < NEAR_BLOCKS; i++, b = b->next)
-        if (b->data + b->used == end)
-            return b;
-    return NULL;
+    struct block *before = NULL, *b = a->head;
+    for (int i = 0; b && b->data + b->used != end; before = b, b = b->next)
+        if (++i == NEAR_BLOCKS)
+            return NULL;
+    if (b && before && before != a->head) {
+        before->next = b->next;
+        b->next = a->head->next;
+        a->head->next = b;
+    }
+    return b;
 }
 
 static void *grown_copy(struct arena *a, const void *p, size_t n, size_t size)

@@ -36,28 +36,60 @@ static int sextet(char c)
     return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
 }
 
-int base64_decode(struct arena *a, struct str text, struct str *ret)
+/* Without padding. The bits that are left over at the end are 0 if an encoder wrote the text. */
+static int decode(struct arena *a, struct str text, struct str *ret, uint32_t *ret_left)
 {
-    size_t pad = 0;
-    if (text.n % 4)
-        return -EINVAL;
-    while (pad < 2 && text.n > pad && text.p[text.n - 1 - pad] == '=')
-        pad++;
-    size_t n = text.n / 4 * 3 - pad;
+    size_t n = text.n / 4 * 3 + text.n % 4 * 3 / 4, w = 0;
     char *bytes = arena_alloc(a, n + 1);
+    uint32_t v = 0;
+    int bits = 0;
     if (!bytes)
         return -ENOMEM;
-    uint32_t v = 0;
-    size_t w = 0;
     for (size_t i = 0; i < text.n; i++) {
-        int s = i >= text.n - pad ? 0 : sextet(text.p[i]);
+        int s = sextet(text.p[i]);
         if (s < 0)
             return -EINVAL;
         v = v << 6 | (uint32_t)s;
-        if (i % 4 == 3)
-            for (int shift = 16; shift >= 0 && w < n; shift -= 8)
-                bytes[w++] = (char)(v >> shift);
+        bits += 6;
+        if (bits >= 8) {
+            bits -= 8;
+            bytes[w++] = (char)(v >> bits);
+            v &= (1U << bits) - 1;
+        }
     }
     *ret = str_n(bytes, n);
+    *ret_left = v;
     return 0;
+}
+
+int base64_decode(struct arena *a, struct str text, struct str *ret)
+{
+    uint32_t left;
+    if (text.n % 4)
+        return -EINVAL;
+    for (int pad = 0; pad < 2 && text.n && text.p[text.n - 1] == '='; pad++)
+        text.n--;
+    return decode(a, text, ret, &left);
+}
+
+void base64url_encode(struct buf *out, struct str bytes)
+{
+    size_t start = out->n;
+    base64_encode(out, bytes);
+    if (out->failed || out->n == start)
+        return;
+    for (char *p = out->p + start; *p; p++)
+        *p = *p == '+' ? '-' : *p == '/' ? '_' : *p;
+    while (out->p[out->n - 1] == '=')
+        out->p[--out->n] = '\0';
+}
+
+int base64url_decode(struct arena *a, struct str text, struct str *ret)
+{
+    uint32_t left = 0;
+    if (text.n % 4 == 1 || memchr(nonull(text.p), '+', text.n) ||
+        memchr(nonull(text.p), '/', text.n))
+        return -EINVAL;
+    int r = decode(a, text, ret, &left);
+    return r == 0 && left ? -EINVAL : r;
 }

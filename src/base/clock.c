@@ -6,23 +6,6 @@
 #include <stdio.h>
 #include <time.h>
 
-static nsec_t read_clock(clockid_t id)
-{
-    struct timespec ts;
-    clock_gettime(id, &ts);
-    return ts.tv_sec * NSEC_SEC + ts.tv_nsec;
-}
-
-nsec_t now_wall(void)
-{
-    return read_clock(CLOCK_REALTIME);
-}
-
-nsec_t now_mono(void)
-{
-    return read_clock(CLOCK_MONOTONIC);
-}
-
 static const struct unit {
     const char *name;
     nsec_t ns;

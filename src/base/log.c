@@ -98,30 +98,56 @@ static void to_tap(enum log_level level, const char *subsystem, const char *mess
     pthread_mutex_unlock(&lock);
 }
 
-void log_write(enum log_level level, const char *subsystem, const char *fmt, ...)
+/* ---- writing ---- */
+
+static log_tap_fn output = log_to_stderr;
+
+void log_set_output(log_tap_fn fn)
 {
-    char line[4096];
-    int n = to_journal()
-                ? snprintf(line, sizeof(line), "<%d>%s: ", levels[level].journal, subsystem)
-                : log_begin_line(line, sizeof(line), level, subsystem);
-    char *message = line + n;
-    va_list ap;
-    va_start(ap, fmt);
-    int m = vsnprintf(message, sizeof(line) - (size_t)n - 1, fmt, ap);
-    va_end(ap);
-    n = MIN(n + MAX(m, 0), (int)sizeof(line) - 2);
-    for (int i = 0; i < n; i++) /* one event, one line */
-        if (line[i] == '\n')
-            line[i] = ' ';
-    to_tap(level, subsystem, message);
-    if (level < __atomic_load_n(&own_level, __ATOMIC_RELAXED))
-        return;
-    line[n] = '\n';
-    for (char *p = line; n >= 0;) {
-        ssize_t w = write(2, p, (size_t)n + 1);
+    __atomic_store_n(&output, fn ? fn : log_to_stderr, __ATOMIC_RELEASE);
+}
+
+static void write_all(const char *p, size_t n)
+{
+    while (n > 0) {
+        ssize_t w = write(2, p, n);
         if (w <= 0)
             return;
         p += w;
-        n -= (int)w;
+        n -= (size_t)w;
     }
+}
+
+void log_to_stderr(enum log_level level, const char *subsystem, const char *message)
+{
+    char line[LOG_LINE_MAX];
+    int n = to_journal()
+                ? snprintf(line, sizeof(line), "<%d>%s: ", levels[level].journal, subsystem)
+                : log_begin_line(line, sizeof(line), level, subsystem);
+    n += snprintf(line + n, sizeof(line) - (size_t)n, "%s\n", message);
+    n = MIN(n, (int)sizeof(line) - 1);
+    line[n - 1] = '\n';
+    write_all(line, (size_t)n);
+}
+
+void log_line_to_stderr(enum log_level level, const char *line)
+{
+    char prefix[8] = "";
+    if (to_journal())
+        snprintf(prefix, sizeof(prefix), "<%d>", levels[level].journal);
+    dprintf(2, "%s%s", prefix, line);
+}
+
+void log_write(enum log_level level, const char *subsystem, const char *fmt, ...)
+{
+    char message[LOG_LINE_MAX - 100]; /* leaves room for what stands before it */
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(message, sizeof(message), fmt, ap);
+    va_end(ap);
+    for (char *p = message; (p = strchr(p, '\n'));) /* one event, one line */
+        *p = ' ';
+    to_tap(level, subsystem, message);
+    if (level >= __atomic_load_n(&own_level, __ATOMIC_RELAXED))
+        __atomic_load_n(&output, __ATOMIC_ACQUIRE)(level, subsystem, message);
 }

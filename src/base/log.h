@@ -7,6 +7,8 @@
 
 enum log_level { LOGL_TRACE, LOGL_DEBUG, LOGL_INFO, LOGL_WARN, LOGL_ERROR, LOGL_MAX };
 
+enum { LOG_LINE_MAX = 4096 };
+
 /* The lowest level anybody listens to: see log_set_level() and log_tap(). */
 extern enum log_level log_threshold;
 
@@ -19,10 +21,15 @@ void log_set_level(enum log_level level);
  * must not log. fn NULL: none any more. */
 typedef void (*log_tap_fn)(enum log_level level, const char *subsystem, const char *message);
 void log_tap(enum log_level level, log_tap_fn fn);
+/* Where lines go, on the thread that logs; NULL: to stderr, as at first. */
+void log_set_output(log_tap_fn fn);
+/* In Nomad's look, or with a "<6>" priority when stderr is the journal. */
+void log_to_stderr(enum log_level level, const char *subsystem, const char *message);
+/* A whole line, with its priority for the journal. */
+void log_line_to_stderr(enum log_level level, const char *line);
 /* Begins a line in Nomad's look, as log_write() does. Returns its length. */
 int log_begin_line(char *to, size_t size, enum log_level level, const char *subsystem);
-/* Lines in Nomad's look ("2026-11-20T12:00:00.000Z [INFO]  client: ..."), or with "<6>" priorities
- * when stderr is the journal. */
+/* "2026-11-20T12:00:00.000Z [INFO]  client: ...", without line breaks. */
 void log_write(enum log_level level, const char *subsystem, const char *fmt, ...) printf_like(3, 4);
 
 #define log_at(level, sub, ...)                                                                    \

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 base_lib = static_library(
   'base',
-  'arena.c', 'base64.c', 'buf.c', 'clock.c', 'err.c', 'hash.c', 'log.c', 'number.c', 'redact.c', 'signals.c', 'str.c', 'text_file.c', 'trie.c', 'trie_heap.c',
-  'trie_write.c', 'uuid.c', 'value.c',
+  'address.c', 'arena.c', 'base64.c', 'buf.c', 'clock.c', 'err.c', 'hash.c', 'log.c', 'metric.c', 'name.c', 'number.c', 'percent.c',
+  'outside.c', 'quoted.c', 'redact.c', 'signals.c', 'str.c', 'strs.c', 'text.c', 'text_file.c', 'trie.c', 'trie_heap.c',
+  'trie_write.c', 'uuid.c', 'value.c', 'write.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [math, threads],

@@ -30,6 +30,10 @@ void number_add(struct buf *b, struct val v)
         buf_printf(b, "%" PRId64, v.i);
         return;
     }
+    if (v.exact) {
+        buf_addz(b, v.exact);
+        return;
+    }
     if (signbit(v.d))
         buf_addc(b, '-');
     int exponent = number_digits(fabs(v.d), z), n = (int)strlen(z), i = 0;
@@ -46,6 +50,33 @@ void number_add(struct buf *b, struct val v)
         if (i == exponent && i + 1 < n)
             buf_addc(b, '.');
     }
+}
+
+/* Two that are not negative, in plain notation without needless zeros. */
+static int compare_digits(const char *x, const char *y)
+{
+    size_t n = strcspn(x, "."), m = strcspn(y, ".");
+    return n != m ? (n < m ? -1 : 1) : strcmp(x, y);
+}
+
+static bool is_exact(struct val v)
+{
+    return v.type == VAL_NUM && v.exact;
+}
+
+int number_compare(struct val a, struct val b)
+{
+    if (a.type == VAL_INT && b.type == VAL_INT)
+        return a.i < b.i ? -1 : a.i > b.i;
+    double x = val_as_double(a), y = val_as_double(b);
+    if (x != y || (!is_exact(a) && !is_exact(b)))
+        return x < y ? -1 : x > y;
+    cleanup_buf struct buf p = {0}, q = {0};
+    number_add(&p, a);
+    number_add(&q, b);
+    if (p.failed || q.failed)
+        return 0;
+    return *p.p == '-' ? compare_digits(q.p + 1, p.p + 1) : compare_digits(p.p, q.p);
 }
 
 const char *number_text(struct arena *a, struct val v)

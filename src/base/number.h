@@ -11,3 +11,5 @@ const char *number_text(struct arena *a, struct val v);
 /* The digits of a finite number that is not negative, as few as read back the same: "1234" and the
  * exponent of the first, 3. */
 int number_digits(double d, char ret_digits[32]);
+/* As strcmp() orders texts. */
+int number_compare(struct val a, struct val b);

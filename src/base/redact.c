@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/redact.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 #define URL_END " \"'<>"
+#define WORD_MIN 4
 
 struct copy {
     char *to;
@@ -18,12 +20,14 @@ static void keep(struct copy *c, size_t n)
 }
 
 /* Behind "://": "user:password@host/path?name=value&name=value". */
-static void copy_url(struct copy *c)
+static void copy_url(struct copy *c, bool http)
 {
     size_t n = strcspn(c->from, "/?#" URL_END);
     const char *at = memrchr(c->from, '@', n);
     const char *colon = at ? memchr(c->from, ':', (size_t)(at - c->from)) : NULL;
-    if (colon) {
+    if (at && http) {
+        c->from = at + 1;
+    } else if (colon) {
         keep(c, (size_t)(colon + 1 - c->from));
         c->from = at;
     }
@@ -41,8 +45,24 @@ void redact_urls(char *text)
 {
     struct copy c = {text, text};
     for (const char *url; (url = strstr(c.from, "://"));) {
+        bool http = (url - c.from >= 4 && !memcmp(url - 4, "http", 4)) ||
+                    (url - c.from >= 5 && !memcmp(url - 5, "https", 5));
         keep(&c, (size_t)(url + 3 - c.from));
-        copy_url(&c);
+        copy_url(&c, http);
+    }
+    keep(&c, strlen(c.from) + 1);
+}
+
+void redact_word(char *text, const char *secret)
+{
+    struct copy c = {text, text};
+    const size_t n = secret ? strlen(secret) : 0;
+    if (n < WORD_MIN)
+        return;
+    for (const char *found; (found = strstr(c.from, secret));) {
+        keep(&c, (size_t)(found - c.from));
+        *c.to++ = '*';
+        c.from += n;
     }
     keep(&c, strlen(c.from) + 1);
 }

@@ -151,25 +151,31 @@ int parse_bool(struct str s, bool *ret)
     return -EINVAL;
 }
 
+static bool same_letter(char a, char b)
+{
+    return tolower((unsigned char)a) == tolower((unsigned char)b);
+}
+
 size_t edit_distance(struct str a, struct str b, size_t limit)
 {
     enum { MAXLEN = 128 };
-    size_t row[MAXLEN + 1];
+    size_t rows[3][MAXLEN + 1];
     if (a.n > MAXLEN || b.n > MAXLEN)
         return limit + 1;
     for (size_t j = 0; j <= b.n; j++)
-        row[j] = j;
+        rows[0][j] = j;
     for (size_t i = 1; i <= a.n; i++) {
-        size_t diag = row[0];
+        size_t *row = rows[i % 3], *above = rows[(i + 2) % 3], *before = rows[(i + 1) % 3];
         row[0] = i;
         for (size_t j = 1; j <= b.n; j++) {
-            bool same = tolower((unsigned char)a.p[i - 1]) == tolower((unsigned char)b.p[j - 1]);
-            size_t best = MIN(MIN(row[j], row[j - 1]) + 1, diag + !same);
-            diag = row[j];
-            row[j] = best;
+            bool same = same_letter(a.p[i - 1], b.p[j - 1]);
+            row[j] = MIN(MIN(above[j], row[j - 1]) + 1, above[j - 1] + !same);
+            if (i > 1 && j > 1 && same_letter(a.p[i - 1], b.p[j - 2]) &&
+                same_letter(a.p[i - 2], b.p[j - 1]))
+                row[j] = MIN(row[j], before[j - 2] + 1);
         }
     }
-    return MIN(row[b.n], limit + 1);
+    return MIN(rows[a.n % 3][b.n], limit + 1);
 }
 
 const char *nearest_name(struct str word, const char *const *names, size_t n_names)

@@ -69,7 +69,7 @@ int parse_double(struct str s, double *ret);
 /* As Go's programs take it: 1, t, T, true, True, TRUE and their opposites. */
 int parse_bool(struct str s, bool *ret);
 
-/* Levenshtein distance, capped at `limit` (returns limit + 1 beyond it). */
+/* Letters to add, drop or change, and neighbours to swap; limit + 1 when it is more than limit. */
 size_t edit_distance(struct str a, struct str b, size_t limit);
 /* The known name nearest to `word` (case folded, distance at most a third of its
  * length, two for short words), or NULL. */

@@ -20,10 +20,9 @@ static const char *wide_encoding(struct str s)
     return NULL;
 }
 
-/* To JSON a carriage return is a blank. */
-static bool is_json(struct str s)
+bool text_is_json(struct str s)
 {
-    while (s.n && strchr(" \t\r", *s.p))
+    while (s.n && *s.p && strchr(" \t\r\n", *s.p))
         s = str_n(s.p + 1, s.n - 1);
     return s.n && *s.p == '{';
 }
@@ -36,7 +35,7 @@ int text_file_check(const char *name, struct str *text, struct err *err)
     if (starts(*text, "\xef\xbb\xbf", 3))
         *text = str_n(text->p + 3, text->n - 3);
     bool old_mac = text->n && memchr(text->p, '\r', text->n) && !memchr(text->p, '\n', text->n);
-    if (old_mac && !is_json(*text))
+    if (old_mac && !text_is_json(*text)) /* to JSON a carriage return is a blank */
         return err_set(
             err, -EINVAL,
             "%s: the lines end as on old Macs, by a carriage return alone; save the file "

@@ -2,7 +2,6 @@
 #include "base/uuid.h"
 
 #include <errno.h>
-#include <sys/random.h>
 
 static int hexval(char c)
 {
@@ -55,26 +54,6 @@ struct uuid_text uuid_text(const struct uuid *u)
         *o++ = hex[u->b[i] & 15];
     }
     return t;
-}
-
-void uuid_random(struct uuid *ret)
-{
-    static _Thread_local uint8_t pool[4096];
-    static _Thread_local size_t left;
-    do {
-        if (left < sizeof(*ret)) {
-            size_t got = 0;
-            while (got < sizeof(pool)) {
-                ssize_t n = getrandom(pool + got, sizeof(pool) - got, 0);
-                if (n < 0 && errno != EINTR)
-                    abort(); /* getrandom(0) cannot fail otherwise on a kernel we support */
-                got += n > 0 ? (size_t)n : 0;
-            }
-            left = sizeof(pool);
-        }
-        left -= sizeof(*ret);
-        memcpy(ret, pool + left, sizeof(*ret));
-    } while (uuid_is_zero(ret));
 }
 
 static uint64_t splitmix(uint64_t *s)

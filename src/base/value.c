@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <math.h>
 
+#include "base/number.h"
+
 struct val val_num(double d)
 {
     if (d >= -9007199254740992.0 && d <= 9007199254740992.0 && trunc(d) == d)
@@ -86,8 +88,7 @@ struct val val_map_of(struct val_entry *entries, size_t n)
 bool val_eq(struct val a, struct val b)
 {
     if (val_is_number(a) && val_is_number(b))
-        return a.type == VAL_INT && b.type == VAL_INT ? a.i == b.i
-                                                      : val_as_double(a) == val_as_double(b);
+        return number_compare(a, b) == 0;
     if (a.type != b.type)
         return false;
     switch (a.type) {
@@ -120,6 +121,10 @@ int val_copy(struct arena *a, struct val v, struct val *ret)
     if (v.type == VAL_STR) {
         v.s.p = arena_strndup(a, v.s.p, v.s.n);
         if (!v.s.p)
+            return -ENOMEM;
+    } else if (v.type == VAL_NUM && v.exact) {
+        v.exact = arena_strdup(a, v.exact);
+        if (!v.exact)
             return -ENOMEM;
     } else if (v.type == VAL_LIST) {
         struct val *items = arena_array(a, struct val, v.list.n);

@@ -24,7 +24,10 @@ struct val {
     union {
         bool b;
         int64_t i;
-        double d;
+        struct {
+            double d;
+            const char *exact; /* as written, if d has fewer digits; else NULL */
+        };
         struct str s; /* NUL-terminated, UTF-8 */
         struct {
             struct val *items;

@@ -7,6 +7,7 @@
 #include <sys/signalfd.h>
 #include <termios.h>
 
+#include "base/write.h"
 #include "cli/verbs.h"
 #include "cli/websocket.h"
 
@@ -82,18 +83,6 @@ static void filter_escapes(struct session *s, struct str in, struct buf *out)
 
 /* ---- the streams ---- */
 
-static void write_all(int fd, struct str bytes)
-{
-    while (bytes.n > 0) {
-        ssize_t n = write(fd, bytes.p, bytes.n);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return;
-        bytes = str_n(bytes.p + n, bytes.n - (size_t)n);
-    }
-}
-
 static void on_message(void *user, struct str text)
 {
     struct session *s = user;
@@ -102,9 +91,9 @@ static void on_message(void *user, struct str text)
     if (a && model_from_json(&exec_frame_schema, a, text, "", 0, (void **)&f, &s->c->err) == 0 &&
         f) {
         if (f->out)
-            write_all(1, f->out->data);
+            (void)write_all(1, f->out->data);
         if (f->err)
-            write_all(2, f->err->data);
+            (void)write_all(2, f->err->data);
         if (!isempty(f->reason))
             s->reason = arena_strdup(s->c->arena, f->reason);
         s->exited |= f->exited;
@@ -249,20 +238,24 @@ static int run_exec(struct cli *c)
 }
 
 static const struct flag_def exec_flags[] = {
-    {"task", FLAG_TEXT, "<task>", "The task, where there are several"},
-    {"job", FLAG_BOOL, NULL, "The argument is a job: one of its allocations is taken"},
-    {"i", FLAG_BOOL, NULL, "Pass our standard input; -i=false: none (default true)"},
-    {"t", FLAG_BOOL, NULL, "Allocate a terminal (default: if we are on one)"},
-    {"it", FLAG_BOOL, NULL, "Both"},
-    {"ti", FLAG_BOOL, NULL, "Both"},
-    {"e", FLAG_TEXT, "<char>", "Escape character at the start of a line: ~. leaves (none: off)"},
+    {"task", FLAG_TEXT, "<task>", "Name of the task, if there are several"},
+    {"job", FLAG_BOOL, NULL, "The argument is a job; use one of its allocations"},
+    GROUP_FLAG,
+    {"i", FLAG_BOOL, NULL, "Pass standard input to the command (default true)"},
+    {"t", FLAG_BOOL, NULL, "Allocate a terminal (default: true if there is one here)"},
+    {"it", FLAG_BOOL, NULL, "The same as -i -t"},
+    {"ti", FLAG_BOOL, NULL, "The same as -i -t"},
+    {"e", FLAG_TEXT, "<char>",
+     "Escape character at the start of a line (~ by default, none turns it off); ~. ends the "
+     "session"},
     {NULL},
 };
-const struct command cmd_alloc_exec = {
+const struct cli_command cmd_alloc_exec = {
     "alloc exec",
     "<allocation> <command> [<argument>...]",
     "Execute commands in task",
-    "Runs a command beside a task, with its user, environment and sandbox. Its exit code is ours.",
+    "Runs a command with the user, environment and sandbox of a "
+    "task, and exits with its exit code.",
     exec_flags,
     2,
     -1,

@@ -41,8 +41,9 @@ static int list_dir(struct cli *c, const struct file *dir)
                      &files))
         return fail_api(c, "listing alloc dir");
     table_head(&t, "Mode|Size|Modified Time|Name");
-    OBJS_FOR(struct file_info, f, files)
-    table_row(&t, f->file_mode, shown_size(c, f->size), time_text(c, f->mod_time), name_text(c, f));
+    OBJS_FOR (struct file_info, f, files)
+        table_row(&t, f->file_mode, shown_size(c, f->size), time_text(c, f->mod_time),
+                  name_text(c, f));
     say("%s", table_format(c->arena, &t));
     return 0;
 }
@@ -128,20 +129,21 @@ static int run_fs(struct cli *c)
 
 static const struct flag_def fs_flags[] = {
     {"H", FLAG_BOOL, NULL, "Sizes in bytes, for machines"},
-    {"stat", FLAG_BOOL, NULL, "Show what the path is, not what is in it"},
-    {"f", FLAG_BOOL, NULL, "Follow: go on as the file grows"},
-    {"tail", FLAG_BOOL, NULL, "Only the end"},
+    {"stat", FLAG_BOOL, NULL, "Show the path itself instead of what is in it"},
+    {"f", FLAG_BOOL, NULL, "Follow the file as it grows"},
+    {"tail", FLAG_BOOL, NULL, "Show only the end"},
     {"n", FLAG_TEXT, "<lines>", "Number of lines of -tail (default 10)"},
     {"c", FLAG_TEXT, "<bytes>", "Number of bytes of -tail"},
-    {"job", FLAG_BOOL, NULL, "The argument is a job: one of its allocations is taken"},
+    {"job", FLAG_BOOL, NULL, "The argument is a job; use one of its allocations"},
+    GROUP_FLAG,
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_alloc_fs = {"alloc fs",
-                                     "<allocation> [<path>]",
-                                     "Inspect the contents of an allocation directory",
-                                     NULL,
-                                     fs_flags,
-                                     1,
-                                     2,
-                                     run_fs};
+const struct cli_command cmd_alloc_fs = {"alloc fs",
+                                         "<allocation> [<path>]",
+                                         "Inspect the contents of an allocation directory",
+                                         NULL,
+                                         fs_flags,
+                                         1,
+                                         2,
+                                         run_fs};

@@ -2,6 +2,7 @@
 /* alloc status. */
 #include "cli/verbs.h"
 #include "drivers/cores.h"
+#include "model/job_services.h"
 
 static void print_basic(struct cli *c, const struct allocation *a)
 {
@@ -35,6 +36,13 @@ static void print_basic(struct cli *c, const struct allocation *a)
     say("%s", kv_format(c->arena, &t));
 }
 
+/* The node need not be asked where there can be none. */
+static bool may_have_checks(const struct allocation *a)
+{
+    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
+    return g && a->client_status == ALLOC_RUNNING && group_has_checks(g);
+}
+
 static void print_ports(struct cli *c, const struct allocation *a)
 {
     const struct allocated_shared *s = a->resources ? a->resources->shared : NULL;
@@ -42,9 +50,9 @@ static void print_ports(struct cli *c, const struct allocation *a)
     if (!s || s->ports.n == 0)
         return;
     table_head(&t, "Label|Dynamic|Address");
-    OBJS_FOR(struct port_mapping, p, s->ports)
-    table_row(&t, arena_printf(c->arena, "*%s", p->label), "yes",
-              arena_printf(c->arena, "%s:%lld", nonull(p->host_ip), (long long)p->value));
+    OBJS_FOR (struct port_mapping, p, s->ports)
+        table_row(&t, arena_printf(c->arena, "*%s", p->label), "yes",
+                  arena_printf(c->arena, "%s:%lld", nonull(p->host_ip), (long long)p->value));
     say("\nAllocation Addresses\n%s", table_format(c->arena, &t));
 }
 
@@ -187,11 +195,8 @@ static void print_events(struct cli *c, const struct task_state *s)
 static struct val read_stats(struct cli *c, const struct allocation *a)
 {
     struct val v = val_null();
-    struct answer ans = api_call(
-        c, "GET", arena_printf(c->arena, "/v1/client/allocation/%s/stats", UUID_Z(&a->id)), NULL);
-    if (ans.status == 200)
-        (void)val_from_json(c->arena, buf_str(&ans.body), &v, &c->err);
-    buf_free(&ans.body);
+    (void)api_value(c, arena_printf(c->arena, "/v1/client/allocation/%s/stats", UUID_Z(&a->id)),
+                    &v);
     return v;
 }
 
@@ -223,6 +228,7 @@ int alloc_detail(struct cli *c, const char *prefix)
         say("%s", print_json(c, &allocation_schema, a));
         return 0;
     }
+    web_page(c, "View allocation details", "/allocations/", UUID_Z(&a->id), NULL);
     print_basic(c, a);
     if (flag_on(c, "short")) {
         struct table t = {{0}};
@@ -239,6 +245,9 @@ int alloc_detail(struct cli *c, const char *prefix)
         return 0;
     }
     print_ports(c, a);
+    say_alloc_services(c, a);
+    if (may_have_checks(a))
+        alloc_checks_summary(c, a);
     struct val stats = a->client_status == ALLOC_RUNNING ? read_stats(c, a) : val_null();
     for (size_t i = 0; i < a->task_states.n; i++) {
         const struct task_state *s = a->task_states.items[i].value;
@@ -266,13 +275,14 @@ static const struct flag_def status_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs, exact times, placement metrics"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_alloc_status = {"alloc status",
-                                         "<allocation>",
-                                         "Display allocation status information and metadata",
-                                         NULL,
-                                         status_flags,
-                                         1,
-                                         1,
-                                         run_status};
+const struct cli_command cmd_alloc_status = {"alloc status",
+                                             "<allocation>",
+                                             "Display allocation status information and metadata",
+                                             NULL,
+                                             status_flags,
+                                             1,
+                                             1,
+                                             run_status};

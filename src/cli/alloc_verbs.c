@@ -6,8 +6,8 @@
 
 bool to_stdout(void *ctx, const char *p, size_t n)
 {
-    bool ok = fwrite(p, 1, n, stdout) == n && fflush(stdout) == 0;
-    return ok;
+    FILE *to = ctx ? ctx : stdout;
+    return fwrite(p, 1, n, to) == n && fflush(to) == 0;
 }
 
 int pick_task(struct cli *c, const struct allocation *a, const char *name, const char **ret)
@@ -21,8 +21,8 @@ int pick_task(struct cli *c, const struct allocation *a, const char *name, const
         return 0;
     }
     const char *list = "";
-    OBJS_FOR(struct task, t, g->tasks)
-    list = arena_printf(c->arena, "%s\n  * %s", list, t->name);
+    OBJS_FOR (struct task, t, g->tasks)
+        list = arena_printf(c->arena, "%s\n  * %s", list, t->name);
     if (name)
         return fail(c, "Failed to validate task: Could not find task named: %s, found:%s", name,
                     list);
@@ -56,12 +56,35 @@ int alloc_of_job(struct cli *c, const char *job_id, struct allocation **ret)
     }
     if (r)
         return r;
-    OBJS_FOR(struct alloc_stub, a, l)
-    if (!best || (a->client_status == ALLOC_RUNNING && best->client_status != ALLOC_RUNNING))
-        best = a;
+    const char *group = flag_text(c, "group");
+    OBJS_FOR (struct alloc_stub, a, l)
+        if (group && !streq(a->task_group, group))
+            continue;
+        else if (!best ||
+                 (a->client_status == ALLOC_RUNNING && best->client_status != ALLOC_RUNNING))
+            best = a;
     if (!best)
-        return fail(c, "No allocations of job \"%s\" found", job_id);
+        return fail(c, "No allocations of job \"%s\"%s%s%s found", job_id,
+                    group ? " and group \"" : "", nonull(group), group ? "\"" : "");
     return find_alloc(c, arena_strdup(c->arena, UUID_Z(&best->id)), ret);
+}
+
+struct log_of {
+    const char *alloc, *task, *how; /* escaped; "follow=true&…" */
+};
+
+static struct api_source source_of(struct cli *c, const struct log_of *l, bool error)
+{
+    return (struct api_source){arena_printf(c->arena, "/v1/client/fs/logs/%s?task=%s&type=%s&%s",
+                                            l->alloc, l->task, error ? "stderr" : "stdout", l->how),
+                               to_stdout, error ? stderr : stdout, NULL};
+}
+
+/* Followed as it comes: where a line stands among the other stream's is known only then. */
+static int follow_both(struct cli *c, const struct log_of *l)
+{
+    const struct api_source both[] = {source_of(c, l, false), source_of(c, l, true)};
+    return api_each(c, both, ARRAY_LEN(both), NULL);
 }
 
 static int run_logs(struct cli *c)
@@ -82,16 +105,18 @@ static int run_logs(struct cli *c)
         return fail(c, "-n and -c want numbers");
     if (lines && bytes)
         return fail(c, "both -n and -c set");
-    const char *path = arena_printf(
-        c->arena, "/v1/client/fs/logs/%s?task=%s&type=%s&follow=%s&plain=true&origin=%s",
-        UUID_Z(&a->id), url_escape(c, task), flag_on(c, "stderr") ? "stderr" : "stdout",
-        flag_on(c, "f") ? "true" : "false", tail ? "end" : "start");
+    const char *how = arena_printf(c->arena, "follow=%s&plain=true&origin=%s",
+                                   flag_on(c, "f") ? "true" : "false", tail ? "end" : "start");
     if (bytes)
-        path = arena_printf(c->arena, "%s&offset=%lld", path, (long long)offset);
+        how = arena_printf(c->arena, "%s&offset=%lld", how, (long long)offset);
     else if (tail) /* an agent without `lines` takes Nomad's guess, 120 bytes each */
-        path = arena_printf(c->arena, "%s&offset=%lld&lines=%lld", path, (long long)n * 120,
-                            (long long)n);
-    if (api_stream(c, path, to_stdout, NULL))
+        how = arena_printf(c->arena, "%s&offset=%lld&lines=%lld", how, (long long)n * 120,
+                           (long long)n);
+    const struct log_of l = {arena_strdup(c->arena, UUID_Z(&a->id)), url_escape(c, task), how};
+    bool error = flag_on(c, "stderr"),
+         both = flag_on(c, "f") && !tail && !error && !flag_on(c, "stdout");
+    const struct api_source one = source_of(c, &l, error);
+    if (both ? follow_both(c, &l) : api_stream(c, one.path, to_stdout, NULL))
         return fail(c, "Error reading file: %s", c->err.text);
     return 0;
 }
@@ -99,16 +124,18 @@ static int run_logs(struct cli *c)
 static const struct flag_def logs_flags[] = {
     {"stderr", FLAG_BOOL, NULL, "Standard error instead of standard output"},
     {"stdout", FLAG_BOOL, NULL, "Standard output, the default"},
-    {"f", FLAG_BOOL, NULL, "Follow: go on as the log grows"},
-    {"tail", FLAG_BOOL, NULL, "Only the end"},
+    {"f", FLAG_BOOL, NULL,
+     "Follow the log as it grows; both streams, unless -stdout, -stderr or -tail is given"},
+    {"tail", FLAG_BOOL, NULL, "Show only the end"},
     {"n", FLAG_TEXT, "<lines>", "Number of lines of -tail (default 10)"},
     {"c", FLAG_TEXT, "<bytes>", "Number of bytes of -tail"},
-    {"job", FLAG_BOOL, NULL, "The argument is a job: one of its allocations is taken"},
-    {"task", FLAG_TEXT, "<task>", "The task, where there are several"},
+    {"job", FLAG_BOOL, NULL, "The argument is a job; use one of its allocations"},
+    GROUP_FLAG,
+    {"task", FLAG_TEXT, "<task>", "Name of the task, if there are several"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_alloc_logs = {
+const struct cli_command cmd_alloc_logs = {
     "alloc logs", "<allocation> [<task>]", "Streams the logs of a task", NULL, logs_flags, 1, 2,
     run_logs};
 
@@ -139,14 +166,14 @@ static const struct flag_def stop_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_alloc_stop = {"alloc stop",
-                                       "<allocation>",
-                                       "Stop and reschedule a running allocation",
-                                       NULL,
-                                       stop_flags,
-                                       1,
-                                       1,
-                                       run_stop};
+const struct cli_command cmd_alloc_stop = {"alloc stop",
+                                           "<allocation>",
+                                           "Stop and reschedule a running allocation",
+                                           NULL,
+                                           stop_flags,
+                                           1,
+                                           1,
+                                           run_stop};
 
 /* ---- restart, signal ---- */
 
@@ -198,14 +225,14 @@ static const struct flag_def restart_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_alloc_restart = {"alloc restart",
-                                          "<allocation> [<task>]",
-                                          "Restart a running allocation",
-                                          NULL,
-                                          restart_flags,
-                                          1,
-                                          2,
-                                          run_restart};
+const struct cli_command cmd_alloc_restart = {"alloc restart",
+                                              "<allocation> [<task>]",
+                                              "Restart a running allocation",
+                                              NULL,
+                                              restart_flags,
+                                              1,
+                                              2,
+                                              run_restart};
 
 static int run_signal(struct cli *c)
 {
@@ -223,11 +250,11 @@ static const struct flag_def signal_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_alloc_signal = {"alloc signal",
-                                         "<allocation> [<task>]",
-                                         "Signal a running allocation",
-                                         NULL,
-                                         signal_flags,
-                                         1,
-                                         2,
-                                         run_signal};
+const struct cli_command cmd_alloc_signal = {"alloc signal",
+                                             "<allocation> [<task>]",
+                                             "Signal a running allocation",
+                                             NULL,
+                                             signal_flags,
+                                             1,
+                                             2,
+                                             run_signal};

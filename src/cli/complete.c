@@ -12,7 +12,7 @@ static const struct {
 } objects[] = {
     {"<job>", "jobs"},        {"<allocation>", "allocs"},     {"<evaluation>", "evals"},
     {"<node>", "nodes"},      {"<deployment>", "deployment"}, {"<namespace>", "namespaces"},
-    {"<pool>", "node_pools"},
+    {"<pool>", "node_pools"}, {"<variable path>", "vars"},    {"<vol", "host_volumes"},
 };
 
 static int add_flags(struct arena *a, const struct flag_def *d, struct strs *ret)
@@ -81,7 +81,7 @@ int complete_words(struct arena *a, int argc, char **argv, struct strs *ret,
     }
     if (streq(argv[1], "agent"))
         return agent_flags(a, ret);
-    const struct command *c = find_command(a, argc - 1, argv, &used);
+    const struct cli_command *c = find_command(a, argc - 1, argv, &used);
     if (!c) {
         const char *group = command_unalias(argv[1]);
         for (int i = 2; i < argc - 1; i++)

@@ -23,13 +23,13 @@ static int run_validate(struct cli *c)
 }
 
 static const struct flag_def no_flags[] = {{NULL}};
-const struct command cmd_config_validate = {
+const struct cli_command cmd_config_validate = {
     "config validate",
     "<path>...",
     "Validate config files/directories",
-    "Reads files and directories as `nomad agent -config` does, later ones over earlier ones, and\n"
-    "  checks the whole, certificates included. Exit code 0: an agent would start with it and be\n"
-    "  taken by others; 1: it would not.",
+    "Reads files and directories as `nomad agent -config` does and checks the result, "
+    "certificates\n  included. Later files override earlier ones. Exit code 0: valid; 1: an agent "
+    "would not start with\n  it, or other agents would refuse it.",
     no_flags,
     1,
     -1,
@@ -44,6 +44,6 @@ static int run_reference(struct cli *c)
     return 0;
 }
 
-const struct command cmd_config_reference = {
+const struct cli_command cmd_config_reference = {
     "config reference", "", "Print every setting of the agent as Markdown", NULL, no_flags, 0, 0,
     run_reference};

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Why a node does not get empty: jobs whose allocations have nowhere to go. */
+/* Why a node does not get empty: jobs whose allocations have nowhere to go, and data that others
+ * still read. */
 #include "cli/internal.h"
+#include "model/moving.h"
+#include "rpc/messages_volume.h"
 
 static bool wants_away(const struct allocation *a, const struct evaluation *e)
 {
@@ -11,9 +14,9 @@ static bool wants_away(const struct allocation *a, const struct evaluation *e)
 
 static bool concerns(const struct objs *allocs, const struct evaluation *blocked)
 {
-    OBJS_FOR(const struct allocation, a, *allocs)
-    if (wants_away(a, blocked))
-        return true;
+    OBJS_FOR (const struct allocation, a, *allocs)
+        if (wants_away(a, blocked))
+            return true;
     return false;
 }
 
@@ -40,8 +43,113 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs)
     if (!allocs->n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;
-    OBJS_FOR(const struct evaluation, e, evals)
-    if (e->status == EVAL_BLOCKED && concerns(allocs, e))
-        strs_add(c->arena, &out, reason(c, e));
+    OBJS_FOR (const struct evaluation, e, evals)
+        if (e->status == EVAL_BLOCKED && concerns(allocs, e))
+            strs_add(c->arena, &out, reason(c, e));
+    return out;
+}
+
+/* The last word of one that takes them. */
+static const char *how_far(const struct allocation *next)
+{
+    const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
+    const struct task_event *e = t && t->events.n ? t->events.items[t->events.n - 1] : NULL;
+    return e ? nonull(e->display_message) : "";
+}
+
+static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
+{
+    struct objs volumes;
+    if (api_get_list(c, &volume_stub_schema, "/v1/volumes?type=host&namespace=*", &volumes))
+        return;
+    OBJS_FOR (const struct volume, v, volumes) {
+        if (!streq(v->unfinished, VOLUME_MOVE) || !streq(UUID_Z(&v->from_node), node_id))
+            continue;
+        const char *what =
+            arena_printf(c->arena, "Volume \"%s\" (%.8s) %s to node %.8s", v->name, UUID_Z(&v->id),
+                         v->failing_since ? "cannot go" : "goes", UUID_Z(&v->node_id));
+        strs_add(c->arena, out,
+                 v->failing_since ? arena_printf(c->arena, "%s since %s: %s", what,
+                                                 time_text(c, v->failing_since), nonull(v->failure))
+                                  : what);
+    }
+}
+
+/* What runs, or is to run, with the data that `a` has left; NULL: nothing, or it wants none. */
+static const struct allocation *heir(struct cli *c, const struct allocation *a)
+{
+    const struct allocation *last = a;
+    while (last && alloc_wants_data(last) && !uuid_is_zero(&last->next_allocation)) {
+        struct allocation *next = NULL;
+        const char *path = arena_printf(c->arena, "/v1/allocation/%s?namespace=%s",
+                                        UUID_Z(&last->next_allocation), nonull(a->ns));
+        last = api_get(c, &allocation_schema, path, (void **)&next) ? NULL : next;
+        if (last && !alloc_passes_data(last))
+            return last;
+    }
+    return NULL;
+}
+
+struct strs drain_moves(struct cli *c, const char *node_id)
+{
+    struct strs out = {0};
+    struct objs allocs;
+    add_volumes(c, node_id, &out);
+    const char *path = arena_printf(c->arena, "/v1/node/%s/allocations", node_id);
+    if (api_get_list(c, &allocation_schema, path, &allocs))
+        return out;
+    OBJS_FOR (const struct allocation, a, allocs) {
+        const struct allocation *next = heir(c, a);
+        if (alloc_is_needed_by(a, next))
+            strs_add(c->arena, &out,
+                     arena_printf(c->arena, "Data of alloc \"%s\" go to node %s: %s",
+                                  UUID_Z(&a->id), nonull(next->node_name), how_far(next)));
+    }
+    return out;
+}
+
+static void add_volumes_left(struct cli *c, const struct node *n, struct strs *out,
+                             bool *ret_failed)
+{
+    size_t i = n->events.n;
+    const struct node_event *e = NULL;
+    while (i > 0 && (!e || !streq(e->subsystem, "Drain")))
+        e = n->events.items[--i];
+    for (i = 0; e && i < e->details.n; i++)
+        if (has_prefix(e->details.items[i].key, DRAIN_LEFT))
+            strs_add(c->arena, out,
+                     arena_printf(c->arena, "Stays on the node: %s: %s", e->details.items[i].key,
+                                  nonull(e->details.items[i].value)));
+    *ret_failed = e && smap_get(&e->details, DRAIN_FAILED);
+}
+
+static bool went_without(const struct allocation *next, const char **ret)
+{
+    const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
+    for (size_t i = 0; t && i < t->events.n; i++) {
+        *ret = ((const struct task_event *)t->events.items[i])->display_message;
+        if (has_prefix(nonull(*ret), ALLOC_WITHOUT_DATA))
+            return true;
+    }
+    return false;
+}
+
+struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
+{
+    struct strs out = {0};
+    struct objs allocs;
+    const char *why;
+    add_volumes_left(c, n, &out, ret_failed);
+    if (api_get_list(c, &allocation_schema,
+                     arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
+        return out;
+    OBJS_FOR (const struct allocation, a, allocs) {
+        const struct allocation *next = heir(c, a);
+        if (!next || uuid_eq(&next->node_id, &a->node_id) || !went_without(next, &why))
+            continue;
+        strs_add(c->arena, &out,
+                 arena_printf(c->arena, "Alloc \"%s\": %s", UUID_Z(&next->id), why));
+        *ret_failed = true;
+    }
     return out;
 }

@@ -30,8 +30,7 @@ int match_job(struct cli *c, const char *prefix, const struct job_stub **ret)
     const char *path = arena_printf(c->arena, "/v1/jobs?prefix=%s", url_escape(c, prefix));
     if (api_get_list(c, &job_stub_schema, path, &jobs))
         return fail_api(c, "querying job");
-    OBJS_FOR(const struct job_stub, j, jobs)
-    {
+    OBJS_FOR (const struct job_stub, j, jobs) {
         bool same = streq(j->id, prefix);
         exact += same;
         if (same || !one)
@@ -44,23 +43,41 @@ int match_job(struct cli *c, const char *prefix, const struct job_stub **ret)
     return 0;
 }
 
+bool namespace_is_missing(struct cli *c)
+{
+    if (isempty(c->ns) || streq(c->ns, "*") || streq(c->ns, "default"))
+        return false;
+    struct answer a =
+        api_call(c, "GET", arena_printf(c->arena, "/v1/namespace/%s", url_escape(c, c->ns)), NULL);
+    buf_free(&a.body);
+    return a.status == 404 && !a.strange;
+}
+
 /* A job that others see is mostly in another namespace. */
 static const char *searched(struct cli *c)
 {
     if (streq(c->ns, "*"))
         return "";
+    if (namespace_is_missing(c))
+        return arena_printf(c->arena, ": there is no namespace \"%s\"", c->ns);
     return arena_printf(c->arena, "\nin namespace \"%s\"; -namespace='*' looks in all",
                         isempty(c->ns) ? "default" : c->ns);
 }
 
+int find_job_stub(struct cli *c, const char *prefix, const struct job_stub **ret)
+{
+    *ret = NULL;
+    int r = match_job(c, prefix, ret);
+    return r || *ret ? r
+                     : fail(c, "No job(s) with prefix or id \"%s\" found%s", prefix, searched(c));
+}
+
 int find_job(struct cli *c, const char *prefix, struct job **ret)
 {
-    const struct job_stub *only = NULL;
-    int r = match_job(c, prefix, &only);
+    const struct job_stub *only;
+    int r = find_job_stub(c, prefix, &only);
     if (r)
         return r;
-    if (!only)
-        return fail(c, "No job(s) with prefix or id \"%s\" found%s", prefix, searched(c));
     const char *path = arena_printf(c->arena, "/v1/job/%s?namespace=%s", url_escape(c, only->id),
                                     url_escape(c, only->ns));
     if (api_get(c, &job_schema, path, (void **)ret) || !*ret)
@@ -102,10 +119,10 @@ int find_eval(struct cli *c, const char *prefix, struct evaluation **ret)
         return fail(c, "No evaluation(s) with prefix or id \"%s\" found", prefix);
     if (list.n > 1) {
         table_head(&t, "ID|Priority|Triggered By|Status|Placement Failures");
-        OBJS_FOR(struct evaluation, e, list)
-        table_row(&t, id_short(c, &e->id), number(c, e->priority), e->triggered_by,
-                  enum_text(&eval_status_texts, e->status),
-                  e->failed_tg_allocs.n ? "true" : "false");
+        OBJS_FOR (struct evaluation, e, list)
+            table_row(&t, id_short(c, &e->id), number(c, e->priority), e->triggered_by,
+                      enum_text(&eval_status_texts, e->status),
+                      e->failed_tg_allocs.n ? "true" : "false");
         return fail(c, "Prefix matched multiple evaluations\n\n%s", table_format(c->arena, &t));
     }
     *ret = list.items[0];
@@ -126,10 +143,11 @@ int find_node(struct cli *c, const char *prefix, struct node **ret)
         return fail(c, "No node(s) with prefix \"%s\" found", prefix);
     if (list.n > 1) {
         table_head(&t, "ID|DC|Name|Class|Drain|Eligibility|Status");
-        OBJS_FOR(struct node_stub, n, list)
-        table_row(&t, id_short(c, &n->id), n->datacenter, n->name, n->node_class,
-                  n->drain ? "true" : "false", enum_text(&node_eligibility_texts, n->eligibility),
-                  enum_text(&node_status_texts, n->status));
+        OBJS_FOR (struct node_stub, n, list)
+            table_row(&t, id_short(c, &n->id), n->datacenter, n->name, n->node_class,
+                      n->drain ? "true" : "false",
+                      enum_text(&node_eligibility_texts, n->eligibility),
+                      enum_text(&node_status_texts, n->status));
         return fail(c, "Prefix matched multiple nodes\n\n%s", table_format(c->arena, &t));
     }
     struct node_stub *only = list.items[0];

@@ -30,7 +30,7 @@ static const struct flag_def *find_in(const struct flag_def *list, struct str na
     return NULL;
 }
 
-static const struct flag_def *find(const struct command *cmd, struct str name)
+static const struct flag_def *find(const struct cli_command *cmd, struct str name)
 {
     const struct flag_def *d = find_in(cmd->flags, name);
     return d ? d : find_in(global_flags, name);
@@ -120,7 +120,7 @@ static void print_flags(const struct flag_def *d, FILE *to)
     }
 }
 
-void usage_print(const struct command *cmd, FILE *to)
+void usage_print(const struct cli_command *cmd, FILE *to)
 {
     fprintf(to, "Usage: nomad %s [options]%s%s\n\n  %s\n", cmd->name, isempty(cmd->args) ? "" : " ",
             nonull(cmd->args), isempty(cmd->help) ? cmd->synopsis : cmd->help);
@@ -130,4 +130,33 @@ void usage_print(const struct command *cmd, FILE *to)
         fprintf(to, "Options:\n\n");
         print_flags(cmd->flags, to);
     }
+}
+
+static const char *setting(const struct cli *c, const char *flag, const char *env, const char *def)
+{
+    const char *t = flag_text(c, flag);
+    if (!t)
+        t = getenv(env);
+    return isempty(t) ? def : t;
+}
+
+void cli_environment(struct cli *c)
+{
+    c->address = setting(c, "address", "NOMAD_ADDR", "http://127.0.0.1:4646");
+    c->region = setting(c, "region", "NOMAD_REGION", "");
+    c->ns = setting(c, "namespace", "NOMAD_NAMESPACE", "");
+    c->token = setting(c, "token", "NOMAD_TOKEN", "");
+    c->tls.ca_cert = setting(c, "ca-cert", "NOMAD_CACERT", NULL);
+    c->tls.ca_path = setting(c, "ca-path", "NOMAD_CAPATH", NULL);
+    c->tls.client_cert = setting(c, "client-cert", "NOMAD_CLIENT_CERT", NULL);
+    c->tls.client_key = setting(c, "client-key", "NOMAD_CLIENT_KEY", NULL);
+    c->tls.server_name = setting(c, "tls-server-name", "NOMAD_TLS_SERVER_NAME", NULL);
+    const char *skip = setting(c, "tls-skip-verify", "NOMAD_SKIP_VERIFY", "false");
+    (void)parse_bool(str_of(skip), &c->tls.skip_verify);
+}
+
+int misused(const struct cli_command *cmd)
+{
+    fprintf(stderr, "For additional help try 'nomad %s -help'\n", cmd->name);
+    return streq(cmd->name, "job plan") ? 255 : 1;
 }

@@ -111,13 +111,12 @@ static const struct flag_def fmt_flags[] = {
     {"recursive", FLAG_BOOL, NULL, "Directories below, too"},
     {NULL},
 };
-const struct command cmd_fmt = {
+const struct cli_command cmd_fmt = {
     "fmt",
     "[<path>...]",
     "Rewrites Nomad config and job files to canonical format",
-    "Indents by two blanks and aligns \"=\" and remarks. A path is a file, a directory (of "
-    "*.nomad\n"
-    "  and *.hcl) or - for standard input; the working directory if none is given.",
+    "Indents by two spaces and aligns \"=\" and comments. A path is a file, a directory (of "
+    "*.nomad\n  and *.hcl) or - for standard input. The default is the working directory.",
     fmt_flags,
     0,
     -1,

@@ -32,29 +32,27 @@ static int by_name(const void *a, const void *b)
 static struct smap ask_leaders(struct cli *c, const struct objs *members, const char **ret_missing)
 {
     struct smap leaders = {0};
-    OBJS_FOR(const struct member, m, *members)
-    {
+    OBJS_FOR (const struct member, m, *members) {
         const char *region = tag(m, "region");
         if (streq(m->status, "left") || smap_get(&leaders, region))
             continue;
         const char *path =
             arena_printf(c->arena, "/v1/status/leader?region=%s", url_escape(c, region));
-        struct answer a = api_call(c, "GET", path, NULL);
         struct val v = val_null();
-        if (a.status != 200 || val_from_json(c->arena, buf_str(&a.body), &v, NULL) < 0)
-            *ret_missing = arena_printf(
-                c->arena, "%s%sRegion \"%s\": %s", nonull(*ret_missing), *ret_missing ? "; " : "",
-                region, a.status ? arena_str(c->arena, buf_str(&a.body)) : c->err.text);
+        if (api_value(c, path, &v))
+            *ret_missing = arena_printf(c->arena, "%s%sRegion \"%s\": %s", nonull(*ret_missing),
+                                        *ret_missing ? "; " : "", region, c->err.text);
         smap_set(c->arena, &leaders, region, v.type == VAL_STR ? v.s.p : "");
-        buf_free(&a.body);
     }
     return leaders;
 }
 
+/* Leaders are told by their address for RPC, which need not be the one for gossip. */
 static bool leads(struct cli *c, const struct member *m, const struct smap *leaders)
 {
-    const char *address = arena_printf(c->arena, strchr(nonull(m->addr), ':') ? "[%s]:%s" : "%s:%s",
-                                       nonull(m->addr), tag(m, "port"));
+    const char *ip = *tag(m, "rpc_addr") ? tag(m, "rpc_addr") : nonull(m->addr);
+    const char *address =
+        arena_printf(c->arena, strchr(ip, ':') ? "[%s]:%s" : "%s:%s", ip, tag(m, "port"));
     return streq(smap_get(leaders, tag(m, "region")), address);
 }
 
@@ -75,8 +73,7 @@ static void print_members(struct cli *c, const struct objs *members, const struc
                    : verbose ? "Name|Address|Port|Status|Leader|Protocol|Raft Version|Build|"
                                "Datacenter|Region|Tags"
                              : "Name|Address|Port|Status|Leader|Protocol|Build|Datacenter|Region");
-    OBJS_FOR(const struct member, m, *members)
-    {
+    OBJS_FOR (const struct member, m, *members) {
         table_cells(&t, m->name, m->addr, number(c, m->port));
         if (!detailed)
             table_cells(&t, m->status, leads(c, m, leaders) ? "true" : "false",
@@ -92,15 +89,6 @@ static void print_members(struct cli *c, const struct objs *members, const struc
     say("%s", table_format(c->arena, &t));
 }
 
-static void print_members_json(const struct objs *members)
-{
-    struct buf b = {0};
-    struct json_writer w = json_writer(&b, JSONF_PRETTY);
-    jw_objs(&w, &member_schema, members);
-    say("%s", b.p);
-    buf_free(&b);
-}
-
 static int run_members(struct cli *c)
 {
     struct members_reply *reply;
@@ -113,11 +101,12 @@ static int run_members(struct cli *c)
     if (!flag_on(c, "detailed"))
         leaders = ask_leaders(c, &reply->members, &missing);
     if (flag_on(c, "json")) {
-        OBJS_FOR(struct member, m, reply->members)
-        smap_set(c->arena, &m->tags, "Leader", leads(c, m, &leaders) ? "true" : "false");
-        print_members_json(&reply->members);
+        OBJS_FOR (struct member, m, reply->members)
+            smap_set(c->arena, &m->tags, "Leader", leads(c, m, &leaders) ? "true" : "false");
+        say("%s", print_json_list(c, &member_schema, &reply->members));
         return 0;
     }
+    web_page(c, "View and manage Nomad servers", "/servers", NULL, NULL);
     print_members(c, &reply->members, &leaders);
     return missing ? fail(c, "\nError determining leaders: %s", missing) : 0;
 }
@@ -127,16 +116,17 @@ static const struct flag_def members_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Everything, with all tags"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_server_members = {"server members",
-                                           "",
-                                           "Display a list of known servers and their status",
-                                           NULL,
-                                           members_flags,
-                                           0,
-                                           0,
-                                           run_members};
+const struct cli_command cmd_server_members = {"server members",
+                                               "",
+                                               "Display a list of known servers and their status",
+                                               NULL,
+                                               members_flags,
+                                               0,
+                                               0,
+                                               run_members};
 
 /* ---- server force-leave ---- */
 
@@ -154,12 +144,12 @@ static const struct flag_def force_leave_flags[] = {
     {"prune", FLAG_BOOL, NULL, "Forget the server at once instead of after a day"},
     {NULL},
 };
-const struct command cmd_server_force_leave = {
+const struct cli_command cmd_server_force_leave = {
     "server force-leave",
     "<node>",
     "Force a server into the 'left' state",
-    "For a server that has failed and will not come back; its name is that of `server members`. "
-    "One that is alive comes back by itself.",
+    "Removes a failed server that will not come back, by its name in `nomad server members`. A "
+    "server\n  that is alive joins again by itself.",
     force_leave_flags,
     1,
     1,
@@ -224,18 +214,23 @@ static int run_list(struct cli *c)
 }
 
 #define KEYRING(VAR, NAME, ARGS, SYNOPSIS, HELP, N, RUN)                                           \
-    const struct command VAR = {NAME, ARGS, SYNOPSIS, HELP, no_flags, N, N, RUN}
+    const struct cli_command VAR = {NAME, ARGS, SYNOPSIS, HELP, no_flags, N, N, RUN}
 
 KEYRING(cmd_operator_gossip_generate, "operator gossip keyring generate", "",
-        "Generates a new encryption key", "For `server { encrypt = \"...\" }`.", 0, run_generate);
+        "Generates a new encryption key", "Prints a key for `server { encrypt = \"...\" }`.", 0,
+        run_generate);
 KEYRING(cmd_operator_keygen, "operator keygen", "", "Generates a new encryption key",
         "The same as `operator gossip keyring generate`.", 0, run_generate);
 KEYRING(cmd_operator_gossip_install, "operator gossip keyring install", "<key>",
-        "Install a gossip encryption key", "All servers take what is sealed with it from then on.",
+        "Install a gossip encryption key",
+        "Installs the key on all servers, which then accept messages encrypted with it. `keyring "
+        "use` makes\n  it the key that they encrypt with.",
         1, run_install);
 KEYRING(cmd_operator_gossip_use, "operator gossip keyring use", "<key>",
-        "Change the gossip encryption key", "It must have been installed before.", 1, run_use);
+        "Change the gossip encryption key",
+        "Makes all servers encrypt with this key. Install it first.", 1, run_use);
 KEYRING(cmd_operator_gossip_remove, "operator gossip keyring remove", "<key>",
-        "Remove a gossip encryption key", "The one in use stays.", 1, run_remove);
+        "Remove a gossip encryption key",
+        "Removes the key from all servers. The key in use cannot be removed.", 1, run_remove);
 KEYRING(cmd_operator_gossip_list, "operator gossip keyring list", "", "List gossip encryption keys",
         NULL, 0, run_list);

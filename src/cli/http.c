@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <jansson.h>
 
+#include "base/percent.h"
 #include "cli/internal.h"
 
 static size_t on_body(char *p, size_t size, size_t n, void *ctx)
@@ -15,23 +16,20 @@ static size_t on_header(char *p, size_t size, size_t n, void *ctx)
 {
     struct answer *a = ctx;
     struct str line = str_n(p, size * n);
-    static const char name[] = "X-Nomad-Index:";
+    static const char name[] = "X-Nomad-Index:", next[] = "X-Nomad-NextToken:";
     if (line.n > sizeof(name) && strncasecmp(line.p, name, sizeof(name) - 1) == 0)
         a->index = strtoull(p + sizeof(name) - 1, NULL, 10);
+    if (line.n > sizeof(next) && strncasecmp(line.p, next, sizeof(next) - 1) == 0) {
+        const char *from = p + sizeof(next) - 1 + strspn(p + sizeof(next) - 1, " \t");
+        a->next_token = arena_strndup(a->arena, from, strcspn(from, "\r\n"));
+    }
     return line.n;
 }
 
 const char *url_escape(struct cli *c, const char *text)
 {
     struct buf b = {0};
-    for (const char *p = nonull(text); *p; p++) {
-        unsigned char x = (unsigned char)*p;
-        if ((x >= '0' && x <= '9') || (x >= 'A' && x <= 'Z') || (x >= 'a' && x <= 'z') ||
-            strchr("-_.~", x))
-            buf_addc(&b, *p);
-        else
-            buf_printf(&b, "%%%02X", x);
-    }
+    percent_encode(&b, str_of(nonull(text)));
     const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
     buf_free(&b);
     return r;
@@ -92,18 +90,52 @@ void *api_handle(struct cli *c, const char *path, struct curl_slist **headers)
     curl_easy_setopt(h, CURLOPT_URL, full_url(c, path));
     if (has_prefix(c->address, "unix://"))
         curl_easy_setopt(h, CURLOPT_UNIX_SOCKET_PATH, c->address + strlen("unix://"));
+    curl_easy_setopt(h, CURLOPT_PROXY, proxy_for(c->address, getenv));
+    curl_easy_setopt(h, CURLOPT_NOPROXY, ""); /* has been heeded */
     set_tls(c, h);
     c->curl_error[0] = '\0';
     curl_easy_setopt(h, CURLOPT_ERRORBUFFER, c->curl_error);
     if (!isempty(c->token))
         *headers =
             curl_slist_append(*headers, arena_printf(c->arena, "X-Nomad-Token: %s", c->token));
+    for (const char **more = c->headers; more && *more; more++)
+        *headers = curl_slist_append(*headers, *more);
     *headers = curl_slist_append(*headers, "Expect:");
     curl_easy_setopt(h, CURLOPT_HTTPHEADER, *headers);
     curl_easy_setopt(h, CURLOPT_CONNECTTIMEOUT, 5L);
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(h, CURLOPT_TIMEOUT_MS, c->timeout_ms);
     return h;
+}
+
+/* What an agent never answers: web pages and redirections. Else NULL. */
+static const char *strange(struct cli *c, CURL *h, long status, struct str body)
+{
+    char *type = NULL, *to = NULL;
+    curl_easy_getinfo(h, CURLINFO_CONTENT_TYPE, &type);
+    curl_easy_getinfo(h, CURLINFO_REDIRECT_URL, &to);
+    if (status >= 300 && status < 400)
+        return arena_printf(c->arena, "a redirection%s%s", to ? " to " : "", nonull(to));
+    body = str_n(body.p, MIN(body.n, strlen("<!doctype html")));
+    bool page = (type && strncasecmp(type, "text/html", strlen("text/html")) == 0) ||
+                (body.n && strncasecmp(body.p, "<!doctype html", body.n) == 0 && body.n > 5) ||
+                (body.n > 5 && strncasecmp(body.p, "<html", 5) == 0);
+    return page ? "a web page" : NULL;
+}
+
+static int no_agent(struct cli *c, long status, const char *what)
+{
+    return err_set(&c->err, status >= 400 ? (int)status : -EPROTO,
+                   "there is no Nomad agent at %s: it answers with %s (HTTP status %ld)",
+                   c->address, what, status);
+}
+
+int api_unexpected(struct cli *c, long status, const char *strange, const char *text)
+{
+    if (strange)
+        return no_agent(c, status, strange);
+    return err_set(&c->err, (int)status, "Unexpected response code: %ld (%s)", status,
+                   isempty(text) ? "no text" : text);
 }
 
 struct answer api_call(struct cli *c, const char *method, const char *path, const char *body)
@@ -113,7 +145,7 @@ struct answer api_call(struct cli *c, const char *method, const char *path, cons
 
 struct answer api_call_bytes(struct cli *c, const char *method, const char *path, struct str body)
 {
-    struct answer a = {0};
+    struct answer a = {.arena = c->arena};
     struct curl_slist *headers = NULL;
     CURL *h = api_handle(c, path, &headers);
     if (!h) {
@@ -130,30 +162,49 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
     curl_easy_setopt(h, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(h, CURLOPT_HEADERDATA, &a);
     CURLcode r = curl_easy_perform(h);
-    if (r == CURLE_OK)
+    if (r == CURLE_OK) {
         curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &a.status);
-    else
+        a.strange = strange(c, h, a.status, buf_str(&a.body));
+    } else {
         api_no_answer(c, h, (int)r, method, path);
+    }
     curl_easy_cleanup(h);
     curl_slist_free_all(headers);
-    if (a.status >= 400)
-        err_set(&c->err, -EIO, "Unexpected response code: %ld (%s)", a.status,
-                a.body.n ? a.body.p : "no text");
+    if (a.status >= 300)
+        api_unexpected(c, a.status, a.strange, a.body.p);
+    c->last_index = a.index;
     return a;
 }
 
-static int checked(struct cli *c, struct answer *a)
+/* 0; or why the answer's body is not what was asked for, with c->err set. */
+static int checked(struct cli *c, const struct answer *a, bool json)
 {
+    const char *p = nonull(a->body.p) + strspn(nonull(a->body.p), " \t\r\n");
     if (a->status == 0)
         return -EIO;
-    return a->status >= 400 ? (int)a->status : 0;
+    if (a->strange)
+        return no_agent(c, a->status, a->strange);
+    if (a->status >= 400)
+        return (int)a->status;
+    return json && *p && !strchr("{[\"-0123456789tfn", *p) ? no_agent(c, a->status, "some text")
+                                                           : 0;
+}
+
+int api_value(struct cli *c, const char *path, struct val *ret)
+{
+    struct answer a = api_call(c, "GET", path, NULL);
+    int r = checked(c, &a, true);
+    if (r == 0)
+        r = val_from_json(c->arena, buf_str(&a.body), ret, &c->err);
+    buf_free(&a.body);
+    return r;
 }
 
 int api_send(struct cli *c, const char *method, const char *path, const char *body,
              const struct schema *reply, void **ret)
 {
     struct answer a = api_call(c, method, path, body);
-    int r = checked(c, &a);
+    int r = checked(c, &a, reply);
     if (ret)
         *ret = NULL;
     if (r == 0 && reply && a.body.n && !streq(a.body.p, "null"))
@@ -170,8 +221,9 @@ int api_get(struct cli *c, const struct schema *s, const char *path, void **ret)
 int api_get_list(struct cli *c, const struct schema *s, const char *path, struct objs *ret)
 {
     struct answer a = api_call(c, "GET", path, NULL);
-    int r = checked(c, &a);
+    int r = checked(c, &a, true);
     *ret = (struct objs){0};
+    c->next_token = a.next_token;
     json_error_t e;
     json_t *list = r == 0 ? json_loadb(nonull(a.body.p), a.body.n, JSON_DECODE_ANY, &e) : NULL;
     buf_free(&a.body);
@@ -194,10 +246,11 @@ int api_get_list(struct cli *c, const struct schema *s, const char *path, struct
 
 struct streaming {
     CURL *h;
-    bool (*cb)(void *ctx, const char *p, size_t n);
-    void *ctx;
+    struct curl_slist *headers;
+    const struct api_source *from;
     struct buf error;
     bool stopped;
+    CURLcode result;
 };
 
 static size_t on_stream(char *p, size_t size, size_t n, void *ctx)
@@ -205,36 +258,78 @@ static size_t on_stream(char *p, size_t size, size_t n, void *ctx)
     struct streaming *s = ctx;
     long status = 0;
     curl_easy_getinfo(s->h, CURLINFO_RESPONSE_CODE, &status);
-    if (status >= 400) {
+    if (status >= 300) {
         buf_add(&s->error, p, size * n);
         return size * n;
     }
-    if (s->cb(s->ctx, p, size * n))
+    if (s->from->cb(s->from->ctx, p, size * n))
         return size * n;
     s->stopped = true;
     return 0;
 }
 
+static int end_stream(struct cli *c, struct streaming *s)
+{
+    long status = 0;
+    int q = 0;
+    curl_easy_getinfo(s->h, CURLINFO_RESPONSE_CODE, &status);
+    if (status >= 300)
+        q = api_unexpected(c, status, strange(c, s->h, status, buf_str(&s->error)), s->error.p);
+    else if (s->result != CURLE_OK && !s->stopped)
+        q = api_no_answer(c, s->h, (int)s->result, s->from->put ? "PUT" : "GET", s->from->path);
+    curl_easy_cleanup(s->h);
+    curl_slist_free_all(s->headers);
+    buf_free(&s->error);
+    return q;
+}
+
+static void perform_all(CURLM *all, struct streaming *s, size_t n)
+{
+    int running = 0, left;
+    CURLMsg *m;
+    while (curl_multi_perform(all, &running) == CURLM_OK && running)
+        (void)curl_multi_poll(all, NULL, 0, 1000, NULL);
+    while ((m = curl_multi_info_read(all, &left)))
+        for (size_t i = 0; i < n; i++)
+            if (s[i].h == m->easy_handle)
+                s[i].result = m->data.result;
+}
+
+static void start_stream(struct cli *c, struct streaming *s, const struct api_source *from)
+{
+    s->from = from;
+    s->h = api_handle(c, from->path, &s->headers);
+    curl_easy_setopt(s->h, CURLOPT_WRITEFUNCTION, on_stream);
+    curl_easy_setopt(s->h, CURLOPT_WRITEDATA, s);
+    if (!from->put)
+        return;
+    curl_easy_setopt(s->h, CURLOPT_CUSTOMREQUEST, "PUT");
+    curl_easy_setopt(s->h, CURLOPT_POSTFIELDS, from->put);
+}
+
+int api_each(struct cli *c, const struct api_source *from, size_t n, const char **ret_errors)
+{
+    struct streaming *s = arena_array(c->arena, struct streaming, n);
+    CURLM *all = curl_multi_init();
+    int r = 0;
+    for (size_t i = 0; i < n; i++) {
+        start_stream(c, &s[i], &from[i]);
+        curl_multi_add_handle(all, s[i].h);
+    }
+    perform_all(all, s, n);
+    for (size_t i = 0; i < n; i++) {
+        curl_multi_remove_handle(all, s[i].h);
+        int q = end_stream(c, &s[i]);
+        if (ret_errors)
+            ret_errors[i] = q ? arena_strdup(c->arena, c->err.text) : NULL;
+        r = r ? r : q;
+    }
+    curl_multi_cleanup(all);
+    return r;
+}
+
 int api_stream(struct cli *c, const char *path, bool (*cb)(void *ctx, const char *p, size_t n),
                void *ctx)
 {
-    struct curl_slist *headers = NULL;
-    struct streaming s = {.h = api_handle(c, path, &headers), .cb = cb, .ctx = ctx};
-    long status = 0;
-    if (!s.h)
-        return -ENOMEM;
-    curl_easy_setopt(s.h, CURLOPT_WRITEFUNCTION, on_stream);
-    curl_easy_setopt(s.h, CURLOPT_WRITEDATA, &s);
-    CURLcode r = curl_easy_perform(s.h);
-    curl_easy_getinfo(s.h, CURLINFO_RESPONSE_CODE, &status);
-    int q = 0;
-    if (status >= 400)
-        q = err_set(&c->err, (int)status, "Unexpected response code: %ld (%s)", status,
-                    nonull(s.error.p));
-    else if (r != CURLE_OK && !s.stopped)
-        q = api_no_answer(c, s.h, (int)r, "GET", path);
-    curl_easy_cleanup(s.h);
-    curl_slist_free_all(headers);
-    buf_free(&s.error);
-    return q;
+    return api_each(c, &(struct api_source){.path = path, .cb = cb, .ctx = ctx}, 1, NULL);
 }

@@ -11,6 +11,7 @@
 
 struct cli;
 struct curl_slist;
+struct template;
 
 /* ---- commands ---- */
 enum flag_kind { FLAG_BOOL, FLAG_TEXT, FLAG_LIST, FLAG_TEMPLATE };
@@ -19,7 +20,7 @@ struct flag_def {
     enum flag_kind kind;
     const char *arg, *help; /* "<path>"; one line */
 };
-struct command {
+struct cli_command {
     const char *name; /* "job run" */
     const char *args; /* "<path>", shown in the usage line */
     const char *synopsis, *help;
@@ -28,18 +29,32 @@ struct command {
     int (*run)(struct cli *c);
     bool flags_first; /* what follows the first argument belongs to somebody else */
 };
-extern const struct command *const commands[]; /* sorted by name, NULL-terminated */
-extern const struct flag_def global_flags[];   /* of every command, ended by a NULL name */
+extern const struct cli_command *const commands[]; /* sorted by name, NULL-terminated */
+extern const struct flag_def global_flags[];       /* of every command, ended by a NULL name */
 
-/* Refused by name where Nomad has it. */
+#define GROUP_FLAG                                                                                 \
+    {                                                                                              \
+        "group", FLAG_TEXT, "<group>", "With -job: use an allocation of this group"                \
+    }
+#define LIST_FLAGS                                                                                 \
+    {"filter", FLAG_TEXT, "<expression>", "Only those that it is true of: 'Status == \"down\"'"},  \
+        {"per-page", FLAG_TEXT, "<number>", "How many to show at once; default all"},              \
+    {                                                                                              \
+        "page-token", FLAG_TEXT, "<token>", "Where to go on, as the page before says"              \
+    }
 #define TEMPLATE_FLAG                                                                              \
     {                                                                                              \
-        "t", FLAG_TEMPLATE, "<template>", "Not supported yet: Go templates; use -json"             \
+        "t", FLAG_TEMPLATE, "<template>", "Format what -json shows with a Go template"             \
+    }
+
+#define WEB_FLAG                                                                                   \
+    {                                                                                              \
+        "ui", FLAG_BOOL, NULL, "Open its page of the web interface, too, and print the address"    \
     }
 
 /* lookup.c. argv[0] is the program. As many words as name a command are taken; `nomad run job FILE`
  * is accepted too: people type it. NULL: none. */
-const struct command *find_command(struct arena *a, int argc, char **argv, int *ret_used);
+const struct cli_command *find_command(struct arena *a, int argc, char **argv, int *ret_used);
 struct command_alias {
     const char *alias, *name;
 };
@@ -63,7 +78,7 @@ struct flag_value {
 };
 struct cli {
     struct arena *arena;
-    const struct command *cmd;
+    const struct cli_command *cmd;
     const char **args;
     int n_args;
     struct flag_value *values;
@@ -72,11 +87,18 @@ struct cli {
     struct {
         const char *ca_cert, *ca_path, *client_cert, *client_key, *server_name;
         bool skip_verify;
-    } tls;                         /* for https:// addresses */
-    struct curl_slist *connect_to; /* http.c */
-    long timeout_ms;               /* of a call; 0: none */
-    char curl_error[256];          /* CURL_ERROR_SIZE: what curl says of the last call */
+    } tls;                           /* for https:// addresses */
+    struct curl_slist *connect_to;   /* http.c */
+    const char **headers;            /* more of them; NULL-terminated or NULL */
+    long timeout_ms;                 /* of a call; 0: none */
+    const char *next_token;          /* of the list that was got last */
+    char curl_error[256];            /* CURL_ERROR_SIZE: what curl says of the last call */
+    const struct template *template; /* -t: what is shown as JSON goes through it */
+    bool template_failed;
     bool color;
+    struct str source;             /* what read_job() has read last, for job_source() */
+    const char *page, *page_about; /* web_page() */
+    uint64_t last_index;           /* X-Nomad-Index of the last answer; 0: none */
     struct err err;
 };
 /* Address, region, namespace, token and certificates, from flags or the environment. */
@@ -87,13 +109,17 @@ const char *flag_text(const struct cli *c, const char *name); /* the last one, o
 const char **flag_list(struct cli *c, const char *name);
 /* Consumes argv after the command's words. -EINVAL with text. */
 int flags_parse(struct cli *c, int argc, char **argv);
-void usage_print(const struct command *cmd, FILE *to);
+void usage_print(const struct cli_command *cmd, FILE *to);
+int misused(const struct cli_command *cmd); /* says where help is; returns the exit code */
 
 /* ---- the API ---- */
 struct answer {
     long status; /* HTTP status; 0: no answer, c->err says why */
     struct buf body;
     uint64_t index;
+    const char *next_token; /* of the page that follows; NULL: none */
+    struct arena *arena;    /* the command's */
+    const char *strange;    /* what no agent answers, such as "a web page"; or NULL */
 };
 /* path below the address, with query; region, namespace and token are added. body NULL: none. */
 struct answer api_call(struct cli *c, const char *method, const char *path, const char *body);
@@ -101,6 +127,7 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
 /* GET and decode. 0; or the HTTP status (negative errno without one) with c->err set. *ret is NULL
  * for JSON null. */
 int api_get(struct cli *c, const struct schema *s, const char *path, void **ret);
+int api_value(struct cli *c, const char *path, struct val *ret); /* GET, of no schema */
 int api_get_list(struct cli *c, const struct schema *s, const char *path, struct objs *ret);
 int api_send(struct cli *c, const char *method, const char *path, const char *body,
              const struct schema *reply, void **ret);
@@ -109,11 +136,25 @@ int api_search(struct cli *c, const char *prefix, const char *context, struct se
 /* Streams the body to cb until the end or until cb returns false. */
 int api_stream(struct cli *c, const char *path, bool (*cb)(void *ctx, const char *p, size_t n),
                void *ctx);
+struct api_source {
+    const char *path;
+    bool (*cb)(void *ctx, const char *p, size_t n);
+    void *ctx;
+    const char *put; /* the body of a PUT; NULL: a GET */
+};
+/* Several at once, until all have ended. ret_errors, if it is not NULL, says what became of each;
+ * NULL there: all is well. */
+int api_each(struct cli *c, const struct api_source *from, size_t n, const char **ret_errors);
 /* A prepared CURL for a path, and the error of one that got no answer (r: its CURLcode): returns
  * -EIO. */
 void *api_handle(struct cli *c, const char *path, struct curl_slist **headers);
 int api_no_answer(struct cli *c, void *h, int r, const char *method, const char *path);
-/* For api_stream. */
+/* The error of an answer that is none (strange, as above) or has a status that says so. */
+int api_unexpected(struct cli *c, long status, const char *strange, const char *text);
+/* proxy.c. "": none. env: getenv(). */
+typedef char *(*proxy_env_fn)(const char *name);
+const char *proxy_for(const char *address, proxy_env_fn env);
+/* For api_stream. ctx: NULL, or the file to write to. */
 bool to_stdout(void *ctx, const char *p, size_t n);
 const char *url_escape(struct cli *c, const char *text);
 
@@ -136,7 +177,8 @@ void table_end(struct table *t);
     table_add((t), (const char *const[]){__VA_ARGS__},                                             \
               sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *))
 #define table_row(t, ...) (table_cells(t, __VA_ARGS__), table_end(t))
-void table_head(struct table *t, const char *names); /* "ID|Name|Status" */
+void table_head(struct table *t, const char *names);                          /* "ID|Name|Status" */
+const char *strs_text(struct cli *c, const struct strs *l, const char *glue); /* "a,b" */
 const char *number(struct cli *c, int64_t n);
 const char *bytes_text(struct cli *c, double n); /* "1.5 MiB" */
 /* Columns by two spaces, empty cells as "<none>"; for `kv` by " = " with aligned keys. No newline
@@ -146,7 +188,15 @@ const char *kv_format(struct arena *a, struct table *t);
 const char *id_short(struct cli *c, const struct uuid *id); /* 8 digits, all with -verbose */
 const char *time_text(struct cli *c, nsec_t t);             /* local date, "N/A" for none */
 const char *time_ago(struct cli *c, nsec_t t);
+/* For people, or through -t. */
+const char *print_val(struct cli *c, struct val v);
+const char *print_text(struct cli *c, struct buf *json); /* is freed */
 const char *print_json(struct cli *c, const struct schema *s, const void *obj);
+const char *print_json_list(struct cli *c, const struct schema *s, const struct objs *l);
+
+/* ---- pages.c: LIST_FLAGS ---- */
+const char *list_path(struct cli *c, const char *path); /* with what they ask for */
+void say_next_page(struct cli *c); /* below a table: how to see the rest, if there is one */
 
 /* ---- shared pieces of the verbs ---- */
 void sort_newest_first(struct objs *l, size_t id, size_t index); /* offsets of both members */
@@ -154,6 +204,7 @@ void sort_newest_first(struct objs *l, size_t id, size_t index); /* offsets of b
     sort_newest_first((list), offsetof(type, id), offsetof(type, create_index))
 const char *alloc_table(struct cli *c, struct objs *stubs); /* the newest first */
 const char *job_table(struct cli *c, const struct objs *stubs);
+const char *job_status_text(const struct cli *c, int32_t status, bool stop);
 const char *alloc_metrics_text(struct cli *c, const struct alloc_metric *m, bool scores,
                                const char *prefix);
 struct job_diff;
@@ -163,9 +214,12 @@ const char *plan_diff_text(struct arena *a, const struct job_diff *d, bool verbo
  */
 struct job_stub;
 int match_job(struct cli *c, const char *prefix, const struct job_stub **ret);
+bool namespace_is_missing(struct cli *c); /* the one that is asked for */
 /* One object by prefix. 0; else the exit code, after saying why. */
 int find_job(struct cli *c, const char *prefix, struct job **ret);
-/* -job: any allocation of it, a running one first. c->ns becomes the job's namespace. */
+int find_job_stub(struct cli *c, const char *prefix, const struct job_stub **ret);
+/* -job: any allocation of it, or of its -group, a running one first. c->ns becomes the job's
+ * namespace. */
 int alloc_of_job(struct cli *c, const char *job_id, struct allocation **ret);
 /* The named task, or the only one. */
 int pick_task(struct cli *c, const struct allocation *a, const char *name, const char **ret);
@@ -176,11 +230,20 @@ int find_node(struct cli *c, const char *prefix, struct node **ret);
 bool confirmed(struct cli *c, const char *question, const char *canceled, int *ret_code);
 /* Follows an evaluation to its end, printing as it goes. 0; 1 error; 2 failed placements. */
 int monitor(struct cli *c, const struct uuid *eval_id);
+/* The same for a job that was changed; and waits until the allocations of a service or system job
+ * are healthy. 1 if they do not become so, or if the job is changed again meanwhile. */
+int monitor_change(struct cli *c, const struct uuid *eval_id);
 /* All of a file, "-" for standard input. -errno with c->err. */
 int read_text(struct cli *c, const char *path, struct str *ret);
+/* The object of a file, "-" for standard input, in HCL or JSON, which need not be said. HCL has its
+ * settings at the top, or in a block of the given name. 0 or negative errno with c->err. */
+int read_spec(struct cli *c, const char *path, const struct schema *s, const char *block,
+              void **ret);
 /* The job of a file, "-" for standard input, HCL or JSON. 0 or -errno with c->err. Its region and
  * namespace become those of what is asked next. */
 int read_job(struct cli *c, const char *path, struct job **ret);
+/* What the last read_job() has read, for job_body(): ,"Submission":{…}. */
+const char *job_source(struct cli *c);
 void print_job(const struct job *j); /* {"Job": …} */
 /* What the server says of an accepted job; "" or NULL: nothing. */
 void say_warnings(struct cli *c, const char *warnings);
@@ -188,6 +251,10 @@ const char *job_hcl(struct cli *c, const struct job *j); /* as a job file */
 int job_list(struct cli *c);
 int job_list_of(struct cli *c, const char *path, const char *none); /* the jobs a path answers */
 int job_detail(struct cli *c, const char *prefix);
+/* Nothing where there are none. */
+void say_job_services(struct cli *c, const struct job *j);
+void say_alloc_services(struct cli *c, const struct allocation *a);
+const char *service_address_text(struct cli *c, const struct service_registration *r);
 int alloc_detail(struct cli *c, const char *prefix);
 int eval_detail(struct cli *c, const char *prefix);
 int node_list(struct cli *c);
@@ -196,8 +263,19 @@ int node_detail(struct cli *c, const char *prefix);
 /* Of a draining node's allocations: a text for each job that has no room elsewhere, with the
  * reason. */
 struct strs drain_waits(struct cli *c, const struct objs *allocs);
+/* Whose data are still on their way from there, and how far they are. */
+struct strs drain_moves(struct cli *c, const char *node_id);
+/* After its end: what it has left there, and whose data did not leave. *ret_failed: some should
+ * have. */
+struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed);
 int node_self(struct cli *c, const char **ret); /* the ID of the agent that answers */
 const char *job_body(struct cli *c, const struct job *j, const char *more);
+
+/* web.c: what people do at the page of what the command shows, and its path: that below /ui, an ID
+ * (or NULL), and its namespace (or NULL). With -ui it is opened and named once the command has
+ * ended well, or by web_show(). */
+void web_page(struct cli *c, const char *what, const char *path, const char *id, const char *ns);
+void web_show(struct cli *c);
 
 /* complete.c: what may stand for the last of argv's words, half typed or empty. *ret_context: IDs
  * of these objects too, by their name in /v1/search; NULL: none. */

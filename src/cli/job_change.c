@@ -15,7 +15,7 @@ static int pick_group(struct cli *c, const struct job *j, const char **group)
     return job_find_group(j, *group) ? 0 : fail(c, "Group %s not found within job", nonull(*group));
 }
 
-static const char *scale_body(struct cli *c, const char *group, int64_t count)
+static const char *scale_body(struct cli *c, const char *group, int64_t count, uint64_t index)
 {
     struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
@@ -29,6 +29,10 @@ static const char *scale_body(struct cli *c, const char *group, int64_t count)
     jw_obj_end(&w);
     jw_key(&w, "Message");
     jw_str(&w, "submitted using the Nomad CLI");
+    if (index) {
+        jw_key(&w, "JobModifyIndex");
+        jw_uint(&w, index);
+    }
     jw_obj_end(&w);
     const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
     buf_free(&b);
@@ -40,7 +44,11 @@ static int run_scale(struct cli *c)
     const char *group = c->n_args == 3 ? c->args[1] : NULL, *text = c->args[c->n_args - 1];
     struct job_register_reply *reply;
     struct job *j;
+    const char *check = flag_text(c, "check-index");
+    uint64_t index = 0;
     int64_t count;
+    if (check && parse_u64(str_of(check), &index) < 0)
+        return fail(c, "Error parsing check-index value \"%s\": not a number", check);
     if (parse_i64(str_of(text), &count) < 0)
         return fail(c, "Failed to convert count string to int: \"%s\"", text);
     int r = find_job(c, c->args[0], &j);
@@ -48,32 +56,96 @@ static int run_scale(struct cli *c)
         return r;
     c->ns = j->ns;
     if (api_send(c, "PUT", arena_printf(c->arena, "/v1/job/%s/scale", url_escape(c, j->id)),
-                 scale_body(c, group, count), &job_register_reply_schema, (void **)&reply) ||
+                 scale_body(c, group, count, index), &job_register_reply_schema, (void **)&reply) ||
         !reply)
         return fail_api(c, "submitting scaling request");
-    if (!isempty(reply->warnings))
-        say("%s", colorize(c, arena_printf(c->arena, "[bold][yellow]Job Warnings:\n%s[reset]\n",
-                                           reply->warnings)));
+    say_warnings(c, reply->warnings);
     if (flag_on(c, "detach")) {
         say("Evaluation ID: %s", UUID_Z(&reply->eval_id));
         return 0;
     }
-    return monitor(c, &reply->eval_id);
+    return monitor_change(c, &reply->eval_id);
 }
 
 static const struct flag_def follow_flags[] = {
+    {"check-index", FLAG_TEXT, "<n>", "Scale only if the job's modify index is this one"},
     {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_job_scale = {"job scale",
-                                      "<job> [<group>] <count>",
-                                      "Change the count of a Nomad job group",
-                                      NULL,
-                                      follow_flags,
-                                      2,
-                                      3,
-                                      run_scale};
+const struct cli_command cmd_job_scale = {"job scale",
+                                          "<job> [<group>] <count>",
+                                          "Change the count of a Nomad job group",
+                                          NULL,
+                                          follow_flags,
+                                          2,
+                                          3,
+                                          run_scale};
+
+/* --- scaling-events --- */
+
+struct shown_event {
+    struct uuid id; /* of none; newest_first() wants one */
+    uint64_t create_index;
+    const char *group;
+    const struct scaling_event *e;
+};
+
+static int run_scaling_events(struct cli *c)
+{
+    struct job *j;
+    struct job_scale_status *s;
+    struct objs all = {0};
+    struct table t = {{0}};
+    bool verbose = flag_on(c, "verbose");
+    int r = find_job(c, c->args[0], &j);
+    if (r)
+        return r;
+    c->ns = j->ns;
+    if (api_get(c, &job_scale_status_schema,
+                arena_printf(c->arena, "/v1/job/%s/scale", url_escape(c, j->id)), (void **)&s) ||
+        !s)
+        return fail_api(c, "listing scaling events");
+    for (size_t i = 0; i < s->task_groups.n; i++) {
+        const struct group_scale_status *g = s->task_groups.items[i].value;
+        OBJS_FOR (const struct scaling_event, e, g->events) {
+            struct shown_event *x = arena_new_of(c->arena, struct shown_event);
+            *x = (struct shown_event){
+                .create_index = e->create_index, .group = s->task_groups.items[i].key, .e = e};
+            objs_add(c->arena, &all, x);
+        }
+    }
+    if (!all.n) {
+        say("No events found");
+        return 0;
+    }
+    newest_first(&all, struct shown_event);
+    table_head(&t, verbose ? "Task Group|Count|PrevCount|Error|Message|Eval ID|Date"
+                           : "Task Group|Count|PrevCount|Date");
+    OBJS_FOR (const struct shown_event, x, all) {
+        table_cells(&t, x->group, x->e->count == INT_UNSET ? "" : number(c, x->e->count),
+                    number(c, x->e->previous_count));
+        if (verbose)
+            table_cells(&t, x->e->error ? "true" : "false", x->e->message, UUID_Z(&x->e->eval_id));
+        table_row(&t, time_text(c, x->e->time));
+    }
+    say("%s", table_format(c->arena, &t));
+    return 0;
+}
+
+static const struct flag_def scaling_flags[] = {
+    {"verbose", FLAG_BOOL, NULL, "With messages, errors and evaluations"},
+    {NULL},
+};
+const struct cli_command cmd_job_scaling_events = {
+    "job scaling-events",
+    "<job>",
+    "Display the most recent scaling events for a job",
+    NULL,
+    scaling_flags,
+    1,
+    1,
+    run_scaling_events};
 
 /* --- eval --- */
 
@@ -95,7 +167,7 @@ static int run_eval(struct cli *c)
         say("Created eval ID: \"%s\" ", id_short(c, &reply->eval_id));
         return 0;
     }
-    return monitor(c, &reply->eval_id);
+    return monitor_change(c, &reply->eval_id);
 }
 
 static const struct flag_def eval_flags[] = {
@@ -105,7 +177,7 @@ static const struct flag_def eval_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_job_eval = {
+const struct cli_command cmd_job_eval = {
     "job eval", "<job>", "Force an evaluation for the job", NULL, eval_flags, 1, 1, run_eval};
 
 /* --- allocs --- */
@@ -123,11 +195,7 @@ static int run_allocs(struct cli *c)
     if (api_get_list(c, &alloc_stub_schema, path, &allocs))
         return fail_api(c, "retrieving allocations");
     if (flag_on(c, "json")) {
-        struct buf b = {0};
-        struct json_writer w = json_writer(&b, JSONF_PRETTY);
-        jw_objs(&w, &alloc_stub_schema, &allocs);
-        say("%s", nonull(b.p));
-        buf_free(&b);
+        say("%s", print_json_list(c, &alloc_stub_schema, &allocs));
         return 0;
     }
     say("%s", alloc_table(c, &allocs));
@@ -141,5 +209,5 @@ static const struct flag_def allocs_flags[] = {
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct command cmd_job_allocs = {
+const struct cli_command cmd_job_allocs = {
     "job allocs", "<job>", "List allocations for a job", NULL, allocs_flags, 1, 1, run_allocs};

@@ -25,14 +25,39 @@ static const char *dry_run_text(struct cli *c, const struct job_plan_reply *p)
 
 static int exit_code(const struct job_plan_reply *p)
 {
-    if (!p->annotations)
-        return 0;
+    if (!p->annotations || (p->diff && p->diff->type == DIFF_NONE))
+        return 0; /* what waits for room waits already */
     for (size_t i = 0; i < p->annotations->desired_tg_updates.n; i++) {
         const struct desired_updates *d = p->annotations->desired_tg_updates.items[i].value;
         if (d->stop + d->place + d->migrate + d->destructive + d->canary > 0)
             return 1;
     }
     return 0;
+}
+
+/* For a shell. */
+static const char *quoted(struct cli *c, const char *text)
+{
+    cleanup_buf struct buf b = {0};
+    if (*text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#"))
+        return text;
+    buf_addc(&b, '\'');
+    for (const char *p = text; *p; p++)
+        *p == '\'' ? buf_addz(&b, "'\\''") : buf_addc(&b, *p);
+    buf_addc(&b, '\'');
+    return arena_strndup(c->arena, b.p, b.n);
+}
+
+/* The flags that `job run` needs too, as they were given. */
+static const char *same_flags(struct cli *c)
+{
+    static const char *const names[] = {"address", "region",   "namespace",
+                                        "var",     "var-file", "hcl2-strict"};
+    const char *all = "";
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        for (const char **v = flag_list(c, names[i]); *v; v++)
+            all = arena_printf(c->arena, "%s-%s=%s ", all, names[i], quoted(c, *v));
+    return all;
 }
 
 static int run_plan(struct cli *c)
@@ -46,11 +71,15 @@ static int run_plan(struct cli *c)
         return PLAN_ERROR;
     }
     const char *path = arena_printf(c->arena, "/v1/job/%s/plan", url_escape(c, j->id));
-    if (api_send(c, "PUT", path, job_body(c, j, diff ? ",\"Diff\":true" : ""),
-                 &job_plan_reply_schema, (void **)&p) ||
+    if (api_send(c, "PUT", path, job_body(c, j, ",\"Diff\":true"), &job_plan_reply_schema,
+                 (void **)&p) ||
         !p) {
         fail_api(c, "during plan");
         return PLAN_ERROR;
+    }
+    if (flag_on(c, "json-output")) {
+        say("%s", print_json(c, &job_plan_reply_schema, p));
+        return exit_code(p);
     }
     if (diff && p->diff)
         say("%s\n", colorize(c, plan_diff_text(c->arena, p->diff, flag_on(c, "verbose"))));
@@ -60,9 +89,9 @@ static int run_plan(struct cli *c)
     say("%s", colorize(c, arena_printf(c->arena, "[reset][bold]Job Modify Index: %llu[reset]",
                                        (unsigned long long)p->job_modify_index)));
     say("To submit the job with version verification run:\n\nnomad job run -check-index %llu "
-        "%s%s\n",
+        "%s%s%s\n",
         (unsigned long long)p->job_modify_index, flag_on(c, "verbose") ? "-verbose " : "",
-        c->args[0]);
+        same_flags(c), quoted(c, c->args[0]));
     say("When running the job with the check-index flag, the job will only be run if the\n"
         "job modify index given matches the server-side version. If the index has\n"
         "changed, another user has modified the job and the plan's results are\n"
@@ -72,8 +101,10 @@ static int run_plan(struct cli *c)
 
 static const struct flag_def plan_flags[] = {
     {"diff", FLAG_BOOL, NULL, "Show the difference to the running job (default true)"},
-    {"verbose", FLAG_BOOL, NULL, "Everything of what is added or removed"},
-    {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},
+    {"json-output", FLAG_BOOL, NULL, "The plan as JSON"},
+    TEMPLATE_FLAG,
+    {"verbose", FLAG_BOOL, NULL, "Show all fields of what is added or removed"},
+    {"json", FLAG_BOOL, NULL, "The file is JSON (detected if not given)"},
     {"var", FLAG_LIST, "<key=value>", "Value of a variable; may be repeated"},
     {"var-file", FLAG_LIST, "<path>", "File of variables; may be repeated"},
     {"hcl2-strict", FLAG_BOOL, NULL,
@@ -81,6 +112,6 @@ static const struct flag_def plan_flags[] = {
     {"policy-override", FLAG_BOOL, NULL, "Accepted for compatibility"},
     {NULL},
 };
-const struct command cmd_job_plan = {
+const struct cli_command cmd_job_plan = {
     "job plan", "<path>", "Dry-run a job update to determine its effects", NULL, plan_flags, 1,
     1,          run_plan};

@@ -6,11 +6,11 @@
 
 #include "cli/internal.h"
 #include "cli/verbs.h"
-#include "client/job_check.h"
+#include "job-check/job_check.h"
 #include "jobspec/jobspec.h"
 
 #define FILE_FLAGS                                                                                 \
-    {"json", FLAG_BOOL, NULL, "The file is JSON (also found out by itself)"},                      \
+    {"json", FLAG_BOOL, NULL, "The file is JSON (detected if not given)"},                         \
         {"var", FLAG_LIST, "<key=value>", "Value of a variable; may be repeated"},                 \
         {"var-file", FLAG_LIST, "<path>", "File of variables; may be repeated"},                   \
     {                                                                                              \
@@ -46,13 +46,23 @@ static void hint_given_up(struct cli *c, const struct job *j)
                      arena_printf(c->arena, "/v1/job/%s/allocations", url_escape(c, j->id)),
                      &allocs))
         return;
-    OBJS_FOR(struct alloc_stub, a, allocs)
-    n += a->client_status == ALLOC_FAILED && a->desired_status == ALLOC_RUN &&
-         uuid_is_zero(&a->followup_eval_id);
+    OBJS_FOR (struct alloc_stub, a, allocs)
+        n += a->client_status == ALLOC_FAILED && a->desired_status == ALLOC_RUN &&
+             uuid_is_zero(&a->followup_eval_id);
     if (n)
         say("\n%zu allocation%s failed and will not be replaced: the reschedule policy allows no "
             "more attempts.\nTo replace %s now:\n\nnomad job eval -force-reschedule %s",
             n, n > 1 ? "s" : "", n > 1 ? "them" : "it", j->id);
+}
+
+/* Of -eval-priority; 0: the job's. */
+static int eval_priority(struct cli *c, int64_t *ret)
+{
+    const char *text = flag_text(c, "eval-priority");
+    *ret = 0;
+    return text && parse_i64(str_of(text), ret) < 0
+               ? fail(c, "Error parsing eval-priority value \"%s\": not a number", text)
+               : 0;
 }
 
 static int run_run(struct cli *c)
@@ -60,13 +70,10 @@ static int run_run(struct cli *c)
     struct job *j;
     struct job_register_reply *reply;
     const char *check = flag_text(c, "check-index");
-    const char *priority = flag_text(c, "eval-priority");
     uint64_t index = 0;
-    int64_t wanted = 0;
-    if (flag_on(c, "preserve-counts"))
-        return fail(c, "not supported yet: -preserve-counts");
-    if (priority && parse_i64(str_of(priority), &wanted) < 0)
-        return fail(c, "Error parsing eval-priority value \"%s\": not a number", priority);
+    int64_t priority;
+    if (eval_priority(c, &priority))
+        return 1;
     if (check && parse_u64(str_of(check), &index) < 0)
         return fail(c, "Error parsing check-index value \"%s\": not a number", check);
     if (read_job(c, c->args[0], &j) < 0)
@@ -80,14 +87,20 @@ static int run_run(struct cli *c)
                              (unsigned long long)index)
               : "";
     if (priority)
-        more = arena_printf(c->arena, "%s,\"EvalPriority\":%lld", more, (long long)wanted);
-    int r = api_send(c, "PUT", "/v1/jobs", job_body(c, j, more), &job_register_reply_schema,
-                     (void **)&reply);
+        more = arena_printf(c->arena, "%s,\"EvalPriority\":%lld", more, (long long)priority);
+    if (flag_on(c, "preserve-counts"))
+        more = arena_printf(c->arena, "%s,\"PreserveCounts\":true", more);
+    if (flag_on(c, "preserve-resources"))
+        more = arena_printf(c->arena, "%s,\"PreserveResources\":true", more);
+    int r = api_send(c, "PUT", "/v1/jobs",
+                     job_body(c, j, arena_printf(c->arena, "%s%s", more, job_source(c))),
+                     &job_register_reply_schema, (void **)&reply);
     if (r && strstr(c->err.text, "Enforcing job modify index"))
         return fail(c, "%s", c->err.text);
     if (r || !reply)
         return fail_api(c, "submitting job");
     say_warnings(c, reply->warnings);
+    web_page(c, "View this job", "/jobs/", j->id, isempty(c->ns) ? "default" : c->ns);
     if (uuid_is_zero(&reply->eval_id)) {
         say("Job registration successful");
         return 0;
@@ -96,8 +109,9 @@ static int run_run(struct cli *c)
         say("Job registration successful\nEvaluation ID: %s", UUID_Z(&reply->eval_id));
         return 0;
     }
-    int code = monitor(c, &reply->eval_id);
-    if (code == 0)
+    web_show(c);
+    int code = monitor_change(c, &reply->eval_id);
+    if (code != 2)
         hint_given_up(c, j);
     return code;
 }
@@ -107,13 +121,15 @@ static const struct flag_def run_flags[] = {
     {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
     {"output", FLAG_BOOL, NULL, "Print the job as JSON and do nothing else"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
-    {"preserve-counts", FLAG_BOOL, NULL, "Not supported yet"},
+    {"preserve-counts", FLAG_BOOL, NULL, "Groups keep the counts they have been scaled to"},
+    {"preserve-resources", FLAG_BOOL, NULL, "Tasks keep the resources they have"},
     {"eval-priority", FLAG_TEXT, "<n>", "Priority of the evaluation"},
     {"policy-override", FLAG_BOOL, NULL, "Accepted for compatibility"},
     FILE_FLAGS,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_job_run = {
+const struct cli_command cmd_job_run = {
     "job run", "<path>", "Run a new job or update an existing job", NULL, run_flags, 1, 1, run_run};
 
 /* ---- validate ---- */
@@ -122,8 +138,9 @@ static int validate_offline(struct cli *c, struct job *j)
 {
     struct strs errors = {0}, warnings = {0};
     if (job_canonicalize(c->arena, j) < 0 || job_validate(c->arena, j, &errors) < 0 ||
+        job_check_priority(c->arena, j, JOB_PRIORITY_MAX, &errors) < 0 ||
         job_warnings(c->arena, j, &warnings) < 0 ||
-        client_check_job(c->arena, j, &errors, &warnings) < 0)
+        job_check_tasks(c->arena, j, &errors, &warnings) < 0)
         return fail(c, "out of memory");
     fprintf(stderr, "(no agent answers at %s: checked without it)\n", c->address);
     say_warnings(c, job_warnings_text(c->arena, &warnings));
@@ -159,18 +176,18 @@ static int run_validate(struct cli *c)
 }
 
 static const struct flag_def validate_flags[] = {FILE_FLAGS, {NULL}};
-const struct command cmd_job_validate = {"job validate",
-                                         "<path>",
-                                         "Checks if a given job specification is valid",
-                                         NULL,
-                                         validate_flags,
-                                         1,
-                                         1,
-                                         run_validate};
+const struct cli_command cmd_job_validate = {"job validate",
+                                             "<path>",
+                                             "Checks if a given job specification is valid",
+                                             NULL,
+                                             validate_flags,
+                                             1,
+                                             1,
+                                             run_validate};
 
 /* ---- stop ---- */
 
-static int stop_job(struct cli *c, const char *name)
+static int stop_job(struct cli *c, const char *name, int64_t priority)
 {
     struct job *j;
     struct job_register_reply *reply;
@@ -183,8 +200,12 @@ static int stop_job(struct cli *c, const char *name)
         !confirmed(c, question, "Cancelling job stop", &r))
         return r;
     c->ns = j->ns;
-    const char *path = arena_printf(c->arena, "/v1/job/%s?purge=%s", url_escape(c, j->id),
-                                    flag_on(c, "purge") ? "true" : "false");
+    const char *path =
+        arena_printf(c->arena, "/v1/job/%s?purge=%s%s", url_escape(c, j->id),
+                     flag_on(c, "purge") ? "true" : "false",
+                     flag_on(c, "no-shutdown-delay") ? "&no_shutdown_delay=true" : "");
+    if (priority)
+        path = arena_printf(c->arena, "%s&eval_priority=%lld", path, (long long)priority);
     if (api_send(c, "DELETE", path, NULL, &job_register_reply_schema, (void **)&reply) || !reply)
         return fail_api(c, "deregistering job");
     if (uuid_is_zero(&reply->eval_id))
@@ -200,10 +221,13 @@ static int stop_job(struct cli *c, const char *name)
 static int run_stop(struct cli *c)
 {
     const char *ns = c->ns;
+    int64_t priority;
     int code = 0;
+    if (eval_priority(c, &priority))
+        return 1;
     for (int i = 0; i < c->n_args; i++) {
         c->ns = ns;
-        int r = stop_job(c, c->args[i]);
+        int r = stop_job(c, c->args[i], priority);
         code = code ? code : r;
     }
     return code;
@@ -212,12 +236,14 @@ static int run_stop(struct cli *c)
 static const struct flag_def stop_flags[] = {
     {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
     {"purge", FLAG_BOOL, NULL, "Forget the job altogether"},
+    {"no-shutdown-delay", FLAG_BOOL, NULL, "Ignore shutdown_delay of groups and tasks"},
+    {"eval-priority", FLAG_TEXT, "<n>", "Priority of the evaluation"},
     {"yes", FLAG_BOOL, NULL, "Do not ask"},
     {"global", FLAG_BOOL, NULL, "Accepted for compatibility"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_job_stop = {
+const struct cli_command cmd_job_stop = {
     "job stop", "<job>...", "Stop running jobs", NULL, stop_flags, 1, -1, run_stop};
 
 /* ---- init ---- */
@@ -302,5 +328,5 @@ static const struct flag_def init_flags[] = {
     {"short", FLAG_BOOL, NULL, "Without comments"},
     {NULL},
 };
-const struct command cmd_job_init = {
+const struct cli_command cmd_job_init = {
     "job init", "[<file>]", "Create an example job file", NULL, init_flags, 0, 1, run_init};

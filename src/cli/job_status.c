@@ -1,50 +1,72 @@
 // SPDX-License-Identifier: Apache-2.0
 /* job status. */
+#include "cli/deployment.h"
 #include "cli/verbs.h"
 
-static const char *status_text(const struct cli *c, int32_t status, bool stop)
+/* What `-json` tells of a job besides its stub. */
+static int add_details(struct cli *c, struct json_writer *w, const char *ns, const char *id)
 {
-    const char *z = enum_text(&job_status_texts, status);
-    return stop ? arena_printf(c->arena, "%s (stopped)", z) : z;
+    const char *const parts[][2] = {
+        {"Summary", "summary"},
+        {"Allocations", flag_on(c, "all-allocs") ? "allocations?all=true" : "allocations"},
+        {"LatestDeployment", "deployment"},
+        {"Evaluations", "evaluations"},
+    };
+    c->ns = ns;
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        struct val v = val_null();
+        const char *path = arena_printf(c->arena, "/v1/job/%s/%s", url_escape(c, id), parts[i][1]);
+        int r = api_value(c, path, &v);
+        if (r && r != 404) /* it may have gone meanwhile */
+            return fail_api(c, "querying job");
+        jw_key(w, parts[i][0]);
+        jw_val(w, v);
+    }
+    return 0;
 }
 
-const char *job_table(struct cli *c, const struct objs *stubs)
+static int print_jobs_json(struct cli *c, const struct objs *jobs)
 {
-    struct table t = {{0}};
-    bool all = streq(c->ns, "*");
-    table_head(&t, all ? "ID|Namespace|Type|Priority|Status|Submit Date"
-                       : "ID|Type|Priority|Status|Submit Date");
-    OBJS_FOR(struct job_stub, j, *stubs)
-    {
-        table_cells(&t, j->id);
-        if (all)
-            table_cells(&t, j->ns);
-        table_row(&t, enum_text(&job_type_texts, j->type), number(c, j->priority),
-                  status_text(c, j->status, j->stop), time_text(c, j->submit_time));
+    cleanup_buf struct buf b = {0};
+    struct json_writer w = json_writer(&b, JSONF_PRETTY);
+    int r = 0;
+    jw_arr_begin(&w);
+    OBJS_FOR (const struct job_stub, j, *jobs) {
+        jw_obj(&w, &job_stub_schema, j);
+        jw_obj_reopen(&w);
+        if ((r = add_details(c, &w, j->ns, j->id)))
+            return r;
+        jw_obj_end(&w);
     }
-    return table_format(c->arena, &t);
+    jw_arr_end(&w);
+    say("%s", print_text(c, &b));
+    return 0;
 }
 
 int job_list_of(struct cli *c, const char *path, const char *none)
 {
     struct objs jobs;
-    if (api_get_list(c, &job_stub_schema, path, &jobs))
+    if (api_get_list(c, &job_stub_schema, list_path(c, path), &jobs))
         return fail_api(c, "querying jobs");
-    say("%s", jobs.n ? job_table(c, &jobs) : none);
+    say("%s", flag_on(c, "json") ? print_json_list(c, &job_stub_schema, &jobs)
+              : jobs.n           ? job_table(c, &jobs)
+                                 : none);
+    if (!flag_on(c, "json"))
+        say_next_page(c);
+    if (!jobs.n && namespace_is_missing(c))
+        fprintf(stderr, "There is no namespace \"%s\"\n", c->ns);
     return 0;
 }
 
 int job_list(struct cli *c)
 {
-    return job_list_of(c, "/v1/jobs", "No running jobs");
-}
-
-static const char *joined(struct cli *c, const struct strs *l)
-{
-    const char *out = "";
-    for (size_t i = 0; i < l->n; i++)
-        out = arena_printf(c->arena, "%s%s%s", out, i ? "," : "", l->items[i]);
-    return out;
+    struct objs jobs;
+    if (!flag_on(c, "json")) {
+        web_page(c, "View and manage Nomad jobs", "/jobs", NULL, NULL);
+        return job_list_of(c, "/v1/jobs", "No running jobs");
+    }
+    return api_get_list(c, &job_stub_schema, "/v1/jobs", &jobs) ? fail_api(c, "querying jobs")
+                                                                : print_jobs_json(c, &jobs);
 }
 
 static void print_basic(struct cli *c, const struct job *j)
@@ -55,9 +77,10 @@ static void print_basic(struct cli *c, const struct job *j)
     table_row(&t, "Submit Date", time_text(c, j->submit_time));
     table_row(&t, "Type", enum_text(&job_type_texts, j->type));
     table_row(&t, "Priority", number(c, j->priority));
-    table_row(&t, "Datacenters", joined(c, &j->datacenters));
+    table_row(&t, "Datacenters", strs_text(c, &j->datacenters, ","));
     table_row(&t, "Namespace", j->ns);
-    table_row(&t, "Status", status_text(c, j->status, j->stop));
+    table_row(&t, "Node Pool", j->node_pool);
+    table_row(&t, "Status", job_status_text(c, j->status, j->stop));
     table_row(&t, "Periodic", j->periodic ? "true" : "false");
     table_row(&t, "Parameterized", j->parameterized ? "true" : "false");
     say("%s", kv_format(c->arena, &t));
@@ -73,12 +96,12 @@ static int print_summary(struct cli *c, const char *job_path)
     if (!s)
         return 0;
     say("%s", colorize(c, "\n[bold]Summary[reset]"));
-    table_head(&t, "Task Group|Queued|Starting|Running|Failed|Complete|Lost");
+    table_head(&t, "Task Group|Queued|Starting|Running|Failed|Complete|Lost|Unknown");
     for (size_t i = 0; i < s->summary.n; i++) {
         const struct group_summary *g = s->summary.items[i].value;
         table_row(&t, s->summary.items[i].key, number(c, g->queued), number(c, g->starting),
                   number(c, g->running), number(c, g->failed), number(c, g->complete),
-                  number(c, g->lost));
+                  number(c, g->lost), number(c, g->unknown));
     }
     say("%s", table_format(c->arena, &t));
     return 0;
@@ -97,9 +120,9 @@ static void print_evals(struct cli *c, struct objs *evals)
     newest_first(evals, struct evaluation);
     say("%s", colorize(c, "\n[bold]Evaluations[reset]"));
     table_head(&t, "ID|Priority|Triggered By|Status|Placement Failures");
-    OBJS_FOR(struct evaluation, e, *evals)
-    table_row(&t, id_short(c, &e->id), number(c, e->priority), e->triggered_by,
-              enum_text(&eval_status_texts, e->status), failures_text(e));
+    OBJS_FOR (struct evaluation, e, *evals)
+        table_row(&t, id_short(c, &e->id), number(c, e->priority), e->triggered_by,
+                  enum_text(&eval_status_texts, e->status), failures_text(e));
     say("%s", table_format(c->arena, &t));
 }
 
@@ -108,8 +131,7 @@ static void print_failures(struct cli *c, const struct objs *evals)
 {
     const struct evaluation *latest = NULL;
     bool blocked = false;
-    OBJS_FOR(struct evaluation, e, *evals)
-    {
+    OBJS_FOR (struct evaluation, e, *evals) {
         blocked |= e->status == EVAL_BLOCKED;
         if (e->failed_tg_allocs.n && (!latest || latest->modify_index < e->modify_index))
             latest = e;
@@ -127,13 +149,12 @@ static void print_reschedules(struct cli *c, const struct objs *evals, const str
 {
     struct table t = {{0}};
     size_t n = 0;
-    OBJS_FOR(struct evaluation, e, *evals)
-    {
+    OBJS_FOR (struct evaluation, e, *evals) {
         if (e->status != EVAL_PENDING || e->wait_until <= now_wall())
             continue;
-        OBJS_FOR(struct alloc_stub, a, *allocs)
-        {
-            if (!uuid_eq(&a->followup_eval_id, &e->id))
+        OBJS_FOR (struct alloc_stub, a, *allocs) {
+            bool waits = a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next);
+            if (!waits || !uuid_eq(&a->followup_eval_id, &e->id))
                 continue;
             if (n++ == 0)
                 table_head(&t, "Task Group|Eval ID|Eval Time");
@@ -146,18 +167,46 @@ static void print_reschedules(struct cli *c, const struct objs *evals, const str
             table_format(c->arena, &t));
 }
 
+/* The last one, with what went wrong as long as that is the job's state. */
+static int print_deployment(struct cli *c, const char *job_path)
+{
+    struct deployment *d = NULL;
+    struct table t = {{0}};
+    int r = api_get(c, &deployment_schema, arena_printf(c->arena, "%s/deployment", job_path),
+                    (void **)&d);
+    if (r && r != 404)
+        return fail_api(c, "querying latest job deployment");
+    if (r || !d)
+        return 0;
+    table_row(&t, "ID", id_short(c, &d->id));
+    table_row(&t, "Status", enum_text(&deployment_status_texts, d->status));
+    table_row(&t, "Description", d->status_description);
+    say("%s\n%s\n\n%s", colorize(c, "\n[bold]Latest Deployment[reset]"), kv_format(c->arena, &t),
+        deployment_detail(c, d));
+    return 0;
+}
+
+static int job_detail_json(struct cli *c, const char *prefix)
+{
+    const struct job_stub *only;
+    int r = find_job_stub(c, prefix, &only);
+    struct objs one = {0};
+    if (r == 0 && objs_add(c->arena, &one, (void *)(uintptr_t)only) < 0)
+        return fail(c, "out of memory");
+    return r ? r : print_jobs_json(c, &one);
+}
+
 int job_detail(struct cli *c, const char *prefix)
 {
     struct job *j;
     struct objs evals, allocs;
+    if (flag_on(c, "json"))
+        return job_detail_json(c, prefix);
     int r = find_job(c, prefix, &j);
     if (r)
         return r;
-    if (flag_on(c, "json")) {
-        say("%s", print_json(c, &job_schema, j));
-        return 0;
-    }
     c->ns = j->ns;
+    web_page(c, "View job details and metrics", "/jobs/", j->id, j->ns);
     print_basic(c, j);
     if (flag_on(c, "short"))
         return 0;
@@ -175,6 +224,9 @@ int job_detail(struct cli *c, const char *prefix)
                      &allocs))
         return fail_api(c, "querying job allocations");
     print_reschedules(c, &evals, &allocs);
+    if ((r = print_deployment(c, path)))
+        return r;
+    say_job_services(c, j);
     say("%s", colorize(c, "\n[bold]Allocations[reset]"));
     say("%s", alloc_table(c, &allocs));
     return 0;
@@ -192,8 +244,9 @@ static const struct flag_def status_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs and exact times"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_job_status = {
+const struct cli_command cmd_job_status = {
     "job status", "[<job>]", "Display status information about a job", NULL, status_flags, 0, 1,
     run_status};

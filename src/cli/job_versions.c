@@ -14,18 +14,20 @@ static int read_versions(struct cli *c, const struct job *j, bool diffs,
     return api_get(c, &job_versions_reply_schema, path, (void **)ret) || !*ret;
 }
 
-/* The place of a version in the list; -1 after saying why. */
+/* The place of a version in the list, by its number or its tag; -1 after saying why. */
 static int find_version(struct cli *c, const struct job_versions_reply *all, const char *text)
 {
     uint64_t wanted;
-    if (parse_u64(str_of(text), &wanted) < 0) {
-        fail(c, "Error parsing version value \"%s\": not a number", text);
-        return -1;
-    }
-    for (size_t i = 0; i < all->versions.n; i++)
-        if (((const struct job *)all->versions.items[i])->version == wanted)
+    bool number = parse_u64(str_of(text), &wanted) == 0;
+    for (size_t i = 0; i < all->versions.n; i++) {
+        const struct job *j = all->versions.items[i];
+        if (number ? j->version == wanted : j->tag && streq(j->tag->name, text))
             return (int)i;
-    fail(c, "job version %s couldn't be found: the six newest are kept", text);
+    }
+    if (number)
+        fail(c, "job version %s couldn't be found: the six newest are kept", text);
+    else
+        fail(c, "No version has the tag \"%s\", and it is not a number", text);
     return -1;
 }
 
@@ -37,6 +39,11 @@ static void print_version(struct cli *c, const struct job_versions_reply *all, s
     say("Version     = %llu", (unsigned long long)j->version);
     say("Stable      = %s", j->stable ? "true" : "false");
     say("Submit Date = %s", time_text(c, j->submit_time));
+    if (j->tag) {
+        say("Tag Name    = %s", nonull(j->tag->name));
+        if (!isempty(j->tag->description))
+            say("Description = %s", j->tag->description);
+    }
     if (i < all->diffs.n)
         say("Diff        = \n%s",
             colorize(c, plan_diff_text(c->arena, all->diffs.items[i], false)));
@@ -46,14 +53,8 @@ static void print_version(struct cli *c, const struct job_versions_reply *all, s
 
 static int print_versions_json(struct cli *c, const struct job_versions_reply *all, int only)
 {
-    struct buf b = {0};
-    struct json_writer w = json_writer(&b, JSONF_PRETTY);
-    if (only >= 0)
-        jw_obj(&w, &job_schema, all->versions.items[only]);
-    else
-        jw_objs(&w, &job_schema, &all->versions);
-    say("%s", nonull(b.p));
-    buf_free(&b);
+    say("%s", only >= 0 ? print_json(c, &job_schema, all->versions.items[only])
+                        : print_json_list(c, &job_schema, &all->versions));
     return 0;
 }
 
@@ -92,7 +93,7 @@ static const struct flag_def history_flags[] = {
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct command cmd_job_history = {
+const struct cli_command cmd_job_history = {
     "job history", "<job>", "Display all tracked versions of a job", NULL, history_flags, 1, 1,
     run_history};
 
@@ -102,21 +103,31 @@ static int run_revert(struct cli *c)
 {
     struct job *j;
     struct job_register_reply *reply;
+    struct job_versions_reply *all;
     uint64_t version;
-    if (parse_u64(str_of(c->args[1]), &version) < 0)
-        return fail(c, "Failed to parse job version \"%s\": not a number", c->args[1]);
-    int r = find_job(c, c->args[0], &j);
+    int r = find_job(c, c->args[0], &j), at;
     if (r)
         return r;
     c->ns = j->ns;
+    if (parse_u64(str_of(c->args[1]), &version) < 0) {
+        if (read_versions(c, j, false, &all))
+            return fail_api(c, "retrieving job versions");
+        if ((at = find_version(c, all, c->args[1])) < 0)
+            return 1;
+        version = ((const struct job *)all->versions.items[at])->version;
+    }
     const char *body = arena_printf(c->arena, "{\"JobVersion\":%llu}", (unsigned long long)version);
     if (api_send(c, "PUT", arena_printf(c->arena, "/v1/job/%s/revert", url_escape(c, j->id)), body,
                  &job_register_reply_schema, (void **)&reply) ||
         !reply)
         return fail_api(c, "reverting job");
-    if (uuid_is_zero(&reply->eval_id) || flag_on(c, "detach"))
+    if (uuid_is_zero(&reply->eval_id))
         return 0;
-    return monitor(c, &reply->eval_id);
+    if (flag_on(c, "detach")) {
+        say("Evaluation ID: %s", UUID_Z(&reply->eval_id));
+        return 0;
+    }
+    return monitor_change(c, &reply->eval_id);
 }
 
 static const struct flag_def revert_flags[] = {
@@ -124,18 +135,99 @@ static const struct flag_def revert_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };
-const struct command cmd_job_revert = {
+const struct cli_command cmd_job_revert = {
     "job revert",
-    "<job> <version>",
+    "<job> <version|tag>",
     "Revert to a prior version of the job",
-    "The content of that version becomes the newest version. `nomad job history -p <job>` shows\n"
-    "  what there is.",
+    "Registers the job again as it was in that version. `nomad "
+    "job history -p <job>` lists the\n  versions.",
     revert_flags,
     2,
     2,
     run_revert};
 
+/* --- tag --- */
+
+static int change_tag(struct cli *c, const char *method, const char *body)
+{
+    struct job *j;
+    const char *name = flag_text(c, "name");
+    if (isempty(name))
+        return fail(c, "A version tag name is required: -name");
+    int r = find_job(c, c->args[0], &j);
+    if (r)
+        return r;
+    c->ns = j->ns;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/versions/%s/tag", url_escape(c, j->id),
+                                    url_escape(c, name));
+    if (api_send(c, method, path, body, NULL, NULL))
+        return fail(c, "Error changing the tag: %s", c->err.text);
+    say("Job version tag \"%s\" %s job \"%s\"", name, body ? "applied to" : "removed from", j->id);
+    return 0;
+}
+
+static int run_tag_apply(struct cli *c)
+{
+    cleanup_buf struct buf b = {0};
+    const char *version = flag_text(c, "version");
+    uint64_t n = 0;
+    if (version && parse_u64(str_of(version), &n) < 0)
+        return fail(c, "Error parsing version: \"%s\" is not a number", version);
+    buf_printf(&b, "{\"Version\":%llu,\"Latest\":%s,\"Description\":", (unsigned long long)n,
+               version ? "false" : "true");
+    val_to_json(val_str(str_of(nonull(flag_text(c, "description")))), &b, 0);
+    buf_addc(&b, '}');
+    return change_tag(c, "PUT", arena_strdup(c->arena, b.p));
+}
+
+static const struct flag_def tag_apply_flags[] = {
+    {"name", FLAG_TEXT, "<name>", "Name of the tag"},
+    {"description", FLAG_TEXT, "<text>", "What is special about the version"},
+    {"version", FLAG_TEXT, "<n>", "This version instead of the current one"},
+    {NULL},
+};
+const struct cli_command cmd_job_tag_apply = {"job tag apply",
+                                              "<job>",
+                                              "Keep a version of a job for good, with a name",
+                                              "`nomad job revert <job> <name>` goes back to it.",
+                                              tag_apply_flags,
+                                              1,
+                                              1,
+                                              run_tag_apply};
+
+static int run_tag_unset(struct cli *c)
+{
+    return change_tag(c, "DELETE", NULL);
+}
+
+static const struct flag_def tag_unset_flags[] = {
+    {"name", FLAG_TEXT, "<name>", "Name of the tag"},
+    {NULL},
+};
+const struct cli_command cmd_job_tag_unset = {
+    "job tag unset", "<job>", "Take a tag away from a job's version", NULL, tag_unset_flags, 1, 1,
+    run_tag_unset};
+
 /* --- inspect --- */
+
+/* As it was written, where that says all; else made from the job. */
+static const char *source_of(struct cli *c, const struct job *j)
+{
+    struct job_submission *s = NULL;
+    const char *path =
+        arena_printf(c->arena, "/v1/job/%s/submission?version=%llu&namespace=%s",
+                     url_escape(c, j->id), (unsigned long long)j->version, url_escape(c, j->ns));
+    bool known = !api_get(c, &job_submission_schema, path, (void **)&s) && s;
+    bool has_vars = known && (s->variable_flags.n || !isempty(s->variables));
+    if (!known || !streq(s->format, "hcl2") || (has_vars && !flag_on(c, "with-vars")))
+        return job_hcl(c, j);
+    for (size_t i = 0; i < s->variable_flags.n; i++)
+        fprintf(stderr, "-var '%s=%s'\n", s->variable_flags.items[i].key,
+                s->variable_flags.items[i].value);
+    if (!isempty(s->variables))
+        fprintf(stderr, "%s", s->variables);
+    return s->source;
+}
 
 static int run_inspect(struct cli *c)
 {
@@ -153,7 +245,7 @@ static int run_inspect(struct cli *c)
         j = all->versions.items[at];
     }
     if (flag_on(c, "hcl"))
-        say("%s", job_hcl(c, j));
+        say("%s", source_of(c, j));
     else if (flag_on(c, "json"))
         say("%s", print_json(c, &job_schema, j));
     else
@@ -165,10 +257,11 @@ static const struct flag_def inspect_flags[] = {
     {"version", FLAG_TEXT, "<n>", "This version instead of the current one"},
     {"json", FLAG_BOOL, NULL, "The job alone, without \"Job\" around it"},
     {"hcl", FLAG_BOOL, NULL,
-     "As a job file, made from the stored job: comments, variables and "
-     "functions of the original are gone"},
+     "As the job file that was run; if that needed variables or is not known, made from the job"},
+    {"with-vars", FLAG_BOOL, NULL,
+     "With -hcl: the file also where it needed variables, and these on stderr"},
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct command cmd_job_inspect = {
+const struct cli_command cmd_job_inspect = {
     "job inspect", "<job>", "Inspect a submitted job", NULL, inspect_flags, 1, 1, run_inspect};

@@ -42,13 +42,6 @@ int read_text(struct cli *c, const char *path, struct str *ret)
     return text_file_check(std ? "<stdin>" : path, ret, &c->err);
 }
 
-static bool looks_like_json(struct str s)
-{
-    while (s.n && strchr(" \t\r\n", s.p[0]))
-        s.p++, s.n--;
-    return s.n && s.p[0] == '{';
-}
-
 static int read_var_files(struct cli *c, struct hcl_options *o)
 {
     const char **paths = flag_list(c, "var-file");
@@ -90,7 +83,7 @@ static int read_text_as_job(struct cli *c, const char *path, struct str text, st
     };
     int r = read_var_files(c, &opts);
     if (r == 0)
-        r = flag_on(c, "json") || looks_like_json(text)
+        r = flag_on(c, "json") || text_is_json(text)
                 ? jobspec_parse_json(c->arena, name, text, &opts, &unknown, ret, &c->err)
                 : jobspec_parse_hcl(c->arena, name, text, &opts, ret, &c->err);
     if (r == 0 && notes.n)
@@ -98,6 +91,46 @@ static int read_text_as_job(struct cli *c, const char *path, struct str text, st
     const char *left_out = json_unknown_text(c->arena, &unknown);
     if (r == 0 && left_out)
         fprintf(stderr, "Warning: %s: %s\n", name, left_out);
+    return r;
+}
+
+static void add_assignment(struct cli *c, struct job_submission *s, const char *text)
+{
+    size_t n = strcspn(text, "=");
+    if (text[n])
+        smap_set(c->arena, &s->variable_flags, arena_strndup(c->arena, text, n),
+                 url_escape(c, text + n + 1));
+}
+
+/* With the variables it was read with, so that others can see and repeat it. */
+static struct job_submission submission_of(struct cli *c)
+{
+    static const char prefix[] = "NOMAD_VAR_";
+    struct job_submission s = {
+        .source = arena_strndup(c->arena, nonull(c->source.p), c->source.n),
+        .format = flag_on(c, "json") || text_is_json(c->source) ? "json" : "hcl2",
+        .variables = "",
+    };
+    for (char **e = environ; e && *e; e++)
+        if (has_prefix(*e, prefix))
+            add_assignment(c, &s, *e + sizeof(prefix) - 1);
+    for (const char **v = flag_list(c, "var"); *v; v++) /* they win */
+        add_assignment(c, &s, *v);
+    struct str more;
+    for (const char **f = flag_list(c, "var-file"); *f; f++)
+        if (read_text(c, *f, &more) == 0)
+            s.variables = arena_printf(c->arena, "%s%s\n", s.variables, more.p);
+    return s;
+}
+
+const char *job_source(struct cli *c)
+{
+    struct buf b = {0};
+    const struct job_submission s = submission_of(c);
+    buf_addz(&b, ",\"Submission\":");
+    model_json(&job_submission_schema, &s, &b, 0);
+    const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
+    buf_free(&b);
     return r;
 }
 
@@ -117,8 +150,10 @@ int read_job(struct cli *c, const char *path, struct job **ret)
     if (r < 0)
         return r;
     r = read_text_as_job(c, path, text, ret);
-    if (r == 0)
+    if (r == 0) {
         follow_job(c, *ret);
+        c->source = text;
+    }
     return r;
 }
 

@@ -5,6 +5,7 @@
 const struct command_alias command_aliases[] = {
     {"run", "job run"},
     {"plan", "job plan"},
+    {"start", "job start"},
     {"stop", "job stop"},
     {"inspect", "job inspect"},
     {"validate", "job validate"},
@@ -14,6 +15,7 @@ const struct command_alias command_aliases[] = {
     {"fs", "alloc fs"},
     {"alloc-status", "alloc status"},
     {"eval-status", "eval status"},
+    {"debug", "operator debug"},
     {"node-drain", "node drain"},
     {"node-status", "node status"},
     {"server-force-leave", "server force-leave"},
@@ -26,21 +28,27 @@ const struct command_alias command_aliases[] = {
 };
 
 const struct command_group command_groups[] = {
+    {"acl", "Interact with ACL policies and tokens"},
     {"agent", "Runs a Nomad agent"},
     {"alloc", "Interact with allocations"},
     {"config", "Interact with configurations"},
+    {"deployment", "Interact with deployments"},
     {"eval", "Interact with evaluations"},
     {"job", "Interact with jobs"},
     {"namespace", "Interact with namespaces"},
     {"node", "Interact with nodes"},
     {"operator", "Provides cluster-level tools for Nomad operators"},
+    {"quota", "Interact with quotas"},
     {"server", "Interact with servers"},
+    {"service", "Interact with registered services"},
     {"system", "Interact with the system API"},
     {"tls", "Generate self signed TLS certificates for Nomad"},
+    {"var", "Interact with variables"},
+    {"volume", "Interact with volumes"},
     {NULL},
 };
 
-static const struct command *command_named(const char *name)
+static const struct cli_command *command_named(const char *name)
 {
     for (size_t i = 0; commands[i]; i++)
         if (streq(commands[i]->name, name))
@@ -56,7 +64,7 @@ const char *command_unalias(const char *word)
     return word;
 }
 
-const struct command *find_command(struct arena *a, int argc, char **argv, int *ret_used)
+const struct cli_command *find_command(struct arena *a, int argc, char **argv, int *ret_used)
 {
     const char *names[5] = {NULL, command_unalias(argv[1])};
     int n = 1;
@@ -65,7 +73,7 @@ const struct command *find_command(struct arena *a, int argc, char **argv, int *
         n++;
     }
     for (; n > 0; n--) {
-        const struct command *c = command_named(names[n]);
+        const struct cli_command *c = command_named(names[n]);
         if (!c)
             continue;
         bool job_twice = n == 1 && has_prefix(c->name, "job ") && argc > 3 && streq(argv[2], "job");

@@ -5,6 +5,7 @@
 
 #include "cli/cli.h"
 #include "cli/internal.h"
+#include "template/template.h"
 
 static bool is_help(const char *word)
 {
@@ -97,36 +98,31 @@ static int unknown_command(struct arena *a, const char *word)
     return 127;
 }
 
-static const char *setting(const struct cli *c, const char *flag, const char *env, const char *def)
+/* -t shows what -json does, in another form. */
+static int read_template(struct cli *c)
 {
-    const char *t = flag_text(c, flag);
-    if (!t)
-        t = getenv(env);
-    return isempty(t) ? def : t;
+    static const struct flag_def json[] = {{"json", FLAG_BOOL, NULL, ""},
+                                           {"json-output", FLAG_BOOL, NULL, ""}};
+    const struct flag_def *as = json; /* of `job plan` the other: its -json is about the file */
+    const char *text = NULL;
+    struct template *t;
+    for (const struct flag_def *d = c->cmd->flags; d && d->name; d++)
+        as = streq(d->name, json[1].name) ? &json[1] : as;
+    for (size_t i = 0; i < c->n_values; i++)
+        if (c->values[i].def->kind == FLAG_TEMPLATE)
+            text = c->values[i].text;
+    if (!text)
+        return 0;
+    if (flag_on(c, as->name))
+        return err_set(&c->err, -EINVAL, "Both json and template formatting are not allowed");
+    if (template_parse(c->arena, str_of(text), &t, &c->err) < 0)
+        return -EINVAL;
+    c->template = t;
+    c->values[c->n_values++] = (struct flag_value){as, "true"};
+    return 0;
 }
 
-void cli_environment(struct cli *c)
-{
-    c->address = setting(c, "address", "NOMAD_ADDR", "http://127.0.0.1:4646");
-    c->region = setting(c, "region", "NOMAD_REGION", "");
-    c->ns = setting(c, "namespace", "NOMAD_NAMESPACE", "");
-    c->token = setting(c, "token", "NOMAD_TOKEN", "");
-    c->tls.ca_cert = setting(c, "ca-cert", "NOMAD_CACERT", NULL);
-    c->tls.ca_path = setting(c, "ca-path", "NOMAD_CAPATH", NULL);
-    c->tls.client_cert = setting(c, "client-cert", "NOMAD_CLIENT_CERT", NULL);
-    c->tls.client_key = setting(c, "client-key", "NOMAD_CLIENT_KEY", NULL);
-    c->tls.server_name = setting(c, "tls-server-name", "NOMAD_TLS_SERVER_NAME", NULL);
-    const char *skip = setting(c, "tls-skip-verify", "NOMAD_SKIP_VERIFY", "false");
-    (void)parse_bool(str_of(skip), &c->tls.skip_verify);
-}
-
-static int misused(const struct command *cmd)
-{
-    fprintf(stderr, "For additional help try 'nomad %s -help'\n", cmd->name);
-    return streq(cmd->name, "job plan") ? 255 : 1;
-}
-
-static int run_command(struct arena *a, const struct command *cmd, int argc, char **argv)
+static int run_command(struct arena *a, const struct cli_command *cmd, int argc, char **argv)
 {
     struct cli c = {.arena = a, .cmd = cmd};
     int r = flags_parse(&c, argc, argv);
@@ -146,15 +142,16 @@ static int run_command(struct arena *a, const struct command *cmd, int argc, cha
                     cmd->max_args == 1 ? "one argument" : "these arguments", cmd->args);
         return misused(cmd);
     }
-    for (size_t i = 0; i < c.n_values; i++)
-        if (c.values[i].def->kind == FLAG_TEMPLATE)
-            return fail(&c, "not supported yet: -t (Go templates); -json gives all of it");
+    if (read_template(&c) < 0)
+        return fail(&c, "%s", c.err.text);
     cli_environment(&c);
     c.color = (isatty(1) || flag_on(&c, "force-color")) && !flag_on(&c, "no-color") &&
               isempty(getenv("NOMAD_CLI_NO_COLOR"));
     int code = cmd->run(&c);
+    if (code == 0)
+        web_show(&c);
     curl_slist_free_all(c.connect_to);
-    return code;
+    return c.template_failed ? 1 : code;
 }
 
 /* "nomad help job run" is "nomad job run -help". */
@@ -171,7 +168,7 @@ static int run_line(struct arena *a, int argc, char **argv)
 {
     int used = 1;
     const char *name, *more;
-    const struct command *cmd = find_command(a, argc, argv, &used);
+    const struct cli_command *cmd = find_command(a, argc, argv, &used);
     if (command_is_absent(argc - 1, argv + 1, used - 1, &name, &more)) {
         fprintf(stderr, "nomad %s: not supported yet%s%s\n", name, more ? "; " : "", nonull(more));
         return 1;

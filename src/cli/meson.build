@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 cli_lib = static_library(
   'cli',
-  'absent.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'commands.c',
-  'complete.c', 'config_verbs.c', 'drain_waits.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
+  'absent.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'acl_verbs.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'callback.c', 'commands.c',
+  'complete.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
   'http.c', 'job_change.c', 'job_plan.c',
-  'job_run.c', 'job_status.c', 'job_versions.c', 'jobfile.c', 'lookup.c', 'main.c', 'metrics.c',
-  'monitor.c', 'named_verbs.c', 'no_answer.c', 'node_drain.c', 'node_status.c', 'node_verbs.c', 'operator_verbs.c',
-  'other_verbs.c', 'out.c', 'plan_diff.c', 'raft_verbs.c', 'snapshot_verbs.c', 'system_verbs.c', 'tls_verbs.c', 'websocket.c',
+  'job_restart.c', 'job_run.c', 'job_start.c', 'job_status.c', 'job_versions.c', 'jobfile.c', 'lists.c', 'login.c',
+  'lookup.c', 'main.c', 'metrics.c', 'monitor.c', 'named.c', 'named_verbs.c', 'no_answer.c', 'node_drain.c',
+  'node_identity.c', 'node_meta.c', 'node_status.c', 'node_verbs.c', 'operator_debug.c', 'service_status.c', 'service_verbs.c', 'operator_metrics.c',
+  'operator_verbs.c', 'other_verbs.c', 'out.c', 'pages.c', 'plan_diff.c', 'proxy.c', 'quota_verbs.c', 'raft_verbs.c',
+  'rollout.c', 'root_key_verbs.c', 'snapshot_verbs.c', 'spec.c', 'system_verbs.c', 'tls_verbs.c', 'var.c', 'var_lock.c', 'var_put.c', 'var_verbs.c', 'volume_claim.c', 'volume_snapshot.c', 'volume_spec.c', 'volume_status.c', 'volume_verbs.c', 'web.c', 'websocket.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [agent, jobspec, rpc, net, libcurl, jansson, wslay],
+  dependencies: [agent, template, jobspec, rpc, net, libcurl, jansson, wslay],
 )
-cli = declare_dependency(link_with: cli_lib, dependencies: [agent, jobspec, rpc, libcurl, jansson])
+cli = declare_dependency(link_with: cli_lib, dependencies: [agent, template, jobspec, rpc, libcurl, jansson])

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Why something was placed where it is, or not at all; and lists of allocations. */
+/* Why something was placed where it is, or not at all. */
 #include "cli/internal.h"
 
 static void add_counts(struct buf *b, const struct imap *m, const char *prefix, const char *what,
@@ -25,15 +25,14 @@ static const char *scores_table(struct cli *c, const struct alloc_metric *m)
 {
     struct table t = {{0}};
     struct smap names = {0};
-    OBJS_FOR(struct node_score, s, m->score_meta)
-    for (size_t i = 0; i < s->scores.n; i++)
-        smap_set(c->arena, &names, s->scores.items[i].key, "");
+    OBJS_FOR (struct node_score, s, m->score_meta)
+        for (size_t i = 0; i < s->scores.n; i++)
+            smap_set(c->arena, &names, s->scores.items[i].key, "");
     table_cells(&t, "Node");
     for (size_t i = 0; i < names.n; i++)
         table_cells(&t, names.items[i].key);
     table_row(&t, "final score");
-    OBJS_FOR(struct node_score, s, m->score_meta)
-    {
+    OBJS_FOR (struct node_score, s, m->score_meta) {
         table_cells(&t, id_short(c, &s->node_id));
         for (size_t i = 0; i < names.n; i++) {
             double v = 0;
@@ -65,11 +64,15 @@ const char *alloc_metrics_text(struct cli *c, const struct alloc_metric *m, bool
     add_counts(&b, &m->class_filtered, prefix, "Class", ":");
     add_counts(&b, &m->constraint_filtered, prefix, "Constraint", ":");
     explain_drivers(&b, &m->constraint_filtered, prefix);
+    for (size_t i = 0; i < m->volumes_missing.n; i++)
+        buf_printf(&b, "%s  %s\n", prefix, m->volumes_missing.items[i].key);
     if (m->nodes_exhausted)
         buf_printf(&b, "%s* Resources exhausted on %lld nodes\n", prefix,
                    (long long)m->nodes_exhausted);
     add_counts(&b, &m->class_exhausted, prefix, "Class", "x");
     add_counts(&b, &m->dimension_exhausted, prefix, "Dimension", "x");
+    for (size_t i = 0; i < m->quota_exhausted.n; i++)
+        buf_printf(&b, "%s* Quota limit hit \"%s\"\n", prefix, m->quota_exhausted.items[i]);
     if (scores && m->score_meta.n)
         buf_addz(&b, scores_table(c, m));
     while (b.n && b.p[b.n - 1] == '\n')
@@ -77,53 +80,4 @@ const char *alloc_metrics_text(struct cli *c, const struct alloc_metric *m, bool
     const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
     buf_free(&b);
     return r;
-}
-
-struct places {
-    size_t id, index; /* of an object's members */
-};
-
-static int by_index_cb(const void *pa, const void *pb, void *ctx)
-{
-    const struct places *at = ctx;
-    const char *a = *(const char *const *)pa, *b = *(const char *const *)pb;
-    uint64_t ia, ib;
-    memcpy(&ia, a + at->index, sizeof(ia));
-    memcpy(&ib, b + at->index, sizeof(ib));
-    if (ia != ib)
-        return ia < ib ? 1 : -1;
-    return uuid_cmp((const struct uuid *)(a + at->id), (const struct uuid *)(b + at->id));
-}
-
-void sort_newest_first(struct objs *l, size_t id, size_t index)
-{
-    struct places at = {id, index};
-    if (l->n > 1)
-        qsort_r(l->items, l->n, sizeof(*l->items), by_index_cb, &at);
-}
-
-const char *alloc_table(struct cli *c, struct objs *stubs)
-{
-    struct table t = {{0}};
-    bool verbose = flag_on(c, "verbose");
-    if (stubs->n == 0)
-        return "No allocations placed";
-    newest_first(stubs, struct alloc_stub);
-    table_head(&t, verbose ? "ID|Eval ID|Node ID|Node Name|Task Group|Version|Desired|Status|"
-                             "Created|Modified"
-                           : "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified");
-    OBJS_FOR(struct alloc_stub, a, *stubs)
-    {
-        const char *desired = enum_text(&alloc_desired_texts, a->desired_status);
-        const char *client = enum_text(&alloc_client_texts, a->client_status);
-        if (verbose)
-            table_row(&t, id_short(c, &a->id), id_short(c, &a->eval_id), id_short(c, &a->node_id),
-                      a->node_name, a->task_group, number(c, a->job_version), desired, client,
-                      time_text(c, a->create_time), time_text(c, a->modify_time));
-        else
-            table_row(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
-                      number(c, a->job_version), desired, client, time_ago(c, a->create_time),
-                      time_ago(c, a->modify_time));
-    }
-    return table_format(c->arena, &t);
 }

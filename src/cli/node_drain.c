@@ -22,6 +22,7 @@ struct following {
     bool ignore_system, stopped, down;
     uint64_t node_index, allocs_index;
     struct drain_strategy last;
+    const struct drain_metadata *before; /* what the node said of its last drain before this one */
     VEC(struct seen) allocs;
     VEC(uint64_t) waits; /* hashes of what was said about jobs that wait */
 };
@@ -62,9 +63,8 @@ static void report_alloc(struct following *f, const struct allocation *a)
 }
 
 /* Each reason once. */
-static void tell_waits(struct following *f, const struct objs *allocs)
+static void tell_waits(struct following *f, struct strs waits)
 {
-    struct strs waits = drain_waits(f->c, allocs);
     for (size_t i = 0; i < waits.n; i++) {
         uint64_t hash = hash_bytes(waits.items[i], strlen(waits.items[i]), 0);
         bool said = false;
@@ -84,14 +84,13 @@ static int follow_allocs(struct following *f)
                                     (unsigned long long)f->allocs_index, LOOK_S);
     if (api_get_list(c, &allocation_schema, path, &allocs))
         return fail(c, "Error monitoring allocations: %s", c->err.text);
-    OBJS_FOR(const struct allocation, a, allocs)
-    {
+    OBJS_FOR (const struct allocation, a, allocs) {
         bool stays = f->ignore_system && a->job && a->job->type == JOB_SYSTEM;
         f->allocs_index = MAX(f->allocs_index, a->modify_index);
         report_alloc(f, a);
         left += !stays && !alloc_client_terminal(a);
     }
-    tell_waits(f, &allocs);
+    tell_waits(f, drain_waits(c, &allocs));
     f->stopped = left == 0;
     return f->stopped
                ? tell(f, "[green]",
@@ -107,7 +106,27 @@ static const char *describe(struct cli *c, const struct drain_strategy *d)
                         time_text(c, d->force_deadline));
 }
 
-/* *ret_code: of the command, once the drain is over. */
+/* No drain may also mean that there was none. Servers of Nomad 1.0 do not tell of the last one. */
+static bool has_drained(const struct following *f, const struct node *n)
+{
+    return f->last.started_at ||
+           (n->last_drain ? !model_equal(&drain_metadata_schema, f->before, n->last_drain, true)
+                          : n->eligibility == NODE_INELIGIBLE);
+}
+
+/* Whoever switches it off has to know what is still there. */
+static int tell_end(struct following *f, const struct node *n)
+{
+    bool failed;
+    struct arena *a = f->c->arena;
+    tell_waits(f, drain_left(f->c, n, &failed));
+    tell(f, failed ? "[red]" : "[green]",
+         arena_printf(a, "Drain complete for node %s%s", f->id,
+                      failed ? ", but data that should have left it have not" : ""));
+    return failed;
+}
+
+/* *ret_over: the drain is. */
 static int follow_node(struct following *f, bool *ret_over)
 {
     struct cli *c = f->c;
@@ -118,6 +137,10 @@ static int follow_node(struct following *f, bool *ret_over)
         return fail(c, "Error monitoring node: %s", c->err.text);
     f->node_index = n->modify_index;
     *ret_over = !n->drain;
+    if (!n->drain && !has_drained(f, n))
+        return fail(c,
+                    "Node \"%s\" does not drain: the servers took the request and changed nothing",
+                    f->id);
     if (!n->drain && n->last_drain && n->last_drain->status == DRAIN_CANCELED) {
         tell(f, "[yellow]", arena_printf(c->arena, "Drain canceled for node %s", f->id));
         return 1;
@@ -126,7 +149,7 @@ static int follow_node(struct following *f, bool *ret_over)
         f->allocs_index = 0; /* what became of them since the last look */
         if (!f->stopped && follow_allocs(f))
             return 1;
-        return tell(f, "[green]", arena_printf(c->arena, "Drain complete for node %s", f->id));
+        return tell_end(f, n);
     }
     if (n->status == NODE_DOWN && !f->down)
         tell(f, "[yellow]", arena_printf(c->arena, "Node \"%s\" down", f->id));
@@ -135,6 +158,8 @@ static int follow_node(struct following *f, bool *ret_over)
         tell(f, "[green]",
              arena_printf(c->arena, "Node \"%s\" drain updated: %s", f->id, describe(c, n->drain)));
     f->last = *n->drain;
+    if (f->stopped)
+        tell_waits(f, drain_moves(c, f->id));
     return 0;
 }
 
@@ -142,8 +167,10 @@ static int follow_node(struct following *f, bool *ret_over)
  * each round has memory of its own. */
 static int follow(struct cli *c, const struct node *n, bool ignore_system)
 {
-    struct following f = {
-        .c = c, .id = arena_strdup(c->arena, UUID_Z(&n->id)), .ignore_system = ignore_system};
+    struct following f = {.c = c,
+                          .id = arena_strdup(c->arena, UUID_Z(&n->id)),
+                          .ignore_system = ignore_system,
+                          .before = n->last_drain};
     struct arena *lasting = c->arena;
     bool over = false;
     int r = 0;
@@ -273,19 +300,20 @@ static int run_drain(struct cli *c)
 static const struct flag_def drain_flags[] = {
     {"enable", FLAG_BOOL, NULL, "Move all work off the node; no new work comes"},
     {"disable", FLAG_BOOL, NULL, "End the drain; the node may be used again"},
-    {"deadline", FLAG_TEXT, "<duration>", "Then what is left is stopped (1h)"},
+    {"deadline", FLAG_TEXT, "<duration>",
+     "Time limit of the drain; what still runs then is stopped (1h)"},
     {"force", FLAG_BOOL, NULL, "Stop everything at once"},
     {"no-deadline", FLAG_BOOL, NULL, "Wait as long as it takes"},
     {"ignore-system", FLAG_BOOL, NULL, "System jobs stay; otherwise they stop last"},
-    {"keep-ineligible", FLAG_BOOL, NULL, "With -disable: no new work yet"},
-    {"m", FLAG_TEXT, "<message>", "Why, shown with the node"},
-    {"meta", FLAG_LIST, "<key>=<value>", "More about why; may be repeated"},
-    {"self", FLAG_BOOL, NULL, "The node of the agent that answers"},
+    {"keep-ineligible", FLAG_BOOL, NULL, "With -disable: leave the node ineligible for new work"},
+    {"m", FLAG_TEXT, "<message>", "Reason for the drain, shown with the node"},
+    {"meta", FLAG_LIST, "<key>=<value>", "Further information about the drain; may be repeated"},
+    {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
     {"monitor", FLAG_BOOL, NULL, "Follow a drain without changing it"},
     {"detach", FLAG_BOOL, NULL, "Return at once instead of following the drain"},
     {"yes", FLAG_BOOL, NULL, "Do not ask"},
     {NULL},
 };
-const struct command cmd_node_drain = {
+const struct cli_command cmd_node_drain = {
     "node drain", "[<node>]", "Toggle drain mode on a given node", NULL, drain_flags, 0, 1,
     run_drain};

@@ -29,8 +29,8 @@ static int running_allocs(struct cli *c, const struct uuid *node, const char **r
     if (api_get_list(c, &allocation_schema,
                      arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(node)), &allocs))
         return fail_api(c, "querying node allocations");
-    OBJS_FOR(struct allocation, a, allocs)
-    n += a->client_status == ALLOC_RUNNING;
+    OBJS_FOR (struct allocation, a, allocs)
+        n += a->client_status == ALLOC_RUNNING;
     *ret = number(c, (int64_t)n);
     return 0;
 }
@@ -59,22 +59,20 @@ int node_list_of(struct cli *c, const char *path)
     struct table t = {{0}};
     if (flag_on(c, "quiet") && (flag_on(c, "verbose") || flag_on(c, "json")))
         return fail(c, "-quiet cannot be used with -verbose or -json");
-    if (api_get_list(c, &node_stub_schema, path, &nodes))
+    if (api_get_list(c, &node_stub_schema, list_path(c, path), &nodes))
         return fail_api(c, "querying node status");
+    const char *next = c->next_token;
     if (flag_on(c, "json")) {
-        cleanup_buf struct buf b = {0};
-        struct json_writer w = json_writer(&b, JSONF_PRETTY);
-        jw_objs(&w, &node_stub_schema, &nodes);
-        say("%s", nonull(b.p));
+        say("%s", print_json_list(c, &node_stub_schema, &nodes));
         return 0;
     }
     if (flag_on(c, "quiet")) {
-        OBJS_FOR(struct node_stub, n, nodes)
-        say("%s", UUID_Z(&n->id));
+        OBJS_FOR (struct node_stub, n, nodes)
+            say("%s", UUID_Z(&n->id));
         return 0;
     }
     if (nodes.n == 0) {
-        say("No nodes registered");
+        say(flag_on(c, "filter") ? "No nodes match the filter" : "No nodes registered");
         return 0;
     }
     table_head(&t,
@@ -82,15 +80,19 @@ int node_list_of(struct cli *c, const char *path)
                             flag_on(c, "os") ? "|OS" : "",
                             flag_on(c, "verbose") ? "|Address|Version" : "",
                             flag_on(c, "allocs") ? "|Running Allocs" : ""));
-    OBJS_FOR(struct node_stub, n, nodes)
-    if (list_row(c, &t, n))
-        return 1;
+    OBJS_FOR (struct node_stub, n, nodes)
+        if (list_row(c, &t, n))
+            return 1;
     say("%s", table_format(c->arena, &t));
+    c->next_token = next;
+    say_next_page(c);
     return 0;
 }
 
 int node_list(struct cli *c)
 {
+    if (!flag_on(c, "quiet") && !flag_on(c, "json"))
+        web_page(c, "View and manage Nomad clients", "/clients", NULL, NULL);
     return node_list_of(c, flag_on(c, "os") ? "/v1/nodes?os=true" : "/v1/nodes");
 }
 
@@ -252,8 +254,7 @@ static void print_allocated(struct cli *c, const struct node *n, const struct ob
     struct capacity cap = node_capacity(n), used = {0};
     struct table t = {{0}};
     int64_t running = 0;
-    OBJS_FOR(struct allocation, a, *allocs)
-    {
+    OBJS_FOR (struct allocation, a, *allocs) {
         if (a->client_status != ALLOC_RUNNING)
             continue;
         struct capacity u = alloc_usage(a->resources);
@@ -267,7 +268,9 @@ static void print_allocated(struct cli *c, const struct node *n, const struct ob
     table_row(&t, mhz_of(c, (double)used.cpu, cap.cpu),
               size_of(c, (double)used.memory_mb * MIB, (double)cap.memory_mb * MIB),
               size_of(c, (double)used.disk_mb * MIB, (double)cap.disk_mb * MIB),
-              number(c, running));
+              n->max_allocs ? arena_printf(c->arena, "%lld/%lld", (long long)running,
+                                           (long long)n->max_allocs)
+                            : number(c, running));
     say("%s", table_format(c->arena, &t));
 }
 
@@ -284,17 +287,12 @@ static void print_usage(struct cli *c, const struct node *n, const struct objs *
     struct capacity cap = node_capacity(n);
     struct table t = {{0}};
     double ticks = 0, memory = 0;
-    OBJS_FOR(struct allocation, a, *allocs)
-    {
+    OBJS_FOR (struct allocation, a, *allocs) {
         struct val v;
         if (a->client_status != ALLOC_RUNNING)
             continue;
-        struct answer got = api_call(
-            c, "GET", arena_printf(c->arena, "/v1/client/allocation/%s/stats", UUID_Z(&a->id)),
-            NULL);
-        int r = got.status == 200 ? val_from_json(c->arena, buf_str(&got.body), &v, &c->err) : -EIO;
-        buf_free(&got.body);
-        if (r < 0)
+        if (api_value(c, arena_printf(c->arena, "/v1/client/allocation/%s/stats", UUID_Z(&a->id)),
+                      &v))
             return;
         const struct val *u = val_get(v, str_of("ResourceUsage"));
         ticks += usage(u, "CpuStats", "TotalTicks");
@@ -343,8 +341,7 @@ static void print_stats(struct cli *c, const struct host_stats *s)
 {
     struct table memory = {{0}};
     title(c, "CPU Stats");
-    OBJS_FOR(struct host_cpu_stats, p, s->cpu)
-    {
+    OBJS_FOR (struct host_cpu_stats, p, s->cpu) {
         struct table t = {{0}};
         table_row(&t, "CPU", p->cpu);
         table_row(&t, "User", percent(c, p->user));
@@ -361,8 +358,7 @@ static void print_stats(struct cli *c, const struct host_stats *s)
         say("%s", kv_format(c->arena, &memory));
     }
     title(c, "Disk Stats");
-    OBJS_FOR(struct host_disk_stats, d, s->disks)
-    {
+    OBJS_FOR (struct host_disk_stats, d, s->disks) {
         print_disk(c, d);
         if (d_i + 1 < s->disks.n)
             say("%s", "");
@@ -381,12 +377,12 @@ static void print_allocs(struct cli *c, struct objs *allocs)
     }
     newest_first(allocs, struct allocation);
     table_head(&t, "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified");
-    OBJS_FOR(struct allocation, a, *allocs)
-    table_row(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
-              number(c, a->job ? a->job->version : 0),
-              enum_text(&alloc_desired_texts, a->desired_status),
-              enum_text(&alloc_client_texts, a->client_status), time_ago(c, a->create_time),
-              time_ago(c, a->modify_time));
+    OBJS_FOR (struct allocation, a, *allocs)
+        table_row(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
+                  number(c, a->job ? a->job->version : 0),
+                  enum_text(&alloc_desired_texts, a->desired_status),
+                  enum_text(&alloc_client_texts, a->client_status), time_ago(c, a->create_time),
+                  time_ago(c, a->modify_time));
     say("%s", table_format(c->arena, &t));
 }
 
@@ -425,6 +421,7 @@ int node_detail(struct cli *c, const char *prefix)
     if (api_get_list(c, &allocation_schema,
                      arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
         return fail_api(c, "querying node allocations");
+    web_page(c, "View client details and metrics", "/clients/", UUID_Z(&n->id), NULL);
     if (flag_on(c, "short"))
         print_basic(c, n, NULL);
     else
@@ -452,17 +449,19 @@ static int run_status(struct cli *c)
 }
 
 static const struct flag_def status_flags[] = {
-    {"self", FLAG_BOOL, NULL, "The node of the agent that answers"},
+    {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
     {"allocs", FLAG_BOOL, NULL, "In the list: how many allocations run on each"},
     {"os", FLAG_BOOL, NULL, "In the list: the operating systems"},
     {"short", FLAG_BOOL, NULL, "Without events, resources and usage"},
     {"quiet", FLAG_BOOL, NULL, "In the list: IDs only"},
+    LIST_FLAGS,
     {"verbose", FLAG_BOOL, NULL, "Full IDs, attributes, drivers and networks"},
     {"stats", FLAG_BOOL, NULL, "Usage of each processor and disk"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_node_status = {
+const struct cli_command cmd_node_status = {
     "node status", "[<node>]", "Display status information about nodes", NULL, status_flags, 0, 1,
     run_status};

@@ -6,11 +6,8 @@
 
 int node_self(struct cli *c, const char **ret)
 {
-    struct answer a = api_call(c, "GET", "/v1/agent/self", NULL);
     struct val v;
-    int r = a.status == 200 ? val_from_json(c->arena, buf_str(&a.body), &v, &c->err) : -EIO;
-    buf_free(&a.body);
-    if (r < 0)
+    if (api_value(c, "/v1/agent/self", &v))
         return fail_api(c, "determining local node");
     const struct val *s = val_get(v, str_of("stats"));
     s = s ? val_get(*s, str_of("client")) : NULL;
@@ -48,29 +45,41 @@ static int run_eligibility(struct cli *c)
 static const struct flag_def eligibility_flags[] = {
     {"enable", FLAG_BOOL, NULL, "Allocations may be placed here"},
     {"disable", FLAG_BOOL, NULL, "No new allocations here"},
-    {"self", FLAG_BOOL, NULL, "The node of the agent that answers"},
+    {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
     {NULL},
 };
-const struct command cmd_node_eligibility = {"node eligibility",
-                                             "[<node>]",
-                                             "Toggle scheduling eligibility for a given node",
-                                             NULL,
-                                             eligibility_flags,
-                                             0,
-                                             1,
-                                             run_eligibility};
+const struct cli_command cmd_node_eligibility = {"node eligibility",
+                                                 "[<node>]",
+                                                 "Toggle scheduling eligibility for a given node",
+                                                 NULL,
+                                                 eligibility_flags,
+                                                 0,
+                                                 1,
+                                                 run_eligibility};
+
+static int update_servers(struct cli *c)
+{
+    const char *path = "/v1/agent/servers";
+    if (!c->n_args)
+        return fail(c, "If the '-update-servers' flag is set, at least one server argument must be "
+                       "provided");
+    for (int i = 0; i < c->n_args; i++)
+        path = arena_printf(c->arena, "%s%saddress=%s", path, i ? "&" : "?",
+                            url_escape(c, c->args[i]));
+    if (api_send(c, "PUT", path, NULL, NULL, NULL))
+        return fail_api(c, "updating server list");
+    say("Updated server list");
+    return 0;
+}
 
 static int run_config(struct cli *c)
 {
     if (flag_on(c, "update-servers"))
-        return fail(c, "not supported yet: -update-servers; the server is in the same agent");
+        return update_servers(c);
     if (!flag_on(c, "servers"))
         return fail(c, "The '-servers' or '-update-servers' flag(s) must be set");
-    struct answer a = api_call(c, "GET", "/v1/agent/servers", NULL);
     struct val v;
-    int r = a.status == 200 ? val_from_json(c->arena, buf_str(&a.body), &v, &c->err) : -EIO;
-    buf_free(&a.body);
-    if (r < 0)
+    if (api_value(c, "/v1/agent/servers", &v))
         return fail_api(c, "querying server list");
     for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
         if (v.list.items[i].type == VAL_STR)
@@ -80,14 +89,14 @@ static int run_config(struct cli *c)
 
 static const struct flag_def config_flags[] = {
     {"servers", FLAG_BOOL, NULL, "The servers this client knows"},
-    {"update-servers", FLAG_BOOL, NULL, "Not supported yet"},
+    {"update-servers", FLAG_BOOL, NULL, "Ask these servers from now on, as host:port"},
     {NULL},
 };
-const struct command cmd_node_config = {"node config",
-                                        "[<server>...]",
-                                        "View or modify client configuration details",
-                                        NULL,
-                                        config_flags,
-                                        0,
-                                        -1,
-                                        run_config};
+const struct cli_command cmd_node_config = {"node config",
+                                            "[<server>...]",
+                                            "View or modify client configuration details",
+                                            NULL,
+                                            config_flags,
+                                            0,
+                                            -1,
+                                            run_config};

@@ -30,6 +30,8 @@ static int print_curl(struct cli *c, const char *method, const char *path, bool 
         printf("  --unix-socket %s \\\n", socket);
     if (!isempty(c->token))
         printf("  -H 'X-Nomad-Token: ${NOMAD_TOKEN}' \\\n");
+    for (const char **h = c->headers; *h; h++)
+        printf("  -H '%s' \\\n", *h);
     if (body)
         printf("  --data-binary @- \\\n");
     printf("  '%s%s'\n", socket ? "http://localhost" : c->address, path);
@@ -41,6 +43,7 @@ static int run_api(struct cli *c)
     const char *method = flag_text(c, "X"), *path = c->args[0], *filter = flag_text(c, "filter");
     bool body = !isatty(0) && !(method && streq(method, "GET"));
     const char *text = body ? read_stdin(c) : NULL;
+    c->headers = flag_list(c, "H");
     if (!method)
         method = body && *text ? "POST" : "GET";
     if (filter)
@@ -57,7 +60,7 @@ static int run_api(struct cli *c)
     if (streq(method, "GET")) /* may never end */
         return api_stream(c, path, to_stdout, NULL) ? fail_api(c, "performing request") : 0;
     struct answer a = api_call(c, method, path, text);
-    if (a.status == 0)
+    if (a.status == 0 || (a.strange && a.status >= 300))
         return fail_api(c, "performing request");
     fwrite(nonull(a.body.p), 1, a.body.n, stdout);
     buf_free(&a.body);
@@ -66,11 +69,12 @@ static int run_api(struct cli *c)
 
 static const struct flag_def api_flags[] = {
     {"X", FLAG_TEXT, "<method>", "HTTP method; GET, or POST when standard input has a body"},
+    {"H", FLAG_LIST, "<name: value>", "Another header; may be repeated"},
     {"dryrun", FLAG_BOOL, NULL, "Print the request as a curl command and send nothing"},
     {"filter", FLAG_TEXT, "<expression>", "Not supported yet"},
     {NULL},
 };
-const struct command cmd_operator_api = {
+const struct cli_command cmd_operator_api = {
     "operator api",
     "<path>",
     "Query Nomad's HTTP API",
@@ -131,14 +135,15 @@ static const struct flag_def get_flags[] = {
     TEMPLATE_FLAG,
     {NULL},
 };
-const struct command cmd_operator_scheduler_get = {"operator scheduler get-config",
-                                                   "",
-                                                   "Display the current scheduler configuration",
-                                                   NULL,
-                                                   get_flags,
-                                                   0,
-                                                   0,
-                                                   run_get_config};
+const struct cli_command cmd_operator_scheduler_get = {
+    "operator scheduler get-config",
+    "",
+    "Display the current scheduler configuration",
+    NULL,
+    get_flags,
+    0,
+    0,
+    run_get_config};
 
 static int merge_config(struct cli *c, struct scheduler_config *s)
 {
@@ -210,11 +215,11 @@ static const struct flag_def set_flags[] = {
      "Not supported yet: preemption for sysbatch jobs"},
     {NULL},
 };
-const struct command cmd_operator_scheduler_set = {
+const struct cli_command cmd_operator_scheduler_set = {
     "operator scheduler set-config",
     "",
     "Modify the current scheduler configuration",
-    "Switches take =true or =false; what is not named stays as it is.",
+    "Switches take =true or =false. Settings that are not named keep their value.",
     set_flags,
     0,
     0,
@@ -246,14 +251,12 @@ static int64_t figure(struct val stats, const char *section, const char *key)
 
 static int run_check(struct cli *c)
 {
-    struct answer a = api_call(c, "GET", "/v1/agent/self", NULL);
     struct val self;
     int64_t min_peers = least(c, "min-peers", 0), min_servers = least(c, "min-servers", 1);
-    int r = a.status == 200 ? val_from_json(c->arena, buf_str(&a.body), &self, &c->err) : -EIO;
-    buf_free(&a.body);
     if (min_peers < 0 || min_servers < 0)
         return fail(c, "-min-peers and -min-servers want a number");
-    const struct val *stats = r < 0 ? NULL : val_get(self, str_of("stats"));
+    bool known = api_value(c, "/v1/agent/self", &self) == 0;
+    const struct val *stats = known ? val_get(self, str_of("stats")) : NULL;
     if (!stats) {
         say("unable to query agent info: %s", c->err.text);
         return HEALTH_CRITICAL;
@@ -274,11 +277,11 @@ static const struct flag_def check_flags[] = {
     {"min-servers", FLAG_TEXT, "<n>", "Servers that a client must know (1)"},
     {NULL},
 };
-const struct command cmd_check = {"check",
-                                  "",
-                                  "Check the health of an agent",
-                                  "Exit code 0: healthy; 2: critical.",
-                                  check_flags,
-                                  0,
-                                  0,
-                                  run_check};
+const struct cli_command cmd_check = {"check",
+                                      "",
+                                      "Check the health of an agent",
+                                      "Exit code 0: healthy; 2: critical.",
+                                      check_flags,
+                                      0,
+                                      0,
+                                      run_check};

@@ -20,6 +20,7 @@ int eval_detail(struct cli *c, const char *prefix)
     }
     if (flag_on(c, "monitor"))
         return monitor(c, &e->id);
+    web_page(c, "View evaluation details", "/evaluations?currentEval=", UUID_Z(&e->id), NULL);
     bool verbose = flag_on(c, "verbose");
     table_row(&t, "ID", id_short(c, &e->id));
     table_row(&t, "Create Time",
@@ -46,6 +47,8 @@ int eval_detail(struct cli *c, const char *prefix)
         table_row(&t, "Next Eval", id_short(c, &e->next_eval));
     if (!uuid_is_zero(&e->blocked_eval))
         table_row(&t, "Blocked Eval", id_short(c, &e->blocked_eval));
+    if (!isempty(e->quota_limit_reached))
+        table_row(&t, "Quota Limit Reached", e->quota_limit_reached);
     say("%s", kv_format(c->arena, &t));
     if (e->failed_tg_allocs.n)
         say("%s", colorize(c, "\n[bold]Failed Placements[reset]"));
@@ -68,16 +71,18 @@ static const struct flag_def eval_flags[] = {
     {"verbose", FLAG_BOOL, NULL, "Full IDs and exact times"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_eval_status = {"eval status",
-                                        "<evaluation>",
-                                        "Display evaluation status and placement failure reasons",
-                                        NULL,
-                                        eval_flags,
-                                        1,
-                                        1,
-                                        run_eval};
+const struct cli_command cmd_eval_status = {
+    "eval status",
+    "<evaluation>",
+    "Display evaluation status and placement failure reasons",
+    NULL,
+    eval_flags,
+    1,
+    1,
+    run_eval};
 
 /* ---- monitor ---- */
 
@@ -99,24 +104,26 @@ static int run_monitor(struct cli *c)
 
 static const struct flag_def monitor_flags[] = {
     {"log-level", FLAG_TEXT, "<level>", "Lowest level that is shown; default INFO"},
-    {"node-id", FLAG_TEXT, "<node>", "The agent of that node instead of the one that is asked"},
-    {"server-id", FLAG_TEXT, "<server>", "The server of that name or ID, or \"leader\""},
+    {"node-id", FLAG_TEXT, "<node>", "Show the log of the agent on this node"},
+    {"server-id", FLAG_TEXT, "<server>",
+     "Show the log of this server: its name, its ID, or \"leader\""},
     {"json", FLAG_BOOL, NULL, "A JSON object per line"},
     {NULL},
 };
-const struct command cmd_monitor = {
+const struct cli_command cmd_monitor = {
     "monitor", "", "Stream logs from a Nomad agent", NULL, monitor_flags, 0, 0, run_monitor};
 
 /* ---- agent-info ---- */
 
 static int run_info(struct cli *c)
 {
-    struct answer a = api_call(c, "GET", "/v1/agent/self", NULL);
     struct val self;
-    int r = a.status == 200 ? val_from_json(c->arena, buf_str(&a.body), &self, &c->err) : -EIO;
-    buf_free(&a.body);
-    if (r < 0)
+    if (api_value(c, "/v1/agent/self", &self))
         return fail_api(c, "querying agent info");
+    if (flag_on(c, "json")) {
+        say("%s", print_val(c, self));
+        return 0;
+    }
     const struct val *stats = val_get(self, str_of("stats"));
     for (size_t i = 0; stats && stats->type == VAL_MAP && i < stats->map.n; i++) {
         struct val section = stats->map.entries[i].value;
@@ -130,8 +137,13 @@ static int run_info(struct cli *c)
 }
 
 static const struct flag_def no_flags[] = {{NULL}};
-const struct command cmd_agent_info = {
-    "agent-info", "", "Display status information about the local agent", NULL, no_flags, 0, 0,
+static const struct flag_def info_flags[] = {
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_agent_info = {
+    "agent-info", "", "Display status information about the local agent", NULL, info_flags, 0, 0,
     run_info};
 
 /* ---- status: whatever the prefix is ---- */
@@ -200,16 +212,17 @@ static const struct flag_def status_flags[] = {
     {"stats", FLAG_BOOL, NULL, "Resource usage"},
     {"json", FLAG_BOOL, NULL, "As JSON"},
     TEMPLATE_FLAG,
+    WEB_FLAG,
     {NULL},
 };
-const struct command cmd_status = {"status",
-                                   "[job|alloc|node|eval] [<identifier>]",
-                                   "Display the status output for a resource",
-                                   NULL,
-                                   status_flags,
-                                   0,
-                                   2,
-                                   run_status};
+const struct cli_command cmd_status = {"status",
+                                       "[job|alloc|node|eval] [<identifier>]",
+                                       "Display the status output for a resource",
+                                       NULL,
+                                       status_flags,
+                                       0,
+                                       2,
+                                       run_status};
 
 /* ---- version ---- */
 
@@ -219,16 +232,5 @@ static int run_version(struct cli *c)
     return 0;
 }
 
-const struct command cmd_version = {
+const struct cli_command cmd_version = {
     "version", "", "Prints the Nomad version", NULL, no_flags, 0, 0, run_version};
-
-/* ---- ui ---- */
-
-static int run_ui(struct cli *c)
-{
-    return fail(c, "not supported yet: there is no web interface. `nomad status` shows the jobs");
-}
-
-const struct command cmd_ui = {
-    "ui",  "[<identifier>]", "Not supported yet: open the Nomad Web UI", NULL, no_flags, 0, 1,
-    run_ui};

@@ -6,6 +6,7 @@
 
 #include "base/vec.h"
 #include "cli/internal.h"
+#include "template/template.h"
 
 void say(const char *fmt, ...)
 {
@@ -61,6 +62,14 @@ const char *colorize(struct cli *c, const char *text)
     const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
     buf_free(&b);
     return r;
+}
+
+const char *strs_text(struct cli *c, const struct strs *l, const char *glue)
+{
+    const char *text = "";
+    for (size_t i = 0; i < l->n; i++)
+        text = arena_printf(c->arena, "%s%s%s", text, i ? glue : "", l->items[i]);
+    return text;
 }
 
 void table_add(struct table *t, const char *const *cells, size_t n)
@@ -208,11 +217,48 @@ const char *time_ago(struct cli *c, nsec_t t)
     return r;
 }
 
+static const char *taken(struct cli *c, struct buf *b)
+{
+    const char *r = arena_strndup(c->arena, nonull(b->p), b->n);
+    buf_free(b);
+    return r;
+}
+
+const char *print_text(struct cli *c, struct buf *b)
+{
+    struct buf out = {0};
+    struct val v;
+    if (!c->template)
+        return taken(c, b);
+    int r = val_from_json(c->arena, buf_str(b), &v, &c->err);
+    if (r == 0)
+        r = template_render(c->arena, c->template, v, &out, &c->err);
+    buf_free(b);
+    if (r < 0) {
+        c->template_failed = true;
+        fail(c, "Error formatting the data: %s", c->err.text);
+    }
+    return taken(c, &out);
+}
+
+const char *print_val(struct cli *c, struct val v)
+{
+    struct buf b = {0};
+    val_to_json(v, &b, JSONF_PRETTY);
+    return print_text(c, &b);
+}
+
+const char *print_json_list(struct cli *c, const struct schema *s, const struct objs *l)
+{
+    struct buf b = {0};
+    struct json_writer w = json_writer(&b, JSONF_PRETTY);
+    jw_objs(&w, s, l);
+    return print_text(c, &b);
+}
+
 const char *print_json(struct cli *c, const struct schema *s, const void *obj)
 {
     struct buf b = {0};
     model_json(s, obj, &b, JSONF_PRETTY);
-    const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
-    buf_free(&b);
-    return r;
+    return print_text(c, &b);
 }

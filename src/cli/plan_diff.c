@@ -26,13 +26,12 @@ static void spaces(struct buf *b, size_t n)
 static struct widths widest(const struct objs *fields, const struct objs *objects)
 {
     struct widths w = {0};
-    OBJS_FOR(struct field_diff, f, *fields)
-    {
+    OBJS_FOR (struct field_diff, f, *fields) {
         w.field = MAX(w.field, strlen(nonull(f->name)));
         w.marker = MAX(w.marker, marker_widths[f->type]);
     }
-    OBJS_FOR(struct object_diff, o, *objects)
-    w.marker = MAX(w.marker, marker_widths[o->type]);
+    OBJS_FOR (struct object_diff, o, *objects)
+        w.marker = MAX(w.marker, marker_widths[o->type]);
     return w;
 }
 
@@ -105,14 +104,12 @@ static void fields_and_objects(struct buf *b, const struct objs *fields, const s
                                size_t indent, struct widths w)
 {
     size_t n = 0, all = fields->n + objects->n;
-    OBJS_FOR(struct field_diff, f, *fields)
-    {
+    OBJS_FOR (struct field_diff, f, *fields) {
         one_field(b, f, indent, w);
         if (++n < all)
             buf_addc(b, '\n');
     }
-    OBJS_FOR(struct object_diff, o, *objects)
-    {
+    OBJS_FOR (struct object_diff, o, *objects) {
         one_object(b, o, indent, w.marker - marker_widths[o->type]);
         if (++n < all)
             buf_addc(b, '\n');
@@ -169,16 +166,16 @@ static void one_group(struct buf *b, const struct task_group_diff *g, size_t pad
     buf_printf(b, "[bold]Task Group: \"%s\"[reset]", nonull(g->name));
     updates(b, &g->updates);
     buf_addc(b, '\n');
-    OBJS_FOR(struct task_diff, t, g->tasks)
-    w.marker = MAX(w.marker, marker_widths[t->type]);
+    OBJS_FOR (struct task_diff, t, g->tasks)
+        w.marker = MAX(w.marker, marker_widths[t->type]);
     if (g->type == DIFF_EDITED || verbose) {
         size_t before = b->n;
         fields_and_objects(b, &g->fields, &g->objects, pad + 2, w);
         if (b->n > before)
             buf_addc(b, '\n');
     }
-    OBJS_FOR(struct task_diff, t, g->tasks)
-    one_task(b, t, pad + 2, w.marker - marker_widths[t->type], verbose);
+    OBJS_FOR (struct task_diff, t, g->tasks)
+        one_task(b, t, pad + 2, w.marker - marker_widths[t->type], verbose);
     buf_addc(b, '\n');
 }
 
@@ -186,8 +183,8 @@ const char *plan_diff_text(struct arena *a, const struct job_diff *d, bool verbo
 {
     struct buf b = {0};
     struct widths w = widest(&d->fields, &d->objects);
-    OBJS_FOR(struct task_group_diff, g, d->task_groups)
-    w.marker = MAX(w.marker, marker_widths[g->type]);
+    OBJS_FOR (struct task_group_diff, g, d->task_groups)
+        w.marker = MAX(w.marker, marker_widths[g->type]);
     buf_printf(&b, "%s[bold]Job: \"%s\"[reset]\n", markers[d->type], nonull(d->id));
     if (d->type == DIFF_EDITED || verbose) {
         size_t before = b.n;
@@ -195,8 +192,8 @@ const char *plan_diff_text(struct arena *a, const struct job_diff *d, bool verbo
         if (b.n > before)
             buf_addc(&b, '\n');
     }
-    OBJS_FOR(struct task_group_diff, g, d->task_groups)
-    one_group(&b, g, w.marker - marker_widths[g->type], verbose);
+    OBJS_FOR (struct task_group_diff, g, d->task_groups)
+        one_group(&b, g, w.marker - marker_widths[g->type], verbose);
     while (b.n && b.p[b.n - 1] == '\n')
         b.p[--b.n] = '\0';
     const char *r = arena_strndup(a, b.p, b.n);

@@ -22,9 +22,9 @@ static int run_list_peers(struct cli *c)
         !reply)
         return fail(c, "Failed to retrieve raft configuration: %s", c->err.text);
     table_head(&t, "Node|ID|Address|State|Voter|RaftProtocol");
-    OBJS_FOR(struct raft_member, m, reply->servers)
-    table_row(&t, m->node, m->id, m->address, m->leader ? "leader" : "follower", yes_no(m->voter),
-              m->protocol);
+    OBJS_FOR (struct raft_member, m, reply->servers)
+        table_row(&t, m->node, m->id, m->address, m->leader ? "leader" : "follower",
+                  yes_no(m->voter), m->protocol);
     say("%s", table_format(c->arena, &t));
     return 0;
 }
@@ -33,14 +33,15 @@ static const struct flag_def peers_flags[] = {
     {"stale", FLAG_BOOL, NULL, "Accepted for compatibility"},
     {NULL},
 };
-const struct command cmd_operator_raft_list_peers = {"operator raft list-peers",
-                                                     "",
-                                                     "Display the current Raft peer configuration",
-                                                     NULL,
-                                                     peers_flags,
-                                                     0,
-                                                     0,
-                                                     run_list_peers};
+const struct cli_command cmd_operator_raft_list_peers = {
+    "operator raft list-peers",
+    "",
+    "Display the current Raft peer configuration",
+    NULL,
+    peers_flags,
+    0,
+    0,
+    run_list_peers};
 
 static int run_remove_peer(struct cli *c)
 {
@@ -58,11 +59,11 @@ static const struct flag_def remove_flags[] = {
     {"peer-id", FLAG_TEXT, "<id>", "The server's ID, as list-peers shows it"},
     {NULL},
 };
-const struct command cmd_operator_raft_remove_peer = {
+const struct cli_command cmd_operator_raft_remove_peer = {
     "operator raft remove-peer",
     "",
     "Remove a Nomad server from the Raft configuration",
-    "For a server that never comes back. One that still runs is taken in again.",
+    "Removes a server that never comes back. A server that still runs joins again by itself.",
     remove_flags,
     0,
     0,
@@ -89,7 +90,7 @@ static const struct flag_def transfer_flags[] = {
     {"peer-id", FLAG_TEXT, "<id>", "... or its ID"},
     {NULL},
 };
-const struct command cmd_operator_raft_transfer = {
+const struct cli_command cmd_operator_raft_transfer = {
     "operator raft transfer-leadership",
     "",
     "Transfer leadership to a specified Nomad server",
@@ -115,6 +116,10 @@ static int run_get_autopilot(struct cli *c)
     struct autopilot_config *a;
     if (api_get(c, &autopilot_config_schema, path_autopilot, (void **)&a) || !a)
         return fail(c, "Error querying Autopilot configuration: %s", c->err.text);
+    if (flag_on(c, "json")) {
+        say("%s", print_json(c, &autopilot_config_schema, a));
+        return 0;
+    }
     say("CleanupDeadServers = %s", yes_no(a->cleanup_dead_servers));
     say("LastContactThreshold = %s", duration(c, a->last_contact_threshold));
     say("MaxTrailingLogs = %llu", (unsigned long long)a->max_trailing_logs);
@@ -123,14 +128,20 @@ static int run_get_autopilot(struct cli *c)
     return 0;
 }
 
-const struct command cmd_operator_autopilot_get = {"operator autopilot get-config",
-                                                   "",
-                                                   "Display the current Autopilot configuration",
-                                                   NULL,
-                                                   no_flags,
-                                                   0,
-                                                   0,
-                                                   run_get_autopilot};
+static const struct flag_def get_flags[] = {
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_operator_autopilot_get = {
+    "operator autopilot get-config",
+    "",
+    "Display the current Autopilot configuration",
+    NULL,
+    get_flags,
+    0,
+    0,
+    run_get_autopilot};
 
 static int merge_autopilot(struct cli *c, struct autopilot_config *a)
 {
@@ -177,22 +188,26 @@ static int run_set_autopilot(struct cli *c)
 }
 
 static const struct flag_def autopilot_flags[] = {
-    {"cleanup-dead-servers", FLAG_BOOL, NULL, "Remove dead servers when others take their place"},
-    {"last-contact-threshold", FLAG_TEXT, "<time>", "Longest silence of a healthy server (200ms)"},
-    {"max-trailing-logs", FLAG_TEXT, "<n>", "Log entries a healthy server may lag behind (250)"},
-    {"min-quorum", FLAG_TEXT, "<n>", "Servers with a vote that are left in any case"},
+    {"cleanup-dead-servers", FLAG_BOOL, NULL, "Remove dead servers once others have replaced them"},
+    {"last-contact-threshold", FLAG_TEXT, "<time>",
+     "Longest time without contact to the leader for a healthy server (200ms)"},
+    {"max-trailing-logs", FLAG_TEXT, "<n>",
+     "Number of log entries that a healthy server may lag behind (250)"},
+    {"min-quorum", FLAG_TEXT, "<n>",
+     "Never remove dead servers when fewer voters than this would be left"},
     {"server-stabilization-time", FLAG_TEXT, "<time>",
      "How long a new server must be healthy before it gets a vote (10s)"},
     {NULL},
 };
-const struct command cmd_operator_autopilot_set = {"operator autopilot set-config",
-                                                   "",
-                                                   "Modify the current Autopilot configuration",
-                                                   "What is not named stays as it is.",
-                                                   autopilot_flags,
-                                                   0,
-                                                   0,
-                                                   run_set_autopilot};
+const struct cli_command cmd_operator_autopilot_set = {
+    "operator autopilot set-config",
+    "",
+    "Modify the current Autopilot configuration",
+    "Settings that are not named keep their value.",
+    autopilot_flags,
+    0,
+    0,
+    run_set_autopilot};
 
 static int run_health(struct cli *c)
 {
@@ -214,11 +229,12 @@ static int run_health(struct cli *c)
         (long long)h->failure_tolerance, nonull(h->leader));
     table_head(&t, "ID|Name|Address|SerfStatus|Version|Leader|Voter|Healthy|LastContact|LastTerm|"
                    "LastIndex|StableSince");
-    OBJS_FOR(const struct server_health, s, h->servers)
-    table_row(&t, s->id, s->name, s->address, s->serf_status,
-              isempty(s->release) ? s->version : s->release, yes_no(s->leader), yes_no(s->voter),
-              yes_no(s->healthy), duration(c, s->last_contact), number(c, (int64_t)s->last_term),
-              number(c, (int64_t)s->last_index), time_text(c, s->stable_since));
+    OBJS_FOR (const struct server_health, s, h->servers)
+        table_row(&t, s->id, s->name, s->address, enum_text(&serf_status_texts, s->serf_status),
+                  isempty(s->release) ? s->version : s->release, yes_no(s->leader),
+                  yes_no(s->voter), yes_no(s->healthy), duration(c, s->last_contact),
+                  number(c, (int64_t)s->last_term), number(c, (int64_t)s->last_index),
+                  time_text(c, s->stable_since));
     say("%s", table_format(c->arena, &t));
     return 0;
 }
@@ -227,14 +243,14 @@ static const struct flag_def health_flags[] = {
     {"json", FLAG_BOOL, NULL, "As JSON"},
     {NULL},
 };
-const struct command cmd_operator_autopilot_health = {"operator autopilot health",
-                                                      "",
-                                                      "Display the current Autopilot health",
-                                                      NULL,
-                                                      health_flags,
-                                                      0,
-                                                      0,
-                                                      run_health};
+const struct cli_command cmd_operator_autopilot_health = {"operator autopilot health",
+                                                          "",
+                                                          "Display the current Autopilot health",
+                                                          NULL,
+                                                          health_flags,
+                                                          0,
+                                                          0,
+                                                          run_health};
 
 /* --- join --- */
 
@@ -253,11 +269,12 @@ static int run_join(struct cli *c)
     return 0;
 }
 
-const struct command cmd_server_join = {
+const struct cli_command cmd_server_join = {
     "server join",
     "<addr> [<addr>...]",
     "Join server nodes together",
-    "The server that is asked looks for others at these addresses; it finds the rest by itself.",
+    "Connects the server that answers to the servers at these "
+    "addresses. It learns the others from them.",
     no_flags,
     1,
     -1,

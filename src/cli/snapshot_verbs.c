@@ -13,7 +13,7 @@
 #include "raft-io/recover.h"
 #include "raft-io/snapshot.h"
 #include "raft-io/raft_host.h"
-#include "server/entry.h"
+#include "server/apply/entry.h"
 #include "state/image.h"
 
 /* ---- a file, checked from end to end ---- */
@@ -77,7 +77,7 @@ static bool to_file(void *ctx, const char *p, size_t n)
 
 static int download(struct cli *c, const char *path)
 {
-    FILE *f = fopen(path, "wxe");
+    FILE *f = fopen(path, "we"); /* perhaps left behind by one that was cut off */
     if (!f)
         return fail(c, "Failed to create file: %s: %s", path, strerror(errno));
     int r =
@@ -119,16 +119,16 @@ static int run_save(struct cli *c)
 }
 
 static const struct flag_def save_flags[] = {
-    {"stale", FLAG_BOOL, NULL, "From the server that is asked, also while there is no leader"},
+    {"stale", FLAG_BOOL, NULL,
+     "Save the state of the server that answers, which works without a leader"},
     {NULL},
 };
-const struct command cmd_operator_snapshot_save = {
+const struct cli_command cmd_operator_snapshot_save = {
     "operator snapshot save",
     "[<file>]",
     "Saves snapshot of Nomad server state",
-    "Jobs, nodes, allocations and all else the servers agree on, at one moment. The file is "
-    "checked\n"
-    "  before it gets its name.",
+    "Saves the whole state of the servers: jobs, nodes, allocations and the rest. The file is "
+    "checked\n  before it gets its final name.",
     save_flags,
     0,
     1,
@@ -155,11 +155,11 @@ static int run_inspect(struct cli *c)
 }
 
 static const struct flag_def no_flags[] = {{NULL}};
-const struct command cmd_operator_snapshot_inspect = {
+const struct cli_command cmd_operator_snapshot_inspect = {
     "operator snapshot inspect",
     "<file>",
     "Displays information about a Nomad snapshot file",
-    "The whole file is checked. No agent is asked.",
+    "Checks the whole file and shows what is in it. Works without an agent.",
     no_flags,
     1,
     1,
@@ -172,7 +172,11 @@ static int run_restore(struct cli *c)
     struct file f;
     if (file_open(c->args[0], &f, &c->err) < 0)
         return fail(c, "Error opening snapshot file: %s", c->err.text);
-    struct answer a = api_call_bytes(c, "PUT", "/v1/operator/snapshot", f.bytes);
+    struct answer a =
+        api_call_bytes(c, "PUT",
+                       flag_on(c, "without-keys") ? "/v1/operator/snapshot?without_keys=true"
+                                                  : "/v1/operator/snapshot",
+                       f.bytes);
     file_close(&f);
     buf_free(&a.body);
     if (a.status != 200)
@@ -181,13 +185,20 @@ static int run_restore(struct cli *c)
     return 0;
 }
 
-const struct command cmd_operator_snapshot_restore = {
+static const struct flag_def restore_flags[] = {
+    {"without-keys", FLAG_BOOL, NULL,
+     "Even if the region lacks the key that the snapshot's variables are sealed with: nobody can "
+     "read them then, nor check identities of that time"},
+    {NULL},
+};
+
+const struct cli_command cmd_operator_snapshot_restore = {
     "operator snapshot restore",
     "<file>",
     "Restore snapshot of Nomad server state",
-    "Replaces the state of all servers. Clients then stop what the snapshot does not know.\n"
-    "  A file that is damaged or no snapshot is refused before anything changes.",
-    no_flags,
+    "Replaces the state of all servers. Clients then stop allocations that are not in the "
+    "snapshot.\n  A damaged or foreign file is refused before anything changes.",
+    restore_flags,
     1,
     1,
     run_restore};
@@ -225,15 +236,13 @@ static const struct flag_def recover_flags[] = {
     {"yes", FLAG_BOOL, NULL, "Do it"},
     {NULL},
 };
-const struct command cmd_operator_raft_recover = {
+const struct cli_command cmd_operator_raft_recover = {
     "operator raft recover",
     "<data_dir>",
     "Make a server a cluster of its own after a majority was lost",
-    "For the day when most servers are gone for good. Stop the agents of those that are left, "
-    "look\n"
-    "  at each one's log with this command, and run it with -yes on the server with the highest "
-    "term\n"
-    "  and index, there only. What only the lost servers had is lost.",
+    "Recovers a cluster after most servers are lost for good. Stop the agents of the remaining "
+    "servers\n  and look at each one's log with this command. Then run it with -yes on one server "
+    "only, that with\n  the highest term and index. What only the lost servers had is lost.",
     recover_flags,
     1,
     1,
@@ -268,15 +277,13 @@ static int run_repair(struct cli *c)
     return 0;
 }
 
-const struct command cmd_operator_raft_repair = {
+const struct cli_command cmd_operator_raft_repair = {
     "operator raft repair",
     "<data_dir>",
     "Leave out what no server can read from a stopped server's log",
-    "For a server that ends with \"log entry ... cannot be applied: Bad message\". Stop the agents "
-    "of\n"
-    "  all servers, look at each one's log with this command, and run it with -yes on every one. "
-    "The\n"
-    "  changes in the entries listed are lost, and nothing else.",
+    "Repairs a log whose server ends with \"log entry ... cannot be applied: Bad message\". Stop "
+    "the\n  agents of all servers, look at each one's log with this command, then run it with -yes "
+    "on every\n  server. Only the changes in the listed entries are lost.",
     recover_flags,
     1,
     1,

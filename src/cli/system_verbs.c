@@ -17,9 +17,9 @@ static int run_summaries(struct cli *c)
 }
 
 static const struct flag_def no_flags[] = {{NULL}};
-const struct command cmd_system_gc = {
+const struct cli_command cmd_system_gc = {
     "system gc", "", "Run the system garbage collection process", NULL, no_flags, 0, 0, run_gc};
-const struct command cmd_system_reconcile_summaries = {
+const struct cli_command cmd_system_reconcile_summaries = {
     "system reconcile summaries",
     "",
     "Reconciles the summaries of all registered jobs",

@@ -106,7 +106,7 @@ static const struct flag_def ca_flags[] = {
     {"street-address", FLAG_TEXT, "<text>", "Street address"},
     {NULL},
 };
-const struct command cmd_tls_ca_create = {
+const struct cli_command cmd_tls_ca_create = {
     "tls ca create",
     "",
     "Create a certificate authority for Nomad",
@@ -202,7 +202,7 @@ static const struct flag_def cert_flags[] = {
     {"server", FLAG_BOOL, NULL, "For a server"},
     {NULL},
 };
-const struct command cmd_tls_cert_create = {
+const struct cli_command cmd_tls_cert_create = {
     "tls cert create",
     "",
     "Create a new TLS certificate",
@@ -234,9 +234,9 @@ static int run_info(struct cli *c)
 }
 
 static const struct flag_def no_flags[] = {{NULL}};
-const struct command cmd_tls_ca_info = {
+const struct cli_command cmd_tls_ca_info = {
     "tls ca info", "<CA file>", "Show certificate authority information", NULL, no_flags, 1, 1,
     run_info};
-const struct command cmd_tls_cert_info = {
+const struct cli_command cmd_tls_cert_info = {
     "tls cert info", "<certificate file>", "Show certificate information", NULL, no_flags, 1, 1,
     run_info};

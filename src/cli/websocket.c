@@ -148,8 +148,9 @@ static int shake_hands(struct websocket *w, const char *url)
     long status = space ? strtol(space, NULL, 10) : 0;
     const char *rest = strstr(head.p, "\r\n\r\n") + 4;
     if (status != 101)
-        return err_set(&w->c->err, status ? (int)status : -EIO,
-                       "Unexpected response code: %ld (%s)", status, rest);
+        return api_unexpected(w->c, status,
+                              strcasestr(head.p, "content-type: text/html") ? "a web page" : NULL,
+                              rest);
     if (!strstr(head.p, accept.p))
         return err_set(&w->c->err, -EIO, "the answer is not a WebSocket's");
     buf_add(&w->early, rest, head.n - (size_t)(rest - head.p));

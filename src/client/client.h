@@ -4,7 +4,10 @@
 #pragma once
 #include <uv.h>
 
+#include "base/metric.h"
+#include "consul/consul.h"
 #include "drivers/driver.h"
+#include "helper/message.h"
 #include "model/node.h"
 #include "rpc/wire.h"
 
@@ -14,10 +17,25 @@ struct client;
 struct artifact_limits {
     nsec_t http_read_timeout, git_timeout;
     int64_t http_max_size, decompression_size_limit, decompression_file_count_limit;
-    int64_t cache_size; /* bytes of checked downloads that are kept for the next allocation */
+    const char *variables; /* of the agent, that downloads get too: "A,B" */
+    int64_t cache_size;    /* bytes of checked downloads that are kept for the next allocation */
 };
 /* 30 minutes, 100 GB, 4096 files, 10 GB. */
 extern const struct artifact_limits artifact_limits_default;
+
+/* What tasks' metrics have besides their names. */
+struct metric_labels_config {
+    bool meta;
+    struct strs keys; /* of it; none: all. Borrowed */
+};
+
+/* Of `template` blocks. Zero: as usual, and nothing is denied. */
+struct template_config {
+    struct strs denied; /* functions. Borrowed */
+    bool any_file;      /* they may read files of the host */
+    nsec_t wait_min, wait_max, bounds_min, bounds_max;
+    bool agents_consul_token; /* is that of tasks without one of their own */
+};
 
 /* When ended allocations make room. */
 struct gc_limits {
@@ -29,41 +47,61 @@ struct gc_limits {
 /* Nomad's: 1 minute, 50, 80, 70, 2. */
 extern const struct gc_limits gc_limits_default;
 
-/* Whom tasks of a driver may not run as. */
-struct denied_ids {
-    const char *driver, *users, *groups; /* ranges_have() */
-    const struct strs *but;              /* not empty: everybody but these, by name or number */
-};
-
 /* Copied by client_create(). NULL or 0: the default in brackets. */
 struct client_config {
-    const char *data_dir;            /* holds client/allocs, client/client-id, client/secret-id */
+    const char *data_dir;
+    const char *state_dir;           /* holds allocs, client-id, secret-id [<data_dir>/client] */
     const char *alloc_dir;           /* [<data_dir>/alloc] */
     const char *region, *datacenter; /* [global, dc1] */
     const char *node_name;           /* [host name] */
     const char *node_class, *node_pool, *http_addr;
-    const char *version, *release;        /* agent/version.h */
-    const char *network_interface;        /* [that of the default route] */
+    const char *intro_token;       /* what introduces the node to servers of Nomad that want that */
+    const char *version, *release; /* agent/version.h */
+    const char *network_interface; /* [that of the default route] */
     const char *preferred_address_family; /* "ipv4" or "ipv6" [ipv4] */
     int64_t network_speed, cpu_total_compute, memory_total_mb, disk_total_mb; /* [found out] */
+    int64_t disk_free_mb;                       /* what allocations may take of it [all] */
+    bool default_ineligible;                    /* until somebody says otherwise */
+    int64_t max_allocs;                         /* at a time [any number] */
+    int64_t min_dynamic_port, max_dynamic_port; /* [20000, 32000] */
     const char *reservable_cores; /* "0-3,8": all that tasks may use; else reserved_cores counts */
     const char *reserved_cores;
     struct reserved_resources *reserved;
     struct smap meta, options;
     struct smap chroot_env; /* of driver_host, which borrows it */
-    struct omap host_volumes, host_networks;
+    struct omap host_networks;
+    struct omap volumes;             /* configured here: volume_config (client/volume_config.h) */
+    const char *volumes_dir;         /* of volumes that are made here [none are] */
+    const char *volume_plugin_dir;   /* programs that make some */
+    const char *thin_pool;           /* "vg/pool", in which LVM makes some [none] */
+    bool gc_volumes;                 /* the servers forget them with the node */
     struct artifact_limits artifact; /* no defaults here, nor in: */
+    struct consul_config consul;     /* address NULL or "": this machine has none */
+    const char *consul_auth_method;  /* of Consul's, where tasks log in */
+    struct objs vaults;              /* vault_config (vault/vault.h) */
+    const char *names_domain, *names_address; /* of services, for DNS; NULL or "": none */
     struct gc_limits gc;
-    const char *launcher; /* absolute path of nomad-launcher */
-    const char *relay;    /* absolute path of nomad-relay, for hosts without the unit file */
-    const char *self;     /* absolute path of nomad: artifacts are fetched by it */
-    const char *run_dir;  /* [/run/nomad] */
+    struct metric_labels_config metric_labels;
+    struct template_config templates;
+    const char *launcher;        /* absolute path of nomad-launcher */
+    const char *renderer;        /* ... of nomad-render, which templates need */
+    struct helper_bridge bridge; /* of allocations with a network of their own [no such ones] */
+    const char *cni_config_dir, *cni_path; /* CNI networks of this machine [none] */
+    const char *common_plugin_dir; /* programs of the operator's [<data_dir>/common_plugins] */
+    const char *helper;            /* absolute path of nomad-helper, likewise: */
+    const char *relay;   /* absolute path of nomad-relay, for hosts without the unit file */
+    const char *self;    /* absolute path of nomad: artifacts are fetched by it */
+    const char *run_dir; /* [/run/nomad] */
+    /* Of this agent, as other nodes know it: their data is read over HTTPS with it. NULL: HTTP. */
+    const char *https_ca, *https_cert, *https_key; /* files */
     struct driver_host host;
-    struct rpc_wire *wire;           /* the way to the servers; NULL: one is in this process */
-    struct strs servers;             /* with a wire: those known at first, "host:port" */
-    struct drain_strategy drain;     /* before the agent leaves; all zero: none */
-    struct denied_ids denied_ids[4]; /* up to the one without a driver */
-    nsec_t max_kill_timeout;         /* 0: none */
+    struct rpc_wire *wire;       /* the way to the servers; NULL: one is in this process */
+    struct strs servers;         /* with a wire: those known at first, "host:port" */
+    struct drain_strategy drain; /* before the agent leaves; all zero: none */
+    /* Takes over a connection of a task to the HTTP API, on the loop; NULL: tasks have none. */
+    void (*serve)(void *ctx, int fd);
+    void *serve_ctx;
+    nsec_t max_kill_timeout; /* 0: none */
     bool disable_remote_exec;
     bool dev; /* clear left-overs at start, stop all and remove directories at the end */
 };
@@ -87,12 +125,28 @@ const struct node *client_node(const struct client *c);
 /* Looks at the host at once instead of within the next minute; the servers are told when something
  * has changed. */
 void client_look(struct client *c);
+/* The same, for programs that the machine's owner may have added, and with these volumes
+ * configured. Tasks that run keep what they have mounted. -ENOMEM: the volumes are those of before.
+ */
+int client_reload(struct client *c, const struct omap *volumes);
+/* Figures of this machine, its allocations and its tasks; some are recorded as well. */
+struct client_metrics_options {
+    bool host, tasks; /* what the machine, and what each task uses */
+    bool label_all;   /* the node's labels also on what is told of it without `host` */
+    metric_cb cb;
+    void *ctx;
+};
+void client_metrics(struct client *c, const struct client_metrics_options *o);
 /* FileSystem.*, Allocations.*, ClientStats.* into the table: once, before client_start(). */
 void client_register_methods(struct client *c);
+/* Of an allocation on this node; NULL: it has none of that ID. Until the loop goes on. */
+const char *client_alloc_namespace(const struct client *c, const struct uuid *alloc_id);
 /* For agents without a client: the same methods, answered elsewhere. */
 void client_declare_methods(struct rpc_table *rpc);
 /* The servers it may ask; none when one is in this process. In `a`; -ENOMEM. */
 int client_servers(const struct client *c, struct arena *a, struct strs *ret);
+/* From now on it asks these, "host" or "host:port". -ENOMEM. */
+int client_set_servers(struct client *c, const struct strs *addresses);
 /* Allocations known here. */
 size_t client_n_allocs(const struct client *c);
 /* For how long the last heartbeat lets the servers count on this node, and when that was

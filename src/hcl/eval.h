@@ -7,7 +7,7 @@
 #include "base/vec.h"
 #include "hcl/ast.h"
 #include "hcl/number.h"
-#include "hcl/text.h"
+#include "base/text.h"
 
 struct hcl_scope {
     const struct hcl_scope *up;
@@ -82,7 +82,6 @@ int expr_template_for(struct hcl_ctx *c, const struct hcl_scope *sc, const struc
 /* Operators (ops.c). */
 int site_unary(const struct site *s, enum expr_op op, struct val a, struct val *ret);
 int site_binary(const struct site *s, enum expr_op op, struct val a, struct val b, struct val *ret);
-int number_compare(struct val a, struct val b);
 /* A double as value, or an error if it is not finite. */
 int site_num(const struct site *s, double d, struct val *ret);
 

@@ -176,7 +176,7 @@ static int fn_index(const struct call *c, struct val *ret)
 {
     struct val list = c->args[0], n, key = c->args[1];
     size_t at;
-    bool is_key = val_is_number(key) || (key.type == VAL_STR && number_parse(key.s, &n));
+    bool is_key = val_is_number(key) || (key.type == VAL_STR && number_parse(NULL, key.s, &n));
     if (list.type != VAL_LIST || is_key)
         return site_index(&c->s, list, key, ret);
     int r = find(c, list.list.items, list.list.n, key, &at);

@@ -144,9 +144,14 @@ static int decrypt(const struct call *c, EVP_PKEY *key, struct str secret, struc
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new(key, NULL);
     size_t n = (size_t)EVP_PKEY_get_size(key);
     unsigned char *plain = site_alloc(&c->s, n + 1, 1);
-    bool ok = ctx && plain && EVP_PKEY_decrypt_init(ctx) > 0 &&
-              EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_PADDING) > 0 &&
-              EVP_PKEY_decrypt(ctx, plain, &n, (const unsigned char *)secret.p, secret.n) > 0;
+    bool ready = ctx && plain && EVP_PKEY_decrypt_init(ctx) > 0 &&
+                 EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_PADDING) > 0;
+    /* Newer versions would answer a wrong key with random bytes. Older ones do not know the word.
+     */
+    if (ready)
+        (void)EVP_PKEY_CTX_ctrl_str(ctx, "rsa_pkcs1_implicit_rejection", "0");
+    bool ok =
+        ready && EVP_PKEY_decrypt(ctx, plain, &n, (const unsigned char *)secret.p, secret.n) > 0;
     EVP_PKEY_CTX_free(ctx);
     ERR_clear_error();
     struct str text = str_n((const char *)plain, n);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base64, CSV, URL, JSON and YAML. */
 #include "base/base64.h"
+#include "base/percent.h"
 #include "hcl/fn.h"
 #include "hcl/yaml.h"
 
@@ -41,15 +42,10 @@ static int fn_urlencode(const struct call *c, struct val *ret)
     struct str s;
     int r = fn_text(c, 0, &s);
     for (size_t i = 0; r == 0 && i < s.n; i++) {
-        char ch = s.p[i];
-        bool plain = (ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z') ||
-                     (ch >= '0' && ch <= '9') || (ch && strchr("-_.~", ch));
-        if (plain)
-            buf_addc(&b, ch);
-        else if (ch == ' ')
+        if (s.p[i] == ' ')
             buf_addc(&b, '+');
         else
-            buf_printf(&b, "%%%02X", (unsigned char)ch);
+            percent_encode(&b, str_n(s.p + i, 1));
     }
     return r < 0 ? r : site_buf(&c->s, &b, ret);
 }

@@ -108,7 +108,10 @@ static void add_whole(struct formatter *f, const struct verb *v, struct val num)
     cleanup_buf struct buf b = {0};
     bool negative = number_compare(num, val_int(0)) < 0;
     add_sign(&b, v, negative);
-    if (num.type == VAL_NUM && fabs(num.d) >= 9e18) {
+    if (num.type == VAL_NUM && num.exact) {
+        const char *z = num.exact + negative;
+        buf_add(&b, z, strcspn(z, "."));
+    } else if (num.type == VAL_NUM && fabs(num.d) >= 9e18) {
         buf_printf(&b, "%.0f", fabs(trunc(num.d)));
     } else {
         int64_t i = num.type == VAL_INT ? num.i : (int64_t)num.d;

@@ -20,7 +20,7 @@ static int round_with(const struct call *c, double (*how)(double), struct val *r
     struct val v;
     int r = fn_num(c, 0, &v);
     if (r == 0)
-        *ret = v.type == VAL_INT ? v : val_num(how(v.d));
+        *ret = v.type == VAL_INT || (v.exact && !strchr(v.exact, '.')) ? v : val_num(how(v.d));
     return r;
 }
 

@@ -6,7 +6,7 @@
 #include "base/vec.h"
 #include "hcl/format.h"
 #include "hcl/hcl.h"
-#include "hcl/text.h"
+#include "base/text.h"
 
 struct line {
     struct str text;       /* with the blanks between its words that belong there */

@@ -138,3 +138,4 @@ int hcl_error(struct err *err, struct hcl_range range, const char *fmt, ...) pri
 /* 1-based line and column (in characters); false for "nowhere". */
 bool hcl_range_pos(struct hcl_range range, unsigned *ret_line, unsigned *ret_col);
 const char *hcl_range_file(struct hcl_range range); /* "" for nowhere */
+struct str hcl_range_text(struct hcl_range range);  /* as it is written; empty for nowhere */

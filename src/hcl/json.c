@@ -119,7 +119,7 @@ static int read_number(struct json *j, struct val *ret)
     while (j->p < j->end && (strchr("+-.eE", *j->p) || (*j->p >= '0' && *j->p <= '9')) && *j->p)
         j->p++;
     struct str s = str_n(from, (size_t)(j->p - from));
-    if (s.n == 0 || s.p[0] == '+' || !number_parse(s, ret))
+    if (s.n == 0 || s.p[0] == '+' || !number_parse(j->s->c->a, s, ret))
         return bad(j, s.n ? "invalid number" : "a value is missing");
     return 0;
 }

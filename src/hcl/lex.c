@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "hcl/lex.h"
 
-#include "hcl/text.h"
+#include "base/text.h"
 
 static bool is_digit(char c)
 {

@@ -4,7 +4,7 @@
 
 #include "hcl/eval.h"
 
-static const char *const runtime_roots[] = {"attr", "meta", "node", "env", "device"};
+static const char *const runtime_roots[] = {"attr", "meta", "node", "env", "device", "secret"};
 
 static const struct val *scope_get(const struct hcl_scope *sc, struct str name)
 {
@@ -95,9 +95,10 @@ static int unknown_name(const struct site *s, const struct hcl_scope *sc, struct
         names[n++] = sc->name.p;
     site_suggest(hint, sizeof(hint), name, names, n);
     return site_fail(s, "unknown name \"%.*s\"%s", (int)MIN(name.n, 64u), name.p,
-                     hint[0] ? hint
-                             : " (known are var, local and what is resolved at run time: attr, "
-                               "meta, node, env, device, NOMAD_... and names in UPPER CASE)");
+                     hint[0]
+                         ? hint
+                         : " (known are var, local and what is resolved at run time: attr, "
+                           "meta, node, env, device, secret, NOMAD_... and names in UPPER CASE)");
 }
 
 /* The reference as it stands. */

@@ -12,41 +12,57 @@ static size_t digits(struct str s, size_t i)
     return n;
 }
 
-/* Checks the form; *ret_plain: neither fraction nor exponent. */
-static bool well_formed(struct str s, bool *ret_plain)
+enum form { NO_NUMBER, WHOLE, FRACTION, WITH_EXPONENT };
+
+static enum form form_of(struct str s)
 {
     size_t i = s.n && (s.p[0] == '-' || s.p[0] == '+'), n;
-    *ret_plain = true;
+    enum form form = WHOLE;
     if ((n = digits(s, i)) == 0)
-        return false;
+        return NO_NUMBER;
     i += n;
     if (i < s.n && s.p[i] == '.') {
-        *ret_plain = false;
+        form = FRACTION;
         if ((n = digits(s, i + 1)) == 0)
-            return false;
+            return NO_NUMBER;
         i += 1 + n;
     }
     if (i < s.n && (s.p[i] == 'e' || s.p[i] == 'E')) {
-        *ret_plain = false;
+        form = WITH_EXPONENT;
         i++;
         i += i < s.n && (s.p[i] == '-' || s.p[i] == '+');
         if ((n = digits(s, i)) == 0)
-            return false;
+            return NO_NUMBER;
         i += n;
     }
-    return i == s.n;
+    return i == s.n ? form : NO_NUMBER;
 }
 
-bool number_parse(struct str s, struct val *ret)
+/* Without a plus sign and zeros that say nothing; NULL: the nearest double says as much. */
+static const char *exact_digits(struct arena *a, const char *z, enum form form)
+{
+    enum { DOUBLE_DIGITS = 15 }; /* each number of so many digits has a double of its own */
+    bool negative = *z == '-';
+    z += *z == '-' || *z == '+';
+    while (z[0] == '0' && z[1] >= '0' && z[1] <= '9')
+        z++;
+    size_t n = strlen(z);
+    while (form == FRACTION && z[n - 1] == '0')
+        n--;
+    n -= z[n - 1] == '.';
+    return n <= DOUBLE_DIGITS ? NULL : arena_printf(a, "%s%.*s", negative ? "-" : "", (int)n, z);
+}
+
+bool number_parse(struct arena *a, struct str s, struct val *ret)
 {
     enum { TEXT_MAX = 512 };
     char z[TEXT_MAX];
-    bool plain;
-    if (s.n >= TEXT_MAX || !well_formed(s, &plain))
+    enum form form = form_of(s);
+    if (s.n >= TEXT_MAX || form == NO_NUMBER)
         return false;
     memcpy(z, s.p, s.n);
     z[s.n] = '\0';
-    if (plain) {
+    if (form == WHOLE) {
         errno = 0;
         long long i = strtoll(z, NULL, 10);
         if (errno == 0) {
@@ -57,7 +73,8 @@ bool number_parse(struct str s, struct val *ret)
     double d = strtod(z, NULL);
     if (!isfinite(d))
         return false;
-    *ret = val_num(d);
+    const char *exact = a && form != WITH_EXPONENT ? exact_digits(a, z, form) : NULL;
+    *ret = exact ? (struct val){.type = VAL_NUM, .d = d, .exact = exact} : val_num(d);
     return true;
 }
 

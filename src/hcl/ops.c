@@ -19,14 +19,6 @@ int site_num(const struct site *s, double d, struct val *ret)
     return 0;
 }
 
-int number_compare(struct val a, struct val b)
-{
-    if (a.type == VAL_INT && b.type == VAL_INT)
-        return a.i < b.i ? -1 : a.i > b.i;
-    double x = val_as_double(a), y = val_as_double(b);
-    return x < y ? -1 : x > y;
-}
-
 /* False if the operation leaves int64 (or is a fraction). */
 static bool whole_op(enum expr_op op, int64_t a, int64_t b, int64_t *ret)
 {
@@ -145,5 +137,9 @@ int site_unary(const struct site *s, enum expr_op op, struct val a, struct val *
     }
     struct val x;
     int r = site_number(s, a, "what \"-\" negates", &x);
-    return r < 0 ? r : arithmetic(s, OP_SUB, val_int(0), x, ret);
+    if (r < 0 || x.type != VAL_NUM || !x.exact)
+        return r < 0 ? r : arithmetic(s, OP_SUB, val_int(0), x, ret);
+    const char *z = *x.exact == '-' ? x.exact + 1 : arena_printf(s->c->a, "-%s", x.exact);
+    *ret = (struct val){.type = VAL_NUM, .d = -x.d, .exact = z};
+    return z ? 0 : site_oom(s);
 }

@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "base/vec.h"
-#include "hcl/text.h"
+#include "base/text.h"
 
 struct body_lists {
     VEC(struct hcl_attr) attrs;

@@ -307,7 +307,7 @@ static const struct hcl_expr *parse_number(struct parser *p, struct tok t)
         return parser_fail(p, parser_range(p, t.start, after.end),
                            "\"%.*s\" is not a number; put it in quotes if it is a text",
                            (int)MIN(after.end - t.start, 64u), p->src->text.p + t.start);
-    if (!number_parse(parser_text(p, t), &v))
+    if (!number_parse(p->a, parser_text(p, t), &v))
         return parser_fail(p, parser_range(p, t.start, t.end), "this number is too large");
     return parse_literal(p, t, v);
 }

@@ -6,7 +6,7 @@
 
 #include "base/vec.h"
 #include "hcl/parse.h"
-#include "hcl/text.h"
+#include "base/text.h"
 
 enum piece_kind { P_TEXT, P_EXPR, P_IF, P_ELSE, P_ENDIF, P_FOR, P_ENDFOR };
 
@@ -498,7 +498,8 @@ static bool parse_heredoc_line(struct parser *p, struct pieces *t)
             return false;
         if (done)
             continue;
-        buf_addc(&t->text, c);
+        if (c != '\r' || at(p, 1) != '\n') /* a file of Windows, for programs of Linux */
+            buf_addc(&t->text, c);
         p->pos++;
         if (c == '\n')
             break;

@@ -200,7 +200,7 @@ int site_number(const struct site *s, struct val v, const char *what, struct val
         *ret = v;
         return 0;
     }
-    if (v.type == VAL_STR && number_parse(v.s, ret))
+    if (v.type == VAL_STR && number_parse(s->c->a, v.s, ret))
         return 0;
     return type_error(s, v, what, "number");
 }

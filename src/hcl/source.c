@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "hcl/ast.h"
-#include "hcl/text.h"
+#include "base/text.h"
 
 enum { SHOWN_MAX = 100, SHOWN_BEFORE = 60 };
 
@@ -35,6 +35,14 @@ bool hcl_range_pos(struct hcl_range r, unsigned *ret_line, unsigned *ret_col)
 const char *hcl_range_file(struct hcl_range r)
 {
     return r.src ? r.src->name : "";
+}
+
+struct str hcl_range_text(struct hcl_range r)
+{
+    if (!r.src)
+        return str_n("", 0);
+    size_t end = MIN((size_t)r.end, r.src->text.n), start = MIN((size_t)r.start, end);
+    return str_n(r.src->text.p + start, end - start);
 }
 
 /* Appends p[from, to) as printable single-width text; returns the number of characters. */

@@ -185,7 +185,7 @@ static int convert_simple(const struct place *at, const struct hcl_type *t, stru
             *ret = val_str(text);
         return r;
     }
-    if (t->kind == TY_NUMBER && v.type == VAL_STR && number_parse(v.s, ret))
+    if (t->kind == TY_NUMBER && v.type == VAL_STR && number_parse(at->s->c->a, v.s, ret))
         return 0;
     if (t->kind == TY_BOOL && v.type == VAL_STR && text_to_bool(v.s, &b)) {
         *ret = val_bool(b);

@@ -2,6 +2,7 @@
 /* `variable`, `variables` and `locals` blocks, and the values given from outside. */
 #include <stdio.h>
 
+#include "base/text_file.h"
 #include "hcl/fn.h"
 #include "hcl/parse.h"
 #include "hcl/type.h"
@@ -282,12 +283,6 @@ static int undeclared(struct loader *l, struct str name, struct hcl_range at)
                      (int)MIN(name.n, 64u), name.p, suggest_var(l, hint, sizeof(hint), name));
 }
 
-static bool is_json(struct str s)
-{
-    s = text_trim_left(s);
-    return s.n && s.p[0] == '{';
-}
-
 static int assign_json(struct loader *l, const struct hcl_var_file *f)
 {
     struct hcl_source *src;
@@ -337,7 +332,7 @@ static int assign_files(struct loader *l)
 {
     for (size_t i = 0; i < l->opts->n_var_files; i++) {
         const struct hcl_var_file *f = &l->opts->var_files[i];
-        int r = is_json(f->text) ? assign_json(l, f) : assign_hcl(l, f);
+        int r = text_is_json(f->text) ? assign_json(l, f) : assign_hcl(l, f);
         if (r < 0)
             return r;
     }

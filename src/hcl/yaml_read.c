@@ -68,7 +68,7 @@ static bool to_based(struct str s, struct val *ret)
     return true;
 }
 
-static bool to_number(struct str s, struct val *ret)
+static bool to_number(struct arena *a, struct str s, struct val *ret)
 {
     char z[128];
     size_t sign = s.n && strchr("+-", s.p[0]);
@@ -81,7 +81,7 @@ static bool to_number(struct str s, struct val *ret)
                      s.p[sign] == '.' ? "0" : "", (int)(s.n - sign), s.p + sign);
     if (z[n - 1] == '.' && s.n > sign + 1)
         z[--n] = '\0';
-    return number_parse(str_n(z, (size_t)n), ret);
+    return number_parse(a, str_n(z, (size_t)n), ret);
 }
 
 /* A day is its first moment. */
@@ -112,7 +112,8 @@ static int plain_value(struct reader_yaml *y, const yaml_event_t *e, struct str 
     *ret = val_null();
     if (is_one_of(s, nan) || is_one_of(s, inf))
         return bad(y, e->start_mark, "the number is not finite");
-    if (is_one_of(s, nulls) || to_bool(s, ret) || to_number(s, ret) || to_time(y, s, ret))
+    if (is_one_of(s, nulls) || to_bool(s, ret) || to_number(y->s->c->a, s, ret) ||
+        to_time(y, s, ret))
         return 0;
     return site_str(y->s, s, ret);
 }
@@ -169,14 +170,14 @@ static int read_sequence(struct reader_yaml *y, unsigned depth, struct val *ret)
 
 typedef VEC(struct val_entry) entries;
 
-/* `<<: *other`. Of a list of maps the first wins. */
+/* `<<: *other`. What comes later wins, in a list of maps too: so Nomad has it. */
 static int merge(struct reader_yaml *y, yaml_mark_t at, struct val from, entries *to)
 {
     if (from.type == VAL_LIST) {
-        for (size_t i = from.list.n; i > 0; i--)
-            if (merge(y, at, from.list.items[i - 1], to) < 0)
-                return -EINVAL;
-        return 0;
+        int r = 0;
+        for (size_t i = 0; r == 0 && i < from.list.n; i++)
+            r = merge(y, at, from.list.items[i], to);
+        return r;
     }
     if (from.type != VAL_MAP)
         return bad(y, at, "only a mapping can be merged by \"<<\"");
@@ -229,8 +230,12 @@ static int read_mapping(struct reader_yaml *y, unsigned depth, struct val *ret)
 
 static int read_alias(struct reader_yaml *y, const yaml_event_t *e, struct val *ret)
 {
+    enum { NAMES_A_STEP = 16 };
     for (size_t i = y->anchors.n; i > 0; i--) {
         const struct anchor *a = &y->anchors.items[i - 1];
+        int r = i % NAMES_A_STEP ? 0 : site_work(y->s, 1);
+        if (r < 0)
+            return r;
         if (!streq(a->name, (const char *)e->data.alias.anchor))
             continue;
         if (a->open)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What Nomad's API has and this agent has not: a clear answer instead of "not found". */
+/* What Nomad's API has and this agent has not: a clear answer instead of "not found", or of an ID
+ * that ends with the path's last word. */
 #include "http/endpoints.h"
 
 static void not_yet(struct http_request *req, struct http_response *resp)
@@ -7,36 +8,51 @@ static void not_yet(struct http_request *req, struct http_response *resp)
     http_error(resp, 501, "not supported yet: %s", req->uri.path);
 }
 
+static void enterprise(struct http_request *req, struct http_response *resp)
+{
+    http_error(resp, 501, "Nomad Enterprise only endpoint");
+}
+
 static void no_acls(struct http_request *req, struct http_response *resp)
 {
     http_error(resp, 400, "ACL support disabled");
 }
 
-static void no_deployment(struct http_request *req, struct http_response *resp)
-{
-    http_error(resp, 404, "deployment not found");
-}
-
-static void none(struct http_request *req, struct http_response *resp)
-{
-    buf_addz(&resp->body, "[]");
-    resp->status = 200;
-    resp->content_type = "application/json";
-}
-
 #define ANY (HTTP_GET | HTTP_WRITE | HTTP_DELETE)
+#define NOT_YET(METHODS, PATH)                                                                     \
+    {                                                                                              \
+        METHODS, PATH, .local = not_yet                                                            \
+    }
+#define ENTERPRISE(PATH)                                                                           \
+    {                                                                                              \
+        ANY, PATH, .local = enterprise                                                             \
+    }
 
 const struct http_route http_absent_routes[] = {
     {ANY, "/v1/acl/*", .local = no_acls},
-    {ANY, "/v1/deployment/*", .local = no_deployment},
-    {HTTP_GET, "/v1/volumes", .local = none},
-    {HTTP_GET, "/v1/plugins", .local = none},
-    {HTTP_GET, "/v1/scaling/policies", .local = none},
-    {HTTP_WRITE, "/v1/job/*/periodic/force", .local = not_yet},
-    {HTTP_WRITE, "/v1/job/*/dispatch", .local = not_yet},
-    {HTTP_WRITE, "/v1/node/*/purge", .local = not_yet},
-    {HTTP_GET, "/v1/client/allocation/*/snapshot", .local = not_yet},
-    {HTTP_GET, "/v1/event/stream", .local = not_yet},
-    {ANY, "/v1/operator/*", .local = not_yet},
+    NOT_YET(HTTP_WRITE, "/v1/deployment/unblock/*"),
+    NOT_YET(HTTP_WRITE, "/v1/job/*/periodic/force"),
+    NOT_YET(HTTP_WRITE, "/v1/job/*/dispatch"),
+    NOT_YET(HTTP_GET, "/v1/job/*/dispatch/payload"),
+    NOT_YET(HTTP_GET, "/v1/job/*/actions"),
+    NOT_YET(HTTP_GET, "/v1/job/*/action"),
+    NOT_YET(HTTP_GET | HTTP_WRITE, "/v1/client/allocation/*/pause"),
+    NOT_YET(HTTP_GET, "/v1/agent/monitor/export"),
+    NOT_YET(HTTP_WRITE, "/v1/agent/schedulers/config"),
+    NOT_YET(HTTP_GET, "/v1/agent/pprof/*"),
+    NOT_YET(HTTP_WRITE, "/v1/volumes"),
+    NOT_YET(ANY, "/v1/volumes/external"),
+    NOT_YET(ANY, "/v1/volumes/snapshot"),
+    NOT_YET(ANY, "/v1/volume/csi/*"),
+    NOT_YET(HTTP_GET, "/v1/plugin/*"),
+    NOT_YET(HTTP_GET, "/v1/event/stream"),
+    NOT_YET(ANY, "/v1/operator/*"),
+    ENTERPRISE("/v1/operator/license"),
+    ENTERPRISE("/v1/operator/utilization"),
+    ENTERPRISE("/v1/sentinel/*"),
+    ENTERPRISE("/v1/recommendations"),
+    ENTERPRISE("/v1/recommendations/*"),
+    ENTERPRISE("/v1/recommendation"),
+    ENTERPRISE("/v1/recommendation/*"),
     {0},
 };

@@ -61,14 +61,24 @@ static int prepare_peer(struct http_request *req, void *args, struct http_respon
 }
 
 /* ?address=, repeated. */
-static int prepare_join(struct http_request *req, void *args, struct http_response *resp)
+static int read_addresses(struct http_request *req, struct join_args *a, const char *missing,
+                          struct http_response *resp)
 {
-    struct join_args *a = args;
     for (size_t i = 0; i < req->uri.n_params; i++)
         if (streq(req->uri.params[i].key, "address") &&
             strs_add(req->arena, &a->addresses, req->uri.params[i].value) < 0)
             return http_error(resp, 503, "out of memory");
-    return a->addresses.n ? 0 : http_error(resp, 400, "missing address to join");
+    return a->addresses.n ? 0 : http_error(resp, 400, "%s", missing);
+}
+
+static int prepare_join(struct http_request *req, void *args, struct http_response *resp)
+{
+    return read_addresses(req, args, "missing address to join", resp);
+}
+
+static int prepare_servers(struct http_request *req, void *args, struct http_response *resp)
+{
+    return read_addresses(req, args, "missing server address", resp);
 }
 
 static int prepare_monitor(struct http_request *req, void *args, struct http_response *resp)
@@ -85,6 +95,8 @@ const struct http_route http_agent_routes[] = {
     {HTTP_GET, "/v1/agent/self", "Agent.Self", .show = "HostStats"},
     {HTTP_GET, "/v1/agent/health", "Agent.Health", .params = "type=Type", .show = "HostStats"},
     {HTTP_GET, "/v1/agent/host", "Agent.Host", .show = "HostStats"},
+    {HTTP_GET, "/v1/agent/schedulers", "Agent.Schedulers", .show = "HostStats"},
+    {HTTP_GET, "/v1/agent/schedulers/config", "Agent.SchedulersConfig", .show = "HostStats"},
     {HTTP_WRITE, "/v1/agent/reload", "Agent.Reload", .flags = ROUTE_NO_ANSWER},
     {HTTP_GET, "/v1/agent/monitor", "Agent.Monitor",
      .params = "log_level=LogLevel log_json=LogJSON node_id=NodeID server_id=ServerID "
@@ -100,15 +112,18 @@ const struct http_route http_agent_routes[] = {
      .params = "id=ID address=Address", .flags = ROUTE_NO_ANSWER, .prepare = prepare_peer},
     {HTTP_WRITE, "/v1/operator/raft/transfer-leadership", "Operator.TransferLeadershipToPeer",
      .params = "id=ID address=Address", .flags = ROUTE_NO_ANSWER, .prepare = prepare_peer},
-    {HTTP_GET, "/v1/operator/snapshot", "Operator.SnapshotSave", .flags = ROUTE_PLAIN},
+    {HTTP_GET, "/v1/operator/snapshot", "Operator.SnapshotSave", .flags = ROUTE_DIGEST},
     {HTTP_WRITE, "/v1/operator/snapshot", "Operator.SnapshotRestore",
-     .flags = ROUTE_UPLOAD | ROUTE_NO_ANSWER, .prepare = prepare_restore},
+     .params = "without_keys=WithoutKeys", .flags = ROUTE_UPLOAD | ROUTE_NO_ANSWER,
+     .prepare = prepare_restore},
     {HTTP_GET, "/v1/operator/autopilot/configuration", "Operator.AutopilotGetConfiguration",
      .show = "Config"},
     {HTTP_WRITE, "/v1/operator/autopilot/configuration", "Operator.AutopilotSetConfiguration",
      .show = "Updated", .prepare = prepare_autopilot},
     {HTTP_GET, "/v1/operator/autopilot/health", "Operator.ServerHealth", .flags = ROUTE_HEALTH},
     {HTTP_GET, "/v1/agent/servers", "Agent.Servers", .show = "Texts"},
+    {HTTP_WRITE, "/v1/agent/servers", "Agent.SetServers", .flags = ROUTE_NO_ANSWER,
+     .prepare = prepare_servers},
     {HTTP_GET, "/v1/agent/members", "Status.Members"},
     {HTTP_WRITE, "/v1/agent/join", "Server.Join", .prepare = prepare_join},
     {HTTP_WRITE, "/v1/agent/force-leave", "Server.ForceLeave", .params = "node=Node prune=Prune",
@@ -117,12 +132,19 @@ const struct http_route http_agent_routes[] = {
      .id = "Operation", .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_GET, "/v1/client/stats", "ClientStats.Stats", .params = "node_id=NodeID",
      .show = "HostStats"},
+    {HTTP_GET, "/v1/client/metadata", "NodeMeta.Read", .params = "node_id=NodeID"},
+    {HTTP_WRITE, "/v1/client/metadata", "NodeMeta.Apply", .params = "node_id=NodeID",
+     .flags = ROUTE_BODY},
+    {HTTP_GET, "/v1/client/identity", "NodeIdentity.Get", .params = "node_id=NodeID"},
+    {HTTP_WRITE, "/v1/client/identity/renew", "NodeIdentity.Renew", .params = "node_id=NodeID",
+     .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_GET | HTTP_WRITE, "/v1/client/gc", "Allocations.GarbageCollectAll",
      .params = "node_id=NodeID", .flags = ROUTE_NO_ANSWER},
     {HTTP_GET, "/v1/status/leader", "Status.Leader", .show = "Text"},
     {HTTP_GET, "/v1/status/peers", "Status.Peers", .show = "Texts"},
     {HTTP_GET, "/v1/regions", "Region.List", .show = "Texts"},
     {HTTP_WRITE, "/v1/search", "Search.PrefixSearch", .flags = ROUTE_BODY},
+    {HTTP_WRITE, "/v1/search/fuzzy", "Search.FuzzySearch", .flags = ROUTE_BODY},
     {HTTP_WRITE, "/v1/system/gc", "System.GarbageCollect", .flags = ROUTE_NO_ANSWER},
     {HTTP_WRITE, "/v1/system/reconcile/summaries", "System.ReconcileJobSummaries",
      .flags = ROUTE_NO_ANSWER},
@@ -130,7 +152,9 @@ const struct http_route http_agent_routes[] = {
 };
 
 const struct http_route *const http_routes[] = {
-    http_job_routes,   http_node_routes,   http_alloc_routes,
-    http_eval_routes,  http_fs_routes,     http_agent_routes,
-    http_named_routes, http_absent_routes, NULL,
+    http_job_routes,        http_node_routes,     http_alloc_routes,
+    http_eval_routes,       http_fs_routes,       http_agent_routes,
+    http_deployment_routes, http_service_routes,  http_volume_routes,
+    http_access_routes,     http_variable_routes, http_named_routes,
+    http_keyring_routes,    http_absent_routes,   NULL,
 };

@@ -5,17 +5,6 @@
 #include "http/endpoints.h"
 #include "rpc/messages.h"
 
-static int prepare_list(struct http_request *req, void *args, struct http_response *resp)
-{
-    struct alloc_list_args *a = args;
-    const char *z = uri_param(&req->uri, "task_states");
-    bool show = true;
-    if (!isempty(z) && parse_bool(str_of(z), &show) < 0)
-        return http_error(resp, 400, "Failed to parse value of \"task_states\" (%s) as a bool", z);
-    a->no_task_states = !show;
-    return 0;
-}
-
 static int prepare_signal(struct http_request *req, void *args, struct http_response *resp)
 {
     struct alloc_signal_args *a = args;
@@ -39,12 +28,12 @@ static int prepare_exec(struct http_request *req, void *args, struct http_respon
 }
 
 const struct http_route http_alloc_routes[] = {
-    {HTTP_GET, "/v1/allocations", "Alloc.List", .params = "resources=Resources",
-     .show = "Allocations", .prepare = prepare_list},
+    {HTTP_GET, "/v1/allocations", "Alloc.List", .show = "Allocations",
+     .params = "resources=Fields.Resources task_states=Fields.TaskStates"},
     {HTTP_GET, "/v1/allocation/*", "Alloc.GetAlloc", .id = "AllocID", .show = "Alloc",
      .missing = "alloc not found", .more = http_legacy_alloc},
     {HTTP_WRITE, "/v1/allocation/*/stop", "Alloc.Stop", .id = "AllocID",
-     .params = "no_shutdown_delay=NoShutdownDelay"},
+     .params = "no_shutdown_delay=NoShutdownDelay reschedule=Reschedule"},
     {HTTP_GET | HTTP_WRITE, "/v1/client/allocation/*/restart", "Allocations.Restart",
      .id = "AllocID", .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_WRITE, "/v1/client/allocation/*/signal", "Allocations.Signal", .id = "AllocID",
@@ -53,6 +42,9 @@ const struct http_route http_alloc_routes[] = {
      .id = "AllocID", .flags = ROUTE_NO_ANSWER},
     {HTTP_GET, "/v1/client/allocation/*/exec", "Allocations.Exec", .id = "AllocID",
      .params = "task=Task tty=Tty", .flags = ROUTE_WEBSOCKET, .prepare = prepare_exec},
+    {HTTP_GET, "/v1/allocation/*/checks", "Allocations.Checks", .id = "AllocID", .show = "Results"},
+    {HTTP_GET, "/v1/client/allocation/*/checks", "Allocations.Checks", .id = "AllocID",
+     .show = "Results"},
     {HTTP_GET, "/v1/client/allocation/*/stats", "Allocations.Stats", .id = "AllocID",
      .params = "task=Task", .show = "Stats"},
     {0},

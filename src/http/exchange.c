@@ -3,7 +3,9 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "http/caller.h"
 #include "http/exchange.h"
+#include "rpc/entrance.h"
 
 struct http_exchange *exchange_new(struct http_server *s, struct MHD_Connection *conn,
                                    const char *raw_uri)
@@ -147,10 +149,17 @@ void exchange_add_headers(struct http_exchange *x, struct MHD_Response *m)
     pthread_mutex_unlock(&x->server->lock);
 }
 
+/* The text of a refusal. An object that stands in the way may be a variable. */
+static const char *error_in(const struct http_response *r)
+{
+    return r->status >= 400 && has_prefix(nonull(r->content_type), "text/plain") ? r->body.p : NULL;
+}
+
 static enum MHD_Result respond(struct http_exchange *x)
 {
     struct http_response *r = &x->resp;
     char z[32];
+    exchange_note_end(x, r->status, error_in(r));
     bool packed = x->gzip && http_gzip(&r->body);
     size_t n = r->body.n;
     char *body = n ? buf_steal(&r->body) : NULL;
@@ -170,6 +179,8 @@ static enum MHD_Result respond(struct http_exchange *x)
         snprintf(z, sizeof(z), "%llu", (unsigned long long)r->index);
         MHD_add_response_header(m, "X-Nomad-Index", z);
     }
+    if (!isempty(r->next_token))
+        MHD_add_response_header(m, "X-Nomad-NextToken", r->next_token);
     if (r->has_meta) {
         snprintf(z, sizeof(z), "%lld", (long long)(r->last_contact / NSEC_MSEC));
         MHD_add_response_header(m, "X-Nomad-LastContact", z);
@@ -190,8 +201,10 @@ enum MHD_Result exchange_refuse(struct http_exchange *x, int status, const char 
 
 static enum MHD_Result answer(struct http_exchange *x)
 {
-    if (x->is_stream && x->call->code == 0)
-        return stream_answer(x);
+    if (x->is_stream && x->call->code == 0) {
+        exchange_note_end(x, 200, NULL);
+        return x->route->flags & ROUTE_DIGEST ? digest_answer(x) : stream_answer(x);
+    }
     http_answer(x->route, &x->req, x->call, &x->resp);
     return respond(x);
 }
@@ -230,6 +243,34 @@ static enum MHD_Result invoke_there(struct http_exchange *x)
     return MHD_YES;
 }
 
+static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cgroup_tree *cgroups)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(v->ctx, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+    return http_caller_owner(info ? info->socket_context : NULL, cgroups);
+}
+
+/* The call, if the request may become one. */
+static bool let_in(struct http_exchange *x)
+{
+    char address[64] = "";
+    if (x->server->names_callers)
+        http_caller_address(x->conn, address);
+    const struct rpc_visitor v = {.address = address, .owner = find_owner, .ctx = x->conn};
+    if (!x->route->local)
+        x->call = http_prepare(x->route, &x->req, &x->resp);
+    if (!exchange_note_begin(x, &v)) {
+        x->call = rpc_call_free(x->call);
+        http_error(&x->resp, 500, "the audit log cannot be written, so nothing was done");
+        return false;
+    }
+    if (!x->call || rpc_enter(x->server->api.rpc, x->call, &v))
+        return x->call || x->route->local;
+    http_answer(x->route, &x->req, x->call, &x->resp);
+    x->call = rpc_call_free(x->call);
+    return false;
+}
+
 static enum MHD_Result dispatch(struct http_exchange *x)
 {
     struct http_request *req = &x->req;
@@ -240,6 +281,8 @@ static enum MHD_Result dispatch(struct http_exchange *x)
                                             size_text(x->max_body, size)));
     if (x->body.failed)
         return exchange_refuse(x, 503, "out of memory");
+    if (x->is_task && isempty(req->token))
+        return exchange_refuse(x, 401, "Unauthorized: tasks have to show a token");
     req->body = buf_str(&x->body);
     if (x->upload.fd >= 0 && x->upload_error == 0)
         x->upload_error = upload_map(&x->upload, &req->body);
@@ -251,12 +294,12 @@ static enum MHD_Result dispatch(struct http_exchange *x)
         return exchange_refuse(x, 400, "Invalid path");
     if (!(x->route = http_route(req, &x->resp)))
         return respond(x);
+    if (!let_in(x))
+        return respond(x);
     if (x->route->local) {
         x->route->local(req, &x->resp);
         return respond(x);
     }
-    if (!(x->call = http_prepare(x->route, req, &x->resp)))
-        return respond(x);
     if (x->route->flags & ROUTE_WEBSOCKET)
         return websocket_answer(x);
     x->call->done = on_done;

@@ -19,11 +19,15 @@ struct http_server {
     struct http_api api;
     struct http_listener *listeners; /* a daemon of the library each */
     size_t n_listeners;
+    struct MHD_Daemon *tasks; /* whose connections those of tasks are; NULL: none came yet */
     uv_timer_t *sweep;
     size_t max_body;
     const char *upload_dir;
     uint16_t port;
-    int refs; /* atomic: the owner and every exchange */
+    bool names_callers;
+    const struct http_auditor *auditor;
+    unsigned idle_s, max_per_ip; /* of connections */
+    int refs;                    /* atomic: the owner and every exchange */
     pthread_mutex_t lock;
     struct list waiting;    /* (lock) suspended exchanges */
     struct list websockets; /* (lock) */
@@ -47,6 +51,7 @@ uint16_t http_port_of(int fd); /* 0: no IP socket */
 const char *http_socket_path(const char *address);
 
 struct http_watch;
+struct rpc_visitor;
 struct http_websocket;
 
 struct http_exchange {
@@ -56,8 +61,11 @@ struct http_exchange {
     nsec_t started;
 
     const char *raw_uri;
+    const char *operation;    /* kept for an auditor, as is the event */
+    struct http_event *event; /* NULL: there is none */
     size_t max_body;
     bool seen, too_large, head_too_large, gzip; /* gzip: the client reads it */
+    bool is_task;                               /* it came by http_server_take() */
     struct buf body;
     struct http_upload upload; /* instead of `body` */
     int upload_error;
@@ -100,6 +108,11 @@ void exchange_add_headers(struct http_exchange *x, struct MHD_Response *m);
 /* Packs a body where that pays; false: left as it is. */
 bool http_gzip(struct buf *body);
 
+/* For the auditor, if there is one (http/audit.h). Begin: false, the request may not go on. End:
+ * what comes first counts. */
+bool exchange_note_begin(struct http_exchange *x, const struct rpc_visitor *from);
+void exchange_note_end(struct http_exchange *x, int status, const char *error);
+
 /* A message to the loop with a reference. */
 void exchange_post(struct http_exchange *x, void (*fn)(void *x));
 
@@ -124,5 +137,7 @@ void websockets_stop(struct http_server *s);
 /* Streams. */
 void stream_prepare(struct http_exchange *x);
 enum MHD_Result stream_answer(struct http_exchange *x);
+/* The same for ROUTE_DIGEST; called again whenever the connection is resumed. */
+enum MHD_Result digest_answer(struct http_exchange *x);
 /* Loop only; tells the producer, once. */
 void stream_cancel(struct http_exchange *x);

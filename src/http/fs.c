@@ -64,6 +64,8 @@ const struct http_route http_fs_routes[] = {
      .flags = ROUTE_PLAIN, .prepare = prepare_cat},
     {HTTP_GET, "/v1/client/fs/readat/*", "FileSystem.Stream", .id = "AllocID",
      .params = "path=Path offset=Offset limit=Limit", .flags = ROUTE_PLAIN, .prepare = prepare_cat},
+    {HTTP_GET, "/v1/client/allocation/*/snapshot", "FileSystem.Snapshot", .id = "AllocID",
+     .params = "offset=Offset", .flags = ROUTE_PLAIN},
     {HTTP_GET, "/v1/client/fs/stream/*", "FileSystem.Stream", .id = "AllocID",
      .params = "path=Path offset=Offset limit=Limit follow=Follow origin=Origin plain=PlainText",
      .prepare = prepare_stream},

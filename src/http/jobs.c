@@ -7,6 +7,17 @@
 #include "model/job.h"
 #include "rpc/messages.h"
 
+/* Else the servers have one for it. */
+static bool has_priority(const struct http_request *req)
+{
+    struct val body;
+    if (val_from_json(req->arena, req->body, &body, NULL) < 0)
+        return true;
+    const struct val *job = val_get(body, str_of("Job")),
+                     *priority = job ? val_get(*job, str_of("Priority")) : NULL;
+    return !job || (priority && priority->type != VAL_NULL);
+}
+
 /* Region and namespace of the request are the query's, else the body's, else the job's. */
 static int place_job(struct http_request *req, struct rpc_common *c, struct job *j,
                      struct http_response *resp)
@@ -14,6 +25,8 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
     const char *region = uri_param(&req->uri, "region"), *ns = uri_param(&req->uri, "namespace");
     if (!j)
         return http_error(resp, 400, "Job must be specified");
+    if (!has_priority(req))
+        j->priority = 0;
     if (isempty(region) && !isempty(j->region) && !streq(j->region, "global"))
         region = j->region;
     if (isempty(region))
@@ -22,9 +35,13 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
     if (isempty(ns))
         ns = !isempty(j->ns) && !streq(j->ns, "default") ? j->ns : nonull(c->ns);
     c->ns = j->ns = isempty(ns) ? "default" : ns;
-    /* Servers of Nomad's own, in another region, expect it of whoever sends them a job. */
-    if (!streq(region, req->api->region) && job_canonicalize(req->arena, j) < 0)
+    /* Servers of Nomad's own expect it of whoever sends them a job. The node pool is theirs to
+     * choose. */
+    const char *pool = j->node_pool;
+    if ((req->api->strange_servers || !streq(region, req->api->region)) &&
+        job_canonicalize(req->arena, j) < 0)
         return http_error(resp, 503, "out of memory");
+    j->node_pool = pool;
     return 0;
 }
 
@@ -36,9 +53,27 @@ static int check_id(struct http_request *req, const struct job *j, const char *m
     return 0;
 }
 
+/* Clients send their values as they would stand in a query. */
+static int decode_variables(struct http_request *req, struct job_submission *s)
+{
+    for (size_t i = 0; s && i < s->variable_flags.n; i++) {
+        struct uri u;
+        const char *raw =
+            arena_printf(req->arena, "/?v=%s", nonull(s->variable_flags.items[i].value));
+        if (!raw || uri_parse(req->arena, str_of(raw), &u) == -ENOMEM)
+            return -ENOMEM;
+        const char *text = uri_param(&u, "v");
+        if (text)
+            s->variable_flags.items[i].value = text;
+    }
+    return 0;
+}
+
 static int prepare_register(struct http_request *req, void *args, struct http_response *resp)
 {
     struct job_register_args *a = args;
+    if (decode_variables(req, a->submission) < 0)
+        return http_error(resp, 503, "out of memory");
     if (place_job(req, &a->c, a->job, resp) < 0)
         return -EINVAL;
     if (isempty(a->job->id))
@@ -62,17 +97,10 @@ static int prepare_validate(struct http_request *req, void *args, struct http_re
     return place_job(req, &a->c, a->job, resp);
 }
 
-/* {"JobID": ..., "EvalOptions": {"ForceReschedule": true}}; the id of the path wins. */
+/* The id of the path wins. */
 static int prepare_evaluate(struct http_request *req, void *args, struct http_response *resp)
 {
     struct job_evaluate_args *a = args;
-    struct val body;
-    if (req->body.n && val_from_json(req->arena, req->body, &body, NULL) == 0) {
-        const struct val *opts = val_get(body, str_of("EvalOptions"));
-        const struct val *force = opts ? val_get(*opts, str_of("ForceReschedule")) : NULL;
-        if (force && force->type == VAL_BOOL)
-            a->force_reschedule = force->b;
-    }
     if (!isempty(a->job_id) && !streq(a->job_id, req->id))
         return http_error(resp, 400, "JobID not same as job name");
     a->job_id = req->id;
@@ -101,66 +129,64 @@ static int prepare_stable(struct http_request *req, void *args, struct http_resp
     return check_job_id(req, ((struct job_stable_args *)args)->job_id, resp);
 }
 
+/* What `*` stood for is "JOB/versions/NAME". */
+static int prepare_tag(struct http_request *req, void *args, struct http_response *resp)
+{
+    static const char between[] = "/versions/";
+    struct job_tag_args *a = args;
+    const char *at = NULL, *path = nonull(a->job_id);
+    for (const char *p = path; (p = strstr(p, between)); p++)
+        at = p;
+    if (!at || !at[strlen(between)])
+        return http_error(resp, 404, "the path is /v1/job/<job>/versions/<tag>/tag");
+    a->name = at + strlen(between);
+    a->job_id = arena_printf(req->arena, "%.*s", (int)(at - path), path);
+    return a->job_id ? 0 : http_error(resp, 503, "out of memory");
+}
+
+static int prepare_new_tag(struct http_request *req, void *args, struct http_response *resp)
+{
+    struct job_tag_args *a = args;
+    if (prepare_tag(req, args, resp) < 0)
+        return -EINVAL;
+    if (!(a->tag = model_new(&version_tag_schema, req->arena)))
+        return http_error(resp, 503, "out of memory");
+    a->tag->name = a->name;
+    a->tag->description = a->description;
+    return 0;
+}
+
 static int prepare_scale(struct http_request *req, void *args, struct http_response *resp)
 {
-    const struct job_scale_args *a = args;
+    struct job_scale_args *a = args;
+    a->enforce_index = a->job_modify_index;
     const char *target = smap_get(&a->target, "Job");
     if (!isempty(target) && !streq(target, a->job_id))
         return http_error(resp, 400, "job ID in payload did not match URL");
     return 0;
 }
 
-static void parse_job(struct http_request *req, struct http_response *resp)
+static int prepare_submission(struct http_request *req, void *args, struct http_response *resp)
 {
-    struct err err = {{0}};
-    struct job *job = NULL;
-    struct val body;
-    if (!req->api->parse_job) {
-        http_error(resp, 501, "not supported by this agent: parsing job files");
-        return;
-    }
-    if (req->body.n == 0) {
-        http_error(resp, 400, "Request body is empty");
-        return;
-    }
-    if (val_from_json(req->arena, req->body, &body, &err) < 0) {
-        http_error(resp, 400, "%s", err.text);
-        return;
-    }
-    const struct val *hcl = val_get(body, str_of("JobHCL")),
-                     *canonicalize = val_get(body, str_of("Canonicalize")),
-                     *variables = val_get(body, str_of("Variables"));
-    if (!hcl || hcl->type != VAL_STR || hcl->s.n == 0) {
-        http_error(resp, 400, "Job spec is empty");
-        return;
-    }
-    if (req->api->parse_job(
-            req->arena, hcl->s, variables && variables->type == VAL_STR ? variables->s.p : NULL,
-            canonicalize && canonicalize->type == VAL_BOOL && canonicalize->b, &job, &err) < 0)
-        http_error(resp, 400, "%s", err.text);
-    else
-        http_json(req, resp, &job_schema, job);
+    return isempty(uri_param(&req->uri, "version"))
+               ? http_error(resp, 400, "Unable to parse job submission version parameter")
+               : 0;
 }
 
-/* Deployments do not exist yet: there are none of any job. */
-static void no_deployments(struct http_request *req, struct http_response *resp)
+/* With a body, which names jobs, the namespace is each job's own. */
+static int prepare_statuses(struct http_request *req, void *args, struct http_response *resp)
 {
-    struct json_writer w = json_writer(&resp->body, http_json_flags(req));
-    jw_arr_begin(&w);
-    jw_arr_end(&w);
-    resp->status = 200;
-    resp->content_type = "application/json";
-}
-
-static void no_deployment(struct http_request *req, struct http_response *resp)
-{
-    http_json(req, resp, &job_schema, NULL);
+    const struct job_statuses_args *a = args;
+    return req->body.n && !a->jobs.n ? http_error(resp, 400, "no jobs in request") : 0;
 }
 
 const struct http_route http_job_routes[] = {
-    {HTTP_GET, "/v1/jobs", "Job.List", .show = "Jobs"},
+    {HTTP_GET, "/v1/jobs", "Job.List", .params = "meta=Fields.Meta", .show = "Jobs"},
+    {HTTP_GET | HTTP_WRITE, "/v1/jobs/statuses", "Job.Statuses",
+     .params = "include_children=IncludeChildren", .show = "Jobs",
+     .flags = ROUTE_BODY | ROUTE_OPTIONAL, .prepare = prepare_statuses},
     {HTTP_WRITE, "/v1/jobs", "Job.Register", .flags = ROUTE_BODY, .prepare = prepare_register},
-    {HTTP_WRITE, "/v1/jobs/parse", .local = parse_job},
+    {HTTP_WRITE, "/v1/jobs/parse", "Agent.ParseJob", .flags = ROUTE_BODY, .show = "Job"},
     {HTTP_WRITE, "/v1/validate/job", "Job.Validate", .flags = ROUTE_BODY,
      .prepare = prepare_validate},
     {HTTP_GET, "/v1/job/*", "Job.GetJob", .id = "JobID", .show = "Job", .missing = "job not found"},
@@ -174,19 +200,29 @@ const struct http_route http_job_routes[] = {
     {HTTP_GET, "/v1/job/*/summary", "Job.Summary", .id = "JobID", .show = "JobSummary",
      .missing = "job not found"},
     {HTTP_GET, "/v1/job/*/versions", "Job.GetJobVersions", .id = "JobID", .params = "diffs=Diffs"},
-    {HTTP_GET, "/v1/job/*/deployments", .local = no_deployments},
-    {HTTP_GET, "/v1/job/*/deployment", .local = no_deployment},
+    {HTTP_GET, "/v1/job/*/deployments", "Job.Deployments", .id = "JobID", .params = "all=All",
+     .show = "Deployments"},
+    {HTTP_GET, "/v1/job/*/deployment", "Job.LatestDeployment", .id = "JobID", .show = "Deployment"},
     {HTTP_WRITE, "/v1/job/*/evaluate", "Job.Evaluate", .flags = ROUTE_BODY | ROUTE_OPTIONAL,
      .prepare = prepare_evaluate},
     {HTTP_WRITE, "/v1/job/*/revert", "Job.Revert", .id = "JobID", .flags = ROUTE_BODY,
      .prepare = prepare_revert},
     {HTTP_WRITE, "/v1/job/*/stable", "Job.Stable", .id = "JobID", .flags = ROUTE_BODY,
      .prepare = prepare_stable},
+    {HTTP_WRITE, "/v1/job/*/tag", "Job.TagVersion", .id = "JobID", .flags = ROUTE_BODY,
+     .prepare = prepare_new_tag},
+    {HTTP_DELETE, "/v1/job/*/tag", "Job.TagVersion", .id = "JobID", .prepare = prepare_tag},
     {HTTP_GET, "/v1/job/*/scale", "Job.ScaleStatus", .id = "JobID", .show = "JobScaleStatus",
      .missing = "job not found"},
     {HTTP_WRITE, "/v1/job/*/scale", "Job.Scale", .id = "JobID", .flags = ROUTE_BODY,
      .prepare = prepare_scale},
     {HTTP_WRITE, "/v1/job/*/plan", "Job.Plan", .flags = ROUTE_BODY, .prepare = prepare_plan},
-    {HTTP_GET, "/v1/deployments", .local = no_deployments},
+    {HTTP_GET, "/v1/job/*/submission", "Job.GetJobSubmission", .id = "JobID",
+     .params = "version=Version", .show = "Submission", .missing = "job source not found",
+     .prepare = prepare_submission},
+    {HTTP_GET, "/v1/scaling/policies", "Scaling.ListPolicies", .params = "job=Job type=Type",
+     .show = "Policies"},
+    {HTTP_GET, "/v1/scaling/policy/*", "Scaling.GetPolicy", .id = "ID", .show = "Policy",
+     .missing = "policy not found"},
     {0},
 };

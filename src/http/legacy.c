@@ -29,6 +29,8 @@ static void write_resources(struct json_writer *w, const char *key, struct capac
 void http_legacy_node(struct json_writer *w, const void *obj)
 {
     const struct node *n = obj;
+    jw_key(w, "Drain");
+    jw_bool(w, n->drain);
     if (n->legacy_resources.type == VAL_MAP)
         return; /* a server of Nomad 1.0 answered */
     struct node whole = {.resources = n->resources};

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-http_deps = [jobspec, rpc, net, microhttpd, openssl, wslay, zlib]
+http_deps = [jobspec, jwt, rpc, net, microhttpd, openssl, wslay, zlib]
 http_lib = static_library(
   'http',
-  'absent.c', 'agents.c', 'allocs.c', 'evals.c', 'exchange.c', 'fs.c', 'gzip.c', 'handshake.c',
-  'jobs.c', 'legacy.c', 'listen.c', 'named.c', 'nodes.c', 'router.c', 'server.c', 'stream.c',
-  'tls_front.c', 'upload.c', 'uri.c', 'watch.c', 'websocket.c',
+  'absent.c', 'access.c', 'agents.c', 'allocs.c', 'audit.c', 'caller.c', 'deployments.c', 'digest.c', 'evals.c', 'exchange.c', 'fs.c', 'gzip.c', 'handshake.c',
+  'jobs.c', 'keyring.c', 'legacy.c', 'listen.c', 'named.c', 'nodes.c', 'router.c', 'server.c', 'services.c', 'stream.c',
+  'tls_front.c', 'upload.c', 'uri.c', 'variables.c', 'volumes.c', 'watch.c', 'websocket.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: http_deps,

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "http/endpoints.h"
+#include "jobspec/jobspec.h"
 #include "rpc/messages.h"
 
 /* The body is the object; its name is that of the path, where there is one. */
@@ -15,8 +16,11 @@ static int prepare_upsert(struct http_request *req, void *args, const struct sch
     void *o;
     if (req->body.n == 0)
         return http_error(resp, 400, "Request body is empty");
-    if (model_from_json(s, req->arena, req->body, "", 0, &o, &err) < 0)
+    if (model_from_json_noting(s, req->arena, req->body, "", 0, &req->unknown, &o, &err) < 0 ||
+        jobspec_refuse_fields(s, &req->unknown, &err) < 0)
         return http_error(resp, 400, "%s", err.text);
+    if (s == &namespace_schema && jobspec_no_pools(req->arena, req->body, o) < 0)
+        return http_error(resp, 503, "out of memory");
     const char *name = *(const char **)field_ptr(schema_field(s, str_of("Name")), o);
     if (!isempty(req->id) && !streq(req->id, name))
         return http_error(resp, 400, "%c%s name does not match request path", toupper(text[0]),
@@ -46,7 +50,7 @@ static int prepare_delete(struct http_request *req, void *args, struct http_resp
 
 const struct http_route http_named_routes[] = {
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, read,     \
-             write, many, one, none)                                                                \
+             write, erase, many, one, none)                                                         \
     {HTTP_GET, "/v1/" many, Service "." List, .show = Many}, {HTTP_GET,           "/v1/" one "/*",  \
                                                               Service ".Get" One, .id = "Name",     \
                                                               .show = One,        .missing = none}, \
@@ -57,8 +61,13 @@ const struct http_route http_named_routes[] = {
 #undef KIND
         UPSERT("/v1/namespace", "Namespace.UpsertNamespaces", prepare_namespace),
     UPSERT("/v1/node/pools", "NodePool.UpsertNodePools", prepare_node_pool),
-    {HTTP_GET, "/v1/node/pool/*/nodes", "Node.List", .id = "NodePool",
-     .params = "resources=Resources os=OS", .show = "Nodes"},
-    {HTTP_GET, "/v1/node/pool/*/jobs", "Job.List", .id = "NodePool", .show = "Jobs"},
+    UPSERT("/v1/quota", "Quota.UpsertQuotaSpecs", prepare_quota),
+    {HTTP_GET, "/v1/quota-usages", "Quota.ListQuotaUsages", .show = "Usages"},
+    {HTTP_GET, "/v1/quota/usage/*", "Quota.GetQuotaUsage", .id = "Name", .show = "Usage",
+     .missing = "quota not found"},
+    {HTTP_GET, "/v1/node/pool/*/nodes", "NodePool.ListNodes", .id = "Name",
+     .params = "resources=Fields.Resources os=Fields.OS", .show = "Nodes"},
+    {HTTP_GET, "/v1/node/pool/*/jobs", "NodePool.ListJobs", .id = "Name",
+     .params = "meta=Fields.Meta", .show = "Jobs"},
     {0},
 };

@@ -15,15 +15,28 @@ static int prepare_eligibility(struct http_request *req, void *args, struct http
     return 0;
 }
 
+/* What the API calls the specification is the strategy between agents. */
+static int prepare_drain(struct http_request *req, void *args, struct http_response *resp)
+{
+    struct node_drain_args *a = args;
+    if (!a->strategy)
+        a->strategy = a->spec;
+    a->spec = NULL;
+    return 0;
+}
+
 const struct http_route http_node_routes[] = {
-    {HTTP_GET, "/v1/nodes", "Node.List", .params = "resources=Resources os=OS", .show = "Nodes"},
+    {HTTP_GET, "/v1/nodes", "Node.List", .show = "Nodes",
+     .params = "resources=Fields.Resources os=Fields.OS"},
     {HTTP_GET, "/v1/node/*", "Node.GetNode", .id = "NodeID", .show = "Node",
      .missing = "node not found", .more = http_legacy_node},
     {HTTP_GET, "/v1/node/*/allocations", "Node.GetAllocs", .id = "NodeID", .show = "Allocs",
      .more = http_legacy_alloc},
+    {HTTP_WRITE, "/v1/node/*/purge", "Node.Deregister", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/evaluate", "Node.Evaluate", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/eligibility", "Node.UpdateEligibility", .id = "NodeID",
      .flags = ROUTE_BODY, .prepare = prepare_eligibility},
-    {HTTP_WRITE, "/v1/node/*/drain", "Node.UpdateDrain", .id = "NodeID", .flags = ROUTE_BODY},
+    {HTTP_WRITE, "/v1/node/*/drain", "Node.UpdateDrain", .id = "NodeID", .flags = ROUTE_BODY,
+     .prepare = prepare_drain},
     {0},
 };

@@ -33,6 +33,16 @@ static int match(const char *pattern, struct str path, struct str *ret_id)
     return (int)(before.n + after.n);
 }
 
+static bool is_when(const struct uri *u, const char *when)
+{
+    const char *value = strchr(when, '=');
+    for (size_t i = 0; value && i < u->n_params; i++)
+        if (str_eqz(str_n(when, (size_t)(value - when)), u->params[i].key) &&
+            streq(u->params[i].value, value + 1))
+            return true;
+    return !value && uri_has(u, when);
+}
+
 const struct http_route *http_route(struct http_request *req, struct http_response *resp)
 {
     const struct http_route *best = NULL;
@@ -42,7 +52,8 @@ const struct http_route *http_route(struct http_request *req, struct http_respon
     for (const struct http_route *const *t = req->api->routes; *t; t++)
         for (const struct http_route *r = *t; r->pattern; r++) {
             int n = match(r->pattern, path, &id);
-            if (n < most || n < 0)
+            if (n < most || n < 0 || (n == most && best) ||
+                (r->when && !is_when(&req->uri, r->when)))
                 continue;
             if (n > most)
                 best = NULL, other_method = false;
@@ -68,7 +79,7 @@ const struct http_route *http_route(struct http_request *req, struct http_respon
 unsigned http_json_flags(const struct http_request *req)
 {
     const char *pretty = uri_param(&req->uri, "pretty");
-    return pretty && !streq(pretty, "0") ? JSONF_PRETTY : 0;
+    return JSONF_AGENT | (pretty && !streq(pretty, "0") ? JSONF_PRETTY : 0);
 }
 
 static void finish_json(const struct http_request *req, struct http_response *resp)
@@ -105,6 +116,10 @@ static int set_field(struct http_request *req, const struct field *f, void *args
         if (parse_i64(str_of(z), p) < 0)
             return http_error(resp, 400, "error parsing %s: \"%s\" is no whole number", name, z);
         return 0;
+    case FT_UINT:
+        if (parse_u64(str_of(z), p) < 0)
+            return http_error(resp, 400, "error parsing %s: \"%s\" is no whole number", name, z);
+        return 0;
     case FT_UUID:
         if (uuid_parse(str_of(z), p) < 0 || isempty(z))
             return http_error(resp, 400, "%s: \"%s\" is no full id (36 characters)", name, z);
@@ -115,11 +130,29 @@ static int set_field(struct http_request *req, const struct field *f, void *args
     }
 }
 
-static const struct field *arg_field(const struct rpc_call *call, struct str name)
+/* An argument, or a field of one that is an object: "Fields.Resources". NULL: memory. */
+static const struct field *arg_field(const struct rpc_call *call, struct str name, void **ret_obj)
 {
-    const struct field *f = schema_field(call->method->args, name);
-    assert(f); /* a row names an argument its method does not have */
-    return f;
+    const char *dot = memchr(name.p, '.', name.n);
+    size_t n = dot ? (size_t)(dot - name.p) : name.n;
+    const struct field *f = schema_field(call->method->args, str_n(name.p, n));
+    assert(f && (!dot || f->type == FT_OBJ)); /* a row names an argument its method does not have */
+    *ret_obj = call->args;
+    if (!dot)
+        return f;
+    void **sub = field_ptr(f, call->args);
+    if (!*sub)
+        *sub = model_new(f->sub, call->arena);
+    *ret_obj = *sub;
+    return *sub ? schema_field(f->sub, str_n(dot + 1, name.n - n - 1)) : NULL;
+}
+
+static int set_arg(struct http_request *req, struct rpc_call *call, struct str arg,
+                   const char *name, const char *z, struct http_response *resp)
+{
+    void *obj;
+    const struct field *f = arg_field(call, arg, &obj);
+    return f ? set_field(req, f, obj, name, z, resp) : http_error(resp, 503, "out of memory");
 }
 
 /* "path=Path limit=Limit" */
@@ -132,8 +165,8 @@ static int set_params(const struct http_route *route, struct http_request *req,
         assert(eq);
         const char *name = arena_strndup(req->arena, p, (size_t)(eq - p));
         const char *z = uri_param(&req->uri, name);
-        if (!isempty(z) && set_field(req, arg_field(call, str_n(eq + 1, n - (size_t)(eq - p) - 1)),
-                                     call->args, name, z, resp) < 0)
+        if (!isempty(z) &&
+            set_arg(req, call, str_n(eq + 1, n - (size_t)(eq - p) - 1), name, z, resp) < 0)
             return -EINVAL;
         p += n + strspn(p + n, " ");
     }
@@ -150,6 +183,18 @@ static int set_blocking(struct http_request *req, struct rpc_common *c, struct h
     if (!isempty(index) && parse_u64(str_of(index), &c->min_query_index) < 0)
         return http_error(resp, 400, "Invalid index");
     c->max_query_time = MIN(MAX(c->max_query_time, 0), MAX_WAIT);
+    return 0;
+}
+
+static int set_page(struct http_request *req, struct rpc_common *c, struct http_response *resp)
+{
+    const char *per_page = uri_param(&req->uri, "per_page");
+    if (!isempty(per_page) && (parse_i64(str_of(per_page), &c->per_page) < 0 || c->per_page < 0 ||
+                               c->per_page > INT32_MAX))
+        return http_error(resp, 400, "Expect a number for `per_page` query string parameter");
+    c->next_token = uri_param(&req->uri, "next_token");
+    c->filter = uri_param(&req->uri, "filter");
+    c->reverse = streq(uri_param(&req->uri, "reverse"), "true");
     return 0;
 }
 
@@ -175,7 +220,9 @@ static int set_common(struct http_request *req, struct rpc_call *call, struct ht
     c->forwarded = false; /* a body cannot claim it */
     c->min_query_index = 0;
     c->max_query_time = 0;
-    return call->method->flags & RPC_WRITE ? 0 : set_blocking(req, c, resp);
+    if (call->method->flags & RPC_WRITE)
+        return 0;
+    return set_page(req, c, resp) < 0 ? -EINVAL : set_blocking(req, c, resp);
 }
 
 static int read_body(const struct http_route *route, struct http_request *req,
@@ -198,8 +245,7 @@ static int fill(const struct http_route *route, struct http_request *req, struct
     if (read_body(route, req, call, resp) < 0 || set_common(req, call, resp) < 0 ||
         set_params(route, req, call, resp) < 0)
         return -EINVAL;
-    if (route->id &&
-        set_field(req, arg_field(call, str_of(route->id)), call->args, "id", req->id, resp) < 0)
+    if (route->id && set_arg(req, call, str_of(route->id), "id", req->id, resp) < 0)
         return -EINVAL;
     return route->prepare ? route->prepare(req, call->args, resp) : 0;
 }
@@ -233,8 +279,7 @@ static void show_objects(const struct http_route *route, struct json_writer *w,
     }
     assert(f->type == FT_OBJS);
     jw_arr_begin(w);
-    OBJS_FOR(void, o, *(const struct objs *)p)
-    {
+    OBJS_FOR (void, o, *(const struct objs *)p) {
         jw_obj(w, f->sub, o);
         jw_obj_reopen(w);
         route->more(w, o);
@@ -264,6 +309,20 @@ static void show_field(const struct http_route *route, const struct http_request
     finish_json(req, resp);
 }
 
+static void print_reply(const struct http_route *route, const struct http_request *req,
+                        const struct rpc_call *call, struct http_response *resp)
+{
+    struct json_writer w = json_writer(&resp->body, http_json_flags(req));
+    const struct field *f =
+        route->missing ? schema_field(call->method->reply, str_of(route->show)) : NULL;
+    if (f && field_is_empty(f, call->reply)) {
+        http_error(resp, 404, "%s", route->missing);
+        return;
+    }
+    route->print(&w, call->reply);
+    finish_json(req, resp);
+}
+
 static bool show_text(const struct rpc_call *call, struct http_response *resp)
 {
     const struct field *f = schema_field(call->method->reply, str_of("Text"));
@@ -288,8 +347,7 @@ static void add_unknown(const struct http_request *req, const struct rpc_call *c
     if (!text)
         return;
     const char **warnings = field_ptr(f, call->reply);
-    const char *own = job_warnings_text(call->arena, &(struct strs){&text, 1});
-    *warnings = isempty(*warnings) ? own : arena_printf(call->arena, "%s\n%s", *warnings, own);
+    *warnings = job_warnings_add(call->arena, *warnings, text);
 }
 
 void http_answer(const struct http_route *route, const struct http_request *req,
@@ -303,17 +361,27 @@ void http_answer(const struct http_route *route, const struct http_request *req,
     resp->index = m->index;
     resp->last_contact = m->last_contact;
     resp->known_leader = m->known_leader;
-    resp->has_index = m->index > 0; /* what comes from no table has none */
+    resp->next_token = m->next_token;
+    /* What comes from no table has none. */
+    resp->has_index = m->index > 0 || call->method->flags & RPC_BLOCKING;
     resp->has_meta = resp->has_index && !(call->method->flags & RPC_WRITE);
     if (route->flags & ROUTE_NO_ANSWER)
         resp->status = 200;
     else if (route->flags & ROUTE_TEXT && show_text(call, resp))
         return;
+    else if (route->print)
+        print_reply(route, req, call, resp);
     else if (route->show)
         show_field(route, req, call, resp);
     else {
         add_unknown(req, call);
         http_json(req, resp, call->method->reply, call->reply);
+    }
+    if (route->status && resp->status == 200)
+        resp->status = route->status(call->reply);
+    if (resp->status == 204) {
+        buf_reset(&resp->body);
+        resp->content_type = NULL;
     }
     if (route->flags & ROUTE_HEALTH &&
         field_is_empty(schema_field(call->method->reply, str_of("Healthy")), call->reply))

@@ -7,8 +7,6 @@
 #include "model/json.h"
 #include "rpc/rpc.h"
 
-struct job;
-
 enum http_methods {
     HTTP_GET = 1 << 0,
     HTTP_WRITE = 1 << 1, /* PUT and POST alike */
@@ -33,6 +31,7 @@ struct http_response {
     uint64_t index;
     nsec_t last_contact;
     bool known_leader;
+    const char *next_token;   /* X-Nomad-NextToken; NULL: none */
     bool has_index, has_meta; /* X-Nomad-Index alone, or all three */
 };
 
@@ -45,6 +44,7 @@ enum http_route_flags {
     ROUTE_WEBSOCKET = 1 << 5, /* messages both ways */
     ROUTE_HEALTH = 1 << 6,    /* 429 when the reply's field Healthy is false */
     ROUTE_UPLOAD = 1 << 7,    /* the body may be of any size */
+    ROUTE_DIGEST = 1 << 8,    /* a stream with its checksum in the header Digest */
 };
 
 struct http_route {
@@ -54,11 +54,17 @@ struct http_route {
     const char *id;      /* argument that takes what `*` stood for */
     const char *params;  /* "purge=Purge all=All": query parameter to argument */
     const char *show;    /* field of the reply that is the answer; NULL: the whole reply */
+    const char *when;    /* only with this query parameter, or "this=value": before the row
+                            without it */
     const char *missing; /* 404 with this text when what would be shown is not there */
     unsigned flags;
     /* Checks and completes the arguments. -EINVAL after http_error(). */
     int (*prepare)(struct http_request *req, void *args, struct http_response *resp);
     void (*local)(struct http_request *req, struct http_response *resp);
+    /* Writes the answer instead of showing the reply. */
+    void (*print)(struct json_writer *w, const void *reply);
+    /* Another status than 200; 204: without a body. */
+    int (*status)(const void *reply);
     /* Writes further keys into the object shown, or into each of the list. */
     void (*more)(struct json_writer *w, const void *obj);
 };
@@ -67,15 +73,14 @@ struct http_route {
 struct http_api {
     struct rpc_table *rpc;
     const char *region;
+    bool strange_servers; /* this agent has none: those that it asks may be Nomad's own */
     const struct http_route *const *routes; /* tables, each ended by a row without pattern */
-    /* /v1/jobs/parse. NULL: 501. Variables are HCL text of assignments, or NULL. */
-    int (*parse_job)(struct arena *a, struct str hcl, const char *variables, bool canonicalize,
-                     struct job **ret, struct err *err);
 };
 
 /* Sets status and text; returns -EINVAL. */
 int http_error(struct http_response *resp, int status, const char *fmt, ...) printf_like(3, 4);
-/* The most specific row for path and method; NULL with 404 or 405 in resp. Fills req->id. */
+/* The most specific row for path and method, of equal ones the first; NULL with 404 or 405 in resp.
+ * Fills req->id. */
 const struct http_route *http_route(struct http_request *req, struct http_response *resp);
 /* The call with its arguments filled; NULL with an error in resp (400, 501). */
 struct rpc_call *http_prepare(const struct http_route *route, struct http_request *req,

@@ -7,11 +7,13 @@
 #include <sys/socket.h>
 
 #include "base/log.h"
+#include "http/caller.h"
 #include "http/exchange.h"
 
 #define DEFAULT_BODY ((size_t)4 << 20)
 #define DEFAULT_IDLE (120 * NSEC_SEC)
 #define SWEEP_MS 5000u
+#define TASK_THREADS 1u /* of a pool the library would name the member */
 /* A request's line and headers. The library keeps and wipes as much for every connection, and makes
  * the answer's head in what is left: without room for that the connection would just end. */
 #define HEAD_MAX ((size_t)16 << 10)
@@ -46,14 +48,20 @@ static unsigned method_of(const char *z)
     return streq(z, "DELETE") ? HTTP_DELETE : 0;
 }
 
+/* "X-Nomad-Token: TOKEN" or "Authorization: Bearer TOKEN", in whatever case and with whatever
+ * spaces around it. */
 static const char *token_of(struct http_exchange *x)
 {
+    static const char bearer[] = "bearer ";
     const char *z = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "X-Nomad-Token");
     if (isempty(z)) {
         z = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Authorization");
-        z = has_prefix(z, "Bearer ") ? z + strlen("Bearer ") : NULL;
+        if (!z || strncasecmp(z, bearer, sizeof(bearer) - 1) != 0)
+            return NULL;
+        z += sizeof(bearer) - 1;
     }
-    return arena_strdup(x->req.arena, z);
+    z += strspn(z, " \t");
+    return arena_strndup(x->req.arena, z, strcspn(z, " \t"));
 }
 
 static size_t max_body(struct http_exchange *x)
@@ -89,6 +97,14 @@ static void refuse_head(struct http_exchange *x)
     (void)send(fd_of(x->conn), answer, sizeof(answer) - 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
+static bool is_of_task(const struct http_exchange *x)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(x->conn, MHD_CONNECTION_INFO_DAEMON);
+    const struct MHD_Daemon *tasks = __atomic_load_n(&x->server->tasks, __ATOMIC_ACQUIRE);
+    return info && tasks && info->daemon == tasks;
+}
+
 /* A length announced in advance is refused before the bytes come only if the client waits for that:
  * others write all of it before they read, and would find a broken connection and no answer. */
 static enum MHD_Result on_headers(struct http_exchange *x, const char *method)
@@ -96,10 +112,12 @@ static enum MHD_Result on_headers(struct http_exchange *x, const char *method)
     const char *z = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Content-Length");
     uint64_t n;
     x->seen = true;
+    x->is_task = is_of_task(x);
     x->head_too_large = head_size(x) > HEAD_MAX;
     if (x->head_too_large)
         return MHD_YES;
     x->req.method = method_of(method);
+    x->operation = x->server->auditor ? arena_strdup(x->req.arena, method) : NULL;
     x->req.token = token_of(x);
     x->max_body = x->req.method == HTTP_WRITE ? max_body(x) : x->server->max_body;
     const char *coding = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Accept-Encoding");
@@ -158,6 +176,11 @@ static void on_connection(void *cls, struct MHD_Connection *conn, void **socket_
 {
     int on = 1, idle = 45, interval = 15, count = 3;
     int fd = what == MHD_CONNECTION_NOTIFY_STARTED ? fd_of(conn) : -1;
+    const struct http_server *s = cls;
+    if (what == MHD_CONNECTION_NOTIFY_CLOSED)
+        free(take_ptr(*socket_cls));
+    else if (s->names_callers)
+        *socket_cls = http_caller_new(conn);
     if (fd < 0)
         return;
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
@@ -203,10 +226,12 @@ static int start_sweep(struct http_server *s)
 }
 
 /* From the front's thread; the library owns the socket whatever comes of it. */
-static void on_secured(void *ctx, int fd, const struct sockaddr_storage *from)
+static void on_secured(void *ctx, int fd, const struct net_peer *from)
 {
     struct http_listener *l = ctx;
-    if (MHD_add_connection(l->mhd, fd, (const void *)from, sizeof(*from)) != MHD_YES)
+    union http_ends ends;
+    http_ends_fill(&ends, from);
+    if (MHD_add_connection(l->mhd, fd, (const void *)&ends, sizeof(ends)) != MHD_YES)
         log_debug("http", "a connection was refused: %m");
 }
 
@@ -229,12 +254,38 @@ static int start_front(struct http_server *s, struct http_listener *l, const str
     return 0;
 }
 
+/* fd < 0: connections are handed to it. */
+static struct MHD_Daemon *start_daemon(struct http_server *s, int fd, unsigned threads)
+{
+    struct MHD_OptionItem socket_option[] = {{MHD_OPTION_LISTEN_SOCKET, fd, NULL},
+                                             {MHD_OPTION_END, 0, NULL}};
+    return MHD_start_daemon(
+        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
+            MHD_ALLOW_UPGRADE | MHD_USE_ERROR_LOG | (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0u),
+        0, NULL, NULL, on_request, s, MHD_OPTION_EXTERNAL_LOGGER, on_log, s, MHD_OPTION_ARRAY,
+        &socket_option[fd < 0], MHD_OPTION_THREAD_POOL_SIZE, threads, MHD_OPTION_URI_LOG_CALLBACK,
+        on_uri, s, MHD_OPTION_NOTIFY_COMPLETED, on_completed, s, MHD_OPTION_NOTIFY_CONNECTION,
+        on_connection, s, MHD_OPTION_CONNECTION_TIMEOUT, s->idle_s,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, s->max_per_ip, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        HEAD_MAX + HEAD_ROOM, MHD_OPTION_CONNECTION_LIMIT, NO_LIMIT, MHD_OPTION_END);
+}
+
+void http_server_take(struct http_server *s, int fd)
+{
+    const struct sockaddr sa = {.sa_family = AF_UNIX};
+    if (!s->tasks && !s->stopping)
+        __atomic_store_n(&s->tasks, start_daemon(s, -1, TASK_THREADS), __ATOMIC_RELEASE);
+    if (!s->tasks)
+        close(fd);
+    else if (MHD_add_connection(s->tasks, fd, &sa, sizeof(sa)) != MHD_YES)
+        log_debug("http", "a task's connection was refused: %m");
+}
+
 static int start_listener(struct http_server *s, const struct http_config *c, const char *address,
                           struct err *err)
 {
     cleanup_fd int fd = -1;
     struct http_listener *l = &s->listeners[s->n_listeners];
-    nsec_t idle = c->idle_timeout ? c->idle_timeout : DEFAULT_IDLE;
     const char *path = http_socket_path(address);
     bool secured = c->tls && !path;
     int r = secured ? 0 : http_listen(c, address, &fd, err);
@@ -242,18 +293,7 @@ static int start_listener(struct http_server *s, const struct http_config *c, co
         return r;
     if (!secured)
         s->port = s->port ? s->port : http_port_of(fd);
-    struct MHD_OptionItem socket_option[] = {{MHD_OPTION_LISTEN_SOCKET, fd, NULL},
-                                             {MHD_OPTION_END, 0, NULL}};
-    l->mhd = MHD_start_daemon(
-        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
-            MHD_ALLOW_UPGRADE | MHD_USE_ERROR_LOG | (secured ? MHD_USE_NO_LISTEN_SOCKET : 0u),
-        0, NULL, NULL, on_request, s, MHD_OPTION_EXTERNAL_LOGGER, on_log, s, MHD_OPTION_ARRAY,
-        &socket_option[secured], MHD_OPTION_THREAD_POOL_SIZE, MAX(c->threads, 0u) ?: 4u,
-        MHD_OPTION_URI_LOG_CALLBACK, on_uri, s, MHD_OPTION_NOTIFY_COMPLETED, on_completed, s,
-        MHD_OPTION_NOTIFY_CONNECTION, on_connection, s, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)(idle / NSEC_SEC), MHD_OPTION_PER_IP_CONNECTION_LIMIT, c->max_per_ip,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, HEAD_MAX + HEAD_ROOM, MHD_OPTION_CONNECTION_LIMIT,
-        NO_LIMIT, MHD_OPTION_END);
+    l->mhd = start_daemon(s, fd, MAX(c->threads, 0u) ?: 4u);
     if (!l->mhd)
         return err_set(err, -EIO, "http: cannot start the server's threads");
     take_fd(&fd); /* the library closes it */
@@ -305,6 +345,10 @@ struct http_server *http_server_start(uv_loop_t *loop, const struct http_config 
     s->api = config->api;
     s->max_body = config->max_body ? config->max_body : DEFAULT_BODY;
     s->upload_dir = config->upload_dir;
+    s->auditor = config->auditor;
+    s->names_callers = config->names_callers || config->auditor;
+    s->idle_s = (unsigned)((config->idle_timeout ? config->idle_timeout : DEFAULT_IDLE) / NSEC_SEC);
+    s->max_per_ip = config->max_per_ip;
     s->refs = 1;
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->ended, NULL);
@@ -356,6 +400,9 @@ void http_server_stop(struct http_server *s)
             unlink(s->listeners[i].path);
         free((char *)s->listeners[i].path);
     }
+    if (s->tasks)
+        MHD_stop_daemon(s->tasks);
+    s->tasks = NULL;
     s->n_listeners = 0;
     free(take_ptr(s->listeners));
 }

@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "base/err.h"
+#include "http/audit.h"
 #include "http/router.h"
 #include "http/tls_front.h"
 
@@ -26,7 +27,9 @@ struct http_config {
     struct tls_config *tls;   /* IP addresses speak HTTPS only; NULL: HTTP. Borrowed likewise: */
     bool verify_client;       /* ... with who shows a certificate of our CA */
     nsec_t handshake_timeout; /* 0: 5 s */
-    struct http_api api;      /* borrowed until the server is freed */
+    bool names_callers;       /* it matters who on this machine calls (rpc/entrance.h) */
+    const struct http_auditor *auditor; /* NULL: nobody keeps account. Borrowed, too: */
+    struct http_api api;                /* borrowed until the server is freed */
 };
 
 struct http_server;
@@ -34,6 +37,9 @@ struct http_server;
 /* NULL with a text in err. */
 struct http_server *http_server_start(uv_loop_t *loop, const struct http_config *config,
                                       struct err *err);
+/* A connection that a task has made: each request has to show a token. On the loop's thread; owns
+ * the descriptor. */
+void http_server_take(struct http_server *s, int fd);
 uint16_t http_server_port(const struct http_server *s); /* of the first IP address */
 /* Headers of every answer from now on; copied. Any thread. -ENOMEM. */
 int http_server_set_headers(struct http_server *s, const struct smap *headers);

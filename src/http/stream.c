@@ -2,6 +2,9 @@
 /* Answers without a known end: bytes go from the producer on the loop through a bounded buffer to
  * the library's thread. With nothing to send the connection is suspended; with too much the
  * producer pauses until the reader has caught up. */
+#include <fcntl.h>
+
+#include "http/digest.h"
 #include "http/exchange.h"
 
 static struct http_exchange *exchange_of(struct rpc_stream *s)
@@ -132,4 +135,61 @@ enum MHD_Result stream_answer(struct http_exchange *x)
     enum MHD_Result ok = MHD_queue_response(x->conn, 200, m);
     MHD_destroy_response(m);
     return ok;
+}
+
+/* ---- with a checksum before it: kept in a file without a name until it has ended; the library's
+ * thread does it, so the loop waits for no disk ---- */
+
+/* What came since the last look. False: nothing more for now, and the connection is suspended. */
+static bool next_part(struct http_exchange *x, struct buf *ret, bool *ret_ended)
+{
+    pthread_mutex_lock(&x->server->lock);
+    *ret = x->data;
+    x->data = (struct buf){0};
+    *ret_ended = x->ended || x->gone || x->server->stopping;
+    x->deadline = INT64_MAX;
+    bool waits = !ret->n && !*ret_ended && exchange_suspend(x);
+    pthread_mutex_unlock(&x->server->lock);
+    if (ret->n)
+        exchange_post(x, resume_posted);
+    return !waits;
+}
+
+static int keep_part(struct http_exchange *x, const struct buf *part)
+{
+    int r = x->upload.fd < 0 ? upload_open(&x->upload, x->server->upload_dir) : 0;
+    return r < 0 ? r : upload_add(&x->upload, part->p, part->n);
+}
+
+static enum MHD_Result send_file(struct http_exchange *x)
+{
+    char digest[HTTP_DIGEST_MAX];
+    int r = digest_text(&x->upload, digest);
+    int fd = r < 0 ? r : fcntl(x->upload.fd, F_DUPFD_CLOEXEC, 3);
+    struct MHD_Response *m = fd < 0 ? NULL : MHD_create_response_from_fd64(x->upload.n, fd);
+    if (!m)
+        return exchange_refuse(x, 500, "the answer cannot be kept to add up its checksum");
+    MHD_add_response_header(m, "Content-Type", "text/plain; charset=utf-8");
+    MHD_add_response_header(m, "Digest", digest);
+    exchange_add_headers(x, m);
+    enum MHD_Result ok = MHD_queue_response(x->conn, 200, m);
+    MHD_destroy_response(m);
+    return ok;
+}
+
+enum MHD_Result digest_answer(struct http_exchange *x)
+{
+    bool ended = false;
+    while (!ended) {
+        cleanup_buf struct buf part = {0};
+        if (!next_part(x, &part, &ended))
+            return MHD_YES;
+        if (part.n && keep_part(x, &part) < 0)
+            return exchange_refuse(x, 500, "the answer cannot be kept to add up its checksum");
+        ended = ended && !part.n; /* look again for what came meanwhile */
+    }
+    pthread_mutex_lock(&x->server->lock);
+    bool whole = x->ended && !x->broken;
+    pthread_mutex_unlock(&x->server->lock);
+    return whole ? send_file(x) : exchange_refuse(x, 500, "the answer broke off");
 }

@@ -69,7 +69,7 @@ static void on_first(struct net_stream *s, const void *p, size_t n)
         close(pair[1]);
         return;
     }
-    f->o.connected(f->o.ctx, pair[1], &s->peer->addr);
+    f->o.connected(f->o.ctx, pair[1], s->peer);
     s->user->data(s, p, n);
 }
 

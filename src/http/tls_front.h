@@ -15,7 +15,7 @@ struct http_front_options {
     bool verify_client;
     nsec_t handshake_timeout; /* until the first request begins; 0: 5 s */
     /* A socket with plain HTTP, and whose it is. On the front's thread; owns the descriptor. */
-    void (*connected)(void *ctx, int fd, const struct sockaddr_storage *from);
+    void (*connected)(void *ctx, int fd, const struct net_peer *from);
     void *ctx;
 };
 

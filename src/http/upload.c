@@ -8,7 +8,8 @@
 
 int upload_open(struct http_upload *u, const char *dir)
 {
-    u->fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    u->fd =
+        dir ? open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600) : memfd_create("http", MFD_CLOEXEC);
     return u->fd < 0 ? -errno : 0;
 }
 

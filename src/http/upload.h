@@ -10,7 +10,7 @@ struct http_upload {
 };
 #define HTTP_UPLOAD_NONE ((struct http_upload){.fd = -1})
 
-/* `dir` has to be there. Negative errno, as from the others. */
+/* `dir` has to be there; NULL: it is kept in memory. Negative errno, as from the others. */
 int upload_open(struct http_upload *u, const char *dir);
 int upload_add(struct http_upload *u, const void *p, size_t n);
 /* All of it, readable until upload_free(). */

@@ -191,6 +191,7 @@ static void on_done(struct rpc_call *call)
 {
     struct http_exchange *x = call->ctx;
     struct http_websocket *w = x->websocket;
+    exchange_note_end(x, call->code ? call->code : 101, call->code ? call->err.text : NULL);
     if (!w) { /* the peer was quicker */
         if (call->code == 0)
             x->stream.cancel(&x->stream);

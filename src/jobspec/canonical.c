@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "jobspec/jobspec.h"
+#include "jobspec/validate.h"
 
 #define FILL(field, value)                                                                         \
     do {                                                                                           \
@@ -92,7 +92,7 @@ static int canonical_service(struct arena *a, struct service *s, const struct jo
     FILL_TEXT(s->ns, j->ns);
     if (t && isempty(s->task_name))
         s->task_name = t->name;
-    return s->name ? 0 : -ENOMEM;
+    return s->name ? job_fill_checks(a, s) : -ENOMEM;
 }
 
 /* In mode "file" the destination is the file itself. */
@@ -117,15 +117,17 @@ static int canonical_task(struct arena *a, struct task *t, const struct task_gro
     /* How some programs write that there is none. */
     if (t->lifecycle && isempty(t->lifecycle->hook) && !t->lifecycle->sidecar)
         t->lifecycle = NULL;
-    OBJS_FOR(struct artifact, x, t->artifacts)
-    FILL_TEXT(x->destination, streq(x->mode, "file") ? file_in_local(a, x->source) : "local/");
-    OBJS_FOR(struct template, x, t->templates)
-    if (streq(x->change_mode, "signal"))
-        FILL_TEXT(x->change_signal, "SIGHUP");
-    OBJS_FOR(struct service, s, t->services)
-    if (canonical_service(a, s, j, g, t) < 0)
-        return -ENOMEM;
-    return 0;
+    OBJS_FOR (struct artifact, x, t->artifacts)
+        FILL_TEXT(x->destination, streq(x->mode, "file") ? file_in_local(a, x->source) : "local/");
+    OBJS_FOR (struct template, x, t->templates)
+        if (streq(x->change_mode, "signal"))
+            FILL_TEXT(x->change_signal, "SIGHUP");
+    OBJS_FOR (struct service, s, t->services)
+        if (canonical_service(a, s, j, g, t) < 0)
+            return -ENOMEM;
+    canonical_consul(t->consul);
+    int r = t->vault ? canonical_vault(a, t->vault) : 0;
+    return r < 0 ? r : canonical_identities(a, t);
 }
 
 static int canonical_group(struct arena *a, struct task_group *g, const struct job *j)
@@ -159,12 +161,13 @@ static int canonical_group(struct arena *a, struct task_group *g, const struct j
         return -ENOMEM;
     if (g->migrate)
         fill_migrate(g->migrate);
-    OBJS_FOR(struct service, s, g->services)
-    if (canonical_service(a, s, j, g, NULL) < 0)
-        return -ENOMEM;
-    OBJS_FOR(struct task, t, g->tasks)
-    if (canonical_task(a, t, g, j) < 0)
-        return -ENOMEM;
+    canonical_consul(g->consul);
+    OBJS_FOR (struct service, s, g->services)
+        if (canonical_service(a, s, j, g, NULL) < 0)
+            return -ENOMEM;
+    OBJS_FOR (struct task, t, g->tasks)
+        if (canonical_task(a, t, g, j) < 0)
+            return -ENOMEM;
     return 0;
 }
 
@@ -179,9 +182,9 @@ int job_canonicalize(struct arena *a, struct job *j)
     /* Nomad's servers write down that there is no such block: all zero. */
     if (j->update && j->update->max_parallel == 0 && j->update->healthy_deadline == 0)
         j->update = NULL;
-    OBJS_FOR(struct task_group, g, j->task_groups)
-    if (canonical_group(a, g, j) < 0)
-        return -ENOMEM;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        if (canonical_group(a, g, j) < 0)
+            return -ENOMEM;
     /* Now part of the groups. */
     j->update = NULL;
     j->reschedule = NULL;

@@ -136,6 +136,25 @@ static int put_enum(struct decode *d, const struct field *f, const struct hcl_at
                      STR_ARG(at->name), STR_ARG(v.s), nonull(all.p));
 }
 
+/* "100 GiB"; without a unit it is a number of MB. */
+static int put_megabytes(struct decode *d, const struct hcl_attr *at, struct val v, int64_t *ret)
+{
+    int64_t bytes;
+    if (!v.s.n || strchr("-0123456789", v.s.p[v.s.n - 1]))
+        return put_int(d, at, v, ret);
+    if (parse_size(v.s, &bytes) < 0)
+        return wants(d, at, "a size such as \"100 GiB\"", v);
+    if (bytes >> 20 == 0)
+        return wants(d, at, "at least 1 MiB", v);
+    *ret = bytes >> 20;
+    return 0;
+}
+
+static int put_bytes(struct decode *d, const struct hcl_attr *at, struct val v, int64_t *ret)
+{
+    return parse_size(v.s, ret) < 0 ? wants(d, at, "a size such as \"100 GiB\"", v) : 0;
+}
+
 static int put_value(struct decode *d, const struct field *f, const struct hcl_attr *at,
                      struct val v, void *obj)
 {
@@ -152,6 +171,11 @@ static int put_value(struct decode *d, const struct field *f, const struct hcl_a
             *(int8_t *)p = b;
         return r;
     case FT_INT:
+        if (f->flags & FF_MB && v.type == VAL_STR)
+            return put_megabytes(d, at, v, p);
+        if (f->flags & FF_BYTES && v.type == VAL_STR)
+            return put_bytes(d, at, v, p);
+        return put_int(d, at, v, p);
     case FT_UINT:
         return put_int(d, at, v, p);
     case FT_DUR:
@@ -329,5 +353,5 @@ int decode_body(struct decode *d, const struct schema *s, const struct hcl_body 
         if (r < 0)
             return r;
     }
-    return special_done(d, s, obj);
+    return special_done(d, s, body, obj);
 }

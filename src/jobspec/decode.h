@@ -26,4 +26,9 @@ int decode_smap_block(struct decode *d, const struct field *f, const struct hcl_
 int special_attr(struct decode *d, const struct schema *s, const struct hcl_attr *attr, void *obj);
 int special_block(struct decode *d, const struct schema *s, const struct hcl_block *b, void *obj);
 /* After a body was read. */
-int special_done(struct decode *d, const struct schema *s, void *obj);
+int special_done(struct decode *d, const struct schema *s, const struct hcl_body *body, void *obj);
+
+/* inherit.c: blocks that a job or group holds for its tasks, given to them once those are known. */
+bool inherits_block(const struct schema *s, struct str type);
+int inherit_blocks(struct decode *d, const struct schema *s, const struct hcl_body *body,
+                   void *obj);

@@ -8,7 +8,7 @@
 
 /* The file's one `job` block, decoded by the field tables; not canonical yet. Errors name file,
  * line and column, show the line and suggest the nearest known name. What is not supported
- * (Connect, Vault, CSI plugins, Enterprise) is refused by name. */
+ * (Connect, CSI plugins, Enterprise) is refused by name. */
 int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
                       const struct hcl_options *opts, struct job **ret, struct err *err);
 
@@ -17,6 +17,19 @@ int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
 int jobspec_parse_json(struct arena *a, const char *filename, struct str text,
                        const struct hcl_options *opts, struct strs *unknown, struct job **ret,
                        struct err *err);
+
+/* A node pool or namespace in JSON. With the names of a specification file it is written as one, in
+ * HCL, to *out: `{"node_pool": {"name": {…}}}`, or a namespace's settings. *out stays empty where
+ * it is the API's JSON. `block` as the file has it around the settings; may be NULL. */
+int jobspec_spec_of_json(const char *filename, struct str text, const struct schema *s,
+                         const char *block, struct buf *out, struct err *err);
+/* A namespace whose list of allowed node pools is there and empty allows its default pool alone;
+ * the struct does not tell that from no list, which allows all. So the list gets that pool's name.
+ * -ENOMEM. */
+struct namespace;
+int jobspec_no_pools(struct arena *a, struct str json, struct namespace *n);
+/* -EOPNOTSUPP with a text if one of the fields that the schema does not know is refused by name. */
+int jobspec_refuse_fields(const struct schema *s, const struct strs *unknown, struct err *err);
 
 /* The job as a job file; reading it gives the same job. Defaults are left out. -ENOMEM. */
 int job_print_hcl(const struct job *j, struct buf *out);
@@ -27,8 +40,13 @@ int job_canonicalize(struct arena *a, struct job *j);
 
 /* Everything that is wrong with a canonical job, one text each, outermost first. -ENOMEM. */
 int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors);
+/* The same of its priority, which servers limit. */
+enum { JOB_PRIORITY = 50, JOB_PRIORITY_MAX = 100 }; /* unless they are told otherwise */
+int job_check_priority(struct arena *a, const struct job *j, int64_t max, struct strs *ret_errors);
 /* What is accepted but not acted upon yet, or probably not meant. */
 int job_warnings(struct arena *a, const struct job *j, struct strs *ret_warnings);
 /* "N error(s) occurred:\n\n\t* ...": how Nomad prints a list of errors. NULL for none. */
 const char *job_errors_text(struct arena *a, const struct strs *errors);
 const char *job_warnings_text(struct arena *a, const struct strs *warnings);
+/* One more in such a text, which may be empty. */
+const char *job_warnings_add(struct arena *a, const char *text, const char *warning);

@@ -221,6 +221,20 @@ static void add_file(struct buf *b, json_t *root)
     }
 }
 
+int jobspec_spec_of_json(const char *filename, struct str text, const struct schema *s,
+                         const char *block, struct buf *out, struct err *err)
+{
+    __attribute__((cleanup(tree_free))) json_t *root = NULL;
+    json_error_t e;
+    if (!(root = json_loadb(text.n ? text.p : "", text.n, 0, &e)))
+        return err_set(err, -EINVAL, "%s:%d:%d: %s", filename, e.line, e.column, e.text);
+    if (block && json_object_get(root, block))
+        add_labelled(out, block, s, json_object_get(root, block));
+    else if (!block && !json_object_get(root, "Name"))
+        add_body(out, s, root);
+    return out->failed ? -ENOMEM : 0;
+}
+
 /* {"job": {"name": {…}}}, and not a job of the API under a key of any case. */
 static bool is_job_file(json_t *root)
 {

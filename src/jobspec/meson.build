@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 jobspec_lib = static_library(
   'jobspec',
-  'canonical.c', 'decode.c', 'json.c', 'parse.c', 'print.c', 'special.c', 'validate.c', 'validate_group.c',
+  'canonical.c', 'checks.c', 'consul.c', 'decode.c', 'findings.c', 'follow.c', 'identities.c', 'inherit.c', 'json.c', 'parse.c', 'print.c', 'secrets.c', 'services.c', 'special.c', 'template_text.c', 'templates.c', 'validate.c', 'vault.c', 'volumes.c', 'validate_group.c', 'validate_parts.c',
   'validate_numbers.c', 'validate_task.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, hcl],
+  dependencies: [model, hcl, template],
 )
-jobspec = declare_dependency(link_with: jobspec_lib, dependencies: [model, hcl])
+jobspec = declare_dependency(link_with: jobspec_lib, dependencies: [model, hcl, template])

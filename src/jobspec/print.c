@@ -188,7 +188,9 @@ static int print_object(struct printer *p, const char *type, const struct schema
     open_block(p, type, label);
     size_t start = p->out->n;
     int r = print_fields(p, s, obj);
-    bool moot = only_one && !label && p->out->n == start;
+    /* An empty `consul` or `vault` says that the task gets a token. */
+    bool moot =
+        only_one && !label && p->out->n == start && s != &consul_schema && s != &vault_schema;
     close_block(p);
     if (moot && !p->out->failed)
         p->out->n = before;
@@ -274,8 +276,8 @@ static int print_field(struct printer *p, const struct field *f, const void *obj
     case FT_OBJ:
         return *(void *const *)at ? print_object(p, f->hcl, f->sub, *(void *const *)at, true) : 0;
     case FT_OBJS:
-        OBJS_FOR(void, o, *(const struct objs *)at)
-        r = r < 0 ? r : print_object(p, f->hcl, f->sub, o, false);
+        OBJS_FOR (void, o, *(const struct objs *)at)
+            r = r < 0 ? r : print_object(p, f->hcl, f->sub, o, false);
         return r;
     case FT_OMAP:
         for (size_t i = 0; r == 0 && i < m->n; i++)
@@ -310,8 +312,11 @@ static int print_fields(struct printer *p, const struct schema *s, const void *o
         j->region = j->ns = NULL;
     }
     if (s == &network_resource_schema) /* static ports are a list of their own */
-        OBJS_FOR(struct port, port, ((const struct network_resource *)obj)->reserved_ports)
-    r = r < 0 ? r : print_object(p, "port", &port_schema, port, false);
+        OBJS_FOR (struct port, port, ((const struct network_resource *)obj)->reserved_ports)
+            r = r < 0 ? r : print_object(p, "port", &port_schema, port, false);
+    if (s == &task_schema && ((const struct task *)obj)->identity)
+        r = print_object(p, "identity", &identity_schema, ((const struct task *)obj)->identity,
+                         false);
     for (size_t i = 0; r == 0 && i < s->n_fields; i++)
         if (s->fields[i].hcl && !(s->fields[i].flags & FF_LABEL))
             r = print_field(p, &s->fields[i], obj, plain);

@@ -5,30 +5,37 @@
 
 #include <errno.h>
 
-/* Blocks and attributes of Nomad that this product does not have, and why. */
+#include "jobspec/template_text.h"
+#include "jobspec/validate.h"
+#include "model/cluster.h"
+#include "model/json.h"
+
+/* Blocks and attributes of Nomad that this product does not have, and why. Of jobs, the API takes
+ * every field. */
 static const struct {
     const struct schema *where;
-    const char *name, *why;
+    const char *name, *why, *json; /* json: refused by the API too */
 } refused[] = {
-    {&job_schema, "vault", "Vault integration"},
     {&job_schema, "multiregion", "multiregion deployments (Enterprise)"},
-    {&task_group_schema, "vault", "Vault integration"},
-    {&task_schema, "vault", "Vault integration"},
     {&task_schema, "csi_plugin", "CSI plugins"},
-    {&task_schema, "secret", "secret blocks"},
     {&task_schema, "schedule", "task schedules (Enterprise)"},
     {&service_schema, "connect", "Consul Connect"},
+    {&node_pool_schema, "scheduler_config", "a node pool's own scheduler settings (Enterprise)",
+     "SchedulerConfiguration"},
+    {&namespace_schema, "vault", "Vault clusters of a namespace (Enterprise)",
+     "VaultConfiguration"},
+    {&namespace_schema, "consul", "Consul clusters of a namespace (Enterprise)",
+     "ConsulConfiguration"},
 };
 
-/* What says nothing where services are not registered and there is no Vault, or never did. */
+/* What says nothing where services are not registered, or never did. */
 static const struct {
     const struct schema *where;
     const char *name;
 } moot[] = {
-    {&job_schema, "consul_token"},      {&job_schema, "vault_token"},
-    {&task_group_schema, "consul"},     {&task_schema, "consul"},
-    {&service_schema, "identity"},      {&template_schema, "vault_grace"},
-    {&identity_schema, "extra_claims"},
+    {&job_schema, "consul_token"},
+    {&job_schema, "vault_token"},
+    {&template_schema, "vault_grace"},
 };
 
 static bool is_moot(const struct schema *s, struct str name)
@@ -45,6 +52,17 @@ static int refuse(struct decode *d, const struct schema *s, struct str name, str
         if (refused[i].where == s && str_eqz(name, refused[i].name))
             return hcl_error(d->err, range, "not supported: %s (\"%s\")", refused[i].why,
                              refused[i].name);
+    return 0;
+}
+
+int jobspec_refuse_fields(const struct schema *s, const struct strs *unknown, struct err *err)
+{
+    for (size_t k = 0; k < unknown->n; k++)
+        for (size_t i = 0; i < ARRAY_LEN(refused); i++)
+            if (refused[i].where == s && refused[i].json &&
+                has_prefix(unknown->items[k], refused[i].json))
+                return err_set(err, -EOPNOTSUPP, "not supported: %s (\"%s\")", refused[i].why,
+                               refused[i].json);
     return 0;
 }
 
@@ -111,6 +129,25 @@ static int logs_enabled(struct decode *d, const struct hcl_attr *at, struct log_
     int r = decode_attr(d, &f, at, &enabled);
     l->disabled = !enabled;
     return r < 0 ? r : 1;
+}
+
+static int allow_preset_pool(struct arena *a, struct namespace_pools *p)
+{
+    return strs_add(a, &p->allowed, isempty(p->preset) ? "default" : p->preset);
+}
+
+int jobspec_no_pools(struct arena *a, struct str json, struct namespace *n)
+{
+    struct val v;
+    if (!n->node_pools || n->node_pools->allowed.n)
+        return 0;
+    if (val_from_json(a, json, &v, NULL) < 0)
+        return -ENOMEM; /* it has been read before */
+    const struct val *pools = val_get(v, str_of("NodePoolConfiguration")),
+                     *allowed = pools ? val_get(*pools, str_of("Allowed")) : NULL;
+    if (!allowed || allowed->type != VAL_LIST)
+        return 0;
+    return allow_preset_pool(a, n->node_pools);
 }
 
 int special_attr(struct decode *d, const struct schema *s, const struct hcl_attr *at, void *obj)
@@ -185,6 +222,8 @@ int special_block(struct decode *d, const struct schema *s, const struct hcl_blo
         return task_scaling(d, b, obj);
     if (s == &job_schema && str_eqz(b->type, "task"))
         return lone_task(d, b, obj);
+    if (inherits_block(s, b->type))
+        return 1; /* once its tasks are known */
     return 0;
 }
 
@@ -192,17 +231,44 @@ int special_block(struct decode *d, const struct schema *s, const struct hcl_blo
 static int sort_ports(struct decode *d, struct network_resource *n)
 {
     struct objs dynamic = {0};
-    OBJS_FOR(struct port, p, n->dynamic_ports)
-    if (objs_add(d->arena, p->value ? &n->reserved_ports : &dynamic, p) < 0)
-        return -ENOMEM;
+    OBJS_FOR (struct port, p, n->dynamic_ports)
+        if (objs_add(d->arena, p->value ? &n->reserved_ports : &dynamic, p) < 0)
+            return -ENOMEM;
     n->dynamic_ports = dynamic;
     return 0;
 }
 
-int special_done(struct decode *d, const struct schema *s, void *obj)
+/* See jobspec_no_pools(). */
+static int no_pools(struct decode *d, const struct hcl_body *body, struct namespace_pools *p)
+{
+    const struct hcl_attr *at = hcl_body_attr(body, "allowed");
+    struct val v;
+    int r = at && !p->allowed.n ? hcl_eval(d->ctx, at, &v, d->err) : 1;
+    if (r)
+        return MIN(r, 0);
+    return v.type == VAL_LIST ? allow_preset_pool(d->arena, p) : 0;
+}
+
+/* Where the mistake is; the job's own rules find it, too, but know no file. */
+static int check_template(struct decode *d, const struct hcl_body *body, const struct template *t)
+{
+    const struct hcl_attr *data = hcl_body_attr(body, "data");
+    const struct template_text text = {nonull(t->data), t->left_delim, t->right_delim};
+    return data ? template_text_check_at(&text, hcl_expr_range(data->expr), d->err) : 0;
+}
+
+int special_done(struct decode *d, const struct schema *s, const struct hcl_body *body, void *obj)
 {
     if (s == &network_resource_schema)
         return sort_ports(d, obj);
+    if (s == &task_schema)
+        return task_settle_identity(d->arena, obj);
+    if (s == &task_group_schema || s == &job_schema)
+        return inherit_blocks(d, s, body, obj);
+    if (s == &namespace_pools_schema)
+        return no_pools(d, body, obj);
+    if (s == &template_schema)
+        return check_template(d, body, obj);
     if (s == &constraint_schema && isempty(((struct constraint *)obj)->operand))
         ((struct constraint *)obj)->operand = "=";
     if (s == &affinity_schema && isempty(((struct affinity *)obj)->operand))

@@ -3,30 +3,7 @@
  * known. */
 #include "jobspec/validate.h"
 
-#include <ctype.h>
 #include <errno.h>
-#include <stdarg.h>
-
-void find(struct findings *f, const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    const char *text = arena_vprintf(f->arena, fmt, ap);
-    va_end(ap);
-    if (text && f->where)
-        text = arena_printf(f->arena, "%s: %s", f->where, text);
-    if (!text || strs_add(f->arena, &f->texts, text) < 0)
-        f->no_memory = true;
-}
-
-void validate_name(struct findings *f, const char *what, const char *name)
-{
-    for (const char *p = nonull(name); *p; p++)
-        if (iscntrl((unsigned char)*p)) {
-            find(f, "%s contains a control character", what);
-            return;
-        }
-}
 
 static void validate_identity(struct findings *f, const struct job *j)
 {
@@ -44,8 +21,6 @@ static void validate_identity(struct findings *f, const struct job *j)
         find(f, "Missing job region");
     if (isempty(j->ns))
         find(f, "Job must be in a namespace");
-    if (j->priority < 1 || j->priority > 100)
-        find(f, "Job priority must be between [1, 100], found %lld", (long long)j->priority);
     if (j->datacenters.n == 0)
         find(f, "Missing job datacenters");
     for (size_t i = 0; i < j->datacenters.n; i++)
@@ -66,13 +41,13 @@ static void validate_type(struct findings *f, const struct job *j)
         find(f, "not supported yet: parameterized jobs");
 }
 
-size_t first_named(struct findings *f, struct map *seen, const char *name, size_t i)
+int job_check_priority(struct arena *a, const struct job *j, int64_t max, struct strs *ret_errors)
 {
-    uintptr_t known = (uintptr_t)map_get(seen, str_of(nonull(name)));
-    if (known)
-        return known - 1;
-    f->no_memory |= map_put(seen, str_of(nonull(name)), (void *)(uintptr_t)(i + 1), NULL) < 0;
-    return i;
+    if (j->priority >= 1 && j->priority <= max)
+        return 0;
+    const char *text = arena_printf(a, "Job priority must be between [1, %lld], found %lld",
+                                    (long long)max, (long long)j->priority);
+    return text ? strs_add(a, ret_errors, text) : -ENOMEM;
 }
 
 int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors)
@@ -126,72 +101,43 @@ const char *job_warnings_text(struct arena *a, const struct strs *warnings)
     return list_text(a, warnings, "%zu warning%s:\n\n", "* ");
 }
 
-static void warn_services(struct findings *f, const struct objs *services)
+const char *job_warnings_add(struct arena *a, const char *text, const char *warning)
 {
-    if (services->n)
-        find(f, "service blocks are accepted but not registered anywhere yet");
-}
-
-/* A container has three directories of its task, not the one they are in. */
-static void warn_unseen(struct findings *f, const struct task *t)
-{
-    static const char *const seen[] = {"local", "secrets", "alloc", "..", "${"};
-    OBJS_FOR(struct artifact, x, t->artifacts)
-    {
-        const char *to = nonull(x->destination);
-        size_t i = 0;
-        to += strspn(to, "/");
-        while (i < ARRAY_LEN(seen) && !has_prefix(to, seen[i]))
-            i++;
-        if (streq(t->driver, "docker") && *to && i == ARRAY_LEN(seen))
-            find(f,
-                 "the container of task \"%s\" does not see artifacts in \"%s\", only in "
-                 "local, secrets and alloc",
-                 nonull(t->name), to);
-    }
+    char *rest = NULL;
+    unsigned long n = isempty(text) ? 0 : strtoul(text, &rest, 10);
+    const char *list = n ? strstr(rest, ":\n\n* ") : NULL;
+    if (isempty(text))
+        return job_warnings_text(a, &(struct strs){&warning, 1});
+    if (!list || !has_prefix(rest, " warning"))
+        return arena_printf(a, "%s\n* %s\n", text, warning);
+    return arena_printf(a, "%lu warnings%s* %s\n", n + 1, list, warning);
 }
 
 static void warn_task(struct findings *f, const struct task *t)
 {
-    warn_unseen(f, t);
-    warn_services(f, &t->services);
-    if (t->identities.n || t->actions.n)
-        find(f, "identity and action blocks of task \"%s\" are not acted upon yet",
-             nonull(t->name));
+    warn_identities(f, t);
+    warn_vault(f, t);
+    if (t->actions.n)
+        find(f, "action blocks of task \"%s\" are not acted upon yet", nonull(t->name));
     if (t->resources && t->resources->networks.n)
         find(f,
              "network in the resources of task \"%s\" is the form of before Nomad 0.12: write it "
              "in the group",
              nonull(t->name));
-    if (t->resources && t->resources->secrets_mb)
-        find(f, "secrets = %lld of task \"%s\" is not acted upon yet",
-             (long long)t->resources->secrets_mb, nonull(t->name));
-}
-
-static void warn_update(struct findings *f, const struct update_strategy *u)
-{
-    if (!u)
-        return;
-    if (u->canary > 0)
-        find(f, "canary = %lld is not acted upon yet: the update rolls by max_parallel",
-             (long long)u->canary);
-    if (u->auto_revert == 1 || u->auto_promote == 1)
-        find(f, "auto_revert and auto_promote are not acted upon yet");
 }
 
 static void warn_group(struct findings *f, const struct task_group *g)
 {
-    warn_services(f, &g->services);
-    warn_update(f, g->update);
+    warn_services(f, g, NULL);
     if (g->max_run_duration != INT_UNSET)
         find(f, "max_run_duration is not acted upon yet");
-    if (g->ephemeral_disk && g->ephemeral_disk->migrate)
-        find(f, "ephemeral_disk: data moves to a replacement on the same node, not to another yet");
-    OBJS_FOR(struct network_resource, n, g->networks)
-    if (n->dns || n->cni)
-        find(f, "dns and cni blocks of a network are not acted upon yet");
-    OBJS_FOR(struct task, t, g->tasks)
-    warn_task(f, t);
+    OBJS_FOR (struct network_resource, n, g->networks)
+        if (n->cni && !has_prefix(n->mode, "cni/"))
+            find(f, "the cni block of a network has an effect only with mode \"cni/<name>\"");
+    OBJS_FOR (struct task, t, g->tasks) {
+        warn_services(f, g, t);
+        warn_task(f, t);
+    }
 }
 
 int job_warnings(struct arena *a, const struct job *j, struct strs *ret_warnings)
@@ -199,8 +145,7 @@ int job_warnings(struct arena *a, const struct job *j, struct strs *ret_warnings
     struct findings f = {.arena = a};
     if (j->all_at_once)
         find(&f, "all_at_once is not acted upon yet: what fits is placed");
-    OBJS_FOR(struct task_group, g, j->task_groups)
-    {
+    OBJS_FOR (struct task_group, g, j->task_groups) {
         f.where = arena_printf(a, "Group \"%s\"", nonull(g->name));
         warn_group(&f, g);
     }

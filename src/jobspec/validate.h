@@ -11,6 +11,7 @@ struct findings {
     bool no_memory;
 };
 
+/* findings.c */
 void find(struct findings *f, const char *fmt, ...) printf_like(2, 3);
 /* The place of the first one of this name, i if it is the first; `seen` is empty at first. */
 size_t first_named(struct findings *f, struct map *seen, const char *name, size_t i);
@@ -20,6 +21,37 @@ void validate_name(struct findings *f, const char *what, const char *name);
 void validate_group(struct findings *f, const struct job *j, const struct task_group *g);
 void validate_task(struct findings *f, const struct job *j, const struct task_group *g,
                    const struct task *t);
+/* services.c, with its checks. t: whose service it is; NULL: the group's. */
+void validate_service(struct findings *f, const struct task_group *g, const struct task *t,
+                      const struct service *s);
+/* Those of the task, or of the group with NULL, that nobody could reach. */
+void warn_services(struct findings *f, const struct task_group *g, const struct task *t);
+/* checks.c, likewise */
+void validate_checks(struct findings *f, const struct task_group *g, const struct task *t,
+                     const struct service *s);
+/* checks.c: defaults of its checks. -ENOMEM. */
+int job_fill_checks(struct arena *a, struct service *s);
+/* A path that climbs from the task's directory out of the allocation's, which is just above. */
+bool path_escapes(const char *path);
+void validate_templates(struct findings *f, const struct task *t); /* templates.c */
+/* identities.c: the one named "default" goes to its own place; with the defaults of all; -ENOMEM.
+ */
+int task_settle_identity(struct arena *a, struct task *t);
+int canonical_identities(struct arena *a, struct task *t);
+/* consul.c. Of a task, whose group may have one, too; NULL is fine. */
+void canonical_consul(struct consul_access *c);
+void validate_consul(struct findings *f, const struct consul_access *group,
+                     const struct consul_access *own);
+void validate_identities(struct findings *f, const struct task *t);
+void validate_service_identity(struct findings *f, const struct service *s);
+void warn_identities(struct findings *f, const struct task *t);
+/* vault.c: likewise. An identity for Vault says of itself nothing that a task needs to see. */
+int canonical_vault(struct arena *a, struct vault_access *v);
+void validate_vault(struct findings *f, const struct task *t);
+void warn_vault(struct findings *f, const struct task *t);
+void validate_secrets(struct findings *f, const struct task *t); /* secrets.c */
+void validate_volumes(struct findings *f, const struct job *j, const struct task_group *g);
+void validate_volume_mounts(struct findings *f, const struct task_group *g, const struct task *t);
 void validate_restart(struct findings *f, const struct restart_policy *p);
 void validate_restart_mode(struct findings *f, const struct restart_policy *p);
 void validate_constraints(struct findings *f, const struct objs *constraints, bool at_task);

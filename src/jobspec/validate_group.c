@@ -7,36 +7,6 @@
 #include "jobspec/validate.h"
 #include "model/constraint.h"
 
-void validate_constraints(struct findings *f, const struct objs *list, bool at_task)
-{
-    for (size_t i = 0; i < list->n; i++) {
-        const struct constraint *c = list->items[i];
-        struct err err = {{0}};
-        if (at_task && has_prefix(c->operand, "distinct_"))
-            find(f, "Constraint %zu has disallowed operand at task level: %s", i + 1, c->operand);
-        if (constraint_validate(c->ltarget, c->operand, c->rtarget, &err) < 0)
-            find(f, "Constraint %zu validation failed: %s", i + 1, err.text);
-    }
-}
-
-void validate_affinities(struct findings *f, const struct job *j, const struct objs *list)
-{
-    if (j->type == JOB_SYSTEM && list->n)
-        find(f, "System jobs may not have an affinity block");
-    for (size_t i = 0; i < list->n; i++) {
-        const struct affinity *c = list->items[i];
-        struct err err = {{0}};
-        if (has_prefix(c->operand, "distinct_"))
-            find(f, "Affinity %zu validation failed: %s is only for constraints", i + 1,
-                 c->operand);
-        else if (constraint_validate(c->ltarget, c->operand, c->rtarget, &err) < 0)
-            find(f, "Affinity %zu validation failed: %s", i + 1, err.text);
-        if (c->weight == 0 || c->weight > 100 || c->weight < -100)
-            find(f, "Affinity %zu validation failed: weight must be within [-100, 100] and not 0",
-                 i + 1);
-    }
-}
-
 void validate_spreads(struct findings *f, const struct job *j, const struct objs *list)
 {
     if (j->type == JOB_SYSTEM && list->n)
@@ -48,8 +18,7 @@ void validate_spreads(struct findings *f, const struct job *j, const struct objs
             find(f, "Spread %zu validation failed: missing spread attribute", i + 1);
         if (s->weight <= 0 || s->weight > 100)
             find(f, "Spread %zu validation failed: weight must be within [1, 100]", i + 1);
-        OBJS_FOR(struct spread_target, t, s->targets)
-        {
+        OBJS_FOR (struct spread_target, t, s->targets) {
             if (t->percent < 0 || t->percent > 100)
                 find(f,
                      "Spread %zu validation failed: target \"%s\" wants a percent within [0, 100]",
@@ -61,12 +30,6 @@ void validate_spreads(struct findings *f, const struct job *j, const struct objs
             find(f, "Spread %zu validation failed: sum of target percentages %lld exceeds 100",
                  i + 1, (long long)sum);
     }
-}
-
-void validate_restart_mode(struct findings *f, const struct restart_policy *p)
-{
-    if (!streq(p->mode, "delay") && !streq(p->mode, "fail"))
-        find(f, "Unsupported restart mode: \"%s\" (\"delay\" or \"fail\")", nonull(p->mode));
 }
 
 void validate_restart(struct findings *f, const struct restart_policy *p)
@@ -109,12 +72,6 @@ static void validate_reschedule(struct findings *f, const struct job *j,
         find(f, "Reschedule interval must be a non-zero value if attempts > 0");
 }
 
-static bool same_host_network(const struct port *a, const struct port *b)
-{
-    const char *x = isempty(a->host_network) ? "default" : a->host_network;
-    return streq(x, isempty(b->host_network) ? "default" : b->host_network);
-}
-
 static void validate_update(struct findings *f, const struct job *j,
                             const struct update_strategy *u)
 {
@@ -137,43 +94,25 @@ static void validate_update(struct findings *f, const struct job *j,
         find(f, "Healthy deadline must be less than progress deadline");
 }
 
-static void validate_network_ports(struct findings *f, const struct network_resource *n)
+/* Plugins get them as one text. */
+static void validate_cni(struct findings *f, const struct cni_config *cni)
 {
-    const struct objs *lists[] = {&n->reserved_ports, &n->dynamic_ports};
-    for (size_t l = 0; l < 2; l++)
-        OBJS_FOR(struct port, p, *lists[l])
-        {
-            if (isempty(p->label))
-                find(f, "Port without a label");
-            if (p->value < 0 || p->value > 65535 || p->to < -1 || p->to > 65535)
-                find(f, "Port \"%s\" is out of range [1, 65535]", nonull(p->label));
-            for (size_t m = 0; m <= l; m++)
-                for (size_t i = 0; i < (m == l ? p_i : lists[m]->n); i++) {
-                    const struct port *q = lists[m]->items[i];
-                    if (streq(p->label, q->label))
-                        find(f, "Port label \"%s\" is already in use", nonull(p->label));
-                    else if (p->value && p->value == q->value && !p->ignore_collision &&
-                             same_host_network(p, q))
-                        find(f, "Static port %lld is already reserved by \"%s\"",
-                             (long long)p->value, nonull(q->label));
-                }
-        }
-}
-
-void validate_ports(struct findings *f, const struct objs *networks)
-{
-    OBJS_FOR(const struct network_resource, n, *networks)
-    validate_network_ports(f, n);
+    for (size_t i = 0; cni && i < cni->args.n; i++) {
+        const char *key = cni->args.items[i].key, *value = nonull(cni->args.items[i].value);
+        if (strpbrk(key, ";=") || strchr(value, ';'))
+            find(f, "CNI arg \"%s\" may have no \";\", and no \"=\" in its name", key);
+    }
 }
 
 static void validate_networks(struct findings *f, const struct task_group *g)
 {
     if (g->networks.n > 1)
         find(f, "Only one network block can be used in a group");
-    OBJS_FOR(struct network_resource, n, g->networks)
-    {
-        if (!isempty(n->mode) && !streq(n->mode, "host"))
-            find(f, "not supported yet: network mode \"%s\"", n->mode);
+    OBJS_FOR (struct network_resource, n, g->networks) {
+        bool cni = has_prefix(n->mode, "cni/") && n->mode[strlen("cni/")];
+        if (!cni && !isempty(n->mode) && !list_has("host, bridge, none", n->mode))
+            find(f, "Network mode \"%s\" is not one of none, host, bridge, cni/<name>", n->mode);
+        validate_cni(f, n->cni);
     }
     validate_ports(f, &g->networks);
 }
@@ -199,6 +138,7 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
     if (g->migrate && j->type != JOB_SERVICE)
         find(f, "Job type \"%s\" does not allow migrate block",
              enum_text(&job_type_texts, j->type));
+    validate_consul(f, NULL, g->consul);
     validate_constraints(f, &g->constraints, false);
     validate_affinities(f, j, &g->affinities);
     validate_spreads(f, j, &g->spreads);
@@ -206,13 +146,9 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
     validate_reschedule(f, j, g->reschedule);
     validate_update(f, j, g->update);
     validate_networks(f, g);
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *v = g->volumes.items[i].value;
-        if (streq(v->type, "csi"))
-            find(f, "not supported: CSI volumes (volume \"%s\")", nonull(v->name));
-        else
-            find(f, "not supported yet: volumes (volume \"%s\")", nonull(v->name));
-    }
+    OBJS_FOR (const struct service, s, g->services)
+        validate_service(f, g, NULL, s);
+    validate_volumes(f, j, g);
     for (size_t i = 0; i < g->tasks.n; i++) {
         const struct task *t = g->tasks.items[i];
         leaders += t->leader;

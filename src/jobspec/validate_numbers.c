@@ -63,8 +63,8 @@ void validate_numbers(struct findings *f, const struct schema *s, const void *ob
             const void *sub = *(void *const *)p;
             validate_numbers(f, field->sub, sub, path_of(f, path, field, sub));
         } else if (field->type == FT_OBJS) {
-            OBJS_FOR(const void, sub, *(const struct objs *)p)
-            validate_numbers(f, field->sub, sub, path_of(f, path, field, sub));
+            OBJS_FOR (const void, sub, *(const struct objs *)p)
+                validate_numbers(f, field->sub, sub, path_of(f, path, field, sub));
         }
     }
 }

@@ -5,25 +5,6 @@
 #include "jobspec/validate.h"
 #include "model/checksum.h"
 
-/* A path that climbs from the task's directory out of the allocation's, which is just above. */
-static bool escapes(const char *path)
-{
-    int depth = 1;
-    if (path[0] == '/')
-        path++;
-    while (*path) {
-        size_t n = strcspn(path, "/");
-        if (n == 2 && path[0] == '.' && path[1] == '.')
-            depth--;
-        else if (n && !(n == 1 && path[0] == '.'))
-            depth++;
-        if (depth < 0)
-            return true;
-        path += n + (path[n] == '/');
-    }
-    return false;
-}
-
 static void validate_artifacts(struct findings *f, const struct task *t)
 {
     for (size_t i = 0; i < t->artifacts.n; i++) {
@@ -38,7 +19,7 @@ static void validate_artifacts(struct findings *f, const struct task *t)
                  "Artifact %zu validation failed: invalid artifact mode \"%s\"; must be one of: "
                  "file, dir, any",
                  i + 1, nonull(x->mode));
-        if (escapes(nonull(x->destination)))
+        if (path_escapes(nonull(x->destination)))
             find(f, "Artifact %zu validation failed: destination escapes allocation directory",
                  i + 1);
         /* A digest that is only known on the node cannot be judged here. */
@@ -137,14 +118,18 @@ void validate_task(struct findings *f, const struct job *j, const struct task_gr
     for (size_t i = 0; i < t->env.n; i++)
         if (!*t->env.items[i].key || strchr(t->env.items[i].key, '='))
             find(f, "env: no variable can have the name \"%s\"", t->env.items[i].key);
-    if (t->templates.n)
-        find(f, "not supported yet: template blocks");
-    if (t->volume_mounts.n)
-        find(f, "not supported yet: volume mounts");
+    validate_volume_mounts(f, g, t);
     if (t->dispatch_payload)
         find(f, "not supported yet: dispatch_payload");
+    OBJS_FOR (const struct service, s, t->services)
+        validate_service(f, g, t, s);
     validate_constraints(f, &t->constraints, true);
     validate_affinities(f, j, &t->affinities);
     validate_artifacts(f, t);
+    validate_templates(f, t);
+    validate_identities(f, t);
+    validate_consul(f, g->consul, t->consul);
+    validate_vault(f, t);
+    validate_secrets(f, t);
     validate_lifecycle(f, t);
 }

@@ -14,14 +14,7 @@
 #include <unistd.h>
 
 #include "launcher/launcher.h"
-
-_Noreturn void fail(int status, const char *what, const char *which, int error)
-{
-    main_pid_wait();
-    lseek(0, LAUNCH_FAILED_POSITION, SEEK_SET);
-    dprintf(2, "nomad: %s%s%s: %s\n", what, *which ? " " : "", which, strerror(error));
-    _exit(status);
-}
+#include "relay/notify_fd.h"
 
 static void read_full(void *p, size_t n)
 {
@@ -189,6 +182,8 @@ int main(void)
     if (flags & LAUNCH_FLAG_MORE_FILES)
         allow_files();
     main_pid_wait();
+    if (flags & LAUNCH_FLAG_KEEP_PROJECTS)
+        projects_keep();
     if (flags & (LAUNCH_FLAG_SANDBOX | LAUNCH_FLAG_JOIN))
         sandbox_drop_caps(in.h.caps);
     become(&in, input);

@@ -5,6 +5,7 @@
 
 struct launch_mount {
     const char *kind, *source, *target;
+    int tree; /* of a volume */
 };
 
 struct launch_input {
@@ -36,5 +37,7 @@ void sandbox_enter(const struct launch_input *in);
 void merge_over(int own, int dir);
 /* The same into an empty directory that the task may write to. */
 void merge_into(int own, int dir);
+/* projects.c: neither the task nor what it starts can change which project a file is of. */
+void projects_keep(void);
 /* Keeps only these capabilities, for good. */
 void sandbox_drop_caps(uint64_t keep);

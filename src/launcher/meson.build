@@ -3,7 +3,8 @@
 # time, so what it shares is compiled once more.
 launcher = executable(
   'nomad-launcher',
-  'launcher.c', 'main_pid.c', 'merge.c', 'sandbox.c', 'session.c', '../relay/fd_pass.c',
+  'fail.c', 'launcher.c', 'main_pid.c', 'merge.c', 'sandbox.c', 'session.c', '../relay/fd_pass.c',
+  '../relay/notify_fd.c', '../systemd/volume_open.c', 'projects.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   override_options: ['b_sanitize=none'],

@@ -26,8 +26,10 @@
 #include <unistd.h>
 
 #include "launcher/launcher.h"
+#include "systemd/volume_open.h"
 
 #define PLAIN (MS_NOSUID | MS_NODEV)
+#define PLAIN_ATTR (MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV)
 #define DATA (PLAIN | MS_NOEXEC)
 #define UNREADABLE "/run/systemd/inaccessible/" /* objects of no type's use, made by systemd */
 
@@ -51,7 +53,7 @@ static int open_entry(int at, const char *name, bool dir)
 }
 
 /* The place of a mount. */
-static int open_target(const char *path, bool dir)
+static int find_target(const char *path, bool dir)
 {
     char name[NAME_MAX + 1];
     int at = fcntl(root, F_DUPFD_CLOEXEC, 3);
@@ -60,12 +62,18 @@ static int open_target(const char *path, bool dir)
         const char *next = p + n + strspn(p + n, "/");
         snprintf(name, sizeof(name), "%.*s", (int)n, p);
         int fd = open_entry(at, name, *next || dir);
-        if (fd < 0)
-            cannot("mounting on", path);
         close(at);
         at = fd;
         p = next;
     }
+    return at;
+}
+
+static int open_target(const char *path, bool dir)
+{
+    int at = find_target(path, dir);
+    if (at < 0)
+        cannot("mounting on", path);
     return at;
 }
 
@@ -229,8 +237,56 @@ static void share(int tree, const char *target, uint64_t set)
     close(own);
 }
 
+/* ---- volumes ---- */
+
+static bool is_volume(const struct launch_mount *m)
+{
+    return *m->kind == *LAUNCH_MOUNT_VOLUME;
+}
+
+/* While the mounts are still those that the host has, since only those can be shared with it. */
+static void take_volume(struct launch_mount *m)
+{
+    int fd = volume_open(m->source);
+    m->tree =
+        fd < 0
+            ? fd
+            : open_tree(fd, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE);
+    if (m->tree < 0) {
+        errno = fd < 0 ? -fd : errno;
+        cannot("mounting the volume", m->source);
+    }
+    close(fd);
+}
+
+/* In the task's own root, also where the machine's directories will be over it: so a volume can be
+ * anywhere. What goes wrong here is told when it is mounted. */
+static void make_place(const struct launch_mount *m)
+{
+    struct stat st;
+    if (fstat(m->tree, &st) == 0)
+        close(find_target(m->target, S_ISDIR(st.st_mode)));
+}
+
+static void add_volume(const struct launch_mount *m)
+{
+    struct mount_attr attr = {.propagation = strchr(m->kind, LAUNCH_VOLUME_SHARE)  ? MS_SHARED
+                                             : strchr(m->kind, LAUNCH_VOLUME_HEAR) ? MS_SLAVE
+                                                                                   : MS_PRIVATE};
+    if (mount_setattr(m->tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) < 0)
+        cannot("mounting the volume", m->source);
+    attach(m->tree, m->target,
+           PLAIN_ATTR | (strchr(m->kind, LAUNCH_VOLUME_READ) ? MOUNT_ATTR_RDONLY : 0));
+}
+
+/* ---- all of them ---- */
+
 static void add_mount(const struct launch_mount *m)
 {
+    if (is_volume(m)) {
+        add_volume(m);
+        return;
+    }
     bool public = *m->kind == *LAUNCH_MOUNT_PUBLIC;
     bool device = *m->kind == *LAUNCH_MOUNT_DEVICE;
     bool read_only = public || *m->kind == *LAUNCH_MOUNT_READ;
@@ -261,14 +317,21 @@ static void become_root(void)
 void sandbox_enter(const struct launch_input *in)
 {
     bool own_ipc = in->h.flags & LAUNCH_FLAG_OWN_IPC;
-    if (unshare(CLONE_NEWNS | CLONE_NEWCGROUP | (own_ipc ? CLONE_NEWIPC : 0)) < 0 ||
-        mount(NULL, "/", NULL, MS_SLAVE | MS_REC, NULL) < 0 ||
-        mount(in->root, in->root, NULL, MS_BIND, NULL) < 0 ||
+    if (unshare(CLONE_NEWNS | CLONE_NEWCGROUP | (own_ipc ? CLONE_NEWIPC : 0)) < 0)
+        cannot("making the task's namespaces", "");
+    for (uint32_t i = 0; i < in->h.n_mounts; i++)
+        if (is_volume(&in->mounts[i]))
+            take_volume(&in->mounts[i]);
+    if (mount(NULL, "/", NULL, MS_SLAVE | MS_REC, NULL) < 0 ||
+        mount(in->root, in->root, NULL, MS_BIND | MS_REC, NULL) < 0 ||
         mount(NULL, in->root, NULL, MS_BIND | MS_REMOUNT | PLAIN, NULL) < 0)
         cannot("preparing the root", in->root);
     root = open(in->root, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (root < 0)
         cannot("opening the root", in->root);
+    for (uint32_t i = 0; i < in->h.n_mounts; i++)
+        if (is_volume(&in->mounts[i]))
+            make_place(&in->mounts[i]);
     make_proc();
     make_sys();
     make_dev(own_ipc);

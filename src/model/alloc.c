@@ -35,8 +35,8 @@ SCHEMA(allocated_memory_schema, "AllocatedMemoryResources", allocated_memory_fie
 
 #define S struct allocated_task
 static const struct field allocated_task_fields[] = {
-    F(1, cpu, "Cpu", NULL, FT_OBJ, B, .sub = &allocated_cpu_schema),
-    F(2, memory, "Memory", NULL, FT_OBJ, B, .sub = &allocated_memory_schema),
+    F(1, cpu, "Cpu", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &allocated_cpu_schema),
+    F(2, memory, "Memory", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &allocated_memory_schema),
     F(3, networks, "Networks", NULL, FT_OBJS, B, .sub = &network_resource_schema),
 };
 SCHEMA(allocated_task_schema, "AllocatedTaskResources", allocated_task_fields);
@@ -65,7 +65,7 @@ SCHEMA(allocated_shared_schema, "AllocatedSharedResources", allocated_shared_fie
 static const struct field allocated_resources_fields[] = {
     F(1, tasks, "Tasks", NULL, FT_OMAP, B, .sub = &allocated_task_schema),
     F(2, task_lifecycles, "TaskLifecycles", NULL, FT_OMAP, B, .sub = &lifecycle_schema),
-    F(3, shared, "Shared", NULL, FT_OBJ, B, .sub = &allocated_shared_schema),
+    F(3, shared, "Shared", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &allocated_shared_schema),
 };
 SCHEMA(allocated_resources_schema, "AllocatedResources", allocated_resources_fields);
 #undef S
@@ -138,6 +138,7 @@ static const struct field alloc_metric_fields[] = {
     F(12, score_meta, "ScoreMetaData", NULL, FT_OBJS, B, .sub = &node_score_schema),
     F(13, allocation_time, "AllocationTime", NULL, FT_DUR, B),
     F(14, coalesced_failures, "CoalescedFailures", NULL, FT_INT, B),
+    F(15, volumes_missing, "VolumesMissing", NULL, FT_IMAP, B, .flags = FF_OMIT),
 };
 SCHEMA(alloc_metric_schema, "AllocMetric", alloc_metric_fields);
 #undef S
@@ -190,6 +191,15 @@ static const struct field alloc_network_status_fields[] = {
 SCHEMA(alloc_network_status_schema, "AllocNetworkStatus", alloc_network_status_fields);
 #undef S
 
+#define S struct alloc_turn
+static const struct field alloc_turn_fields[] = {
+    F(1, asked, "Asked", NULL, FT_UINT, B),
+    F(2, given, "Given", NULL, FT_UINT, B),
+    F(3, until, "Until", NULL, FT_TIME, B),
+};
+SCHEMA(alloc_turn_schema, "AllocTurn", alloc_turn_fields);
+#undef S
+
 #define S struct allocation
 static const struct field allocation_fields[] = {
     F(1, id, "ID", NULL, FT_UUID, B),
@@ -205,7 +215,7 @@ static const struct field allocation_fields[] = {
     F(11, metrics, "Metrics", NULL, FT_OBJ, B, .sub = &alloc_metric_schema),
     F(12, desired_status, "DesiredStatus", NULL, FT_ENUM, B, .texts = &alloc_desired_texts),
     F(13, desired_description, "DesiredDescription", NULL, FT_STR, B),
-    F(14, desired_transition, "DesiredTransition", NULL, FT_OBJ, B,
+    F(14, desired_transition, "DesiredTransition", NULL, FT_OBJ, B, .flags = FF_THERE,
       .sub = &desired_transition_schema),
     F(15, client_status, "ClientStatus", NULL, FT_ENUM, B, .texts = &alloc_client_texts),
     F(16, client_description, "ClientDescription", NULL, FT_STR, B),
@@ -217,7 +227,8 @@ static const struct field allocation_fields[] = {
       .sub = &alloc_deployment_status_schema),
     F(22, reschedule_tracker, "RescheduleTracker", NULL, FT_OBJ, B,
       .sub = &reschedule_tracker_schema),
-    F(23, network_status, "NetworkStatus", NULL, FT_OBJ, B, .sub = &alloc_network_status_schema),
+    F(23, network_status, "NetworkStatus", NULL, FT_OBJ, B, .flags = FF_THERE,
+      .sub = &alloc_network_status_schema),
     F(24, followup_eval_id, "FollowupEvalID", NULL, FT_UUID, B),
     F(25, preempted_allocations, "PreemptedAllocations", NULL, FT_UUIDS, B),
     F(26, preempted_by, "PreemptedByAllocation", NULL, FT_UUID, B),
@@ -228,18 +239,22 @@ static const struct field allocation_fields[] = {
     F(31, modify_time, "ModifyTime", NULL, FT_INT, B),
     F(32, job_version, "JobVersion", NULL, FT_UINT, B, .flags = FF_LOCAL),
     F(33, job_create_index, "JobCreateIndex", NULL, FT_UINT, B, .flags = FF_LOCAL),
+    F(34, signed_identities, "SignedIdentities", NULL, FT_SMAP, B,
+      .flags = FF_WIRE | FF_OMIT | FF_SECRET),
+    F(35, turn, "Turn", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &alloc_turn_schema),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S
 
 /* Processors that are the task's alone are so for the allocation's whole life: they are added to
  * `reserved`. */
-static struct capacity task_usage(const struct allocated_task *t, int64_t *reserved)
+static struct capacity task_usage(const struct allocated_task *t, bool most, int64_t *reserved)
 {
     int64_t cpu = t->cpu ? t->cpu->shares : 0;
     bool own = t->cpu && t->cpu->reserved_cores.n > 0;
     *reserved += own ? cpu : 0;
-    return (struct capacity){.cpu = own ? 0 : cpu, .memory_mb = t->memory ? t->memory->mb : 0};
+    int64_t memory = !t->memory ? 0 : most ? MAX(t->memory->mb, t->memory->max_mb) : t->memory->mb;
+    return (struct capacity){.cpu = own ? 0 : cpu, .memory_mb = memory};
 }
 
 static void add(struct capacity *to, struct capacity c)
@@ -248,7 +263,8 @@ static void add(struct capacity *to, struct capacity c)
     to->memory_mb += c.memory_mb;
 }
 
-struct capacity alloc_usage(const struct allocated_resources *r)
+/* `most`: with all the memory that tasks may take. */
+static inline struct capacity usage(const struct allocated_resources *r, bool most)
 {
     struct capacity before = {0}, during = {0}, after = {0};
     int64_t reserved = 0;
@@ -258,7 +274,7 @@ struct capacity alloc_usage(const struct allocated_resources *r)
         const struct lifecycle *lc = omap_get(&r->task_lifecycles, r->tasks.items[i].key);
         const char *hook = lc ? nonull(lc->hook) : "";
         bool prestart = streq(hook, "prestart"), poststop = streq(hook, "poststop");
-        struct capacity own = task_usage(r->tasks.items[i].value, &reserved);
+        struct capacity own = task_usage(r->tasks.items[i].value, most, &reserved);
         if (prestart)
             add(&before, own);
         if (poststop)
@@ -271,6 +287,16 @@ struct capacity alloc_usage(const struct allocated_resources *r)
         .memory_mb = MAX(MAX(before.memory_mb, during.memory_mb), after.memory_mb),
         .disk_mb = r->shared ? r->shared->disk_mb : 0,
     };
+}
+
+struct capacity alloc_usage(const struct allocated_resources *r)
+{
+    return usage(r, false);
+}
+
+int64_t alloc_memory_max(const struct allocated_resources *r)
+{
+    return usage(r, true).memory_mb;
 }
 
 int64_t alloc_name_index(const char *name)

@@ -71,6 +71,7 @@ struct alloc_metric {
     struct imap nodes_available, class_filtered, constraint_filtered, class_exhausted,
         dimension_exhausted;
     struct strs quota_exhausted;
+    struct imap volumes_missing;     /* why those of nodes will not do, by text. Not in Nomad */
     struct omap resources_exhausted; /* resources by task name */
     struct objs score_meta;          /* node_score, best first */
     nsec_t allocation_time;
@@ -92,6 +93,12 @@ struct alloc_deployment_status {
 struct desired_transition {
     int8_t migrate, reschedule, force_reschedule, no_shutdown_delay;
     int8_t migrate_disable_placement; /* of batch work on a drained node: nothing takes its place */
+};
+/* Its tasks are to hear of changed templates, which the allocations of a group do in turns. */
+struct alloc_turn {
+    uint64_t asked; /* which change waits, as the client numbers them; 0: none, and all is well */
+    uint64_t given; /* the last one whose turn came, */
+    nsec_t until;   /* which is over then at the latest */
 };
 struct alloc_network_status {
     const char *interface_name, *address, *address_ipv6;
@@ -115,10 +122,12 @@ struct allocation {
     struct omap task_states; /* task_state by task name */
     struct alloc_deployment_status *deployment_status;
     struct alloc_network_status *network_status;
+    struct alloc_turn *turn; /* NULL: it neither has nor wants one */
     struct reschedule_tracker *reschedule_tracker;
     struct uuids preempted_allocations;
     int64_t create_time, modify_time; /* ns since 1970 */
     uint64_t create_index, modify_index, alloc_modify_index;
+    struct smap signed_identities; /* the default ones by task; sent to clients, kept nowhere */
 };
 
 extern const struct enum_def alloc_desired_texts, alloc_client_texts, task_run_state_texts;
@@ -126,12 +135,19 @@ extern const struct schema allocation_schema, allocated_resources_schema, alloca
     allocated_cpu_schema, allocated_memory_schema, allocated_shared_schema, port_mapping_schema,
     task_state_schema, task_event_schema, alloc_metric_schema, node_score_schema,
     reschedule_tracker_schema, reschedule_event_schema, alloc_deployment_status_schema,
-    desired_transition_schema, alloc_network_status_schema;
+    desired_transition_schema, alloc_network_status_schema, alloc_turn_schema;
 
 /* The most that its tasks hold at one time, as Nomad counts it: those that run before the main ones
  * (prestart), with them (poststart and prestart sidecars) or after them (poststop); reserved
  * processors of all of them; and the shared disk. */
 struct capacity alloc_usage(const struct allocated_resources *r);
+/* Likewise the memory that they may take where there is some left. */
+int64_t alloc_memory_max(const struct allocated_resources *r);
+/* One of a new version beside what it may replace, until the deployment is promoted. */
+static inline bool alloc_is_canary(const struct allocation *a)
+{
+    return a->deployment_status && a->deployment_status->canary;
+}
 static inline bool alloc_client_terminal(const struct allocation *a)
 {
     return a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED ||

@@ -22,7 +22,8 @@ SCHEMA(preemption_config_schema, "PreemptionConfig", preemption_fields);
 #define S struct scheduler_config
 static const struct field scheduler_config_fields[] = {
     F(1, algorithm, "SchedulerAlgorithm", NULL, FT_ENUM, B, .texts = &scheduler_algorithm_texts),
-    F(2, preemption, "PreemptionConfig", NULL, FT_OBJ, B, .sub = &preemption_config_schema),
+    F(2, preemption, "PreemptionConfig", NULL, FT_OBJ, B, .flags = FF_THERE,
+      .sub = &preemption_config_schema),
     F(3, memory_oversubscription, "MemoryOversubscriptionEnabled", NULL, FT_BOOL, B),
     F(4, reject_job_registration, "RejectJobRegistration", NULL, FT_BOOL, B),
     F(5, pause_eval_broker, "PauseEvalBroker", NULL, FT_BOOL, B),
@@ -61,8 +62,19 @@ SCHEMA(restore_part_schema, "RestorePart", restore_part_fields);
 static const struct field capabilities_fields[] = {
     F(1, enabled_task_drivers, "EnabledTaskDrivers", "enabled_task_drivers", FT_STRS, B),
     F(2, disabled_task_drivers, "DisabledTaskDrivers", "disabled_task_drivers", FT_STRS, B),
+    F(3, enabled_network_modes, "EnabledNetworkModes", "enabled_network_modes", FT_STRS, B),
+    F(4, disabled_network_modes, "DisabledNetworkModes", "disabled_network_modes", FT_STRS, B),
 };
 SCHEMA(namespace_capabilities_schema, "NamespaceCapabilities", capabilities_fields);
+#undef S
+
+#define S struct namespace_pools
+static const struct field pools_fields[] = {
+    F(1, preset, "Default", "default", FT_STR, B),
+    F(2, allowed, "Allowed", "allowed", FT_STRS, B),
+    F(3, denied, "Denied", "denied", FT_STRS, B),
+};
+SCHEMA(namespace_pools_schema, "NamespaceNodePoolConfiguration", pools_fields);
 #undef S
 
 #define S struct namespace
@@ -75,6 +87,12 @@ static const struct field namespace_fields[] = {
     F(5, meta, "Meta", "meta", FT_SMAP, B, .flags = FF_BLOCK),
     F(6, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(8, node_pools, "NodePoolConfiguration", "node_pool_config", FT_OBJ, B, .flags = FF_BLOCK,
+      .sub = &namespace_pools_schema),
+    F(9, required_extra_claims, "RequiredExtraClaims", "required_extra_claims", FT_SMAP, B,
+      .flags = FF_BLOCK),
+    F(10, optional_extra_claims, "OptionalExtraClaims", "optional_extra_claims", FT_SMAP, B,
+      .flags = FF_BLOCK),
 };
 SCHEMA(namespace_schema, "Namespace", namespace_fields);
 #undef S

@@ -2,7 +2,7 @@
 /* What the cluster as a whole remembers: namespaces, node pools, the scheduler's settings, launches
  * of periodic jobs. Field names are Nomad's. */
 #pragma once
-#include "model/schema.h"
+#include "model/quota.h"
 
 enum scheduler_algorithm { SCHEDULER_BINPACK, SCHEDULER_SPREAD, SCHEDULER_ALGORITHM_MAX };
 
@@ -33,11 +33,20 @@ struct restore_part {
 };
 struct namespace_capabilities {
     struct strs enabled_task_drivers, disabled_task_drivers;
+    struct strs enabled_network_modes, disabled_network_modes; /* of groups */
+};
+/* The node pools that a namespace's jobs may name. Patterns, where "*" stands for any text. */
+struct namespace_pools {
+    const char *preset;          /* of jobs that name none; always allowed. Empty: "default" */
+    struct strs allowed, denied; /* only one of them */
 };
 struct namespace
 {
     const char *name, *description, *quota;
     struct namespace_capabilities *capabilities;
+    struct namespace_pools *node_pools;
+    /* Of its tasks' identities; optional ones are those that an identity asks for by name. */
+    struct smap required_extra_claims, optional_extra_claims;
     struct smap meta;
     uint64_t create_index, modify_index;
 };
@@ -54,5 +63,5 @@ struct periodic_launch {
 
 extern const struct enum_def scheduler_algorithm_texts;
 extern const struct schema scheduler_config_schema, autopilot_config_schema, restore_part_schema,
-    preemption_config_schema, namespace_schema, namespace_capabilities_schema, node_pool_schema,
-    periodic_launch_schema;
+    preemption_config_schema, namespace_schema, namespace_capabilities_schema,
+    namespace_pools_schema, node_pool_schema, periodic_launch_schema;

@@ -39,18 +39,6 @@ static void *grow(struct arena *a, void *items, size_t n, size_t size)
     return arena_extend(a, items, n * size, (n + 1) * size);
 }
 
-static void *grow_twice(struct arena *a, void *items, size_t n, size_t size, size_t *room)
-{
-    if (n < *room)
-        return items;
-    size_t more = MAX(n * 2, (size_t)8);
-    void *p = arena_calloc(a, more, size);
-    if (!p)
-        return NULL;
-    *room = more;
-    return n ? memcpy(p, items, n * size) : p;
-}
-
 /* The item for the key, made if it is not there. What others know as this map's items keeps its
  * order, so anything but the last place takes a copy. */
 static void *map_slot_for(struct arena *a, void **items, size_t *n, size_t size, const char *key)
@@ -231,16 +219,6 @@ int map_sort(struct arena *a, void *map)
     return 0;
 }
 
-int strs_add(struct arena *a, struct strs *l, const char *z)
-{
-    const char **p = grow(a, l->items, l->n, sizeof(*p));
-    if (!p)
-        return -ENOMEM;
-    l->items = p;
-    l->items[l->n++] = z;
-    return 0;
-}
-
 int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u)
 {
     struct uuid *p = grow(a, l->items, l->n, sizeof(*p));
@@ -254,26 +232,6 @@ int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u)
 int objs_add(struct arena *a, struct objs *l, void *obj)
 {
     void **p = grow(a, l->items, l->n, sizeof(*p));
-    if (!p)
-        return -ENOMEM;
-    l->items = p;
-    l->items[l->n++] = obj;
-    return 0;
-}
-
-int uuids_push(struct arena *a, struct uuids *l, size_t *room, const struct uuid *u)
-{
-    struct uuid *p = grow_twice(a, l->items, l->n, sizeof(*p), room);
-    if (!p)
-        return -ENOMEM;
-    l->items = p;
-    l->items[l->n++] = *u;
-    return 0;
-}
-
-int objs_push(struct arena *a, struct objs *l, size_t *room, void *obj)
-{
-    void **p = grow_twice(a, l->items, l->n, sizeof(*p), room);
     if (!p)
         return -ENOMEM;
     l->items = p;

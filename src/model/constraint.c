@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/constraint.h"
+
 #include <errno.h>
 
-#define PCRE2_CODE_UNIT_WIDTH 8
-#include <pcre2.h>
-
-#include "model/constraint.h"
+#include "model/regexp.h"
 #include "model/version.h"
-
-#define MATCH_LIMIT 100000
-#define DEPTH_LIMIT 1000
-#define HEAP_LIMIT_KIB 1024
 
 static const struct {
     const char *text;
@@ -110,39 +105,6 @@ static bool target_escapes(const struct target *t)
            ((t->kind == TGT_ATTR || t->kind == TGT_META) && has_prefix(t->text, "unique."));
 }
 
-static pcre2_code *compile_regexp(const char *text, struct err *err)
-{
-    int code;
-    PCRE2_SIZE at;
-    PCRE2_UCHAR why[128] = "";
-    pcre2_code *re = pcre2_compile((PCRE2_SPTR)text, PCRE2_ZERO_TERMINATED,
-                                   PCRE2_UTF | PCRE2_MATCH_INVALID_UTF | PCRE2_NEVER_BACKSLASH_C |
-                                       PCRE2_DOLLAR_ENDONLY,
-                                   &code, &at, NULL);
-    if (!re) {
-        pcre2_get_error_message(code, why, sizeof(why));
-        err_set(err, -EINVAL, "regular expression \"%s\" does not parse: %s at character %zu", text,
-                (const char *)why, at + 1);
-    }
-    return re;
-}
-
-static bool regexp_matches(const pcre2_code *re, const char *subject)
-{
-    pcre2_match_data *data = pcre2_match_data_create(1, NULL);
-    pcre2_match_context *limits = pcre2_match_context_create(NULL);
-    int rc = -1;
-    if (data && limits) {
-        pcre2_set_match_limit(limits, MATCH_LIMIT);
-        pcre2_set_depth_limit(limits, DEPTH_LIMIT);
-        pcre2_set_heap_limit(limits, HEAP_LIMIT_KIB);
-        rc = pcre2_match(re, (PCRE2_SPTR)subject, strlen(subject), 0, 0, data, limits);
-    }
-    pcre2_match_data_free(data);
-    pcre2_match_context_free(limits);
-    return rc >= 0;
-}
-
 int constraint_compile(struct arena *a, const char *ltarget, const char *operand,
                        const char *rtarget, struct compiled *ret)
 {
@@ -152,7 +114,7 @@ int constraint_compile(struct arena *a, const char *ltarget, const char *operand
         return -ENOMEM;
     c.escapes = target_escapes(&c.l) || target_escapes(&c.r);
     if (c.op == COP_REGEXP && c.r.kind == TGT_LITERAL) {
-        c.re = compile_regexp(c.r.text, NULL);
+        c.re = regexp_new(c.r.text, NULL);
         if (!c.re)
             c.op = COP_INVALID;
     }
@@ -162,19 +124,17 @@ int constraint_compile(struct arena *a, const char *ltarget, const char *operand
 
 void constraint_clear(struct compiled *c)
 {
-    if (c && c->re)
-        pcre2_code_free(c->re);
     if (c)
-        c->re = NULL;
+        c->re = regexp_free(c->re);
 }
 
 static bool check_regexp(const struct compiled *c, const char *l, const char *r)
 {
     if (c->re)
-        return regexp_matches(c->re, l);
-    pcre2_code *re = compile_regexp(r, NULL);
-    bool yes = re && regexp_matches(re, l);
-    pcre2_code_free(re);
+        return regexp_matches(c->re, str_of(l));
+    struct regexp *re = regexp_new(r, NULL);
+    bool yes = re && regexp_matches(re, str_of(l));
+    regexp_free(re);
     return yes;
 }
 
@@ -314,9 +274,10 @@ static int validate_value(enum constraint_op op, const char *text, struct err *e
     int64_t n;
     switch (op) {
     case COP_REGEXP: {
-        pcre2_code *re = compile_regexp(text, err);
-        pcre2_code_free(re);
-        return re ? 0 : -EINVAL;
+        struct regexp *re = regexp_new(text, err);
+        bool parses = re;
+        regexp_free(re);
+        return parses ? 0 : -EINVAL;
     }
     case COP_VERSION:
     case COP_SEMVER:
@@ -353,26 +314,4 @@ int constraint_validate(const char *ltarget, const char *operand, const char *rt
     if (validate_target(ltarget, err) < 0 || validate_target(rtarget, err) < 0)
         return -EINVAL;
     return has_prefix(rtarget, "${") ? 0 : validate_value(op, nonull(rtarget), err);
-}
-
-bool glob_matches(const char *pattern, const char *text)
-{
-    const char *p = nonull(pattern), *t = nonull(text), *star = NULL, *resume = NULL;
-    while (*t) {
-        if (*p == '*') {
-            star = p++;
-            resume = t;
-        } else if (*p == *t || *p == '?') {
-            p++;
-            t++;
-        } else if (star) {
-            p = star + 1;
-            t = ++resume;
-        } else {
-            return false;
-        }
-    }
-    while (*p == '*')
-        p++;
-    return !*p;
 }

@@ -5,7 +5,7 @@
  *
  *   = == is, != not          text (a missing value is unlike any other)
  *   < <= > >=                as integers, else as numbers, else as text
- *   regexp                   pcre2 with match limits; `$` only at the very end
+ *   regexp                   model/regexp.h
  *   version, semver          model/version.h
  *   set_contains(_all), set_contains_any   comma lists, blanks trimmed
  *   is_set, is_not_set       the left target alone
@@ -14,6 +14,7 @@
  * All but != and is_not_set want both values to be there. */
 #pragma once
 #include "base/err.h"
+#include "base/name.h" /* datacenter patterns */
 #include "model/node.h"
 
 enum constraint_op {
@@ -53,9 +54,9 @@ struct target {
 struct compiled {
     struct target l, r;
     enum constraint_op op;
-    bool escapes;     /* names something unique to a node: the computed class cannot decide it */
-    const char *text; /* "${attr.kernel.name} = linux", as metrics show it */
-    void *re;         /* pcre2_code when the right side is a literal regexp */
+    bool escapes;      /* names something unique to a node: the computed class cannot decide it */
+    const char *text;  /* "${attr.kernel.name} = linux", as metrics show it */
+    struct regexp *re; /* when the right side is a literal regexp */
 };
 
 /* What a job file may not say: an unknown operator or target, a missing value, a regexp or version
@@ -72,6 +73,3 @@ bool constraint_check(const struct compiled *c, const struct node *n);
 /* The target's value on a node; NULL when the node has none. */
 int target_parse(struct arena *a, const char *text, struct target *ret);
 const char *target_value(const struct target *t, const struct node *n, struct uuid_text *scratch);
-
-/* Datacenter patterns: `*` any run, `?` one character. */
-bool glob_matches(const char *pattern, const char *text);

@@ -24,6 +24,29 @@ static const char *const deployment_texts[] = {
 const struct enum_def deployment_status_texts = {deployment_texts, ARRAY_LEN(deployment_texts)};
 
 #define S struct evaluation
+/* What one tells of another. */
+static const struct field related_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, ns, "Namespace", NULL, FT_STR, B, .def = "default"),
+    F(3, priority, "Priority", NULL, FT_INT, B, .def = "50"),
+    F(4, type, "Type", NULL, FT_ENUM, B, .texts = &job_type_texts),
+    F(5, triggered_by, "TriggeredBy", NULL, FT_STR, B),
+    F(6, job_id, "JobID", NULL, FT_STR, B),
+    F(7, node_id, "NodeID", NULL, FT_UUID, B),
+    F(8, deployment_id, "DeploymentID", NULL, FT_UUID, B),
+    F(9, status, "Status", NULL, FT_ENUM, B, .texts = &eval_status_texts),
+    F(10, status_description, "StatusDescription", NULL, FT_STR, B),
+    F(11, wait_until, "WaitUntil", NULL, FT_TIME, B),
+    F(12, next_eval, "NextEval", NULL, FT_UUID, B),
+    F(13, previous_eval, "PreviousEval", NULL, FT_UUID, B),
+    F(14, blocked_eval, "BlockedEval", NULL, FT_UUID, B),
+    F(15, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(16, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(17, create_time, "CreateTime", NULL, FT_INT, B),
+    F(18, modify_time, "ModifyTime", NULL, FT_INT, B),
+};
+SCHEMA(related_eval_schema, "EvaluationStub", related_fields);
+
 static const struct field evaluation_fields[] = {
     F(1, id, "ID", NULL, FT_UUID, B),
     F(2, ns, "Namespace", NULL, FT_STR, B, .def = "default"),
@@ -53,6 +76,7 @@ static const struct field evaluation_fields[] = {
     F(26, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(27, create_time, "CreateTime", NULL, FT_INT, B),
     F(28, modify_time, "ModifyTime", NULL, FT_INT, B),
+    F(29, related, "RelatedEvals", NULL, FT_OBJS, B, .flags = FF_WIRE, .sub = &related_eval_schema),
 };
 SCHEMA(evaluation_schema, "Evaluation", evaluation_fields);
 #undef S
@@ -91,6 +115,7 @@ static const struct field deployment_fields[] = {
     F(13, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(14, create_time, "CreateTime", NULL, FT_INT, B),
     F(15, modify_time, "ModifyTime", NULL, FT_INT, B),
+    F(16, paused_at, "PausedAt", NULL, FT_TIME, B, .flags = FF_LOCAL),
 };
 SCHEMA(deployment_schema, "Deployment", deployment_fields);
 #undef S

@@ -26,6 +26,7 @@ struct evaluation {
     struct imap queued_allocations; /* group -> count */
     bool escaped_computed_class, annotate_plan;
     int64_t create_time, modify_time;
+    struct objs related; /* evaluation; of an answer that was asked to have them */
 };
 
 enum deployment_status {
@@ -56,6 +57,7 @@ struct deployment {
     int64_t eval_priority;
     uint64_t create_index, modify_index;
     int64_t create_time, modify_time;
+    nsec_t paused_at; /* 0: it is not paused; deadlines stand still since then */
 };
 
 struct group_summary {
@@ -80,9 +82,9 @@ struct plan_annotations {
 };
 
 extern const struct enum_def eval_status_texts, deployment_status_texts;
-extern const struct schema evaluation_schema, deployment_schema, deployment_state_schema,
-    job_summary_schema, group_summary_schema, children_summary_schema, desired_updates_schema,
-    plan_annotations_schema;
+extern const struct schema evaluation_schema, related_eval_schema, deployment_schema,
+    deployment_state_schema, job_summary_schema, group_summary_schema, children_summary_schema,
+    desired_updates_schema, plan_annotations_schema;
 
 /* Values of evaluation.triggered_by. */
 #define TRIGGER_JOB_REGISTER "job-register"
@@ -98,6 +100,7 @@ extern const struct schema evaluation_schema, deployment_schema, deployment_stat
 #define TRIGGER_DISCONNECT_TIMEOUT "max-disconnect-timeout"
 #define TRIGGER_RECONNECT "reconnect"
 #define TRIGGER_SCALING "job-scaling"
+#define TRIGGER_DEPLOYMENT "deployment-watcher"
 
 static inline bool eval_terminal(const struct evaluation *e)
 {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Field tables of task, group and job. */
 #include "model/job.h"
+
+#include <errno.h>
+
+#include "model/job_services.h"
 #include "model/table.h"
 
 #define D CHG_DESTROY
@@ -56,6 +60,9 @@ static const struct field task_fields[] = {
     F(25, identities, "Identities", "identity", FT_OBJS, D, .flags = FF_BLOCK,
       .sub = &identity_schema),
     F(26, actions, "Actions", "action", FT_OBJS, I, .flags = FF_BLOCK, .sub = &action_schema),
+    F(27, vault, "Vault", "vault", FT_OBJ, N, .flags = FF_BLOCK, .sub = &vault_schema),
+    F(28, consul, "Consul", "consul", FT_OBJ, N, .flags = FF_BLOCK, .sub = &consul_schema),
+    F(29, secrets, "Secrets", "secret", FT_OBJS, D, .flags = FF_BLOCK, .sub = &secret_schema),
 };
 SCHEMA(task_schema, "Task", task_fields);
 #undef S
@@ -97,8 +104,18 @@ static const struct field group_fields[] = {
     F(21, disconnect, "Disconnect", "disconnect", FT_OBJ, N, .flags = FF_BLOCK,
       .sub = &disconnect_schema),
     F(22, max_run_duration, "MaxRunDuration", "max_run_duration", FT_DUR, I, .flags = FF_OPT),
+    F(23, consul, "Consul", "consul", FT_OBJ, N, .flags = FF_BLOCK, .sub = &consul_schema),
 };
 SCHEMA(task_group_schema, "TaskGroup", group_fields);
+#undef S
+
+#define S struct version_tag
+static const struct field version_tag_fields[] = {
+    F(1, name, "Name", NULL, FT_STR, B),
+    F(2, description, "Description", NULL, FT_STR, B),
+    F(3, time, "TaggedTime", NULL, FT_INT, B),
+};
+SCHEMA(version_tag_schema, "JobVersionTag", version_tag_fields);
 #undef S
 
 #define S struct job
@@ -141,22 +158,53 @@ static const struct field job_fields[] = {
     F(30, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(31, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(32, job_modify_index, "JobModifyIndex", NULL, FT_UINT, B),
+    F(33, tag, "VersionTag", NULL, FT_OBJ, B, .sub = &version_tag_schema),
+    F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_OMIT),
+    F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S
 
 struct task_group *job_find_group(const struct job *j, const char *name)
 {
-    OBJS_FOR(struct task_group, g, j->task_groups)
-    if (streq(g->name, name))
-        return g;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        if (streq(g->name, name))
+            return g;
     return NULL;
+}
+
+bool group_rolls_by_checks(const struct task_group *g)
+{
+    return g->update && streq(g->update->health_check, "checks") && group_has_checks(g);
 }
 
 struct task *group_find_task(const struct task_group *g, const char *name)
 {
-    OBJS_FOR(struct task, t, g->tasks)
-    if (streq(t->name, name))
-        return t;
+    OBJS_FOR (struct task, t, g->tasks)
+        if (streq(t->name, name))
+            return t;
     return NULL;
+}
+
+static int preserve_resources(struct arena *a, struct task_group *g, const struct task_group *old)
+{
+    OBJS_FOR (struct task, t, g->tasks) {
+        const struct task *before = group_find_task(old, t->name);
+        if (before && before->resources &&
+            !(t->resources = model_copy(&resources_schema, a, before->resources)))
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int job_preserve(struct arena *a, struct job *j, const struct job *old, bool counts, bool resources)
+{
+    OBJS_FOR (struct task_group, g, j->task_groups) {
+        const struct task_group *before = job_find_group(old, g->name);
+        if (before && counts)
+            g->count = before->count;
+        if (before && resources && preserve_resources(a, g, before) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The job: what the user asks for. Field names, defaults and meaning are Nomad's (job
- * specification of 1.0.18 and 2.0.5) without Connect, Vault, CSI plugins and Enterprise. Durations
+ * specification of 1.0.18 and 2.0.5) without Connect, CSI plugins and Enterprise. Durations
  * are nanoseconds, sizes MB, cpu MHz, as there. A job object is one arena; it is shared by
  * reference between the state's tables and all its allocations and never changes. */
 #pragma once
@@ -60,6 +60,11 @@ struct ephemeral_disk {
     bool sticky, migrate;
     int64_t size_mb;
 };
+/* What replaces an allocation takes over its disk. Moving it implies that. NULL: no. */
+static inline bool disk_is_taken_over(const struct ephemeral_disk *d)
+{
+    return d && (d->sticky || d->migrate);
+}
 struct periodic_config {
     bool enabled, prohibit_overlap;
     const char *spec;
@@ -134,6 +139,7 @@ struct service {
     struct objs checks; /* service_check */
     struct check_restart *check_restart;
     struct service_weights *weights;
+    struct identity *identity; /* that Nomad's clients show to Consul */
 };
 struct volume_request {
     const char *name, *type, *source, *access_mode, *attachment_mode;
@@ -171,6 +177,7 @@ struct template
     const char *left_delim, *right_delim;
     int64_t uid, gid; /* INT_UNSET: the task's user */
     bool envvars, once, error_missing_key;
+    bool rolling; /* its task hears of changes when it is its turn: server/duties/turns.h */
     struct wait_config *wait;
 };
 struct artifact {
@@ -189,11 +196,31 @@ struct lifecycle {
     const char *hook;
     bool sidecar;
 };
+#define IDENTITY_DEFAULT "default"          /* for the API of this product, */
+#define IDENTITY_AUDIENCE "nomadproject.io" /* which is its only audience */
 struct identity {
     const char *name, *change_mode, *change_signal, *filepath, *service_name;
-    struct strs audience;
+    struct strs audience, extra_claims;
     bool env, file;
     nsec_t ttl;
+};
+#define CONSUL_CLUSTER "default"
+#define IDENTITY_CONSUL "consul_" /* and the cluster's name: what the task shows to Consul */
+struct consul_access {
+    const char *cluster, *ns, *partition;
+};
+#define VAULT_CLUSTER "default"
+#define IDENTITY_VAULT "vault_" /* and the cluster's name: what the task shows to Vault */
+struct vault_access {
+    const char *cluster, *ns, *role, *change_mode, *change_signal;
+    struct strs policies; /* only where the node's configuration has a token for Vault */
+    bool env, disable_file, allow_token_expiration;
+};
+/* What ${secret.NAME.KEY} is. */
+struct secret_source {
+    const char *name, *provider, *path; /* provider: "nomad", "vault" */
+    struct val config;
+    struct smap env;
 };
 struct action {
     const char *name, *command;
@@ -212,16 +239,19 @@ struct task {
     struct val config; /* decoded by the driver's own schema */
     struct smap env, meta;
     struct objs services, constraints, affinities, templates, artifacts, volume_mounts, scaling,
-        identities, actions;
+        identities, actions, secrets;
     struct resources *resources;
     struct restart_policy *restart;
     struct dispatch_payload *dispatch_payload;
     struct lifecycle *lifecycle;
     struct log_config *logs;
-    struct identity *identity;
+    struct identity *identity;  /* the one named "default", which is not among the identities; NULL:
+                                   it is not shown to the task */
+    struct vault_access *vault; /* NULL: it gets no token */
     nsec_t kill_timeout, shutdown_delay;
     const char *kill_signal;
     bool leader;
+    struct consul_access *consul; /* NULL: its group's */
 };
 
 struct task_group {
@@ -240,6 +270,18 @@ struct task_group {
     nsec_t shutdown_delay; /* INT_UNSET: none */
     nsec_t stop_after_client_disconnect, max_client_disconnect, max_run_duration;
     bool prevent_reschedule_on_lost;
+    struct consul_access *consul;
+};
+static inline const struct consul_access *task_consul(const struct task_group *g,
+                                                      const struct task *t)
+{
+    return t->consul ? t->consul : g->consul;
+}
+
+/* A version that is kept for good, and found by a name. */
+struct version_tag {
+    const char *name, *description;
+    int64_t time; /* of the tag, in ns */
 };
 
 struct job {
@@ -264,6 +306,10 @@ struct job {
     const char *status_description;
     nsec_t submit_time;
     uint64_t create_index, modify_index, job_modify_index;
+    struct smap follows;    /* texts with a variable's value, as they were written, by their place:
+                               jobspec/follow.h */
+    uint64_t follows_index; /* later changes of variables are news to it */
+    struct version_tag *tag;
 };
 
 extern const struct enum_def job_type_texts, job_status_texts;
@@ -275,13 +321,19 @@ extern const struct schema job_schema, task_group_schema, task_schema, resources
     check_restart_schema, service_schema, service_check_schema, weights_schema,
     volume_request_schema, mount_options_schema, volume_mount_schema, scaling_policy_schema,
     template_schema, change_script_schema, wait_schema, artifact_schema, log_config_schema,
-    dispatch_payload_schema, lifecycle_schema, identity_schema, action_schema, ui_schema,
-    ui_link_schema;
+    dispatch_payload_schema, lifecycle_schema, identity_schema, consul_schema, vault_schema,
+    secret_schema, action_schema, ui_schema, ui_link_schema, version_tag_schema;
 
 /* System and sysbatch jobs: on every node they may run on. */
 static inline bool job_runs_everywhere(const struct job *j)
 {
     return j->type == JOB_SYSTEM || j->type == JOB_SYSBATCH;
+}
+/* An image or the source of an artifact as it was written: a server puts a variable's value there
+ * (jobspec/follow.h). */
+static inline bool text_awaits_value(const char *text)
+{
+    return text && strstr(text, "{{");
 }
 /* Periodic and parameterized jobs: not they run, but the jobs that are made of them. */
 static inline bool job_is_template(const struct job *j)
@@ -290,6 +342,11 @@ static inline bool job_is_template(const struct job *j)
 }
 struct task_group *job_find_group(const struct job *j, const char *name);
 struct task *group_find_task(const struct task_group *g, const char *name);
+/* Does an update of the group go on only when checks of its services pass? */
+bool group_rolls_by_checks(const struct task_group *g);
+/* Groups get the counts of those of their name in `old`, tasks the resources. -ENOMEM. */
+int job_preserve(struct arena *a, struct job *j, const struct job *old, bool counts,
+                 bool resources);
 /* After which time without its servers a client ends the group's allocations; 0: never. */
 static inline nsec_t group_stop_after(const struct task_group *g)
 {

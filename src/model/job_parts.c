@@ -290,6 +290,7 @@ static const struct field service_fields[] = {
     F(17, kind, "Kind", "kind", FT_STR, I),
     F(18, cluster, "Cluster", "cluster", FT_STR, I),
     F(19, weights, "Weights", "weights", FT_OBJ, N, .flags = FF_BLOCK, .sub = &weights_schema),
+    F(20, identity, "Identity", "identity", FT_OBJ, N, .flags = FF_BLOCK, .sub = &identity_schema),
 };
 SCHEMA(service_schema, "Service", service_fields);
 #undef S
@@ -378,6 +379,7 @@ static const struct field template_fields[] = {
     F(14, wait, "Wait", "wait", FT_OBJ, N, .flags = FF_BLOCK, .sub = &wait_schema),
     F(15, once, "Once", "once", FT_BOOL, D),
     F(16, error_missing_key, "ErrMissingKey", "error_on_missing_key", FT_BOOL, D),
+    F(17, rolling, "Rolling", "rolling", FT_BOOL, I, .flags = FF_OMIT),
 };
 SCHEMA(template_schema, "Template", template_fields);
 #undef S
@@ -430,8 +432,44 @@ static const struct field identity_fields[] = {
     F(7, change_signal, "ChangeSignal", "change_signal", FT_STR, D),
     F(8, service_name, "ServiceName", "service_name", FT_STR, D),
     F(9, ttl, "TTL", "ttl", FT_DUR, D),
+    F(10, extra_claims, "ExtraClaims", "extra_claims", FT_STRS, D),
 };
 SCHEMA(identity_schema, "WorkloadIdentity", identity_fields);
+#undef S
+
+#define S struct consul_access
+static const struct field consul_fields[] = {
+    F(1, ns, "Namespace", "namespace", FT_STR, D),
+    F(2, cluster, "Cluster", "cluster", FT_STR, D, .def = CONSUL_CLUSTER),
+    F(3, partition, "Partition", "partition", FT_STR, D),
+};
+SCHEMA(consul_schema, "Consul", consul_fields);
+#undef S
+
+#define S struct vault_access
+static const struct field vault_fields[] = {
+    F(1, policies, "Policies", "policies", FT_STRS, D),
+    F(2, role, "Role", "role", FT_STR, D),
+    F(3, ns, "Namespace", "namespace", FT_STR, D),
+    F(4, cluster, "Cluster", "cluster", FT_STR, D, .def = VAULT_CLUSTER),
+    F(5, env, "Env", "env", FT_BOOL, D, .def = "true"),
+    F(6, disable_file, "DisableFile", "disable_file", FT_BOOL, D),
+    F(7, change_mode, "ChangeMode", "change_mode", FT_STR, D, .def = "restart"),
+    F(8, change_signal, "ChangeSignal", "change_signal", FT_STR, D, .def = "SIGHUP"),
+    F(9, allow_token_expiration, "AllowTokenExpiration", "allow_token_expiration", FT_BOOL, D),
+};
+SCHEMA(vault_schema, "Vault", vault_fields);
+#undef S
+
+#define S struct secret_source
+static const struct field secret_fields[] = {
+    F(1, name, "Name", NULL, FT_STR, D, .flags = FF_KEY | FF_LABEL),
+    F(2, provider, "Provider", "provider", FT_STR, D),
+    F(3, path, "Path", "path", FT_STR, D),
+    F(4, config, "Config", "config", FT_VAL, D, .flags = FF_BLOCK),
+    F(5, env, "Env", "env", FT_SMAP, D, .flags = FF_BLOCK),
+};
+SCHEMA(secret_schema, "Secret", secret_fields);
 #undef S
 
 #define S struct action
@@ -446,7 +484,7 @@ SCHEMA(action_schema, "Action", action_fields);
 #define S struct ui_link
 static const struct field ui_link_fields[] = {
     F(1, label, "Label", "label", FT_STR, I, .flags = FF_KEY),
-    F(2, url, "URL", "url", FT_STR, I),
+    F(2, url, "Url", "url", FT_STR, I),
 };
 SCHEMA(ui_link_schema, "JobUILink", ui_link_fields);
 #undef S

@@ -9,6 +9,8 @@
 #include "model/entry.h"
 #include "model/json.h"
 
+enum { UNKNOWN_SHOWN = 10 };
+
 /* Where we are, for error texts: a chain through the C stack. */
 struct at {
     const struct at *up;
@@ -133,10 +135,15 @@ static int read_num(const struct in *in, const struct at *at, const json_t *j, d
     return 0;
 }
 
-static int read_duration(const struct in *in, const struct at *at, const json_t *j, nsec_t *ret)
+static int read_duration(const struct in *in, const struct at *at, const struct field *f,
+                         const json_t *j, nsec_t *ret)
 {
     if (!json_is_string(j))
         return read_int(in, at, j, ret);
+    if (f->flags & FF_TEXT && !*json_string_value(j)) { /* how Nomad writes none */
+        *ret = 0;
+        return 0;
+    }
     if (duration_parse(str_of(json_string_value(j)), ret) < 0)
         return fail(in, at, -EINVAL, "\"%s\" is no duration such as \"1h30m\" or \"15s\"",
                     json_string_value(j));
@@ -397,7 +404,7 @@ static int read_field(const struct in *in, const struct at *at, const struct fie
     case FT_NUM:
         return read_num(in, at, j, p);
     case FT_DUR:
-        return read_duration(in, at, j, p);
+        return read_duration(in, at, f, j, p);
     case FT_TIME:
         return read_time(in, at, j, p);
     case FT_STR:
@@ -440,7 +447,8 @@ static int note_unknown(const struct in *in, const struct at *at, const struct s
     size_t n = 0;
     for (; n < s->n_fields && n < ARRAY_LEN(names); n++)
         names[n] = s->fields[n].name;
-    const char *near = nearest_name(str_of(key), names, n);
+    /* Who sends thousands gets the first ones explained. */
+    const char *near = in->unknown->n < UNKNOWN_SHOWN ? nearest_name(str_of(key), names, n) : NULL;
     buf_addz(&b, nonull(in->root));
     add_path(&b, at);
     if (near)
@@ -451,15 +459,14 @@ static int note_unknown(const struct in *in, const struct at *at, const struct s
 
 const char *json_unknown_text(struct arena *a, const struct strs *unknown)
 {
-    enum { SHOWN = 10 };
     cleanup_buf struct buf b = {0};
     if (unknown->n == 0)
         return NULL;
     buf_addz(&b, "fields that are not known here are left out: ");
-    for (size_t i = 0; i < MIN(unknown->n, (size_t)SHOWN); i++)
+    for (size_t i = 0; i < MIN(unknown->n, (size_t)UNKNOWN_SHOWN); i++)
         buf_printf(&b, "%s%s", i ? ", " : "", unknown->items[i]);
-    if (unknown->n > SHOWN)
-        buf_printf(&b, " and %zu more", unknown->n - SHOWN);
+    if (unknown->n > UNKNOWN_SHOWN)
+        buf_printf(&b, " and %zu more", unknown->n - UNKNOWN_SHOWN);
     return b.failed ? NULL : arena_str(a, buf_str(&b));
 }
 

@@ -91,7 +91,7 @@ static void write_map(struct json_writer *w, const struct field *f, const void *
 }
 
 /* null where Go has a nil: pointers that are unset, lists, maps and bytes that are empty. */
-static bool prints_null(const struct field *f, const void *obj)
+static bool prints_null(const struct json_writer *w, const struct field *f, const void *obj)
 {
     switch ((enum ftype)f->type) {
     case FT_INT:
@@ -100,18 +100,19 @@ static bool prints_null(const struct field *f, const void *obj)
         return f->flags & FF_OPT && field_is_empty(f, obj);
     case FT_TRI:
     case FT_BYTES:
+        return field_is_empty(f, obj);
     case FT_STRS:
     case FT_INTS:
     case FT_UUIDS:
+    case FT_OBJS:
     case FT_SMAP:
     case FT_IMAP:
     case FT_BMAP:
     case FT_NMAP:
-    case FT_OBJ:
-    case FT_OBJS:
     case FT_OMAP:
     case FT_OLMAP:
-        return field_is_empty(f, obj);
+    case FT_OBJ:
+        return field_is_empty(f, obj) && !(f->flags & FF_THERE && w->flags & JSONF_AGENT);
     case FT_VAL:
         return ((const struct val *)field_ptr(f, obj))->type == VAL_NULL;
     default:
@@ -180,6 +181,12 @@ static void write_secret(struct json_writer *w, const struct field *f)
         jw_null(w);
 }
 
+static void write_object(struct json_writer *w, const struct schema *s, const void *obj)
+{
+    cleanup_arena struct arena *a = obj ? NULL : arena_new(s->size);
+    jw_obj(w, s, obj ? obj : a ? model_new(s, a) : NULL);
+}
+
 void jw_field(struct json_writer *w, const struct field *f, const void *obj)
 {
     const void *p = field_ptr(f, obj);
@@ -187,7 +194,7 @@ void jw_field(struct json_writer *w, const struct field *f, const void *obj)
         write_secret(w, f);
         return;
     }
-    if (prints_null(f, obj)) {
+    if (prints_null(w, f, obj)) {
         jw_null(w);
         return;
     }
@@ -207,7 +214,7 @@ void jw_field(struct json_writer *w, const struct field *f, const void *obj)
         write_map(w, f, p);
         break;
     case FT_OBJ:
-        jw_obj(w, f->sub, *(void *const *)p);
+        write_object(w, f->sub, *(void *const *)p);
         break;
     default:
         write_scalar(w, f, p);

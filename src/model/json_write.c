@@ -206,6 +206,10 @@ void jw_str(struct json_writer *w, const char *z)
 
 void jw_time(struct json_writer *w, nsec_t t)
 {
+    if (t == 0 && w->flags & JSONF_AGENT) {
+        jw_null(w);
+        return;
+    }
     separate(w);
     buf_addc(w->out, '"');
     if (t == 0)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* msgpack to objects, from the field tables. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 
@@ -55,6 +56,28 @@ static int text(struct in *in, const struct mp_head *h, const char **ret)
     int e = raw(in, h, &s);
     if (e < 0)
         return e;
+    *ret = arena_str(in->a, s);
+    return *ret ? 0 : -ENOMEM;
+}
+
+/* Go's net.IP, 4 or 16 bytes, or text of an agent of 0.1.0. */
+static int address(struct in *in, const struct mp_head *h, const char **ret)
+{
+    char z[INET6_ADDRSTRLEN] = "";
+    uint8_t ip[16];
+    struct str s;
+    if (h->kind == MP_NIL)
+        return 0;
+    int e = raw(in, h, &s);
+    if (e < 0)
+        return e;
+    if (s.n < sizeof(z))
+        memcpy(z, s.p, s.n);
+    bool is_text = inet_pton(AF_INET, z, ip) == 1 || inet_pton(AF_INET6, z, ip) == 1;
+    if (!is_text && (s.n == 4 || s.n == 16))
+        s = str_of(inet_ntop(s.n == 4 ? AF_INET : AF_INET6, s.p, z, sizeof(z)));
+    if (has_prefix(z, "::ffff:") && strchr(z, '.')) /* IPv4 in 16 bytes */
+        s = str_of(z + strlen("::ffff:"));
     *ret = arena_str(in->a, s);
     return *ret ? 0 : -ENOMEM;
 }
@@ -145,6 +168,12 @@ static int uuid(struct in *in, const struct mp_head *h, struct uuid *ret)
 static int enumeration(struct in *in, const struct field *f, const struct mp_head *h, int32_t *ret)
 {
     struct str s;
+    int64_t i;
+    if (f->flags & FF_TEXT && (h->kind == MP_INT || h->kind == MP_UINT)) {
+        int e = integer(in, h, &i);
+        *ret = e < 0 || i < 0 || (uint64_t)i >= f->texts->n ? 0 : (int32_t)i;
+        return e;
+    }
     int e = raw(in, h, &s);
     if (e < 0 || s.n == 0)
         return e;
@@ -380,7 +409,7 @@ static int read_field(struct in *in, const struct field *f, const struct mp_head
     case FT_TIME:
         return go_time(in, h, p);
     case FT_STR:
-        return text(in, h, p);
+        return f->flags & FF_TEXT ? address(in, h, p) : text(in, h, p);
     case FT_ENUM:
         return enumeration(in, f, h, p);
     case FT_UUID:

@@ -2,6 +2,8 @@
 /* Objects to msgpack, from the field tables. */
 #include "model/msgpack.h"
 
+#include <arpa/inet.h>
+
 /* Seconds between year 1, where Go's times start, and 1970. */
 #define GO_EPOCH INT64_C(62135596800)
 
@@ -227,6 +229,18 @@ static void add_obj(struct buf *b, const struct field *f, const void *obj, msgpa
         model_msgpack_shared(f->sub, obj, shared, b);
 }
 
+/* Go's net.IP: 4 or 16 bytes. */
+static void add_address(struct buf *b, const char *z)
+{
+    uint8_t ip[16];
+    if (inet_pton(AF_INET, nonull(z), ip) == 1)
+        msgpack_raw(b, str_n((char *)ip, 4));
+    else if (inet_pton(AF_INET6, nonull(z), ip) == 1)
+        msgpack_raw(b, str_n((char *)ip, 16));
+    else
+        msgpack_nil(b);
+}
+
 static void add_field(struct buf *b, const struct field *f, const void *p, msgpack_shared_cb shared)
 {
     switch ((enum ftype)f->type) {
@@ -253,10 +267,16 @@ static void add_field(struct buf *b, const struct field *f, const void *p, msgpa
         msgpack_time(b, *(const nsec_t *)p);
         break;
     case FT_STR:
-        msgpack_text(b, *(const char *const *)p);
+        if (f->flags & FF_TEXT)
+            add_address(b, *(const char *const *)p);
+        else
+            msgpack_text(b, *(const char *const *)p);
         break;
     case FT_ENUM:
-        msgpack_text(b, enum_text(f->texts, *(const int32_t *)p));
+        if (f->flags & FF_TEXT)
+            msgpack_int(b, *(const int32_t *)p);
+        else
+            msgpack_text(b, enum_text(f->texts, *(const int32_t *)p));
         break;
     case FT_UUID:
         msgpack_text(b, UUID_Z((const struct uuid *)p));

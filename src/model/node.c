@@ -72,9 +72,9 @@ SCHEMA(node_network_schema, "NodeNetworkResource", node_network_fields);
 
 #define S struct node_resources
 static const struct field node_resources_fields[] = {
-    F(1, cpu, "Cpu", NULL, FT_OBJ, B, .sub = &node_cpu_schema),
-    F(2, memory, "Memory", NULL, FT_OBJ, B, .sub = &node_memory_schema),
-    F(3, disk, "Disk", NULL, FT_OBJ, B, .sub = &node_disk_schema),
+    F(1, cpu, "Cpu", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &node_cpu_schema),
+    F(2, memory, "Memory", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &node_memory_schema),
+    F(3, disk, "Disk", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &node_disk_schema),
     F(4, networks, "Networks", NULL, FT_OBJS, B, .sub = &network_resource_schema),
     F(5, node_networks, "NodeNetworks", NULL, FT_OBJS, B, .sub = &node_network_schema),
     F(6, min_dynamic_port, "MinDynamicPort", NULL, FT_INT, B, .def = "20000"),
@@ -100,10 +100,11 @@ SCHEMA(reserved_networks_schema, "NodeReservedNetworkResources", reserved_networ
 
 #define S struct reserved_resources
 static const struct field reserved_fields[] = {
-    F(1, cpu, "Cpu", NULL, FT_OBJ, B, .sub = &reserved_cpu_schema),
-    F(2, memory, "Memory", NULL, FT_OBJ, B, .sub = &node_memory_schema),
-    F(3, disk, "Disk", NULL, FT_OBJ, B, .sub = &node_disk_schema),
-    F(4, networks, "Networks", NULL, FT_OBJ, B, .sub = &reserved_networks_schema),
+    F(1, cpu, "Cpu", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &reserved_cpu_schema),
+    F(2, memory, "Memory", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &node_memory_schema),
+    F(3, disk, "Disk", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &node_disk_schema),
+    F(4, networks, "Networks", NULL, FT_OBJ, B, .flags = FF_THERE,
+      .sub = &reserved_networks_schema),
 };
 SCHEMA(reserved_resources_schema, "NodeReservedResources", reserved_fields);
 #undef S
@@ -153,6 +154,7 @@ static const struct field host_volume_fields[] = {
     F(1, name, "Name", NULL, FT_STR, B),
     F(2, path, "Path", NULL, FT_STR, B),
     F(3, read_only, "ReadOnly", NULL, FT_BOOL, B),
+    F(4, id, "ID", NULL, FT_UUID, B, .flags = FF_OMIT),
 };
 SCHEMA(host_volume_schema, "ClientHostVolumeConfig", host_volume_fields);
 #undef S
@@ -178,11 +180,11 @@ static const struct field node_fields[] = {
     F(4, name, "Name", NULL, FT_STR, B),
     F(5, http_addr, "HTTPAddr", NULL, FT_STR, B),
     F(6, tls_enabled, "TLSEnabled", NULL, FT_BOOL, B),
-    F(7, attributes, "Attributes", NULL, FT_SMAP, B),
+    F(7, attributes, "Attributes", NULL, FT_SMAP, B, .flags = FF_THERE),
     F(8, resources, "NodeResources", NULL, FT_OBJ, B, .sub = &node_resources_schema),
     F(9, reserved, "ReservedResources", NULL, FT_OBJ, B, .sub = &reserved_resources_schema),
-    F(10, links, "Links", NULL, FT_SMAP, B),
-    F(11, meta, "Meta", NULL, FT_SMAP, B),
+    F(10, links, "Links", NULL, FT_SMAP, B, .flags = FF_THERE),
+    F(11, meta, "Meta", NULL, FT_SMAP, B, .flags = FF_THERE),
     F(12, node_class, "NodeClass", NULL, FT_STR, B),
     F(13, node_pool, "NodePool", NULL, FT_STR, B, .def = "default"),
     F(14, computed_class, "ComputedClass", NULL, FT_STR, B),
@@ -192,8 +194,9 @@ static const struct field node_fields[] = {
     F(18, status_description, "StatusDescription", NULL, FT_STR, B),
     F(19, status_updated_at, "StatusUpdatedAt", NULL, FT_INT, B),
     F(20, events, "Events", NULL, FT_OBJS, B, .sub = &node_event_schema),
-    F(21, drivers, "Drivers", NULL, FT_OMAP, B, .sub = &driver_info_schema),
-    F(22, host_volumes, "HostVolumes", NULL, FT_OMAP, B, .sub = &host_volume_schema),
+    F(21, drivers, "Drivers", NULL, FT_OMAP, B, .flags = FF_THERE, .sub = &driver_info_schema),
+    F(22, host_volumes, "HostVolumes", NULL, FT_OMAP, B, .flags = FF_THERE,
+      .sub = &host_volume_schema),
     F(23, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(24, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(25, host_networks, "HostNetworks", NULL, FT_OMAP, B, .sub = &host_network_schema),
@@ -201,6 +204,8 @@ static const struct field node_fields[] = {
     F(27, legacy_reserved, "Reserved", NULL, FT_VAL, B, .flags = FF_WIRE | FF_OMIT),
     F(29, held, "ReschedulingHeld", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(30, until_start, "IneligibleUntilStart", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(31, max_allocs, "NodeMaxAllocs", NULL, FT_INT, B),
+    F(32, gc_volumes, "GCVolumesOnNodeGC", NULL, FT_BOOL, B),
     F(28, last_drain, "LastDrain", NULL, FT_OBJ, B, .sub = &drain_metadata_schema),
 };
 SCHEMA(node_schema, "Node", node_fields);

@@ -76,6 +76,7 @@ struct node_event {
 struct host_volume {
     const char *name, *path;
     bool read_only;
+    struct uuid id; /* of a volume that servers know (model/volume.h); zero: configured there */
 };
 struct host_network {
     const char *name, *cidr, *interface, *reserved_ports;
@@ -100,6 +101,8 @@ struct node {
     struct omap drivers;       /* driver_info by name */
     struct omap host_volumes;  /* host_volume by name */
     struct omap host_networks; /* host_network by name */
+    int64_t max_allocs;        /* it may have at a time; 0: any number */
+    bool gc_volumes;           /* those made on it are forgotten with it */
     uint64_t create_index, modify_index;
     struct val legacy_resources, legacy_reserved; /* only on the wire, for Nomad 1.0 */
 };

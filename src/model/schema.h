@@ -9,6 +9,7 @@
  * Maps are sorted by key (byte order) and keys are unique. */
 #pragma once
 #include "base/clock.h"
+#include "base/strs.h"
 #include "base/uuid.h"
 #include "base/value.h"
 
@@ -43,10 +44,6 @@ enum ftype {
 #define INT_UNSET INT64_MIN
 #define TRI_UNSET ((int8_t)-1)
 
-struct strs {
-    const char **items;
-    size_t n;
-};
 struct ints {
     int64_t *items;
     size_t n;
@@ -112,7 +109,12 @@ enum field_flags {
     FF_KEY = 1 << 6,   /* identifies the object among its siblings in a diff */
     FF_LOCAL = 1 << 7, /* ours alone: in the binary form, not on Nomad's wires */
     FF_WIRE = 1 << 8,  /* on Nomad's wires, not in the binary form (derived) */
-    FF_TEXT = 1 << 9,  /* FT_DUR: text in JSON too ("200ms") */
+    FF_TEXT = 1 << 9,  /* text in JSON alone: FT_ENUM, FT_DUR, FT_STR (an IP address) */
+    FF_THERE =
+        1
+        << 10, /* FT_OBJ, maps, lists: in JSON an object of defaults, or [], where there is none */
+    FF_MB = 1 << 11,    /* FT_INT: MB; HCL: or a size with its unit, as text */
+    FF_BYTES = 1 << 12, /* likewise, of bytes */
 };
 
 struct enum_def {
@@ -199,13 +201,8 @@ int smap_push(struct arena *a, struct smap *m, const char *key, const char *valu
 int imap_push(struct arena *a, struct imap *m, const char *key, int64_t value);
 int omap_push(struct arena *a, struct omap *m, const char *key, void *value);
 int map_sort(struct arena *a, void *map);
-int strs_add(struct arena *a, struct strs *l, const char *z);
 int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u);
 int objs_add(struct arena *a, struct objs *l, void *obj);
-/* For long lists, which the functions above would copy at every step. *room is the caller's, 0 at
- * first; only these may add to the list meanwhile. */
-int uuids_push(struct arena *a, struct uuids *l, size_t *room, const struct uuid *u);
-int objs_push(struct arena *a, struct objs *l, size_t *room, void *obj);
 
 #define OBJS_FOR(type, it, list)                                                                   \
     for (size_t it##_i = 0; it##_i < (list).n; it##_i++)                                           \

@@ -9,7 +9,7 @@ struct version {
     int64_t segments[SEGMENTS_MAX]; /* zero beyond n */
     size_t n;                       /* as written, at least 3 after padding */
     size_t written;
-    struct str pre;
+    struct str pre, meta;
 };
 
 static bool is_digit(char c)
@@ -58,7 +58,6 @@ static bool take_segments(struct str *s, struct version *v)
 
 static bool version_parse(struct str s, bool semver, struct version *v)
 {
-    struct str meta;
     *v = (struct version){0};
     if (s.n && s.p[0] == 'v')
         s = str_n(s.p + 1, s.n - 1);
@@ -75,7 +74,7 @@ static bool version_parse(struct str s, bool semver, struct version *v)
 metadata:
     if (s.n && s.p[0] == '+') {
         s = str_n(s.p + 1, s.n - 1);
-        if (!take_idents(&s, &meta))
+        if (!take_idents(&s, &v->meta))
             return false;
     }
     return s.n == 0;
@@ -209,4 +208,18 @@ bool version_matches(struct str version, struct str constraints, bool semver)
 int version_constraints_check(struct str constraints, bool semver)
 {
     return walk(constraints, NULL, semver) ? 0 : -EINVAL;
+}
+
+bool version_normal(struct str version, struct buf *out)
+{
+    struct version v;
+    if (!version_parse(version, false, &v))
+        return false;
+    for (size_t i = 0; i < v.n; i++)
+        buf_printf(out, "%s%lld", i ? "." : "", (long long)v.segments[i]);
+    if (v.pre.n)
+        buf_printf(out, "-" STR_FMT, STR_ARG(v.pre));
+    if (v.meta.n)
+        buf_printf(out, "+" STR_FMT, STR_ARG(v.meta));
+    return !out->failed;
 }

@@ -57,6 +57,7 @@ struct net_listen_options {
     const char *address;      /* numeric IPv4 or IPv6 */
     uint16_t port;            /* 0: any free one */
     unsigned max_per_address; /* connections; 0: no limit */
+    bool early;               /* this host may get the address later */
     /* Takes the stream (net_hand_over) or closes it. */
     void (*accepted)(void *ctx, struct net_stream *s);
     void *ctx;

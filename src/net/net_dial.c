@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <stdio.h>
 
+#include "base/address.h"
 #include "net/net_impl.h"
 
 #define DIAL_TIMEOUT (10 * NSEC_SEC)
@@ -103,14 +104,11 @@ static void fail_soon(struct net_soon *s)
 int net_look_up(struct net *n, uv_getaddrinfo_t *q, uv_getaddrinfo_cb found, const char *address)
 {
     char host[256], port[8];
-    const char *colon = strrchr(address, ':'), *from = address;
-    if (!colon || strlen(colon + 1) >= sizeof(port) || !colon[1])
+    const struct address to = address_of(address);
+    if (!to.port.n || to.port.n >= sizeof(port))
         return -EINVAL;
-    const char *to = colon;
-    if (*from == '[' && to > from + 1 && to[-1] == ']')
-        from++, to--;
-    snprintf(host, sizeof(host), "%.*s", (int)(to - from), from);
-    snprintf(port, sizeof(port), "%s", colon + 1);
+    snprintf(host, sizeof(host), STR_FMT, STR_ARG(to.host));
+    snprintf(port, sizeof(port), "%s", to.port.p);
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     return uv_getaddrinfo(n->loop, q, found, host, port, &hints);
 }

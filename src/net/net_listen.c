@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Accepting connections, so many for an address. */
 #include <errno.h>
+#include <netinet/in.h>
 #include <stdio.h>
 
 #include "base/log.h"
@@ -83,11 +84,14 @@ static int start(struct net_listener *l, const struct net_listen_options *o)
 {
     struct sockaddr_storage sa;
     unsigned flags = 0;
+    int fd, on = 1;
     int r = uv_ip4_addr(o->address, o->port, (void *)&sa);
     if (r < 0) {
         r = uv_ip6_addr(o->address, o->port, (void *)&sa);
         flags = UV_TCP_IPV6ONLY; /* "0.0.0.0" and "::" side by side */
     }
+    if (o->early && uv_fileno((uv_handle_t *)&l->uv, &fd) == 0)
+        (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)); /* bind says if it failed */
     if (r == 0)
         r = uv_tcp_bind(&l->uv, (const void *)&sa, flags);
     return r == 0 ? uv_listen((uv_stream_t *)&l->uv, 1024, on_connection) : r;
@@ -102,7 +106,7 @@ int net_listen(struct net *n, const struct net_listen_options *o, struct net_lis
     *l = (struct net_listener){
         .net = n, .max = o->max_per_address, .accepted = o->accepted, .ctx = o->ctx};
     list_init(&l->sources);
-    int r = uv_tcp_init(n->loop, &l->uv);
+    int r = uv_tcp_init_ex(n->loop, &l->uv, strchr(o->address, ':') ? AF_INET6 : AF_INET);
     l->uv.data = l;
     if (r == 0 && (r = start(l, o)) < 0)
         uv_close((uv_handle_t *)&l->uv, on_closed);

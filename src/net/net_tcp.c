@@ -38,6 +38,7 @@ static void tcp_free(struct net_tcp *c)
     net_tick_remove(&c->tick);
     net_source_put(c->source);
     buf_free(&c->out);
+    free(c->peer.owner);
     if (c->lingers)
         net_linger(c->net, -1);
     free(c);

@@ -38,6 +38,7 @@ struct net_peer {
     const unsigned *siblings; /* connections its address holds; NULL: it was dialled */
     bool connected;           /* of a dialled one: it was reached */
     bool tls, secured;        /* TLS is wanted; its handshake is done */
+    struct net_owner *owner;  /* net_peer_owner(); NULL: nobody has asked */
 };
 /* Whether anything that was written can have arrived. */
 static inline bool net_peer_reached(const struct net_peer *p)

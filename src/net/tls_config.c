@@ -89,11 +89,14 @@ static int context_new(const struct tls_options *o, SSL_CTX **ret, struct err *e
     SSL_CTX *ctx = SSL_CTX_new(TLS_method());
     if (!ctx)
         return err_set(err, -ENOMEM, "out of memory");
-    SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+    SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET);
     if (o->prefer_server_ciphers)
         SSL_CTX_set_options(ctx, SSL_OP_CIPHER_SERVER_PREFERENCE);
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
+    /* Nobody resumes a session: one that began where no certificate is asked for would pass where
+     * one is, and one whose certificate has ended since would go on. */
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_num_tickets(ctx, 0);
     int r = load(ctx, o, err);
     if (r < 0) {
         SSL_CTX_free(ctx);

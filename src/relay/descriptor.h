@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The .stream file of one stream: lines "key=value" (systemd/relay_format.h). Pure. */
+/* The .stream file of one stream: lines "key=value" (relay/format.h). Pure. */
 #pragma once
 #include "base/buf.h"
 #include "base/err.h"

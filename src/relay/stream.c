@@ -141,8 +141,10 @@ int stream_open(struct streams *all, const char *id, int fd, bool stored)
         free(s);
         return fail_open(fd, id, r, (err_errno(&err, r, "epoll"), &err));
     }
-    if (!stored)
+    if (!stored) {
+        target_begin(s->target);
         notify_fd_store(id, fd);
+    }
     stream_ready(s); /* an ended stream would never become ready by itself */
     return 0;
 }

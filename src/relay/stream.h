@@ -2,8 +2,8 @@
 /* One FIFO and where it is written to. */
 #pragma once
 #include "base/hash.h"
+#include "relay/format.h"
 #include "relay/target.h"
-#include "systemd/relay_format.h"
 
 struct streams {
     int dir_fd, epoll_fd;

@@ -132,6 +132,14 @@ static int ensure_open(struct target *t)
     return r < 0 ? r : open_current(t);
 }
 
+void target_begin(struct target *t)
+{
+    if (t->fd >= 0 || ensure_open(t) < 0)
+        return;
+    close(take_fd(&t->fd)); /* a task may be silent for ever */
+    close(take_fd(&t->dir_fd));
+}
+
 int target_get(struct list *targets, const struct descriptor *d, struct target **ret)
 {
     list_for_each (it, targets) {
@@ -217,7 +225,7 @@ static ssize_t finish_line(struct target *t, int pipe_fd, off_t size)
     return move_bytes(t, pipe_fd, n);
 }
 
-/* One step, made only for bytes that are there: a new file is never begun for nothing. The file's
+/* One step, made only for bytes that are there: no further file is begun for nothing. The file's
  * end is looked up each time, so a file truncated by somebody gets no hole. *ret_again: no bytes
  * moved, but go on. */
 static ssize_t step(struct target *t, int pipe_fd, size_t budget, bool *ret_again)

@@ -19,6 +19,10 @@ struct target {
 int target_get(struct list *targets, const struct descriptor *d, struct target **ret);
 struct target *target_unref(struct target *t);
 
+/* Makes the first file, so that whoever looks for a silent task's output finds an empty one. What
+ * keeps it from being made shows when there is something to write. */
+void target_begin(struct target *t);
+
 /* Moves what is readable from the pipe, at most about `budget` bytes. Returns 0 when that was the
  * end of the stream, else the bytes moved, -EAGAIN when the pipe is empty, or the error that keeps
  * it from being written: the caller drops. */

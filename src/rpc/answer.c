@@ -14,6 +14,7 @@ struct answer {
     struct rpc_values in;
     size_t untaken, collected;
     char *method; /* of the head; its arguments are awaited */
+    bool noted;   /* likewise */
     uint64_t seq;
     struct rpc_call *call; /* under way */
     bool selected, reading;
@@ -102,7 +103,6 @@ static void refuse(struct answer *a, const char *error)
 {
     send_answer(a, NULL, error);
     free(take_ptr(a->method));
-    a->last = true;
 }
 
 static int read_head(struct answer *a, struct reader *r)
@@ -114,6 +114,7 @@ static int read_head(struct answer *a, struct reader *r)
     if (e < 0)
         return e;
     a->seq = h->seq;
+    a->noted = h->noted;
     a->method = strdup(nonull(h->method));
     return a->method ? 0 : -ENOMEM;
 }
@@ -130,21 +131,28 @@ static void run_read(void *arg)
 static void start_call(struct answer *a, struct reader *r)
 {
     struct err err = {{0}};
-    struct rpc_call *call = rpc_call_new(a->table, a->method);
+    struct rpc_call *call = rpc_call_taken(a->table, a->method);
     if (!call || call->method->flags & (RPC_STREAM | RPC_AGENT)) {
         rpc_call_free(call);
-        err_set(&err, 0, "rpc: can't find method %s", a->method);
+        const char *absent = rpc_absent(a->method);
+        if (absent)
+            err_set(&err, 0, "not supported yet: %s (%s)", absent, a->method);
+        else
+            err_set(&err, 0, "rpc: can't find method %s", a->method);
         refuse(a, err.text);
         return;
     }
     if (rpc_take_args(call, a->peer, r, &err) < 0) {
         rpc_call_free(call);
         refuse(a, err.text);
+        a->last = true;
         return;
     }
     call->done = on_done;
     call->ctx = a;
     a->call = call;
+    if (!rpc_let_in(a->base.w, a->s, call, a->noted))
+        return;
     /* Thousands read in one moment when their work was placed: a heartbeat goes first. */
     if (!(call->method->flags & RPC_ANY_THREAD) || rpc_post(a->table, run_read, call) < 0)
         rpc_invoke(a->table, call);

@@ -19,6 +19,7 @@ struct stream_answer {
     size_t untaken;        /* input the method has no room for yet */
     struct net_soon later; /* what must not happen within a call of the method */
     bool open, paused, started, reading;
+    bool noted; /* the call is, by who sent it */
 };
 
 static void free_if_done(struct stream_answer *a)
@@ -114,9 +115,13 @@ static int acknowledge(struct stream_answer *a, struct reader *r)
     int e = m ? model_from_msgpack(&rpc_stream_head_schema, m, r, (void **)&h, &err) : -ENOMEM;
     if (e < 0)
         return e;
+    a->noted = h->noted;
     const struct rpc_method *found = rpc_find(a->table, nonull(h->method));
     bool known = found && found->flags & RPC_STREAM;
-    if (!known)
+    const char *absent = known ? NULL : rpc_absent(nonull(h->method));
+    if (absent)
+        snprintf(text, sizeof(text), "not supported yet: %s (%s)", absent, h->method);
+    else if (!known)
         snprintf(text, sizeof(text), "Unknown rpc method: \"%s\"", nonull(h->method));
     say(a, &rpc_stream_ack_schema, &(struct rpc_stream_ack){.error = text});
     if (!known)
@@ -145,7 +150,8 @@ static int start_call(struct stream_answer *a, struct reader *r)
     call->done = on_done;
     call->ctx = a;
     a->call = call;
-    rpc_invoke(a->table, call);
+    if (rpc_let_in(a->base.w, a->s, call, a->noted))
+        rpc_invoke(a->table, call);
     return 0;
 }
 

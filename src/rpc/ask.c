@@ -2,6 +2,7 @@
 /* Calling: a line is a stream that carries one call at a time and is kept for the next. */
 #include <errno.h>
 
+#include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
 struct line {
@@ -161,6 +162,11 @@ static struct line *line_get(struct rpc_peer *p)
     return l;
 }
 
+static const char *other_name(const struct rpc_method *m)
+{
+    return m->server_name ? m->server_name : m->client_name;
+}
+
 struct rpc_ask *rpc_ask_new(struct rpc_peer *p, struct rpc_call *call, rpc_answered_cb cb,
                             void *ctx)
 {
@@ -168,7 +174,10 @@ struct rpc_ask *rpc_ask_new(struct rpc_peer *p, struct rpc_call *call, rpc_answe
     struct line *l = line_get(p);
     if (!l)
         return NULL;
-    const struct rpc_request_head h = {.seq = ++l->seq, .method = call->method->name};
+    const struct rpc_request_head h = {.seq = ++l->seq,
+                                       .method = call->other_name ? other_name(call->method)
+                                                                  : call->method->name,
+                                       .noted = p->w->o.table->witness};
     model_msgpack(&rpc_request_head_schema, &h, &out);
     model_msgpack(call->method->args, call->args, &out);
     if (out.failed) {

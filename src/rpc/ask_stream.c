@@ -3,6 +3,7 @@
  * fast as its reader takes them. */
 #include <errno.h>
 
+#include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
 /* Nomad's agents say nothing when all is well until there is output. */
@@ -228,7 +229,8 @@ struct rpc_ask *rpc_ask_stream_new(struct rpc_peer *p, struct rpc_call *call, rp
 {
     cleanup_buf struct buf b = {0};
     struct stream_ask *a = calloc(1, sizeof(*a));
-    const struct rpc_stream_head h = {.method = call->method->name};
+    const struct rpc_stream_head h = {.method = call->method->name,
+                                      .noted = p->w->o.table->witness};
     if (!a || !(a->s = net_mux_open(p->mux))) {
         free(a);
         return NULL;

@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "model/json.h"
-#include "rpc/messages.h"
+#include "rpc/messages_table.h"
 #include "rpc/wire_impl.h"
 
 int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r, struct err *err)
@@ -18,43 +18,61 @@ int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r
     return 0;
 }
 
+/* What a bare reply consists of. */
+static struct schema only_field(const struct schema *s)
+{
+    struct schema one = *s;
+    one.n_fields = 1;
+    while (one.fields->num >= RPC_SHARED_FROM)
+        one.fields++;
+    return one;
+}
+
+/* As a map of one entry: its head and its key. */
+static void bare_head(const struct schema *one, struct buf *b)
+{
+    msgpack_map(b, 1);
+    msgpack_text(b, one->fields->name);
+}
+
 void rpc_reply_out(const struct rpc_call *call, struct buf *b)
 {
     const struct schema *s = call->method->reply;
-    const struct texts_reply *texts = call->reply;
     if (call->code || !call->reply) {
         msgpack_map(b, 0);
     } else if (!(call->method->flags & RPC_BARE)) {
         model_msgpack_shared(s, call->reply, call->shared, b);
-    } else if (s == &text_reply_schema) {
-        msgpack_text(b, ((const struct text_reply *)call->reply)->text);
     } else {
-        msgpack_array(b, texts->texts.n);
-        for (size_t i = 0; i < texts->texts.n; i++)
-            msgpack_text(b, texts->texts.items[i]);
+        cleanup_buf struct buf whole = {0}, head = {0};
+        struct schema one = only_field(s);
+        bare_head(&one, &head);
+        model_msgpack(&one, call->reply, &whole);
+        b->failed |= whole.failed || head.failed;
+        if (!b->failed)
+            buf_add(b, whole.p + head.n, whole.n - head.n);
     }
 }
 
-static int bare_in(struct rpc_call *call, struct reader *r)
+static int bare_in(struct rpc_call *call, struct reader *r, struct err *err)
 {
-    struct texts_reply *texts = rpc_reply(call);
-    struct val v;
-    int e = texts ? msgpack_read_val(call->arena, r, &v) : -ENOMEM;
+    cleanup_buf struct buf whole = {0};
+    struct schema one = only_field(call->method->reply);
+    const unsigned char *start = r->p;
+    int e = msgpack_skip(r);
     if (e < 0)
         return e;
-    if (v.type == VAL_STR && call->method->reply == &text_reply_schema)
-        ((struct text_reply *)call->reply)->text = v.s.p;
-    for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
-        if (v.list.items[i].type == VAL_STR &&
-            strs_add(call->arena, &texts->texts, v.list.items[i].s.p) < 0)
-            return -ENOMEM;
-    return 0;
+    bare_head(&one, &whole);
+    buf_add(&whole, start, (size_t)(r->p - start));
+    struct reader map = reader_of(whole.p, whole.n);
+    return whole.failed
+               ? -ENOMEM
+               : model_from_msgpack(call->method->reply, call->arena, &map, &call->reply, err);
 }
 
 int rpc_reply_in(struct rpc_call *call, struct reader *r, struct err *err)
 {
     int e = call->method->flags & RPC_BARE
-                ? bare_in(call, r)
+                ? bare_in(call, r, err)
                 : model_from_msgpack(call->method->reply, call->arena, r, &call->reply, err);
     return e < 0 ? err_wrap(err, e, "the reply of %s cannot be read", call->method->name) : 0;
 }

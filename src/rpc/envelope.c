@@ -10,6 +10,7 @@
 static const struct field rpc_request_head_fields[] = {
     F(1, seq, "Seq", NULL, FT_UINT, CHG_NONE),
     F(2, method, "ServiceMethod", NULL, FT_STR, CHG_NONE),
+    F(3, noted, "Noted", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(rpc_request_head_schema, "Request", rpc_request_head_fields);
 #undef S
@@ -26,6 +27,7 @@ SCHEMA(rpc_answer_head_schema, "Response", rpc_answer_head_fields);
 #define S struct rpc_stream_head
 static const struct field rpc_stream_head_fields[] = {
     F(1, method, "Method", NULL, FT_STR, CHG_NONE),
+    F(2, noted, "Noted", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(rpc_stream_head_schema, "StreamingRpcHeader", rpc_stream_head_fields);
 #undef S
@@ -74,9 +76,18 @@ static int code_of(const char *text)
     return 500;
 }
 
+/* Nomad's agents know a refusal by the end of its text: one that says more needs its status. */
+static bool is_known(const struct rpc_call *call)
+{
+    const char *text = call->err.text;
+    return call->code == code_of(text) &&
+           (call->code != 403 || has_suffix(text, "Permission denied") ||
+            has_suffix(text, "ACL token not found"));
+}
+
 void rpc_error_text(const struct rpc_call *call, char *ret, size_t size)
 {
-    if (call->code == code_of(call->err.text))
+    if (is_known(call))
         snprintf(ret, size, "%s", call->err.text);
     else
         snprintf(ret, size, CODED "%d,%s", call->code, call->err.text);

@@ -12,6 +12,7 @@
 struct rpc_request_head {
     uint64_t seq;
     const char *method;
+    bool noted; /* rpc/witness.h */
 };
 struct rpc_answer_head {
     const char *error;
@@ -20,6 +21,7 @@ struct rpc_answer_head {
 };
 struct rpc_stream_head { /* first of the caller, then of who answers */
     const char *method;
+    bool noted;
 };
 struct rpc_stream_ack {
     const char *error; /* "": the method exists */

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 rpc_lib = static_library(
   'rpc',
-  'answer.c', 'answer_stream.c', 'ask.c', 'ask_stream.c', 'bodies.c', 'envelope.c',
-  'messages_alloc.c', 'messages_job.c', 'messages_named.c', 'messages_node.c',
-  'messages_operator.c', 'messages_plan.c', 'messages_stub.c', 'route.c', 'rpc.c', 'wire.c',
+  'absent.c', 'answer.c', 'answer_stream.c', 'ask.c', 'ask_stream.c', 'bodies.c', 'call.c', 'entrance.c', 'envelope.c', 'gate.c',
+  'measure.c',
+  'messages_access.c', 'messages_alloc.c', 'messages_identity.c', 'messages_job.c', 'messages_login.c', 'messages_named.c', 'messages_node.c',
+  'messages_operator.c', 'messages_plan.c', 'messages_query.c', 'messages_scaling.c', 'messages_service.c',
+  'messages_statuses.c', 'messages_stub.c', 'messages_variable.c', 'messages_volume.c', 'move_token.c', 'neighbour.c', 'post.c', 'route.c', 'rpc.c', 'wire.c', 'witness.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, net, libuv, threads],
+  dependencies: [acl, model, net, libuv, openssl, threads],
 )
-rpc = declare_dependency(link_with: rpc_lib, dependencies: [model, net, libuv, threads])
+rpc = declare_dependency(link_with: rpc_lib, dependencies: [acl, model, net, libuv, threads])

@@ -2,9 +2,13 @@
 /* Arguments and replies of the methods, with Nomad's field names. Objects in a reply may be
  * borrowed from a pinned snapshot: read only. */
 #pragma once
+#include "model/access.h"
 #include "model/cluster.h"
 #include "model/eval.h"
+#include "model/job_history.h"
 #include "model/kinds.h"
+#include "model/registration.h"
+#include "model/variable.h"
 #include "rpc/rpc.h"
 
 struct job_diff;
@@ -17,10 +21,12 @@ struct job_stub {
     int64_t priority, submit_time;
     bool periodic, parameterized, stop;
     const struct job_summary *summary;
+    struct smap meta; /* only when asked for */
     uint64_t create_index, modify_index, job_modify_index;
 };
 struct alloc_stub {
-    struct uuid id, eval_id, node_id, followup_eval_id, preempted_by;
+    struct uuid id, eval_id, node_id, followup_eval_id, preempted_by, next;
+    struct uuids preempted;
     const char *name, *ns, *node_name, *job_id, *task_group, *desired_description,
         *client_description;
     int32_t job_type, desired_status, client_status;
@@ -42,7 +48,19 @@ struct node_stub {
     struct node_resources *resources; /* only when asked for */
     struct reserved_resources *reserved;
     struct smap attributes; /* only when asked for */
+    const struct drain_metadata *last_drain;
     uint64_t create_index, modify_index;
+};
+
+/* What lists show of their objects beyond the ordinary; NULL in the arguments: nothing. */
+struct alloc_stub_fields {
+    bool resources, task_states; /* task_states: the one that is shown unless somebody says no */
+};
+struct job_stub_fields {
+    bool meta;
+};
+struct node_stub_fields {
+    bool resources, os;
 };
 
 /* ---- generic ---- */
@@ -68,7 +86,8 @@ struct texts_reply {
 struct job_register_args {
     struct rpc_common c;
     struct job *job;
-    bool enforce_index, preserve_counts, policy_override;
+    struct job_submission *submission; /* what it was made from; or NULL */
+    bool enforce_index, preserve_counts, preserve_resources, policy_override;
     uint64_t job_modify_index;
     int64_t eval_priority;
 };
@@ -89,16 +108,41 @@ struct job_args { /* GetJob, Allocations, Evaluations, Summary, GetJobVersions *
     const char *job_id;
     bool all, diffs;
 };
+struct eval_options {
+    bool force_reschedule;
+};
 struct job_evaluate_args {
     struct rpc_common c;
     const char *job_id;
-    bool force_reschedule;
+    struct eval_options *options; /* NULL: none */
 };
 struct job_revert_args {
     struct rpc_common c;
     const char *job_id;
     uint64_t job_version;
     int64_t enforce_prior_version; /* INT_UNSET: whatever the current one is */
+};
+struct submission_args { /* GetJobSubmission */
+    struct rpc_common c;
+    const char *job_id;
+    uint64_t version;
+};
+struct submission_reply {
+    struct rpc_meta m;
+    struct job_submission *submission;
+};
+struct job_tag_args {
+    struct rpc_common c;
+    const char *job_id, *name;
+    const char *description; /* HTTP: of the tag that is not there yet */
+    struct version_tag *tag; /* NULL: takes it away */
+    uint64_t version;
+    bool latest;
+};
+struct job_tag_reply {
+    struct rpc_meta m;
+    const char *name, *description;
+    int64_t time;
 };
 struct job_stable_args {
     struct rpc_common c;
@@ -113,11 +157,13 @@ struct job_scale_args {
     int64_t count;      /* INT_UNSET: only an event is to be noted */
     const char *message;
     bool error, policy_override;
+    uint64_t job_modify_index; /* not 0: the job has to be of this one */
+    bool enforce_index;        /* the same for servers of Nomad */
     struct val meta;
 };
 struct group_scale_status {
     int64_t desired, placed, running, healthy, unhealthy;
-    struct val events; /* none are kept */
+    struct objs events; /* scaling_event, newest first */
 };
 struct job_scale_status {
     const char *job_id, *ns;
@@ -180,15 +226,76 @@ struct evals_reply {
     struct objs evaluations;
 };
 
-struct job_list_args {
+struct job_list_args { /* Job.List, and NodePool.ListJobs with a pool's name */
     struct rpc_common c;
+    struct job_stub_fields *fields;
     const char *node_pool; /* only jobs for this pool */
+};
+
+/* Job.Statuses: what a page of jobs shows, those that changed last first. */
+struct asked_job {
+    const char *id, *ns;
+};
+struct job_statuses_args {
+    struct rpc_common c;
+    struct objs jobs; /* asked_job; none: all */
+    bool include_children;
+};
+struct alloc_overview {
+    struct uuid id, node_id, followup_eval_id;
+    const char *group;
+    int32_t client_status;
+    const struct alloc_deployment_status *deployment_status;
+    uint64_t job_version;
+    bool has_paused_task; /* of Nomad Enterprise */
+};
+struct job_overview {
+    const char *id, *ns, *parent_id, *name, *node_pool;
+    struct strs datacenters, child_statuses;
+    int32_t type, status;
+    int64_t priority, submit_time, count; /* of all groups */
+    struct objs allocs;                   /* alloc_overview */
+    void *deployment;                     /* none yet */
+    bool stop, is_pack;
+    uint64_t version, modify_index;
+};
+struct job_statuses_reply {
+    struct rpc_meta m;
+    struct objs jobs; /* job_overview */
+};
+
+/* ---- Scaling.* ---- */
+struct scaling_view { /* a group's policy */
+    struct uuid id;
+    const char *type;
+    bool enabled;
+    struct smap target;
+    struct val policy;
+    int64_t min, max;
+    uint64_t create_index, modify_index;
+};
+struct scaling_list_args {
+    struct rpc_common c;
+    const char *job, *type;
+};
+struct scaling_list_reply {
+    struct rpc_meta m;
+    struct objs policies; /* scaling_view */
+};
+struct scaling_args {
+    struct rpc_common c;
+    struct uuid id;
+};
+struct scaling_reply {
+    struct rpc_meta m;
+    struct scaling_view *policy;
 };
 
 /* ---- Eval.* ---- */
 struct eval_args {
     struct rpc_common c;
     struct uuid eval_id;
+    bool related; /* with those before and after it */
 };
 struct eval_list_args {
     struct rpc_common c;
@@ -199,10 +306,149 @@ struct eval_reply {
     struct evaluation *eval;
 };
 
+/* ---- ServiceRegistration.*, Alloc. and Job.GetServiceRegistrations ---- */
+struct services_upsert_args {
+    struct rpc_common c;
+    struct objs services; /* service_registration */
+};
+struct service_id_args {
+    struct rpc_common c;
+    const char *id;
+};
+struct services_of_node_args {
+    struct rpc_common c;
+    struct uuid node_id;
+};
+struct service_name_args {
+    struct rpc_common c;
+    const char *name;
+    const char *choose; /* "2|key"; "": all */
+};
+struct service_stub {
+    const char *name;
+    struct strs tags; /* of all its instances */
+};
+struct namespace_services {
+    const char *ns;
+    struct objs services; /* service_stub */
+};
+struct services_reply {
+    struct rpc_meta m;
+    struct objs services; /* service_registration; of a list: namespace_services */
+};
+
+/* ---- Deployment.*, Job.Deployments, Job.LatestDeployment ---- */
+struct deployment_args {
+    struct rpc_common c;
+    struct uuid deployment_id;
+};
+struct deployment_reply {
+    struct rpc_meta m;
+    struct deployment *deployment; /* NULL: none */
+};
+struct deployments_reply {
+    struct rpc_meta m;
+    struct objs deployments;
+};
+/* Of Deployment.Promote, Pause, Fail, Cancel and SetAllocHealth: each reads what is its. */
+struct deployment_change_args {
+    struct rpc_common c;
+    struct uuid deployment_id;
+    bool all, pause; /* all: groups */
+    struct strs groups;
+    struct uuids healthy, unhealthy; /* allocations */
+};
+struct deployment_change_reply {
+    struct rpc_meta m;
+    struct uuid eval_id;
+    uint64_t eval_create_index, deployment_modify_index;
+    int64_t reverted_version; /* INT_UNSET: the job is as it was */
+};
+/* Of kinds that do not exist here: there are none. */
+struct nothing_reply {
+    struct rpc_meta m;
+    struct objs none;
+};
+
+struct eval_delete_args { /* by IDs or by c.filter */
+    struct rpc_common c;
+    struct uuids eval_ids;
+};
+struct eval_delete_reply { /* Count, too */
+    struct rpc_meta m;
+    int64_t count;
+};
+
+/* ---- Keyring.* ---- */
+struct public_key {
+    struct uuid id;
+    struct str key;
+    const char *algorithm, *use;
+    int64_t create_time;
+};
+struct public_keys_reply {
+    struct rpc_meta m;
+    struct objs keys; /* public_key */
+    nsec_t rotation_threshold;
+};
+
+struct root_keys_reply {
+    struct rpc_meta m;
+    struct objs keys; /* root_key */
+};
+struct key_rotate_args {
+    struct rpc_common c;
+    const char *algorithm;
+    bool full;            /* what is sealed with older keys is sealed anew */
+    int64_t publish_time; /* ns since 1970: known before, active from then on; 0: at once */
+};
+struct root_key_reply {
+    struct rpc_meta m;
+    struct root_key *key;
+};
+struct key_delete_args {
+    struct rpc_common c;
+    struct uuid id;
+    bool force; /* even if variables are sealed with it */
+};
+struct outer_key_args {
+    struct rpc_common c;
+    struct str key;
+};
+struct outer_key_reply {
+    struct rpc_meta m;
+    struct uuid id;
+    struct str key;
+};
+
+/* ---- Variables.* ---- */
+struct variable_apply_args {
+    struct rpc_common c;
+    const char *op; /* "set", "cas", "delete", "delete-cas", "lock-acquire", "lock-release" */
+    struct variable *var;
+};
+struct variable_apply_reply {
+    struct rpc_meta m;
+    const char *op, *result; /* "ok", "conflict", "conflict-redacted" */
+    struct variable *input, *conflict, *output;
+};
+struct variable_args {
+    struct rpc_common c;
+    const char *path, *lock_id; /* lock_id: to renew */
+};
+struct variable_reply {
+    struct rpc_meta m;
+    struct variable *data;
+};
+struct variables_reply {
+    struct rpc_meta m;
+    struct objs data; /* variable, without items */
+};
+
 /* ---- Alloc.* ---- */
 struct alloc_list_args {
     struct rpc_common c;
-    bool resources, no_task_states;
+    struct alloc_stub_fields *fields;
 };
 struct alloc_args {
     struct rpc_common c;
@@ -215,7 +461,7 @@ struct alloc_ids_args {
 struct alloc_stop_args {
     struct rpc_common c;
     struct uuid alloc_id;
-    bool no_shutdown_delay;
+    bool no_shutdown_delay, reschedule;
 };
 struct alloc_reply {
     struct rpc_meta m;
@@ -240,6 +486,11 @@ struct node_status_args {
     struct uuid node_id;
     const char *status; /* "ready", "down" */
     int64_t updated_at;
+    bool renew_identity; /* though it is not about to end */
+};
+struct node_identity_reply { /* NodeIdentity.Get */
+    struct rpc_meta m;
+    struct val claims;
 };
 struct server_info {
     const char *rpc_addr, *datacenter;
@@ -252,11 +503,23 @@ struct node_update_reply {
     uint64_t eval_create_index, node_modify_index, features;
     const char *leader_rpc_addr;
     int64_t num_nodes;
-    struct objs servers; /* server_info */
+    struct objs servers;         /* server_info */
+    const char *eligibility;     /* "eligible", "ineligible" */
+    const char *signed_identity; /* shown by the client from now on, instead of its secret */
 };
 struct node_args { /* GetNode, GetClientAllocs, GetAllocs, Evaluate */
     struct rpc_common c;
     struct uuid node_id, secret_id;
+};
+struct node_meta_args { /* NodeMeta.Apply */
+    struct rpc_common c;
+    struct uuid node_id;
+    struct val meta; /* text by key; null: unset */
+};
+struct node_meta_reply {
+    struct rpc_meta m;
+    struct smap meta, fixed; /* all of it; the configuration's */
+    struct val dynamic;      /* what was set while an agent ran */
 };
 struct node_eligibility_args {
     struct rpc_common c;
@@ -276,9 +539,9 @@ struct node_change_reply { /* UpdateDrain, UpdateEligibility */
     struct uuids eval_ids;
     uint64_t eval_create_index, node_modify_index;
 };
-struct node_list_args {
+struct node_list_args { /* Node.List, and NodePool.ListNodes with a pool's name */
     struct rpc_common c;
-    bool resources, os;
+    struct node_stub_fields *fields;
     const char *node_pool; /* only nodes of this pool */
 };
 struct node_reply {
@@ -293,6 +556,10 @@ struct client_allocs_reply {
     struct rpc_meta m;
     struct imap allocs; /* id text -> alloc_modify_index */
     struct smap migrate_tokens;
+};
+struct node_events_args {
+    struct rpc_common c;
+    struct omap events; /* node id text -> struct objs * of node_event */
 };
 struct alloc_update_args {
     struct rpc_common c;
@@ -349,6 +616,7 @@ struct server_intro {
     bool leaving;
     bool full;               /* its disk nearly is: it cannot lead */
     int64_t command_version; /* the newest kind of log entry it reads; 0: the first */
+    struct uuid outer_key;   /* which of the region's it has (server/keyring.h); zero: none */
 };
 struct server_hello_args {
     struct rpc_common c;
@@ -387,7 +655,11 @@ struct search_args {
     struct rpc_common c;
     const char *context; /* "all", "jobs", "allocs", "nodes", "evals", "deployment" */
 };
-struct search_reply {
+struct fuzzy_args {
+    struct rpc_common c;
+    const char *text, *context;
+};
+struct search_reply { /* of a fuzzy search, lists of {ID, Scope} */
     struct rpc_meta m;
     struct val matches, truncations; /* context -> list of text; context -> bool */
 };
@@ -429,8 +701,10 @@ struct autopilot_config_reply {
     struct rpc_meta m;
     struct autopilot_config *config;
 };
+enum serf_status { SERF_NONE, SERF_ALIVE, SERF_LEAVING, SERF_LEFT, SERF_FAILED }; /* Serf's */
 struct server_health {
-    const char *id, *name, *address, *serf_status;
+    const char *id, *name, *address;
+    int32_t serf_status;           /* enum serf_status */
     const char *version, *release; /* of Nomad, and ours */
     bool leader, healthy, voter;
     nsec_t last_contact, stable_since;
@@ -447,7 +721,8 @@ struct servers_health_reply {
 
 struct snapshot_restore_args {
     struct rpc_common c;
-    struct str data; /* the whole file */
+    bool without_keys; /* even if nobody can read its variables */
+    struct str data;   /* the whole file */
 };
 struct restore_part_args {
     struct rpc_common c;
@@ -503,6 +778,14 @@ struct alloc_stats_args {
     struct rpc_common c;
     struct uuid alloc_id;
     const char *task; /* NULL: all */
+};
+struct check_result { /* of a health check, the last */
+    const char *id, *mode, *status, *output, *group, *task, *service, *check;
+    int64_t status_code, timestamp; /* seconds since 1970 */
+};
+struct alloc_checks_reply {
+    struct rpc_meta m;
+    struct omap results; /* id -> check_result */
 };
 struct alloc_exec_args {
     struct rpc_common c;
@@ -561,22 +844,46 @@ extern const struct schema job_stub_schema, alloc_stub_schema, node_stub_schema,
     full_allocs_reply_schema, eval_id_reply_schema, node_register_args_schema,
     node_status_args_schema, server_info_schema, node_update_reply_schema, node_args_schema,
     node_eligibility_args_schema, node_drain_args_schema, node_change_reply_schema,
-    node_list_args_schema, node_reply_schema, node_list_reply_schema, client_allocs_reply_schema,
-    alloc_update_args_schema, member_schema, members_reply_schema, node_conn_reply_schema,
-    server_intro_schema, server_hello_args_schema, server_hello_reply_schema, join_args_schema,
-    join_reply_schema, force_leave_args_schema, keyring_args_schema, keyring_reply_schema,
-    search_args_schema, search_reply_schema, fs_args_schema, fs_logs_args_schema, file_info_schema,
-    fs_list_reply_schema, fs_stat_reply_schema, alloc_restart_args_schema, alloc_signal_args_schema,
-    stats_reply_schema, job_list_args_schema, named_args_schema, job_revert_args_schema,
-    job_stable_args_schema, job_scale_args_schema, group_scale_status_schema,
+    node_list_args_schema, pool_nodes_args_schema, pool_jobs_args_schema, node_reply_schema,
+    node_list_reply_schema, client_allocs_reply_schema, alloc_update_args_schema, member_schema,
+    members_reply_schema, node_conn_reply_schema, server_intro_schema, server_hello_args_schema,
+    server_hello_reply_schema, join_args_schema, join_reply_schema, force_leave_args_schema,
+    keyring_args_schema, keyring_reply_schema, search_args_schema, search_reply_schema,
+    fs_args_schema, fs_logs_args_schema, file_info_schema, fs_list_reply_schema,
+    fs_stat_reply_schema, alloc_restart_args_schema, alloc_signal_args_schema, stats_reply_schema,
+    job_list_args_schema, named_args_schema, job_revert_args_schema, job_stable_args_schema,
+    job_tag_args_schema, job_tag_reply_schema, job_scale_args_schema, group_scale_status_schema,
     job_scale_status_schema, job_scale_reply_schema, scheduler_config_args_schema,
     scheduler_config_reply_schema, updated_reply_schema, raft_member_schema,
     raft_members_reply_schema, snapshot_restore_args_schema, restore_part_args_schema,
     raft_peer_args_schema, autopilot_config_args_schema, autopilot_config_reply_schema,
     server_health_schema, servers_health_reply_schema, agent_args_schema, monitor_args_schema,
     alloc_stats_reply_schema, host_stats_reply_schema, alloc_exec_args_schema,
-    alloc_stats_args_schema, exec_frame_schema;
+    alloc_stats_args_schema, exec_frame_schema, check_result_schema, alloc_checks_args_schema,
+    alloc_checks_reply_schema, node_events_args_schema, deployment_args_schema,
+    deployment_reply_schema, deployment_change_args_schema, deployment_change_reply_schema,
+    deployments_reply_schema, volumes_reply_schema, plugins_reply_schema, scaling_stub_schema,
+    scaling_view_schema, scaling_list_args_schema, scaling_list_reply_schema, scaling_args_schema,
+    scaling_reply_schema, submission_args_schema, submission_reply_schema,
+    node_identity_args_schema, node_identity_renew_args_schema, node_identity_reply_schema,
+    node_meta_args_schema, node_meta_reply_schema;
+extern const struct schema services_upsert_args_schema, service_id_args_schema,
+    services_of_node_args_schema, service_name_args_schema, services_reply_schema,
+    service_stub_schema, namespace_services_schema,
+    services_list_reply_schema; /* messages_service.c */
+extern const struct schema job_statuses_args_schema,
+    job_statuses_reply_schema; /* messages_statuses.c */
+extern const struct enum_def serf_status_texts;
+extern const struct schema outer_key_args_schema, outer_key_reply_schema, root_keys_reply_schema,
+    key_rotate_args_schema, root_key_reply_schema, key_delete_args_schema,
+    variable_apply_args_schema, variable_apply_reply_schema, variable_args_schema,
+    variable_renew_args_schema, variable_reply_schema, variable_renew_reply_schema,
+    variables_reply_schema; /* messages_variable.c */
+extern const struct schema eval_delete_args_schema, eval_delete_reply_schema, fuzzy_args_schema,
+    public_key_schema, public_keys_reply_schema; /* messages_query.c */
 extern const struct rpc_input exec_input;
+extern const struct schema quota_usage_reply_schema,
+    quota_usages_reply_schema; /* messages_named.c */
 #define KIND(type, ...)                                                                            \
     extern const struct schema type##_reply_schema, type##_list_reply_schema,                      \
         type##_upsert_args_schema, type##_delete_args_schema;

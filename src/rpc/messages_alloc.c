@@ -4,11 +4,18 @@
 #include "model/host_stats.h"
 #include "rpc/messages_table.h"
 
+#define S struct alloc_stub_fields
+static const struct field alloc_stub_fields_fields[] = {
+    F(1, resources, "Resources", NULL, FT_BOOL, CHG_NONE),
+    F(2, task_states, "TaskStates", NULL, FT_BOOL, CHG_NONE, .def = "true"),
+};
+static SCHEMA(alloc_stub_fields_schema, "AllocStubFields", alloc_stub_fields_fields);
+#undef S
+
 #define S struct alloc_list_args
 static const struct field alloc_list_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, resources, "Resources", NULL, FT_BOOL, CHG_NONE),
-    F(2, no_task_states, "NoTaskStates", NULL, FT_BOOL, CHG_NONE),
+    F(1, fields, "Fields", NULL, FT_OBJ, CHG_NONE, .sub = &alloc_stub_fields_schema),
 };
 SCHEMA(alloc_list_args_schema, "AllocListRequest", alloc_list_args_fields);
 #undef S
@@ -34,6 +41,7 @@ static const struct field alloc_stop_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
     F(2, no_shutdown_delay, "NoShutdownDelay", NULL, FT_BOOL, CHG_NONE),
+    F(3, reschedule, "Reschedule", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(alloc_stop_args_schema, "AllocStopRequest", alloc_stop_args_fields);
 #undef S
@@ -162,6 +170,39 @@ static const struct field alloc_stats_args_fields[] = {
     F(2, task, "Task", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(alloc_stats_args_schema, "AllocStatsRequest", alloc_stats_args_fields);
+#undef S
+
+/* The fields that every question for one allocation has. */
+#define S struct alloc_args
+static const struct field alloc_checks_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
+};
+SCHEMA(alloc_checks_args_schema, "AllocChecksRequest", alloc_checks_args_fields);
+#undef S
+
+#define S struct check_result
+static const struct field check_result_fields[] = {
+    F(1, id, "ID", NULL, FT_STR, CHG_NONE),
+    F(2, mode, "Mode", NULL, FT_STR, CHG_NONE),
+    F(3, status, "Status", NULL, FT_STR, CHG_NONE),
+    F(4, status_code, "StatusCode", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),
+    F(5, output, "Output", NULL, FT_STR, CHG_NONE),
+    F(6, timestamp, "Timestamp", NULL, FT_INT, CHG_NONE),
+    F(7, group, "Group", NULL, FT_STR, CHG_NONE),
+    F(8, task, "Task", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
+    F(9, service, "Service", NULL, FT_STR, CHG_NONE),
+    F(10, check, "Check", NULL, FT_STR, CHG_NONE),
+};
+SCHEMA(check_result_schema, "CheckQueryResult", check_result_fields);
+#undef S
+
+#define S struct alloc_checks_reply
+static const struct field alloc_checks_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, results, "Results", NULL, FT_OMAP, CHG_NONE, .sub = &check_result_schema),
+};
+SCHEMA(alloc_checks_reply_schema, "AllocChecksResponse", alloc_checks_reply_fields);
 #undef S
 
 #define S struct alloc_exec_args

@@ -44,6 +44,8 @@ static const struct field job_register_args_fields[] = {
     F(4, preserve_counts, "PreserveCounts", NULL, FT_BOOL, CHG_NONE),
     F(5, policy_override, "PolicyOverride", NULL, FT_BOOL, CHG_NONE),
     F(6, eval_priority, "EvalPriority", NULL, FT_INT, CHG_NONE),
+    F(7, preserve_resources, "PreserveResources", NULL, FT_BOOL, CHG_NONE),
+    F(8, submission, "Submission", NULL, FT_OBJ, CHG_NONE, .sub = &job_submission_schema),
 };
 SCHEMA(job_register_args_schema, "JobRegisterRequest", job_register_args_fields);
 #undef S
@@ -81,11 +83,18 @@ static const struct field job_args_fields[] = {
 SCHEMA(job_args_schema, "JobSpecificRequest", job_args_fields);
 #undef S
 
+#define S struct eval_options
+static const struct field eval_options_fields[] = {
+    F(1, force_reschedule, "ForceReschedule", NULL, FT_BOOL, CHG_NONE),
+};
+static SCHEMA(eval_options_schema, "EvalOptions", eval_options_fields);
+#undef S
+
 #define S struct job_evaluate_args
 static const struct field job_evaluate_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
-    F(2, force_reschedule, "ForceReschedule", NULL, FT_BOOL, CHG_NONE),
+    F(2, options, "EvalOptions", NULL, FT_OBJ, CHG_NONE, .sub = &eval_options_schema),
 };
 SCHEMA(job_evaluate_args_schema, "JobEvaluateRequest", job_evaluate_args_fields);
 #undef S
@@ -135,12 +144,27 @@ static const struct field job_list_reply_fields[] = {
 SCHEMA(job_list_reply_schema, "JobListResponse", job_list_reply_fields);
 #undef S
 
+#define S struct job_stub_fields
+static const struct field job_stub_fields_fields[] = {
+    F(1, meta, "Meta", NULL, FT_BOOL, CHG_NONE),
+};
+static SCHEMA(job_stub_fields_schema, "JobStubFields", job_stub_fields_fields);
+#undef S
+
 #define S struct job_list_args
+#define FIELDS F(2, fields, "Fields", NULL, FT_OBJ, CHG_NONE, .sub = &job_stub_fields_schema)
 static const struct field job_list_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, node_pool, "NodePool", NULL, FT_STR, CHG_NONE),
+    FIELDS,
 };
 SCHEMA(job_list_args_schema, "JobListRequest", job_list_args_fields);
+static const struct field pool_jobs_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, node_pool, "Name", NULL, FT_STR, CHG_NONE),
+    FIELDS,
+};
+SCHEMA(pool_jobs_args_schema, "NodePoolJobsRequest", pool_jobs_args_fields);
+#undef FIELDS
 #undef S
 
 #define S struct job_versions_reply
@@ -180,6 +204,7 @@ SCHEMA(evals_reply_schema, "EvalListResponse", evals_reply_fields);
 static const struct field eval_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, eval_id, "EvalID", NULL, FT_UUID, CHG_NONE),
+    F(2, related, "IncludeRelated", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(eval_args_schema, "EvalSpecificRequest", eval_args_fields);
 #undef S
@@ -187,8 +212,8 @@ SCHEMA(eval_args_schema, "EvalSpecificRequest", eval_args_fields);
 #define S struct eval_list_args
 static const struct field eval_list_args_fields[] = {
     RPC_COMMON_FIELDS,
-    F(1, job, "Job", NULL, FT_STR, CHG_NONE),
-    F(2, status, "Status", NULL, FT_STR, CHG_NONE),
+    F(1, job, "FilterJobID", NULL, FT_STR, CHG_NONE),
+    F(2, status, "FilterEvalStatus", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(eval_list_args_schema, "EvalListRequest", eval_list_args_fields);
 #undef S
@@ -199,4 +224,65 @@ static const struct field eval_reply_fields[] = {
     F(1, eval, "Eval", NULL, FT_OBJ, CHG_NONE, .sub = &evaluation_schema),
 };
 SCHEMA(eval_reply_schema, "SingleEvalResponse", eval_reply_fields);
+#undef S
+
+#define S struct deployment_args
+static const struct field deployment_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, deployment_id, "DeploymentID", NULL, FT_UUID, CHG_NONE),
+};
+SCHEMA(deployment_args_schema, "DeploymentSpecificRequest", deployment_args_fields);
+#undef S
+
+#define S struct deployment_change_args
+static const struct field deployment_change_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, deployment_id, "DeploymentID", NULL, FT_UUID, CHG_NONE),
+    F(2, all, "All", NULL, FT_BOOL, CHG_NONE),
+    F(3, groups, "Groups", NULL, FT_STRS, CHG_NONE),
+    F(4, pause, "Pause", NULL, FT_BOOL, CHG_NONE),
+    F(5, healthy, "HealthyAllocationIDs", NULL, FT_UUIDS, CHG_NONE),
+    F(6, unhealthy, "UnhealthyAllocationIDs", NULL, FT_UUIDS, CHG_NONE),
+};
+SCHEMA(deployment_change_args_schema, "DeploymentUpdateRequest", deployment_change_args_fields);
+#undef S
+
+#define S struct deployment_change_reply
+static const struct field deployment_change_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, eval_id, "EvalID", NULL, FT_UUID, CHG_NONE),
+    F(2, eval_create_index, "EvalCreateIndex", NULL, FT_UINT, CHG_NONE),
+    F(3, deployment_modify_index, "DeploymentModifyIndex", NULL, FT_UINT, CHG_NONE),
+    F(4, reverted_version, "RevertedJobVersion", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
+};
+SCHEMA(deployment_change_reply_schema, "DeploymentUpdateResponse", deployment_change_reply_fields);
+#undef S
+
+#define S struct deployment_reply
+static const struct field deployment_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, deployment, "Deployment", NULL, FT_OBJ, CHG_NONE, .sub = &deployment_schema),
+};
+SCHEMA(deployment_reply_schema, "SingleDeploymentResponse", deployment_reply_fields);
+#undef S
+
+#define S struct deployments_reply
+static const struct field deployments_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, deployments, "Deployments", NULL, FT_OBJS, CHG_NONE, .sub = &deployment_schema),
+};
+SCHEMA(deployments_reply_schema, "DeploymentListResponse", deployments_reply_fields);
+#undef S
+
+#define S struct nothing_reply
+static const struct field volumes_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, none, "Volumes", NULL, FT_OBJS, CHG_NONE, .sub = &empty_reply_schema),
+};
+SCHEMA(volumes_reply_schema, "CSIVolumeListResponse", volumes_reply_fields);
+static const struct field plugins_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, none, "Plugins", NULL, FT_OBJS, CHG_NONE, .sub = &empty_reply_schema),
+};
+SCHEMA(plugins_reply_schema, "CSIPluginListResponse", plugins_reply_fields);
 #undef S

@@ -45,3 +45,19 @@ NAMED_KINDS(KIND)
 NAMED_KINDS(KIND)
 #undef KIND
 #undef S
+
+#define S struct named_reply
+static const struct field quota_usage_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, object, "Usage", NULL, FT_OBJ, CHG_NONE, .sub = &quota_usage_schema),
+};
+SCHEMA(quota_usage_reply_schema, "SingleQuotaUsageResponse", quota_usage_reply_fields);
+#undef S
+
+#define S struct named_list_reply
+static const struct field quota_usages_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, objects, "Usages", NULL, FT_OBJS, CHG_NONE, .sub = &quota_usage_schema),
+};
+SCHEMA(quota_usages_reply_schema, "QuotaUsageListResponse", quota_usages_reply_fields);
+#undef S

@@ -16,6 +16,7 @@ static const struct field node_status_args_fields[] = {
     F(1, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
     F(2, status, "Status", NULL, FT_STR, CHG_NONE),
     F(3, updated_at, "UpdatedAt", NULL, FT_INT, CHG_NONE),
+    F(4, renew_identity, "ForceIdentityRenewal", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(node_status_args_schema, "NodeUpdateStatusRequest", node_status_args_fields);
 #undef S
@@ -41,6 +42,8 @@ static const struct field node_update_reply_fields[] = {
     F(6, leader_rpc_addr, "LeaderRPCAddr", NULL, FT_STR, CHG_NONE),
     F(7, num_nodes, "NumNodes", NULL, FT_INT, CHG_NONE),
     F(8, servers, "Servers", NULL, FT_OBJS, CHG_NONE, .sub = &server_info_schema),
+    F(10, eligibility, "SchedulingEligibility", NULL, FT_STR, CHG_NONE),
+    F(9, signed_identity, "SignedIdentity", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(node_update_reply_schema, "NodeUpdateResponse", node_update_reply_fields);
 #undef S
@@ -52,6 +55,42 @@ static const struct field node_args_fields[] = {
     F(2, secret_id, "SecretID", NULL, FT_UUID, CHG_NONE),
 };
 SCHEMA(node_args_schema, "NodeSpecificRequest", node_args_fields);
+#undef S
+
+#define S struct node_args
+static const struct field node_identity_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
+};
+SCHEMA(node_identity_args_schema, "NodeIdentityGetReq", node_identity_args_fields);
+SCHEMA(node_identity_renew_args_schema, "NodeIdentityRenewReq", node_identity_args_fields);
+#undef S
+
+#define S struct node_identity_reply
+static const struct field node_identity_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, claims, "Claims", NULL, FT_VAL, CHG_NONE),
+};
+SCHEMA(node_identity_reply_schema, "NodeIdentityGetResp", node_identity_reply_fields);
+#undef S
+
+#define S struct node_meta_args
+static const struct field node_meta_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
+    F(2, meta, "Meta", NULL, FT_VAL, CHG_NONE),
+};
+SCHEMA(node_meta_args_schema, "NodeMetaApplyRequest", node_meta_args_fields);
+#undef S
+
+#define S struct node_meta_reply
+static const struct field node_meta_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, meta, "Meta", NULL, FT_SMAP, CHG_NONE),
+    F(2, dynamic, "Dynamic", NULL, FT_VAL, CHG_NONE),
+    F(3, fixed, "Static", NULL, FT_SMAP, CHG_NONE),
+};
+SCHEMA(node_meta_reply_schema, "NodeMetaResponse", node_meta_reply_fields);
 #undef S
 
 #define S struct node_eligibility_args
@@ -85,14 +124,28 @@ static const struct field node_change_reply_fields[] = {
 SCHEMA(node_change_reply_schema, "NodeDrainUpdateResponse", node_change_reply_fields);
 #undef S
 
-#define S struct node_list_args
-static const struct field node_list_args_fields[] = {
-    RPC_COMMON_FIELDS,
+#define S struct node_stub_fields
+static const struct field node_stub_fields_fields[] = {
     F(1, resources, "Resources", NULL, FT_BOOL, CHG_NONE),
     F(2, os, "OS", NULL, FT_BOOL, CHG_NONE),
-    F(3, node_pool, "NodePool", NULL, FT_STR, CHG_NONE),
+};
+static SCHEMA(node_stub_fields_schema, "NodeStubFields", node_stub_fields_fields);
+#undef S
+
+#define S struct node_list_args
+#define FIELDS F(1, fields, "Fields", NULL, FT_OBJ, CHG_NONE, .sub = &node_stub_fields_schema)
+static const struct field node_list_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    FIELDS,
 };
 SCHEMA(node_list_args_schema, "NodeListRequest", node_list_args_fields);
+static const struct field pool_nodes_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    FIELDS,
+    F(2, node_pool, "Name", NULL, FT_STR, CHG_NONE),
+};
+SCHEMA(pool_nodes_args_schema, "NodePoolNodesRequest", pool_nodes_args_fields);
+#undef FIELDS
 #undef S
 
 #define S struct node_reply
@@ -123,7 +176,7 @@ SCHEMA(client_allocs_reply_schema, "NodeClientAllocsResponse", client_allocs_rep
 #define S struct member
 static const struct field member_fields[] = {
     F(1, name, "Name", NULL, FT_STR, CHG_NONE),
-    F(2, addr, "Addr", NULL, FT_STR, CHG_NONE),
+    F(2, addr, "Addr", NULL, FT_STR, CHG_NONE, .flags = FF_TEXT),
     F(3, port, "Port", NULL, FT_INT, CHG_NONE),
     F(4, tags, "Tags", NULL, FT_SMAP, CHG_NONE),
     F(5, status, "Status", NULL, FT_STR, CHG_NONE),
@@ -134,7 +187,7 @@ static const struct field member_fields[] = {
     F(10, delegate_min, "DelegateMin", NULL, FT_INT, CHG_NONE),
     F(11, delegate_max, "DelegateMax", NULL, FT_INT, CHG_NONE),
 };
-SCHEMA(member_schema, "AgentMember", member_fields);
+SCHEMA(member_schema, "ServerMember", member_fields);
 #undef S
 
 #define S struct members_reply
@@ -172,6 +225,7 @@ static const struct field server_intro_fields[] = {
     F(12, command_version, "CommandVersion", NULL, FT_INT, CHG_NONE),
     F(13, full, "Full", NULL, FT_BOOL, CHG_NONE),
     F(14, release, "Release", NULL, FT_STR, CHG_NONE),
+    F(15, outer_key, "OuterKey", NULL, FT_UUID, CHG_NONE),
 };
 SCHEMA(server_intro_schema, "ServerIntroduction", server_intro_fields);
 #undef S
@@ -253,4 +307,12 @@ static const struct field search_reply_fields[] = {
     F(2, truncations, "Truncations", NULL, FT_VAL, CHG_NONE),
 };
 SCHEMA(search_reply_schema, "SearchResponse", search_reply_fields);
+#undef S
+
+#define S struct node_events_args
+static const struct field node_events_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, events, "NodeEvents", NULL, FT_OLMAP, CHG_NONE, .sub = &node_event_schema),
+};
+SCHEMA(node_events_args_schema, "EmitNodeEventsRequest", node_events_args_fields);
 #undef S

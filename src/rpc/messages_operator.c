@@ -22,6 +22,29 @@ static const struct field job_stable_args_fields[] = {
 SCHEMA(job_stable_args_schema, "JobStabilityRequest", job_stable_args_fields);
 #undef S
 
+#define S struct job_tag_args
+static const struct field job_tag_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(2, name, "Name", NULL, FT_STR, CHG_NONE),
+    F(3, tag, "Tag", NULL, FT_OBJ, CHG_NONE, .sub = &version_tag_schema),
+    F(4, version, "Version", NULL, FT_UINT, CHG_NONE),
+    F(5, latest, "Latest", NULL, FT_BOOL, CHG_NONE),
+    F(6, description, "Description", NULL, FT_STR, CHG_NONE),
+};
+SCHEMA(job_tag_args_schema, "JobApplyTagRequest", job_tag_args_fields);
+#undef S
+
+#define S struct job_tag_reply
+static const struct field job_tag_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, name, "Name", NULL, FT_STR, CHG_NONE),
+    F(2, description, "Description", NULL, FT_STR, CHG_NONE),
+    F(3, time, "TaggedTime", NULL, FT_INT, CHG_NONE),
+};
+SCHEMA(job_tag_reply_schema, "JobTagResponse", job_tag_reply_fields);
+#undef S
+
 #define S struct job_scale_args
 static const struct field job_scale_args_fields[] = {
     RPC_COMMON_FIELDS,
@@ -32,6 +55,8 @@ static const struct field job_scale_args_fields[] = {
     F(5, error, "Error", NULL, FT_BOOL, CHG_NONE),
     F(6, meta, "Meta", NULL, FT_VAL, CHG_NONE),
     F(7, policy_override, "PolicyOverride", NULL, FT_BOOL, CHG_NONE),
+    F(8, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
+    F(9, enforce_index, "EnforceIndex", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(job_scale_args_schema, "JobScaleRequest", job_scale_args_fields);
 #undef S
@@ -43,7 +68,7 @@ static const struct field group_scale_fields[] = {
     F(3, running, "Running", NULL, FT_INT, CHG_NONE),
     F(4, healthy, "Healthy", NULL, FT_INT, CHG_NONE),
     F(5, unhealthy, "Unhealthy", NULL, FT_INT, CHG_NONE),
-    F(6, events, "Events", NULL, FT_VAL, CHG_NONE),
+    F(6, events, "Events", NULL, FT_OBJS, CHG_NONE, .sub = &scaling_event_schema),
 };
 SCHEMA(group_scale_status_schema, "TaskGroupScaleStatus", group_scale_fields);
 #undef S
@@ -141,12 +166,16 @@ static const struct field autopilot_config_reply_fields[] = {
 SCHEMA(autopilot_config_reply_schema, "AutopilotConfigResponse", autopilot_config_reply_fields);
 #undef S
 
+static const char *const serf_texts[] = {"none", "alive", "leaving", "left", "failed"};
+const struct enum_def serf_status_texts = {serf_texts, ARRAY_LEN(serf_texts)};
+
 #define S struct server_health
 static const struct field server_health_fields[] = {
     F(1, id, "ID", NULL, FT_STR, CHG_NONE),
     F(2, name, "Name", NULL, FT_STR, CHG_NONE),
     F(3, address, "Address", NULL, FT_STR, CHG_NONE),
-    F(4, serf_status, "SerfStatus", NULL, FT_STR, CHG_NONE),
+    F(4, serf_status, "SerfStatus", NULL, FT_ENUM, CHG_NONE, .texts = &serf_status_texts,
+      .flags = FF_TEXT),
     F(5, version, "Version", NULL, FT_STR, CHG_NONE),
     F(6, leader, "Leader", NULL, FT_BOOL, CHG_NONE),
     F(7, last_contact, "LastContact", NULL, FT_DUR, CHG_NONE, .flags = FF_TEXT),
@@ -176,6 +205,7 @@ SCHEMA(servers_health_reply_schema, "OperatorHealthReply", servers_health_reply_
 static const struct field snapshot_restore_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, data, "Data", NULL, FT_BYTES, CHG_NONE),
+    F(2, without_keys, "WithoutKeys", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(snapshot_restore_args_schema, "SnapshotRestoreRequest", snapshot_restore_args_fields);
 #undef S

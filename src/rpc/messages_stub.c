@@ -22,6 +22,7 @@ static const struct field job_stub_fields[] = {
     F(16, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),
     F(17, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
     F(18, submit_time, "SubmitTime", NULL, FT_INT, CHG_NONE),
+    F(19, meta, "Meta", NULL, FT_SMAP, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(job_stub_schema, "JobListStub", job_stub_fields);
 #undef S
@@ -42,7 +43,7 @@ static const struct field alloc_stub_fields[] = {
       .sub = &allocated_resources_schema, .flags = FF_OMIT),
     F(12, desired_status, "DesiredStatus", NULL, FT_ENUM, CHG_NONE, .texts = &alloc_desired_texts),
     F(13, desired_description, "DesiredDescription", NULL, FT_STR, CHG_NONE),
-    F(14, desired_transition, "DesiredTransition", NULL, FT_OBJ, CHG_NONE,
+    F(14, desired_transition, "DesiredTransition", NULL, FT_OBJ, CHG_NONE, .flags = FF_THERE,
       .sub = &desired_transition_schema),
     F(15, client_status, "ClientStatus", NULL, FT_ENUM, CHG_NONE, .texts = &alloc_client_texts),
     F(16, client_description, "ClientDescription", NULL, FT_STR, CHG_NONE),
@@ -53,6 +54,8 @@ static const struct field alloc_stub_fields[] = {
     F(20, reschedule_tracker, "RescheduleTracker", NULL, FT_OBJ, CHG_NONE,
       .sub = &reschedule_tracker_schema),
     F(21, preempted_by, "PreemptedByAllocation", NULL, FT_UUID, CHG_NONE),
+    F(26, next, "NextAllocation", NULL, FT_UUID, CHG_NONE),
+    F(27, preempted, "PreemptedAllocations", NULL, FT_UUIDS, CHG_NONE),
     F(22, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),
     F(24, create_time, "CreateTime", NULL, FT_INT, CHG_NONE),
@@ -76,8 +79,10 @@ static const struct field node_stub_fields[] = {
       .texts = &node_eligibility_texts),
     F(11, status, "Status", NULL, FT_ENUM, CHG_NONE, .texts = &node_status_texts),
     F(12, status_description, "StatusDescription", NULL, FT_STR, CHG_NONE),
-    F(13, drivers, "Drivers", NULL, FT_OMAP, CHG_NONE, .sub = &driver_info_schema),
-    F(14, host_volumes, "HostVolumes", NULL, FT_OMAP, CHG_NONE, .sub = &host_volume_schema),
+    F(13, drivers, "Drivers", NULL, FT_OMAP, CHG_NONE, .flags = FF_THERE,
+      .sub = &driver_info_schema),
+    F(14, host_volumes, "HostVolumes", NULL, FT_OMAP, CHG_NONE, .flags = FF_THERE,
+      .sub = &host_volume_schema),
     F(15, resources, "NodeResources", NULL, FT_OBJ, CHG_NONE, .sub = &node_resources_schema,
       .flags = FF_OMIT),
     F(16, reserved, "ReservedResources", NULL, FT_OBJ, CHG_NONE, .sub = &reserved_resources_schema,
@@ -85,6 +90,7 @@ static const struct field node_stub_fields[] = {
     F(17, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),
     F(18, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),
     F(19, release, "Release", NULL, FT_STR, CHG_NONE),
+    F(20, last_drain, "LastDrain", NULL, FT_OBJ, CHG_NONE, .sub = &drain_metadata_schema),
 };
 SCHEMA(node_stub_schema, "NodeListStub", node_stub_fields);
 #undef S

@@ -17,6 +17,7 @@ struct routed {
     nsec_t deadline;
     unsigned wait_ms;
     bool forwarded; /* the call as it came, while it is with another server */
+    bool at_ours;   /* it is one of this region */
 };
 
 static void on_timer_closed(uv_handle_t *h)
@@ -88,27 +89,48 @@ static bool may_repeat(const struct rpc_call *call, int r)
     return r == -ENOTCONN || !(call->method->flags & RPC_WRITE);
 }
 
+/* A server of Nomad that knows the method by its other name has done nothing yet. */
+static bool wants_other_name(const struct rpc_call *call)
+{
+    return call->code && call->method->server_name && !call->other_name &&
+           strstr(call->err.text, "rpc: can't find ");
+}
+
 static void on_answered(void *ctx, int r)
 {
     struct routed *x = ctx;
     const struct rpc_router *router = x->table->router;
     back(x);
+    if (r == 0 && x->address && wants_other_name(x->call)) {
+        x->call->other_name = true;
+        look(x);
+        return;
+    }
     /* One that knows no leader may be cut off from the others. */
     if ((r < 0 || has_no_leader(x->call)) && x->address && router && router->failed)
         router->failed(router->ctx, x->address);
-    if (x->address && may_repeat(x->call, r))
+    if (x->address && may_repeat(x->call, r)) {
         look_later(x);
-    else
-        rpc_finish(release(x));
+        return;
+    }
+    if (r == 0 && !x->call->code && x->at_ours && router && router->answered)
+        router->answered(router->ctx, x->call);
+    rpc_finish(release(x));
 }
 
 static void ask(struct routed *x, enum rpc_where where, const struct rpc_target *to)
 {
-    struct rpc_wire *w = x->table->router->wire;
+    const struct rpc_router *router = x->table->router;
+    struct rpc_wire *w = router->wire;
     struct rpc_common *c = rpc_common_of(x->call);
     free(take_ptr(x->address));
+    x->at_ours = where == RPC_SERVER && !to->abroad;
+    if (x->at_ours && router->leaves)
+        router->leaves(router->ctx, x->call);
     x->forwarded = c->forwarded;
-    c->forwarded |= x->table->router->forwards && !to->abroad;
+    c->forwarded |= router->forwards && !to->abroad;
+    if (where == RPC_PEER || x->call->method->client_name)
+        x->call->other_name = where == RPC_PEER && x->call->method->client_name;
     if (where == RPC_PEER) {
         x->ask = rpc_peer_ask(to->peer, x->call, on_answered, x);
     } else {
@@ -121,7 +143,8 @@ static void ask(struct routed *x, enum rpc_where where, const struct rpc_target 
 
 static void look(struct routed *x)
 {
-    const struct rpc_router *router = x->table->router;
+    struct rpc_table *table = x->table;
+    const struct rpc_router *router = table->router;
     struct rpc_target to = {0};
     if (!router) {
         rpc_fail(release(x), 503, "agent is shutting down");
@@ -130,8 +153,8 @@ static void look(struct routed *x)
     x->call->code = 0;
     enum rpc_where where = router->find(router->ctx, x->call, &to);
     if (where == RPC_HERE)
-        rpc_run(release(x));
-    else if (where == RPC_NOWHERE)
+        rpc_run(table, release(x));
+    else if (where == RPC_NOWHERE || (where == RPC_PEER && !rpc_may(table, x->call)))
         rpc_finish(release(x));
     else if (where == RPC_WAIT)
         look_later(x);

@@ -30,6 +30,10 @@ struct rpc_router {
     enum rpc_where (*find)(void *ctx, struct rpc_call *call, struct rpc_target *ret);
     /* Loop only: the server did not answer, or knows no leader; NULL allowed. */
     void (*failed)(void *ctx, const char *address);
+    /* Loop only: the call goes to another server of the region; that one has answered. The same
+     * call may go to several, and end here. NULL allowed in both. */
+    void (*leaves)(void *ctx, struct rpc_call *call);
+    void (*answered)(void *ctx, struct rpc_call *call);
     /* Loop only: a call that came over a connection succeeded, wherever; NULL allowed. */
     void (*served)(void *ctx, const struct rpc_call *call);
 };

@@ -6,51 +6,14 @@
 
 #include "rpc/table.h"
 
-#define SLICE (5 * NSEC_MSEC)
-
 struct entry {
     const struct rpc_method *method;
     void *impl;
 };
 
-struct posted {
-    struct list queue;
-    void (*fn)(void *arg);
-    void *arg;
-};
-
-/* In slices, for the loop has others to listen to. What is called may free the table. */
-static void drain(struct rpc_table *t)
-{
-    nsec_t start = now_mono();
-    bool freed = false, *outer = t->freed;
-    t->freed = &freed;
-    pthread_mutex_lock(&t->lock);
-    while (!list_empty(&t->posted)) {
-        struct list *n = t->posted.next;
-        list_del(n);
-        list_add_tail(&t->due, n);
-    }
-    pthread_mutex_unlock(&t->lock);
-    while (!list_empty(&t->due) && (t->closing || now_mono() - start < SLICE)) {
-        struct posted *p = list_item(t->due.next, struct posted, queue);
-        list_del(&p->queue);
-        p->fn(p->arg);
-        free(p);
-        if (freed) {
-            if (outer)
-                *outer = true;
-            return;
-        }
-    }
-    t->freed = outer;
-    if (!list_empty(&t->due))
-        uv_async_send(t->async);
-}
-
 static void on_async(uv_async_t *h)
 {
-    drain(h->data);
+    rpc_drain(h->data);
 }
 
 struct rpc_table *rpc_table_new(uv_loop_t *loop)
@@ -79,34 +42,49 @@ static void free_handle(uv_handle_t *h)
     free(h);
 }
 
+static void free_entries(struct map *m)
+{
+    size_t it = 0;
+    struct map_slot *slot;
+    while ((slot = map_next(m, &it)))
+        free(slot->value);
+    map_free(m);
+}
+
 struct rpc_table *rpc_table_free(struct rpc_table *t)
 {
     if (!t)
         return NULL;
     t->closing = true;
-    drain(t); /* queued calls see `closing` and fail */
+    rpc_drain(t); /* queued calls see `closing` and fail */
     uv_close((uv_handle_t *)t->async, free_handle);
-    size_t it = 0;
-    struct map_slot *slot;
-    while ((slot = map_next(&t->methods, &it)))
-        free(slot->value);
-    map_free(&t->methods);
+    free_entries(&t->methods);
+    free_entries(&t->of_client);
     pthread_mutex_destroy(&t->lock);
-    if (t->freed)
-        *t->freed = true;
-    free(t);
+    t->gone = true;
+    if (!t->draining)
+        free(t);
     return NULL;
+}
+
+static void add(struct map *to, const char *name, const struct rpc_method *m, void *impl)
+{
+    struct entry *e = malloc(sizeof(*e));
+    void *old = NULL;
+    if (!e || map_put(to, str_of(name), e, &old) < 0)
+        abort(); /* at start only */
+    assert(!old);
+    *e = (struct entry){m, impl};
 }
 
 void rpc_register(struct rpc_table *t, const struct rpc_method *methods, size_t n, void *impl)
 {
     for (size_t i = 0; i < n; i++) {
-        struct entry *e = malloc(sizeof(*e));
-        void *old = NULL;
-        if (!e || map_put(&t->methods, str_of(methods[i].name), e, &old) < 0)
-            abort(); /* at start only */
-        assert(!old);
-        *e = (struct entry){&methods[i], impl};
+        add(&t->methods, methods[i].name, &methods[i], impl);
+        if (methods[i].server_name)
+            add(&t->methods, methods[i].server_name, &methods[i], impl);
+        if (methods[i].client_name)
+            add(&t->of_client, methods[i].client_name, &methods[i], impl);
     }
 }
 
@@ -116,9 +94,20 @@ const struct rpc_method *rpc_find(const struct rpc_table *t, const char *method)
     return e ? e->method : NULL;
 }
 
-struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method)
+void rpc_each(const struct rpc_table *t, void (*fn)(void *ctx, const struct rpc_method *m),
+              void *ctx)
 {
-    struct entry *e = map_get(&t->methods, str_of(method));
+    size_t i = 0;
+    struct map_slot *slot;
+    while ((slot = map_next(&t->methods, &i))) {
+        const struct entry *e = slot->value;
+        if (str_eqz(slot->key, e->method->name))
+            fn(ctx, e->method);
+    }
+}
+
+static struct rpc_call *call_of(const struct entry *e)
+{
     struct rpc_call *call = e ? calloc(1, sizeof(*call)) : NULL;
     if (!call)
         return NULL;
@@ -129,38 +118,23 @@ struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method)
     return call->args ? call : rpc_call_free(call);
 }
 
-struct rpc_call *rpc_call_free(struct rpc_call *call)
+struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method)
 {
-    if (!call)
-        return NULL;
-    if (call->release)
-        call->release(call->pin);
-    arena_free(call->arena);
-    free(call);
-    return NULL;
+    return call_of(map_get(&t->methods, str_of(method)));
 }
 
-bool rpc_on_loop(const struct rpc_table *t)
+struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method)
 {
-    return pthread_equal(pthread_self(), t->loop_thread);
+    const struct entry *e = map_get(&t->methods, str_of(method)),
+                       *client = map_get(&t->of_client, str_of(method));
+    return call_of(client && client->impl && !(e && e->impl) ? client : e);
 }
 
-int rpc_post(struct rpc_table *t, void (*fn)(void *arg), void *arg)
+void rpc_run(struct rpc_table *t, struct rpc_call *call)
 {
-    struct posted *p = malloc(sizeof(*p));
-    if (!p)
-        return -ENOMEM;
-    p->fn = fn;
-    p->arg = arg;
-    pthread_mutex_lock(&t->lock);
-    list_add_tail(&t->posted, &p->queue);
-    pthread_mutex_unlock(&t->lock);
-    uv_async_send(t->async);
-    return 0;
-}
-
-void rpc_run(struct rpc_call *call)
-{
+    call->began = now_mono();
+    if (!rpc_admit(t, call, rpc_run))
+        return;
     if (!call->impl)
         rpc_fail(call, 501, "Unknown rpc method: \"%s\"", call->method->name);
     else if (call->method->flags & RPC_STREAM)
@@ -193,7 +167,7 @@ void rpc_invoke(struct rpc_table *t, struct rpc_call *call)
     bool here = !router || router->here(router->ctx, call), on_loop = rpc_on_loop(t);
     assert(!(call->method->flags & RPC_STREAM) || call->stream);
     if (here && (call->method->flags & RPC_ANY_THREAD || on_loop)) {
-        rpc_run(call);
+        rpc_run(t, call);
         return;
     }
     if (on_loop) {
@@ -207,14 +181,6 @@ void rpc_invoke(struct rpc_table *t, struct rpc_call *call)
         free(o);
         rpc_fail(call, 503, "out of memory");
     }
-}
-
-void rpc_cancel(struct rpc_call *call)
-{
-    void (*cancel)(struct rpc_call *) = take_ptr(call->cancel);
-    call->cancelled = true;
-    if (cancel)
-        cancel(call);
 }
 
 struct waiter {
@@ -244,25 +210,4 @@ int rpc_invoke_sync(struct rpc_table *t, struct rpc_call *call)
         pthread_cond_wait(&w.cond, &w.lock);
     pthread_mutex_unlock(&w.lock);
     return call->code;
-}
-
-void *rpc_reply(struct rpc_call *call)
-{
-    call->reply = model_new(call->method->reply, call->arena);
-    return call->reply;
-}
-
-void rpc_finish(struct rpc_call *call)
-{
-    call->done(call);
-}
-
-void rpc_fail(struct rpc_call *call, int code, const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(call->err.text, sizeof(call->err.text), fmt, ap);
-    va_end(ap);
-    call->code = code;
-    rpc_finish(call);
 }

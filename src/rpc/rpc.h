@@ -11,8 +11,10 @@
 #include <uv.h>
 
 #include "base/err.h"
+#include "model/capability.h"
 #include "model/schema.h"
 
+struct acl;
 struct rpc_call;
 struct rpc_peer;
 struct rpc_stream;
@@ -26,27 +28,10 @@ enum rpc_flags {
     RPC_NODE = 1 << 4,     /* called by client agents: auth_token is the node's secret */
     RPC_CLIENT = 1 << 5,   /* answered by the client agent its NodeID or AllocID stands for */
     RPC_AGENT = 1 << 6,    /* of this agent alone: neither sent on nor answered to others */
-    RPC_BARE = 1 << 7,     /* on the wire the reply is its one text or list, without a map */
+    RPC_BARE = 1 << 7,     /* on the wire the reply is its first field alone, without a map */
     RPC_SELF = 1 << 8,     /* any server answers it for itself, whoever leads */
-};
-
-/* Capability a caller needs, checked once ACLs exist; named from the first commit. */
-enum rpc_capability {
-    CAP_NONE,
-    CAP_LIST_JOBS,
-    CAP_READ_JOB,
-    CAP_SUBMIT_JOB,
-    CAP_PARSE_JOB,
-    CAP_READ_LOGS,
-    CAP_READ_FS,
-    CAP_ALLOC_LIFECYCLE,
-    CAP_ALLOC_EXEC,
-    CAP_NODE_READ,
-    CAP_NODE_WRITE,
-    CAP_AGENT_READ,
-    CAP_OPERATOR_READ,
-    CAP_OPERATOR_WRITE,
-    CAP_NODE_SELF, /* a client agent about itself */
+    RPC_GLOBAL = 1 << 9,   /* a change for all regions: made in the authoritative one */
+    RPC_NODE_TOO = 1 << 10, /* client agents may ask, too; the method looks what they may see */
 };
 
 /* Messages to a handler that streams: JSON within a process, msgpack between agents, where the same
@@ -60,7 +45,7 @@ struct rpc_method {
     const struct schema *args;  /* first member is struct rpc_common */
     const struct schema *reply; /* first member is struct rpc_meta; NULL for streams */
     unsigned flags;             /* enum rpc_flags */
-    enum rpc_capability capability;
+    enum capability capability; /* that the caller needs (rpc/gate.h) */
     /* Fills call->reply and calls rpc_finish(), at once or later, on the loop's thread, or on the
      * calling thread for RPC_ANY_THREAD. `impl` was registered with the method. */
     void (*handle)(void *impl, struct rpc_call *call);
@@ -68,6 +53,11 @@ struct rpc_method {
      * and then writes to the stream until its end. */
     void (*open)(void *impl, struct rpc_call *call, struct rpc_stream *stream);
     const struct rpc_input *input; /* NULL: the handler only talks */
+    const char *server_name; /* Nomad's servers know it by this one, its clients by the other; NULL:
+                                it has one name */
+    /* Clients are called by this one, which is another method of servers: these call it by `name`
+     * among themselves. NULL: no such case */
+    const char *client_name;
 };
 
 struct rpc_common {
@@ -76,11 +66,17 @@ struct rpc_common {
     nsec_t max_query_time;    /* 0 = 300 s, the cap too */
     bool allow_stale, forwarded;
     bool consistent; /* the leader makes sure that it still is one before it answers */
+    /* Of lists: */
+    const char *filter; /* src/filter; NULL: all */
+    int64_t per_page;   /* 0: all */
+    const char *next_token;
+    bool reverse;
 };
 struct rpc_meta {
     uint64_t index;
     nsec_t last_contact;
     bool known_leader;
+    const char *next_token; /* of the page that follows; NULL: none does */
 };
 
 struct rpc_call {
@@ -100,7 +96,12 @@ struct rpc_call {
     struct rpc_stream *stream; /* RPC_STREAM: given by the caller before invoking */
     struct rpc_peer *from;     /* where it came from (rpc/wire.h), until it is finished; NULL: this
                                   process */
+    struct acl *acl;           /* what the caller may do (rpc/gate.h); NULL: everything */
+    const char *who;           /* the caller, for people; in the arena, or NULL */
+    bool own;                  /* this agent's own call, for nobody else */
+    nsec_t began;              /* to be answered here, monotonic; 0: elsewhere */
     bool cancelled;            /* the caller is gone; a waiting handler may give up early */
+    bool other_name;           /* it leaves under the method's server_name or client_name */
     /* Set by a handler while it waits: gives up and finishes the call. On the loop's thread. */
     void (*cancel)(struct rpc_call *call);
     void *waiter; /* the waiting handler's */
@@ -137,6 +138,9 @@ struct rpc_table *rpc_table_free(struct rpc_table *t);
  * (rpc/route.h). */
 void rpc_register(struct rpc_table *t, const struct rpc_method *methods, size_t n, void *impl);
 
+/* Why a method of Nomad's, which nobody here answers, is missing: "parameterized jobs". NULL: it is
+ * not one of those. */
+const char *rpc_absent(const char *method);
 const struct rpc_method *rpc_find(const struct rpc_table *t, const char *method); /* or NULL */
 /* NULL when memory is short or no such method. args is a fresh object of method->args. */
 struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method);

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Private to rpc.c and route.c. */
+/* Private to src/rpc: the table of methods, and who may run them where. */
 #pragma once
 #include <pthread.h>
 
 #include "base/hash.h"
 #include "base/list.h"
+#include "rpc/gate.h"
+#include "rpc/entrance.h"
 #include "rpc/route.h"
+#include "rpc/witness.h"
 
 struct rpc_table {
-    struct map methods; /* name -> entry */
+    struct map methods, of_client; /* name, client_name -> entry */
     uv_loop_t *loop;
     uv_async_t *async;
     pthread_t loop_thread;
@@ -16,11 +19,34 @@ struct rpc_table {
     struct list posted; /* under lock */
     struct list due;    /* the loop's: taken from there */
     const struct rpc_router *router;
+    const struct rpc_gate *gate;
+    const struct rpc_entrance *entrance;
+    const struct rpc_witness *witness;
     bool closing;
-    bool *freed; /* set when the table is freed from within a call that is being drained */
+    bool gone; /* freed from within a call that is being drained: the drain frees the table */
+    unsigned draining; /* drains that are under way, one within the other */
 };
 
-/* Runs the method, whoever the router would choose. */
-void rpc_run(struct rpc_call *call);
+/* Every method by its own name, in no order. */
+void rpc_each(const struct rpc_table *t, void (*fn)(void *ctx, const struct rpc_method *m),
+              void *ctx);
+/* A call that has come from another agent: where no server is, the client's methods have their
+ * client_name. */
+struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method);
+/* post.c: does what is posted, in slices, for the loop has others to listen to. What is called may
+ * free the table. */
+void rpc_drain(struct rpc_table *t);
+/* measure.c: it is answered. */
+void rpc_measure(const struct rpc_call *call);
+/* Runs the method, whoever the router would choose, if the gate lets the caller. */
+void rpc_run(struct rpc_table *t, struct rpc_call *call);
+/* gate.c: the caller may. False: the call has its error. Not for agents that have to ask. */
+bool rpc_may(struct rpc_table *t, struct rpc_call *call);
+/* The same where a call is answered. False: it is finished, or comes back to `again`. */
+typedef void (*rpc_again_fn)(struct rpc_table *t, struct rpc_call *call);
+bool rpc_admit(struct rpc_table *t, struct rpc_call *call, rpc_again_fn again);
+/* witness.c: a call that came from another agent, and that nobody has noted. False: it may go
+ * nowhere and has its error. */
+bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v);
 /* Takes a call that is not answered here. Loop only. */
 void rpc_forward(struct rpc_table *t, struct rpc_call *call);

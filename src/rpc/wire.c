@@ -6,6 +6,8 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "rpc/entrance.h"
+#include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
 /* ---- one connection ---- */
@@ -145,12 +147,39 @@ void rpc_wire_hang_up(struct rpc_wire *w, const char *address)
 
 bool rpc_wire_is_server(const struct rpc_wire *w, const struct net_peer *peer, const char *region)
 {
+    return peer && (!w->o.verify_server_hostname || rpc_wire_proves_server(w, peer, region));
+}
+
+bool rpc_wire_proves_server(const struct rpc_wire *w, const struct net_peer *peer,
+                            const char *region)
+{
     char name[256];
     snprintf(name, sizeof(name), "server.%s.nomad", region);
-    return peer && (!w->o.tls || !w->o.verify_server_hostname || tls_peer_is(peer, name));
+    return peer && (!w->o.tls || tls_peer_is(peer, name));
+}
+
+const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *address)
+{
+    return rpc_peer_net(map_get(&w->by_address, str_of(address)));
 }
 
 /* ---- being called ---- */
+
+static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cgroup_tree *cgroups)
+{
+    const struct net_stream *s = v->ctx;
+    return net_peer_owner(s->peer, cgroups);
+}
+
+bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted)
+{
+    const struct rpc_visitor v = {
+        .address = s->peer->text, .agents = true, .owner = find_owner, .ctx = (void *)(uintptr_t)s};
+    if ((noted || rpc_note(w->o.table, call, &v)) && rpc_enter(w->o.table, call, &v))
+        return true;
+    rpc_finish(call);
+    return false;
+}
 
 static void take_session(struct rpc_wire *w, struct net_stream *s, bool plain, const void *early,
                          size_t n)

@@ -53,6 +53,12 @@ void rpc_ask_cancel(struct rpc_ask *a);
  * NULL: it may not. */
 bool rpc_wire_is_server(const struct rpc_wire *w, const struct net_peer *peer, const char *region);
 
+/* Stricter, for what nobody else may see: where there is TLS, only the certificate counts. */
+bool rpc_wire_proves_server(const struct rpc_wire *w, const struct net_peer *peer,
+                            const char *region);
+/* Who answers there, on a connection that rpc_wire_ask() has made; NULL: there is none now. */
+const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *address);
+
 struct rpc_peer *rpc_peer_ref(struct rpc_peer *p); /* NULL allowed in all four */
 struct rpc_peer *rpc_peer_unref(struct rpc_peer *p);
 bool rpc_peer_alive(const struct rpc_peer *p);

@@ -56,6 +56,9 @@ void rpc_answer_calls(struct rpc_wire *w, struct rpc_peer *peer, struct net_stre
                       bool selected);
 void rpc_answer_stream(struct rpc_wire *w, struct rpc_peer *peer, struct net_stream *s);
 
+/* May a call that came by `s` go on? Otherwise it is finished. `noted`: see rpc/witness.h. */
+bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted);
+
 /* The arguments of a call that came: with defaults, and where they came from. */
 int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r, struct err *err);
 

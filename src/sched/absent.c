@@ -11,8 +11,8 @@ struct absence {
 static nsec_t kill_time(const struct task_group *g)
 {
     nsec_t most = 0;
-    OBJS_FOR(const struct task, t, g->tasks)
-    most = MAX(most, t->kill_timeout);
+    OBJS_FOR (const struct task, t, g->tasks)
+        most = MAX(most, t->kill_timeout);
     return most;
 }
 

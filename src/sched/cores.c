@@ -111,8 +111,7 @@ bool run_pick_cores(const struct run *r, uint32_t slot, const struct allocation 
     find_free(n, r->l->cores[slot], previous, &free_ones);
     if (count(&free_ones) < r->cores)
         return false;
-    OBJS_FOR(const struct task, t, r->group->tasks)
-    {
+    OBJS_FOR (const struct task, t, r->group->tasks) {
         int64_t want = t->resources ? t->resources->cores : 0;
         const struct numa *numa = want > 0 ? t->resources->numa : NULL;
         if (want <= 0)

@@ -6,17 +6,17 @@
 
 static bool asks(const struct objs *constraints)
 {
-    OBJS_FOR(const struct constraint, c, *constraints)
-    if (has_prefix(nonull(c->operand), "distinct_"))
-        return true;
+    OBJS_FOR (const struct constraint, c, *constraints)
+        if (has_prefix(nonull(c->operand), "distinct_"))
+            return true;
     return false;
 }
 
 bool asks_distinct(const struct job *j, const struct task_group *g)
 {
     bool any = asks(&j->constraints) || asks(&g->constraints);
-    OBJS_FOR(const struct task, t, g->tasks)
-    any |= asks(&t->constraints);
+    OBJS_FOR (const struct task, t, g->tasks)
+        any |= asks(&t->constraints);
     return any;
 }
 

@@ -8,7 +8,7 @@
 /* Each driver and each constraint has a reason of its own behind the fixed ones. */
 enum fixed_reason { R_VOLUMES = FEAS_REASONS, R_DEVICES, R_NETWORK, R_DRIVERS };
 static const char *const fixed_texts[] = {
-    [R_VOLUMES] = "missing compatible host volumes",
+    [R_VOLUMES] = FEAS_NO_VOLUMES,
     [R_DEVICES] = "missing devices",
     [R_NETWORK] = "missing network",
 };
@@ -16,16 +16,16 @@ static const char *const fixed_texts[] = {
 static size_t count_constraints(const struct job *j, const struct task_group *g)
 {
     size_t n = j->constraints.n + g->constraints.n;
-    OBJS_FOR(const struct task, t, g->tasks)
-    n += t->constraints.n;
+    OBJS_FOR (const struct task, t, g->tasks)
+        n += t->constraints.n;
     return n;
 }
 
 static size_t count_affinities(const struct job *j, const struct task_group *g)
 {
     size_t n = j->affinities.n + g->affinities.n;
-    OBJS_FOR(const struct task, t, g->tasks)
-    n += t->affinities.n;
+    OBJS_FOR (const struct task, t, g->tasks)
+        n += t->affinities.n;
     return n;
 }
 
@@ -51,8 +51,7 @@ static int add_distinct(struct feasible *f, const struct constraint *c, enum con
 
 static int add_constraints(struct feasible *f, const struct objs *list, bool whole_job)
 {
-    OBJS_FOR(const struct constraint, x, *list)
-    {
+    OBJS_FOR (const struct constraint, x, *list) {
         struct compiled c;
         if (constraint_compile(f->arena, x->ltarget, x->operand, x->rtarget, &c) < 0)
             return -ENOMEM;
@@ -71,8 +70,7 @@ static int add_constraints(struct feasible *f, const struct objs *list, bool who
 
 static int add_affinities(struct feasible *f, const struct objs *list)
 {
-    OBJS_FOR(const struct affinity, x, *list)
-    {
+    OBJS_FOR (const struct affinity, x, *list) {
         struct weighted *w = &f->affinities[f->n_affinities];
         if (constraint_compile(f->arena, x->ltarget, x->operand, x->rtarget, &w->c) < 0)
             return -ENOMEM;
@@ -97,11 +95,11 @@ static int collect_networks(struct feasible *f)
 {
     const struct task_group *g = f->group;
     int e = 0;
-    OBJS_FOR(struct network_resource, w, g->networks)
-    e = e ? e : objs_add(f->arena, &f->networks, w);
-    OBJS_FOR(const struct task, t, g->tasks)
-    for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++)
-        e = objs_add(f->arena, &f->networks, t->resources->networks.items[i]);
+    OBJS_FOR (struct network_resource, w, g->networks)
+        e = e ? e : objs_add(f->arena, &f->networks, w);
+    OBJS_FOR (const struct task, t, g->tasks)
+        for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++)
+            e = objs_add(f->arena, &f->networks, t->resources->networks.items[i]);
     return e;
 }
 
@@ -116,8 +114,7 @@ static int compile_all(struct feasible *f)
         e = add_affinities(f, &j->affinities);
     if (e == 0)
         e = add_affinities(f, &g->affinities);
-    OBJS_FOR(const struct task, t, g->tasks)
-    {
+    OBJS_FOR (const struct task, t, g->tasks) {
         if (e == 0)
             e = add_constraints(f, &t->constraints, false);
         if (e == 0)
@@ -140,8 +137,7 @@ static int collect_drivers(struct feasible *f)
     f->driver_keys = arena_array(f->arena, const char *, f->group->tasks.n + 1);
     if (!f->drivers || !f->driver_keys)
         return -ENOMEM;
-    OBJS_FOR(const struct task, t, f->group->tasks)
-    {
+    OBJS_FOR (const struct task, t, f->group->tasks) {
         f->devices |= t->resources && t->resources->devices.n;
         if (driver_known(f, t->driver))
             continue;
@@ -189,18 +185,18 @@ static const char *network_mode(const struct network_resource *n)
 
 static bool wants_alias(const struct objs *ports)
 {
-    OBJS_FOR(const struct port, p, *ports)
-    if (!isempty(p->host_network) && !streq(p->host_network, "default"))
-        return true;
+    OBJS_FOR (const struct port, p, *ports)
+        if (!isempty(p->host_network) && !streq(p->host_network, "default"))
+            return true;
     return false;
 }
 
 static bool network_by_node(const struct feasible *f)
 {
-    OBJS_FOR(const struct network_resource, n, f->networks)
-    if (!streq(network_mode(n), "host") || wants_alias(&n->reserved_ports) ||
-        wants_alias(&n->dynamic_ports))
-        return true;
+    OBJS_FOR (const struct network_resource, n, f->networks)
+        if (!streq(network_mode(n), "host") || wants_alias(&n->reserved_ports) ||
+            wants_alias(&n->dynamic_ports))
+            return true;
     return false;
 }
 
@@ -291,6 +287,8 @@ static bool volumes_fit(const struct task_group *g, const struct node *n)
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *v = g->volumes.items[i].value;
         const struct host_volume *h = omap_get(&n->host_volumes, v->source);
+        if (v->per_alloc) /* the allocation decides: sched/volumes.h */
+            continue;
         if (!h || (h->read_only && !v->read_only))
             return false;
     }
@@ -303,18 +301,18 @@ static bool has_alias(const struct node *n, const char *alias)
         return true;
     if (!n->resources)
         return false;
-    OBJS_FOR(const struct node_network, w, n->resources->node_networks)
-    OBJS_FOR(const struct node_address, x, w->addresses)
-    if (streq(x->alias, alias))
-        return true;
+    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
+        OBJS_FOR (const struct node_address, x, w->addresses)
+            if (streq(x->alias, alias))
+                return true;
     return false;
 }
 
 static bool ports_have_alias(const struct node *n, const struct objs *ports)
 {
-    OBJS_FOR(const struct port, p, *ports)
-    if (!has_alias(n, p->host_network))
-        return false;
+    OBJS_FOR (const struct port, p, *ports)
+        if (!has_alias(n, p->host_network))
+            return false;
     return true;
 }
 
@@ -324,12 +322,12 @@ static bool has_mode(const struct node *n, const char *mode)
         return true;
     if (!n->resources)
         return false;
-    OBJS_FOR(const struct network_resource, w, n->resources->networks)
-    if (streq(network_mode(w), mode))
-        return true;
-    OBJS_FOR(const struct node_network, w, n->resources->node_networks)
-    if (streq(w->mode, mode))
-        return true;
+    OBJS_FOR (const struct network_resource, w, n->resources->networks)
+        if (streq(network_mode(w), mode))
+            return true;
+    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
+        if (streq(w->mode, mode))
+            return true;
     return false;
 }
 
@@ -342,10 +340,10 @@ size_t feasible_node(const struct feasible *f, const struct node *n)
             return node_reason(f, i);
     if (!volumes_fit(f->group, n))
         return R_VOLUMES;
-    OBJS_FOR(const struct network_resource, w, f->networks)
-    if (!has_mode(n, network_mode(w)) || !ports_have_alias(n, &w->reserved_ports) ||
-        !ports_have_alias(n, &w->dynamic_ports))
-        return R_NETWORK;
+    OBJS_FOR (const struct network_resource, w, f->networks)
+        if (!has_mode(n, network_mode(w)) || !ports_have_alias(n, &w->reserved_ports) ||
+            !ports_have_alias(n, &w->dynamic_ports))
+            return R_NETWORK;
     return FEAS_OK;
 }
 

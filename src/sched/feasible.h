@@ -11,6 +11,8 @@
 /* other pool, other datacenter: no candidate at all */
 enum { FEAS_OK = 0, FEAS_OTHER_POOL = 1, FEAS_OTHER_DC = 2, FEAS_REASONS = 3 };
 
+#define FEAS_NO_VOLUMES "missing compatible host volumes"
+
 struct weighted {
     struct compiled c;
     double weight;

@@ -16,7 +16,9 @@ struct claim {
     struct members *job;
     uint16_t group;
     struct capacity use;
+    struct quota_claim quota;
     VEC(int64_t) ports, cores;
+    volume_writes writes;
 };
 
 struct ledger *ledger_new(void)
@@ -48,6 +50,7 @@ static void claim_free_cb(void *p)
     struct claim *c = p;
     vec_free(&c->ports);
     vec_free(&c->cores);
+    vec_free(&c->writes);
     free(c);
 }
 
@@ -67,12 +70,15 @@ struct ledger *ledger_free(struct ledger *l)
     free_values(&l->classes, class_free_cb);
     free_values(&l->jobs, members_free_cb);
     free_values(&l->claims, claim_free_cb);
+    quotas_clear(l);
+    volumes_clear(&l->volumes);
     vec_free(&l->free_slots);
     vec_free(&l->class_list);
     void *arrays[] = {l->cap_cpu,   l->cap_mem,    l->cap_disk, l->used_cpu,  l->used_mem,
                       l->used_disk, l->rcpu,       l->rmem,     l->unstarted, l->class_id,
                       l->ready,     l->refs,       l->ids,      l->nodes,     l->ports,
-                      l->cores,     l->free_cores, l->n_cores,  l->core_mhz};
+                      l->cores,     l->free_cores, l->n_cores,  l->core_mhz,  l->allocs,
+                      l->max_allocs};
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
         free(arrays[i]);
     free(l);
@@ -99,9 +105,18 @@ static void set_free_cores(struct ledger *l, size_t i, int32_t n)
     l->free_cores[i] = n;
 }
 
+static void set_allocs(struct ledger *l, size_t i, int32_t n, int32_t max)
+{
+    size_t was = ledger_is_crowded(l, (uint32_t)i, 0);
+    l->allocs[i] = n;
+    l->max_allocs[i] = max;
+    l->n_crowded += ledger_is_crowded(l, (uint32_t)i, 0) - was;
+}
+
 static void slot_clear(struct ledger *l, size_t i)
 {
     set_free_cores(l, i, -1);
+    set_allocs(l, i, l->allocs[i], 0);
     l->cap_cpu[i] = l->cap_mem[i] = l->cap_disk[i] = -1;
     l->rcpu[i] = l->rmem[i] = 0;
     l->ready[i] = 0;
@@ -116,7 +131,8 @@ static int ledger_grow(struct ledger *l)
         WIDEN(used_mem) < 0 || WIDEN(used_disk) < 0 || WIDEN(rcpu) < 0 || WIDEN(rmem) < 0 ||
         WIDEN(unstarted) < 0 || WIDEN(class_id) < 0 || WIDEN(ready) < 0 || WIDEN(refs) < 0 ||
         WIDEN(ids) < 0 || WIDEN(nodes) < 0 || WIDEN(ports) < 0 || WIDEN(cores) < 0 ||
-        WIDEN(free_cores) < 0 || WIDEN(n_cores) < 0 || WIDEN(core_mhz) < 0)
+        WIDEN(free_cores) < 0 || WIDEN(n_cores) < 0 || WIDEN(core_mhz) < 0 || WIDEN(allocs) < 0 ||
+        WIDEN(max_allocs) < 0)
         return -ENOMEM;
 #undef WIDEN
     l->cap = cap;
@@ -287,13 +303,12 @@ static int node_ports(struct ledger *l, uint32_t slot, const struct node *n, boo
         e = port_ranges(n->reserved->networks->host_ports, change_kept_cb, &c);
     if (!n->resources)
         return e;
-    OBJS_FOR(const struct node_network, w, n->resources->node_networks)
-    OBJS_FOR(const struct node_address, x, w->addresses)
-    {
-        c.address = x->address;
-        if (e == 0)
-            e = port_ranges(x->reserved_ports, change_kept_cb, &c);
-    }
+    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
+        OBJS_FOR (const struct node_address, x, w->addresses) {
+            c.address = x->address;
+            if (e == 0)
+                e = port_ranges(x->reserved_ports, change_kept_cb, &c);
+        }
     return e;
 }
 
@@ -306,6 +321,7 @@ static void set_capacity(struct ledger *l, uint32_t slot, const struct node *n)
     l->rcpu[slot] = c.cpu > 0 ? 1.0f / (float)l->cap_cpu[slot] : 0;
     l->rmem[slot] = c.memory_mb > 0 ? 1.0f / (float)l->cap_mem[slot] : 0;
     l->ready[slot] = node_is_ready(n);
+    set_allocs(l, slot, l->allocs[slot], clamp(n->max_allocs));
 }
 
 int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node)
@@ -335,12 +351,12 @@ typedef int port_cb(void *ctx, const char *address, int64_t port);
 static int network_ports(const struct network_resource *w, port_cb *cb, void *ctx)
 {
     int e = 0;
-    OBJS_FOR(const struct port, p, w->reserved_ports)
-    if (e == 0)
-        e = cb(ctx, w->ip, p->value);
-    OBJS_FOR(const struct port, p, w->dynamic_ports)
-    if (e == 0)
-        e = cb(ctx, w->ip, p->value);
+    OBJS_FOR (const struct port, p, w->reserved_ports)
+        if (e == 0)
+            e = cb(ctx, w->ip, p->value);
+    OBJS_FOR (const struct port, p, w->dynamic_ports)
+        if (e == 0)
+            e = cb(ctx, w->ip, p->value);
     return e;
 }
 
@@ -350,18 +366,18 @@ int alloc_ports(const struct allocated_resources *r, port_cb *cb, void *ctx)
     if (!r)
         return 0;
     if (r->shared)
-        OBJS_FOR(const struct port_mapping, p, r->shared->ports)
-    if (e == 0)
-        e = cb(ctx, p->host_ip, p->value);
+        OBJS_FOR (const struct port_mapping, p, r->shared->ports)
+            if (e == 0)
+                e = cb(ctx, p->host_ip, p->value);
     if (r->shared && !r->shared->ports.n)
-        OBJS_FOR(const struct network_resource, w, r->shared->networks)
-    if (e == 0)
-        e = network_ports(w, cb, ctx);
+        OBJS_FOR (const struct network_resource, w, r->shared->networks)
+            if (e == 0)
+                e = network_ports(w, cb, ctx);
     for (size_t i = 0; i < r->tasks.n; i++)
-        OBJS_FOR(const struct network_resource, w,
-                 ((const struct allocated_task *)r->tasks.items[i].value)->networks)
-    if (e == 0)
-        e = network_ports(w, cb, ctx);
+        OBJS_FOR (const struct network_resource, w,
+                  ((const struct allocated_task *)r->tasks.items[i].value)->networks)
+            if (e == 0)
+                e = network_ports(w, cb, ctx);
     return e;
 }
 
@@ -381,6 +397,7 @@ static void use_room(struct ledger *l, uint32_t slot, struct capacity u, int sig
     l->used_cpu[slot] += sign * clamp(u.cpu);
     l->used_mem[slot] += sign * clamp(u.memory_mb);
     l->used_disk[slot] += sign * clamp(u.disk_mb);
+    set_allocs(l, slot, l->allocs[slot] + sign, l->max_allocs[slot]);
 }
 
 struct members *ledger_members(const struct ledger *l, const char *ns, const char *job)
@@ -477,6 +494,8 @@ static void claim_undo(struct ledger *l, struct claim *c)
     if (!c->stop)
         use_room(l, c->slot, c->use, -1);
     change_claimed(l, c, true);
+    quota_unclaim(l, &c->quota);
+    volumes_undo(&l->volumes, &c->id, &c->writes);
     members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
     l->unstarted[c->slot] += !c->unstarted ? 0 : c->stop ? 1.0f : -1.0f;
     c->job->claims--;
@@ -493,7 +512,10 @@ int ledger_alloc(struct ledger *l, const struct allocation *old, const struct al
     bool stop_again = c && c->stop && fresh && alloc_is_member(fresh);
     if (c)
         claim_undo(l, c);
-    if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0))
+    if (old)
+        volumes_end(&l->volumes, old);
+    if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0) ||
+        (fresh && volumes_write(&l->volumes, fresh, NULL) < 0))
         return -ENOMEM;
     int e = stop_again ? ledger_claim_stop(l, fresh) : 0;
     return MIN(e, 0);
@@ -534,6 +556,7 @@ static int claim_new(struct ledger *l, const struct allocation *x, bool stop, st
         claim_free_cb(c);
         return -ENOMEM;
     }
+    quota_claim(l, &c->quota, x, stop ? -1 : 1);
     c->group = (uint16_t)group;
     c->job->claims++;
     l->refs[c->slot]++;
@@ -547,6 +570,8 @@ int ledger_claim(struct ledger *l, const struct allocation *placed)
     if (map_get(&l->claims, uuid_key(&placed->id)))
         return -EEXIST;
     if (claim_new(l, placed, false, &c) < 0)
+        return -ENOMEM;
+    if (volumes_write(&l->volumes, placed, &c->writes) < 0)
         return -ENOMEM;
     c->use = alloc_usage(placed->resources);
     use_room(l, c->slot, c->use, 1);

@@ -11,7 +11,8 @@
  * allocation is a member of its job (anti-affinity, spread, distinct) while the servers want it to
  * run. */
 #pragma once
-#include "model/alloc.h"
+#include "model/quota.h"
+#include "model/volume.h"
 
 struct ledger;
 
@@ -24,6 +25,18 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
 /* An allocation's change; old NULL: new, fresh NULL: deleted. Both are only read during the call.
  * A placement claimed before is thereby confirmed, a claimed stop too. -ENOMEM. */
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh);
+
+/* A namespace has this quota, or none: NULL or "". -ENOMEM. */
+int ledger_namespace(struct ledger *l, const char *name, const char *quota);
+/* A quota's new state, NULL when it was deleted: only read during the call. -ENOMEM. */
+int ledger_quota(struct ledger *l, const char *name, const struct quota *quota);
+/* What the allocations that the ledger was told of use of it. -ENOMEM. */
+int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use *used);
+
+/* A volume's new state, or that of a claim on one; NULL when it was deleted: only read during the
+ * call. -ENOMEM. */
+int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v);
+int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c);
 
 /* What the placer chose and the log has not applied yet: placements, and stops that go with them.
  * Claims whose entry failed or was refused are released by allocation id (of the placed one and of

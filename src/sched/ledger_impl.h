@@ -7,6 +7,7 @@
 #include "sched/host_ports.h"
 #include "sched/ledger.h"
 #include "sched/members.h"
+#include "sched/volumes.h"
 
 #define SLOT_NONE UINT32_MAX
 #define CORES_MAX 8192
@@ -14,6 +15,20 @@
 struct node_class {
     char *text;
     uint32_t id;
+};
+
+/* A quota, and what is used of it. */
+struct quota_room {
+    struct arena *arena;   /* of `quota` */
+    struct quota *quota;   /* NULL: there is none of that name (any more) */
+    struct quota_use used; /* says the log */
+    struct quota_use claimed;
+    size_t users; /* namespaces and claims */
+    char name[];
+};
+struct quota_claim {
+    struct quota_room *room; /* NULL: the namespace has no quota */
+    struct quota_use use;
 };
 
 struct ledger {
@@ -32,17 +47,27 @@ struct ledger {
     int32_t *n_cores;          /* that may be reserved */
     int32_t *free_cores;       /* of these; -1: the node has not said which it has */
     int32_t *core_mhz;
-    size_t n_full; /* slots where that is 0 */
+    size_t n_full;                /* slots where that is 0 */
+    int32_t *allocs, *max_allocs; /* that hold room, with claims; 0: any number of them */
+    size_t n_crowded;             /* slots that may have no more */
 
     VEC(uint32_t) free_slots;
     struct map by_id;                    /* struct slot_entry by uuid */
     struct map classes;                  /* struct node_class by text */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_classes, n_nodes;
-    struct map jobs;   /* struct members by "ns\0job\0" */
-    struct map claims; /* struct claim by alloc id */
+    struct map jobs;          /* struct members by "ns\0job\0" */
+    struct map claims;        /* struct claim by alloc id */
+    struct map quotas;        /* struct quota_room by name */
+    struct map quota_members; /* which quota a namespace has, if it has one */
+    struct ledger_volumes volumes;
 };
 
+/* No room for another allocation, however small; `own` of those there make way for it. */
+static inline bool ledger_is_crowded(const struct ledger *l, uint32_t slot, int32_t own)
+{
+    return l->max_allocs[slot] && l->allocs[slot] - own >= l->max_allocs[slot];
+}
 uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id); /* SLOT_NONE */
 /* The job's members; NULL when it has none. */
 struct members *ledger_members(const struct ledger *l, const char *ns, const char *job);
@@ -51,6 +76,20 @@ static inline bool alloc_is_member(const struct allocation *a)
 {
     return !alloc_terminal(a);
 }
+/* quotas.c. Of the namespace; NULL: it has no quota. */
+struct quota_room *ledger_quota_room(const struct ledger *l, const char *ns);
+/* What it means for the quota if `a` is placed and `replaced`, which may be NULL and whose stop was
+ * claimed, goes. */
+struct quota_question {
+    const struct quota_resources *limits;
+    struct quota_use used, growth;
+};
+struct quota_question quota_question(const struct quota_room *r, const struct allocation *a,
+                                     const struct allocation *replaced);
+/* An allocation is about to come (1) or to go (-1). */
+void quota_claim(struct ledger *l, struct quota_claim *c, const struct allocation *x, int sign);
+void quota_unclaim(struct ledger *l, struct quota_claim *c);
+void quotas_clear(struct ledger *l);
 /* Every host port an allocation holds, with its address if that is known, and every processor
  * reserved for one of its tasks. Stops at the first error. */
 int alloc_ports(const struct allocated_resources *r,

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 sched_lib = static_library(
   'sched',
-  'absent.c', 'cores.c', 'distinct.c', 'feasible.c', 'held.c', 'host_ports.c', 'ledger.c', 'members.c', 'metric.c', 'names.c', 'offer.c', 'placer.c', 'ports.c',
-  'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'reschedule.c', 'run.c', 'score.c',
-  'update.c',
+  'absent.c', 'cores.c', 'distinct.c', 'feasible.c', 'held.c', 'host_ports.c', 'ledger.c', 'members.c', 'metric.c', 'names.c', 'offer.c', 'placer.c', 'ports.c', 'quotas.c',
+  'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'requests.c', 'reschedule.c', 'rollout.c', 'run.c', 'score.c',
+  'update.c', 'volumes.c', 'volumes_run.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, math],

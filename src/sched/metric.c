@@ -50,6 +50,10 @@ const char *run_why(struct run *r, uint32_t slot)
         return "network: dynamic port selection failed";
     case OUT_CORES:
         return "cores";
+    case OUT_ALLOCS:
+        return "max allocation exceeded";
+    case OUT_VOLUME:
+        return FEAS_NO_VOLUMES;
     default:
         return why >= FEAS_REASONS && why < r->f->n_reasons ? r->f->reasons[why] : NULL;
     }
@@ -87,7 +91,8 @@ struct tallies {
 
 static bool is_exhausted(uint16_t why)
 {
-    return !why || why == OUT_STATIC_PORT || why == OUT_DYNAMIC_PORT || why == OUT_CORES;
+    return !why || why == OUT_STATIC_PORT || why == OUT_DYNAMIC_PORT || why == OUT_CORES ||
+           why == OUT_ALLOCS;
 }
 
 bool run_is_exhausted(const struct run *r, uint32_t slot)
@@ -232,7 +237,8 @@ static struct node_score *node_score(struct run *r, uint32_t slot, const struct 
     if (!s || !kv)
         return NULL;
     int n;
-    double pack = score_binpack(r->l, run_ask(r, slot), slot, credit), boost = run_boost(r, slot);
+    double pack = score_binpack(r->l, run_ask(r, slot), slot, credit, r->in->empty_first),
+           boost = run_boost(r, slot);
     double others = run_others(r, slot, &n);
     uint32_t same = r->x->count[slot];
     double anti = same ? -(double)(same + 1) / (double)MAX(r->group->count, (int64_t)1) : 0;

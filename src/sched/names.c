@@ -21,6 +21,11 @@ void name_index_set(struct name_index *x, int64_t i)
         x->words[i / 64] |= UINT64_C(1) << (i % 64);
 }
 
+bool name_index_has(const struct name_index *x, int64_t i)
+{
+    return in_range(x, i) && x->words[i / 64] >> (i % 64) & 1;
+}
+
 void name_index_unset(struct name_index *x, int64_t i)
 {
     if (!in_range(x, i))

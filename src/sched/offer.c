@@ -33,8 +33,7 @@ struct allocated_resources *group_resources(struct arena *a, const struct task_g
     if (!r->shared)
         return NULL;
     r->shared->disk_mb = g->ephemeral_disk ? g->ephemeral_disk->size_mb : 0;
-    OBJS_FOR(const struct task, t, g->tasks)
-    {
+    OBJS_FOR (const struct task, t, g->tasks) {
         struct allocated_task *x = task_resources(a, t);
         if (!x || omap_push(a, &r->tasks, t->name, x) < 0 ||
             (t->lifecycle && omap_push(a, &r->task_lifecycles, t->name, t->lifecycle) < 0))
@@ -77,13 +76,13 @@ static const char *address_of(const struct node *n, const char *network)
     const char *alias = isempty(network) ? "default" : network;
     if (!n->resources)
         return NULL;
-    OBJS_FOR(const struct node_network, w, n->resources->node_networks)
-    OBJS_FOR(const struct node_address, x, w->addresses)
-    if (streq(x->alias, alias))
-        return x->address;
-    OBJS_FOR(const struct network_resource, w, n->resources->networks)
-    if ((isempty(w->mode) || streq(w->mode, "host")) && !isempty(w->ip))
-        return w->ip;
+    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
+        OBJS_FOR (const struct node_address, x, w->addresses)
+            if (streq(x->alias, alias))
+                return x->address;
+    OBJS_FOR (const struct network_resource, w, n->resources->networks)
+        if ((isempty(w->mode) || streq(w->mode, "host")) && !isempty(w->ip))
+            return w->ip;
     return NULL;
 }
 
@@ -107,14 +106,17 @@ uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocatio
 {
     if (r->n_statics && run_port_conflict(r, slot, previous))
         return OUT_STATIC_PORT;
-    return run_has_cores(r, slot, previous_here(r, slot, previous)) ? 0 : OUT_CORES;
+    previous = previous_here(r, slot, previous);
+    if (ledger_is_crowded(r->l, slot, previous && alloc_holds_resources(previous)))
+        return OUT_ALLOCS;
+    return run_has_cores(r, slot, previous) ? 0 : OUT_CORES;
 }
 
 static bool taken_here(const struct allocated_shared *s, int64_t port)
 {
-    OBJS_FOR(const struct port_mapping, m, s->ports)
-    if (m->value == port)
-        return true;
+    OBJS_FOR (const struct port_mapping, m, s->ports)
+        if (m->value == port)
+            return true;
     return false;
 }
 
@@ -176,12 +178,12 @@ static int offer_network(struct run *r, uint32_t slot, const struct uuid *id,
         return -ENOMEM;
     w->ip = arena_strdup(r->a, address_of(r->l->nodes[slot], NULL));
     int e = 0;
-    OBJS_FOR(struct port, p, w->reserved_ports)
-    if (e == 0)
-        e = add_mapping(r, slot, s, p, NULL);
-    OBJS_FOR(struct port, p, w->dynamic_ports)
-    if (e == 0)
-        e = add_mapping(r, slot, s, p, id);
+    OBJS_FOR (struct port, p, w->reserved_ports)
+        if (e == 0)
+            e = add_mapping(r, slot, s, p, NULL);
+    OBJS_FOR (struct port, p, w->dynamic_ports)
+        if (e == 0)
+            e = add_mapping(r, slot, s, p, id);
     return e;
 }
 
@@ -204,13 +206,13 @@ static int offer_tasks(struct run *r, uint32_t slot, const struct uuid *id,
 {
     struct allocated_shared all = *x->shared;
     int e = 0;
-    OBJS_FOR(const struct task, t, r->group->tasks)
-    for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++) {
-        struct allocated_task *to = omap_get(&x->tasks, t->name);
-        e = offer_network(r, slot, id, t->resources->networks.items[i], &all);
-        if (e == 0)
-            e = objs_add(r->a, &to->networks, all.networks.items[all.networks.n - 1]);
-    }
+    OBJS_FOR (const struct task, t, r->group->tasks)
+        for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++) {
+            struct allocated_task *to = omap_get(&x->tasks, t->name);
+            e = offer_network(r, slot, id, t->resources->networks.items[i], &all);
+            if (e == 0)
+                e = objs_add(r->a, &to->networks, all.networks.items[all.networks.n - 1]);
+        }
     return e;
 }
 
@@ -228,8 +230,7 @@ int run_offer(struct run *r, uint32_t slot, const struct uuid *alloc_id,
     struct allocated_resources *x = copy_plain(r, slot);
     if (!x)
         return -ENOMEM;
-    OBJS_FOR(const struct network_resource, w, r->group->networks)
-    {
+    OBJS_FOR (const struct network_resource, w, r->group->networks) {
         int e = offer_network(r, slot, alloc_id, w, x->shared);
         if (e < 0)
             return e;

@@ -23,12 +23,14 @@ struct call {
     struct place_result *out;
     uint64_t seed[2];
     struct run run;
+    struct place_input in_of_run; /* its job may be an older version */
     bool running;
     struct alloc_metric *metric; /* of the run, shared by its placements */
     struct allocation *blank;    /* what all placements of the call have in common */
     size_t placed_in_run;
-    VEC(struct uuid) claims; /* allocation ids */
-    struct map failed;       /* out->failed while it grows: metrics by group */
+    VEC(struct uuid) claims;        /* allocation ids */
+    struct map failed;              /* out->failed while it grows: metrics by group */
+    const struct quota_room *quota; /* of the job's namespace; NULL: it has none */
 };
 
 /* What is special about one request's slots. */
@@ -70,14 +72,18 @@ static void unclaim(struct call *c, size_t keep)
         ledger_release(c->p->l, &c->claims.items[--c->claims.n]);
 }
 
-static int switch_run(struct call *c, struct task_group *g)
+/* job: the version that the group is of; NULL: the newest */
+static int switch_run(struct call *c, struct job *job, struct task_group *g)
 {
     if (c->running && c->run.group == g)
         return 0;
+    c->in_of_run = *c->in;
+    if (job)
+        c->in_of_run.job = job;
     if (c->running)
         run_end(&c->run);
     c->running = false;
-    int e = run_begin(&c->run, c->p->l, &c->p->x, c->a, c->in, g, c->err);
+    int e = run_begin(&c->run, c->p->l, &c->p->x, c->a, &c->in_of_run, g, c->err);
     if (e < 0)
         return e;
     c->running = true;
@@ -166,7 +172,8 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     x->credit = (struct score_ask){clamp(u.cpu), clamp(u.memory_mb), clamp(u.disk_mb)};
     /* its ports, its cores and its place as a distinct host are given up, too */
     uint16_t why = c->run.x->out[slot];
-    if ((why == OUT_STATIC_PORT || why == OUT_CORES) && !run_conflict(&c->run, slot, prev)) {
+    if ((why == OUT_STATIC_PORT || why == OUT_CORES || why == OUT_ALLOCS) &&
+        !run_conflict(&c->run, slot, prev)) {
         c->run.x->out[slot] = 0;
         c->run.x->s.bias[slot] = 0;
     }
@@ -181,8 +188,7 @@ static bool has_room(const struct call *c, uint32_t slot)
 /* A sticky disk stays where it is if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
-    const struct ephemeral_disk *d = q->group->ephemeral_disk;
-    if (!q->previous || !d || !(d->sticky || d->migrate))
+    if (!q->previous || !disk_is_taken_over(q->group->ephemeral_disk))
         return SLOT_NONE;
     uint32_t slot = ledger_slot(c->p->l, &q->previous->node_id);
     return has_room(c, slot) ? slot : SLOT_NONE;
@@ -256,6 +262,17 @@ static struct allocation *build(struct call *c, const struct place_request *q, u
     x->reschedule_tracker = q->tracker;
     if (q->previous)
         x->previous_allocation = q->previous->id;
+    if (q->job) {
+        x->job = q->job;
+        x->job_version = q->job->version;
+    }
+    if (q->joins)
+        x->deployment_id = c->in->deployment_id;
+    if (q->canary) {
+        if (!(x->deployment_status = model_new(&alloc_deployment_status_schema, c->a)))
+            return NULL;
+        x->deployment_status->canary = true;
+    }
     return x;
 }
 
@@ -302,9 +319,50 @@ static int fail_node(struct call *c, const struct place_request *q)
     return run_add_reason(&c->run, m, slot);
 }
 
+/* Where each allocation has its own volumes, others of the group may have failed before. */
 static int fail_group(struct call *c, const struct place_request *q)
 {
-    return add_failed(c, q->group->name, run_metric(&c->run));
+    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
+    if (m) {
+        coalesce(c, q->group->name);
+    } else {
+        m = run_metric(&c->run);
+        if (add_failed(c, q->group->name, m) < 0)
+            return -ENOMEM;
+    }
+    return run_explain_volumes(&c->run, m);
+}
+
+static struct quota_question ask_quota(const struct call *c, const struct place_request *q,
+                                       const struct allocation *a)
+{
+    return quota_question(c->quota, a, q->stop_description ? q->previous : NULL);
+}
+
+static bool quota_has_room(const struct call *c, const struct place_request *q,
+                           const struct allocation *a)
+{
+    if (!c->quota)
+        return true;
+    struct quota_question ask = ask_quota(c, q, a);
+    return quota_allows(ask.limits, &ask.used, &ask.growth);
+}
+
+/* There is a node for `a`, but the namespace's quota is used up. */
+static int fail_quota(struct call *c, const struct place_request *q, const struct allocation *a)
+{
+    struct quota_question ask = ask_quota(c, q, a);
+    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
+    if (m) {
+        coalesce(c, q->group->name);
+    } else {
+        m = run_metric(&c->run);
+        if (add_failed(c, q->group->name, m) < 0)
+            return -ENOMEM;
+    }
+    return m->quota_exhausted.n
+               ? 0
+               : quota_reasons(c->a, ask.limits, &ask.used, &ask.growth, &m->quota_exhausted);
 }
 
 static int place_one(struct call *c, const struct place_request *q)
@@ -322,21 +380,25 @@ static int place_one(struct call *c, const struct place_request *q)
     }
     if (prev_slot != SLOT_NONE)
         run_member(&c->run, prev_slot, q->group->name, -1);
+    if (volumes_by_allocation(q->group) && run_check_volumes(&c->run, q) < 0)
+        return -ENOMEM;
     find_exceptions(c, q, &x);
     apply_exceptions(&c->run, &x);
     int e = choose(c, q, &x, &id, &slot, &res);
     if (e < 0)
         return e;
-    if (slot == SLOT_NONE) {
-        e = q->node ? fail_node(c, q) : fail_group(c, q);
+    struct allocation *a = slot == SLOT_NONE ? NULL : build(c, q, slot, &id, res);
+    if (slot != SLOT_NONE && !a)
+        return -ENOMEM;
+    if (!a || !quota_has_room(c, q, a)) {
+        e = a ? fail_quota(c, q, a) : q->node ? fail_node(c, q) : fail_group(c, q);
         lift_exceptions(&c->run, &x);
         unclaim(c, keep);
         if (prev_slot != SLOT_NONE)
             run_member(&c->run, prev_slot, q->group->name, 1);
         return e;
     }
-    struct allocation *a = build(c, q, slot, &id, res);
-    if (!a || !(a->metrics = metric_of(c, q, slot, &x)))
+    if (!(a->metrics = metric_of(c, q, slot, &x)))
         return -ENOMEM;
     lift_exceptions(&c->run, &x);
     if (vec_push(&c->claims, id) < 0 || ledger_claim(c->p->l, a) < 0)
@@ -359,13 +421,20 @@ static int take_over_failed(struct call *c)
 
 static int map_groups(const struct job *j, struct map *ret)
 {
-    OBJS_FOR(struct task_group, g, j->task_groups)
-    if (map_put(ret, str_of(g->name), g, NULL) < 0)
-        return -ENOMEM;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        if (map_put(ret, str_of(g->name), g, NULL) < 0)
+            return -ENOMEM;
     return 0;
 }
 
-/* What a blocked evaluation waits for: the classes that would do for a group that failed. */
+/* A system job waits for room, not for nodes of another kind. */
+static bool waits_for_nodes(const struct call *c, const struct alloc_metric *m)
+{
+    return job_runs_everywhere(c->in->job) ? m->nodes_exhausted != 0 : !m->quota_exhausted.n;
+}
+
+/* What a blocked evaluation waits for: its quota, and the classes that would do for a group that
+ * found no node. */
 static int sum_up_failures(struct call *c)
 {
     cleanup_map struct map groups = {0};
@@ -375,14 +444,19 @@ static int sum_up_failures(struct call *c)
         const struct okv *kv = &c->out->failed.items[i];
         struct task_group *g = map_get(&groups, str_of(kv->key));
         const struct alloc_metric *m = kv->value;
-        /* A system job waits for room, not for nodes of another kind. */
-        bool waits = !job_runs_everywhere(c->in->job) || m->nodes_exhausted;
-        int64_t n = waits ? m->coalesced_failures + 1 : 0;
-        int e = g ? switch_run(c, g) : 0;
+        bool for_quota = m->quota_exhausted.n, for_nodes = waits_for_nodes(c, m);
+        int64_t n = for_quota || for_nodes ? m->coalesced_failures + 1 : 0;
+        if (for_quota && c->quota)
+            c->out->quota_reached = arena_strdup(c->a, c->quota->name);
+        if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
+            (for_quota && c->quota && !c->out->quota_reached))
+            return -ENOMEM;
+        if (for_quota && !for_nodes)
+            continue;
+        int e = g ? switch_run(c, NULL, g) : 0;
         if (e < 0)
             return e;
-        if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
-            (g && run_classes(&c->run, c->a, &c->out->class_eligibility) < 0))
+        if (g && run_classes(&c->run, c->a, &c->out->class_eligibility) < 0)
             return -ENOMEM;
         c->out->escaped |= g && c->run.f->escaped;
     }
@@ -404,11 +478,12 @@ static int place_all(struct call *c)
     size_t i = in->first;
     for (; e == 0 && i < in->n_requests && c->out->allocs.n < SCHED_PIECE_MAX; i++) {
         const struct place_request *q = &in->requests[i];
-        if (!q->node && map_get(&c->failed, str_of(q->group->name))) {
+        if (!q->node && !volumes_by_allocation(q->group) &&
+            map_get(&c->failed, str_of(q->group->name))) {
             coalesce(c, q->group->name);
             continue;
         }
-        e = switch_run(c, q->group);
+        e = switch_run(c, q->job, q->group);
         if (e == 0)
             e = place_one(c, q);
     }
@@ -428,6 +503,7 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         .a = a,
         .err = err,
         .out = arena_new_of(a, struct place_result),
+        .quota = ledger_quota_room(p->l, in->job->ns),
         .seed = {in->seed[0], in->seed[1]},
     };
     if (!c.out)
@@ -473,5 +549,6 @@ struct evaluation *sched_blocked_eval(struct arena *a, const struct evaluation *
     e->previous_eval = eval->id;
     e->class_eligibility = r->class_eligibility;
     e->escaped_computed_class = r->escaped;
+    e->quota_limit_reached = r->quota_reached;
     return e;
 }

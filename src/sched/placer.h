@@ -15,6 +15,7 @@ struct placer *placer_free(struct placer *p);
 struct place_input {
     const struct evaluation *eval;
     struct job *job;
+    struct uuid deployment_id;            /* of what joins it */
     const struct place_request *requests; /* reconcile_result.place */
     size_t n_requests, first; /* start at `first`; at most SCHED_PIECE_MAX are placed a call */
     /* reconcile_result.stop: no members of the job any more. Claimed with first == 0. */
@@ -25,6 +26,7 @@ struct place_input {
     nsec_t now;
     uint64_t seed[2]; /* ids of the new allocations; a fresh one for each call */
     bool dry_run;     /* `job plan`: claims are undone before returning */
+    bool empty_first; /* the scheduler algorithm "spread" */
 };
 
 struct place_result {
@@ -38,6 +40,7 @@ struct place_result {
     struct imap queued; /* requests that failed, by group: evaluation.queued_allocations */
     struct imap class_eligibility; /* of the failed groups; empty when escaped */
     bool escaped;
+    const char *quota_reached; /* the quota that some of them wait for; NULL: none does */
     bool is_late; /* a node that was to replace what runs there may not be used any more: whether
                      that goes on is to be decided anew */
 };

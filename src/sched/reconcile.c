@@ -3,39 +3,6 @@
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
-#define RESCHEDULE_WINDOW NSEC_SEC
-
-int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size)
-{
-    if (n < *cap)
-        return 0;
-    size_t fresh = MAX(*cap * 2, (size_t)16);
-    void *p = arena_calloc(a, fresh, size);
-    if (!p)
-        return -ENOMEM;
-    if (n)
-        memcpy(p, *items, n * size);
-    *items = p;
-    *cap = fresh;
-    return 0;
-}
-
-int alloc_list_add(struct arena *a, struct alloc_list *l, const struct allocation *x)
-{
-    return arena_push(a, l->items, l->n, l->cap, x);
-}
-
-int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client)
-{
-    struct stop_request s = {.alloc = x, .description = why, .client_status = client};
-    return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);
-}
-
-bool node_lost(const struct reconciler *r, const struct allocation *x)
-{
-    return node_is_lost(r->in->node_cb(r->in->ctx, &x->node_id));
-}
-
 static bool ran_successfully(const struct allocation *x)
 {
     for (size_t i = 0; i < x->task_states.n; i++) {
@@ -49,11 +16,6 @@ static bool ran_successfully(const struct allocation *x)
 static bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || x->job_create_index < j->create_index;
-}
-
-static bool forced(const struct allocation *x)
-{
-    return x->desired_transition && x->desired_transition->force_reschedule == 1;
 }
 
 static bool work_is_done(const struct job *j, const struct allocation *x)
@@ -74,11 +36,12 @@ static bool returned_done(const struct job *j, const struct allocation *x)
     return !uuid_is_zero(&x->next_allocation) && work_is_done(j, x);
 }
 
-/* Of allocations that are away nobody knows whether they live. */
+/* Also what has done its work: nobody else is to do it again. Of allocations that are away nobody
+ * knows whether they live. */
 static bool is_there(const struct reconciler *r, const struct allocation *x)
 {
     if (alloc_terminal(x))
-        return r->doubles && work_is_done(r->in->job, x);
+        return work_is_done(r->in->job, x);
     return !r->doubles || (x->client_status != ALLOC_UNKNOWN && !node_lost(r, x));
 }
 
@@ -93,6 +56,8 @@ static int find_living(struct reconciler *r)
     for (size_t i = 0; i < r->in->n_allocs && !r->living_known; i++) {
         const struct allocation *x = r->in->allocs[i];
         const struct allocation *other = NULL, *loser;
+        if (alloc_is_canary(x)) /* beside the one whose name it has */
+            continue;
         if (!is_there(r, x)) {
             bool holds = !alloc_terminal(x) && node_lost(r, x) && uuid_is_zero(&x->next_allocation);
             if (holds && map_put(&r->held, str_of(x->name), (void *)x, NULL) < 0)
@@ -122,20 +87,15 @@ static int classify_failed(struct reconciler *r, struct group_sets *s, const str
         return -ENOMEM;
     if (map_get(&r->living, str_of(x->name)))
         return 0;
-    bool eligible = reschedule_time(x, &at);
-    bool due =
-        eligible &&
-        ((!uuid_is_zero(&x->followup_eval_id) && uuid_eq(&x->followup_eval_id, &r->in->eval->id)) ||
-         at - r->in->now <= RESCHEDULE_WINDOW);
-    if (forced(x) || due)
+    switch (replace_when(r, x, &at)) {
+    case REPLACE_NOW:
         return alloc_list_add(r->a, &s->reschedule, x);
-    /* A follow-up that found no room is over, and what took its place may come too early. */
-    bool waits =
-        !uuid_is_zero(&x->followup_eval_id) && r->in->open_cb(r->in->ctx, &x->followup_eval_id);
-    if (eligible && !waits) {
-        struct later l = {x, at};
-        if (arena_push(r->a, s->later, s->n_later, s->cap_later, l) < 0)
+    case REPLACE_LATER:
+        if (add_later(r, s, x, at) < 0)
             return -ENOMEM;
+        break;
+    default:
+        break;
     }
     return alloc_list_add(r->a, &s->keep, x);
 }
@@ -218,6 +178,11 @@ static bool is_needless(const struct reconciler *r, const struct allocation *x)
 
 static int classify(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
+    const struct job *j = r->in->job;
+    s->ran |= x->desired_status == ALLOC_RUN && x->job_version == j->version &&
+              x->job_create_index == j->create_index;
+    if (alloc_is_canary(x))
+        return rollout_see_canary(r, s, x);
     if (alloc_terminal(x))
         return classify_terminal(r, s, x);
     if (is_needless(r, x))
@@ -233,7 +198,7 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
     }
     if (x->desired_transition && x->desired_transition->migrate == 1)
         return alloc_list_add(r->a, &s->migrate, x);
-    if (forced(x) && !r->batch)
+    if (alloc_is_forced(x) && !r->batch)
         return alloc_list_add(r->a, &s->reschedule, x);
     return alloc_list_add(r->a, &s->keep, x);
 }
@@ -366,7 +331,9 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .everywhere = j && job_runs_everywhere(j),
         .seed = {in->seed[0], in->seed[1]},
     };
-    bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0;
+    rollout_init(&r);
+    bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&
+              rollout_finish(&r) == 0;
     feasible_free(r.checker);
     map_free(&r.living);
     map_free(&r.surplus);

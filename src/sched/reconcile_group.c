@@ -4,49 +4,12 @@
 
 #define FOLLOWUP_WINDOW (5 * NSEC_SEC)
 
-static int by_index(const void *pa, const void *pb)
-{
-    const struct allocation *a = *(const struct allocation *const *)pa,
-                            *b = *(const struct allocation *const *)pb;
-    int64_t ia = alloc_name_index(a->name), ib = alloc_name_index(b->name);
-    if (ia != ib)
-        return ia < ib ? -1 : 1;
-    return uuid_cmp(&a->id, &b->id);
-}
-
-static void sort_list(struct alloc_list *l)
-{
-    if (l->n > 1)
-        qsort(l->items, l->n, sizeof(*l->items), by_index);
-}
-
 static int by_time(const void *pa, const void *pb)
 {
     const struct later *a = pa, *b = pb;
     if (a->at != b->at)
         return a->at < b->at ? -1 : 1;
     return uuid_cmp(&a->alloc->id, &b->alloc->id);
-}
-
-struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
-                                const char *description)
-{
-    const struct job *j = r->in->job;
-    struct evaluation *e = model_new(&evaluation_schema, r->a);
-    if (!e)
-        return NULL;
-    uuid_from_seed(r->seed, &e->id);
-    e->ns = j->ns;
-    e->priority = j->priority;
-    e->type = j->type;
-    e->triggered_by = trigger;
-    e->job_id = j->id;
-    e->job_modify_index = j->modify_index;
-    e->status = EVAL_PENDING;
-    e->status_description = description;
-    e->previous_eval = r->in->eval->id;
-    e->wait_until = at;
-    return e;
 }
 
 /* Failed allocations due within five seconds share one evaluation. */
@@ -81,7 +44,7 @@ static int stop_highest(struct reconciler *r, struct alloc_list *l, size_t *exce
 {
     if (!*excess || !l->n)
         return 0;
-    sort_list(l);
+    alloc_list_sort(l);
     size_t kept = l->n;
     for (size_t i = l->n; i-- > 0;) {
         const struct allocation *x = l->items[i];
@@ -134,7 +97,7 @@ static int split_updates(struct reconciler *r, const struct task_group *g, struc
 {
     bool distinct = asks_distinct(r->in->job, g);
     if (distinct)
-        sort_list(&s->keep);
+        alloc_list_sort(&s->keep);
     for (size_t i = 0; i < s->keep.n; i++) {
         const struct allocation *x = s->keep.items[i];
         enum change c = update_class(r, g, x);
@@ -147,9 +110,20 @@ static int split_updates(struct reconciler *r, const struct task_group *g, struc
     return 0;
 }
 
-/* How many more allocations of the new version may be under way. Deployments will count health
- * here; until then an allocation of the new version that is not running (pending, or failed and
- * waiting) uses up one of max_parallel. */
+/* One of the new version: has it come so far that the next may follow? Of a group without
+ * deployments health counts where checks say more than that a task runs. */
+static bool has_settled(const struct reconciler *r, const struct task_group *g,
+                        const struct allocation *x)
+{
+    const struct alloc_deployment_status *d = x->deployment_status;
+    if (x->client_status == ALLOC_RUNNING && r->in->job->type == JOB_SERVICE &&
+        group_rolls_by_checks(g))
+        return d && d->healthy == 1;
+    return x->client_status == ALLOC_RUNNING || x->client_status == ALLOC_COMPLETE;
+}
+
+/* How many more allocations of the new version may be under way. One that is not there yet
+ * (pending, without passing checks, or failed and waiting) uses up one of max_parallel. */
 size_t rolling_limit(const struct reconciler *r, const struct task_group *g,
                      const struct group_sets *s, size_t n_destructive)
 {
@@ -160,21 +134,15 @@ size_t rolling_limit(const struct reconciler *r, const struct task_group *g,
         const struct allocation *x = s->keep.items[i];
         bool fresh = x->job_version == r->in->job->version &&
                      x->job_create_index == r->in->job->create_index;
-        limit -= fresh && x->client_status != ALLOC_RUNNING && x->client_status != ALLOC_COMPLETE;
+        limit -= fresh && !has_settled(r, g, x);
     }
     return (size_t)MAX(limit, (int64_t)0);
-}
-
-int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
-{
-    out->queued++;
-    return arena_push(r->a, r->out->place, r->out->n_place, r->cap_place, p);
 }
 
 static int place_rescheduled(struct reconciler *r, struct task_group *g, struct group_sets *s,
                              int64_t *existing, struct reconcile_group *out)
 {
-    sort_list(&s->reschedule);
+    alloc_list_sort(&s->reschedule);
     for (size_t i = 0; i < s->reschedule.n; i++) {
         const struct allocation *x = s->reschedule.items[i];
         out->updates.stop++;
@@ -183,14 +151,7 @@ static int place_rescheduled(struct reconciler *r, struct task_group *g, struct 
                 return -ENOMEM;
             continue;
         }
-        struct place_request p = {
-            .name = x->name,
-            .group = g,
-            .previous = x,
-            .stop_description = STOP_RESCHEDULED,
-            .tracker = tracker_next(r->a, x, r->in->now),
-            .reschedule = true,
-        };
+        struct place_request p = reschedule_of(r, g, x);
         if (!p.tracker || add_place(r, p, out) < 0)
             return -ENOMEM;
         out->updates.place++;
@@ -202,7 +163,7 @@ static int place_rescheduled(struct reconciler *r, struct task_group *g, struct 
 static int place_lost(struct reconciler *r, struct task_group *g, struct alloc_list *l,
                       int64_t *existing, struct reconcile_group *out)
 {
-    sort_list(l);
+    alloc_list_sort(l);
     for (size_t i = 0; i < l->n && *existing < g->count; i++, (*existing)++) {
         const struct allocation *x = l->items[i];
         struct place_request p = {.name = x->name, .group = g, .previous = x};
@@ -220,9 +181,8 @@ static int place_new(struct reconciler *r, struct task_group *g, struct name_ind
         int64_t i = name_index_next(names);
         if (i < 0)
             break; /* only after duplicate names; the next evaluation finds a free one */
-        const char *name = arena_printf(r->a, "%s.%s[%lld]", r->in->job->id, g->name, (long long)i);
-        struct place_request p = {.name = name, .group = g};
-        if (!name || add_place(r, p, out) < 0)
+        struct place_request p = {.name = member_name(r, g, i), .group = g};
+        if (!p.name || add_place(r, p, out) < 0)
             return -ENOMEM;
         out->updates.place++;
     }
@@ -232,7 +192,7 @@ static int place_new(struct reconciler *r, struct task_group *g, struct name_ind
 int place_destructive(struct reconciler *r, struct task_group *g, struct alloc_list *l,
                       size_t limit, struct reconcile_group *out)
 {
-    sort_list(l);
+    alloc_list_sort(l);
     size_t n = MIN(l->n, limit);
     /* A node without room for the new version must not hold up the others. */
     size_t first = r->everywhere && l->n ? r->in->seed[0] % l->n : 0;
@@ -258,7 +218,7 @@ int place_destructive(struct reconciler *r, struct task_group *g, struct alloc_l
 static int place_migrating(struct reconciler *r, struct task_group *g, struct alloc_list *l,
                            struct reconcile_group *out)
 {
-    sort_list(l);
+    alloc_list_sort(l);
     for (size_t i = 0; i < l->n; i++) {
         const struct allocation *x = l->items[i];
         struct place_request p = {.name = x->name, .group = g, .previous = x};
@@ -271,40 +231,57 @@ static int place_migrating(struct reconciler *r, struct task_group *g, struct al
     return 0;
 }
 
+/* A few at a time while there is something to replace; `on`: by what the deployment says. */
+static size_t limit_of(const struct reconciler *r, const struct task_group *g,
+                       const struct group_sets *s, size_t n_destructive, const struct rollout *ro)
+{
+    bool steps = ro->waits || (ro->on && n_destructive + s->migrate.n);
+    return steps ? rollout_limit(r, g, s, ro) : rolling_limit(r, g, s, n_destructive);
+}
+
+/* What is not there: lost, failed, or never placed. */
+static int place_missing(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                         struct name_index *names, const struct rollout *ro,
+                         struct reconcile_group *out)
+{
+    int64_t existing = (int64_t)(s->keep.n + s->migrate.n);
+    if (place_rescheduled(r, g, s, &existing, out) < 0 ||
+        place_lost(r, g, &s->lost, &existing, out) < 0 ||
+        place_lost(r, g, &s->absent, &existing, out) < 0)
+        return -ENOMEM;
+    return ro->waits ? 0 : place_new(r, g, names, existing, out);
+}
+
 int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,
                     struct reconcile_group *out)
 {
     struct name_index names;
     struct alloc_list destructive = {0};
+    struct rollout ro;
     size_t count = (size_t)MAX(g->count, (int64_t)0);
     out->updates.ignore += (int64_t)s->ignored;
     bool settled =
         s->keep.n == count && !s->migrate.n && !s->lost.n && !s->absent.n && !s->reschedule.n;
     if (plan_followups(r, s) < 0 || name_index_init(r->a, &names, settled ? 0 : count) < 0)
         return -ENOMEM;
-    if (settled) {
-        if (split_updates(r, g, s, &destructive, out) < 0)
+    if (!settled) {
+        take_names(&names, &s->keep);
+        take_names(&names, &s->migrate);
+        take_names(&names, &s->reschedule);
+        take_names(&names, &s->lost);
+        take_names(&names, &s->absent);
+        if (stop_excess(r, g, s, &names, out) < 0)
             return -ENOMEM;
-        return place_destructive(r, g, &destructive, rolling_limit(r, g, s, destructive.n), out);
     }
-    take_names(&names, &s->keep);
-    take_names(&names, &s->migrate);
-    take_names(&names, &s->reschedule);
-    take_names(&names, &s->lost);
-    take_names(&names, &s->absent);
-    if (stop_excess(r, g, s, &names, out) < 0 || split_updates(r, g, s, &destructive, out) < 0)
+    if (split_updates(r, g, s, &destructive, out) < 0 ||
+        rollout_begin(r, g, s, &destructive, &names, &ro, out) < 0)
         return -ENOMEM;
-
-    size_t limit = rolling_limit(r, g, s, destructive.n), before = r->out->n_place;
-    int64_t existing = (int64_t)(s->keep.n + s->migrate.n);
-    if (place_rescheduled(r, g, s, &existing, out) < 0 ||
-        place_lost(r, g, &s->lost, &existing, out) < 0 ||
-        place_lost(r, g, &s->absent, &existing, out) < 0 ||
-        place_new(r, g, &names, existing, out) < 0)
+    size_t limit = limit_of(r, g, s, destructive.n, &ro), before = r->out->n_place;
+    if (!settled && place_missing(r, g, s, &names, &ro, out) < 0)
         return -ENOMEM;
     limit -= MIN(limit, r->out->n_place - before);
     if (place_destructive(r, g, &destructive, limit, out) < 0 ||
         place_migrating(r, g, &s->migrate, out) < 0)
         return -ENOMEM;
-    return 0;
+    return rollout_end(r, g, s, destructive.n, &ro, out);
 }

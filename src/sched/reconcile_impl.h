@@ -28,6 +28,9 @@ struct group_sets {
     struct later *later;          /* failed, to be replaced later; in `keep` too */
     size_t n_later, cap_later;
     size_t ignored;
+    struct alloc_list canaries;       /* of the deployment under way; they do not count */
+    struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
+    bool ran;                         /* some are of the newest version and were not told to stop */
 };
 
 struct feasible;
@@ -50,6 +53,9 @@ struct reconciler {
     nsec_t planned;     /* memo: then an evaluation looks at those that are away */
     bool living_known;
     bool doubles; /* some were replaced while they were away: names may live twice */
+    const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
+    bool holds_back;                     /* the group's update may not go on */
+    bool all_done; /* nothing is left to do for the deployment, as far as seen */
     /* memo of update_class(): one answer per (old job, group) */
     const struct job *memo_job;
     const struct task_group *memo_group;
@@ -65,6 +71,11 @@ static inline bool node_is_lost(const struct node *n)
 }
 
 bool node_lost(const struct reconciler *r, const struct allocation *x);
+/* Somebody wants another in its place. */
+static inline bool alloc_is_forced(const struct allocation *x)
+{
+    return x->desired_transition && x->desired_transition->force_reschedule == 1;
+}
 /* Batch work of a node that was drained ends for good, unless the job changes. */
 bool is_dropped(const struct job *j, const struct allocation *x);
 
@@ -81,10 +92,40 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
 const struct allocation *pick_returned(const struct reconciler *r, const struct allocation *a,
                                        const struct allocation *b);
 
+/* rollout.c. When something takes the place of a failed allocation. */
+enum replace { REPLACE_NOW, REPLACE_LATER, REPLACE_WAITS, REPLACE_NEVER };
+enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at);
+int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
+void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
+
+/* rollout.c, in this order; `on`: the group has deployments. */
+struct rollout {
+    bool on, waits; /* waits: nothing but replacements until it is resumed or promoted */
+    const struct deployment_state *known; /* of the deployment there is; or NULL */
+    int64_t canaries;                     /* to be promoted first */
+};
+void rollout_init(struct reconciler *r);
+int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x);
+/* A failed one stays for good: its deployment fails because of it, or has. */
+bool rollout_keeps(const struct reconciler *r, const struct allocation *x);
+int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                  struct alloc_list *replaced, struct name_index *names, struct rollout *ro,
+                  struct reconcile_group *out);
+size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
+                     const struct group_sets *s, const struct rollout *ro);
+int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out);
+int rollout_finish(struct reconciler *r); /* requests are one list */
+
 /* reconcile_group.c: all of one living group; and the steps that system jobs share. */
 int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,
                     struct reconcile_group *out);
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out);
+/* "job.group[3]"; NULL: memory. */
+const char *member_name(const struct reconciler *r, const struct task_group *g, int64_t index);
+/* In the place of one that has failed. Its tracker is NULL if memory is short. */
+struct place_request reschedule_of(const struct reconciler *r, struct task_group *g,
+                                   const struct allocation *x);
 /* Notes what update_class() said of a living allocation; destructive ones go to the list. */
 int take_update(struct reconciler *r, const struct allocation *x, enum change c,
                 struct alloc_list *destructive, struct reconcile_group *out);

@@ -214,8 +214,8 @@ static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct
 static int plan_next_step(struct reconciler *r)
 {
     nsec_t pause = 0;
-    OBJS_FOR(const struct task_group, g, r->in->job->task_groups)
-    pause = MAX(pause, g->update ? g->update->stagger : 0);
+    OBJS_FOR (const struct task_group, g, r->in->job->task_groups)
+        pause = MAX(pause, g->update ? g->update->stagger : 0);
     struct evaluation *e =
         new_followup(r, r->in->now + pause, TRIGGER_ROLLING_UPDATE, EVAL_ROLLING_DESC);
     return e ? arena_push(r->a, r->out->followups, r->out->n_followups, r->cap_followups, e)

@@ -115,8 +115,7 @@ static void spread_wants(const struct run *r, struct spread_state *s)
     s->want_rest = -1;
     for (size_t i = 0; i < s->v.counts.n; i++)
         s->want[i] = -1;
-    OBJS_FOR(const struct spread_target, t, s->spread->targets)
-    {
+    OBJS_FOR (const struct spread_target, t, s->spread->targets) {
         double d = (double)t->percent / 100 * total;
         named += d;
         if (streq(t->value, "*"))
@@ -206,11 +205,10 @@ static int spreads_init(struct run *r)
     if (!r->spreads)
         return -ENOMEM;
     for (size_t k = 0; k < 2; k++)
-        OBJS_FOR(const struct spread, sp, *lists[k])
-    sum += sp->weight;
+        OBJS_FOR (const struct spread, sp, *lists[k])
+            sum += sp->weight;
     for (size_t k = 0; k < 2; k++)
-        OBJS_FOR(const struct spread, sp, *lists[k])
-        {
+        OBJS_FOR (const struct spread, sp, *lists[k]) {
             struct spread_state *s = &r->spreads[r->n_spreads++];
             s->spread = sp;
             s->weight = sum ? (double)sp->weight / (double)sum : 1;
@@ -441,8 +439,9 @@ static int memo_take(struct run *r)
     return 0;
 }
 
-/* Pointers are kept in locals: every store might change them, as far as the compiler knows. */
-static void scan_classes(struct run *r)
+/* Pointers are kept in locals: every store might change them, as far as the compiler knows. On its
+ * own, as inlined it has too few registers for them. */
+static __attribute__((noinline)) void scan_classes(struct run *r)
 {
     const uint32_t *class_id = r->l->class_id;
     const uint8_t *ready = r->l->ready;
@@ -487,7 +486,7 @@ static void scan(struct run *r)
     if (x->class_cap) /* none without nodes */
         memset(x->class_n, 0, x->class_cap * sizeof(*x->class_n));
     bool special = r->f->distinct_hosts_job || r->f->distinct_hosts_group || r->f->n_distinct ||
-                   r->n_statics || r->cores || r->l->n_full;
+                   r->n_statics || r->cores || r->l->n_full || r->l->n_crowded;
     scan_classes(r);
     if (r->f->needs_node)
         scan_nodes(r);
@@ -511,6 +510,12 @@ static int fill_others(struct run *r)
     return 0;
 }
 
+void run_look_again(struct run *r, uint32_t slot)
+{
+    set_out(r, slot, 0);
+    scan_special(r, slot);
+}
+
 void run_rescore(struct run *r, uint32_t slot)
 {
     score_slot(r->l, run_ask(r, slot), &r->x->s, slot, NULL);
@@ -521,6 +526,24 @@ void run_exclude(struct run *r, uint32_t slot, uint16_t why)
 {
     set_out(r, slot, why);
     run_rescore(r, slot);
+}
+
+int run_check_volumes(struct run *r, const struct place_request *q)
+{
+    if (run_ask_volumes(r, q) < 0)
+        return -ENOMEM;
+    for (uint32_t i = 0; i < r->l->n; i++) {
+        uint16_t was = r->x->out[i];
+        if ((was && was != OUT_VOLUME) || run_has_volumes(r, i) == !was)
+            continue;
+        if (was) {
+            run_look_again(r, i);
+            run_rescore(r, i);
+        } else {
+            run_exclude(r, i, OUT_VOLUME);
+        }
+    }
+    return 0;
 }
 
 /* With spread the boosts change with every placement, so all feasible slots are looked at again. */
@@ -599,23 +622,21 @@ uint32_t run_best(struct run *r)
 static int collect_ports(struct run *r)
 {
     size_t n = 0;
-    OBJS_FOR(const struct network_resource, w, r->f->networks)
-    {
+    OBJS_FOR (const struct network_resource, w, r->f->networks) {
         n += w->reserved_ports.n;
         r->n_dynamic += w->dynamic_ports.n;
     }
     r->statics = arena_array(r->f->arena, struct static_port, n + 1);
     if (!r->statics)
         return -ENOMEM;
-    OBJS_FOR(const struct network_resource, w, r->f->networks)
-    OBJS_FOR(const struct port, p, w->reserved_ports)
-    {
-        const char *text = arena_printf(r->f->arena, "network: reserved port collision %s=%lld",
-                                        nonull(p->label), (long long)p->value);
-        if (!text)
-            return -ENOMEM;
-        r->statics[r->n_statics++] = (struct static_port){p, text};
-    }
+    OBJS_FOR (const struct network_resource, w, r->f->networks)
+        OBJS_FOR (const struct port, p, w->reserved_ports) {
+            const char *text = arena_printf(r->f->arena, "network: reserved port collision %s=%lld",
+                                            nonull(p->label), (long long)p->value);
+            if (!text)
+                return -ENOMEM;
+            r->statics[r->n_statics++] = (struct static_port){p, text};
+        }
     return 0;
 }
 
@@ -643,12 +664,11 @@ static int64_t cores_of(const struct task *t)
 /* What every allocation gets has them from here, as last picked. */
 static int collect_cores(struct run *r)
 {
-    OBJS_FOR(const struct task, t, r->group->tasks)
-    r->cores += MAX(cores_of(t), (int64_t)0);
+    OBJS_FOR (const struct task, t, r->group->tasks)
+        r->cores += MAX(cores_of(t), (int64_t)0);
     r->picked = arena_array(r->f->arena, int64_t, (size_t)r->cores + 1);
     int64_t *own = r->picked;
-    OBJS_FOR(const struct task, t, r->group->tasks)
-    {
+    OBJS_FOR (const struct task, t, r->group->tasks) {
         struct allocated_task *x = omap_get(&r->plain->tasks, t->name);
         r->wants_rest |= cores_of(t) <= 0;
         if (cores_of(t) <= 0 || !own)
@@ -665,10 +685,10 @@ const struct score_ask *run_ask(struct run *r, uint32_t slot)
     if (mhz == r->core_mhz)
         return &r->ask;
     r->core_mhz = mhz;
-    OBJS_FOR(const struct task, t, r->group->tasks)
-    if (cores_of(t) > 0)
-        ((struct allocated_task *)omap_get(&r->plain->tasks, t->name))->cpu->shares =
-            cores_of(t) * mhz;
+    OBJS_FOR (const struct task, t, r->group->tasks)
+        if (cores_of(t) > 0)
+            ((struct allocated_task *)omap_get(&r->plain->tasks, t->name))->cpu->shares =
+                cores_of(t) * mhz;
     r->ask = ask_of(r->plain);
     return &r->ask;
 }
@@ -695,11 +715,13 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
     r->affinity_by_node = affinities_escape(r->f);
     r->plain = group_resources(a, g);
     if (!r->plain || scratch_fit(x, l) < 0 || memo_take(r) < 0 || collect_ports(r) < 0 ||
-        collect_cores(r) < 0 || spreads_init(r) < 0 || distinct_init(r) < 0) {
+        collect_cores(r) < 0 || run_collect_volumes(r) < 0 || spreads_init(r) < 0 ||
+        distinct_init(r) < 0) {
         run_end(r);
         return err_set(err, -ENOMEM, "out of memory");
     }
     r->ask = ask_of(r->plain);
+    x->s.empty_first = in->empty_first;
     x->s.packed = r->n_spreads ? x->packed : NULL;
     x->s.rest = r->n_spreads ? x->rest : NULL;
     if (count_members(r) < 0) {
@@ -714,6 +736,10 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
     for (size_t i = 0; i < r->n_spreads; i++)
         spread_refresh(&r->spreads[i]);
     score_first(r);
+    if (r->n_volumes && !volumes_by_allocation(g) && run_check_volumes(r, NULL) < 0) {
+        run_end(r);
+        return err_set(err, -ENOMEM, "out of memory");
+    }
     return 0;
 }
 

@@ -13,7 +13,9 @@ enum {
     OUT_PROPERTY,
     OUT_STATIC_PORT,
     OUT_DYNAMIC_PORT,
-    OUT_CORES
+    OUT_CORES,
+    OUT_ALLOCS,
+    OUT_VOLUME
 };
 
 /* How often each value of an attribute is used by the group (or the job). */
@@ -87,6 +89,9 @@ struct run {
     struct static_port *statics;
     size_t n_statics, n_dynamic;
     struct allocated_resources *plain; /* what every allocation of the group gets */
+    struct volume_ask *volumes;
+    size_t n_volumes;
+    struct uuid replaced; /* the allocation whose place the one at hand takes; it ends first */
 };
 
 /* What an allocation needs on that slot: a reserved core counts as much as that node's are worth.
@@ -110,6 +115,22 @@ uint32_t run_best(struct run *r);
 double run_boost(const struct run *r, uint32_t slot);
 /* Number of scorers of a slot beside binpack and spread, and their sum. */
 double run_others(const struct run *r, uint32_t slot, int *ret_n);
+
+/* The slot may be used as far as the job's members, ports and cores go, or it is out. */
+void run_look_again(struct run *r, uint32_t slot);
+
+/* volumes_run.c. Does it depend on the allocation which volumes do? */
+bool volumes_by_allocation(const struct task_group *g);
+int run_collect_volumes(struct run *r); /* -ENOMEM */
+/* Takes out the slots whose volumes will not do for the request at hand, and lets others in. Of a
+ * group whose allocations are alike once, with NULL. -ENOMEM. */
+int run_check_volumes(struct run *r, const struct place_request *q);
+/* volumes_run.c: what is asked for from now on. Allocations of system jobs all have the same name,
+ * and their nodes are given: NULL. -ENOMEM. */
+int run_ask_volumes(struct run *r, const struct place_request *q);
+bool run_has_volumes(const struct run *r, uint32_t slot);
+/* Which of them are missing where. -ENOMEM. */
+int run_explain_volumes(struct run *r, struct alloc_metric *m);
 
 /* metric.c */
 struct alloc_metric *run_metric(struct run *r);
@@ -135,5 +156,6 @@ const struct static_port *run_port_conflict(const struct run *r, uint32_t slot,
 bool run_has_cores(const struct run *r, uint32_t slot, const struct allocation *previous);
 /* Picks some for the tasks that want their own; false: none as they must be. */
 bool run_pick_cores(const struct run *r, uint32_t slot, const struct allocation *previous);
-/* What the group needs and others have: OUT_STATIC_PORT, OUT_CORES; 0: nothing. */
+/* What the group needs and others have: OUT_STATIC_PORT, OUT_ALLOCS, OUT_CORES; 0:
+ * nothing. */
 uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocation *previous);

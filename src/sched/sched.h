@@ -47,8 +47,10 @@ struct reconcile_input {
     /* Whether another evaluation of the job is to come at that time. */
     bool (*planned_cb)(void *ctx, nsec_t at);
     void *ctx;
+    const struct deployment *deployment; /* the job's latest; or NULL */
+    bool deploys;     /* service jobs get new ones: all servers can read them in the log */
     nsec_t now;       /* wall clock */
-    uint64_t seed[2]; /* for the ids of follow-up evaluations */
+    uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
 };
 
 struct stop_request {
@@ -68,6 +70,8 @@ struct place_request {
     const char *stop_description;       /* NULL: nothing to stop with it */
     struct reschedule_tracker *tracker; /* of the new allocation; NULL unless rescheduled */
     bool reschedule;
+    struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
+    bool canary, joins; /* joins: it belongs to the deployment */
 };
 
 /* A failed allocation that will be replaced later: followup_eval_id is to be set on it. */
@@ -100,7 +104,10 @@ struct reconcile_result {
     size_t n_followups;
     struct reconcile_group *groups; /* the job's, then those only allocations still name */
     size_t n_groups;
-    size_t rolling_left; /* sum over the groups */
+    size_t rolling_left;       /* sum over the groups */
+    struct deployment *begun;  /* a new one, to be stored before what is placed; or NULL */
+    struct uuid deployment_id; /* the one under way, `begun` too; zero: there is none */
+    bool deployed;             /* ... and nothing is left to do for it */
 };
 
 /* Everything returned lives in `a` or is borrowed from the input. -ENOMEM. */

@@ -22,6 +22,7 @@ typedef uint32_t vu __attribute__((vector_size(32)));
 struct vask {
     vi cpu, mem, disk;
     vf fcpu, fmem;
+    vf sign, shift; /* what becomes of the binpack score */
 };
 
 always_inline_fn vi splat_i(int32_t x)
@@ -94,6 +95,7 @@ always_inline_fn struct vkey key_v(const struct ledger *l, const struct score_ar
     after_cpu = max_v(after_cpu, splat(0));
     after_mem = max_v(after_mem, splat(0));
     vf pack = (20.0f - pow10v(after_cpu) - pow10v(after_mem)) * (1.0f / 18.0f);
+    pack = pack * ask->sign + ask->shift;
     vf fcpu = to_float(ccpu - ucpu) * rcpu, fmem = to_float(cmem - umem) * rmem;
     vf len = (acpu * acpu + amem * amem) * (fcpu * fcpu + fmem * fmem);
     vf cosine = (acpu * fcpu + amem * fmem) * rsqrtv(len + 1e-20f);
@@ -102,7 +104,7 @@ always_inline_fn struct vkey key_v(const struct ledger *l, const struct score_ar
     return (struct vkey){pack + *(const vf *)&s->extra[i], rest};
 }
 
-always_inline_fn struct vask ask_v(const struct score_ask *a)
+always_inline_fn struct vask ask_v(const struct score_ask *a, bool empty_first)
 {
     return (struct vask){
         .cpu = splat_i(a->cpu),
@@ -110,6 +112,8 @@ always_inline_fn struct vask ask_v(const struct score_ask *a)
         .disk = splat_i(a->disk),
         .fcpu = splat((float)a->cpu),
         .fmem = splat((float)a->mem),
+        .sign = splat(empty_first ? -1 : 1),
+        .shift = splat(empty_first ? 1 : 0),
     };
 }
 
@@ -119,7 +123,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
 {
     const struct ledger l = *ledger;
     const struct score_arrays s = *arrays;
-    const struct vask a = ask_v(ask);
+    const struct vask a = ask_v(ask, s.empty_first);
     for (size_t i = 0; i < l.cap; i += SCORE_BLOCK) {
         vf top = splat(SCORE_NONE * 4);
         for (size_t k = i; k < i + SCORE_BLOCK; k += LANES) {
@@ -143,7 +147,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
 clones void score_slot(const struct ledger *l, const struct score_ask *ask,
                        const struct score_arrays *s, uint32_t slot, const struct score_ask *credit)
 {
-    struct vask a = ask_v(ask);
+    struct vask a = ask_v(ask, s->empty_first);
     size_t i = slot & ~(uint32_t)(LANES - 1), lane = slot % LANES;
     vi ucpu = *(const vi *)&l->used_cpu[i], umem = *(const vi *)&l->used_mem[i],
        udisk = *(const vi *)&l->used_disk[i];
@@ -251,12 +255,13 @@ size_t score_top(const struct score_arrays *s, size_t cap, size_t k, uint32_t *r
 }
 
 double score_binpack(const struct ledger *l, const struct score_ask *ask, uint32_t slot,
-                     const struct score_ask *credit)
+                     const struct score_ask *credit, bool empty_first)
 {
     double ucpu = l->used_cpu[slot] + ask->cpu - (credit ? credit->cpu : 0);
     double umem = l->used_mem[slot] + ask->mem - (credit ? credit->mem : 0);
     double fcpu = 1 - (l->cap_cpu[slot] > 0 ? ucpu / l->cap_cpu[slot] : 0);
     double fmem = 1 - (l->cap_mem[slot] > 0 ? umem / l->cap_mem[slot] : 0);
     double score = (20 - pow(10, fcpu) - pow(10, fmem)) / 18;
-    return score < 0 ? 0 : score > 1 ? 1 : score;
+    score = score < 0 ? 0 : score > 1 ? 1 : score;
+    return empty_first ? 1 - score : score;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The score pass: one key per node slot, and the maximum of each block of 64.
  *
- *   binpack = (20 - 10^free_cpu - 10^free_mem) / 18, free after the placement
+ *   binpack = (20 - 10^free_cpu - 10^free_mem) / 18, free after the placement; 1 - that with the
+ *             scheduler algorithm "spread"
  *   key     = (binpack + extra) * inv_k + cos(ask, free) - 0.1 * unstarted
  *
  * extra is the sum and 1/inv_k the number of the other scorers that speak (job anti-affinity,
@@ -27,6 +28,7 @@ struct score_arrays {
     float *key;
     float *packed, *rest; /* with spread only: binpack + extra, and the other terms */
     float *block;         /* maxima */
+    bool empty_first;     /* the algorithm "spread" */
 };
 
 /* All keys of slots 0 .. ledger cap - 1 and the block maxima. */
@@ -45,4 +47,4 @@ size_t score_top(const struct score_arrays *s, size_t cap, size_t k, uint32_t *r
 
 /* The same in double, for what is shown to users. */
 double score_binpack(const struct ledger *l, const struct score_ask *ask, uint32_t slot,
-                     const struct score_ask *credit);
+                     const struct score_ask *credit, bool empty_first);

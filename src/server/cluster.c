@@ -32,6 +32,7 @@ struct server_intro *cluster_introduce(const struct server *s, struct arena *a)
     i->leaving = s->cluster.leaving;
     i->full = raft_host_is_full(s->raft);
     i->command_version = COMMAND_VERSION;
+    i->outer_key = s->outer_key;
     for (size_t k = 0; k < c->n; k++)
         if (uuids_add(a, &i->cluster, &c->servers[k].id) < 0)
             return NULL;
@@ -53,6 +54,21 @@ const char *cluster_leader(const struct server *s)
 {
     const struct raft_server *r = s->raft ? raft_host_leader(s->raft) : NULL;
     return s->leader ? s->o.rpc_addr : r ? cluster_address(s, r) : NULL;
+}
+
+const char *cluster_member(const struct server *s)
+{
+    struct peer seen[SEEN_MAX];
+    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0, found = 0;
+    nsec_t now = s->env->mono(s->env);
+    const char *chosen = NULL;
+    if (!s->raft || raft_host_configuration(s->raft)->n)
+        return NULL;
+    for (size_t i = 0; i < n; i++)
+        if (seen[i].said->cluster.n && now - seen[i].heard < HEARD_LATELY &&
+            s->env->random(s->env) % ++found == 0)
+            chosen = seen[i].said->rpc_addr;
+    return chosen;
 }
 
 static bool is_named(const char *name, const struct uuid *id, const char *own, const char *region)
@@ -319,28 +335,53 @@ static void on_looked(void *ctx)
     else if (s->leader)
         lead(s, seen, n, now);
     choose_command_version(s);
+    server_share_keys(s, cluster_leader(s), seen, n);
     warn_of_strangers(s, seen, n);
+}
+
+static void keep_autopilot(struct server *s, const struct snap *snap, struct command *c)
+{
+    const struct autopilot_config *now = state_autopilot_config(snap);
+    if (now->modify_index || !s->o.autopilot.last_contact_threshold ||
+        model_equal(&autopilot_config_schema, now, &s->o.autopilot, false))
+        return;
+    c->autopilot_config.config = &s->o.autopilot;
+    (void)server_write_own(s, c); /* has said why not; the next leader tries again */
+}
+
+static void keep_scheduler(struct server *s, const struct snap *snap, struct command *c)
+{
+    const struct scheduler_config *o = &s->o.scheduler;
+    const char *lacks = server_lacks_for(o);
+    if (state_scheduler_config(snap)->modify_index ||
+        (!o->algorithm && !o->reject_job_registration && !o->pause_eval_broker))
+        return;
+    if (lacks) {
+        log_warn("server", "default_scheduler_config is not used: not supported yet: %s", lacks);
+        return;
+    }
+    c->scheduler_config.config = &s->o.scheduler;
+    (void)server_write_own(s, c);
 }
 
 /* What the first leader's configuration says becomes everybody's. */
 static void keep_settings(struct server *s)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct autopilot_config *now = state_autopilot_config(snap);
     cleanup_arena struct arena *a = arena_new(0);
-    struct command *c = a ? command_new(a) : NULL;
-    if (!c || now->modify_index || !s->o.autopilot.last_contact_threshold ||
-        model_equal(&autopilot_config_schema, now, &s->o.autopilot, false))
+    struct command *autopilot = a ? command_new(a, CMD_AUTOPILOT_CONFIG) : NULL,
+                   *scheduler = a ? command_new(a, CMD_SCHEDULER_CONFIG) : NULL;
+    if (!autopilot || !scheduler)
         return;
-    c->type = CMD_AUTOPILOT_CONFIG;
-    c->now = server_stamp(s);
-    c->autopilot_config = &s->o.autopilot;
-    (void)server_write_own(s, c); /* has said why not; the next leader tries again */
+    autopilot->now = scheduler->now = server_stamp(s);
+    keep_autopilot(s, snap, autopilot);
+    keep_scheduler(s, snap, scheduler);
 }
 
 void cluster_reset(struct server *s)
 {
     choose_command_version(s);
+    server_share_keys(s, cluster_leader(s), NULL, 0);
     if (s->leader)
         keep_settings(s);
     s->cluster.n_tracks = 0;
@@ -362,10 +403,16 @@ int cluster_start(struct server *s, struct err *err)
     if (!(s->cluster.peers = peers_new(&o)))
         return err_set(err, -ENOMEM, "out of memory");
     for (size_t i = 0; i < s->o.join.n; i++)
-        if (!regions_only(s, s->o.join.items[i]) &&
+        if (!regions_first(s, s->o.join.items[i]) &&
             peers_add(s->cluster.peers, s->o.join.items[i]) < 0)
             return err_set(err, -ENOMEM, "out of memory");
     return 0;
+}
+
+bool server_has_met_others(const struct server *s)
+{
+    struct peer one;
+    return s->cluster.peers && peers_all(s->cluster.peers, &one, 1) > 0;
 }
 
 void cluster_stop(struct server *s)

@@ -3,9 +3,9 @@
  * leader, who belongs to it. */
 #pragma once
 #include "raft/raft.h"
-#include "server/autopilot.h"
-#include "server/founding.h"
-#include "server/peers.h"
+#include "server/membership/autopilot.h"
+#include "server/membership/founding.h"
+#include "server/membership/peers.h"
 
 struct server;
 
@@ -43,6 +43,9 @@ int64_t cluster_command_version(const struct raft_config *c, const struct uuid *
 struct server_intro *cluster_introduce(const struct server *s, struct arena *a);
 /* "host:port" of the leader; NULL: nobody leads, as far as is known. Until the loop goes on. */
 const char *cluster_leader(const struct server *s);
+/* While this server is in no cluster: "host:port" of some server that is, another one each time.
+ * NULL: it is in one, or knows none. Until the loop goes on. */
+const char *cluster_member(const struct server *s);
 /* Where the server of that name ("web-1", "web-1.global") or ID is, or "leader". NULL: not known.
  */
 const char *cluster_find(const struct server *s, const char *name);

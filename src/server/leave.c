@@ -85,6 +85,7 @@ static void ask(void *ctx)
         done(l);
         return;
     }
+    call->own = true;
     call->done = on_answered;
     call->ctx = l;
     rpc_invoke(l->s->rpc, call);

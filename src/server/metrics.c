@@ -45,7 +45,31 @@ static void loop_figures(struct server *s, const struct out *o)
     gauge(o, "nomad.raft.lastSnapshotIndex", (double)f.raft.last_snapshot_index);
 }
 
-static void job_figures(const struct snap *snap, const struct out *o)
+static void group_figures(const struct job_summary *sum, const struct okv *group,
+                          const struct out *o)
+{
+    const struct group_summary *g = group->value;
+    const struct metric_label labels[] = {
+        {"job", sum->job_id}, {"namespace", sum->ns}, {"task_group", group->key}};
+    const struct {
+        const char *name;
+        int64_t value;
+    } all[] = {
+        {"nomad.nomad.job_summary.queued", g->queued},
+        {"nomad.nomad.job_summary.starting", g->starting},
+        {"nomad.nomad.job_summary.running", g->running},
+        {"nomad.nomad.job_summary.failed", g->failed},
+        {"nomad.nomad.job_summary.complete", g->complete},
+        {"nomad.nomad.job_summary.lost", g->lost},
+    };
+    for (size_t k = 0; k < ARRAY_LEN(all); k++)
+        o->cb(o->ctx, &(struct metric){.name = all[k].name,
+                                       .value = (double)all[k].value,
+                                       .labels = labels,
+                                       .n_labels = ARRAY_LEN(labels)});
+}
+
+static void job_figures(const struct snap *snap, bool children, const struct out *o)
 {
     static const char *const names[] = {
         [JOB_PENDING] = "nomad.nomad.job_status.pending",
@@ -62,61 +86,17 @@ static void job_figures(const struct snap *snap, const struct out *o)
     for (size_t i = 0; i < JOB_STATUS_MAX; i++)
         gauge(o, names[i], count[i]);
     state_iter_all(&it, snap, TABLE_JOB_SUMMARIES);
-    while ((sum = state_next(&it)))
-        for (size_t i = 0; i < sum->summary.n; i++) {
-            const struct group_summary *g = sum->summary.items[i].value;
-            const struct {
-                const char *name;
-                int64_t value;
-            } all[] = {
-                {"nomad.nomad.job_summary.queued", g->queued},
-                {"nomad.nomad.job_summary.starting", g->starting},
-                {"nomad.nomad.job_summary.running", g->running},
-                {"nomad.nomad.job_summary.failed", g->failed},
-                {"nomad.nomad.job_summary.complete", g->complete},
-                {"nomad.nomad.job_summary.lost", g->lost},
-            };
-            for (size_t k = 0; k < ARRAY_LEN(all); k++)
-                o->cb(o->ctx,
-                      &(struct metric){.name = all[k].name,
-                                       .value = (double)all[k].value,
-                                       .labels = {{"job", sum->job_id},
-                                                  {"namespace", sum->ns},
-                                                  {"task_group", sum->summary.items[i].key}},
-                                       .n_labels = 3});
-        }
+    while ((sum = state_next(&it))) {
+        const struct job *of = children ? NULL : state_get_job(snap, sum->ns, sum->job_id);
+        for (size_t i = 0; i < sum->summary.n && (!of || isempty(of->parent_id)); i++)
+            group_figures(sum, &sum->summary.items[i], o);
+    }
 }
 
-static void node_figures(const struct snap *snap, const struct uuid *id, const struct out *o)
-{
-    const struct node *n = state_get_node(snap, id);
-    struct node_usage u = state_node_usage(snap, id);
-    struct state_iter it;
-    const struct allocation *a;
-    double count[ALLOC_CLIENT_MAX] = {0};
-    if (!n)
-        return;
-    struct capacity c = node_capacity(n);
-    gauge(o, "nomad.client.allocated.cpu", (double)u.cpu);
-    gauge(o, "nomad.client.allocated.memory", (double)u.memory_mb);
-    gauge(o, "nomad.client.allocated.disk", (double)u.disk_mb);
-    gauge(o, "nomad.client.unallocated.cpu", (double)(c.cpu - u.cpu));
-    gauge(o, "nomad.client.unallocated.memory", (double)(c.memory_mb - u.memory_mb));
-    gauge(o, "nomad.client.unallocated.disk", (double)(c.disk_mb - u.disk_mb));
-    state_allocs_by_node(&it, snap, id);
-    while ((a = state_next(&it)))
-        count[a->client_status]++;
-    gauge(o, "nomad.client.allocations.pending", count[ALLOC_PENDING]);
-    gauge(o, "nomad.client.allocations.running", count[ALLOC_RUNNING]);
-    gauge(o, "nomad.client.allocations.terminal",
-          count[ALLOC_COMPLETE] + count[ALLOC_FAILED] + count[ALLOC_LOST]);
-}
-
-void server_metrics(struct server *s, const struct uuid *node_id, metric_cb cb, void *ctx)
+void server_metrics(struct server *s, bool children, metric_cb cb, void *ctx)
 {
     struct out o = {cb, ctx};
     cleanup_snap struct snap *snap = state_pin(s->state);
     loop_figures(s, &o);
-    job_figures(snap, &o);
-    node_figures(snap, node_id, &o);
+    job_figures(snap, children, &o);
 }

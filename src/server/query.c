@@ -5,9 +5,10 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "server/server_parts.h"
+#include "server/apply/named.h"
+#include "server/await.h"
 
-enum { WAIT_MAX_S = 300 };
+enum { WAIT_MAX_S = 300, KEY_WAIT_S = 10 };
 
 struct waiting {
     struct list link;
@@ -19,7 +20,8 @@ struct waiting {
     struct state_key key;
     struct store_watch watch;
     struct env_timer *timer;
-    bool woken; /* its turn will come */
+    bool woken;                                         /* its turn will come */
+    void (*again)(void *server, struct rpc_call *call); /* no read: see server/await.h */
 };
 
 int read_error(struct rpc_call *call, int code, const char *fmt, ...)
@@ -45,6 +47,22 @@ static void fill_contact(const struct server *s, struct rpc_meta *m)
     m->last_contact = leads || !heard ? 0 : MAX(s->env->mono(s->env) - heard, 0);
 }
 
+/* Of what was never written Nomad's index is 0, and a watcher that goes on from there is answered
+ * at once, for ever. So who waits gets 1, which no change has; and always where Nomad says 1, too:
+ * of the allocations of a node, and of tables that have rows from the start. */
+static uint64_t index_of(struct rpc_call *call, const struct snap *snap,
+                         const struct state_key *key)
+{
+    const struct rpc_common *c = rpc_common_of(call);
+    struct state_key table = state_key_table(key->table);
+    bool waits = c->min_query_index || c->max_query_time;
+    bool from_one = (key->table == TABLE_ALLOCS && key->index == ALLOCS_BY_NODE) ||
+                    key->table == TABLE_SCHEDULER_CONFIG || key->table == TABLE_AUTOPILOT_CONFIG ||
+                    named_rules[key->table].fixed[0];
+    uint64_t index = state_key_index(snap, key);
+    return !index && (waits || from_one || state_key_index(snap, &table)) ? 1 : index;
+}
+
 /* One look at the state. Finishes the call unless it asks to wait and there is nothing new. */
 static bool answer(struct server *s, struct rpc_call *call, server_read_cb read, bool may_wait,
                    struct state_key *ret_key)
@@ -56,6 +74,7 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         rpc_fail(call, 503, "out of memory");
         return true;
     }
+    call->shared = state_msgpack;
     int code = read(s, call, snap, ret_key);
     if (code) {
         state_unpin(snap);
@@ -64,7 +83,7 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         return true;
     }
     struct rpc_meta *meta = rpc_meta_of(call);
-    meta->index = MAX(state_key_index(snap, ret_key), UINT64_C(1));
+    meta->index = index_of(call, snap, ret_key);
     fill_contact(s, meta);
     if (may_wait && min && meta->index <= min) {
         state_unpin(snap);
@@ -72,7 +91,6 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
     }
     call->pin = snap;
     call->release = release_snap;
-    call->shared = state_msgpack;
     rpc_finish(call);
     return true;
 }
@@ -97,12 +115,30 @@ static void give_up(struct rpc_call *call)
     rpc_fail(stop_waiting(call->waiter), 503, "agent is shutting down");
 }
 
+/* Tokens end and policies change while somebody waits: what is answered is what the caller may see
+ * by then. */
+static bool still_may(struct server *s, struct rpc_call *call)
+{
+    if (!call->acl || call->own)
+        return true;
+    call->acl = acl_unref(call->acl);
+    call->code = server_admit(s, call);
+    return !call->code;
+}
+
 static void look_again(struct waiting *w)
 {
     struct state_key key;
     struct server *s = w->s;
     server_read_cb read = w->read;
-    answer(s, stop_waiting(w), read, false, &key);
+    void (*again)(void *, struct rpc_call *) = w->again;
+    struct rpc_call *call = stop_waiting(w);
+    if (again)
+        again(s, call);
+    else if (still_may(s, call))
+        answer(s, call, read, false, &key);
+    else
+        rpc_finish(call);
 }
 
 /* Nothing the caller asks for is different: goes on waiting. */
@@ -177,6 +213,35 @@ static void start_waiting(void *arg)
     if (r < 0)
         log_warn("server", "no memory for a blocking query");
     look_again(w);
+}
+
+static void on_no_key(void *ctx)
+{
+    struct waiting *w = ctx;
+    w->timer = NULL;
+    rpc_fail(stop_waiting(w), 500, "the region has no root key yet: its leader makes it");
+}
+
+void server_await_root_key(struct server *s, struct rpc_call *call,
+                           void (*again)(void *server, struct rpc_call *call))
+{
+    struct waiting *w = s->closing ? NULL : calloc(1, sizeof(*w));
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (!w) {
+        rpc_fail(call, 503, s->closing ? "agent is shutting down" : "out of memory");
+        return;
+    }
+    *w = (struct waiting){.s = s,
+                          .call = call,
+                          .key = state_key_table(TABLE_ROOT_KEYS),
+                          .watch.cb = on_change,
+                          .again = again};
+    list_add_tail(&s->waiting, &w->link);
+    call->waiter = w;
+    call->cancel = give_up;
+    w->timer = s->env->timer(s->env, KEY_WAIT_S * NSEC_SEC, on_no_key, w);
+    if (state_watch(s->state, &w->watch, &w->key, state_key_index(snap, &w->key)) != 0)
+        rpc_fail(stop_waiting(w), 503, "out of memory");
 }
 
 static uint64_t digest_now(struct server *s, struct rpc_call *call, server_digest_cb digest)

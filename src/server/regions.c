@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/address.h"
 #include "gossip/text_list.h"
 #include "server/server_parts.h"
 
@@ -18,6 +19,7 @@ struct wanted { /* of the configuration, or a member before this server was rest
     struct regions *r;
     char address[256]; /* "host:port" */
     bool asking, joined, remembered;
+    bool either; /* its port may be for RPC */
     unsigned refused;
 };
 
@@ -39,8 +41,7 @@ static const char *tag(const struct gossip_member *m, const char *key)
 
 int regions_tags(struct arena *a, const struct server_intro *i, struct smap *ret)
 {
-    const char *colon = strrchr(nonull(i->rpc_addr), ':');
-    bool six = colon && i->rpc_addr[0] == '[';
+    const struct address rpc = address_of(i->rpc_addr);
     const struct {
         const char *key, *value;
     } tags[] = {
@@ -50,9 +51,8 @@ int regions_tags(struct arena *a, const struct server_intro *i, struct smap *ret
         {"build", i->build},
         {"release", i->release},
         {"id", UUID_Z(&i->id)},
-        {"port", colon ? colon + 1 : ""},
-        {"rpc_addr",
-         colon ? arena_strndup(a, i->rpc_addr + six, (size_t)(colon - i->rpc_addr) - 2 * six) : ""},
+        {"port", rpc.port.p},
+        {"rpc_addr", arena_strndup(a, rpc.host.p, rpc.host.n)},
         {"raft_vsn", "3"},
         {"vsn", "1"},
         {"mvn", "1"},
@@ -66,6 +66,41 @@ int regions_tags(struct arena *a, const struct server_intro *i, struct smap *ret
             return -ENOMEM;
     }
     return 0;
+}
+
+/* ---- what an address that somebody named is for ---- */
+
+enum port_kind {
+    PORT_NONE,
+    PORT_GOSSIP,
+    PORT_RPC,
+    PORT_STRANGE /* another region may have either */
+};
+
+static enum port_kind port_kind(const struct server *s, const char *address)
+{
+    enum { USUAL_RPC = 4647 };
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *whole = a ? net_with_port(a, address, 0) : NULL;
+    uint64_t port = 0, own = 0;
+    if (!whole || parse_u64(address_of(whole).port, &port) < 0 || !port)
+        return PORT_NONE;
+    if (port == s->o.gossip.port)
+        return PORT_GOSSIP;
+    bool rpc =
+        port == USUAL_RPC || (parse_u64(address_of(s->o.rpc_addr).port, &own) == 0 && port == own);
+    return rpc ? PORT_RPC : PORT_STRANGE;
+}
+
+/* "host:port" to gossip with; false: the address is not for that. */
+static bool gossip_address(const struct server *s, const char *address, char ret[256])
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *whole = a ? net_with_port(a, address, s->o.gossip.port) : NULL;
+    if (!whole || strlen(whole) >= 256 || port_kind(s, address) == PORT_RPC)
+        return false;
+    memcpy(ret, whole, strlen(whole) + 1);
+    return true;
 }
 
 /* ---- who may be a member ---- */
@@ -144,6 +179,8 @@ static void on_wanted(void *ctx, const struct err *why)
     struct wanted *w = ctx;
     w->asking = false;
     w->joined = !why;
+    if (w->either)
+        peers_guess(w->r->s->cluster.peers, w->address, why);
     /* Once is nothing: servers that start together wait for each other. */
     if (why && ++w->refused == 2 && !w->remembered)
         log_warn("server", "no gossip with %s: %s", w->address, why->text);
@@ -189,28 +226,16 @@ static void look(void *ctx)
             gossip_join(r->g, seen[i].said->gossip_addr, on_peer, r);
     for (size_t i = 0; i < r->n_wanted; i++) {
         struct wanted *w = &r->wanted[i];
-        if (!w->joined && !w->asking && !(w->remembered && w->refused > REMEMBERED_TRIES))
+        if (!w->joined && !w->asking && !(w->remembered && w->refused > REMEMBERED_TRIES) &&
+            !(w->either && peers_answers(s->cluster.peers, w->address)))
             w->asking = gossip_join(r->g, w->address, on_wanted, w) == 0;
     }
 }
 
-/* "host:port" for gossip; false: the address is for something else. */
-static bool gossip_address(const struct server *s, const char *address, char ret[256])
+bool regions_first(const struct server *s, const char *address)
 {
-    cleanup_arena struct arena *a = arena_new(0);
-    const char *whole = a ? net_with_port(a, address, s->o.gossip.port) : NULL;
-    uint64_t port;
-    if (!whole || strlen(whole) >= 256 || parse_u64(str_of(strrchr(whole, ':') + 1), &port) < 0 ||
-        port != s->o.gossip.port)
-        return false;
-    memcpy(ret, whole, strlen(whole) + 1);
-    return true;
-}
-
-bool regions_only(const struct server *s, const char *address)
-{
-    char whole[256];
-    return s->o.gossip.port && gossip_address(s, address, whole) && streq(whole, address);
+    enum port_kind kind = port_kind(s, address);
+    return s->o.gossip.port && (kind == PORT_GOSSIP || kind == PORT_STRANGE);
 }
 
 struct joining {
@@ -218,15 +243,29 @@ struct joining {
     peers_joined_cb cb;
     void *ctx;
     char address[256];
+    char refusal[160]; /* by gossip */
 };
+
+static void on_asked(void *ctx, const char *address, const char *why)
+{
+    struct joining *j = ctx;
+    cleanup_buf struct buf b = {0};
+    if (why && port_kind(j->s, j->address) == PORT_STRANGE)
+        buf_printf(&b, "as an address for gossip: %s; for RPC: %s", j->refusal, why);
+    buf_addc(&b, '\0');
+    j->cb(j->ctx, j->address, why && !b.failed && b.n > 1 ? b.p : why);
+    free(j);
+}
 
 static void on_joined(void *ctx, const struct err *why)
 {
     struct joining *j = ctx;
-    bool ask = why && !regions_only(j->s, j->address) && !j->s->closing;
-    if (!ask || peers_join(j->s->cluster.peers, j->address, j->cb, j->ctx) < 0)
+    bool ask = why && port_kind(j->s, j->address) != PORT_GOSSIP && !j->s->closing;
+    snprintf(j->refusal, sizeof(j->refusal), "%s", why ? why->text : "");
+    if (!ask || peers_join(j->s->cluster.peers, j->address, on_asked, j) < 0) {
         j->cb(j->ctx, j->address, why ? why->text : NULL);
-    free(j);
+        free(j);
+    }
 }
 
 int regions_join(struct server *s, const char *address, peers_joined_cb cb, void *ctx)
@@ -318,7 +357,7 @@ static int open_gossip(struct regions *r, struct err *err)
     const struct server *s = r->s;
     cleanup_arena struct arena *a = arena_new(0);
     const struct server_intro *self = a ? cluster_introduce(s, a) : NULL;
-    const char *colon = strrchr(s->o.gossip.advertise, ':');
+    const struct address told = address_of(s->o.gossip.advertise);
     uint64_t port = 0;
     struct gossip_options o = {
         .net = s->o.net,
@@ -334,11 +373,9 @@ static int open_gossip(struct regions *r, struct err *err)
     if (!self || regions_tags(a, self, &o.tags) < 0 ||
         !(o.name = arena_printf(a, "%s.%s", s->o.name, s->o.region)))
         return err_set(err, -ENOMEM, "out of memory");
-    bool six = s->o.gossip.advertise[0] == '[';
-    o.advertise = arena_strndup(a, s->o.gossip.advertise + six,
-                                (size_t)(colon - s->o.gossip.advertise) - 2 * six);
-    if (parse_u64(str_of(colon + 1), &port) < 0 || port > UINT16_MAX)
-        return err_set(err, -EINVAL, "advertise.serf: '%s' is no port", colon + 1);
+    o.advertise = arena_strndup(a, told.host.p, told.host.n);
+    if (parse_u64(told.port, &port) < 0 || port > UINT16_MAX)
+        return err_set(err, -EINVAL, "advertise.serf: '%s' is no port", told.port.p);
     o.advertise_port = (uint16_t)port;
     int e = load_keys(r, &o.keys, err);
     if (e == 0 && !o.keys.n && !has_prefix(o.bind, "127.") && !streq(o.bind, "::1"))
@@ -365,6 +402,8 @@ static int list_wanted(struct regions *r, struct err *err)
         *w = (struct wanted){.r = r, .remembered = i >= join->n};
         if (w->remembered)
             snprintf(w->address, sizeof(w->address), "%s", members.items[i - join->n]);
+        else
+            w->either = port_kind(r->s, join->items[i]) == PORT_STRANGE;
         r->n_wanted += w->remembered || gossip_address(r->s, join->items[i], w->address);
     }
     return 0;

@@ -4,7 +4,7 @@
  */
 #pragma once
 #include "gossip/gossip.h"
-#include "server/peers.h"
+#include "server/membership/peers.h"
 
 struct server;
 struct regions;
@@ -29,8 +29,8 @@ const char *regions_address(const struct server *s);
 /* What a server says of itself in gossip, and `server members` shows. -ENOMEM. */
 int regions_tags(struct arena *a, const struct server_intro *i, struct smap *ret);
 
-/* Joins who is at "host" or "host:port": by gossip, unless the port is another one, and by asking
- * over RPC, unless the port is that of gossip. Like peers_join(). */
+/* Joins who is at "host" or "host:port": by gossip, unless the port is that of RPC, and if nobody
+ * gossips there by asking over RPC, unless the port is that of gossip. Like peers_join(). */
 int regions_join(struct server *s, const char *address, peers_joined_cb cb, void *ctx);
-/* The address is one for gossip only. */
-bool regions_only(const struct server *s, const char *address);
+/* An address of the configuration with a port that may be for gossip: it is tried so first. */
+bool regions_first(const struct server *s, const char *address);

@@ -3,7 +3,9 @@
  * agent that a call is about, over the connection that agent keeps open. */
 #include <errno.h>
 
+#include "rpc/messages_access.h"
 #include "rpc/route.h"
+#include "server/login.h"
 #include "server/node_path.h"
 #include "server/regions.h"
 #include "server/server_parts.h"
@@ -104,9 +106,38 @@ static const char *server_meant(const struct rpc_call *call)
     return f ? nonull(*(const char *const *)field_ptr(f, call->args)) : "";
 }
 
-static bool is_ours(const struct server *s, const struct rpc_common *c)
+/* The call makes, changes or deletes tokens of all regions. */
+static bool is_of_global_tokens(const struct server *s, const struct rpc_call *call)
 {
-    return isempty(c->region) || streq(c->region, s->o.region);
+    if (call->method->args == &tokens_args_schema) {
+        const struct objs *l = &((const struct tokens_args *)call->args)->tokens;
+        return l->n && ((const struct acl_token *)l->items[0])->global;
+    }
+    if (call->method->args != &token_ids_args_schema)
+        return false;
+    const struct uuids *ids = &((const struct token_ids_args *)call->args)->ids;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    for (size_t i = 0; i < ids->n; i++) {
+        const struct acl_token *t = state_get_token(snap, &ids->items[i]);
+        if (t && t->global)
+            return true;
+    }
+    return false;
+}
+
+/* Where a call belongs: what all regions share is changed in one of them. */
+static const char *region_of(const struct server *s, const struct rpc_call *call)
+{
+    const char *asked = ((const struct rpc_common *)call->args)->region;
+    bool global = call->method->flags & RPC_GLOBAL || login_is_global(s, call);
+    if (!isempty(s->o.authoritative_region) && (global || is_of_global_tokens(s, call)))
+        return s->o.authoritative_region;
+    return isempty(asked) ? s->o.region : asked;
+}
+
+static bool is_ours(const struct server *s, const struct rpc_call *call)
+{
+    return streq(region_of(s, call), s->o.region);
 }
 
 /* ---- the router ---- */
@@ -119,7 +150,7 @@ static bool here(void *ctx, const struct rpc_call *call)
     struct err err;
     if (call->method->flags & RPC_AGENT)
         return true;
-    if (!is_ours(s, c))
+    if (!is_ours(s, call))
         return false;
     bool names_one = call->method->flags & RPC_CLIENT && id_in(call, "NodeID");
     if (call->method->flags & RPC_SELF && !names_one && isempty(server_meant(call)))
@@ -148,6 +179,8 @@ static enum rpc_where to_leader(struct server *s, struct rpc_call *call, struct 
     if (call->from && rpc_common_of(call)->forwarded)
         return nowhere(call, 500, "No cluster leader");
     ret->address = cluster_leader(s);
+    if (!ret->address) /* a member may lead; one that does not says so at once */
+        ret->address = cluster_member(s);
     return ret->address && !streq(ret->address, s->o.rpc_addr) ? RPC_SERVER : RPC_WAIT;
 }
 
@@ -169,6 +202,7 @@ static enum rpc_where to_server_of(struct server *s, struct rpc_call *call, cons
 static enum rpc_where to_region(struct server *s, struct rpc_call *call, const char *region,
                                 struct rpc_target *ret)
 {
+    rpc_common_of(call)->region = region;
     ret->address = regions_server(s->regions, region);
     ret->region = region;
     ret->abroad = true;
@@ -179,10 +213,12 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
 {
     struct server *s = ctx;
     struct uuid node;
-    if (!is_ours(s, rpc_common_of(call)))
-        return to_region(s, call, rpc_common_of(call)->region, ret);
-    if (here(ctx, call))
+    if (!is_ours(s, call))
+        return to_region(s, call, region_of(s, call), ret);
+    if (here(ctx, call)) {
+        server_open_call(s, call);
         return RPC_HERE;
+    }
     ret->region = s->o.region;
     if (!isempty(server_meant(call))) {
         ret->address = cluster_find(s, server_meant(call));
@@ -214,8 +250,14 @@ static void served(void *ctx, const struct rpc_call *call)
 
 void server_route(struct server *s, struct rpc_wire *wire)
 {
-    s->router = (struct rpc_router){
-        .wire = wire, .forwards = true, .ctx = s, .here = here, .find = find, .served = served};
+    s->router = (struct rpc_router){.wire = wire,
+                                    .forwards = true,
+                                    .ctx = s,
+                                    .here = here,
+                                    .find = find,
+                                    .leaves = server_seal_call,
+                                    .answered = server_open_answer,
+                                    .served = served};
     rpc_table_route(s->rpc, &s->router);
 }
 

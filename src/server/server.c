@@ -8,9 +8,14 @@
 #include <unistd.h>
 
 #include "sched/sched.h"
+#include "server/login.h"
 #include "server/node_path.h"
+#include "server/outer_keys.h"
 #include "server/regions.h"
+#include "server/replicate.h"
 #include "server/server_parts.h"
+#include "server/signing.h"
+#include "server/volume_work.h"
 
 /* --- the log's side --- */
 
@@ -22,10 +27,13 @@ static void on_leader_changed(void *ctx, bool is_leader, uint64_t term)
     __atomic_store_n(&s->leader, is_leader, __ATOMIC_RELEASE);
     cluster_reset(s);
     log_info("server", is_leader ? "cluster leadership acquired" : "cluster leadership lost");
-    if (is_leader)
+    s->replication = replication_stop(s->replication);
+    if (is_leader) {
         server_start_duties(s);
-    else
+        s->replication = replication_start(s);
+    } else {
         server_stop_duties(s);
+    }
 }
 
 struct proposal {
@@ -164,42 +172,28 @@ static void register_methods(struct rpc_table *rpc, struct server *s)
     rpc_register(rpc, gossip_methods, n_gossip_methods, s);
     rpc_register(rpc, system_methods, n_system_methods, s);
     rpc_register(rpc, named_methods, n_named_methods, s);
+    rpc_register(rpc, quota_methods, n_quota_methods, s);
+    rpc_register(rpc, deployment_methods, n_deployment_methods, s);
+    rpc_register(rpc, told_methods, n_told_methods, s);
+    rpc_register(rpc, volume_methods, n_volume_methods, s);
+    rpc_register(rpc, deployment_change_methods, n_deployment_change_methods, s);
+    rpc_register(rpc, volume_claim_methods, n_volume_claim_methods, s);
+    rpc_register(rpc, service_methods, n_service_methods, s);
     rpc_register(rpc, search_methods, n_search_methods, s);
+    rpc_register(rpc, keyring_methods, n_keyring_methods, s);
+    rpc_register(rpc, variable_methods, n_variable_methods, s);
+    rpc_register(rpc, identity_methods, n_identity_methods, s);
+    rpc_register(rpc, scaling_methods, n_scaling_methods, s);
+    rpc_register(rpc, access_methods, n_access_methods, s);
+    rpc_register(rpc, one_time_methods, n_one_time_methods, s);
+    rpc_register(rpc, role_methods, n_role_methods, s);
+    rpc_register(rpc, auth_methods, n_auth_methods, s);
+    rpc_register(rpc, binding_methods, n_binding_methods, s);
 }
 
 void server_declare_methods(struct rpc_table *rpc)
 {
     register_methods(rpc, NULL);
-}
-
-int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_options *o,
-               struct server **ret, struct err *err)
-{
-    struct server *s = calloc(1, sizeof(*s));
-    if (!s)
-        return -ENOMEM;
-    s->o = *o;
-    list_init(&s->waiting);
-    list_init(&s->reports);
-    list_init(&s->searches);
-    pthread_mutex_init(&s->figures_lock, NULL);
-    s->loop = loop;
-    s->rpc = rpc;
-    if (!(s->uv_env = uv_env_new(loop, rpc)) || !(s->state = state_new()))
-        return err_set(err, -ENOMEM, "starting the server: out of memory");
-    s->env = uv_env_get(s->uv_env);
-    s->env->propose = env_propose;
-    s->env->confirm = env_confirm;
-    s->env->owner = s;
-    if (server_new_duties(s) < 0)
-        return err_set(err, -ENOMEM, "starting the server: out of memory");
-    int r = open_raft(s, err);
-    if (r < 0)
-        return err_wrap(err, r, "starting the server");
-    register_methods(rpc, s);
-    s->reclaim_timer = s->env->timer(s->env, NSEC_SEC / 10, reclaim, s);
-    *ret = s;
-    return 0;
 }
 
 /* Never comes: what is awaited comes from threads, which do not keep the loop running. */
@@ -212,6 +206,10 @@ static void closing_took_an_hour(void *ctx)
 static void duties_freed(void *ctx)
 {
     struct server *s = ctx;
+    if (s->signing) {
+        s->env->timer(s->env, 10 * NSEC_MSEC, duties_freed, s);
+        return;
+    }
     s->env->cancel(s->env, s->close_timer);
     void (*cb)(void *) = s->closed_cb;
     void *cb_ctx = s->closed_ctx;
@@ -221,7 +219,10 @@ static void duties_freed(void *ctx)
         ;
     restore_forget(&s->restoring);
     state_free(s->state);
+    keyring_free(s->keys);
+    free((void *)(uintptr_t)s->key_care.dir);
     pthread_mutex_destroy(&s->figures_lock);
+    access_cache_free(&s->access);
     free(s);
     cb(cb_ctx);
 }
@@ -237,19 +238,88 @@ void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
     s->closing = true;
     s->closed_cb = closed_cb;
     s->closed_ctx = ctx;
-    s->env->cancel(s->env, s->reclaim_timer);
+    if (s->reclaim_timer)
+        s->env->cancel(s->env, s->reclaim_timer);
     s->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
     server_end_waiting(s);
     server_end_reports(s);
+    server_end_volumes(s);
+    login_end_all(s);
     regions_stop(s);
+    server_end_sharing(s);
     cluster_stop(s);
     node_paths_free(s);
     if (s->leader) {
         s->leader = false;
         server_stop_duties(s);
+        s->replication = replication_stop(s->replication);
+    }
+    if (!s->raft) { /* half-built */
+        s->raft_net = raft_net_free(s->raft_net);
+        raft_closed(s);
+        return;
     }
     raft_host_close(s->raft, raft_closed, s);
     s->raft_net = raft_net_free(s->raft_net);
+}
+
+static int open_keys(struct server *s, struct err *err)
+{
+    char dir[4096];
+    if (!(s->keys = keyring_new(true)))
+        return err_set(err, -ENOMEM, "out of memory");
+    if (!s->o.data_dir)
+        return 0;
+    snprintf(dir, sizeof(dir), "%s/keys", s->o.data_dir);
+    s->key_care.dir = strdup(dir);
+    return s->key_care.dir ? outer_keys_load(dir, s->keys, err)
+                           : err_set(err, -ENOMEM, "out of memory");
+}
+
+static int make_parts(struct server *s, struct err *err)
+{
+    s->env = uv_env_get(s->uv_env);
+    s->env->propose = env_propose;
+    s->env->confirm = env_confirm;
+    s->env->owner = s;
+    int r = open_keys(s, err);
+    if (r < 0)
+        return r;
+    return server_new_duties(s) < 0 ? err_set(err, -ENOMEM, "out of memory") : open_raft(s, err);
+}
+
+static void nobody_waits(void *ctx unused_arg)
+{
+}
+
+int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_options *o,
+               struct server **ret, struct err *err)
+{
+    struct server *s = calloc(1, sizeof(*s));
+    if (!s || !(s->state = state_new()) || !(s->uv_env = uv_env_new(loop, rpc))) {
+        if (s)
+            state_free(s->state);
+        free(s);
+        return err_set(err, -ENOMEM, "starting the server: out of memory");
+    }
+    s->o = *o;
+    list_init(&s->waiting);
+    list_init(&s->reports);
+    list_init(&s->searches);
+    list_init(&s->volume_works);
+    pthread_mutex_init(&s->figures_lock, NULL);
+    access_cache_init(&s->access);
+    s->loop = loop;
+    s->rpc = rpc;
+    int r = make_parts(s, err);
+    if (r < 0) {
+        server_close(s, nobody_waits, NULL);
+        return err_wrap(err, r, "starting the server");
+    }
+    register_methods(rpc, s);
+    s->reclaim_timer = s->env->timer(s->env, NSEC_SEC / 10, reclaim, s);
+    *ret = s;
+    return 0;
 }
 
 bool server_is_leader(const struct server *s)

@@ -4,11 +4,17 @@
 #pragma once
 #include <uv.h>
 
+#include "base/metric.h"
 #include "model/cluster.h"
 #include "rpc/wire.h"
 
 struct job;
 struct server;
+
+/* server { client_introduction { enforcement } }: who brings none is let in, is let in with a
+ * warning, is refused. */
+enum introduction { INTRODUCTION_NONE, INTRODUCTION_WARN, INTRODUCTION_STRICT };
+extern const struct enum_def introduction_texts;
 
 struct server_options {
     const char *region, *datacenter, *name; /* borrowed for the server's lifetime */
@@ -27,23 +33,40 @@ struct server_options {
         const char *encrypt;   /* base64; the first key of a new keyring; NULL: none */
     } gossip;
     struct autopilot_config autopilot;     /* of a new cluster; all zero: the defaults */
+    struct scheduler_config scheduler;     /* likewise */
     int64_t raft_multiplier;               /* of the times by which servers miss each other; 0: 1 */
     nsec_t heartbeat_ttl, heartbeat_grace; /* 0: 10 s */
     int64_t max_heartbeats_per_second;     /* 0: 50 */
     nsec_t failover_heartbeat_ttl;         /* 0: 5 min */
     int64_t mass_loss_share; /* percent of the nodes; 0: work is always moved (heartbeat.h) */
     nsec_t mass_loss_window;
-    /* When what has ended is forgotten (server/garbage.h). 0: Nomad's 1 h, 24 h, 5 min, 4 h, 1 h,
-     * 24 h; and 50000 objects. */
+    /* When what has ended is forgotten (server/duties/garbage.h). 0: Nomad's 1 h, 24 h, 5 min, 4 h,
+     * 1 h, 24 h, 1 h; and 50000 objects. */
     nsec_t eval_gc_threshold, batch_eval_gc_threshold, job_gc_interval, job_gc_threshold,
-        deployment_gc_threshold, node_gc_threshold;
+        deployment_gc_threshold, node_gc_threshold, token_gc_threshold;
     int64_t gc_max_ended;
-    int64_t job_max_count; /* allocations a job may ask for; 0: no limit */
+    nsec_t root_key_rotation_threshold, root_key_gc_threshold; /* 0: 720 h, 1 h */
+    int64_t job_max_source_size;
+    int64_t job_max_count;                          /* allocations a job may ask for; 0: no limit */
+    int64_t job_default_priority, job_max_priority; /* 0: 50, 100 */
+    int64_t job_tracked_versions;                   /* 0: 6 */
     /* Adds what clients would refuse of a job and what they lack for it. Any thread, -ENOMEM. NULL:
      * jobs are judged by their own rules alone. */
     int (*check_job)(struct arena *a, const struct job *j, struct strs *errors,
                      struct strs *warnings);
     const char *version, *release; /* agent/version.h */
+    const char *oidc_issuer;       /* URL by which others reach /.well-known; NULL: they do not */
+    bool acl;                      /* who calls needs a token */
+    nsec_t token_min_ttl, token_max_ttl;
+    const char *replication_token;    /* of that region, to copy them; or NULL */
+    const char *authoritative_region; /* where policies and global tokens are made; NULL: here */
+    bool services_without_consul;     /* those that mean it are kept here */
+    struct {
+        int32_t enforcement; /* of introductions, when a node comes that is not known */
+        nsec_t ttl, max_ttl; /* of their tokens */
+    } introduction;
+    const struct identity *consul_identity; /* of tasks with a consul block; NULL: none is given */
+    struct objs vault_identities; /* identity: "vault_<cluster>" of each Vault that jobs may use */
     bool legacy_clients; /* client agents that do not send their secret (Nomad before 1.6) may stay
                           */
 };
@@ -67,19 +90,13 @@ void server_leave(struct server *s, bool for_good, void (*done_cb)(void *ctx), v
 void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx);
 bool server_is_leader(const struct server *s);
 bool server_knows_leader(const struct server *s);
+/* Another server of the region was reached. */
+bool server_has_met_others(const struct server *s);
 /* Of this region, for clients. -ENOMEM. */
 int server_addresses(const struct server *s, struct arena *a, struct strs *ret);
 /* For agent-info: section -> key -> text. In `a`. */
 int server_info(struct server *s, struct arena *a, struct val *ret);
 
-struct metric {
-    const char *name; /* "nomad.nomad.job_status.running" */
-    double value;
-    struct {
-        const char *key, *value;
-    } labels[3];
-    size_t n_labels;
-};
-typedef void (*metric_cb)(void *ctx, const struct metric *m); /* borrowed for the call */
-/* Figures of the server, its jobs and the node given (none: zero). Any thread. */
-void server_metrics(struct server *s, const struct uuid *node_id, metric_cb cb, void *ctx);
+/* Figures of the server and its jobs; children: also of those that another job has started. Any
+ * thread. */
+void server_metrics(struct server *s, bool children, metric_cb cb, void *ctx);

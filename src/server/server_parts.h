@@ -9,13 +9,18 @@
 #include "raft-io/raft_net.h"
 #include "rpc/messages.h"
 #include "rpc/route.h"
+#include "server/access.h"
 #include "server/cluster.h"
-#include "server/collector.h"
-#include "server/command.h"
-#include "server/drain.h"
-#include "server/heartbeat.h"
-#include "server/restore.h"
-#include "server/scheduling.h"
+#include "server/duties/collector.h"
+#include "server/apply/command.h"
+#include "server/duties/deployments.h"
+#include "server/duties/drain.h"
+#include "server/duties/heartbeat.h"
+#include "server/duties/locks.h"
+#include "server/apply/restore.h"
+#include "server/duties/scheduling.h"
+#include "server/duties/turns.h"
+#include "server/key_care.h"
 #include "server/server.h"
 #include "server/uv_env.h"
 #include "state/image.h"
@@ -40,11 +45,16 @@ struct server {
     struct regions *regions; /* NULL: no gossip */
     struct state *state;
     struct restoring restoring;
-    uint64_t state_index; /* of the last change; ahead of the log's after a restore */
+    struct access_cache access;
+    struct replication *replication; /* NULL: this server copies nothing */
+    struct logins *logins;           /* login.h; NULL: nobody has signed in here */
+    uint64_t state_index;            /* of the last change; ahead of the log's after a restore */
     struct scheduling *scheduling;
     struct heartbeat *heartbeat;
     struct collector *collector;
-    struct duty *drainer;
+    struct duty *drainer, *key_keeper, *follower, *volume_keeper, *turns, *deployments;
+    struct deployment_options deployment_options;
+    size_t duties_made, duties_freed; /* of those, until now */
     void (*duties_freed_cb)(void *ctx);
     void *duties_freed_ctx;
     struct env_timer *reclaim_timer;
@@ -54,12 +64,23 @@ struct server {
     struct list waiting;                /* blocking reads */
     struct list reports; /* report_endpoint.c: of client agents, for the next entry */
     struct env_timer *report_timer;
-    struct list searches; /* node_path.c */
+    struct list searches;     /* node_path.c */
+    struct list volume_works; /* volume_work.c */
     struct rpc_router router;
     struct map node_conns;  /* route.c: node id -> the connection it keeps to us */
     struct uuid local_node; /* the client agent in this process; zero: none */
     pthread_mutex_t figures_lock;
     struct server_figures figures; /* (figures_lock) */
+    struct locks *locks;           /* of variables */
+    struct region_keys *keys;
+    struct key_care key_care;
+    struct uuid outer_key;   /* key_sharing.c, as what follows; zero: it lacks the region's */
+    struct uuid key_refused; /* a server, and that was logged */
+    struct uuid key_taker;   /* the server that `key_call` is for */
+    struct uuid key_given;   /* the outer key in it */
+    struct rpc_ask *key_ask; /* under way to another server, with its call */
+    struct rpc_call *key_call;
+    size_t signing; /* calls for identities that other threads work on */
     bool leader, closing;
     bool handing_over;   /* atomic: somebody else is about to lead */
     nsec_t leader_heard; /* atomic; monotonic, INT64_MAX on the leader, 0: nobody leads */
@@ -79,6 +100,8 @@ nsec_t server_heartbeat(const struct server *s); /* of the leader, to other serv
 /* The later of now and all before: stamped into commands. */
 nsec_t server_stamp(struct server *s);
 
+/* Makes the call's reply and a command for it. NULL: the call has failed. */
+struct command *server_command(struct server *s, struct rpc_call *call, enum command_type type);
 /* Sends a command through the log for a call. `applied` (may be NULL) runs after a successful apply
  * and before the call is finished; it fills the reply. Errors finish the call. `reply` is made
  * already. */
@@ -86,23 +109,53 @@ typedef void (*server_applied_cb)(struct server *s, struct rpc_call *call,
                                   const struct fsm_result *res);
 void server_write(struct server *s, struct rpc_call *call, const struct command *c,
                   server_applied_cb applied);
+/* The same for what was made from the stored job: if that has changed by the time the entry is
+ * applied, the call is handled once more instead of refused. */
+void server_write_derived(struct server *s, struct rpc_call *call, const struct command *c,
+                          server_applied_cb applied);
 /* Finishes a call whose entry was not applied (raft_host's codes), in the words clients know. */
 void server_refuse(struct rpc_call *call, int r);
 /* Makes the job canonical and lists what its own rules, clients and this server's limits have
  * against it, and what it should be told. -ENOMEM. */
-int server_check_job(struct server *s, struct arena *a, struct job *j, struct strs *ret_errors,
-                     struct strs *ret_warnings);
+int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
+                     struct strs *ret_errors, struct strs *ret_warnings);
+/* follow.c: puts in what comes from variables, as far as the caller may read them. -ENOMEM. */
+int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
+                          struct strs *errors);
+extern const struct duty_rules follow_rules; /* ctx: the server */
+/* Who keeps its services, and a warning if that is nobody. -ENOMEM. */
+int server_settle_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings);
+/* job_consul.c: tasks with a consul block have an identity for it. -ENOMEM. */
+int server_settle_consul(const struct server *s, struct arena *a, struct job *j);
+/* Tasks with a `vault` block get the identity that they show there, groups what their nodes must
+ * have; an error where no such Vault is known. -ENOMEM. */
+int server_settle_vault(struct server *s, struct arena *a, struct job *j, struct strs *errors);
+/* Groups want nodes that have the programs their secrets come from. -ENOMEM. */
+int server_settle_secrets(struct arena *a, struct job *j);
+/* What this scheduler configuration asks for and there is not; or NULL. */
+const char *server_lacks_for(const struct scheduler_config *c);
 /* Checks a job and registers it with an evaluation; the reply is a job_register_reply. `j` is in
  * the call's arena. */
 struct registration {
     uint64_t job_modify_index; /* the current job's, or UINT64_MAX: whatever it is */
     int64_t eval_priority;     /* 0: the job's */
     const char *trigger;
+    bool derived;                      /* server_write_derived() */
+    struct job_submission *submission; /* what the job was made from; NULL: not known */
+    struct scaling_event *event;       /* its evaluation is filled in */
+    const char *warning;               /* one more for the answer; or NULL */
 };
 void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
                          const struct registration *how);
 /* Same without a call: the server's own duties. Negative errno: the log refused it, try again. */
 int server_write_own(struct server *s, const struct command *c);
+
+/* After each look at the other servers: who of them needs the region's outer key gets it. */
+void server_share_keys(struct server *s, const char *leader, const struct peer *seen, size_t n);
+void server_end_sharing(struct server *s);
+void server_take_key(void *impl, struct rpc_call *call); /* Server.TakeKey */
+/* Puts an outer key on disk and into the ring, then finishes the call. */
+void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t secret[KEY_SIZE]);
 
 /* What only the leader does, for s->env, s->state and s->o. -ENOMEM. */
 int server_new_duties(struct server *s);
@@ -126,6 +179,13 @@ struct evaluation *server_new_eval(struct server *s, struct arena *a, const char
 /* Node.UpdateAlloc; at the end, what was not sent yet fails with 503. */
 void server_take_report(void *impl, struct rpc_call *call);
 void server_end_reports(struct server *s);
+void server_delete_evals(void *impl, struct rpc_call *call); /* Eval.Delete */
+void server_job_statuses(void *impl, struct rpc_call *call); /* Job.Statuses */
+/* variable_sent.c: variables travel sealed to the leader and back; see rpc_router. */
+void server_seal_call(void *s, struct rpc_call *call);
+void server_open_answer(void *s, struct rpc_call *call);
+/* One that was sealed to be sent on is answered here after all. */
+void server_open_call(struct server *s, struct rpc_call *call);
 /* The client agent keeps a connection to this server, or is this process. */
 bool server_has_node(struct server *s, const struct uuid *id);
 /* Forgets over which connections client agents are reached. */
@@ -136,6 +196,15 @@ void server_forget_nodes(struct server *s);
  * with call->err set. Must not touch anything but snapshot and call. */
 typedef int (*server_read_cb)(struct server *s, struct rpc_call *call, const struct snap *snap,
                               struct state_key *ret_key);
+/* For a server_read_cb: of the stored objects in `l`, those of the page and the filter that the
+ * call asks for, in order. */
+enum page_order {
+    PAGE_AS_READ, /* by id or name */
+    PAGE_BY_NAMESPACE,
+    PAGE_BY_CREATION, /* unless a prefix of the id is asked for */
+    PAGE_BY_CHANGE,   /* the last one first; tokens are numbers */
+};
+int read_page(struct rpc_call *call, const struct schema *s, enum page_order order, struct objs *l);
 /* Answers at once, or when the key's index passes min_query_index. Any thread. */
 void server_read(struct server *s, struct rpc_call *call, server_read_cb read);
 /* Of what the answer says, where less of it changes than under its key: a change that leaves the
@@ -145,18 +214,28 @@ void server_read_news(struct server *s, struct rpc_call *call, server_read_cb re
                       server_digest_cb digest);
 /* At the end: every waiting read fails with 503. */
 void server_end_waiting(struct server *s);
-/* The call carries the node's secret, or comes from an agent too old to send one and such are let
- * in. */
-bool server_is_node(const struct server *s, const struct rpc_call *call, const struct node *n);
+/* node_proof.c. The call carries the node's secret or its identity, or comes from an agent too old
+ * to send one and such are let in. */
+bool server_is_node(struct server *s, struct rpc_call *call, const struct node *n);
+/* The caller is the node that has the allocation, or nobody knows of that. *node: whom it was found
+ * to be; NULL before the first. */
+bool server_has_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
+                      const struct uuid *alloc, const struct node **node);
 /* For read callbacks: sets the error text, returns the code. */
 int read_error(struct rpc_call *call, int code, const char *fmt, ...) printf_like(3, 4);
+
+/* There is access control; else the call has failed. */
+bool access_is_on(const struct server *s, struct rpc_call *call);
 
 /* Which allocations a list shows, and what of them. Zero: all, without resources. */
 struct alloc_listing {
     const char *ns;            /* only of this namespace */
     uint64_t job_create_index; /* only of this job, not of others that had its name */
+    enum page_order order;
     bool resources, no_task_states;
 };
+/* As lists show it; borrows from it. NULL: memory. */
+struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x);
 /* For read callbacks whose reply is a struct allocs_reply: adds the stubs of the allocations that
  * are left in `it`. Returns like the callback. */
 int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_listing l);
@@ -167,7 +246,15 @@ int server_named(struct arena *a, const struct snap *snap, enum state_table tabl
 
 extern const struct rpc_method gossip_methods[], job_methods[], eval_methods[], alloc_methods[],
     node_methods[], status_methods[], members_methods[], raft_methods[], snapshot_methods[],
-    system_methods[], named_methods[], job_change_methods[], operator_methods[], search_methods[];
+    system_methods[], named_methods[], job_change_methods[], operator_methods[], search_methods[],
+    access_methods[], role_methods[], auth_methods[], binding_methods[], deployment_methods[],
+    told_methods[], keyring_methods[], scaling_methods[], service_methods[], variable_methods[],
+    deployment_change_methods[], quota_methods[], one_time_methods[], volume_methods[],
+    volume_claim_methods[];
 extern const size_t n_gossip_methods, n_job_methods, n_eval_methods, n_alloc_methods,
     n_node_methods, n_status_methods, n_members_methods, n_raft_methods, n_snapshot_methods,
-    n_system_methods, n_named_methods, n_job_change_methods, n_operator_methods, n_search_methods;
+    n_system_methods, n_named_methods, n_job_change_methods, n_operator_methods, n_search_methods,
+    n_access_methods, n_role_methods, n_auth_methods, n_binding_methods, n_deployment_methods,
+    n_told_methods, n_keyring_methods, n_scaling_methods, n_service_methods, n_variable_methods,
+    n_deployment_change_methods, n_quota_methods, n_one_time_methods, n_volume_methods,
+    n_volume_claim_methods;

@@ -8,6 +8,7 @@ struct writing {
     struct server *s;
     struct rpc_call *call; /* NULL: nobody waits */
     server_applied_cb applied;
+    bool derived;
 };
 
 nsec_t server_stamp(struct server *s)
@@ -62,6 +63,8 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
             log_warn("server", "own command was not applied: %s", strerror(-r));
     } else if (r == -ENOTCONN) {
         rpc_invoke(w->s->rpc, call); /* to whoever leads now */
+    } else if (r == 0 && res->outdated && w->derived) {
+        rpc_invoke(w->s->rpc, call); /* somebody was faster */
     } else if (r < 0) {
         refuse(w->s, call, r);
     } else if (res->code) {
@@ -75,14 +78,14 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     free(w);
 }
 
-static int propose(struct server *s, struct rpc_call *call, const struct command *c,
-                   server_applied_cb applied)
+static int propose(const struct writing *how, const struct command *c)
 {
+    struct server *s = how->s;
     struct buf b = {0};
     struct writing *w = malloc(sizeof(*w));
     int r = -ENOMEM;
     if (w) {
-        *w = (struct writing){s, call, applied};
+        *w = *how;
         command_encode(c, s->env->command_version, &b);
         r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, on_applied, w);
     }
@@ -95,17 +98,41 @@ static int propose(struct server *s, struct rpc_call *call, const struct command
 void server_write(struct server *s, struct rpc_call *call, const struct command *c,
                   server_applied_cb applied)
 {
-    int r = propose(s, call, c, applied);
+    int r = propose(&(struct writing){s, call, applied}, c);
+    if (r < 0)
+        refuse(s, call, r);
+}
+
+void server_write_derived(struct server *s, struct rpc_call *call, const struct command *c,
+                          server_applied_cb applied)
+{
+    int r = propose(&(struct writing){s, call, applied, .derived = true}, c);
     if (r < 0)
         refuse(s, call, r);
 }
 
 int server_write_own(struct server *s, const struct command *c)
 {
-    int r = propose(s, NULL, c, NULL);
+    int r = propose(&(struct writing){.s = s}, c);
     if (r < 0)
         log_warn("server", "own command was refused: %s", strerror(-r));
     return r;
+}
+
+struct command *server_command(struct server *s, struct rpc_call *call, enum command_type type)
+{
+    struct command *c = command_new(call->arena, type);
+    if (s->env->command_version < command_kind(type)->since) {
+        rpc_fail(call, 400, "not before all servers of the region are upgraded: %s",
+                 command_kind(type)->text);
+        return NULL;
+    }
+    if (!rpc_reply(call) || !c) {
+        rpc_fail(call, 503, "out of memory");
+        return NULL;
+    }
+    c->now = server_stamp(s);
+    return c;
 }
 
 struct evaluation *server_new_eval(struct server *s, struct arena *a, const char *ns,

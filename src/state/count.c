@@ -76,6 +76,7 @@ void count_alloc(struct state *st, const struct allocation *old, const struct al
         add_usage(st, &is, 1);
         add_usage(st, &was, -1);
     }
+    count_quota(st, old, now);
     const struct allocation *any = now ? now : old;
     struct job_stats delta = {
         .allocs = !!now - !!old,
@@ -123,8 +124,7 @@ void summarise_job(struct state *st, const struct job *j)
     const struct omap known = old ? old->summary : (struct omap){0};
     struct record *r = NULL;
     struct job_summary *s = NULL;
-    OBJS_FOR(const struct task_group, g, j->task_groups)
-    {
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
         if (omap_get(&known, g->name))
             continue;
         s = s ? s : own_summary(st, j->ns, j->id, &r);

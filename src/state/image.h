@@ -19,11 +19,13 @@ struct state_reader *state_reader_new(void);
 struct state_reader *state_reader_free(struct state_reader *r);
 /* -EBADMSG with text, -ENOMEM; then only free is left. */
 int state_reader_feed(struct state_reader *r, const void *p, size_t n, struct err *err);
-/* The newest version of log entries (server/command.h) that went into the state, from the stream's
- * first record; 0: not there yet. */
+/* The newest version of log entries (server/apply/command.h) that went into the state, from the
+ * stream's first record; 0: not there yet. */
 uint64_t state_reader_entry_version(const struct state_reader *r);
 /* The stream is over: -EBADMSG unless it was whole. */
 int state_reader_finish(struct state_reader *r, struct err *err);
+/* After a good finish: what was read. To be unpinned before the reader goes on. */
+struct snap *state_reader_pin(struct state_reader *r);
 /* After a good finish, on the core loop, outside a transaction: the state is what was read. Pins on
  * what was before stay good; watches all fire; listeners hear STATE_RESTORED. */
 void state_install(struct state *st, struct state_reader *r);

@@ -47,7 +47,8 @@ struct state_reader *state_reader_free(struct state_reader *r)
 static int get_place(struct reader *in, unsigned *ret_table, uint64_t *ret_index)
 {
     uint64_t t, i = 0;
-    if (reader_varint(in, &t) < 0 || t >= STATE_TABLE_MAX || table_defs[t].derived)
+    if (reader_varint(in, &t) < 0 || t >= STATE_TABLE_MAX || table_defs[t].derived ||
+        !table_defs[t].schema)
         return -EBADMSG;
     if (ret_index && (reader_varint(in, &i) < 0 || i > state_tables[t].n_indexes))
         return -EBADMSG;
@@ -123,6 +124,13 @@ static void count(struct state_reader *r, enum state_table t, const void *data)
         count_alloc(r->st, NULL, data);
     if (t == TABLE_EVALS)
         count_eval(r->st, NULL, data);
+    if (t == TABLE_VARIABLES)
+        count_variables(r->st, ((const struct variable *)data)->ns,
+                        (int64_t)((const struct variable *)data)->sealed.n);
+    if (t == TABLE_VOLUMES)
+        count_volumes(r->st, ((const struct volume *)data)->ns, volume_quota_bytes(data));
+    if (t == TABLE_QUOTAS && quota_has_devices(data)) /* it comes after the allocations */
+        recount_quota(r->st, ((const struct quota *)data)->name);
 }
 
 static int get_object(struct state_reader *r, struct reader *in)
@@ -312,6 +320,12 @@ static void renew_allocs(struct state *st, uint64_t raft_index)
     state_iter_all(&it, state_txn(st), TABLE_ALLOCS);
     while ((a = (struct allocation *)state_next(&it)))
         a->alloc_modify_index = raft_index;
+}
+
+struct snap *state_reader_pin(struct state_reader *r)
+{
+    assert(r->ended);
+    return state_pin(r->st);
 }
 
 uint64_t state_restore(struct state *st, struct state_reader *r, uint64_t raft_index)

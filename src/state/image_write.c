@@ -123,6 +123,15 @@ static int write_end(struct writer *w)
     return r < 0 ? r : flush(w, 0);
 }
 
+/* What is derived is counted again, and old servers know no others than the listed ones. A restore
+ * changes all tables, also those whose numbers nobody uses. */
+static bool is_written(const struct snap *v, size_t i)
+{
+    enum state_table t = image_table(i);
+    return table_defs[t].schema && !table_defs[t].derived &&
+           (i < IMAGE_LISTED || snap_table_index(v, t));
+}
+
 int state_write(const struct snap *v, state_sink_cb sink, void *arg)
 {
     struct writer w = {.sink = sink, .arg = arg};
@@ -130,7 +139,8 @@ int state_write(const struct snap *v, state_sink_cb sink, void *arg)
     int r = numbers(&w, IMAGE_META, 3,
                     (uint64_t[]){snap_index(v), snap_restored(v), snap_entry_version(v)});
     for (size_t i = 0; r == 0 && i < IMAGE_TABLES; i++)
-        r = write_table(&w, v, image_table(i));
+        if (is_written(v, i))
+            r = write_table(&w, v, image_table(i));
     if (r == 0)
         r = write_end(&w);
     buf_free(&w.out);
@@ -146,7 +156,8 @@ uint64_t state_hash(const struct snap *v)
     for (size_t i = 0; i < IMAGE_TABLES; i++) {
         enum state_table t = image_table(i);
         struct trie_iter it;
-        if (!snap_table_index(v, t)) /* a table of a later release changes nothing */
+        if (!table_defs[t].schema || table_defs[t].derived ||
+            !snap_table_index(v, t)) /* a table of a later release changes nothing */
             continue;
         snap_iter(&it, v, t, str_of(""));
         for (struct obj *o; (o = trie_next(&it));) {

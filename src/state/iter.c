@@ -83,6 +83,11 @@ void state_jobs_everywhere(struct state_iter *it, const struct snap *v)
     snap_iter_index(&it->it, v, TABLE_JOBS, JOBS_EVERYWHERE, str_of(""));
 }
 
+void state_allocs_in_turns(struct state_iter *it, const struct snap *v)
+{
+    snap_iter_index(&it->it, v, TABLE_ALLOCS, ALLOCS_IN_TURNS, str_of(""));
+}
+
 void state_job_versions(struct state_iter *it, const struct snap *v, const char *ns, const char *id)
 {
     struct key k = key_of_id(ns, id);
@@ -121,9 +126,68 @@ void state_evals_by_job(struct state_iter *it, const struct snap *v, const char 
     iter_key(it, v, TABLE_EVALS, EVALS_BY_JOB, &k);
 }
 
+void state_services_by_prefix(struct state_iter *it, const struct snap *v, const char *ns,
+                              const char *prefix)
+{
+    struct key k = ns ? key_of_id(ns, prefix) : (struct key){0};
+    if (k.n && k.n <= STORE_KEY_MAX)
+        k.n--; /* without the NUL that ends a name */
+    iter_key(it, v, TABLE_SERVICES, SERVICES_BY_NAME, &k);
+}
+
+void state_services_by_name(struct state_iter *it, const struct snap *v, const char *ns,
+                            const char *name)
+{
+    struct key k = key_of_id(ns, name);
+    iter_key(it, v, TABLE_SERVICES, SERVICES_BY_NAME, &k);
+}
+
+void state_services_by_alloc(struct state_iter *it, const struct snap *v, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    iter_key(it, v, TABLE_SERVICES, SERVICES_BY_ALLOC, &k);
+}
+
+void state_services_by_job(struct state_iter *it, const struct snap *v, const char *ns,
+                           const char *job_id)
+{
+    struct key k = key_of_id(ns, job_id);
+    iter_key(it, v, TABLE_SERVICES, SERVICES_BY_JOB, &k);
+}
+
 void state_deployments_by_job(struct state_iter *it, const struct snap *v, const char *ns,
                               const char *job_id)
 {
     struct key k = key_of_id(ns, job_id);
     iter_key(it, v, TABLE_DEPLOYMENTS, DEPLOYMENTS_BY_JOB, &k);
+}
+
+void state_deployments_active(struct state_iter *it, const struct snap *v)
+{
+    snap_iter_index(&it->it, v, TABLE_DEPLOYMENTS, DEPLOYMENTS_ACTIVE, str_of(""));
+}
+
+void state_volumes_by_node(struct state_iter *it, const struct snap *v, const struct uuid *node_id)
+{
+    struct key k = key_of_uuid(node_id);
+    iter_key(it, v, TABLE_VOLUMES, VOLUMES_BY_NODE, &k);
+}
+
+void state_claims_by_job(struct state_iter *it, const struct snap *v, const char *ns,
+                         const char *job_id)
+{
+    struct key k = key_of_id(ns, job_id);
+    iter_key(it, v, TABLE_VOLUME_CLAIMS, CLAIMS_BY_JOB, &k);
+}
+
+void state_claims_by_volume(struct state_iter *it, const struct snap *v,
+                            const struct uuid *volume_id)
+{
+    struct key k = key_of_uuid(volume_id);
+    iter_key(it, v, TABLE_VOLUME_CLAIMS, CLAIMS_BY_VOLUME, &k);
+}
+
+const void *state_data(const struct obj *o)
+{
+    return o ? container_of(o, const struct record, obj)->data : NULL;
 }

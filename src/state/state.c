@@ -74,11 +74,6 @@ struct str state_msgpack(const struct schema *s, const void *object)
     return str_n(w->bytes, w->n);
 }
 
-const void *state_data(const struct obj *o)
-{
-    return o ? container_of(o, const struct record, obj)->data : NULL;
-}
-
 const struct node *state_get_node(const struct snap *v, const struct uuid *id)
 {
     struct key k = key_of_uuid(id);
@@ -96,6 +91,20 @@ const struct job *state_get_job_version(const struct snap *v, const char *ns, co
 {
     struct key k = key_of_version(ns, id, version);
     return table_data(v, TABLE_JOB_VERSIONS, &k);
+}
+
+const struct job_submission *state_get_job_submission(const struct snap *v, const char *ns,
+                                                      const char *id, uint64_t version)
+{
+    struct key k = key_of_version(ns, id, version);
+    return table_data(v, TABLE_JOB_SUBMISSIONS, &k);
+}
+
+const struct job_scaling *state_get_job_scaling(const struct snap *v, const char *ns,
+                                                const char *id)
+{
+    struct key k = key_of_id(ns, id);
+    return table_data(v, TABLE_JOB_SCALING, &k);
 }
 
 const struct job_summary *state_get_job_summary(const struct snap *v, const char *ns,
@@ -158,6 +167,122 @@ const void *state_get_named(const struct snap *v, enum state_table table, const 
     return o;
 }
 
+const struct service_registration *state_get_service(const struct snap *v, const char *ns,
+                                                     const char *id)
+{
+    struct key k = key_of_id(ns, id);
+    return table_data(v, TABLE_SERVICES, &k);
+}
+
+const struct acl_token *state_get_token(const struct snap *v, const struct uuid *accessor)
+{
+    struct key k = key_of_uuid(accessor);
+    return table_data(v, TABLE_ACL_TOKENS, &k);
+}
+
+static const void *first_of(const struct snap *v, enum state_table t, enum state_index index,
+                            const struct key *k)
+{
+    struct state_iter it;
+    if (k->n > STORE_KEY_MAX)
+        return NULL;
+    snap_iter_index(&it.it, v, t, index, key_str(k));
+    return state_next(&it);
+}
+
+const struct acl_token *state_get_token_by_secret(const struct snap *v, const struct uuid *secret)
+{
+    struct key k = key_of_uuid(secret);
+    return first_of(v, TABLE_ACL_TOKENS, TOKENS_BY_SECRET, &k);
+}
+
+const struct one_time_token *state_get_one_time_token(const struct snap *v,
+                                                      const struct uuid *accessor)
+{
+    struct key k = key_of_uuid(accessor);
+    return table_data(v, TABLE_ONE_TIME_TOKENS, &k);
+}
+
+const struct one_time_token *state_get_one_time_token_by_secret(const struct snap *v,
+                                                                const struct uuid *secret)
+{
+    struct key k = key_of_uuid(secret);
+    return first_of(v, TABLE_ONE_TIME_TOKENS, ONE_TIME_TOKENS_BY_SECRET, &k);
+}
+
+const struct acl_role *state_get_role(const struct snap *v, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_ACL_ROLES, &k);
+}
+
+const struct auth_method *state_get_auth_method(const struct snap *v, const char *name)
+{
+    struct key k = key_of_text(name);
+    return table_data(v, TABLE_AUTH_METHODS, &k);
+}
+
+const struct binding_rule *state_get_binding_rule(const struct snap *v, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_BINDING_RULES, &k);
+}
+
+const struct acl_role *state_get_role_by_name(const struct snap *v, const char *name)
+{
+    struct key k = key_of_text(name);
+    return first_of(v, TABLE_ACL_ROLES, ROLES_BY_NAME, &k);
+}
+
+uint64_t state_acl_bootstrap_index(const struct snap *v)
+{
+    struct key k = {1, "1"};
+    const struct acl_bootstrap *b = table_data(v, TABLE_ACL_BOOTSTRAP, &k);
+    return b ? b->modify_index : 0;
+}
+
+const struct variable *state_get_variable(const struct snap *v, const char *ns, const char *path)
+{
+    struct key k = key_of_id(ns, path);
+    return table_data(v, TABLE_VARIABLES, &k);
+}
+
+const struct root_key *state_get_root_key(const struct snap *v, const struct uuid *id)
+{
+    struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_ROOT_KEYS, &k);
+}
+
+const struct root_key *state_active_root_key(const struct snap *v)
+{
+    struct state_iter it;
+    const struct root_key *k;
+    state_iter_all(&it, v, TABLE_ROOT_KEYS);
+    while ((k = state_next(&it)) && k->state != ROOT_KEY_ACTIVE)
+        ;
+    return k;
+}
+
+static bool opens(const struct uuid *root_key, struct str sealed, const struct uuid *key_id)
+{
+    return sealed.n && (!root_key || uuid_eq(root_key, key_id));
+}
+
+bool state_is_sealed(const struct snap *v, const struct uuid *root_key)
+{
+    struct state_iter it;
+    const struct variable *var;
+    const struct auth_method *m;
+    state_iter_all(&it, v, TABLE_AUTH_METHODS);
+    while ((m = state_next(&it)))
+        if (opens(root_key, m->sealed, &m->key_id))
+            return true;
+    state_iter_all(&it, v, TABLE_VARIABLES);
+    while ((var = state_next(&it)) && !opens(root_key, var->sealed, &var->key_id))
+        ;
+    return var;
+}
+
 const struct periodic_launch *state_get_launch(const struct snap *v, const char *ns, const char *id)
 {
     struct key k = key_of_id(ns, id);
@@ -191,6 +316,19 @@ struct node_usage state_node_usage(const struct snap *v, const struct uuid *node
     struct key k = key_of_uuid(node_id);
     const struct node_usage *u = table_data(v, TABLE_NODE_USAGE, &k);
     return u ? *u : (struct node_usage){.node_id = *node_id};
+}
+
+const struct quota *state_quota_of(const struct snap *v, const char *ns)
+{
+    const struct namespace *n = state_get_namespace(v, ns);
+    return n && !isempty(n->quota) ? state_get_quota(v, n->quota) : NULL;
+}
+
+struct quota_sum state_quota_sum(const struct snap *v, const char *quota)
+{
+    struct key k = key_of_text(quota);
+    const struct quota_sum *s = table_data(v, TABLE_QUOTA_SUMS, &k);
+    return s ? *s : (struct quota_sum){.quota = quota};
 }
 
 struct state_key state_key_table(enum state_table table)

@@ -3,9 +3,15 @@
  * apply on the core loop; read everywhere else from pinned snapshots, without locks. Everything
  * returned is immutable and lives as long as the pin; what must outlive it takes state_ref(). */
 #pragma once
+#include "model/access.h"
 #include "model/cluster.h"
 #include "model/eval.h"
+#include "model/job_history.h"
 #include "model/kinds.h"
+#include "model/login.h"
+#include "model/registration.h"
+#include "model/variable.h"
+#include "model/volume.h"
 #include "state/store.h"
 
 /* Numbers are part of the snapshot format: never reused. */
@@ -22,6 +28,20 @@ enum state_table {
     TABLE_NODE_USAGE, /* derived from allocations: struct node_usage */
     TABLE_JOB_STATS,  /* derived from allocations and evaluations: struct job_stats */
     TABLE_AUTOPILOT_CONFIG = 13,
+    TABLE_JOB_SUBMISSIONS,
+    TABLE_JOB_SCALING,
+    TABLE_SERVICES,
+    TABLE_ACL_TOKENS = 18,
+    TABLE_ACL_ROLES,
+    TABLE_AUTH_METHODS = 20,
+    TABLE_BINDING_RULES,
+    TABLE_ONE_TIME_TOKENS,
+    TABLE_ACL_BOOTSTRAP = 26,
+    TABLE_VARIABLES = 23,
+    TABLE_ROOT_KEYS,
+    TABLE_QUOTA_SUMS = 27, /* derived from what they count: struct quota_sum */
+    TABLE_VOLUMES,
+    TABLE_VOLUME_CLAIMS,
 #define KIND(type, ID, text, table, ...) TABLE_##ID = (table),
     NAMED_KINDS(KIND)
 #undef KIND
@@ -36,8 +56,19 @@ enum state_index {
     ALLOCS_BY_JOB,
     ALLOCS_BY_EVAL,
     ALLOCS_BY_DEPLOYMENT,
+    ALLOCS_IN_TURNS, /* of these, by job, those that have or want one */
     EVALS_BY_JOB = 1,
     DEPLOYMENTS_BY_JOB = 1,
+    DEPLOYMENTS_ACTIVE, /* of these, by job, those that are not over */
+    SERVICES_BY_NAME = 1,
+    SERVICES_BY_ALLOC,
+    SERVICES_BY_JOB,
+    TOKENS_BY_SECRET = 1,
+    ONE_TIME_TOKENS_BY_SECRET = 1,
+    ROLES_BY_NAME = 1,
+    VOLUMES_BY_NODE = 1,
+    CLAIMS_BY_JOB = 1,
+    CLAIMS_BY_VOLUME,
 };
 
 /* Sums over the node's allocations: those that hold resources (alloc_holds_resources), and of these
@@ -46,6 +77,14 @@ struct node_usage {
     struct uuid node_id;
     int64_t cpu, memory_mb, disk_mb, allocs;
     int64_t live_cpu, live_memory_mb, live_disk_mb, live_allocs;
+};
+/* What the living allocations, variables and volumes of the namespaces with that quota hold
+ * together. */
+struct quota_sum {
+    const char *quota;
+    int64_t allocs, variables; /* variables: bytes, as they are sealed */
+    int64_t volumes;           /* bytes: volume_quota_bytes() */
+    struct quota_use used;
 };
 struct job_stats {
     const char *ns, *job_id;
@@ -79,6 +118,10 @@ const struct node *state_get_node(const struct snap *v, const struct uuid *id);
 const struct job *state_get_job(const struct snap *v, const char *ns, const char *id);
 const struct job *state_get_job_version(const struct snap *v, const char *ns, const char *id,
                                         uint64_t version);
+const struct job_submission *state_get_job_submission(const struct snap *v, const char *ns,
+                                                      const char *id, uint64_t version);
+const struct job_scaling *state_get_job_scaling(const struct snap *v, const char *ns,
+                                                const char *id);
 const struct job_summary *state_get_job_summary(const struct snap *v, const char *ns,
                                                 const char *id);
 const struct allocation *state_get_alloc(const struct snap *v, const struct uuid *id);
@@ -98,6 +141,45 @@ static inline const struct node_pool *state_get_node_pool(const struct snap *v, 
 {
     return state_get_named(v, TABLE_NODE_POOLS, name);
 }
+static inline const struct quota *state_get_quota(const struct snap *v, const char *name)
+{
+    return state_get_named(v, TABLE_QUOTAS, name);
+}
+/* Of the namespace; NULL: it has none. */
+const struct quota *state_quota_of(const struct snap *v, const char *ns);
+struct quota_sum state_quota_sum(const struct snap *v, const char *quota);
+static inline struct quota_use state_quota_used(const struct snap *v, const char *quota)
+{
+    return state_quota_sum(v, quota).used;
+}
+const struct service_registration *state_get_service(const struct snap *v, const char *ns,
+                                                     const char *id);
+const struct acl_token *state_get_token(const struct snap *v, const struct uuid *accessor);
+const struct acl_token *state_get_token_by_secret(const struct snap *v, const struct uuid *secret);
+/* By the accessor of the token that it becomes. */
+const struct one_time_token *state_get_one_time_token(const struct snap *v,
+                                                      const struct uuid *accessor);
+const struct one_time_token *state_get_one_time_token_by_secret(const struct snap *v,
+                                                                const struct uuid *secret);
+const struct acl_role *state_get_role(const struct snap *v, const struct uuid *id);
+const struct acl_role *state_get_role_by_name(const struct snap *v, const char *name);
+const struct auth_method *state_get_auth_method(const struct snap *v, const char *name);
+const struct binding_rule *state_get_binding_rule(const struct snap *v, const struct uuid *id);
+/* Of the entry that made the first token; 0: there was none. */
+uint64_t state_acl_bootstrap_index(const struct snap *v);
+const struct variable *state_get_variable(const struct snap *v, const char *ns, const char *path);
+const struct root_key *state_get_root_key(const struct snap *v, const struct uuid *id);
+/* The active one; NULL: there is none yet. */
+const struct root_key *state_active_root_key(const struct snap *v);
+/* Is there anything that this root key opens? NULL: that any does? */
+bool state_is_sealed(const struct snap *v, const struct uuid *root_key);
+const struct volume *state_get_volume(const struct snap *v, const struct uuid *id);
+/* That the node knows by this name; NULL: there is none, or it is a configured one. */
+const struct volume *state_volume_on(const struct snap *v, const struct node *n, const char *name);
+const struct volume_claim *state_get_volume_claim(const struct snap *v, const struct uuid *id);
+/* Of the allocation that has or had this name; `name` is volume_source()'s. */
+const struct volume_claim *state_volume_claim_of(const struct snap *v, const struct allocation *a,
+                                                 const char *name);
 const struct periodic_launch *state_get_launch(const struct snap *v, const char *ns,
                                                const char *id);
 const struct scheduler_config *state_scheduler_config(const struct snap *v); /* never NULL */
@@ -129,10 +211,26 @@ void state_allocs_by_job(struct state_iter *it, const struct snap *v, const char
                          const char *job_id);
 void state_allocs_by_eval(struct state_iter *it, const struct snap *v, const struct uuid *eval_id);
 void state_allocs_by_deployment(struct state_iter *it, const struct snap *v, const struct uuid *id);
+/* With a `turn`, job by job. */
+void state_allocs_in_turns(struct state_iter *it, const struct snap *v);
 void state_evals_by_job(struct state_iter *it, const struct snap *v, const char *ns,
                         const char *job_id);
 void state_deployments_by_job(struct state_iter *it, const struct snap *v, const char *ns,
                               const char *job_id);
+void state_deployments_active(struct state_iter *it, const struct snap *v);
+/* By namespace and name; ns NULL: all of them; the name may be the beginning of one. */
+void state_services_by_prefix(struct state_iter *it, const struct snap *v, const char *ns,
+                              const char *prefix);
+void state_services_by_name(struct state_iter *it, const struct snap *v, const char *ns,
+                            const char *name);
+void state_services_by_alloc(struct state_iter *it, const struct snap *v, const struct uuid *id);
+void state_services_by_job(struct state_iter *it, const struct snap *v, const char *ns,
+                           const char *job_id);
+void state_volumes_by_node(struct state_iter *it, const struct snap *v, const struct uuid *node_id);
+void state_claims_by_job(struct state_iter *it, const struct snap *v, const char *ns,
+                         const char *job_id);
+void state_claims_by_volume(struct state_iter *it, const struct snap *v,
+                            const struct uuid *volume_id);
 
 /* --- what a blocking query waits for --- */
 struct state_key {

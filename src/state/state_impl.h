@@ -20,6 +20,7 @@ struct state {
     struct store *store;
     VEC(struct store *) replaced; /* by a restore, waiting for their last pin */
     struct arena *scratch;
+    uint64_t versions_kept;        /* of the job that is stored next; 0: six */
     struct map dirty_index;        /* struct dirty_job, by key */
     VEC(struct dirty_job *) dirty; /* in order of first touch: apply is deterministic */
 };
@@ -45,11 +46,25 @@ void forget_dirty(struct state *st);
 
 /* Counters. NULL: before it came, after it went. */
 void count_alloc(struct state *st, const struct allocation *old, const struct allocation *now);
+/* What of quotas the allocation's change uses up or gives back. */
+void count_quota(struct state *st, const struct allocation *old, const struct allocation *now);
+/* So many bytes more, or less, are in the namespace's variables. */
+void count_variables(struct state *st, const char *ns, int64_t growth);
+/* Likewise in its volumes. */
+void count_volumes(struct state *st, const char *ns, int64_t growth);
+/* The namespace is to have this quota, or none ("", NULL), instead of the one it has. */
+void move_quota(struct state *st, const char *ns, const char *quota);
+/* The stored quota limits other devices than it did when what is used of it was counted. */
+void recount_quota(struct state *st, const char *quota);
 void count_eval(struct state *st, const struct evaluation *old, const struct evaluation *now);
 void summarise_alloc(struct state *st, const struct allocation *old, const struct allocation *now);
 void summarise_eval(struct state *st, const struct evaluation *e);
 void summarise_job(struct state *st, const struct job *j);
 /* A child moved from one status to another; -1: it is new, or gone. */
 void summarise_child(struct state *st, const struct job *child, int from, int to);
+/* The allocation has ended: its registrations go. */
+void forget_services(struct state *st, const struct uuid *alloc_id);
+/* The job is gone: so are its claims on volumes. */
+void forget_claims(struct state *st, const char *ns, const char *job_id);
 /* May set modify_index in now's deployment_status. */
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now);

@@ -30,6 +30,29 @@ static const struct field job_stats_fields[] = {
 SCHEMA(job_stats_schema, "JobStats", job_stats_fields);
 #undef S
 
+#define S struct quota_sum
+static const struct field quota_sum_fields[] = {
+    F(1, quota, "Quota", NULL, FT_STR, CHG_NONE),
+    F(2, allocs, "Allocs", NULL, FT_INT, CHG_NONE),
+    F(3, used.of[QUOTA_CPU], "CPU", NULL, FT_INT, CHG_NONE),
+    F(4, used.of[QUOTA_CORES], "Cores", NULL, FT_INT, CHG_NONE),
+    F(5, used.of[QUOTA_MEMORY], "MemoryMB", NULL, FT_INT, CHG_NONE),
+    F(6, used.of[QUOTA_MEMORY_MAX], "MemoryMaxMB", NULL, FT_INT, CHG_NONE),
+    F(7, variables, "VariablesBytes", NULL, FT_INT, CHG_NONE),
+    F(8, used.of[QUOTA_DIMENSIONS], "Devices1", NULL, FT_INT, CHG_NONE),
+    F(9, used.of[QUOTA_DIMENSIONS + 1], "Devices2", NULL, FT_INT, CHG_NONE),
+    F(10, used.of[QUOTA_DIMENSIONS + 2], "Devices3", NULL, FT_INT, CHG_NONE),
+    F(11, used.of[QUOTA_DIMENSIONS + 3], "Devices4", NULL, FT_INT, CHG_NONE),
+    F(12, used.of[QUOTA_DIMENSIONS + 4], "Devices5", NULL, FT_INT, CHG_NONE),
+    F(13, used.of[QUOTA_DIMENSIONS + 5], "Devices6", NULL, FT_INT, CHG_NONE),
+    F(14, used.of[QUOTA_DIMENSIONS + 6], "Devices7", NULL, FT_INT, CHG_NONE),
+    F(15, used.of[QUOTA_DIMENSIONS + 7], "Devices8", NULL, FT_INT, CHG_NONE),
+    F(16, used.of[QUOTA_DISK], "DiskMB", NULL, FT_INT, CHG_NONE),
+    F(17, volumes, "VolumesBytes", NULL, FT_INT, CHG_NONE),
+};
+SCHEMA(quota_sum_schema, "QuotaSum", quota_sum_fields);
+#undef S
+
 /* Extractors: one line each for "the field of the struct as a key". */
 #define DATA(o, type) ((const struct type *)record_of(o)->data)
 #define KEY_UUID(name, type, member)                                                               \
@@ -65,6 +88,28 @@ KEY_ID(deployment_by_job, deployment, job_id)
 KEY_ID(launch_by_id, periodic_launch, id)
 KEY_UUID(usage_by_node, node_usage, node_id)
 KEY_ID(stats_by_job, job_stats, job_id)
+KEY_TEXT(sum_by_quota, quota_sum, quota)
+KEY_ID(submission_by_job, job_submission, job_id)
+KEY_ID(scaling_by_job, job_scaling, job_id)
+KEY_ID(service_by_id, service_registration, id)
+KEY_ID(service_by_name, service_registration, name)
+KEY_UUID(service_by_alloc, service_registration, alloc_id)
+KEY_ID(service_by_job, service_registration, job_id)
+KEY_UUID(token_by_accessor, acl_token, accessor_id)
+KEY_UUID(token_by_secret, acl_token, secret_id)
+KEY_UUID(one_time_token_by_accessor, one_time_token, accessor_id)
+KEY_UUID(one_time_token_by_secret, one_time_token, secret_id)
+KEY_UUID(role_by_id, acl_role, id)
+KEY_TEXT(role_by_name, acl_role, name)
+KEY_TEXT(method_by_name, auth_method, name)
+KEY_UUID(rule_by_id, binding_rule, id)
+KEY_ID(variable_by_path, variable, path)
+KEY_UUID(root_key_by_id, root_key, id)
+KEY_UUID(volume_by_id, volume, id)
+KEY_UUID(volume_by_node, volume, node_id)
+KEY_UUID(claim_by_id, volume_claim, id)
+KEY_ID(claim_by_job, volume_claim, job_id)
+KEY_UUID(claim_by_volume, volume_claim, volume_id)
 #define KIND(type, ...) KEY_TEXT(type##_by_name, type, name)
 NAMED_KINDS(KIND)
 #undef KIND
@@ -76,9 +121,24 @@ static size_t job_everywhere(const struct obj *o, char *out)
     return wanted ? job_by_id(o, out) : STORE_NO_KEY;
 }
 
+static size_t alloc_in_turns(const struct obj *o, char *out)
+{
+    return DATA(o, allocation)->turn ? alloc_by_job(o, out) : STORE_NO_KEY;
+}
+
+static size_t deployment_active(const struct obj *o, char *out)
+{
+    return deployment_terminal(DATA(o, deployment)) ? STORE_NO_KEY : deployment_by_job(o, out);
+}
+
 static size_t version_by_id(const struct obj *o, char *out)
 {
     return key_be64(out, job_by_id(o, out), ~DATA(o, job)->version);
+}
+
+static size_t submission_by_version(const struct obj *o, char *out)
+{
+    return key_be64(out, submission_by_job(o, out), ~DATA(o, job_submission)->version);
 }
 
 static size_t the_only_one(const struct obj *o, char *out)
@@ -91,9 +151,19 @@ static const struct store_index job_indexes[] = {{"everywhere", job_everywhere}}
 static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
                                                    {"job", alloc_by_job},
                                                    {"eval", alloc_by_eval},
-                                                   {"deployment", alloc_by_deployment}};
+                                                   {"deployment", alloc_by_deployment},
+                                                   {"turns", alloc_in_turns}};
 static const struct store_index eval_indexes[] = {{"job", eval_by_job}};
-static const struct store_index deployment_indexes[] = {{"job", deployment_by_job}};
+static const struct store_index deployment_indexes[] = {{"job", deployment_by_job},
+                                                        {"active", deployment_active}};
+static const struct store_index service_indexes[] = {
+    {"name", service_by_name}, {"alloc", service_by_alloc}, {"job", service_by_job}};
+static const struct store_index token_indexes[] = {{"secret", token_by_secret}};
+static const struct store_index one_time_indexes[] = {{"secret", one_time_token_by_secret}};
+static const struct store_index role_indexes[] = {{"name", role_by_name}};
+static const struct store_index volume_indexes[] = {{"node", volume_by_node}};
+static const struct store_index claim_indexes[] = {{"job", claim_by_job},
+                                                   {"volume", claim_by_volume}};
 
 const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_NODES] = {"nodes", node_by_id, node_indexes, ARRAY_LEN(node_indexes)},
@@ -108,7 +178,24 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_PERIODIC_LAUNCHES] = {"periodic_launch", launch_by_id, NULL, 0},
     [TABLE_NODE_USAGE] = {"node_usage", usage_by_node, NULL, 0},
     [TABLE_JOB_STATS] = {"job_stats", stats_by_job, NULL, 0},
+    [TABLE_QUOTA_SUMS] = {"quota_usage", sum_by_quota, NULL, 0},
     [TABLE_AUTOPILOT_CONFIG] = {"autopilot-config", the_only_one, NULL, 0},
+    [TABLE_JOB_SUBMISSIONS] = {"job_submission", submission_by_version, NULL, 0},
+    [TABLE_JOB_SCALING] = {"scaling_event", scaling_by_job, NULL, 0},
+    [TABLE_SERVICES] = {"service_registrations", service_by_id, service_indexes,
+                        ARRAY_LEN(service_indexes)},
+    [TABLE_ACL_TOKENS] = {"acl_token", token_by_accessor, token_indexes, ARRAY_LEN(token_indexes)},
+    [TABLE_ACL_ROLES] = {"acl_roles", role_by_id, role_indexes, ARRAY_LEN(role_indexes)},
+    [TABLE_AUTH_METHODS] = {"acl_auth_methods", method_by_name, NULL, 0},
+    [TABLE_BINDING_RULES] = {"acl_binding_rules", rule_by_id, NULL, 0},
+    [TABLE_ONE_TIME_TOKENS] = {"one_time_token", one_time_token_by_accessor, one_time_indexes,
+                               ARRAY_LEN(one_time_indexes)},
+    [TABLE_ACL_BOOTSTRAP] = {"acl_token_bootstrap", the_only_one, NULL, 0},
+    [TABLE_VARIABLES] = {"variables", variable_by_path, NULL, 0},
+    [TABLE_ROOT_KEYS] = {"root_keys", root_key_by_id, NULL, 0},
+    [TABLE_VOLUMES] = {"host_volumes", volume_by_id, volume_indexes, ARRAY_LEN(volume_indexes)},
+    [TABLE_VOLUME_CLAIMS] = {"task_group_host_volume_claim", claim_by_id, claim_indexes,
+                             ARRAY_LEN(claim_indexes)},
 #define KIND(type, ID, text, ...) [TABLE_##ID] = {text, type##_by_name, NULL, 0},
     NAMED_KINDS(KIND)
 #undef KIND
@@ -128,7 +215,23 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_PERIODIC_LAUNCHES] = {STORED(periodic_launch)},
     [TABLE_NODE_USAGE] = {&node_usage_schema, 0, 0, true},
     [TABLE_JOB_STATS] = {&job_stats_schema, 0, 0, true},
+    [TABLE_QUOTA_SUMS] = {&quota_sum_schema, 0, 0, true},
     [TABLE_AUTOPILOT_CONFIG] = {STORED(autopilot_config)},
+    [TABLE_JOB_SUBMISSIONS] = {&job_submission_schema,
+                               offsetof(struct job_submission, job_modify_index),
+                               offsetof(struct job_submission, job_modify_index), false},
+    [TABLE_JOB_SCALING] = {STORED(job_scaling)},
+    [TABLE_SERVICES] = {STORED(service_registration)},
+    [TABLE_ACL_TOKENS] = {STORED(acl_token)},
+    [TABLE_ACL_ROLES] = {STORED(acl_role)},
+    [TABLE_AUTH_METHODS] = {STORED(auth_method)},
+    [TABLE_BINDING_RULES] = {STORED(binding_rule)},
+    [TABLE_ONE_TIME_TOKENS] = {STORED(one_time_token)},
+    [TABLE_ACL_BOOTSTRAP] = {STORED(acl_bootstrap)},
+    [TABLE_VARIABLES] = {STORED(variable)},
+    [TABLE_ROOT_KEYS] = {STORED(root_key)},
+    [TABLE_VOLUMES] = {STORED(volume)},
+    [TABLE_VOLUME_CLAIMS] = {STORED(volume_claim)},
 #define KIND(type, ID, ...) [TABLE_##ID] = {STORED(type)},
     NAMED_KINDS(KIND)
 #undef KIND

@@ -12,7 +12,7 @@ struct table_def {
 
 extern const struct table_def table_defs[STATE_TABLE_MAX];
 extern const struct store_table state_tables[STATE_TABLE_MAX];
-extern const struct schema node_usage_schema, job_stats_schema;
+extern const struct schema node_usage_schema, job_stats_schema, quota_sum_schema;
 
 /* Keys as the tables build them. n > STORE_KEY_MAX: too long for anything to be there. */
 struct key {

@@ -10,11 +10,6 @@ const struct snap *state_begin(struct state *st, uint64_t raft_index, int cause)
     return store_txn(st->store);
 }
 
-const struct snap *state_txn(const struct state *st)
-{
-    return store_txn(st->store);
-}
-
 void state_note_entry_version(struct state *st, uint64_t version)
 {
     store_note_entry_version(st->store, version);
@@ -61,57 +56,6 @@ void state_stats(struct state *st, struct trie_heap_stats *ret)
     store_stats(st->store, ret);
 }
 
-uint64_t txn_index(const struct state *st)
-{
-    return snap_index(state_txn(st));
-}
-
-int put_record(struct state *st, enum state_table t, struct record *r)
-{
-    int q = store_put(st->store, t, &r->obj);
-    if (q == -ENOMEM)
-        must(q, "storing an object");
-    return q;
-}
-
-struct record *own_record(struct state *st, enum state_table t, const struct key *k)
-{
-    struct record *r = table_get(state_txn(st), t, k);
-    if (!r || store_is_fresh(st->store, &r->obj))
-        return r;
-    struct record *copy = record_new(st->scratch, table_defs[t].schema, r->data);
-    copy->held = obj_ref(r->held);
-    must(put_record(st, t, copy), "replacing an object");
-    return copy;
-}
-
-static uint64_t *u64_at(void *data, uint16_t offset)
-{
-    return (uint64_t *)(void *)((char *)data + offset);
-}
-
-int upsert_plain(struct state *st, enum state_table t, const struct key *k, const void *object)
-{
-    const struct table_def *d = &table_defs[t];
-    if (k->n > STORE_KEY_MAX)
-        return -ENAMETOOLONG;
-    const struct record *old = table_get(state_txn(st), t, k);
-    struct record *r = record_new(st->scratch, d->schema, object);
-    *u64_at(r->data, d->create_index) = old ? *u64_at(old->data, d->create_index) : txn_index(st);
-    *u64_at(r->data, d->modify_index) = txn_index(st);
-    return put_record(st, t, r);
-}
-
-int delete_plain(struct state *st, enum state_table t, const struct key *k)
-{
-    if (k->n > STORE_KEY_MAX)
-        return -ENOENT;
-    int q = store_del(st->store, t, key_str(k));
-    if (q == -ENOMEM)
-        must(q, "deleting an object");
-    return q;
-}
-
 int state_upsert_node(struct state *st, const struct node *n)
 {
     struct key k = key_of_uuid(&n->id);
@@ -127,12 +71,23 @@ int state_delete_node(struct state *st, const struct uuid *id)
 int state_upsert_named(struct state *st, enum state_table table, const void *object)
 {
     struct key k = key_of_text(*(char *const *)object); /* begins with its name */
-    return upsert_plain(st, table, &k, object);
+    if (table == TABLE_NAMESPACES)
+        move_quota(st, ((const struct namespace *)object)->name,
+                   ((const struct namespace *)object)->quota);
+    bool recount =
+        table == TABLE_QUOTAS && (quota_has_devices(object) ||
+                                  quota_has_devices(table_data(state_txn(st), TABLE_QUOTAS, &k)));
+    int r = upsert_plain(st, table, &k, object);
+    if (recount && r == 0)
+        recount_quota(st, ((const struct quota *)object)->name);
+    return r;
 }
 
 int state_delete_named(struct state *st, enum state_table table, const char *name)
 {
     struct key k = key_of_text(name);
+    if (table == TABLE_NAMESPACES)
+        move_quota(st, name, NULL);
     return delete_plain(st, table, &k);
 }
 

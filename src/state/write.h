@@ -12,7 +12,7 @@
 /* cause: the FSM's name for the entry, handed to listeners. The view is the transaction's own. */
 const struct snap *state_begin(struct state *st, uint64_t raft_index, int cause);
 const struct snap *state_txn(const struct state *st);
-/* The entry is of this version (server/command.h). */
+/* The entry is of this version (server/apply/command.h). */
 void state_note_entry_version(struct state *st, uint64_t version);
 void state_commit(struct state *st); /* settles job statuses, publishes, calls listeners, watches */
 void state_abort(struct state *st);
@@ -28,13 +28,22 @@ enum job_upsert {
     JOB_NEW_VERSION,  /* the user's: next version, job_modify_index set */
     JOB_KEEP_VERSION, /* bookkeeping */
 };
-/* The six newest versions are kept, the newest stable one among them. */
+/* The newest versions are kept, the newest stable one among them: six, or as many as were asked for
+ * before the call. */
+void state_keep_versions(struct state *st, uint64_t n);
 int state_upsert_job(struct state *st, const struct job *j, enum job_upsert how);
+/* The source of the job's newest version; goes with that version. */
+int state_upsert_job_submission(struct state *st, const struct job_submission *s);
+/* Before the job's other events. The oldest ones of its group go (SCALING_EVENTS_KEPT). */
+int state_add_scaling_event(struct state *st, const char *ns, const char *id,
+                            const struct scaling_event *e);
 int state_delete_job(struct state *st, const char *ns, const char *id);
 /* Of every job, from the allocations and children that are still there; `queued` stays. */
 void state_recount_summaries(struct state *st);
 int state_set_job_stable(struct state *st, const char *ns, const char *id, uint64_t version,
                          bool stable);
+/* v: as it is stored; NULL takes its tag away. */
+int state_tag_job_version(struct state *st, const struct job *v, const struct version_tag *tag);
 
 /* The scheduler's and the server's word: sets alloc_modify_index too. `job` is ignored: the job is
  * found by job_id and job_version (-ENOENT without it, or when job_create_index is given and says
@@ -60,4 +69,32 @@ int state_delete_named(struct state *st, enum state_table table, const char *nam
 int state_set_scheduler_config(struct state *st, const struct scheduler_config *c);
 int state_set_autopilot_config(struct state *st, const struct autopilot_config *c);
 int state_upsert_launch(struct state *st, const struct periodic_launch *l);
+/* Of an allocation that lives. They go when it ends. */
+int state_upsert_service(struct state *st, const struct service_registration *r);
+int state_delete_service(struct state *st, const char *ns, const char *id);
+void state_delete_services_of_node(struct state *st, const struct uuid *node_id);
+/* Another secret or name must be free. */
+int state_upsert_token(struct state *st, const struct acl_token *t);
+int state_delete_token(struct state *st, const struct uuid *accessor); /* and its one-time token */
+int state_upsert_one_time_token(struct state *st, const struct one_time_token *t);
+int state_delete_one_time_token(struct state *st, const struct uuid *accessor);
+int state_upsert_role(struct state *st, const struct acl_role *r);
+int state_delete_role(struct state *st, const struct uuid *id);
+int state_upsert_auth_method(struct state *st, const struct auth_method *m);
+/* It says what it said: its indexes stay. */
+int state_reseal_auth_method(struct state *st, const struct auth_method *m);
+int state_delete_auth_method(struct state *st, const char *name);
+int state_upsert_binding_rule(struct state *st, const struct binding_rule *r);
+int state_delete_binding_rule(struct state *st, const struct uuid *id);
+int state_note_bootstrap(struct state *st);
+int state_upsert_variable(struct state *st, const struct variable *v);
+/* The same items, sealed with another key: it keeps its modify_index. */
+int state_reseal_variable(struct state *st, const struct variable *v);
+int state_delete_variable(struct state *st, const char *ns, const char *path);
+int state_upsert_root_key(struct state *st, const struct root_key *k);
+int state_delete_root_key(struct state *st, const struct uuid *id);
 int state_delete_launch(struct state *st, const char *ns, const char *id);
+int state_upsert_volume(struct state *st, const struct volume *v);
+int state_delete_volume(struct state *st, const struct uuid *id); /* and the claims on it */
+int state_upsert_volume_claim(struct state *st, const struct volume_claim *c);
+int state_delete_volume_claim(struct state *st, const struct uuid *id);

@@ -9,12 +9,18 @@ static bool is_job_of(const struct job *j, const struct allocation *a)
            (!a->job_create_index || a->job_create_index == j->create_index);
 }
 
-/* The stored job the allocation was placed for; NULL: not known here. */
+/* The stored job the allocation was placed for; NULL: not known here. What it replaces may be of a
+ * version that is kept only there. */
 static const struct job *job_of(const struct state *st, const struct allocation *a,
                                 const struct allocation *old)
 {
     if (old && is_job_of(old->job, a))
         return old->job;
+    const struct allocation *before = old || uuid_is_zero(&a->previous_allocation)
+                                          ? NULL
+                                          : state_get_alloc(state_txn(st), &a->previous_allocation);
+    if (before && is_job_of(before->job, a))
+        return before->job;
     const struct job *j = state_get_job_version(state_txn(st), a->ns, a->job_id, a->job_version);
     return is_job_of(j, a) ? j : NULL;
 }
@@ -65,6 +71,8 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
         count_alloc(st, old, a);
         if (!old)
             link_previous(st, a);
+        if (alloc_client_terminal(a))
+            forget_services(st, &a->id);
         dirty_job(st, a->ns, a->job_id, false);
     }
     state_unref(old);
@@ -88,6 +96,7 @@ int state_delete_alloc(struct state *st, const struct uuid *id)
     if (!old)
         return -ENOENT;
     state_ref(old);
+    forget_services(st, id);
     int q = delete_plain(st, TABLE_ALLOCS, &k);
     summarise_alloc(st, old, NULL);
     count_alloc(st, old, NULL);

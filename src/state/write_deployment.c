@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
+#include "model/deployment.h"
 #include "state/state_impl.h"
 
 int state_upsert_deployment(struct state *st, const struct deployment *d)
@@ -21,29 +22,15 @@ int state_delete_deployment(struct state *st, const struct uuid *id)
     return delete_plain(st, TABLE_DEPLOYMENTS, &k);
 }
 
-static int8_t health_of(const struct allocation *a)
-{
-    return a && a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
-}
-
 struct progress {
     int placed, healthy, unhealthy;
 };
 
 static struct progress progress_of(const struct allocation *old, const struct allocation *now)
 {
-    struct progress p = {0};
-    int8_t was = health_of(old), is = health_of(now);
-    if (!old || !uuid_eq(&old->deployment_id, &now->deployment_id)) {
-        p.placed = 1;
-    } else if (was == TRI_UNSET && is != TRI_UNSET) {
-        p.healthy = is == 1;
-        p.unhealthy = is == 0;
-    } else if (was == 1 && is == 0) {
-        p.healthy = -1;
-        p.unhealthy = 1;
-    }
-    return p;
+    bool joins = !old || !uuid_eq(&old->deployment_id, &now->deployment_id);
+    int8_t was = joins ? TRI_UNSET : deployment_health_of(old), is = deployment_health_of(now);
+    return (struct progress){joins, (is == 1) - (was == 1), (is == 0) - (was == 0)};
 }
 
 static void note_canary(struct arena *a, struct deployment_state *s, const struct uuid *id)
@@ -54,17 +41,15 @@ static void note_canary(struct arena *a, struct deployment_state *s, const struc
     must(uuids_add(a, &s->placed_canaries, id), "noting a canary");
 }
 
-/* The clock of the progress deadline starts with the first placement and again with each health. */
+/* The clock of the progress deadline starts with the first placement and again with each health.
+ * paused_at: it stands still since then; 0: it goes. */
 static void extend_deadline(struct deployment_state *s, const struct allocation *a,
-                            struct progress p)
+                            struct progress p, nsec_t paused_at)
 {
-    if (s->progress_deadline == 0)
-        return;
-    if (p.placed && s->require_progress_by == 0)
-        s->require_progress_by = a->modify_time + s->progress_deadline;
-    else if (p.healthy)
-        s->require_progress_by =
-            MAX(s->require_progress_by, a->deployment_status->timestamp + s->progress_deadline);
+    bool counts = p.healthy > 0 || (p.placed && s->require_progress_by == 0);
+    nsec_t at = paused_at ? paused_at : a->modify_time;
+    if (s->progress_deadline && counts)
+        s->require_progress_by = MAX(s->require_progress_by, at + s->progress_deadline);
 }
 
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now)
@@ -74,10 +59,10 @@ void deploy_alloc(struct state *st, const struct allocation *old, struct allocat
     struct key k = key_of_uuid(&now->deployment_id);
     const struct deployment *d = table_data(state_txn(st), TABLE_DEPLOYMENTS, &k);
     struct progress p = progress_of(old, now);
-    if (!d || !omap_get(&d->task_groups, now->task_group) ||
+    if (!d || deployment_terminal(d) || !omap_get(&d->task_groups, now->task_group) ||
         (!p.placed && !p.healthy && !p.unhealthy))
         return;
-    if (now->deployment_status && p.healthy + p.unhealthy != 0)
+    if (now->deployment_status && (p.healthy || p.unhealthy))
         now->deployment_status->modify_index = txn_index(st);
     struct record *r = own_record(st, TABLE_DEPLOYMENTS, &k);
     struct deployment *own = r->data;
@@ -88,5 +73,5 @@ void deploy_alloc(struct state *st, const struct allocation *old, struct allocat
     s->unhealthy += p.unhealthy;
     if (now->deployment_status && now->deployment_status->canary)
         note_canary(r->arena, s, &now->id);
-    extend_deadline(s, now, p);
+    extend_deadline(s, now, p, own->paused_at);
 }

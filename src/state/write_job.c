@@ -6,7 +6,11 @@
 
 #include "state/state_impl.h"
 
-enum { VERSIONS_KEPT = 6 };
+enum {
+    VERSIONS_KEPT = 6,
+    /* Entries since this version keep the status of a job's newest version up to date. */
+    VERSIONS_SETTLE = 3,
+};
 
 static struct job_stats stats_of(const struct state *st, const struct job *j)
 {
@@ -46,12 +50,9 @@ void dirty_job(struct state *st, const char *ns, const char *id, bool evals_dele
     d->evals_deleted |= evals_deleted;
 }
 
-void forget_dirty(struct state *st)
+static int put_version(struct state *st, struct record *job)
 {
-    map_free(&st->dirty_index);
-    for (size_t i = 0; i < st->dirty.n; i++)
-        free(st->dirty.items[i]);
-    st->dirty.n = 0;
+    return put_record(st, TABLE_JOB_VERSIONS, record_alias(job));
 }
 
 void settle_jobs(struct state *st)
@@ -67,41 +68,56 @@ void settle_jobs(struct state *st)
         enum job_status now = derive_status(st, j, d->evals_deleted);
         if (now == old)
             continue;
-        struct job *own = own_data(st, TABLE_JOBS, &k);
+        struct record *r = own_record(st, TABLE_JOBS, &k);
+        struct job *own = r->data;
         own->status = (int32_t)now;
         own->modify_index = txn_index(st);
+        if (snap_entry_version(state_txn(st)) >= VERSIONS_SETTLE)
+            must(put_version(st, r), "storing a job version");
         summarise_child(st, own, (int)old, (int)now);
     }
     forget_dirty(st);
 }
 
-static int put_version(struct state *st, struct record *job)
-{
-    return put_record(st, TABLE_JOB_VERSIONS, record_alias(job));
-}
-
 static int delete_version(struct state *st, const struct job *j)
 {
     struct key k = key_of_version(j->ns, j->id, j->version);
+    delete_plain(st, TABLE_JOB_SUBMISSIONS, &k);
     return delete_plain(st, TABLE_JOB_VERSIONS, &k);
 }
 
-/* The oldest goes, unless it is the only stable one: then the one before it. */
+/* The one that is to go: the oldest, unless it is the only stable one: then the one before it.
+ * Those with a tag stay, and do not count. NULL: there are no more than `kept`. */
+static const struct job *surplus(const struct state *st, const struct job *j, uint64_t kept)
+{
+    const struct job *oldest = NULL, *before = NULL, *stable = NULL;
+    struct state_iter it;
+    uint64_t n = 0;
+    state_job_versions(&it, state_txn(st), j->ns, j->id);
+    for (const struct job *v; (v = state_next(&it));) {
+        if (v->tag)
+            continue;
+        n++;
+        before = oldest;
+        oldest = v;
+        if (v->stable && !stable)
+            stable = v;
+    }
+    return n <= kept ? NULL : oldest == stable && before ? before : oldest;
+}
+
 static void prune_versions(struct state *st, const struct job *j)
 {
-    const struct job *all[VERSIONS_KEPT + 1];
-    struct state_iter it;
-    size_t n = 0, stable = SIZE_MAX;
-    state_job_versions(&it, state_txn(st), j->ns, j->id);
-    for (const struct job *v; n < ARRAY_LEN(all) && (v = state_next(&it)); n++) {
-        all[n] = v;
-        if (v->stable && stable == SIZE_MAX)
-            stable = n;
-    }
-    if (n <= VERSIONS_KEPT)
-        return;
-    must(delete_version(st, all[stable == VERSIONS_KEPT ? VERSIONS_KEPT - 1 : VERSIONS_KEPT]),
-         "forgetting a job version");
+    uint64_t kept = st->versions_kept ? st->versions_kept : VERSIONS_KEPT;
+    const struct job *old;
+    while ((old = surplus(st, j, kept)))
+        must(delete_version(st, old), "forgetting a job version");
+    st->versions_kept = 0;
+}
+
+void state_keep_versions(struct state *st, uint64_t n)
+{
+    st->versions_kept = n;
 }
 
 /* The indexes and version of a job about to be stored over `old`, which may be NULL. */
@@ -115,6 +131,8 @@ static void number_job(const struct state *st, struct job *j, const struct job *
         j->job_modify_index = index;
     if (old && how == JOB_NEW_VERSION && j->version <= old->version)
         j->version = old->version + 1;
+    if (how == JOB_NEW_VERSION)
+        j->tag = NULL; /* it may be made from one that has it */
 }
 
 int state_upsert_job(struct state *st, const struct job *given, enum job_upsert how)
@@ -161,29 +179,50 @@ int state_delete_job(struct state *st, const char *ns, const char *id)
     if (j->status != JOB_DEAD)
         summarise_child(st, j, j->status, JOB_DEAD);
     delete_versions(st, j->ns, j->id);
+    forget_claims(st, j->ns, j->id);
     delete_plain(st, TABLE_JOB_SUMMARIES, &k);
+    delete_plain(st, TABLE_JOB_SCALING, &k);
     int q = delete_plain(st, TABLE_JOBS, &k);
     state_unref(j);
     return q;
+}
+
+/* The job itself, if that is its version: older entries leave another status in the version. */
+static const struct job *version_or_job(const struct state *st, const struct job *v)
+{
+    const struct job *current = state_get_job(state_txn(st), v->ns, v->id);
+    return current && current->version == v->version ? current : v;
+}
+
+/* Stores a version anew, and the job too if that is its version. */
+static int put_changed(struct state *st, const struct job *changed)
+{
+    const struct job *current = state_get_job(state_txn(st), changed->ns, changed->id);
+    struct record *r = record_new(st->scratch, &job_schema, changed);
+    ((struct job *)r->data)->modify_index = txn_index(st);
+    must(put_version(st, r), "storing a job version");
+    if (current && current->version == changed->version)
+        return put_record(st, TABLE_JOBS, r);
+    obj_unref(&r->obj);
+    return 0;
 }
 
 int state_set_job_stable(struct state *st, const char *ns, const char *id, uint64_t version,
                          bool stable)
 {
     const struct job *v = state_get_job_version(state_txn(st), ns, id, version);
-    const struct job *current = state_get_job(state_txn(st), ns, id);
     if (!v)
         return -ENOENT;
     if (v->stable == stable)
         return 0;
-    bool is_current = current && current->version == version;
-    struct record *r = record_new(st->scratch, &job_schema, is_current ? current : v);
-    struct job *j = r->data;
-    j->stable = stable;
-    j->modify_index = txn_index(st);
-    must(put_version(st, r), "storing a job version");
-    if (is_current)
-        return put_record(st, TABLE_JOBS, r);
-    obj_unref(&r->obj);
-    return 0;
+    struct job changed = *version_or_job(st, v);
+    changed.stable = stable;
+    return put_changed(st, &changed);
+}
+
+int state_tag_job_version(struct state *st, const struct job *v, const struct version_tag *tag)
+{
+    struct job changed = *version_or_job(st, v);
+    changed.tag = (struct version_tag *)(uintptr_t)tag;
+    return put_changed(st, &changed);
 }

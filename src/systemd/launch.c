@@ -46,6 +46,7 @@ int launch_encode(const struct launch *l, struct buf *b, struct err *err)
         return err_set(err, -EINVAL, "command: nothing to run");
     struct launch_header h = {.magic = LAUNCH_MAGIC, .flags = LAUNCH_FLAG_RESET_SIGNALS};
     h.flags |= l->more_files ? LAUNCH_FLAG_MORE_FILES : 0;
+    h.flags |= l->keep_projects ? LAUNCH_FLAG_KEEP_PROJECTS : 0;
     size_t start = b->n;
     buf_add(b, &h, sizeof(h));
     add_text(b, l->cwd);

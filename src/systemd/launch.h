@@ -29,6 +29,7 @@ struct launch {
     const char *path;        /* program; NULL: argv[0] by the task's PATH */
     const char *const *argv; /* NULL-terminated, at least one */
     const char *const *env;  /* NULL-terminated "NAME=value"; NULL: empty */
+    bool keep_projects;      /* no file gets out of the project that counts it */
     bool more_files;         /* than systemd's 1024, as far as the host's hard limit allows */
 };
 

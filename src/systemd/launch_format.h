@@ -25,6 +25,7 @@ enum launch_flags {
     LAUNCH_FLAG_JOIN = 1 << 5,       /* a task's namespaces come over it */
     LAUNCH_FLAG_TERMINAL = 1 << 6,   /* a terminal's master goes over it, else three pipes' ends */
     LAUNCH_FLAG_MORE_FILES = 1 << 7, /* LAUNCH_FILES may be open, if the hard limit allows */
+    LAUNCH_FLAG_KEEP_PROJECTS = 1 << 8, /* files stay in the project that counts them */
 };
 
 #define LAUNCH_FILES 65536 /* what tasks of Nomad's package inherit */
@@ -45,6 +46,11 @@ enum launch_flags {
 #define LAUNCH_MOUNT_WRITE "w"
 #define LAUNCH_MOUNT_DEVICE "d" /* a device file that works there */
 #define LAUNCH_MOUNT_HIDE "h"   /* no source: what is there cannot be looked into */
+/* A volume (systemd/volume_open.h), and behind that letter any of the others. */
+#define LAUNCH_MOUNT_VOLUME "v"
+#define LAUNCH_VOLUME_READ 'r'
+#define LAUNCH_VOLUME_HEAR 's'  /* what the host mounts below it later appears there, too */
+#define LAUNCH_VOLUME_SHARE 'b' /* ... and the other way round */
 
 /* What the launcher needs to make a sandbox, and gives up before the task runs: chown... see
  * capabilities(7): dac_override, setpcap, sys_chroot, sys_admin. */

@@ -3,7 +3,7 @@
 #pragma once
 #include <sys/types.h>
 
-#include "systemd/relay_format.h"
+#include "relay/format.h"
 #include "systemd/units.h"
 
 struct relay_config {

@@ -4,7 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "systemd/relay_format.h"
+#include "relay/format.h"
 
 static void add(struct unit_props *p, const char *name, struct unit_prop v)
 {

@@ -78,6 +78,8 @@ int unit_watch_attach(struct units *u, const char *name, bool launched,
                       const uint8_t invocation_id[16], unit_exit_cb cb, void *user,
                       struct unit_watch **ret);
 struct unit_watch *unit_watch_free(struct unit_watch *w);
+/* Somebody of this process has a watch on it. */
+bool units_is_watched(const struct units *u, const char *name);
 
 /* Mount point of the cgroup v2 tree ("/sys/fs/cgroup", or ".../unified" on hybrid hosts), "" if
  * none. */

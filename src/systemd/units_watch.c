@@ -142,6 +142,11 @@ int unit_watch_create(struct units *u, const char *name, bool launched, unit_exi
     return 0;
 }
 
+bool units_is_watched(const struct units *u, const char *name)
+{
+    return map_get(&u->watches, str_of(name));
+}
+
 int unit_watch_attach(struct units *u, const char *name, bool launched,
                       const uint8_t invocation_id[16], unit_exit_cb cb, void *user,
                       struct unit_watch **ret)

@@ -9,6 +9,9 @@ figure never fails the run.
 """
 
 import argparse
+import concurrent.futures
+import http.client
+import itertools
 import json
 import os
 import re
@@ -88,15 +91,20 @@ class Server:
         )
         return self
 
-    def http(self, method, path, body=None, timeout=120):
+    def http(self, method, path, body=None, timeout=120, token=""):
         data = None if body is None else json.dumps(body).encode()
         url = f"{'https' if self.tls else 'http'}://{self.address}:4646{path}"
         request = urllib.request.Request(url, data=data, method=method)
+        request.add_header("X-Nomad-Token", token)
         try:
             with urllib.request.urlopen(request, timeout=timeout, context=self.tls) as answer:
                 return answer.read()
         except urllib.error.HTTPError as e:
             raise RuntimeError(f"{method} {path}: {e.read().decode()}") from None
+
+    def header(self, path, name):
+        with urllib.request.urlopen(f"http://{self.address}:4646{path}") as answer:
+            return answer.headers[name]
 
     def get(self, path):
         return json.loads(self.http("GET", path))
@@ -224,6 +232,34 @@ def beats():
         )
 
 
+def updates():
+    """10,000 allocations get a new version, 500 at a time, each step when the last is healthy."""
+    server = Server(1).start()
+    server.wait_leader()
+    fleet = Load("fleet", f"{server.address}:4647", 1000)
+    fleet.wait("ready", 1000)
+    strategy = {"MaxParallel": 500, "MinHealthyTime": 0, "HealthCheck": "task_states"}
+    say(f"a rolling update of 10,000 allocations in 20 steps; load {load()}")
+
+    def deploy(version):
+        body = job("rolls", 10000, str(version))
+        body["Job"]["Update"] = strategy
+        cpu, began = server.cpu(), time.monotonic()
+        server.http("POST", "/v1/jobs", body)
+
+        def is_over():
+            found = server.get("/v1/job/rolls/deployment")
+            return found and found["JobVersion"] == version and found["Status"] == "successful"
+
+        wait_until(is_over, 600, f"the end of version {version}")
+        return time.monotonic() - began, server.cpu() - cpu
+
+    deploy(0)
+    times, cpus = zip(*(deploy(version) for version in range(1, OPTIONS.rounds + 1)))
+    row("time of a step", f"{statistics.median(times) / 20 * 1000:.0f} ms")
+    row("server's CPU time an allocation", f"{statistics.median(cpus) / 10000 * 1e6:.0f} µs")
+
+
 def idle_cpu(server, seconds=30):
     time.sleep(3)  # what was written last is on its way to the disk
     before = server.cpu()
@@ -261,10 +297,10 @@ class Callers:
             self.sockets[s.fileno()] = s
             self.epoll.register(s, select.EPOLLIN)
 
-    def ask(self, path):
-        request = f"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode()
-        for s in self.sockets.values():
-            s.sendall(request)
+    def ask(self, *paths):
+        """Each the next of them, and then again from the first."""
+        for s, path in zip(self.sockets.values(), itertools.cycle(paths)):
+            s.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
 
     def answers(self, timeout=120):
         """Waits for one of each; seconds it took."""
@@ -344,6 +380,91 @@ def waits():
     server.tls.check_hostname = False
     server.wait_leader()
     wait_together(server, 5000)
+
+
+def services():
+    """10,000 instances of 100 services, and who waits for changes of each."""
+    server = Server(1).start()
+    server.wait_leader()
+    fleet = Load("fleet", f"{server.address}:4647", 1000)
+    fleet.wait("ready", 1000)
+    names = [f"service-{n}" for n in range(100)]
+    for name in names:
+        server.http("POST", "/v1/jobs", job(name, 100))
+    fleet.wait("running", 10000)
+    time.sleep(5)  # what is free goes back to the system
+    before = server.memory()
+    began = time.monotonic()
+    told = Load("services", f"{server.address}:4647", 1000)
+    told.wait("registered", 10000)
+    spent = time.monotonic() - began
+    time.sleep(5)
+    say(f"10,000 instances of 100 services; load {load()}")
+    row("registered in", f"{spent:.2f} s")
+    row("memory of the server for each", f"{(server.memory() - before) / 10000:.2f} KB")
+    callers, known = Callers(server, 100), []
+    for _ in range(OPTIONS.rounds):
+        time.sleep(2)  # the last change is over
+        index = int(server.header("/v1/services", "X-Nomad-Index"))
+        callers.ask(*(f"/v1/service/{name}?index={index}&wait=5m" for name in names))
+        time.sleep(1)
+        began = time.monotonic()
+        told.report()
+        callers.answers()
+        known.append(time.monotonic() - began)
+    took = f"{statistics.median(known):.3f} s"
+    row("one changes of each: until the last of 100 callers knows", took)
+
+
+def put_variables(server, numbers):
+    """Over one connection."""
+    line = http.client.HTTPConnection(server.address, 4646)
+    for n in numbers:
+        body = json.dumps({"Items": {"user": f"user-{n}", "password": "x" * 32}})
+        line.request("PUT", f"/v1/var/team-{n // 100}/app-{n}", body)
+        answer = line.getresponse()
+        if answer.status != 200:
+            raise RuntimeError(answer.read().decode())
+        answer.read()
+
+
+def variables(count=100000):
+    """That many variables with a user and a password each."""
+    server = Server(1).start()
+    server.wait_leader()
+    wait_until(lambda: server.get("/v1/operator/keyring/keys"), 60, "root key")
+    before, began = server.memory(), time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda k: put_variables(server, range(k, count, 8)), range(8)))
+    spent = time.monotonic() - began
+    time.sleep(5)  # what is free goes back to the system
+    say(f"{count} variables; load {load()}")
+    row("written over 8 connections", f"{count / spent:.0f} /s")
+    row("memory of the server for each", f"{(server.memory() - before) / count:.2f} KB")
+
+    def timed(path):
+        times = []
+        for _ in range(OPTIONS.rounds):
+            began = time.monotonic()
+            server.http("GET", path)
+            times.append(time.monotonic() - began)
+        return statistics.median(times) * 1000
+
+    row("list of all", f"{timed('/v1/vars'):.0f} ms")
+    some, one = timed("/v1/vars?prefix=team-7/"), timed("/v1/var/team-7/app-700")
+    row("list of 100, by prefix; one", f"{some:.1f} {one:.1f} ms")
+    server.http("PUT", "/v1/operator/keyring/rotate?full=true")
+    began, slowest = time.monotonic(), 0
+    while "rekeying" in str(server.get("/v1/operator/keyring/keys")):
+        slowest = max(slowest, timed("/v1/var/team-7/app-700"))
+    spent = time.monotonic() - began
+    row("encrypted anew in; slowest read meanwhile", f"{spent:.1f} s {slowest:.1f} ms")
+    server.kill()
+    began = time.monotonic()
+    server.start()
+    server.wait_leader()
+    server.http("GET", "/v1/var/team-7/app-700")
+    row("kill -9 and start, until one is read", f"{time.monotonic() - began:.2f} s")
 
 
 def start_three():
@@ -428,7 +549,46 @@ def install():
     row("of the second, and its peak", f"{new.memory() >> 10} {new.memory('VmHWM') >> 10} MB")
 
 
-SCENES = {"beats": beats, "nodes": nodes, "waits": waits, "kills": kills, "install": install}
+def access():
+    """The same calls with a token that has a policy, beside a server without access control. Pairs of
+    short runs, one after the other; the median of their ratios."""
+    plain = Server(1, {"server": {"bootstrap_expect": 1}}).start()
+    closed = Server(2, {"server": {"bootstrap_expect": 1}, "acl": {"enabled": True}}).start()
+    plain.wait_leader()
+    closed.wait_leader()
+    manager = json.loads(closed.http("PUT", "/v1/acl/bootstrap"))["SecretID"]
+    rules = 'namespace "default" { policy = "write" }'
+    closed.http("PUT", "/v1/acl/policy/dev", {"Name": "dev", "Rules": rules}, token=manager)
+    dev = {"Name": "dev", "Type": "client", "Policies": ["dev"]}
+    token = json.loads(closed.http("PUT", "/v1/acl/token", dev, token=manager))["SecretID"]
+    say(f"calls with access control beside without; load {load()}")
+    for what, flags in (("registrations", ()), ("reads", ("-r",))):
+        rates = []
+        for _ in range(OPTIONS.rounds * 4):
+            pair = []
+            for server, secret in ((plain, ""), (closed, token)):
+                os.environ["NOMAD_TOKEN"] = secret
+                run = Load("writes", *flags, f"{server.address}:4647", 16)
+                pair.append(rate(run, 2))
+                run.stop()
+            rates.append(pair)
+        ratio = statistics.median(b / a for a, b in rates)
+        middle = [statistics.median(one) for one in zip(*rates)]
+        row(f"{what} a second, without and with", "%.0f %.0f" % tuple(middle), f"{ratio:.2f}")
+    del os.environ["NOMAD_TOKEN"]
+
+
+SCENES = {
+    "access": access,
+    "beats": beats,
+    "nodes": nodes,
+    "waits": waits,
+    "kills": kills,
+    "install": install,
+    "services": services,
+    "updates": updates,
+    "variables": variables,
+}
 
 
 def main():

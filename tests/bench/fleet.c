@@ -58,7 +58,33 @@ static void on_reported(void *ctx, struct rpc_call *call)
 {
     const struct alloc_update_args *args = call->args;
     if (!failed(call))
-        n_running += args->allocs.n;
+        OBJS_FOR (const struct allocation, a, args->allocs)
+            n_running += a->client_status == ALLOC_RUNNING;
+}
+
+/* NULL: there is nothing to tell of it. What is to end has ended, and what starts is healthy. */
+static struct allocation *report_of(struct arena *a, const struct client *m,
+                                    const struct allocation *x)
+{
+    bool ends = x->desired_status != ALLOC_RUN;
+    if (ends ? alloc_client_terminal(x) : x->client_status != ALLOC_PENDING)
+        return NULL;
+    struct allocation *u = model_new(&allocation_schema, a);
+    struct task_state *s = model_new(&task_state_schema, a);
+    u->id = x->id;
+    u->node_id = m->id;
+    u->ns = "default";
+    u->client_status = ends ? ALLOC_COMPLETE : ALLOC_RUNNING;
+    u->modify_time = s->started_at = now_wall();
+    s->state = ends ? TASK_DEAD : TASK_RUNNING;
+    s->finished_at = ends ? s->started_at : 0;
+    omap_set(a, &u->task_states, "main", s);
+    if (!ends && !uuid_is_zero(&x->deployment_id)) {
+        u->deployment_status = model_new(&alloc_deployment_status_schema, a);
+        u->deployment_status->healthy = 1;
+        u->deployment_status->timestamp = s->started_at;
+    }
+    return u;
 }
 
 static void on_fetched(void *ctx, struct rpc_call *call)
@@ -71,21 +97,10 @@ static void on_fetched(void *ctx, struct rpc_call *call)
     }
     struct rpc_call *report = call_of(m, "Node.UpdateAlloc");
     struct alloc_update_args *args = report->args;
-    size_t room = 0;
-    OBJS_FOR(const struct allocation, a, reply->allocs)
-    {
-        if (a->client_status != ALLOC_PENDING || a->desired_status != ALLOC_RUN)
-            continue;
-        struct allocation *u = model_new(&allocation_schema, report->arena);
-        struct task_state *s = model_new(&task_state_schema, report->arena);
-        u->id = a->id;
-        u->node_id = m->id;
-        u->ns = "default";
-        u->client_status = ALLOC_RUNNING;
-        u->modify_time = s->started_at = now_wall();
-        s->state = TASK_RUNNING;
-        omap_set(report->arena, &u->task_states, "main", s);
-        objs_push(report->arena, &args->allocs, &room, u);
+    OBJS_FOR (const struct allocation, a, reply->allocs) {
+        struct allocation *u = report_of(report->arena, m, a);
+        if (u)
+            objs_add(report->arena, &args->allocs, u);
     }
     if (args->allocs.n)
         load_ask(&load, m->wire, report, on_reported, m);
@@ -104,12 +119,11 @@ static void on_allocs(void *ctx, struct rpc_call *call)
     }
     struct rpc_call *fetch = call_of(m, "Alloc.GetAllocs");
     struct alloc_ids_args *args = fetch->args;
-    size_t room = 0;
     for (size_t i = 0; i < reply->allocs.n; i++) {
         struct uuid id;
         if ((uint64_t)reply->allocs.items[i].value > m->index &&
             uuid_parse(str_of(reply->allocs.items[i].key), &id) == 0)
-            uuids_push(fetch->arena, &args->alloc_ids, &room, &id);
+            uuids_add(fetch->arena, &args->alloc_ids, &id);
     }
     m->index = reply->m.index;
     if (args->alloc_ids.n) {

@@ -72,6 +72,7 @@ struct rpc_call *load_call(struct load *l, const char *method)
 {
     struct rpc_call *call = rpc_call_new(l->table, method);
     load_check(call, method);
+    rpc_common_of(call)->auth_token = getenv("NOMAD_TOKEN");
     return call;
 }
 

@@ -12,8 +12,17 @@ executable(
   link_with: bench_load,
   dependencies: [http, server, microhttpd],
 )
+# A part of bench_templates.py.
+executable(
+  'render-templates',
+  'render.c',
+  c_args: '-DWORLD="@0@/tests/unit/template/world.json"'.format(meson.project_source_root()),
+  include_directories: root_inc,
+  dependencies: [template, model],
+)
 # The parts of bench_servers.py, which loads real agents with them.
 executable('fleet', 'fleet.c', link_with: bench_load, dependencies: [server])
+executable('services', 'services.c', link_with: bench_load, dependencies: [server])
 executable('writes', 'writes.c', link_with: bench_load, dependencies: [server])
 # The parts of bench_tasks.py, which runs them inside throwaway systemd hosts.
 executable('units-loop', 'bench_units.c', dependencies: [systemd])

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Registers jobs that ask for nothing as fast as they are taken; how many and how long each took is
  * reported.
- *   writes SERVER IN_FLIGHT [JOBS [BYTES]]
+ *   writes [-r] SERVER IN_FLIGHT [JOBS [BYTES]]
+ * -r: reads them instead.
  * JOBS: how many different ones there are, BYTES: about how large each is. */
 #include <stdio.h>
 
@@ -11,6 +12,7 @@ static struct load load;
 static struct rpc_wire *wire;
 static size_t in_flight, n_jobs = 1000, n_bytes, n_written, n_errors;
 static struct load_times times;
+static bool reads;
 
 static void write_one(void);
 
@@ -23,8 +25,23 @@ static void on_written(void *ctx, struct rpc_call *call)
     write_one();
 }
 
+static void read_one(void)
+{
+    struct rpc_call *call = load_call(&load, "Job.GetJob");
+    struct job_args *args = call->args;
+    args->job_id = arena_printf(call->arena, "write-%zu", n_written++ % n_jobs);
+    args->c.region = "global";
+    nsec_t *sent = arena_new_of(call->arena, nsec_t);
+    *sent = now_mono();
+    load_ask(&load, wire, call, on_written, sent);
+}
+
 static void write_one(void)
 {
+    if (reads) {
+        read_one();
+        return;
+    }
     struct rpc_call *call = load_call(&load, "Job.Register");
     struct job_register_args *args = call->args;
     struct job *j = args->job =
@@ -58,7 +75,10 @@ static void start(struct load *l)
 
 int main(int argc, char **argv)
 {
-    load_check(argc > 2, "usage: writes SERVER IN_FLIGHT [JOBS [BYTES]]");
+    reads = argc > 1 && streq(argv[1], "-r");
+    argc -= reads;
+    argv += reads;
+    load_check(argc > 2, "usage: writes [-r] SERVER IN_FLIGHT [JOBS [BYTES]]");
     load.server = argv[1];
     load.report = report;
     in_flight = strtoul(argv[2], NULL, 10);

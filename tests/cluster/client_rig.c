@@ -9,6 +9,8 @@
 
 #include "base/log.h"
 #include "client/node/client_internal.h"
+#include "drivers/raw_exec.h"
+#include "drivers/table.h"
 
 bool rig_failed;
 
@@ -267,6 +269,21 @@ void rig_agent_stop(struct client_rig *r)
     r->rpc = rpc_table_free(r->rpc);
 }
 
+/* Nothing is set but what allows raw_exec. */
+static const struct driver_own *rig_drivers(void)
+{
+    static const struct raw_exec_options raw_exec = {.enabled = true};
+    static const uint64_t unset[128];
+    static struct driver_own own[16];
+    size_t n;
+    const struct driver *const *all = driver_all(&n);
+    for (size_t i = 0; i < n; i++) {
+        assert(i < ARRAY_LEN(own) && all[i]->settings->size <= sizeof(unset));
+        own[i].settings = all[i] == &raw_exec_driver ? (const void *)&raw_exec : unset;
+    }
+    return own;
+}
+
 void rig_open(struct client_rig *r, int argc, char **argv)
 {
     if (argc < 4) {
@@ -284,8 +301,6 @@ void rig_open(struct client_rig *r, int argc, char **argv)
     log_set_level(getenv("DEBUG") ? LOGL_DEBUG : LOGL_ERROR);
     uv_loop_init(&r->loop);
     uv_timer_init(&r->loop, &r->deadline);
-    static const struct docker_options docker;
-    static const struct qemu_options qemu;
     r->config = (struct client_config){
         .data_dir = argv[3],
         .launcher = argv[1],
@@ -294,12 +309,7 @@ void rig_open(struct client_rig *r, int argc, char **argv)
         .version = "1.0.18",
         .artifact = artifact_limits_default,
         .gc = gc_limits_default,
-        .host = {.root = "",
-                 .systemd = true,
-                 .is_root = true,
-                 .raw_exec_enabled = true,
-                 .docker = &docker,
-                 .qemu = &qemu},
+        .host = {.root = "", .systemd = true, .is_root = true, .all = rig_drivers()},
     };
     r->config.gc.max_allocs = RIG_ALLOCS; /* tests look at what ended allocations left */
 }

@@ -103,6 +103,12 @@ class Host:
         self.down()
         self.up()
 
+    def restart(self):
+        """In good order: its disk stays."""
+        subprocess.run([DIST_HOST, "reboot", self.name], check=True, timeout=240)
+        found = subprocess.run([DIST_HOST, "leader", self.name], capture_output=True, text=True)
+        self.leader = int(found.stdout)
+
     def cut(self):
         subprocess.run([DIST_HOST, "cut", self.name], check=True)
 
@@ -191,6 +197,7 @@ class Agent:
         self.args = ["-dev", "-bind", host.address] if args is None else list(args)
         self.config = config
         self.tls = None  # an ssl.SSLContext where the API wants one
+        self.token = None  # for access control
         self.properties = ["KillMode=process", "LimitCORE=0"]  # of the unit
 
     def start(self):
@@ -218,23 +225,28 @@ class Agent:
         state = self.host.run("systemctl", "is-active", self.unit, check=False).stdout.strip()
         return state in ("active", "activating", "deactivating", "reloading")
 
+    def http(self, method, path, body=None, **options):
+        headers = {"X-Nomad-Token": self.token} if self.token else {}
+        headers |= options.pop("headers", None) or {}
+        where = {"port": self.port, "tls": self.tls}
+        return self.host.http(method, path, body, headers=headers, **where, **options)
+
     def get(self, path, **options):
-        status, _, body = self.host.http("GET", path, port=self.port, tls=self.tls, **options)
+        status, _, body = self.http("GET", path, **options)
         if status != 200:
             raise AssertionError(f"GET {path}: {status} {body}")
         return body
 
     def put(self, path, body=None, **options):
-        status, _, body = self.host.http(
-            "PUT", path, body, port=self.port, tls=self.tls, **options
-        )
+        status, _, body = self.http("PUT", path, body, **options)
         if status != 200:
             raise AssertionError(f"PUT {path}: {status} {body}")
         return body
 
     def cli(self, *args, check=True, stdin="", timeout=180):
-        address = f"NOMAD_ADDR=http://{self.host.address}:{self.port}"
-        return self.host.run("env", address, NOMAD, *args, check=check, stdin=stdin, timeout=timeout)
+        env = [f"NOMAD_ADDR=http://{self.host.address}:{self.port}"]
+        env += [f"NOMAD_TOKEN={self.token}"] if self.token else []
+        return self.host.run("env", *env, NOMAD, *args, check=check, stdin=stdin, timeout=timeout)
 
     def wait_leader(self, timeout=PATIENCE):
         def leader_or_dead():

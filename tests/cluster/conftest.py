@@ -54,9 +54,7 @@ def host():
     drop(one)
 
 
-@pytest.fixture
-def hosts():
-    """hosts(3): that many hosts with addresses 10.99.0.1 and up on one bridge, for one test."""
+def some_hosts():
     made = []
 
     def make(count):
@@ -67,6 +65,18 @@ def hosts():
     yield make
     for one in made:
         drop(one)
+
+
+@pytest.fixture
+def hosts():
+    """hosts(3): that many hosts with addresses 10.99.0.1 and up on one bridge, for one test."""
+    yield from some_hosts()
+
+
+@pytest.fixture(scope="module")
+def module_hosts():
+    """The same, shared by the tests of a file."""
+    yield from some_hosts()
 
 
 def need_binary():

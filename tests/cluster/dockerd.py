@@ -107,13 +107,14 @@ def api(host, path, method="GET", body=None):
     return json.loads(out) if out else None
 
 
-def docker_host(label):
-    """A host that runs dockerd and has the image box:1."""
+def docker_host(label, before="true", options=""):
+    """A host that runs dockerd, once that script has ended, and has the image box:1."""
     need_binary()
     if not OTHER and not shutil.which("dockerd"):
         pytest.skip("dockerd is not installed (dist/deps test)")
     host = boot(label, containers=True)
-    host.write("/run/systemd/system/dockerd.service", DOCKERD)
+    host.write("/run/systemd/system/dockerd.service", DOCKERD.replace("--log", f"{options} --log"))
+    host.run("sh", "-ec", before)
     host.write("/usr/local/bin/slow-runc", SLOW_RUNC, "0755")
     start_dockerd(host)
     host.run("sh", "-c", IMAGE % SOCKET)

@@ -224,6 +224,12 @@ def alloc_path(agent, alloc, rest):
     return f"{agent.data_dir}/alloc/{alloc['ID']}/{rest}"
 
 
+def task_units(host):
+    """Services of allocations, and those that bring their artifacts and images."""
+    own = {f"nomad-{name}.service" for name in ("agent", "relay", "helper")}
+    return set(host.units("nomad-*.service")) - own
+
+
 def purge(agent, *names):
     """Stops the jobs and waits until none of their units is left."""
     found = [alloc for name in names for alloc in agent.allocs(name)]

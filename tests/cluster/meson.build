@@ -14,6 +14,9 @@ executable(
 # Preloaded into the release build, which knows no sanitizer.
 shared_module('die_at', 'die_at.c', name_prefix: '', override_options: ['b_sanitize=none'])
 shared_module('clock_jump', 'clock_jump.c', name_prefix: '', override_options: ['b_sanitize=none'])
+shared_module(
+  'threads_left', 'threads_left.c', name_prefix: '', override_options: ['b_sanitize=none'],
+)
 executable('spoil_log', 'spoil_log.c', dependencies: [raft_io])
 executable(
   'nomad_next',

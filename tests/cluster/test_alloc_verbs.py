@@ -8,7 +8,7 @@ import cluster
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import alloc_path, events, job, purge, start_agent
+from jobs import alloc_path, events, job, purge, restart_hard, start_agent, task_state
 
 TALKER = "trap 'echo usr1' USR1; trap 'echo hup' HUP; echo ready; while :; do sleep 0.1; done"
 TASKS = ["first", "t", "other"]
@@ -181,6 +181,85 @@ def test_a_restart_waits_for_shutdown_delay(agent):
         )
         wait_until(lambda: events(agent, found)[-1]["Type"] == "Started", 60, "its new start")
     purge(agent, "drained")
+
+
+def test_a_job_is_stopped_without_its_shutdown_delay(agent):
+    """An hour for the group and another for the task, and it is over at once."""
+    text = job("hasty", in_group='shutdown_delay = "1h"', in_task='shutdown_delay = "1h"')
+    agent.run_job(text)
+    (found,) = agent.wait_allocs("hasty")
+    agent.cli("job", "stop", "-no-shutdown-delay", "hasty")
+    agent.wait_allocs("hasty", status="complete")
+    assert any("Skipping shutdown_delay" in e["DisplayMessage"] for e in events(agent, found))
+    purge(agent, "hasty")
+
+
+SHIPPER = """
+    task "shipper" {
+      driver = "raw_exec"
+      lifecycle {
+        hook    = "prestart"
+        sidecar = true
+      }
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "trap 'echo shipper >>$NOMAD_ALLOC_DIR/data/ends; exit' INT; while :; do sleep 0.1; done"]
+      }
+    }
+"""
+
+
+def test_a_restart_ends_sidecars_after_those_they_serve(agent):
+    main = "trap 'sleep 0.5; echo main >>$NOMAD_ALLOC_DIR/data/ends; exit' INT; while :; do sleep 0.1; done"
+    agent.run_job(job("served", main, in_group=SHIPPER))
+    (found,) = agent.wait_allocs("served")
+
+    def settled():
+        states = agent.get(f"/v1/allocation/{found['ID']}")["TaskStates"]
+        return {name: s["State"] for name, s in states.items()} == {"t": "running", "shipper": "running"}
+
+    for n, flags in enumerate([[], ["-all-tasks"]], 1):
+        wait_until(settled, 60, "both tasks")
+        agent.cli("alloc", "restart", *flags, found["ID"])
+        wait_until(lambda n=n: len(ends(agent, found)) == 2 * n, 60, "both ends")
+        assert ends(agent, found) == ["main", "shipper"] * n
+    purge(agent, "served")
+
+
+@pytest.fixture
+def restarting(agent):
+    """Its main task was told to restart, and ends once there is a file `go`."""
+    main = (
+        "cd $NOMAD_ALLOC_DIR/data; trap '>asked; until [ -e go ]; do sleep 0.05; done; echo main >>ends; exit' INT;"
+        " while :; do sleep 0.1; done"
+    )
+    agent.run_job(job("served", main, in_group=SHIPPER, in_task='kill_timeout = "30s"'))
+    (found,) = agent.wait_allocs("served")
+    asked = alloc_path(agent, found, "alloc/data/asked")
+    wait_until(lambda: task_state(agent, found)["State"] == "running", 60, "both tasks")
+    agent.cli("alloc", "restart", found["ID"])
+    wait_until(lambda: agent.host.run("test", "-e", asked, check=False).returncode == 0)
+    yield found
+    purge(agent, "served")
+
+
+def test_an_agent_that_dies_during_a_restart_still_restarts_the_sidecars(agent, restarting):
+    restart_hard(agent)
+    agent.host.run("touch", alloc_path(agent, restarting, "alloc/data/go"))
+    wait_until(lambda: ends(agent, restarting) == ["main", "shipper"], 60, "both ends")
+
+
+def test_a_sidecar_of_a_stopped_job_is_not_restarted(agent, restarting):
+    agent.cli("job", "stop", "-detach", "served")
+    wait_until(lambda: events(agent, restarting, "Killing"), 60, "the stop")
+    agent.host.run("touch", alloc_path(agent, restarting, "alloc/data/go"))
+    agent.wait_allocs("served", status="complete")
+    assert not events(agent, restarting, "Restart Signaled", "shipper")
+
+
+def ends(agent, alloc):
+    path = alloc_path(agent, alloc, "alloc/data/ends")
+    return agent.host.run("sh", "-c", f"cat {path} 2>/dev/null || true").stdout.split()
 
 
 def test_all_tasks_and_one_task_exclude_each_other(agent, alloc):

@@ -7,7 +7,7 @@ import json
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import NO_RETRY, alloc_path, events, job, purge, start_agent
+from jobs import NO_RETRY, alloc_path, events, job, purge, start_agent, task_units
 
 FILES = "/srv/artifacts"
 SERVER = "http://127.0.0.1:8123"
@@ -128,6 +128,33 @@ def test_the_destination_and_the_archive_option_are_respected(agent):
     purge(agent, "kept")
 
 
+def test_a_job_follows_the_variable_that_has_its_version(agent):
+    """One request of a CI system deploys, once; what is missing is named."""
+    for version in ("1", "2"):
+        agent.host.write(f"{FILES}/v{version}.sh", f"echo version {version}; exec sleep 100000\n")
+    text = job("follows", "exec sh local/v*.sh", in_task=artifact(SERVER + "/v{{ deployments/web }}.sh"))
+    agent.host.write("/tmp/follows.hcl", text)
+    refused = agent.cli("job", "run", "/tmp/follows.hcl", check=False)
+    assert refused.returncode == 1
+    assert 'there is no variable "deployments/web"' in refused.stderr
+    agent.put("/v1/var/deployments/web", {"Items": {"value": "1"}})
+    agent.run_job(text)
+    (first,) = agent.wait_allocs("follows")
+    agent.put("/v1/var/deployments/web", {"Items": {"value": "2"}})
+    wait_until(lambda: agent.get("/v1/job/follows")["Version"] == 1, what="a new version")
+
+    def says():
+        running = [a for a in agent.allocs("follows") if a["ClientStatus"] == "running"]
+        return [agent.cli("alloc", "logs", a["ID"]).stdout for a in running if a["ID"] != first["ID"]]
+
+    wait_until(lambda: says() == ["version 2\n"], what="version 2")
+    agent.put("/v1/var/other", {"Items": {"value": "2"}})
+    agent.put("/v1/var/deployments/web", {"Items": {"value": "2", "note": "the same"}})
+    agent.put("/v1/var/deployments/web", {"Items": {"value": "1"}})
+    wait_until(lambda: agent.get("/v1/job/follows")["Version"] == 2, what="back again")
+    purge(agent, "follows")
+
+
 def test_a_wrong_digest_names_both_and_fails_the_task(agent):
     """Who pinned a digest reads which was expected and which one came, and nothing is kept."""
     wrong = hashlib.sha256(b"something else").hexdigest()
@@ -161,5 +188,4 @@ def test_a_hostile_archive_is_refused_with_the_reason(agent, source):
 
 def test_the_fetcher_leaves_no_unit(agent):
     """However a download ended, its unit is gone."""
-    own = {"nomad-agent.service", "nomad-relay.service"}
-    wait_until(lambda: set(agent.host.units("nomad-*.service")) <= own, 60, "no unit of a fetcher")
+    wait_until(lambda: not task_units(agent.host), 60, "no unit of a fetcher")

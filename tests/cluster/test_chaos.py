@@ -182,7 +182,7 @@ def lead(agent):
 
 def next_version():
     """Of log entries, as next_release.c writes them."""
-    with open(f"{cluster.ROOT}/src/server/command.h", encoding="utf-8") as header:
+    with open(f"{cluster.ROOT}/src/server/apply/command.h", encoding="utf-8") as header:
         return int(re.search(r"COMMAND_VERSION = (\d+)", header.read())[1]) + 1
 
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The agent's configuration on a running machine: start, reload, socket, warnings."""
 
+import json
+
 import cluster
 import pytest
 from cluster import wait_until
@@ -145,8 +147,76 @@ def test_a_wrong_configuration_does_not_start(agent):
     """`config validate` says the same as the agent would, with its exit code."""
     validate = [cluster.NOMAD, "config", "validate", DIR]
     assert agent.host.run(*validate).stdout == "Configuration is valid!\n"
-    agent.write("30-new.hcl", "acl {\n  enabled = true\n}\n")
+    agent.write("30-new.hcl", "ports {\n  http = 70000\n}\n")
     for command in (validate, [cluster.NOMAD, "agent", f"-config={DIR}"]):
         ran = agent.host.run(*command, check=False)
         assert ran.returncode == 1
-        assert "30-new.hcl:2:3: acl.enabled: there is no access control yet" in ran.stderr
+        assert "30-new.hcl:2:" in ran.stderr
+
+
+OUTPUTS = """
+log_file       = "/var/log/nomad-test/"
+log_json       = true
+enable_syslog  = true
+telemetry {
+  publish_allocation_metrics = true
+  publish_node_metrics       = true
+  statsd_address             = "127.0.0.1:8125"
+}
+server {
+  job_default_priority = 70
+  job_max_priority     = 200
+  default_scheduler_config { reject_job_registration = true }
+}
+client {
+  state_dir          = "/var/lib/nomad-test-state/client"
+  disk_free_mb       = 4321
+  default_ineligible = true
+}
+"""
+SLEEPER = {"Name": "t", "Driver": "raw_exec", "Config": {"command": "/bin/sleep", "args": ["100000"]}}
+SLEEPS = {"ID": "x", "Type": "service", "TaskGroups": [{"Name": "g", "Tasks": [SLEEPER]}]}
+SINK = """
+import socket
+s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+s.bind(("127.0.0.1", 8125))
+while True:
+    open("/run/sink", "ab").write(s.recv(65536))
+"""
+
+
+def test_settings_of_nomad_have_their_effect(host):
+    """Log, metrics, and what a new cluster and a new node begin with."""
+    need_binary()
+    host.run("rm", "-rf", DIR, "/var/lib/nomad-test-state", "/run/sink")
+    host.run("mkdir", "-p", "/var/log/nomad-test")
+    host.start_unit("sink", "python3", "-c", SINK)
+    one = Service(host)
+    one.write("10-base.hcl", CONFIG.replace("nomad-test", "nomad-outputs"))
+    one.write("20-new.hcl", OUTPUTS)
+    one.start()
+    ready(one)
+    (node,) = one.get("/v1/nodes?resources=true")
+    assert node["SchedulingEligibility"] == "ineligible"
+    assert node["NodeResources"]["Disk"]["DiskMB"] == 4321
+    assert host.read("/var/lib/nomad-test-state/client/client-id").strip() == node["ID"]
+    refused = host.http("PUT", "/v1/jobs", {"Job": SLEEPS})
+    assert refused[0] == 403, refused
+    one.cli("operator", "scheduler", "set-config", "-reject-job-registration=false")
+    one.cli("node", "eligibility", "-enable", node["ID"])
+    for priority, code in ((None, 200), (200, 200), (201, 400)):
+        assert host.http("PUT", "/v1/jobs", {"Job": SLEEPS | {"Priority": priority}})[0] == code
+        if priority is None:
+            assert one.get("/v1/job/x")["Priority"] == 70
+    one.wait_allocs("x")
+    labels = 'job="x",task_group="g",alloc_id='
+    metrics = lambda: one.get("/v1/metrics?format=prometheus")
+    wait_until(lambda: f"nomad_client_allocs_cpu_user{{{labels}" in metrics(), 60, "what the task uses")
+    assert "nomad_client_host_memory_total{node_id=" in metrics()
+    assert f"nomad_client_allocs_running{{{labels}" in metrics()
+    wait_until(lambda: "nomad.client.host.memory.total." in host.read("/run/sink"), 60, "statsd's packets")
+    line = host.read("/var/log/nomad-test/nomad.log").splitlines()[0]
+    assert json.loads(line)["@level"] in ("info", "warn")
+    assert "@module" in host.run("journalctl", "-t", "nomad", "-n", "5").stdout
+    one.stop()
+    host.run("systemctl", "stop", "sink")

@@ -8,6 +8,7 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jobs import alloc_path, job, main_pid, ready, units
+from test_networks import left
 
 DATA = "/var/lib/nomad-dev"
 
@@ -32,7 +33,8 @@ def leftovers(agent):
 @pytest.mark.parametrize("sig", ["SIGTERM", "SIGINT"])
 def test_an_interrupted_development_agent_takes_everything_with_it(agent, sig):
     """Ctrl-C: running and finished tasks, slices and directories are gone, the exit code is 0."""
-    agent.run_job(job("runs", "sleep 100001 & exec sleep 100000", count=2))
+    bridge = 'network { mode = "bridge" }'
+    agent.run_job(job("runs", "sleep 100001 & exec sleep 100000", count=2, in_group=bridge))
     agent.run_job(job("ended", "exit 0", kind="batch"))
     agent.wait_allocs("runs", count=2)
     agent.wait_allocs("ended", status="complete")
@@ -45,7 +47,7 @@ def test_an_interrupted_development_agent_takes_everything_with_it(agent, sig):
 
 def test_a_killed_development_agent_is_cleared_by_the_next(agent):
     """kill -9 leaves tasks running; the next -dev stops them, forgets them and runs new ones."""
-    agent.run_job(job("left", count=2))
+    agent.run_job(job("left", count=2, in_group='network { mode = "bridge" }'))
     found = agent.wait_allocs("left", count=2)
     assert all(main_pid(agent, alloc) for alloc in found)
     agent.kill()
@@ -57,10 +59,19 @@ def test_a_killed_development_agent_is_cleared_by_the_next(agent):
     for alloc in found:
         path = alloc_path(agent, alloc, "")
         wait_until(lambda p=path: agent.host.run("test", "-e", p, check=False).returncode, 60, "no dir")
+    wait_until(lambda: not left(agent.host), what="no old network")
     agent.run_job(job("fresh"))
     agent.wait_allocs("fresh")
     agent.kill(signal.SIGTERM)
     assert leftovers(agent) == []
+
+
+def test_a_user_without_rights_is_told_what_needs_them(host):
+    """Permission denied alone leads nowhere."""
+    need_binary()
+    user = ["setpriv", "--reuid=nobody", "--clear-groups"]
+    out = host.run(*user, cluster.NOMAD, "agent", "-dev", check=False)
+    assert out.returncode == 1 and "needs root" in out.stderr and "sudo" in out.stderr, out.stderr
 
 
 def test_two_agents_do_not_share_a_directory(agent):

@@ -9,6 +9,7 @@ from cluster import wait_until
 from conftest import need_binary
 from jobs import job, main_pid, task_state
 
+SERVICE = 'service {\n name = "web"\n port = "80"\n provider = "nomad"\n }'
 # A machine that stands still for a moment has not lost its nodes.
 QUICK = 'heartbeat_grace = "5s"\n  min_heartbeat_ttl = "1s"'
 
@@ -41,22 +42,32 @@ def node_status(server, agent):
     return next(n["Status"] for n in server.get("/v1/nodes") if n["Name"] == agent.host.label)
 
 
+def wait_found(server, *allocs):
+    """By the name of their service: these and no others."""
+    ids = {alloc["ID"] for alloc in allocs}
+    found = lambda: {r["AllocID"] for r in server.get("/v1/service/web")}  # noqa: E731
+    wait_until(lambda: found() == ids, what=f"services of {ids}")
+
+
 def test_what_was_replaced_meanwhile_runs_once_again(agents):
     """Cut off: unknown, with a replacement. Back: the original goes on and the other one ends."""
     server = agents[0]
     rules = 'disconnect {\n lost_after = "10m"\n reconcile = "keep_original"\n }'
-    server.run_job(job("web", in_group=rules))
+    server.run_job(job("web", in_group=f"{rules}\n{SERVICE}"))
     first = server.wait_allocs("web")[0]
     away, other = split(agents, first)
     pid = main_pid(away, first)
+    wait_found(server, first)
     away.host.cut()
     wait_status(server, first, "unknown")
     assert node_status(server, away) == "disconnected"
     second = server.wait_allocs("web")[0]
     assert second["NodeName"] == other.host.label
+    wait_found(server, second)
     away.host.heal()
     wait_status(server, second, "complete")
     wait_status(server, first, "running")
+    wait_found(server, first)
     assert main_pid(away, first) == pid
     assert main_pid(other, second) is None
 
@@ -142,3 +153,36 @@ def test_work_stays_where_most_nodes_vanish_at_once(hosts):
         away.host.heal()
     server.wait_nodes(4, timeout=60)
     server.wait_allocs("web", count=8)
+
+
+def why(server, name):
+    return server.cli("job", "status", name).stdout
+
+
+def test_a_volume_of_a_lost_node_is_waited_for(agents):
+    """Its data may still be written there: the job goes on there once the node is back, or elsewhere once
+    the operator says that it never will be."""
+    server = agents[0]
+    spec = 'type = "host"\nname = "data"\n'
+    server.host.write("/tmp/volume.hcl", spec)
+    for _ in range(2):
+        server.cli("volume", "create", "/tmp/volume.hcl")
+    asks = 'volume "data" {\n type = "host"\n source = "data"\n sticky = true\n }'
+    mounts = 'volume_mount {\n volume = "data"\n destination = "/data"\n }'
+    server.run_job(job("db", in_group=asks, in_task=mounts))
+    first = server.wait_allocs("db")[0]
+    away, other = split(agents, first)
+    waits = f"on node {away.host.label}, which is down"
+    away.host.cut()
+    wait_until(lambda: waits in why(server, "db"), 120, "the job to say what it waits for")
+    away.host.heal()
+    second = wait_until(
+        lambda: [a for a in server.wait_allocs("db") if a["ID"] != first["ID"]], 120, "the next one"
+    )[0]
+    assert second["NodeName"] == away.host.label
+    away.host.cut()
+    wait_until(lambda: waits in why(server, "db"), 120, "the job to wait again")
+    lost = server.get("/v1/volumes/claims")[0]["VolumeID"]
+    server.cli("volume", "delete", "-type", "host", "-force", lost)
+    third = server.wait_allocs("db", timeout=120)[0]
+    assert third["NodeName"] == other.host.label

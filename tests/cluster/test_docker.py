@@ -76,6 +76,33 @@ def test_a_container_runs_and_leaves_nothing(agent):
     purge(agent, "short")
 
 
+def test_secrets_are_in_memory(agent):
+    """As for other drivers (test_secrets.py): those of a task with an identity."""
+    script = "stat -f -c %T $NOMAD_SECRETS_DIR; wc -c <$NOMAD_SECRETS_DIR/nomad_token; exec sleep 100000"
+    shown = "identity {\n file = true\n}"
+    alloc = run(agent, "shown", script, in_task=shown)
+    wait_until(lambda: len(output(agent, alloc).split()) == 2, what="its output")
+    kind, size = output(agent, alloc).split()
+    assert kind == "tmpfs" and int(size) > 100
+    shown = agent.host.read(alloc_path(agent, alloc, "t/secrets/nomad_token")).split(".")[2]
+    said = agent.host.run("systemctl", "show", "--all", "nomad*").stdout + agent.host.journal()
+    assert len(shown) > 50 and shown not in said
+    purge(agent, "shown")
+
+
+def test_secrets_of_each_task_are_in_memory(agent):
+    """Without a mount for each on the host; files there can be volumes."""
+    script = "stat -f -c %T /secrets; echo one >/secrets/key; cat /etc/app/key; exec sleep 100000"
+    alloc = run(agent, "plain", script, config='volumes = ["secrets:/etc/app"]')
+    wait_until(lambda: output(agent, alloc).split() == ["tmpfs", "one"], what="its output")
+    assert agent.host.read(alloc_path(agent, alloc, "t/secrets/key")) == "one\n"
+    assert f"{alloc['ID']}/t/secrets" not in agent.host.read("/proc/mounts")
+    path = f"/run/nomad/secrets/{alloc['ID']}/t/secrets"
+    nobody = ["setpriv", "--reuid=daemon", "--regid=daemon", "--clear-groups"]
+    assert agent.host.run(*nobody, "ls", path, check=False).returncode
+    purge(agent, "plain")
+
+
 def test_the_guides_example_runs(agent):
     """But for the image, which is not on the internet, and the network, which this host lacks."""
     changes = {'"busybox:1.36"': '"box:1"\n network_mode = "host"'}

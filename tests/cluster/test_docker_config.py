@@ -21,12 +21,19 @@ from dockerd import (
     run,
     start_dockerd,
 )
-from jobs import CONFIG, LIFE, NO_RETRY, purge, ready, restart_hard, task
+from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
 
 AGENT = """
 plugin "docker" {
   config {
+    endpoint   = "tcp://127.0.0.1:2376"
     allow_caps = ["all"]
+
+    tls {
+      ca   = "/run/tls/nomad-agent-ca.pem"
+      cert = "/run/tls/global-cli-nomad.pem"
+      key  = "/run/tls/global-cli-nomad-key.pem"
+    }
 
     auth {
       config = "/etc/registries.json"
@@ -45,6 +52,18 @@ plugin "docker" {
   }
 }
 """ + CONFIG
+# test_docker.py has a dockerd on its usual socket.
+CERTIFICATES = f"""
+mkdir /run/tls
+cd /run/tls
+{cluster.NOMAD} tls ca create
+{cluster.NOMAD} tls cert create -server
+{cluster.NOMAD} tls cert create -cli
+"""
+OVER_TLS = (
+    "--host tcp://127.0.0.1:2376 --tlsverify --tlscacert /run/tls/nomad-agent-ca.pem"
+    " --tlscert /run/tls/global-server-nomad.pem --tlskey /run/tls/global-server-nomad-key.pem"
+)
 # Like docker-credential-pass and its like.
 HELPER = """#!/bin/sh
 read -r server
@@ -55,7 +74,7 @@ echo "{\\"ServerURL\\": \\"$server\\", \\"Username\\": \\"$name\\", \\"Secret\\"
 
 @pytest.fixture(scope="module")
 def agent():
-    host = docker_host("docker-config")
+    host = docker_host("docker-config", CERTIFICATES, OVER_TLS)
     login = base64.b64encode(b"file:secret").decode()
     host.write("/etc/registries.json", json.dumps({"auths": {"127.0.0.1:5002": {"auth": login}}}))
     host.write("/usr/local/bin/docker-credential-test", HELPER, "0755")
@@ -74,6 +93,8 @@ def registry(agent):
 def test_an_image_is_downloaded_first(agent, registry):
     alloc = run(agent, "far", image=f"{registry}/any/box:1")
     assert "Downloading image" in messages(agent, alloc)
+    echo = agent.cli("alloc", "exec", "-i", "-t=false", alloc["ID"], "cat", stdin=99999 * "x")
+    assert echo.stdout == 99999 * "x"  # the end of its input comes through TLS
     purge(agent, "far")
 
 
@@ -107,6 +128,23 @@ def test_dockerd_dies_while_it_downloads(agent, registry):
     agent.wait_allocs("rest")
     host.run("rm", "/run/answer", "/run/asked")
     purge(agent, "rest")
+
+
+def test_artifacts_are_kept_when_the_agent_dies_while_an_image_comes(agent, registry):
+    host = agent.host
+    artifact = f'artifact {{\n source = "http://{registry}/v2"\n }}'
+    text = docker_job("kept", image=f"{registry}/slow/box:3", in_task=artifact, in_group=NO_RETRY)
+    agent.run_job(text)
+    (alloc,) = wait_until(lambda: agent.allocs("kept"), what="the allocation")
+    record = f"{agent.data_dir}/client/allocs/{alloc['ID']}"
+    wait_until(lambda: host.run("grep", "-qa", "Downloading image", record), what="its record")
+    wait_until(lambda: host.run("test", "-e", "/run/asked"), what="the download")
+    restart_hard(agent)
+    host.run("touch", "/run/answer")
+    (alloc,) = agent.wait_allocs("kept")
+    host.run("rm", "/run/answer", "/run/asked")
+    assert len(events(agent, alloc, "Downloading Artifacts")) == 1
+    purge(agent, "kept")
 
 
 @pytest.mark.parametrize("name, image, config, answer", MISSING)

@@ -74,3 +74,72 @@ def test_batch_work_has_until_the_deadline_and_is_not_replaced(agents):
     assert [a["DesiredStatus"] for a in server.allocs("long")] == ["stop"]
     server.run_job(job("long", "exit 0", kind="batch"), "long")  # another version is other work
     wait_until(lambda: len(server.allocs("long")) == 2, 30, "the changed job's work")
+
+
+VOLUME = """
+type      = "host"
+name      = "db"
+plugin_id = "mkdir"
+node_id   = "%s"
+
+capability {
+  access_mode     = "single-node-single-writer"
+  attachment_mode = "file-system"
+}
+"""
+ASKS = """
+volume "db" {
+  type            = "host"
+  source          = "db"
+  access_mode     = "single-node-single-writer"
+  attachment_mode = "file-system"
+}
+"""
+MOUNTS = 'volume_mount {\n volume = "db"\n destination = "local/db"\n}'
+WRITES = (
+    "cat x y && exec sleep 100000; "
+    "head -c 100000000 /dev/urandom > big; sha256sum big | tee x; echo here > y; exec sleep 100000"
+)
+
+
+def test_data_are_elsewhere_before_a_node_is_drained(agents):
+    """What an allocation has written, and volumes that nomad made: whoever pulls the plug once the
+    drain is complete loses nothing. At first the nodes do not reach each other, which is said, and
+    a replacement is stopped before it has its data."""
+    server, two, three = agents
+    nodes = {agent.host.label: node_of(server, agent)["ID"] for agent in (two, three)}
+    server.cli("node", "eligibility", "-disable", nodes["h3"])
+    server.host.write("/tmp/db.hcl", VOLUME % nodes["h2"])
+    server.cli("volume", "create", "/tmp/db.hcl")
+    disk = f"{QUICK}\nephemeral_disk {{\n  migrate = true\n}}"
+    server.run_job(job("keeps", f"cd $NOMAD_ALLOC_DIR/data; {WRITES}", in_group=disk), "keeps")
+    text = job("db", f"cd local/db; {WRITES}", in_group=QUICK + ASKS, in_task=MOUNTS)
+    server.run_job(text, "db")
+    said = {}
+    for name in ("keeps", "db"):
+        alloc = server.wait_allocs(name)[0]["ID"]
+        said[name] = wait_until(lambda a=alloc: server.cli("alloc", "logs", a).stdout, what=name)
+    three.host.run("ip", "route", "add", "prohibit", two.host.address)
+    server.cli("node", "eligibility", "-enable", nodes["h3"])
+    drain(server, two, "-detach")
+    why = f"{two.host.address}:4646: Couldn't connect to server"
+    wait_until(lambda: why in server.cli("volume", "status", "db").stdout, what="why it stays")
+
+    def heir():
+        return next((a["ID"] for a in server.allocs("keeps") if a["NodeName"] == "h3"), None)
+
+    early = wait_until(heir, what="who is to have the data")
+    wait_until(lambda: why in server.cli("alloc", "status", early).stdout, what="why it waits")
+    server.cli("alloc", "stop", "-detach", early)
+    three.host.run("ip", "route", "del", "prohibit", two.host.address)
+    assert "Drain complete" in server.cli("node", "drain", "-monitor", nodes["h2"]).stdout
+    two.host.cut()
+    for name, before in said.items():
+
+        def goes_on(name=name, before=before):
+            alloc = next(a for a in server.wait_allocs(name) if a["DesiredStatus"] == "run")
+            return server.cli("alloc", "logs", alloc["ID"]).stdout == before + "here\n"
+
+        wait_until(goes_on, what=f"the data of {name}")
+    data = three.host.run("sh", "-c", "cd /var/lib/nomad-test/host_volumes/*/ && sha256sum big")
+    assert data.stdout == said["db"]

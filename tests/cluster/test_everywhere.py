@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Jobs that belong on every node; namespaces and node pools; forgetting what is over."""
 
+import re
+
 import pytest
 from cluster import wait_until
 from conftest import need_binary
@@ -26,6 +28,8 @@ def test_a_system_job_is_there_whenever_its_node_may_be_used(agent):
     agent.cli("node", "eligibility", "-enable", node_id(agent))
     (first,) = agent.wait_allocs("guard")
     assert first["Name"] == "guard.g[0]" and first["JobType"] == "system"
+    (seen,) = agent.get("/v1/jobs/statuses?per_page=1")
+    assert (seen["ID"], seen["Allocs"][0]["ID"]) == ("guard", first["ID"])
     agent.cli("alloc", "stop", "-detach", first["ID"])
     wait_until(
         lambda: {a["ClientStatus"] for a in agent.allocs("guard")} == {"running", "complete"}
@@ -87,6 +91,94 @@ def test_a_namespace_holds_its_jobs(agent):
         lambda: agent.cli("namespace", "delete", "team", check=False).returncode == 0, 60, "it goes"
     )
     purge(agent, "here")
+
+
+QUOTA = """
+name = "few"
+limit {
+  region = "global"
+  region_limit {
+    memory = 100
+    storage { variables = "1 MiB" }
+  }
+}
+"""
+
+
+def test_a_job_waits_for_its_quota(agent):
+    """Until another of its namespace gives something back; other namespaces have no part in it."""
+    agent.cli("quota", "apply", "-", stdin=QUOTA)
+    agent.cli("namespace", "apply", "-quota", "few", "team")
+    in_team = 'namespace = "team"'
+    first, second = (job(name, memory=64, in_job=in_team) for name in ("first", "second"))
+    agent.cli("job", "run", "-", stdin=first)
+    planned = agent.cli("job", "plan", "-", stdin=second, check=False)
+    reason = 'Quota limit hit "memory exhausted (128 needed > 100 limit)"'
+    assert reason in planned.stdout
+    waits = agent.cli("job", "run", "-", stdin=second, check=False)
+    assert waits.returncode == 2 and reason in waits.stdout
+    assert reason in agent.cli("job", "status", "-namespace", "team", "second").stdout
+    agent.run_job(job("free", memory=64))
+    agent.wait_allocs("free")
+    shown = agent.cli("quota", "status", "few").stdout
+    assert re.search(r"^global +\d+ / - +0 / - +64 / 100 +64 / - +0 / 1$", shown, re.M)
+    assert "64 / 100" in agent.cli("namespace", "status", "team").stdout
+
+    agent.cli("job", "stop", "-namespace", "team", "-purge", "first")
+    wait_until(
+        lambda: agent.get("/v1/job/second/summary?namespace=team")["Summary"]["g"]["Running"] == 1,
+        60,
+        "the second one runs",
+    )
+    kept = agent.cli("quota", "delete", "few", check=False)
+    assert kept.returncode == 1 and 'namespace "team"' in kept.stderr
+    agent.cli("job", "stop", "-namespace", "team", "-purge", "second")
+    wait_until(
+        lambda: agent.cli("namespace", "delete", "team", check=False).returncode == 0, 60, "it goes"
+    )
+    agent.cli("quota", "delete", "few")
+    purge(agent, "free")
+
+
+def test_disk_has_a_quota_too(agent):
+    """Of what groups ask for: 300 MB if they do not say."""
+    limit = 'limit {\n region = "global"\n region_limit {\n  disk = 400\n }\n}'
+    agent.cli("quota", "apply", "-", stdin=f'name = "disk"\n{limit}')
+    agent.cli("namespace", "apply", "-quota", "disk", "disks")
+    first, second = (job(name, in_job='namespace = "disks"') for name in ("first", "second"))
+    agent.cli("job", "run", "-", stdin=first)
+    planned = agent.cli("job", "plan", "-", stdin=second, check=False)
+    assert 'Quota limit hit "disk exhausted (600 needed > 400 limit)"' in planned.stdout
+    shown = agent.cli("quota", "status", "disk").stdout
+    assert "Quota Disk Limits" in shown and "300 / 400" in shown
+    agent.cli("job", "stop", "-namespace", "disks", "-purge", "first")
+    wait_until(
+        lambda: agent.cli("namespace", "delete", "disks", check=False).returncode == 0, 60, "it goes"
+    )
+    agent.cli("quota", "delete", "disk")
+
+
+def test_variables_fill_their_quota(agent):
+    """Until one is deleted."""
+    agent.cli("quota", "apply", "-", stdin=QUOTA)
+    agent.cli("namespace", "apply", "-quota", "few", "team")
+
+    def put(n):
+        name = f"v{n}"
+        args = ("var", "put", "-namespace", "team", "-force", name, "k=" + "x" * 60_000)
+        return agent.cli(*args, check=False)
+
+    written = 0
+    while written < 20 and (last := put(written)).returncode == 0:
+        written += 1
+    assert written == 17 and 'quota "few": variables exhausted' in last.stderr
+    assert re.search(r"^global .* 1 / 1$", agent.cli("quota", "status", "few").stdout, re.M)
+    agent.cli("var", "purge", "-namespace", "team", "v0")
+    assert put(written).returncode == 0
+    for n in range(1, written + 1):
+        agent.cli("var", "purge", "-namespace", "team", f"v{n}")
+    agent.cli("namespace", "delete", "team")
+    agent.cli("quota", "delete", "few")
 
 
 def test_a_job_in_another_pool_waits_for_its_nodes(agent):

@@ -47,9 +47,9 @@ def test_regions_know_each_other(hosts):
     left."""
     one, two = hosts(2)
     eu = start(one, "eu")
-    us = start(two, "us", more=CLIENT)
+    us = start(two, "us", more=CLIENT + "ports { serf = 5648 }")
     us.wait_nodes()
-    assert "Joined 1 servers" in eu.cli("server", "join", two.address).stdout
+    assert "Joined 1 servers" in eu.cli("server", "join", f"{two.address}:5648").stdout
     both = {"h1.eu": "alive", "h2.us": "alive"}
     for agent in (eu, us):
         wait_members(agent, both)
@@ -68,7 +68,7 @@ def test_regions_know_each_other(hosts):
     assert table[0].split() == ["Name", "Address", "Port", "Status", "Leader", "Protocol", "Build",
                                 "Datacenter", "Region"]
     assert table[1].split()[:5] == ["h1.eu", "10.99.0.1", "4648", "alive", "true"]
-    assert table[2].split()[:5] == ["h2.us", "10.99.0.2", "4648", "alive", "true"]
+    assert table[2].split()[:5] == ["h2.us", "10.99.0.2", "5648", "alive", "true"]
     assert "role=nomad" in eu.cli("server", "members", "-detailed").stdout
 
     us.kill()

@@ -6,6 +6,7 @@ import http.client
 import json
 import socket
 import threading
+import urllib.parse
 
 import pytest
 from cluster import PATIENCE, Namespace, wait_until
@@ -321,3 +322,66 @@ def test_files_of_an_allocation_are_listed_and_read(agent, ticking):
     assert status >= 400 and "root:" not in text, text
     status, _, _ = agent.host.http("GET", fs.format("cat") + "?path=t/secrets/x")
     assert status >= 400
+
+
+def pages(agent, path):
+    """All of a list, an item a page."""
+    token, items = "", []
+    while token is not None:
+        status, headers, body = agent.host.http("GET", f"{path}&per_page=1&next_token={token}")
+        assert status == 200, body
+        items += body
+        token = headers.get("X-Nomad-NextToken")
+    return items
+
+
+def test_a_list_shows_what_a_filter_means_page_by_page(agent):
+    for name in ("filter-b", "filter-a"):
+        agent.run_job(job(name, "exec sleep 1000"))
+        agent.wait_allocs(name)
+    mine = "filter=" + urllib.parse.quote('JobID matches "^filter-"')
+    assert [e["JobID"] for e in pages(agent, "/v1/allocations?" + mine)] == ["filter-b", "filter-a"]
+    assert [e["JobID"] for e in pages(agent, "/v1/allocations?reverse=true&" + mine)] == ["filter-a", "filter-b"]
+    listed = agent.cli("node", "status", "-quiet", "-filter", 'Status == "down"').stdout
+    assert "No nodes" in listed or not listed.strip()
+    for name in ("filter-b", "filter-a"):
+        purge(agent, name)
+
+
+def test_a_flood_of_evaluations_is_deleted_while_the_scheduler_pauses(agent):
+    agent.run_job(job("flood", "exec sleep 1000"))
+    agent.wait_allocs("flood")
+    config = ("operator", "scheduler", "set-config")
+    agent.cli(*config, "-pause-eval-broker=true")
+    for _ in range(3):
+        agent.cli("job", "eval", "-detach", "flood")
+    flood = 'JobID == "flood" and Status == "pending"'
+    done = agent.cli("eval", "delete", "-yes", "-filter", flood).stdout
+    assert "deleted 3 evaluations" in done
+    assert "No evals" in agent.cli("eval", "list", "-filter", flood).stdout
+    agent.cli(*config, "-pause-eval-broker=false")
+    purge(agent, "flood")
+
+
+def test_names_are_found_by_any_part_of_them(agent, ticking):
+    found = agent.host.http("PUT", "/v1/search/fuzzy", {"Text": "ICK", "Context": "jobs"})[2]
+    assert found["Matches"]["jobs"] == [{"ID": "ticking", "Scope": ["default", "ticking"]}]
+
+
+def test_the_key_set_has_a_key(agent):
+    keys = wait_until(lambda: agent.get("/.well-known/jwks.json")["keys"], what="a key")
+    assert [len(key["x"]) for key in keys if key["kty"] == "OKP"] == [43]
+
+
+@pytest.mark.parametrize("path", ["/v1/job/x/actions", "/v1/event/stream", "/v1/plugin/csi/x"])
+def test_what_is_missing_is_refused_by_name(agent, path):
+    status, _, body = agent.host.http("GET", path)
+    assert (status, body) == (501, "not supported yet: " + path)
+
+
+def test_a_snapshot_comes_with_its_digest(agent):
+    """Nomad's own `operator snapshot save` checks it, and refuses an answer without."""
+    script = """curl -sD /root/head -o /root/body http://127.0.0.1:4646/v1/operator/snapshot
+        echo "sha-256=$(openssl dgst -sha256 -binary /root/body | base64)"; sed -n 's/^Digest: //p' /root/head"""
+    ours, theirs = agent.host.run("sh", "-c", script).stdout.split()
+    assert ours == theirs

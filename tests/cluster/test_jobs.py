@@ -29,7 +29,9 @@ def write(agent, text):
 
 
 def run(agent, text, *flags, check=True):
-    return agent.cli("job", "run", *flags, write(agent, text), check=check)
+    """Without waiting for health, but where the test looks at what is said."""
+    quick = ("-detach",) if check else ()
+    return agent.cli("job", "run", *quick, *flags, write(agent, text), check=check)
 
 
 def plan(agent, text):
@@ -99,6 +101,54 @@ def test_a_change_that_needs_a_new_process_rolls(agent):
     indexes = [a["CreateIndex"] for a in new]
     assert len(set(indexes)) == 3, f"not one by one: {indexes}"
     purge(agent, "roll")
+
+
+def test_a_deploy_ends_with_the_health_of_the_service(agent):
+    """Scripts rely on the exit code: 0 once it is healthy, 1 when it fails at once."""
+    good = job("deploy", in_group=ROLLING)
+    done = run(agent, good, check=False)
+    assert done.returncode == 0 and field("Status", "successful").search(done.stdout), said(done)
+    first_only = ROLLING.replace("max_parallel", "progress_deadline = 0\n      max_parallel")
+    bad = job("deploy", "exit 1", in_group=NO_RETRY + first_only)
+    done = run(agent, bad, check=False)
+    assert done.returncode == 1 and field("Status", "failed").search(done.stdout), said(done)
+    purge(agent, "deploy")
+
+
+def test_a_deploy_can_keep_what_was_scaled(agent):
+    """-preserve-counts, and what versions say of their status after a stop."""
+    run(agent, job("kept"))
+    agent.cli("job", "scale", "-detach", "kept", "2")
+    run(agent, job("kept", cpu=21), "-preserve-counts")
+    agent.wait_allocs("kept", count=2)
+    assert agent.get("/v1/job/kept")["TaskGroups"][0]["Count"] == 2
+    run(agent, job("kept", cpu=22))
+    agent.wait_allocs("kept", count=1)
+    agent.cli("job", "restart", "-yes", "kept")
+    agent.cli("job", "stop", "kept")
+    agent.wait_allocs("kept", count=0)
+    agent.cli("job", "start", "-detach", "kept")
+    agent.wait_allocs("kept", count=1)
+    status, _ = agent.host.http("DELETE", "/v1/job/nobody-knows-it")[:2]
+    assert status == 200
+    purge(agent, "kept")
+
+
+def test_the_file_of_a_job_and_its_scaling_are_remembered(agent):
+    """Comments and all; a count that was changed since is not in the file."""
+    text = "# why it is there\n" + job("source", in_group="scaling {\n  max = 5\n}")
+    run(agent, text)
+    assert agent.cli("job", "inspect", "-hcl", "source").stdout.strip() == text.strip()
+    agent.cli("job", "scale", "-detach", "source", "2")
+    assert "count = 2" in re.sub(" +", " ", agent.cli("job", "inspect", "-hcl", "source").stdout)
+    agent.cli("job", "revert", "-detach", "source", "0")
+    assert agent.cli("job", "inspect", "-hcl", "source").stdout.strip() == text.strip()
+    (event,) = agent.get("/v1/job/source/scale")["TaskGroups"]["g"]["Events"]
+    assert (event["PreviousCount"], event["Count"]) == (1, 2)
+    assert re.search(r"^g +2 +1 ", agent.cli("job", "scaling-events", "source").stdout, re.M)
+    (policy,) = agent.get("/v1/scaling/policies?job=source")
+    assert agent.get(f"/v1/scaling/policy/{policy['ID']}")["Max"] == 5
+    purge(agent, "source")
 
 
 def test_what_does_not_fit_waits_and_is_placed_when_it_does(agent):

@@ -11,6 +11,8 @@ NODE = """
 client {
   disk_total_mb = 5000
   gc_max_allocs = 3
+  min_dynamic_port = 25000
+  max_dynamic_port = 25001
   reserved {
     memory = 100
     cores  = "0"
@@ -42,10 +44,16 @@ def test_the_node_is_as_the_configuration_says(agent):
     """Reserves, networks and what is not to be looked at."""
     node = the_node(agent)
     assert node["NodeResources"]["Disk"]["DiskMB"] == 5000
+    ports = [node["NodeResources"][f"{end}DynamicPort"] for end in ("Min", "Max")]
+    assert ports == [25000, 25001]
     cores = int(node["Attributes"]["cpu.numcores"])
     assert node["Attributes"]["cpu.reservablecores"] == str(cores - 1)
     assert "os.signals" not in node["Attributes"]
-    networks = {a["Alias"]: a for n in node["NodeResources"]["NodeNetworks"] for a in n["Addresses"]}
+    networks = {
+        a["Alias"]: a
+        for network in node["NodeResources"]["NodeNetworks"]
+        for a in network["Addresses"] or []
+    }
     assert networks["loop"]["Address"] == "127.0.0.1"
     assert networks["loop"]["ReservedPorts"] == "22"
     out = agent.cli("node", "status", "-self", "-stats").stdout

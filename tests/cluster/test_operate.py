@@ -4,7 +4,7 @@
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import NO_RETRY, job, purge, start_agent, wait_evals
+from jobs import NO_RETRY, job, purge, ready, start_agent, wait_evals
 
 
 @pytest.fixture(scope="module")
@@ -113,3 +113,55 @@ def test_an_agent_says_how_it_is(agent):
     assert agent.host.http("GET", "/v1/agent/host")[0] == 403
     (peer,) = agent.get("/v1/operator/raft/configuration")["Servers"]
     assert peer["Leader"] and peer["Voter"]
+
+
+def test_metadata_changes_while_the_agent_runs(agent):
+    """node meta: constraints see it, null hides the configuration's, and a new agent still has it."""
+    node = agent.get("/v1/nodes")[0]["ID"]
+    meta = lambda: agent.get(f"/v1/node/{node}")["Meta"]
+    agent.cli("node", "meta", "apply", "-unset", "rack", "role=db", "a.b=")
+    wait_until(lambda: meta() == {"role": "db", "a.b": ""}, 60, "the servers to know")
+    agent.stop()
+    ready(agent.start())
+    assert meta() == {"role": "db", "a.b": ""}
+    shown = agent.cli("node", "meta", "read", f"-node-id={node[:8]}").stdout
+    assert "role = db" in shown and "rack = <unset>" in shown and "rack = r1" in shown
+    assert agent.host.http("PUT", "/v1/client/metadata", {"Meta": {"a b": "1"}})[0] == 400
+    agent.put("/v1/client/metadata", {"Meta": {"rack": "r1", "role": None, "a.b": None}})
+    wait_until(lambda: meta() == {"rack": "r1"}, 60, "what it was before")
+
+
+def test_a_silent_task_has_logs_and_both_streams_are_followed(agent):
+    """Empty files where a task says nothing; `alloc logs -f` shows standard error too."""
+    agent.run_job(job("silent"))
+    (silent,) = agent.wait_allocs("silent")
+    for stream in ("stdout", "stderr"):
+        path = f"/v1/client/fs/cat/{silent['ID']}?path=alloc/logs/t.{stream}.0"
+        wait_until(lambda: agent.host.http("GET", path)[0] == 200, 60, f"a file for {stream}")
+    agent.run_job(job("loud", "echo out; echo err >&2", kind="batch"))
+    (loud,) = agent.wait_allocs("loud", status="complete")
+    followed = agent.cli("alloc", "logs", "-f", loud["ID"])
+    assert (followed.stdout, followed.stderr) == ("out\n", "err\n")
+    purge(agent, "silent", "loud")
+
+
+def test_a_debug_archive_has_state_and_logs(agent):
+    """operator debug writes what Nomad's writes."""
+    agent.host.run("rm", "-rf", "/run/debug")
+    agent.cli("operator", "debug", "-duration=2s", "-interval=1s", "-output=/run/debug")
+    files = agent.host.run("sh", "-c", "cd /run/debug/* && find . -type f").stdout.split()
+    assert {"./nomad/0000/jobs.json", "./nomad/0001/nodes.json", "./cluster/agent-self.json"} <= set(files)
+    assert len([f for f in files if f.endswith("monitor.log")]) == 2
+
+
+def test_a_purged_node_is_gone_and_one_that_lives_comes_back(agent):
+    """Its agent registers it anew, and what ran there runs again."""
+    agent.run_job(job("moved"))
+    (before,) = agent.wait_allocs("moved")
+    node = before["NodeID"]
+    born = agent.get(f"/v1/node/{node}")["CreateIndex"]
+    assert agent.put(f"/v1/node/{node}/purge")["EvalIDs"]
+    wait_until(lambda: agent.get(f"/v1/node/{node}")["CreateIndex"] > born, 60, "the node anew")
+    wait_until(lambda: [a["ID"] for a in agent.wait_allocs("moved")] != [before["ID"]], 60, "its replacement")
+    assert agent.host.http("PUT", "/v1/node/00000000-0000-0000-0000-000000000001/purge")[0] == 404
+    purge(agent, "moved")

@@ -117,7 +117,7 @@ def test_enabled_it_runs_a_job(installed):
         "660 root nomad\n"
     )
     installed.write("/root/web.nomad", JOB)
-    installed.run("nomad", "job", "run", "/root/web.nomad")
+    installed.run("nomad", "job", "run", "-detach", "/root/web.nomad")
     wait_until(lambda: main_pid(installed), 60, "the task")
 
 
@@ -158,6 +158,15 @@ def test_a_member_of_the_group_uses_the_socket(installed):
     assert "running" in installed.run("su", "-s", "/bin/sh", "operator1", "-c", command).stdout
 
 
+def test_only_root_and_the_group_change_things(installed):
+    """From the first minute, at the port that every user reaches."""
+    installed.run("useradd", "-M", "stranger1")
+    change = "curl -sS -o /dev/null -w '%{http_code}' -X PUT http://127.0.0.1:4646/v1/system/gc"
+    users = {"root": "200", "operator1": "200", "stranger1": "403"}
+    for user, code in users.items():
+        assert installed.run("su", "-s", "/bin/sh", user, "-c", change).stdout == code
+
+
 def test_the_hardened_agent_opens_sessions(installed):
     """Its unit leaves it what `alloc exec` and `alloc fs` need."""
     alloc = installed.http("GET", "/v1/job/web/allocations")[2][0]["ID"]
@@ -174,7 +183,7 @@ def test_the_hardened_agent_fetches_and_makes_room(installed):
     wait_until(lambda: installed.http("GET", "/program", port=8123)[0] == 200, 60, "a file server")
     digest = installed.run("sha256sum", "/srv/files/program").stdout.split()[0]
     installed.write("/root/fetches.nomad", FETCHES % digest)
-    installed.run("nomad", "job", "run", "/root/fetches.nomad")
+    installed.run("nomad", "job", "run", "-detach", "/root/fetches.nomad")
 
     def ended():
         (alloc,) = installed.http("GET", "/v1/job/fetches/allocations")[2]
@@ -214,9 +223,11 @@ def test_an_upgrade_keeps_what_the_administrator_has_decided(installed):
     override = ["dpkg-statoverride", "--update", "--add"]
     installed.run(*override, "root", "adm", "0710", "/etc/nomad.d")
     installed.run("chown", "root:adm", "/etc/nomad.d/nomad.hcl")
+    installed.run("rm", "/etc/nomad.d/local_operators.hcl")
     installed.run("dpkg", "-i", "/root/newer.deb")
     installed.run("systemd-tmpfiles", "--create")  # as each boot does
     assert installed.run(*look).stdout == "710 root adm\n640 root adm\n"
+    assert installed.run("ls", "/etc/nomad.d").stdout == "nomad.hcl\n"
     wait_until(lambda: agent_is_ready(installed), 60, "the agent's return")
 
 

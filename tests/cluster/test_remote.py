@@ -137,6 +137,7 @@ def test_clients_follow_what_comes_after_all_servers_were_lost(agents):
     server.run_job(text("web", count=2))
     server.run_job(text("once", kind="batch"))
     wait_until(lambda: runs() == [2, 1, 0, 0], 60, "the first jobs")
+    server.host.run("touch", "/root/state.snap.tmp")  # left behind by one that was cut off
     server.cli("operator", "snapshot", "save", "/root/state.snap")
     for count in (5, 1, 4):
         server.cli("job", "scale", "-detach", "web", str(count))

@@ -2,11 +2,12 @@
 """Words that nobody may see, planted wherever secrets are, and looked for in all that is said."""
 
 import json
+import re
 
 import pytest
-from cluster import NOMAD, Agent, wait_until
+from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, NO_RETRY, alloc_path, hexid, job, purge, ready
+from jobs import CONFIG, NO_RETRY, alloc_path, hexid, job, purge, ready, restart_hard
 
 # Where each comes in. What a job says may be read by who may read the job, as in Nomad.
 PLANTED = {
@@ -17,12 +18,14 @@ PLANTED = {
     "header-of-an-artifact": "kaanaryheader",
     "option-of-an-artifact": "kaanaryoption",
     "file-in-secrets": "kaanaryfile",
+    "secret-in-a-path": "kaanarypath",
 }
 WORD = "kaanary"
 OF_JOBS = ("/v1/job/", "/v1/allocation/", "/v1/node/{node}/allocations")
 ARTIFACT = """
 artifact {
-  source = "http://user:%(password-in-a-url)s@127.0.0.1:8124/%(path)s?sshkey=%(option-of-an-artifact)s"
+  destination = "secrets/"
+  source      = "http://user:%(password-in-a-url)s@127.0.0.1:8124/%(path)s?sshkey=%(option-of-an-artifact)s"
   headers {
     Authorization = "Bearer %(header-of-an-artifact)s"
   }
@@ -42,24 +45,99 @@ def agent(host):
     host.write("/srv/files/there", "x\n")
     server = ["python3", "-m", "http.server", "8124", "-b", "127.0.0.1", "-d", "/srv/files"]
     host.start_unit("files", *server, properties=["StandardError=null"])
-    one = Agent(host, config='log_level = "TRACE"\n' + CONFIG)
-    host.write("/etc/nomad-test/agent.hcl", one.config)
-    properties = ["KillMode=process", "EnvironmentFile=/etc/nomad-test/env"]
-    host.start_unit(one.unit, NOMAD, "agent", "-config=/etc/nomad-test/agent.hcl", properties=properties)
-    yield ready(one)
+    one = Agent(host, args=[], config='log_level = "TRACE"\n' + CONFIG)
+    # In mounts of its own, as the package's unit.
+    one.properties = ["KillMode=process", "EnvironmentFile=/etc/nomad-test/env", "ProtectSystem=full"]
+    yield ready(one.start())
 
 
 @pytest.fixture(scope="module")
 def allocs(agent):
     """Of a task that has its artifact and of one that cannot have it."""
     script = "echo %s >$NOMAD_SECRETS_DIR/key; touch $NOMAD_ALLOC_DIR/up; exec sleep 100000"
-    there, nope = (ARTIFACT % (PLANTED | {"path": path}) for path in ("there", "nope"))
+    there, nope = (ARTIFACT % (PLANTED | {"path": path}) for path in ("there", "${secret.own.word}/nope"))
     agent.run_job(job("good", script % PLANTED["file-in-secrets"], in_task=there))
-    agent.run_job(job("bad", kind="batch", in_group=NO_RETRY, in_task=nope))
+    put = ["var", "put", "-force", "nomad/jobs/bad", "word=" + PLANTED["secret-in-a-path"]]
+    wait_until(lambda: agent.cli(*put, check=False).returncode == 0, what="a variable")
+    agent.run_job(job("bad", kind="batch", in_group=NO_RETRY, in_task=nope + PATH))
     (good,), (bad,) = agent.wait_allocs("good"), agent.wait_allocs("bad", "failed")
     wait_until(lambda: agent.host.read(alloc_path(agent, good, "alloc/up")) == "", 60, "the task")
     yield good, bad
     purge(agent, "good", "bad")
+
+
+PATH = """
+secret "own" {
+  provider = "nomad"
+  path     = "nomad/jobs/bad"
+}
+"""
+IDENTITY = """
+identity {
+  env  = true
+  file = true
+}
+"""
+KIND_OF_DISK = "stat -f -c '%T %a' $NOMAD_SECRETS_DIR >$NOMAD_ALLOC_DIR/kind; exec sleep 100000"
+
+
+def gone(agent, alloc):
+    agent.put("/v1/client/gc")
+    return alloc["ID"] not in agent.host.run("ls", f"{agent.data_dir}/alloc").stdout
+
+
+@pytest.mark.parametrize("driver", ["raw_exec", "exec"])
+def test_what_a_task_is_given_is_in_memory_and_its_own(agent, driver):
+    """A signed identity: nowhere but in the task's secrets, which no restart takes from it."""
+    host, name = agent.host, f"shown-{driver}"
+    agent.run_job(job(name, KIND_OF_DISK, in_task=IDENTITY).replace("raw_exec", driver))
+    (alloc,) = agent.wait_allocs(name)
+    path = alloc_path(agent, alloc, "t/secrets")
+    kind = wait_until(lambda: host.read(alloc_path(agent, alloc, "alloc/kind")), what="the task")
+    assert kind.startswith("tmpfs")
+    token = host.read(f"{path}/nomad_token")
+    assert token.count(".") == 2
+    nobody = ["setpriv", "--reuid=daemon", "--regid=daemon", "--clear-groups"]
+    assert host.run(*nobody, "ls", path, check=False).returncode != 0
+    said = host.run("journalctl", "--no-pager", "-o", "cat").stdout
+    said += host.run("systemctl", "show", "--all", "nomad*").stdout
+    said += host.run("sh", "-c", "cat /proc/[0-9]*/cmdline | tr '\\0' '\\n'").stdout
+    said += json.dumps(agent.get(f"/v1/allocation/{alloc['ID']}"))
+    assert token.split(".")[2] not in said
+    restart_hard(agent)
+    agent.cli("alloc", "restart", alloc["ID"])
+    assert host.read(f"{path}/nomad_token").count(".") == 2
+    purge(agent, name)
+    wait_until(lambda: gone(agent, alloc), what="the end of the allocation")
+    assert alloc["ID"] not in host.read("/proc/mounts")
+
+
+@pytest.mark.parametrize("driver", ["raw_exec", "exec"])
+def test_every_tasks_secrets_are_in_memory_and_its_own(agent, driver):
+    """Without a mount for each: one of the node, where the directory of the task leads."""
+    host, name = agent.host, f"plain-{driver}"
+    script = "umask 022; echo one >$NOMAD_SECRETS_DIR/key; " + KIND_OF_DISK
+    agent.run_job(job(name, script).replace("raw_exec", driver))
+    (alloc,) = agent.wait_allocs(name)
+    path, mounts = alloc_path(agent, alloc, "t/secrets"), "/proc/mounts"
+    kind = wait_until(lambda: host.read(alloc_path(agent, alloc, "alloc/kind")), what="the task")
+    assert kind.startswith("tmpfs")
+    assert host.read(f"{path}/key") == "one\n"
+    assert alloc["ID"] not in host.read(mounts) and host.read(mounts).count("/run/nomad/secrets") == 1
+    nobody = ["setpriv", "--reuid=daemon", "--regid=daemon", "--clear-groups"]
+    assert host.run(*nobody, "cat", f"/run/nomad/secrets/{alloc['ID']}/t/secrets/key", check=False).returncode
+    listed = agent.cli("alloc", "fs", alloc["ID"], "t/").stdout
+    assert re.search(r"^drwx------ .* secrets", listed, re.M), listed
+    assert "prohibited" in agent.cli("alloc", "fs", alloc["ID"], "t/secrets/key", check=False).stderr
+    exec_ = ["alloc", "exec", "-t=false", alloc["ID"], "sh", "-c"]
+    assert agent.cli(*exec_, "cat $NOMAD_SECRETS_DIR/key").stdout == "one\n"
+    restart_hard(agent)
+    agent.cli("alloc", "restart", alloc["ID"])
+    assert host.read(f"{path}/key") == "one\n"
+    agent.cli("job", "stop", "-detach", name)
+    wait_until(lambda: alloc["ID"] not in host.run("ls", "/run/nomad/secrets").stdout, what="free memory")
+    assert "log" in agent.cli("alloc", "fs", alloc["ID"], "alloc/").stdout
+    purge(agent, name)
 
 
 def leaks(text, what):
@@ -108,15 +186,38 @@ def test_logs_units_and_processes_show_none(agent, allocs):
     found = leaks(host.run("journalctl", "--no-pager", "-o", "cat").stdout, "journal")
     found += leaks(host.run("systemctl", "show", "--all", "nomad*").stdout, "systemctl show")
     found += leaks(host.run("sh", "-c", "cat /proc/[0-9]*/cmdline | tr '\\0' '\\n'").stdout, "arguments")
-    files = ["--exclude=*.journal", "/run", "/var/log"]
+    files = ["--exclude=*.journal", "--exclude-dir=secrets", "/run", "/var/log"]
     found += host.run("grep", "-rlE", hidden, *files, check=False).stdout.split()
     assert not found, "\n".join(found)
 
 
 def test_no_stranger_reads_what_is_on_disk(agent, allocs):
-    """Another user of the machine finds nothing in the agent's directories, even knowing paths."""
+    """Another user of the machine finds nothing in the agent's directories, even knowing paths. What is in a
+    task's secrets is in memory, and nowhere on disk."""
     nobody = ["setpriv", "--reuid=daemon", "--regid=daemon", "--clear-groups"]
-    files = agent.host.run("grep", "-rlE", WORD, agent.data_dir, check=False).stdout.split()
+    memory = "/run/nomad/secrets"
+    files = agent.host.run("grep", "-rlE", WORD, agent.data_dir, memory, check=False).stdout.split()
+    key = agent.host.run("grep", "-rl", PLANTED["file-in-secrets"] + "$", agent.data_dir, memory, check=False)
+    assert key.stdout.split() == [f"{memory}/{allocs[0]['ID']}/t/secrets/key"]
+    assert agent.host.read(f"{memory}/{allocs[0]['ID']}/t/secrets/there") == "x\n"
     assert any(hexid(allocs[0])[:8] in f for f in files) and any("/server/" in f for f in files)
     read = [f for f in files if agent.host.run(*nobody, "test", "-r", f, check=False).returncode == 0]
     assert not read, "\n".join(read)
+
+
+def test_without_the_helper_they_are_on_disk(agent):
+    """The last test here: this host has none from now on. One warning tells of it, not each task."""
+    host, warning = agent.host, "the secrets of tasks are on disk"
+    host.run("systemctl", "stop", "nomad-helper.socket")
+    host.run("systemctl", "stop", "nomad-helper.service", check=False)  # it may have ended
+    host.run("systemctl", "mask", "--runtime", "nomad-helper.socket")
+    host.run("umount", "-l", "/run/nomad/secrets", check=False)  # none if this test runs alone
+    for name in ("one", "two"):
+        agent.run_job(job(name, "echo x >$NOMAD_SECRETS_DIR/key; exec sleep 100000"))
+    for name in ("one", "two"):
+        (alloc,) = agent.wait_allocs(name)
+        path = alloc_path(agent, alloc, "t/secrets")
+        wait_until(lambda p=path: host.read(f"{p}/key") == "x\n", what="the task")
+        assert host.run("stat", "-c", "%F %a", path).stdout == "directory 700\n"
+    assert host.journal().count(warning) == 1
+    purge(agent, "one", "two")

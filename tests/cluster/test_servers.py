@@ -79,3 +79,24 @@ def test_the_guide_begins_a_cluster(hosts):
         return said.count("alive") >= 3 and "Healthy: true" in said
 
     wait_until(healthy, 180, "a cluster that answers")
+
+
+def test_the_guide_puts_two_clients_behind_a_server(hosts):
+    """Files and commands of docs/getting-started.md, over the configuration of the package."""
+    need_binary()
+    machines = hosts(3)
+    _, server, client, _, look = blocks_of("getting-started.md", "One server and several clients")
+    typed = f"export PATH={os.path.dirname(cluster.NOMAD)}:$PATH; "
+    with open(f"{cluster.ROOT}/units/nomad.hcl", encoding="utf-8") as text:
+        packaged = text.read()
+    for host in machines:
+        host.run("groupadd", "--system", "--force", "nomad")
+        host.run("mkdir", "/run/nomad")  # as nomad-relay.socket does
+        host.write("/etc/nomad.d/nomad.hcl", packaged)
+        own = server if host is machines[0] else client
+        host.write("/etc/nomad.d/site.hcl", own.replace("10.0.0.", "10.99.0."))
+        host.run("sh", "-ec", f"{typed}nomad config validate /etc/nomad.d")
+        host.start_unit("nomad-agent", "sh", "-c", f"{typed}exec nomad agent -config /etc/nomad.d")
+    for host in machines:
+        ready = lambda: host.run("sh", "-ec", typed + look, check=False).stdout.count("ready") == 2
+        wait_until(ready, 180, f"two nodes, seen from {host.label}")

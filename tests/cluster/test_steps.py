@@ -11,6 +11,7 @@ from cluster import PATIENCE, wait_until
 from conftest import boot, drop, need_binary
 from dockerd import docker_host, docker_job
 from jobs import CONFIG, NO_RETRY, job, main_pid, ready
+from test_networks import left
 from test_tasks import KILLS
 
 DIE_AT = f"{cluster.ROOT}/build-san/tests/cluster/die_at.so"
@@ -84,7 +85,8 @@ class Orders(threading.Thread):
             kind = ("batch", "sysbatch")[len(self.made) % 2]
             driver = DRIVERS[len(self.made) % len(DRIVERS)]
             name = f"once-{len(self.made)}"
-            text = job_of(driver, name, f"echo {name}", kind=kind, memory=10, in_group=NO_RETRY)
+            group = NO_RETRY + 'network { mode = "bridge" }\n'
+            text = job_of(driver, name, f"echo {name}", kind=kind, memory=10, in_group=group)
             order = lambda: self.agent.cli("job", "run", "-detach", "-", stdin=text, check=False)
             wait_until(lambda: order().returncode == 0, 6 * LAST, "an acknowledgement")
             self.made.append(name)
@@ -114,3 +116,4 @@ def test_an_agent_killed_at_each_of_its_steps_runs_everything_once(agent):
     wait_until(lambda: len(ran()) >= len(orders.made), what="the output of all")
     assert ran() == sorted(orders.made)
     assert pids() == stays
+    wait_until(lambda: not left(agent.host), what="nothing of their networks")

@@ -21,6 +21,7 @@ from jobs import (
     restart_hard,
     start_agent,
     task_state,
+    task_units,
     units,
 )
 
@@ -285,12 +286,12 @@ def test_an_agent_killed_while_it_starts_tasks_starts_each_once(agent):
         agent.wait_leader()
     ready(agent)
     found = agent.wait_allocs(name, count=8)
-    others = {"nomad-agent.service", "nomad-relay.service"}
 
     def one_each():
         of_allocs = [units(agent, alloc) for alloc in found if main_pid(agent, alloc)]
-        all_units = set(agent.host.units("nomad-*.service"))
-        return [len(u) for u in of_allocs] == [1] * 8 and all_units == others | set(sum(of_allocs, []))
+        return [len(u) for u in of_allocs] == [1] * 8 and task_units(agent.host) == set(
+            sum(of_allocs, [])
+        )
 
     wait_until(one_each, 60, "a unit for each allocation, and no other")
     for alloc in found:
@@ -298,7 +299,7 @@ def test_an_agent_killed_while_it_starts_tasks_starts_each_once(agent):
     assert agent.host.http("DELETE", f"/v1/job/{name}")[0] == 200
     restart_hard(agent)
     agent.wait_allocs(name, status="complete", count=8)
-    wait_until(lambda: set(agent.host.units("nomad-*.service")) == others, 60, "no unit of it")
+    wait_until(lambda: not task_units(agent.host), 60, "no unit of it")
     purge(agent, name)
 
 

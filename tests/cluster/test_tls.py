@@ -13,6 +13,7 @@ from conftest import need_binary
 from jobs import blocks_of, job, main_pid
 
 DIR = "/etc/nomad-test/tls"
+MOVES = 'migrate {\n min_healthy_time = "0s"\n}\nephemeral_disk {\n migrate = true\n}'
 TLS = f"""
 log_level = "DEBUG"
 tls {{
@@ -118,6 +119,22 @@ def test_everything_goes_over_tls_and_nothing_without(secured):
     assert "SSL" in secured.cli("status", NOMAD_TLS_SERVER_NAME="server.mars.nomad").stderr
     plain = secured.cli("status", NOMAD_ADDR=f"http://{secured.server.host.address}:4646")
     assert plain.returncode == 1 and "https://" in plain.stderr
+
+
+def test_data_move_over_tls(secured):
+    """Each node shows the other its certificate."""
+    secured.ca.install(secured.third, "client")
+    other = fleet.client(secured.third, [secured.server.host], more=TLS)
+    other.tls = secured.far.tls
+    script = "cat $NOMAD_ALLOC_DIR/data/x || echo kept > $NOMAD_ALLOC_DIR/data/x; exec sleep 100000"
+    secured.server.host.write("/tmp/job.hcl", job("moves", script, in_group=MOVES))
+    assert secured.cli("job", "run", "-detach", "/tmp/job.hcl").returncode == 0
+    alloc = secured.server.wait_allocs("moves")[0]
+    other.start()
+    secured.server.wait_nodes(2)
+    assert secured.cli("node", "drain", "-enable", "-yes", alloc["NodeID"]).returncode == 0
+    after = next(a for a in secured.server.wait_allocs("moves") if a["NodeID"] != alloc["NodeID"])
+    wait_until(lambda: secured.cli("alloc", "logs", after["ID"]).stdout == "kept\n", 60, "the data")
 
 
 def test_a_stranger_does_not_become_a_node(secured, tmp_path):

@@ -17,13 +17,12 @@ SECONDS = int(os.environ.get("NOMAD_TEST_BUDGET_S", 300)) // 6
 SEED = os.environ.get("NOMAD_TEST_SEED") or str(random.randrange(10**6))
 SANITIZED = f"{cluster.ROOT}/build-san/nomad"
 # An agent ends at its first fault; what a sanitizer says of it is in the journal. So is where one
-# stands that does not end when told to.
-# Leaks are looked for in unit tests and client_test: with their check on, agents that were stopped
-# while they were busy sometimes hung at the exit.
+# stands that does not end when told to: it says that it stops, and systemd counts from there.
 OPTIONS = [
-    "Environment=ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1:handle_abort=1",
+    "Environment=ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:handle_abort=1",
     "Environment=UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1",
-    "TimeoutStopSec=60",
+    "NotifyAccess=main",
+    "TimeoutStopSec=45",
     "TimeoutStopFailureMode=abort",
 ]
 

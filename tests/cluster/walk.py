@@ -13,6 +13,7 @@ KINDS |= {"walk-batch": "batch", "walk-system": "system", "walk-sysbatch": "sysb
 SPACES = {"walk-2": "team", "walk-3": "team"}  # the others' is the default one
 UNKNOWN = "00000000-0000-0000-0000-000000000000"
 SNAPSHOT = "/var/tmp/walk.snap"
+OUTER_KEY = "/var/tmp/walk.key"
 STEPS = {}
 
 
@@ -74,13 +75,39 @@ class Walk:
         ready(self.agent)
 
     def end(self):
-        """Told to stop, it ends well: a report of a sanitizer is no success."""
-        self.agent.stop()
+        """Told to stop, it ends well: a report of a sanitizer is no success. `systemctl stop` would
+        send SIGCONT after SIGTERM, and LeakSanitizer hangs if that comes while it stops the
+        threads."""
+        self.agent.kill(signal.SIGTERM)
         ended = self.agent.host.unit(self.agent.unit, "Result", "ExecMainStatus")
         assert ended["Result"] == "success", ended
 
 
 # ---- jobs ----
+
+
+@step(4)
+def keep_a_variable(w):
+    path = f"nomad/jobs/{w.name()}"
+    w.ask("PUT", f"/v1/var/{path}", {"Path": path, "Items": {"n": str(w.dice.random())}})
+    w.ask("GET", "/v1/vars?prefix=nomad")
+    w.ask(w.dice.choice(["GET", "GET", "DELETE"]), f"/v1/var/{path}")
+
+
+@step(1)
+def rotate_the_keys(w):
+    w.ask("PUT", "/v1/operator/keyring/rotate" + w.dice.choice(["", "?full=true"]))
+
+
+@step(2)
+def limit_the_team(w):
+    """Or lift the limit."""
+    cpu = w.dice.choice([100, 1000])
+    limit = {"Region": "global", "RegionLimit": {"CPU": cpu}}
+    w.ask("PUT", "/v1/quota", {"Name": "team", "Limits": [limit]})
+    quota = w.dice.choice(["team", ""])
+    w.ask("PUT", "/v1/namespace/team", {"Name": "team", "Quota": quota})
+    w.ask("GET", "/v1/quota-usages")
 
 
 @step(1)
@@ -249,6 +276,8 @@ def collect(walk):
 def save(walk):
     address = f"http://{walk.agent.host.address}:4646/v1/operator/snapshot"
     walk.agent.host.run("curl", "-sSf", "-o", SNAPSHOT, address)
+    key = walk.agent.cli("operator", "root", "keyring", "export", check=False)  # maybe none yet
+    walk.agent.host.write(OUTER_KEY, key.stdout, "0600")
 
 
 @step(1)
@@ -263,6 +292,8 @@ def lose_the_servers_state(walk):
     walk.end()
     walk.agent.host.run("rm", "-rf", f"{walk.agent.data_dir}/server")
     walk.start()
+    if walk.agent.host.run("test", "-s", OUTER_KEY, check=False).returncode == 0:
+        walk.agent.cli("operator", "root", "keyring", "import", OUTER_KEY)
     restore(walk)
     add_namespace(walk)
 

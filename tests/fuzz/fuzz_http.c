@@ -66,12 +66,6 @@ static void finish(uv_loop_t *loop, struct rpc_table *rpc, struct rpc_call *call
         stream.cancel(&stream);
 }
 
-static int parse_job(struct arena *a, struct str hcl, const char *variables, bool canonicalize,
-                     struct job **ret, struct err *err)
-{
-    return jobspec_parse_hcl(a, "job.nomad", hcl, &(struct hcl_options){0}, ret, err);
-}
-
 /* What says that it is JSON can be read again. */
 static void check(struct http_request *req, const struct http_response *resp)
 {
@@ -88,8 +82,7 @@ static void request(uv_loop_t *loop, struct rpc_table *rpc, struct str text)
         const char *name;
         unsigned method;
     } methods[] = {{"GET ", HTTP_GET}, {"PUT ", HTTP_WRITE}, {"DELETE ", HTTP_DELETE}};
-    const struct http_api api = {
-        .rpc = rpc, .region = "global", .routes = http_routes, .parse_job = parse_job};
+    const struct http_api api = {.rpc = rpc, .region = "global", .routes = http_routes};
     struct http_response resp = {0};
     struct http_request req = {.api = &api, .arena = arena_new(0)};
     const struct http_route *route;

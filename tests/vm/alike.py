@@ -65,10 +65,8 @@ def prepare(vm):
 
 
 def clean_up(vm):
-    """One after the other: a task that ends may need dockerd. What has not ended by then is killed."""
     units = "nomad-agent nomad.slice docker containerd"
-    vm.sh(f"timeout 60 systemctl stop nomad-agent; systemctl kill -s KILL {units};"
-          f" timeout 60 systemctl stop {units}; systemctl reset-failed {units}", check=False)  # fmt: skip
+    vm.sh(f"systemctl stop {units}; systemctl reset-failed {units}", check=False)
 
 
 def runs(driver, script, **more):

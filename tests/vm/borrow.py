@@ -13,6 +13,7 @@ PROGRAMS = (
     "/usr/bin/containerd-shim-runc-v2",
     "/usr/sbin/runc",
     "/usr/bin/qemu-system-x86_64",
+    "/usr/sbin/mkfs.xfs",
 )
 DATA = (
     "/usr/lib/x86_64-linux-gnu/qemu",

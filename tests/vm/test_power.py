@@ -6,14 +6,30 @@ import re
 
 import alike
 import pytest
+import thin
 from test_agent import NOMAD, job_text, start_agent, until
 from vm import KEPT
 
 DATA = f"{KEPT}/nomad"
 OPTIONS = ["-server", "-client", "-bootstrap-expect=1", f"-data-dir={DATA}"]
+AGENT = [*OPTIONS, f"-config={alike.CONFIG}", f"-config={thin.CONFIG}"]
 RUNS = f"{DATA}/alloc/*/alloc/data/runs"
 CONTAINERS = """
 curl -sf --unix-socket /run/docker.sock 'http://d/containers/json?all=1' | jq -r '.[].State'"""
+# Of a task: it does not run again without what it has written to its volume.
+WRITE = "[ ! -s $NOMAD_ALLOC_DIR/data/runs ] || grep ran /kept/runs || exit; echo ran >>/kept/runs; "
+GROUP = """group "exec" {
+    volume "kept" {
+      type   = "host"
+      source = "kept"
+    }
+"""
+TASK = """driver = "exec"
+      volume_mount {
+        volume      = "kept"
+        destination = "/kept"
+      }
+"""
 # Registers one job after the other and says which were accepted, and which allocations have ended.
 LOAD = """
 job=$(cat /tmp/short.json)
@@ -28,7 +44,8 @@ done
 @pytest.fixture
 def drivers(vm):
     alike.prepare(vm)
-    start_agent(vm, *OPTIONS, f"-config={alike.CONFIG}")
+    vm.sh(thin.PREPARE)
+    start_agent(vm, *AGENT)
     yield vm
     alike.clean_up(vm)
     vm.run("rm", "-r", DATA, check=False)
@@ -39,13 +56,17 @@ def get(vm, path):
 
 
 def start_jobs(vm):
-    """Of "long" one task runs for each driver; "short" is to come many times."""
+    """Of "long" one task runs for each driver, one with a volume; "short" is to come many times."""
     run = "echo ran >>$NOMAD_ALLOC_DIR/data/runs; sync; "
     configs = {driver: alike.runs(driver, run + "sleep 1000 & wait") for driver in alike.DRIVERS}
+    configs["exec"]["args"][-1] = WRITE + configs["exec"]["args"][-1]
     configs["qemu"]["guest_agent"] = True  # its socket is a file of the task's directory
     short = job_text("short-NUMBER", "sh", "-c", run, driver="exec", cpu=20)
-    for name, text in (("long", alike.job_text("long", configs)), ("short", short)):
+    long = alike.job_text("long", configs)
+    long = long.replace('group "exec" {\n', GROUP).replace('driver = "exec"\n', TASK)
+    for name, text in (("long", long), ("short", short), ("kept", thin.SPEC % "kept")):
         vm.sh(f"cat >/tmp/{name}.hcl <<'END'\n{text}\nEND")
+    vm.run(NOMAD, "volume", "create", "/tmp/kept.hcl")
     vm.run(NOMAD, "job", "run", "-detach", "/tmp/long.hcl")
     vm.sh(f"""{NOMAD} job run -output /tmp/short.hcl >/tmp/short.json
 until [ $(cat {RUNS} | wc -l) = {len(alike.DRIVERS) - 1} ] && [ -S {DATA}/alloc/*/t/qa.sock ]; do
@@ -88,8 +109,8 @@ def test_what_was_promised_outlives_a_power_cut(drivers):
     accepted = set(re.findall(r"accepted (.*)", said))
     ended = set(re.findall(r"ended (.*)", said))
 
-    vm.sh(alike.FILES + alike.DOCKER)
-    start_agent(vm, *OPTIONS, f"-config={alike.CONFIG}")
+    vm.sh(alike.FILES + alike.DOCKER + thin.PREPARE)
+    start_agent(vm, *AGENT)
     assert [n["ID"] for n in get(vm, "nodes")] == [node]
     check_accepted(vm, accepted, ended)
     check_long(vm, before)
@@ -99,4 +120,6 @@ def test_what_was_promised_outlives_a_power_cut(drivers):
     vm.run(NOMAD, "job", "stop", "-detach", "long")
     until(vm, "job/long/allocations", 'all(.ClientStatus == "complete")')
     assert vm.sh(CONTAINERS) == ""
+    vm.run(NOMAD, "volume", "delete", "-type=host", get(vm, "volumes?type=host")[0]["ID"])
+    assert thin.volumes(vm) == []
     assert vm.sh(f"grep -E '{DATA}|overlay2' /proc/mounts || true") == ""

@@ -3,7 +3,8 @@
 
 What of the checkout a test needs (STAGED, and the programs of build/) is on a second, read-only
 disk, mounted under the checkout's own path. The first disk is a snapshot: nothing is kept. A third
-one, mounted at KEPT, survives a power cut.
+one, mounted at KEPT, survives a power cut, as do small ones with the file systems of DISKS, which a
+test mounts itself.
 """
 
 import ctypes
@@ -32,6 +33,12 @@ TOOLS = ("build-san/tests/cluster/systemd_units_test",)
 # What the VM borrows from this machine; its own files go first where both have one.
 BORROWED = "build-san/usr"
 KEPT = "/srv"
+DISKS = {
+    "/dev/nvme3n1": ["mkfs.ext4", "-q", "-O", "quota,project", "-E", "quotatype=prjquota"],
+    "/dev/nvme4n1": ["mkfs.xfs", "-q"],
+    "/dev/nvme5n1": ["mkfs.btrfs", "-q", "-R", "quota"],
+    "/dev/nvme6n1": ["true"],  # for LVM, which takes the kernel to write to it
+}
 # Says that this machine's /dev/kvm was tried and does not carry a machine; gone after a reboot.
 NO_KVM = "/run/nomad-vm-no-kvm"
 
@@ -77,6 +84,9 @@ class VM:
         subprocess.run(
             ["mkfs.ext4", "-q", "-F", "-J", "size=8", f"{self.work}/kept.img"], check=True
         )
+        for number, make in enumerate(DISKS.values(), 3):
+            subprocess.run(["truncate", "-s", "400M", f"{self.work}/d{number}.img"], check=True)
+            subprocess.run([*make, f"{self.work}/d{number}.img"], check=True)
         if os.access("/dev/kvm", os.W_OK) and not os.path.exists(NO_KVM):
             try:
                 return self.boot(image, "kvm", "max,-arch-capabilities", 25)
@@ -118,6 +128,9 @@ class VM:
             "-device", "nvme,drive=d2,serial=r2",
             "-append", APPEND,
         ]  # fmt: skip
+        for number in range(3, 3 + len(DISKS)):
+            disk = f"file={self.work}/d{number}.img,format=raw,if=none,id=d{number}"
+            argv += ["-drive", disk, "-device", f"nvme,drive=d{number},serial=r{number}"]
         for name in ("console", "shell"):
             if os.path.exists(f"{self.work}/{name}"):
                 os.unlink(f"{self.work}/{name}")

@@ -23,24 +23,29 @@ static nsec_t all_running_since(const struct alloc_fsm_task *tasks, size_t n)
 
 struct health_times alloc_health_times(const struct task_group *g, bool deployment)
 {
-    struct health_times t = {10 * NSEC_SEC, 5 * NSEC_MIN};
+    struct health_times t = {10 * NSEC_SEC, 5 * NSEC_MIN, true, false};
     if (deployment && g->update)
-        t = (struct health_times){g->update->min_healthy_time, g->update->healthy_deadline};
+        t = (struct health_times){g->update->min_healthy_time, g->update->healthy_deadline,
+                                  streq(g->update->health_check, "checks"),
+                                  streq(g->update->health_check, "manual")};
     else if (!deployment && g->migrate)
-        t = (struct health_times){g->migrate->min_healthy_time, g->migrate->healthy_deadline};
+        t = (struct health_times){g->migrate->min_healthy_time, g->migrate->healthy_deadline,
+                                  streq(g->migrate->health_check, "checks"), false};
     if (t.healthy_deadline <= 0)
         t.healthy_deadline = 5 * NSEC_MIN;
     return t;
 }
 
 enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t n,
-                                      struct health_times times, nsec_t received_at, nsec_t now,
-                                      nsec_t *ret_at)
+                                      struct health_times times, nsec_t received_at,
+                                      nsec_t passing_since, nsec_t now, nsec_t *ret_at)
 {
     nsec_t min_time = times.min_healthy_time, deadline = received_at + times.healthy_deadline;
     nsec_t since = all_running_since(tasks, n);
     if (since < 0)
         return HEALTH_BAD;
+    if (times.by_checks && since > 0)
+        since = passing_since > 0 ? MAX(since, passing_since) : 0;
     if (since > 0 && now >= since + min_time)
         return HEALTH_GOOD;
     if (now >= deadline)
@@ -51,9 +56,9 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
 
 /* ---- the shell ---- */
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(void *user)
 {
-    struct alloc_runner *ar = t->data;
+    struct alloc_runner *ar = user;
     allocs_soon(ar->allocs, ar);
 }
 
@@ -62,8 +67,8 @@ static void wait_until(struct alloc_runner *ar, nsec_t at)
     if (!ar->health_timer)
         ar->health_timer = env_timer_new(ar->home.env, ar);
     if (ar->health_timer)
-        uv_timer_start(ar->health_timer, on_timer,
-                       (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1, 0);
+        env_timer_start(ar->health_timer, on_timer,
+                        (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1);
 }
 
 static void tell(struct alloc_runner *ar, bool healthy)
@@ -80,15 +85,17 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     if ((!deployment && ar->job->job->type != JOB_SERVICE) || ar->health != TRI_UNSET ||
         ar->home.alloc->desired_status != ALLOC_RUN || ar->removed)
         return;
+    const struct health_times times = alloc_health_times(ar->home.group, deployment);
+    if (times.by_people)
+        return;
     cleanup_free struct alloc_fsm_task *t = calloc(ar->home.n_tasks + 1, sizeof(*t));
     for (size_t i = 0; t && i < ar->home.n_tasks; i++)
         t[i] = (struct alloc_fsm_task){.role = alloc_task_role(ar->home.tasks[i].task),
                                        .state = &ar->home.tasks[i].status.head};
     if (!t)
         return;
-    enum alloc_health h =
-        alloc_health_decide(t, ar->home.n_tasks, alloc_health_times(ar->home.group, deployment),
-                            ar->received_at, now_wall(), &at);
+    enum alloc_health h = alloc_health_decide(t, ar->home.n_tasks, times, ar->received_at,
+                                              ar->allocs->ops->passing_since(ar), now_wall(), &at);
     if (h == HEALTH_WAIT)
         wait_until(ar, at);
     else

@@ -3,7 +3,9 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
+#include "model/moving.h"
 #include "systemd/relay_unit.h"
 
 /* A relay that does not work must not hold the disk. */
@@ -13,6 +15,44 @@
 static bool is_stopping(const struct alloc_runner *ar)
 {
     return ar->removed || ar->home.alloc->desired_status != ALLOC_RUN;
+}
+
+/* ---- the ones before it ---- */
+
+static bool has_begun(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (ar->home.tasks[i].status.head.started_at)
+            return true;
+    return false;
+}
+
+/* On this node. Whoever never began had nothing of its own, so the one before it counts too. */
+static struct alloc_runner *one_before(const struct alloc_runner *ar)
+{
+    return allocs_find(ar->allocs, &ar->home.alloc->previous_allocation);
+}
+
+static bool comes_after(const struct alloc_runner *ar, const struct alloc_runner *before)
+{
+    const struct alloc_runner *at = one_before(ar);
+    while (at && at != before)
+        at = has_begun(at) ? NULL : one_before(at);
+    return at;
+}
+
+struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret)
+{
+    const struct alloc_runner *at = ar;
+    for (;;) {
+        struct alloc_runner *before = one_before(at);
+        *ret = at->home.alloc->previous_allocation;
+        if (!before || has_begun(before) ||
+            uuid_is_zero(&before->home.alloc->previous_allocation) ||
+            alloc_data_is_there(&before->home.dir, &ar->home))
+            return before;
+        at = before;
+    }
 }
 
 /* ---- state that others read ---- */
@@ -42,7 +82,10 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
         *ret_text = ar->client_description;
         return ar->client_status;
     }
-    return alloc_fsm_status(t, ar->home.n_tasks, ret_text);
+    int32_t status = alloc_fsm_status(t, ar->home.n_tasks, ret_text);
+    if (status == ALLOC_PENDING && alloc_runner_moves_data(ar))
+        *ret_text = ALLOC_TAKES_DATA;
+    return status;
 }
 
 /* A unit lives no longer than the kernel that runs it, and neither does what the kernel has not
@@ -59,17 +102,19 @@ static bool must_outlive_power(const struct alloc_runner *ar)
     return must;
 }
 
-static int save(struct alloc_runner *ar, record_saved_cb cb, void *user)
+int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
 {
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf b = {0};
     struct alloc_record rec = {.alloc = ar->home.alloc,
                                .job = ar->home.alloc->job,
                                .received_at = ar->received_at,
-                               .removed = ar->removed};
+                               .removed = ar->removed,
+                               .checks = ar->checks_record};
     struct alloc_deployment_status health = {.healthy = (int8_t)ar->health,
                                              .timestamp = ar->health_at};
     rec.health = &health;
+    rec.network = ar->home.network ? &ar->home.network->status : NULL;
     for (size_t i = 0; a && i < ar->home.n_tasks; i++) {
         struct task_record *t = model_new(&task_record_schema, a);
         if (!t || task_runner_record(&ar->home.tasks[i], a, t) < 0 ||
@@ -86,7 +131,7 @@ static int save(struct alloc_runner *ar, record_saved_cb cb, void *user)
 void alloc_runner_changed(struct alloc_runner *ar)
 {
     ar->version++;
-    int r = save(ar, NULL, NULL);
+    int r = alloc_runner_save(ar, NULL, NULL);
     if (r < 0)
         log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
     allocs_soon(ar->allocs, ar);
@@ -107,7 +152,7 @@ static void home_changed(struct task_home *h)
 
 static int home_save(struct task_home *h, record_saved_cb cb, void *user)
 {
-    return save(runner_of(h), cb, user);
+    return alloc_runner_save(runner_of(h), cb, user);
 }
 
 static void home_placed(struct task_home *h)
@@ -115,13 +160,70 @@ static void home_placed(struct task_home *h)
     allocs_soon(runner_of(h)->allocs, runner_of(h));
 }
 
-static void home_task_ended(struct task_runner *tr, bool at_once)
+static void home_undone(struct task_home *h, bool broken)
 {
-    runner_of(tr->home)->allocs->ops->ended(tr, at_once);
+    alloc_runner_task_undone(runner_of(h), broken);
 }
 
 static const struct task_home_ops home_ops = {
-    .changed = home_changed, .save = home_save, .placed = home_placed, .ended = home_task_ended};
+    .changed = home_changed, .save = home_save, .placed = home_placed, .undone = home_undone};
+
+/* ---- steps ---- */
+
+static void fail_all(struct alloc_runner *ar, const char *text)
+{
+    log_error("client", "allocation %s cannot be set up: %s", UUID_Z(&ar->home.id), text);
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true, text);
+}
+
+static void is_gone(struct alloc_runner *ar)
+{
+    if (ar->gone)
+        return;
+    ar->gone = true;
+    ar->allocs->ops->share(ar);
+    ar->allocs->ops->news(ar->allocs);
+    list_for_each (it, &ar->allocs->all) { /* the ones that waited for it */
+        struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        if (!other->ready && comes_after(other, ar))
+            allocs_soon(ar->allocs, other);
+    }
+}
+
+static void on_ready(void *of)
+{
+    struct alloc_runner *ar = of;
+    ar->ready = true;
+    allocs_soon(ar->allocs, ar);
+}
+
+static void on_failed(void *of, const struct step *step unused_arg, const struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    if (f->error != -ECONNRESET && f->error != -ENOTCONN) { /* else again when the bus is back */
+        ar->ready = true;
+        fail_all(ar, f->err.text);
+    }
+    allocs_soon(ar->allocs, ar);
+}
+
+static void on_undone(void *of, bool all, bool broken)
+{
+    struct alloc_runner *ar = of;
+    struct client_env *env = ar->home.env;
+    is_gone(ar);
+    if (!all)
+        return;
+    if (broken)
+        log_error("client", "allocation %s is not removed: the next start of the agent tries again",
+                  UUID_Z(&ar->home.id));
+    alloc_runner_free(ar);
+    env->ops->freed(env);
+}
+
+static const struct steps_ops steps_ops = {
+    .ready = on_ready, .failed = on_failed, .undone = on_undone};
 
 /* ---- making and freeing ---- */
 
@@ -187,10 +289,12 @@ static struct alloc_runner *runner_alloc(struct allocs *all, const struct own *o
     list_init(&ar->node);
     list_init(&ar->dirty_node);
     list_init(&ar->cores_node);
+    steps_init(&ar->steps, all->env->alloc_steps, &steps_ops, ar, false);
+    steps_found(&ar->steps); /* its record is there, and of one that returns all may be */
     ar->home.n_tasks = ar->home.group ? ar->home.group->tasks.n : 0;
     ar->home.tasks = calloc(MAX(ar->home.n_tasks, (size_t)1), sizeof(*ar->home.tasks));
-    if (!ar->home.tasks ||
-        alloc_dir_of(all->env->config.alloc_dir, &ar->home.id, &ar->home.dir) < 0) {
+    if (!ar->home.tasks || alloc_dir_of(all->env->config.alloc_dir, all->env->config.run_dir,
+                                        &ar->home.id, &ar->home.dir) < 0) {
         free(ar->home.tasks);
         free(ar);
         return NULL;
@@ -238,9 +342,14 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         return -ENOMEM;
     }
     if (rec) {
+        ar->found = true;
         ar->received_at = rec->received_at;
         ar->removed = rec->removed;
+        ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
     }
+    if (rec && rec->network)
+        ar->home.network = task_network_new(all->env, &ar->home.id, rec->network);
+    all->networks += ar->home.network != NULL;
     if (rec && rec->health) {
         ar->health = rec->health->healthy;
         ar->health_at = rec->health->timestamp;
@@ -248,7 +357,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
     r = enlist(ar, rec ? &rec->tasks : NULL);
     ar->end_recorded = rec && all_dead(ar);
     if (r == 0 && !rec)
-        r = save(ar, NULL, NULL);
+        r = alloc_runner_save(ar, NULL, NULL);
     if (r < 0) {
         alloc_runner_free(ar);
         return r;
@@ -272,9 +381,11 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 {
     if (!ar)
         return NULL;
+    ar->allocs->ops->forget(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (ar->home.tasks[i].home)
             task_runner_free(&ar->home.tasks[i]);
+    steps_leave(&ar->steps);
     env_timer_free(ar->health_timer);
     units_cancel(ar->home.env->units, ar);
     record_store_cancel(ar->home.env->store, ar);
@@ -283,8 +394,10 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
     list_del(&ar->node);
     list_del(&ar->dirty_node);
     free(ar->home.tasks);
-    ar->allocs->ops->forget(ar);
+    free(ar->checks_record);
     alloc_dir_free(&ar->home.dir);
+    ar->allocs->networks -= ar->home.network != NULL;
+    task_network_free(ar->home.network);
     arena_free(ar->arena);
     alloc_job_put(ar->job);
     free(ar);
@@ -304,10 +417,16 @@ nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)
     return last;
 }
 
-static bool takes_data(const struct alloc_runner *ar)
+bool alloc_runner_takes_data(const struct alloc_runner *ar)
 {
-    const struct ephemeral_disk *d = ar->home.group ? ar->home.group->ephemeral_disk : NULL;
-    return d && (d->sticky || d->migrate);
+    return ar->home.group && disk_is_taken_over(ar->home.group->ephemeral_disk);
+}
+
+bool alloc_runner_moves_data(const struct alloc_runner *ar)
+{
+    struct uuid id;
+    return !ar->ready && alloc_runner_takes_data(ar) && ar->home.group->ephemeral_disk->migrate &&
+           !alloc_runner_source(ar, &id) && !uuid_is_zero(&id);
 }
 
 static bool output_is_on_its_way(const struct alloc_runner *ar)
@@ -324,20 +443,30 @@ static bool output_is_on_its_way(const struct alloc_runner *ar)
     return false;
 }
 
+/* An allocation that replaces one on this node waits until that one has ended: they may share a
+ * port, a volume or a name. */
+static bool previous_runs(const struct alloc_runner *ar)
+{
+    const struct alloc_runner *before = one_before(ar);
+    while (before && before->gone)
+        before = has_begun(before) ? NULL : one_before(before);
+    return before;
+}
+
 bool alloc_runner_is_needed(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready && !other->done && takes_data(other) &&
-            uuid_eq(&other->home.alloc->previous_allocation, &ar->home.id))
+        if (!other->ready && !other->done && comes_after(other, ar) &&
+            (alloc_runner_takes_data(other) || previous_runs(ar))) /* it waits for that one, too */
             return true;
     }
     return now_wall() < alloc_runner_ended_at(ar) + OUTPUT_MAX_TIME && output_is_on_its_way(ar);
 }
 
-static void on_again(uv_timer_t *t)
+static void on_again(void *user)
 {
-    struct allocs *all = t->data;
+    struct allocs *all = user;
     list_for_each (it, &all->all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (ar->removed)
@@ -347,99 +476,50 @@ static void on_again(uv_timer_t *t)
 
 /* ---- set-up: directory and slice ---- */
 
-static void fail_all(struct alloc_runner *ar, const char *text)
-{
-    log_error("client", "allocation %s cannot be set up: %s", UUID_Z(&ar->home.id), text);
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true, text);
-}
-
-static void on_slice(void *user, int r, const struct err *err)
-{
-    struct alloc_runner *ar = user;
-    ar->setting_up = false;
-    if (r == -ECONNRESET || r == -ENOTCONN) { /* tried again when the bus is back */
-        allocs_soon(ar->allocs, ar);
-        return;
-    }
-    ar->ready = true;
-    ar->allocs->ops->share(ar);
-    if (r < 0)
-        fail_all(ar, err->text);
-    allocs_soon(ar->allocs, ar);
-}
-
-static int make_slice(struct alloc_runner *ar, struct err *err)
-{
-    struct unit_name name = unit_name_slice(&ar->home.id);
-    cleanup_free char *description = NULL;
-    struct unit_spec spec = UNIT_SPEC_INIT;
-    struct uuid_text node = uuid_text(&ar->home.env->node_id);
-    if (asprintf(&description, "nomad allocation %s of node %s", nonull(ar->home.alloc->name),
-                 node.z) < 0)
-        return -ENOMEM;
-    spec.name = name.z;
-    spec.description = description;
-    spec.node_id = node.z;
-    spec.limits_best_effort = true;
-    ar->allocs->ops->take_limits(ar, &spec.limits);
-    return units_ensure_slice(ar->home.env->units, &spec, on_slice, ar, err);
-}
-
-/* An allocation that replaces one on this node waits until that one has ended: they may share a
- * port, a volume or a name. */
-static bool previous_runs(const struct alloc_runner *ar)
-{
-    if (uuid_is_zero(&ar->home.alloc->previous_allocation))
-        return false;
-    const struct alloc_runner *before =
-        allocs_find(ar->allocs, &ar->home.alloc->previous_allocation);
-    return before && !before->gone;
-}
-
-/* The data of the one it replaces, if that was on this node. */
-static int take_data(struct alloc_runner *ar, struct err *err)
-{
-    struct alloc_runner *before = allocs_find(ar->allocs, &ar->home.alloc->previous_allocation);
-    if (!before || !takes_data(ar))
-        return 0;
-    ar->home.user = task_home_user(&before->home); /* to whom the data belongs */
-    int r = alloc_dir_move(&before->home.dir, &ar->home.dir, "alloc", "data", err);
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
-        r = alloc_dir_move(&before->home.dir, &ar->home.dir, ar->home.tasks[i].task->name, "local",
-                           err);
-    return r;
-}
-
+/* Also while what a lost bus has cut short is being undone: then it begins after that. */
 static void set_up(struct alloc_runner *ar)
 {
-    struct err err = {0};
-    if (ar->setting_up || previous_runs(ar) || !units_is_up(ar->home.env->units))
-        return;
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
-        r = alloc_dir_check_task_name(ar->home.tasks[i].task->name, &err);
-    if (r == 0)
-        r = alloc_dir_make(&ar->home.dir, &err);
-    if (r == 0)
-        r = take_data(ar, &err);
-    if (r == 0)
-        r = make_slice(ar, &err);
-    if (r == 0) {
-        ar->setting_up = true;
-    } else if (r != -ENOTCONN) {
-        ar->ready = true;
-        fail_all(ar, err.text);
-    }
+    if (ar->steps.doing != STEPS_BEGIN && !previous_runs(ar) && units_is_up(ar->home.env->units))
+        steps_begin(&ar->steps);
 }
 
-/* ---- the deferred pass ---- */
-
-nsec_t alloc_runner_delay(const struct alloc_runner *ar)
+/* The group's shutdown_delay, between what others see of an end and the end. */
+static nsec_t own_delay(const struct alloc_runner *ar)
 {
     nsec_t delay = ar->home.group ? ar->home.group->shutdown_delay : 0;
     return delay == INT_UNSET ? 0 : delay;
 }
+
+/* ---- restarts that a user asked for ---- */
+
+void alloc_runner_restart_task(struct alloc_runner *ar, struct task_runner *tr, bool from_hook)
+{
+    if (alloc_task_is_sidecar(alloc_task_role(tr->task))) {
+        tr->restart_due = from_hook ? RESTART_FROM_HOOK : RESTART_IN_PLACE;
+        alloc_runner_changed(ar);
+    } else {
+        task_runner_restart(tr, from_hook, own_delay(ar));
+    }
+}
+
+static void restart_sidecars(struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        if (!alloc_task_is_sidecar(alloc_task_role(tr->task)) &&
+            (tr->fsm.triggered || tr->fsm.state == TFS_STOPPING))
+            return;
+    }
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        int due = tr->restart_due;
+        tr->restart_due = RESTART_NONE;
+        if (due && !is_stopping(ar))
+            task_runner_restart(tr, due == RESTART_FROM_HOOK, 0);
+    }
+}
+
+/* ---- the deferred pass ---- */
 
 /* Before the first task is told to end; what ends after its leader has had that time. */
 static nsec_t group_delay(const struct alloc_runner *ar)
@@ -450,7 +530,7 @@ static nsec_t group_delay(const struct alloc_runner *ar)
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (ar->home.tasks[i].fsm.killed)
             return 0;
-    return alloc_runner_delay(ar);
+    return own_delay(ar);
 }
 
 static void kill_tasks(struct alloc_runner *ar, const struct alloc_fsm_task *t,
@@ -463,37 +543,11 @@ static void kill_tasks(struct alloc_runner *ar, const struct alloc_fsm_task *t,
                              delay);
 }
 
-void alloc_runner_is_gone(struct alloc_runner *ar)
-{
-    ar->gone = true;
-    ar->allocs->ops->share(ar);
-    ar->allocs->ops->news(ar->allocs);
-    list_for_each (it, &ar->allocs->all) { /* the ones that waited for it */
-        struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (uuid_eq(&other->home.alloc->previous_allocation, &ar->home.id))
-            allocs_soon(ar->allocs, other);
-    }
-}
-
-static void on_slice_stopped(void *user, int r, const struct err *err)
-{
-    struct alloc_runner *ar = user;
-    ar->clearing = false;
-    if (r == -ECONNRESET) { /* asked again when the bus is back */
-        allocs_soon(ar->allocs, ar);
-        return;
-    }
-    if (r < 0)
-        log_warn("client", "the slice of an ended allocation: %s", err->text);
-    alloc_runner_is_gone(ar);
-}
-
 /* A task is dead when its main process is; what that has left behind goes with the slice. */
 static void clear_away(struct alloc_runner *ar)
 {
-    struct unit_name slice = unit_name_slice(&ar->home.id);
-    if (ar->done && ar->end_recorded && !ar->gone && !ar->clearing)
-        ar->clearing = units_reap(ar->home.env->units, slice.z, on_slice_stopped, ar) == 0;
+    if (ar->done && ar->end_recorded && !ar->gone)
+        steps_undo(&ar->steps, false);
 }
 
 /* As long as the record does not say how its units ended they do, and an agent that misses both
@@ -503,7 +557,7 @@ static void on_end_recorded(void *user, int r)
     struct alloc_runner *ar = user;
     ar->end_recorded = true;
     if (r < 0)
-        alloc_runner_is_gone(ar);
+        is_gone(ar);
     else
         clear_away(ar);
 }
@@ -528,7 +582,7 @@ static void became_done(struct alloc_runner *ar)
     ar->done = true;
     if (!ar->end_recorded) /* else an earlier agent has said it */
         log_end(ar);
-    int r = ar->end_recorded ? 1 : save(ar, on_end_recorded, ar);
+    int r = ar->end_recorded ? 1 : alloc_runner_save(ar, on_end_recorded, ar);
     if (r != 0)
         on_end_recorded(ar, r);
 }
@@ -541,14 +595,27 @@ static bool nothing_began(const struct alloc_runner *ar)
     return true;
 }
 
+/* Their units went down with the host. Who is to stop needs nothing any more. */
+static void go_on_tasks(struct alloc_runner *ar)
+{
+    if (!ar->returns || !(ar->ready || is_stopping(ar)))
+        return;
+    ar->returns = false;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        task_runner_resume(&ar->home.tasks[i], NULL);
+}
+
 void alloc_runner_evaluate(struct alloc_runner *ar)
 {
     struct alloc_fsm_answer answer;
-    cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
-    if (!t || ar->destroying || ar->held)
+    if (ar->destroying || ar->held)
         return;
-    /* A slice made before the units were asked for would hide that the host has restarted. */
-    if (!ar->allocs->units_asked && !ar->home.env->stopping)
+    if (!ar->allocs->units_known && !ar->home.env->stopping)
+        return;
+    go_on_tasks(ar);
+    restart_sidecars(ar);
+    cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
+    if (!t)
         return;
     alloc_fsm_decide(t, ar->home.n_tasks, is_stopping(ar), &answer);
     ar->end_recorded &= answer.done;
@@ -568,16 +635,20 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         ar->version++;
         ar->allocs->ops->news(ar->allocs);
     }
+    ar->allocs->ops->looked(ar);
     alloc_runner_check_health(ar);
     if (answer.done && !ar->done)
         became_done(ar);
     clear_away(ar);
     if (!ar->done || !ar->removed || ar->home.placements > 0)
         return;
-    if (alloc_runner_is_needed(ar))
-        uv_timer_start(ar->allocs->again, on_again, AGAIN_MS, 0);
-    else
-        alloc_runner_destroy(ar);
+    if (alloc_runner_is_needed(ar)) {
+        env_timer_start(ar->allocs->again, on_again, AGAIN_MS);
+        return;
+    }
+    ar->destroying = true;
+    steps_found(&ar->steps);      /* whoever made its slice again meanwhile */
+    steps_undo(&ar->steps, true); /* frees it, later or at once */
 }
 
 void alloc_runner_kill_all(struct alloc_runner *ar)
@@ -608,6 +679,10 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
     }
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         ar->home.tasks[i].task = group_find_task(group, ar->home.tasks[i].task->name);
+    if (!uuid_eq(&own.alloc->deployment_id, &ar->home.alloc->deployment_id)) {
+        ar->health = TRI_UNSET; /* another deployment asks anew, from here on */
+        ar->received_at = now_wall();
+    }
     arena_free(ar->arena);
     alloc_job_put(ar->job);
     ar->arena = own.arena;

@@ -7,18 +7,21 @@
 #include "client/alloc/alloc_fsm.h"
 #include "client/task/task_runner.h"
 
+struct alloc_move;
 struct alloc_runner;
 struct allocs;
+struct service_book;
 
 struct allocs_ops {
     void (*passed)(struct allocs *all); /* the deferred pass is over */
     void (*news)(struct allocs *all);   /* of one that the servers should hear */
-    /* For a slice that is to be made. Then once it is there, and once nothing runs in it: others
-     * may have less, or more. Then once it is forgotten. */
-    void (*take_limits)(struct alloc_runner *ar, struct unit_limits *ret);
+    void (*take_limits)(struct alloc_runner *ar, struct unit_limits *ret); /* of its new slice */
+    /* It has a slice, or nothing of it runs any more: the others may use less, or more. */
     void (*share)(struct alloc_runner *ar);
-    void (*forget)(struct alloc_runner *ar);
-    void (*ended)(struct task_runner *tr, bool at_once); /* task_home_ops */
+    void (*looked)(struct alloc_runner *ar); /* the deferred pass has decided about it */
+    /* Since when all checks of its services let a deployment go on; 0: not now; 1: it has none. */
+    nsec_t (*passing_since)(const struct alloc_runner *ar);
+    void (*forget)(struct alloc_runner *ar); /* it and its tasks are about to be freed */
 };
 
 struct allocs {
@@ -26,13 +29,22 @@ struct allocs {
     const struct allocs_ops *ops;
     struct map by_id; /* 16 bytes -> alloc_runner */
     struct list all, dirty, jobs;
-    uv_timer_t *soon, *again;
-    bool units_asked; /* before, a new slice would hide that the host has restarted */
+    struct client_timer *soon, *again;
+    struct arena *tokens_arena;
+    struct smap move_tokens; /* by ID of those that take data from other nodes */
+    size_t networks;         /* allocations that have, or had, one of their own */
+    bool left;               /* a network that could not be removed */
+    bool units_known;        /* before, nothing begins: it may run already */
 };
 
 int allocs_init(struct allocs *all, struct client_env *env, const struct allocs_ops *ops);
 void allocs_free(struct allocs *all);
-struct alloc_runner *allocs_find(const struct allocs *all, const struct uuid *id);
+static inline struct alloc_runner *allocs_find(const struct allocs *all, const struct uuid *id)
+{
+    return map_get(&all->by_id, uuid_key(id));
+}
+/* What the servers have said last. -ENOMEM. */
+int allocs_take_tokens(struct allocs *all, const struct smap *tokens);
 /* The deferred pass will look at it. NULL: at whatever else waits for one. */
 void allocs_soon(struct allocs *all, struct alloc_runner *ar);
 
@@ -47,6 +59,17 @@ struct alloc_job {
 struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job);
 struct alloc_job *alloc_job_put(struct alloc_job *j);
 
+typedef void (*alloc_held_cb)(struct alloc_runner *ar, int process, const struct err *err);
+
+/* What its tasks wait for, or have used: client/template/turn.h. */
+struct own_turn {
+    uint64_t asked; /* alloc_turn.asked */
+    nsec_t used_at; /* wall clock; 0: by an earlier agent */
+    bool used;
+    bool said; /* the servers are told of `asked` */
+    struct client_timer *timer;
+};
+
 struct alloc_runner {
     struct task_home home;
     struct allocs *allocs;
@@ -54,21 +77,31 @@ struct alloc_runner {
     struct list dirty_node; /* allocs.dirty */
     struct arena *arena;    /* owns home.alloc */
     struct alloc_job *job;  /* what its job is of */
-    bool ready;             /* directory and slice are there */
-    bool setting_up;
-    bool removed; /* the servers forgot it: destroy once all is dead */
+    struct steps steps;
+    struct alloc_move *move; /* of step_alloc_data; NULL: none is under way */
+    struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
+    alloc_held_cb held_cb;
+    size_t undoing; /* tasks whose steps are being undone, for step_alloc_tasks */
+    bool found;     /* an earlier agent had it */
+    bool ready;     /* directory and slice are there */
+    bool removed;   /* the servers forgot it: destroy once all is dead */
     bool destroying;
-    bool held;           /* its host restarted: it waits for what the servers want now */
-    bool done;           /* all tasks dead, seen by the deferred pass */
-    bool end_recorded;   /* and told to nobody before: what the servers know as done must not run
-                            again after a power cut */
-    bool clearing, gone; /* its slice is being stopped; nothing of it is left running */
-    int health;          /* TRI: deployment health as reported */
+    bool held;         /* its host restarted: it waits for what the servers want now */
+    bool returns;      /* ... and goes on: its tasks do once it is ready again */
+    bool done;         /* all tasks dead, seen by the deferred pass */
+    bool end_recorded; /* and told to nobody before: what the servers know as done must not run
+                          again after a power cut */
+    bool gone;         /* nothing of it is left running */
+    int health;        /* TRI: deployment health as reported */
     nsec_t received_at, health_at;
-    uv_timer_t *health_timer;
-    int32_t client_status; /* as last computed */
+    struct client_timer *health_timer;
+    struct alloc_checks *checks; /* client/check; NULL: there was none yet */
+    char *checks_record;         /* alloc_record.checks; allocated */
+    int32_t client_status;       /* as last computed */
     const char *client_description;
     uint64_t version, sent_version; /* of what the servers should know */
+    struct own_turn turn;
+    struct service_book *services; /* client/service; NULL: it has none */
     struct stats_seen seen;
     struct slice_share share;
     struct list cores_node; /* client.unconfined */
@@ -88,20 +121,40 @@ bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allo
 void alloc_runner_evaluate(struct alloc_runner *ar);
 void alloc_runner_remove(struct alloc_runner *ar); /* end its tasks, then destroy and free it */
 void alloc_runner_changed(struct alloc_runner *ar);
+/* Its record: record_store_save(). */
+int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
+/* It wants the disk of the one that it replaces. */
+bool alloc_runner_takes_data(const struct alloc_runner *ar);
+/* Whose data it takes: of the one that it replaces, or if that one never began and has none, of the
+ * one before. *ret: its ID; zero: nobody's. NULL: it is not of this node. */
+struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret);
+/* It is not ready, and what it has to take is on another node: said from its first report on, so
+ * that a drain waits for it. */
+bool alloc_runner_moves_data(const struct alloc_runner *ar);
 /* The end of its last task; 0 while one lives. */
 nsec_t alloc_runner_ended_at(const struct alloc_runner *ar);
 /* Its directory must stay: output is still on its way there, or a replacement will take its data.
  */
 bool alloc_runner_is_needed(const struct alloc_runner *ar);
-/* The group's shutdown_delay, between what others see of an end and the end. */
-nsec_t alloc_runner_delay(const struct alloc_runner *ar);
 /* Everything the tasks' kill takes, poststop tasks too. */
 void alloc_runner_kill_all(struct alloc_runner *ar);
 int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text);
-/* Nothing of it runs any more: the servers hear of its end, and who waited for that goes on. */
-void alloc_runner_is_gone(struct alloc_runner *ar);
+/* As a user asked of the whole allocation: side-cars after those that they serve. */
+void alloc_runner_restart_task(struct alloc_runner *ar, struct task_runner *tr, bool from_hook);
+/* Rows of env.alloc_steps, in alloc_steps.c. */
+void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
+extern const struct step step_alloc_record, step_alloc_directory, step_alloc_secrets,
+    step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
+    step_alloc_shares;
 
-/* alloc_destroy.c: once all is dead and nothing needs its directory. Frees it, later. */
-void alloc_runner_destroy(struct alloc_runner *ar);
+/* alloc_holder.c: 0: its tasks need none; STEP_WAITS: cb comes, with a process or an error */
+#define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */
+int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *err);
+
+/* alloc_move.c: the data of that allocation, from another node. STEP_WAITS: steps_went() follows.
+ * Cancel, of an alloc_runner, accepts that none is under way. */
+int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of);
+void alloc_move_cancel(void *of);
+
 /* alloc_health.c (pure part: alloc_health.h) */
 void alloc_runner_check_health(struct alloc_runner *ar);

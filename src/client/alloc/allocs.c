@@ -3,14 +3,9 @@
 
 #include <errno.h>
 
-struct alloc_runner *allocs_find(const struct allocs *all, const struct uuid *id)
+static void on_soon(void *user)
 {
-    return map_get(&all->by_id, uuid_key(id));
-}
-
-static void on_soon(uv_timer_t *t)
-{
-    struct allocs *all = t->data;
+    struct allocs *all = user;
     while (!list_empty(&all->dirty)) {
         struct alloc_runner *ar = list_item(all->dirty.next, struct alloc_runner, dirty_node);
         list_del(&ar->dirty_node);
@@ -23,8 +18,8 @@ void allocs_soon(struct allocs *all, struct alloc_runner *ar)
 {
     if (ar && list_empty(&ar->dirty_node))
         list_add_tail(&all->dirty, &ar->dirty_node);
-    if (!uv_is_active((uv_handle_t *)all->soon))
-        uv_timer_start(all->soon, on_soon, 0, 0);
+    if (!env_timer_is_set(all->soon))
+        env_timer_start(all->soon, on_soon, 0);
 }
 
 int allocs_init(struct allocs *all, struct client_env *env, const struct allocs_ops *ops)
@@ -38,8 +33,25 @@ int allocs_init(struct allocs *all, struct client_env *env, const struct allocs_
     return all->soon && all->again ? 0 : -ENOMEM;
 }
 
+int allocs_take_tokens(struct allocs *all, const struct smap *tokens)
+{
+    all->tokens_arena = arena_free(all->tokens_arena);
+    all->move_tokens = (struct smap){0};
+    if (!tokens->n)
+        return 0;
+    all->tokens_arena = arena_new(0);
+    int r = all->tokens_arena ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < tokens->n; i++) {
+        const char *id = arena_strdup(all->tokens_arena, tokens->items[i].key),
+                   *token = arena_strdup(all->tokens_arena, tokens->items[i].value);
+        r = id && token ? smap_set(all->tokens_arena, &all->move_tokens, id, token) : -ENOMEM;
+    }
+    return r;
+}
+
 void allocs_free(struct allocs *all)
 {
+    arena_free(all->tokens_arena);
     all->soon = env_timer_free(all->soon);
     all->again = env_timer_free(all->again);
     map_free(&all->by_id);

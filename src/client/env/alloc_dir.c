@@ -10,20 +10,26 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "drivers/secrets_tree.h"
+
 #define DEPTH_MAX 512
 
-int alloc_dir_of(const char *base, const struct uuid *alloc, struct alloc_dir *ret)
+int alloc_dir_of(const char *base, const char *run_dir, const struct uuid *alloc,
+                 struct alloc_dir *ret)
 {
-    struct alloc_dir d = {0};
-    if (asprintf(&d.path, "%s/%s", base, UUID_Z(alloc)) < 0)
+    cleanup_free char *path = NULL;
+    char *secrets = NULL;
+    if (asprintf(&path, "%s/%s", base, UUID_Z(alloc)) < 0 ||
+        (run_dir && asprintf(&secrets, "%s/" SECRETS_TREES "/%s", run_dir, UUID_Z(alloc)) < 0))
         return -ENOMEM;
-    *ret = d;
+    *ret = (struct alloc_dir){take_ptr(path), secrets};
     return 0;
 }
 
 void alloc_dir_free(struct alloc_dir *d)
 {
     free(take_ptr(d->path));
+    free(take_ptr(d->secrets));
 }
 
 int alloc_dir_parse_name(const char *name, struct uuid *ret)
@@ -79,6 +85,13 @@ static int open_root(const struct alloc_dir *d)
     return fd < 0 ? -errno : fd;
 }
 
+/* Where `rel` begins. */
+static int open_top(const struct alloc_dir *d, const char *rel)
+{
+    int fd = secrets_tree_open(d->secrets, rel);
+    return fd == -ENOENT ? open_root(d) : fd;
+}
+
 static int make_subs(int parent, const char *name, const char *const *subs, const mode_t *modes,
                      size_t n, uid_t uid, gid_t gid)
 {
@@ -86,6 +99,8 @@ static int make_subs(int parent, const char *name, const char *const *subs, cons
     int r = make_dir(parent, name, 0777, 0, 0, &fd);
     for (size_t i = 0; r == 0 && i < n; i++) {
         bool private = modes[i] == 0700;
+        if (private)
+            (void)unlinkat(fd, subs[i], 0); /* a link to what a reboot took away */
         r = make_dir(fd, subs[i], modes[i], private ? uid : 0, private ? gid : 0, NULL);
     }
     return r;
@@ -145,15 +160,27 @@ int alloc_dir_close_task(const struct alloc_dir *d, const char *task, struct err
 int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t mode,
                    struct err *err)
 {
-    cleanup_fd int root = open_root(d);
-    if (root < 0)
-        return err_errno(err, root, "allocation directory %s", d->path);
     while (*rel == '/')
         rel++;
+    cleanup_fd int root = open_top(d, rel);
+    if (root < 0)
+        return err_errno(err, root, "allocation directory %s", d->path);
     int fd = open_beneath(root, *rel ? rel : ".", flags, mode);
     if (fd == -EXDEV)
         return err_set(err, fd, "path \"%s\" leads out of the allocation directory", rel);
     return fd < 0 ? err_errno(err, fd, "path \"%s\" of the allocation", rel) : fd;
+}
+
+int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *rel, int flags,
+                      struct err *err)
+{
+    cleanup_fd int top = alloc_dir_open(d, dir, O_PATH | O_DIRECTORY | O_NOFOLLOW, 0, err);
+    if (top < 0)
+        return top;
+    int fd = open_beneath(top, rel + strspn(rel, "/"), flags, 0);
+    if (fd == -EXDEV)
+        return err_set(err, fd, "path \"%s/%s\" leads out of the task's directory", dir, rel);
+    return fd < 0 ? err_errno(err, fd, "path \"%s/%s\"", dir, rel) : fd;
 }
 
 int plain_file_open(int path_fd, struct stat *ret)
@@ -174,7 +201,7 @@ int plain_file_open(int path_fd, struct stat *ret)
 
 int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *err)
 {
-    cleanup_fd int at = open_root(d);
+    cleanup_fd int at = open_top(d, rel);
     if (at < 0)
         return err_errno(err, at, "allocation directory %s", d->path);
     char part[4096];
@@ -261,11 +288,18 @@ static int remove_tree(int parent, const char *name, dev_t dev, int depth)
     return r;
 }
 
-int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
+static int remove_all(const char *path, struct err *err)
 {
     struct stat st;
-    if (lstat(d->path, &st) < 0)
-        return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", d->path);
-    int r = remove_tree(AT_FDCWD, d->path, st.st_dev, 0);
-    return r < 0 ? err_errno(err, r, "cannot remove allocation directory %s", d->path) : 0;
+    if (lstat(path, &st) < 0)
+        return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
+    int r = remove_tree(AT_FDCWD, path, st.st_dev, 0);
+    return r < 0 ? err_errno(err, r, "cannot remove allocation directory %s", path) : 0;
+}
+
+int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
+{
+    int r = d->secrets ? remove_all(d->secrets, err) : 0;
+    int rest = remove_all(d->path, err);
+    return r < 0 ? r : rest;
 }

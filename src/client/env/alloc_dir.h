@@ -2,7 +2,7 @@
 /* Directories of an allocation, in Nomad's layout:
  *   <base>/<id>/alloc/{data,logs,tmp}      0777, shared by its tasks
  *   <base>/<id>/<task>/{local,tmp}         0777
- *   <base>/<id>/<task>/secrets             0700, the task user's
+ *   <base>/<id>/<task>/secrets             0700, the task user's; in memory: env/secrets.h
  * Whatever a task can write to is only entered by openat2() beneath the allocation, never through
  * symbolic links that lead out of it. */
 #pragma once
@@ -12,11 +12,13 @@
 #include "base/uuid.h"
 
 struct alloc_dir {
-    char *path; /* absolute: <base>/<id>; the system's calls set its limit, PATH_MAX */
+    char *path;    /* absolute: <base>/<id>; the system's calls set its limit, PATH_MAX */
+    char *secrets; /* drivers/secrets_tree.h; NULL: none */
 };
 
-/* Only puts the path together. -ENOMEM. */
-int alloc_dir_of(const char *base, const struct uuid *alloc, struct alloc_dir *ret);
+/* Only puts the paths together. run_dir: the agent's; NULL: no secrets in memory. -ENOMEM. */
+int alloc_dir_of(const char *base, const char *run_dir, const struct uuid *alloc,
+                 struct alloc_dir *ret);
 void alloc_dir_free(struct alloc_dir *d);
 /* Makes the shared part; already there is fine. */
 int alloc_dir_make(const struct alloc_dir *d, struct err *err);
@@ -30,6 +32,9 @@ int alloc_dir_check_task_name(const char *task, struct err *err);
 /* Descriptor of a path below the allocation, links out of it refused with -EXDEV. */
 int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t mode,
                    struct err *err);
+/* The same for what is below a directory of it, whose links may not lead out of that either. */
+int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *rel, int flags,
+                      struct err *err);
 /* Reading what an O_PATH descriptor stands for. Tasks may leave anything in their directories, and
  * with a device or a FIFO the opening alone does something: -EINVAL for all but plain files. */
 int plain_file_open(int path_fd, struct stat *ret);

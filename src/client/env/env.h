@@ -5,14 +5,38 @@
 #include "base/list.h"
 #include "client/client.h"
 #include "client/env/record_store.h"
+#include "rpc/rpc.h"
 #include "systemd/units.h"
 
 struct client_env;
+struct step;
+struct template_keys;
+struct consul;
+struct vaults;
+struct volume_keeper;
 
 struct env_ops {
     void (*ended)(struct client_env *env);     /* some work: whoever waited for it looks again */
     void (*freed)(struct client_env *env);     /* files were removed */
     void (*ask_relay)(struct client_env *env); /* its socket is not there, so no task starts */
+};
+
+typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *user);
+
+/* The way to the servers: client/node/client_internal.h. */
+struct client_calls {
+    struct rpc_call *(*begin)(struct client *c, const char *method);
+    /* The callback runs later, not from inside, and the call is freed after it. False: memory, and
+     * no callback. */
+    bool (*send)(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
+    void (*drop)(struct rpc_call *call); /* sent, and nobody wants the answer any more */
+};
+
+/* For the memory that all tasks have their secrets in: client/task/task_secrets.c. */
+struct secrets_wait {
+    struct list tasks; /* task_runner.secrets_node */
+    bool asking;
+    nsec_t ask_again; /* 0: nothing is known against it */
 };
 
 struct client_env {
@@ -23,17 +47,32 @@ struct client_env {
     struct units *units;
     struct record_store *store;
     struct artifact_cache *cache;
-    struct list works, sessions;
+    struct list works, sessions, fills; /* fills: client/volume/volume_fill.h */
+    struct secrets_wait secrets;
     bool stopping;
+    struct vaults *vaults;               /* vault/vault.h; NULL: this node knows no Vault */
+    struct volume_keeper *volumes;       /* client/volume/volume_keeper.h */
+    struct template_keys *template_keys; /* client/template/keys.h */
+    struct consul *consul;               /* NULL: this machine has none */
+    const char *name_server;             /* of tasks on the bridge; NULL: the machine's */
     const struct env_ops *ops;
+    const struct client_calls *calls;
+    struct client *client;                                     /* for them */
+    const struct step *const *task_steps, *const *alloc_steps; /* client/task/steps.h */
 };
 
 /* Of client.options, by either name; NULL or "": not set. */
 const char *env_option(const struct client_env *env, const char *name, const char *old_name);
 
-/* Its data is `user`. NULL when memory is short. */
-uv_timer_t *env_timer_new(const struct client_env *env, void *user);
-uv_timer_t *env_timer_free(uv_timer_t *t); /* accepts NULL, returns NULL */
+/* timer.c. NULL when memory is short. */
+struct client_timer;
+typedef void (*client_timer_cb)(void *user);
+struct client_timer *env_timer_new(const struct client_env *env, void *user);
+struct client_timer *env_timer_free(struct client_timer *t); /* accepts NULL, returns NULL */
+/* Once, from the loop; in place of what it was set to before. */
+void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms);
+void env_timer_stop(struct client_timer *t);
+bool env_timer_is_set(const struct client_timer *t);
 
 /* `run` on the thread pool, then `done` on the loop; env is NULL there when the client is gone:
  * only free what is yours. Embedded in the caller's object, which has both functions set. */

@@ -30,7 +30,7 @@ struct errand {
     struct unit_watch *watch;
     struct answer *answer;
     struct buf lines;
-    uv_timer_t *again; /* while a start that systemd lost waits for the next try */
+    struct client_timer *again; /* while a start that systemd lost waits for the next try */
     unsigned lost_starts;
     bool eof, exited, answered;
     struct errand_result result;
@@ -163,7 +163,9 @@ static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *b)
 {
     struct answer *a = s->data;
     struct errand *e = a->e;
-    if (n > 0) {
+    if (n > 0 && e->ops->output) {
+        e->ops->output(e->user, str_n(b->base, (size_t)n));
+    } else if (n > 0) {
         buf_add(&e->lines, b->base, (size_t)n);
         take_lines(e);
     } else if (n < 0) {
@@ -178,7 +180,10 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
 {
     struct errand *e = user;
     e->exited = true;
-    if (ex->end != UNIT_END_EXIT)
+    e->answered |= e->ops->output && ex->end == UNIT_END_EXIT && ex->code == 0;
+    if (e->ops->output)
+        snprintf(e->result.text, sizeof(e->result.text), "%s", ex->text);
+    else if (ex->end != UNIT_END_EXIT)
         snprintf(e->result.text, sizeof(e->result.text), "%s: %.900s", e->label, ex->text);
     drop_unit(e);
     check_end(e);
@@ -223,7 +228,7 @@ static int start_unit(struct errand *e, int order, int out, struct err *err)
     s.node_id = node.z;
     s.stdin_fd = order;
     s.stdout_fd = out;
-    int r = unit_watch_create(e->env->units, e->name.z, false, on_exit_seen, e, &e->watch);
+    int r = unit_watch_create(e->env->units, e->name.z, e->ops->output, on_exit_seen, e, &e->watch);
     return r < 0 ? err_errno(err, r, "cannot watch %s", e->label)
                  : units_start(e->env->units, &s, on_started, e, err);
 }
@@ -245,12 +250,12 @@ static int start(struct errand *e, struct err *err)
 
 static bool start_again(struct errand *e, int r);
 
-static void on_again(uv_timer_t *t)
+static void on_again(void *user)
 {
-    struct errand *e = t->data;
+    struct errand *e = user;
     struct err err = {0};
     if (!units_is_up(e->env->units)) {
-        uv_timer_start(t, on_again, LOST_START_DELAY_MS, 0);
+        env_timer_start(e->again, on_again, LOST_START_DELAY_MS);
         return;
     }
     int r = start(e, &err);
@@ -270,7 +275,7 @@ static bool start_again(struct errand *e, int r)
         return false;
     drop_unit(e);
     drop_answer(e);
-    uv_timer_start(e->again, on_again, LOST_START_DELAY_MS, 0);
+    env_timer_start(e->again, on_again, LOST_START_DELAY_MS);
     return true;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A short run of one of our own programs, in a unit of its own: its order in by descriptor 0, its
- * lines out ("P done total", then "OK bytes" or "FAIL errno text"). Starts that systemd loses are
- * made again. */
+/* A short run of a program in a unit of its own: its order in by descriptor 0, its lines out ("P
+ * done total", then "OK bytes" or "FAIL errno text"). One that is not ours is run by the launcher,
+ * whose command the order is then. Starts that systemd loses are made again. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
@@ -14,9 +14,11 @@ struct unit_spec;
 /* Their units are named like a task's, with this before the task: the next agent ends them. */
 #define ERRAND_ARTIFACT "artifact:"
 #define ERRAND_IMAGE "image:"
+#define ERRAND_VOLUME "volume:"
+#define ERRAND_SECRET "secret:"
 
 struct errand_result {
-    int error; /* 0 or a negative errno; -ECONNABORTED: it ended without a word */
+    int error; /* 0 or a negative errno; -ECONNABORTED: it ended without a word, or badly */
     int64_t bytes;
     char text[ERR_TEXT_MAX];
 };
@@ -26,6 +28,8 @@ struct errand_ops {
      * to must last until the next one. */
     void (*describe)(void *user, struct unit_spec *s);
     void (*progress)(void *user, int64_t done, int64_t total); /* total 0: not known. May be NULL */
+    /* Of a program that is not ours: all that it writes, from the start. NULL: it is ours. */
+    void (*output)(void *user, struct str bytes);
     /* Once, and not from inside start. The unit has ended and is freed already. */
     void (*done)(void *user, const struct errand_result *result);
 };

@@ -8,6 +8,8 @@
 #include "client/env/env.h"
 #include "client/env/user.h"
 
+/* chown, dac_override, fowner, fsetid */
+#define KEEPS_OWNERS (1U << 0 | 1U << 1 | 1U << 3 | 1U << 4)
 #define PROGRAM "/mnt/nomad"
 #define TARGET "/mnt/artifact"
 #define CONTENT "/mnt/content"
@@ -18,7 +20,7 @@ struct fetch_unit {
     void *user;
     struct errand *errand;
     char *target, *content;
-    const char *user_name;
+    const char *user_name; /* NULL: root, whose rights are some of files; only there it writes */
     struct user_ids as;
     char number[16];
     struct unit_bind binds[3];
@@ -70,7 +72,7 @@ static void describe(void *user, struct unit_spec *s)
     static const char *const argv[] = {"nomad", "artifact-fetch", NULL};
     static const struct unit_pair tmpfs = {"/mnt", "size=64k,mode=0755"};
     const struct fetch_unit *u = user;
-    s->description = "nomad artifact download";
+    s->description = u->user_name ? "nomad artifact download" : "nomad data of an allocation";
     s->exec = PROGRAM;
     s->argv = argv;
     s->user = u->user_name;
@@ -81,6 +83,7 @@ static void describe(void *user, struct unit_spec *s)
         .tmpfs = &tmpfs,
         .n_tmpfs = 1,
         .set_cap_bounding = true,
+        .cap_bounding = u->user_name ? 0 : KEEPS_OWNERS,
         .no_new_privileges = true,
         .private_tmp = true,
         .private_devices = true,
@@ -133,7 +136,7 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     u->binds[1] = (struct unit_bind){.src = u->target, .dst = TARGET, .writable = true};
     u->binds[2] = (struct unit_bind){.src = u->content, .dst = CONTENT};
     int r = user_find(user_without_rights(), &u->as, err);
-    u->user_name = user_for_unit(&u->as, u->number);
+    u->user_name = spec->order->moved.n ? NULL : user_for_unit(&u->as, u->number);
     if (r == 0)
         r = start(u, spec, err);
     if (r < 0) {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the agent must know again after it died: one file an allocation in
- * <data_dir>/client/allocs/<id>, replaced whole (written aside, synced, renamed), with version and
- * CRC-32C. A file that cannot be read is set aside as <id>.bad and reported; it stops nothing. */
+/* What the agent must know again of allocations after it died: a record each in
+ * <data_dir>/client/allocs. */
 #pragma once
-#include "base/err.h"
+#include "client/env/record_dir.h"
 #include "model/alloc.h"
 
 enum task_fsm_state {
@@ -18,10 +17,20 @@ enum task_fsm_state {
     TFS_MAX
 };
 
+/* A side-car's, once those that it serves have ended. */
+enum restart_due { RESTART_NONE, RESTART_IN_PLACE, RESTART_FROM_HOOK };
+
+/* A signed identity of a task: it outlives the agent, and servers that cannot be reached. */
+struct token_record {
+    const char *name, *jwt;
+    nsec_t since, until; /* until 0: it does not end */
+};
+
 struct task_record {
     const char *name;
     struct task_state *state;
-    int64_t fsm_state; /* enum task_fsm_state */
+    int64_t fsm_state;   /* enum task_fsm_state */
+    int64_t restart_due; /* enum restart_due */
     int64_t restart_count;
     nsec_t restart_interval_start, restart_next;
     bool killed, triggered, rerun;
@@ -29,6 +38,8 @@ struct task_record {
     bool stop_requested;      /* of this unit: written before the unit is told to stop */
     const char *unit;         /* this attempt's; "" none */
     struct str invocation_id; /* 16 bytes once it was started */
+    struct objs tokens;       /* token_record */
+    struct ints templates;    /* task_runner.told */
 };
 
 struct alloc_record {
@@ -36,11 +47,13 @@ struct alloc_record {
     struct job *job;          /* its job; records_decode() sets alloc->job */
     struct objs tasks;        /* task_record */
     struct alloc_deployment_status *health;
+    struct alloc_network_status *network; /* NULL: the host's */
     nsec_t received_at;
-    bool removed; /* the servers forgot it: only clean-up is left */
+    bool removed;       /* the servers forgot it: only clean-up is left */
+    const char *checks; /* how they stand, in the words of client/check; NULL: there are none */
 };
 
-extern const struct schema task_record_schema, alloc_record_schema;
+extern const struct schema token_record_schema, task_record_schema, alloc_record_schema;
 
 #define RECORD_VERSION 1U
 
@@ -52,7 +65,3 @@ int records_decode(struct arena *a, struct str bytes, struct alloc_record **ret,
  * the directory is missing. */
 typedef void (*records_load_cb)(void *user, struct arena *arena, struct alloc_record *r);
 int records_load(const char *dir, records_load_cb cb, void *user, struct err *err);
-/* Synchronous; the store below uses both on the thread pool. `sync`: on disk on return. */
-int records_write(const char *dir, const struct uuid *alloc, struct str bytes, bool sync,
-                  struct err *err);
-int records_remove(const char *dir, const struct uuid *alloc, struct err *err);

@@ -4,30 +4,6 @@
 #include "client/env/alloc_dir.h"
 #include "client/env/env.h"
 
-static void on_work(uv_work_t *w)
-{
-    struct env_work *cw = container_of(w, struct env_work, work);
-    cw->run(cw);
-}
-
-static void on_done(uv_work_t *w, int status unused_arg)
-{
-    struct env_work *cw = container_of(w, struct env_work, work);
-    struct client_env *env = cw->env;
-    list_del(&cw->node);
-    cw->done(cw, env);
-    if (env)
-        env->ops->ended(env);
-}
-
-void env_work_queue(struct client_env *env, struct env_work *w)
-{
-    w->env = env;
-    list_add_tail(&env->works, &w->node);
-    if (uv_queue_work(env->loop, &w->work, on_work, on_done) < 0)
-        abort(); /* only without a function to run */
-}
-
 void env_works_hurry(struct client_env *env)
 {
     list_for_each (it, &env->works) {

@@ -32,6 +32,12 @@ struct fetch_spec {
     nsec_t timeout;                             /* of the download; 0: none */
     int64_t tries;  /* one that got further than the one before does not count */
     nsec_t backoff; /* before the second try, doubling */
+    /* Not an artifact, but these directories of an allocation on another node
+     * (client/fetch/pack.h): whose files are the user's of tasks there become that user's here. */
+    struct strs moved;
+    int64_t uid, gid;
+    const char *ca, *cert, *key; /* PEM; "": none */
+    const char *connect_to;      /* as CURLOPT_CONNECT_TO has it; "": where the URL says */
 };
 extern const struct schema fetch_spec_schema;
 

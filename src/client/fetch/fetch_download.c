@@ -12,11 +12,13 @@
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
+#define FIRST_TRIES 3
 
 struct transfer {
     const struct fetch_spec *spec;
     const char *url;
     int fd;
+    bool streams; /* into a pipe: nothing comes twice */
     fetch_progress_cb progress;
     void *user;
     CURL *curl;
@@ -80,6 +82,10 @@ static int begin_body(struct transfer *t)
     curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_getinfo(t->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
     t->begun = true;
+    if (t->streams) {
+        t->from = t->done;
+        return 0;
+    }
     if (status != 206)
         t->done = t->told = 0;
     t->from = t->done;
@@ -136,16 +142,32 @@ static struct curl_slist *add_header(struct curl_slist *list, const char *key, c
     return b.failed || strpbrk(b.p, "\r\n") ? list : curl_slist_append(list, b.p);
 }
 
+/* PEM of this agent, and who the other one has to be. */
+static void identify(CURL *c, const struct fetch_spec *s)
+{
+    struct curl_blob ca = {(void *)nonull(s->ca), strlen(nonull(s->ca)), CURL_BLOB_COPY},
+                     cert = {(void *)nonull(s->cert), strlen(nonull(s->cert)), CURL_BLOB_COPY},
+                     key = {(void *)nonull(s->key), strlen(nonull(s->key)), CURL_BLOB_COPY};
+    if (ca.len)
+        curl_easy_setopt(c, CURLOPT_CAINFO_BLOB, &ca);
+    if (cert.len && key.len) {
+        curl_easy_setopt(c, CURLOPT_SSLCERT_BLOB, &cert);
+        curl_easy_setopt(c, CURLOPT_SSLKEY_BLOB, &key);
+    }
+}
+
 static void configure(CURL *c, struct transfer *t, struct curl_slist *headers)
 {
     curl_easy_setopt(c, CURLOPT_URL, t->url);
+    identify(c, t->spec);
     curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(c, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L);
     curl_easy_setopt(c, CURLOPT_MAXREDIRS, 10L);
     curl_easy_setopt(c, CURLOPT_FAILONERROR, 1L);
     curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, 30L);
-    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(c, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, t->streams ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, STALL_SECONDS);
     curl_easy_setopt(c, CURLOPT_USERAGENT, "nomad-artifact-fetch");
     curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
@@ -212,8 +234,8 @@ static bool is_out_of_range(const struct transfer *t)
 
 static int try_once(struct transfer *t, nsec_t left)
 {
-    struct curl_slist *headers = NULL;
-    char range[32];
+    struct curl_slist *headers = NULL, *to = NULL;
+    char range[32], url[4096];
     t->curl = curl_easy_init();
     if (!t->curl)
         return -ENOMEM;
@@ -222,12 +244,21 @@ static int try_once(struct transfer *t, nsec_t left)
     for (size_t i = 0; i < t->spec->headers.n; i++)
         headers =
             add_header(headers, t->spec->headers.items[i].key, t->spec->headers.items[i].value);
-    if (t->done > 0 && t->version[0]) {
+    if (t->done > 0 && t->version[0] && !t->streams) {
         snprintf(range, sizeof(range), "%lld-", (long long)t->done);
         curl_easy_setopt(t->curl, CURLOPT_RANGE, range);
         headers = add_header(headers, "If-Range", t->version);
     }
     configure(t->curl, t, headers);
+    if (!isempty(t->spec->connect_to)) {
+        to = curl_slist_append(NULL, t->spec->connect_to);
+        curl_easy_setopt(t->curl, CURLOPT_CONNECT_TO, to);
+    }
+    if (t->streams && t->done > 0) {
+        snprintf(url, sizeof(url), "%s%coffset=%lld", t->url, strchr(t->url, '?') ? '&' : '?',
+                 (long long)t->done);
+        curl_easy_setopt(t->curl, CURLOPT_URL, url);
+    }
     if (left > 0)
         curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)(left / NSEC_MSEC + 1));
     CURLcode code = curl_easy_perform(t->curl);
@@ -239,20 +270,14 @@ static int try_once(struct transfer *t, nsec_t left)
         r = -EHOSTUNREACH;
     }
     curl_slist_free_all(headers);
+    curl_slist_free_all(to);
     curl_easy_cleanup(t->curl);
     return r;
 }
 
-int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_progress_cb progress,
-                   void *user, struct err *err)
+static int transfer(struct transfer t)
 {
-    struct err own = {0};
-    struct transfer t = {.spec = s,
-                         .url = url,
-                         .fd = fd,
-                         .progress = progress,
-                         .user = user,
-                         .err = err ? err : &own};
+    const struct fetch_spec *s = t.spec;
     nsec_t end = s->timeout > 0 ? now_mono() + s->timeout : 0, wait = s->backoff;
     for (int64_t i = 1;; i++) {
         int64_t before = t.done;
@@ -261,10 +286,36 @@ int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_pr
             i = 1;
             wait = s->backoff;
         }
-        if (r != -EHOSTUNREACH || i >= s->tries || (end && now_mono() + wait >= end))
+        /* Who asks for a stream knows better what to do while nothing has come. */
+        int64_t most = t.streams && !t.done ? MIN(s->tries, FIRST_TRIES) : s->tries;
+        if (r != -EHOSTUNREACH || i >= most || (end && now_mono() + wait >= end))
             return r;
         struct timespec ts = {wait / NSEC_SEC, wait % NSEC_SEC};
         nanosleep(&ts, NULL);
         wait *= 2;
     }
+}
+
+int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_progress_cb progress,
+                   void *user, struct err *err)
+{
+    struct err own = {0};
+    return transfer((struct transfer){.spec = s,
+                                      .url = url,
+                                      .fd = fd,
+                                      .progress = progress,
+                                      .user = user,
+                                      .err = err ? err : &own});
+}
+
+int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
+                 struct err *err)
+{
+    return transfer((struct transfer){.spec = s,
+                                      .url = s->url,
+                                      .fd = fd,
+                                      .streams = true,
+                                      .progress = progress,
+                                      .user = user,
+                                      .err = err});
 }

@@ -77,8 +77,10 @@ int fetch_format_choose(struct archive *in, const char *kind, bool *ret_single_f
     for (size_t i = 0; i < ARRAY_LEN(formats); i++)
         if (streq(kind, formats[i].name)) {
             *ret_single_file = !formats[i].support;
-            return formats[i].support ? formats[i].support(in)
-                                      : archive_read_support_format_raw(in);
+            if (formats[i].support)
+                return formats[i].support(in);
+            int r = archive_read_support_format_empty(in);
+            return r == ARCHIVE_OK ? archive_read_support_format_raw(in) : r;
         }
     return ARCHIVE_FATAL;
 }

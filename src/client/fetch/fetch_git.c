@@ -10,12 +10,12 @@
 
 #include "client/fetch/parts.h"
 
-struct command {
+struct git_command {
     const char *argv[24];
     size_t n;
 };
 
-static void add(struct command *c, const char *arg)
+static void add(struct git_command *c, const char *arg)
 {
     assert(c->n + 1 < ARRAY_LEN(c->argv));
     c->argv[c->n++] = arg;
@@ -65,7 +65,7 @@ static int wait_for(pid_t pid, int out, nsec_t end, struct err *err)
     return err_set(err, nobody ? -EHOSTUNREACH : -EREMOTEIO, "%s", reason);
 }
 
-static int run(struct command *c, nsec_t end, struct err *err)
+static int run(struct git_command *c, nsec_t end, struct err *err)
 {
     /* Nobody is there to ask for a password, and a repository may not name other ways to fetch. */
     setenv("GIT_TERMINAL_PROMPT", "0", 1);
@@ -101,7 +101,7 @@ int fetch_git(const struct fetch_spec *s, const char *dir, struct err *err)
 {
     nsec_t end = s->timeout > 0 ? now_mono() + s->timeout : 0;
     char depth[32];
-    struct command clone = {.n = 0}, checkout = {.n = 0};
+    struct git_command clone = {.n = 0}, checkout = {.n = 0};
     add(&clone, "git");
     if (s->insecure) {
         add(&clone, "-c");

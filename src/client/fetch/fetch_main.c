@@ -5,21 +5,22 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "base/core.h"
 #include "client/fetch/parts.h"
 
 #define SPEC_MAX (1 << 20)
 #define CHECKSUMS_MAX (1 << 20)
 #define TMP_NAME ".nomad-artifact.part"
 
-struct run {
+struct fetch_run {
     struct arena *a;
     struct fetch_spec *s;
     int out_fd, dir_fd;
     int64_t bytes;
 };
 
-static void say(const struct run *r, const char *fmt, ...) printf_like(2, 3);
-static void say(const struct run *r, const char *fmt, ...)
+static void say(const struct fetch_run *r, const char *fmt, ...) printf_like(2, 3);
+static void say(const struct fetch_run *r, const char *fmt, ...)
 {
     char line[ERR_TEXT_MAX + 64];
     va_list ap;
@@ -53,7 +54,7 @@ static int read_all(int fd, size_t max, struct buf *b)
     }
 }
 
-static int read_spec(int fd, struct run *r, struct err *err)
+static int read_spec(int fd, struct fetch_run *r, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     void *obj = NULL;
@@ -69,7 +70,7 @@ static int read_spec(int fd, struct run *r, struct err *err)
 
 /* ---- the digest ---- */
 
-static int read_checksums(struct run *r, struct buf *b, struct err *err)
+static int read_checksums(struct fetch_run *r, struct buf *b, struct err *err)
 {
     const char *url = r->s->digest_url;
     bool here = has_prefix(url, "file:");
@@ -87,7 +88,7 @@ static int read_checksums(struct run *r, struct buf *b, struct err *err)
     return 0;
 }
 
-static int check(struct run *r, int fd, struct err *err)
+static int check(struct fetch_run *r, int fd, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     const char *url = strrchr(r->s->url, '/'), *name = url ? url + 1 : r->s->url;
@@ -114,7 +115,7 @@ static const char *unpacked_name(struct arena *a, const struct fetch_spec *s)
                : s->file_name;
 }
 
-static int place(struct run *r, int fd, struct err *err)
+static int place(struct fetch_run *r, int fd, struct err *err)
 {
     if (isempty(r->s->local))
         return renameat(r->dir_fd, TMP_NAME, r->dir_fd, r->s->file_name) < 0
@@ -126,7 +127,7 @@ static int place(struct run *r, int fd, struct err *err)
                   : fetch_copy_file(fd, to, err);
 }
 
-static int open_body(struct run *r, struct err *err)
+static int open_body(struct fetch_run *r, struct err *err)
 {
     bool here = !isempty(r->s->local);
     int fd = here ? open(r->s->local, O_RDONLY | O_CLOEXEC)
@@ -138,7 +139,7 @@ static int open_body(struct run *r, struct err *err)
                   : fd;
 }
 
-static int fetch_body(struct run *r, const struct fetch_limits *l, struct err *err)
+static int fetch_body(struct fetch_run *r, const struct fetch_limits *l, struct err *err)
 {
     const struct fetch_spec *s = r->s;
     bool archive = !isempty(s->archive) && !streq(s->archive, "false");
@@ -162,11 +163,13 @@ static int fetch_body(struct run *r, const struct fetch_limits *l, struct err *e
                    : place(r, fd, err);
 }
 
-static int fetch(struct run *r, struct err *err)
+static int fetch(struct fetch_run *r, struct err *err)
 {
     const struct fetch_spec *s = r->s;
     const struct fetch_limits l = {s->max_bytes, s->max_files};
     struct stat st;
+    if (s->moved.n)
+        return fetch_move(s, r->dir_fd, on_progress, r, err);
     if (s->git)
         return fetch_git(s, s->target, err);
     if (!isempty(s->local) && stat(s->local, &st) == 0 && S_ISDIR(st.st_mode))
@@ -180,8 +183,9 @@ int fetch_main(int in_fd, int out_fd)
 {
     struct err err = {0};
     cleanup_arena struct arena *a = arena_new(0);
-    struct run r = {.a = a, .out_fd = out_fd, .dir_fd = -1};
+    struct fetch_run r = {.a = a, .out_fd = out_fd, .dir_fd = -1};
     umask(022);
+    leave_no_core();
     int e = a ? read_spec(in_fd, &r, &err) : -ENOMEM;
     if (e == 0) {
         r.dir_fd = open(r.s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

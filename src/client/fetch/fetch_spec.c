@@ -29,6 +29,13 @@ static const struct field fields[] = {
     F(20, env, "Env", NULL, FT_SMAP, CHG_NONE),
     F(21, max_download, "MaxDownload", NULL, FT_INT, CHG_NONE),
     F(22, timeout, "Timeout", NULL, FT_DUR, CHG_NONE),
+    F(23, moved, "Moved", NULL, FT_STRS, CHG_NONE),
+    F(24, uid, "Uid", NULL, FT_INT, CHG_NONE),
+    F(25, gid, "Gid", NULL, FT_INT, CHG_NONE),
+    F(26, ca, "Ca", NULL, FT_STR, CHG_NONE),
+    F(27, cert, "Cert", NULL, FT_STR, CHG_NONE),
+    F(28, key, "Key", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+    F(29, connect_to, "ConnectTo", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S

@@ -22,8 +22,9 @@ struct unpack {
     const struct fetch_limits *limits;
     int64_t bytes, files;
     const char *raw_name; /* the one file of a "gz" and its like */
-    const char *only;     /* the one file that is wanted; its name */
-    size_t skip;          /* of each path: where a tree on disk begins */
+    bool raw_is_empty;
+    const char *only; /* the one file that is wanted; its name */
+    size_t skip;      /* of each path: where a tree on disk begins */
 };
 
 static int refuse(struct err *err, const char *entry, const char *why)
@@ -170,7 +171,7 @@ static int make_file(struct unpack *u, const char *path, mode_t mode, struct err
         openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return err_errno(err, -errno, "cannot write \"%s\"", path);
-    int r = copy_data(u, fd, path, err);
+    int r = u->raw_is_empty ? 0 : copy_data(u, fd, path, err);
     if (r == 0 && fchmod(fd, (mode & 0777) | 0400) < 0) /* no setuid, setgid, sticky */
         r = err_errno(err, -errno, "cannot write \"%s\"", path);
     return r;
@@ -297,11 +298,15 @@ static int unpack_all(struct unpack *u, struct err *err)
     struct archive_entry *e;
     for (;;) {
         int a = archive_read_next_header(u->in, &e);
+        bool plain = u->raw_name && archive_filter_code(u->in, 0) == ARCHIVE_FILTER_NONE;
+        u->raw_is_empty = a == ARCHIVE_EOF && u->raw_name && !u->files && !plain;
+        if (u->raw_is_empty)
+            return make_file(u, u->raw_name, 0644, err);
         if (a == ARCHIVE_EOF)
             return u->files > 0 ? 0 : err_set(err, -EBADMSG, "archive is empty");
         if (a < ARCHIVE_WARN)
             return err_set(err, -EBADMSG, "archive is damaged: %s", archive_error_string(u->in));
-        if (u->raw_name && archive_filter_code(u->in, 0) == ARCHIVE_FILTER_NONE)
+        if (plain)
             return err_set(err, -EBADMSG, "archive is damaged: it is not compressed");
         int r = unpack_entry(u, e, err);
         if (r == 0 && u->skip && archive_entry_filetype(e) == AE_IFDIR)

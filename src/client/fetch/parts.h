@@ -42,6 +42,15 @@ typedef void (*fetch_progress_cb)(void *user, int64_t done, int64_t total);
  * -EHOSTUNREACH: nobody answers or the server is at fault; -EFBIG, -ENOSPC, -EREMOTEIO. */
 int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_progress_cb progress,
                    void *user, struct err *err);
+/* Into a pipe, each byte once: after a broken connection the source is asked for `offset=N`. */
+int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
+                 struct err *err);
+/* Directories of an allocation on another node, into this one: s->moved. -EBADMSG: the copy is not
+ * what was sent. */
+int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, void *user,
+               struct err *err);
+/* The same of an archive that is here, without the comparison. */
+int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err);
 /* A clone without its way to the server, into the directory. */
 int fetch_git(const struct fetch_spec *s, const char *dir, struct err *err);
 

@@ -30,6 +30,13 @@ void file_mode_text(uint32_t mode, char ret[16])
     *p = 0;
 }
 
+static bool is_below(const char *real, const char *dir)
+{
+    cleanup_free char *resolved = dir ? realpath(dir, NULL) : NULL;
+    size_t n = strlen(nonull(resolved));
+    return n && strncmp(real, resolved, n) == 0 && real[n] == '/';
+}
+
 /* Where the descriptor really is, as a path below the allocation: <task>/secrets is off limits
  * however it was reached. */
 static int refuse_secrets(const struct alloc_dir *d, int fd, const char *path, struct err *err)
@@ -45,7 +52,8 @@ static int refuse_secrets(const struct alloc_dir *d, int fd, const char *path, s
     free(resolved);
     const char *rest = has_prefix(real, base) ? real + strlen(base) : "";
     const char *second = strchr(rest, '/');
-    if (second && (streq(second + 1, "secrets") || has_prefix(second + 1, "secrets/")))
+    if (is_below(real, d->secrets) ||
+        (second && (streq(second + 1, "secrets") || has_prefix(second + 1, "secrets/"))))
         return err_set(err, -EPERM, "Reading secret file prohibited: %s", path);
     return 0;
 }
@@ -123,6 +131,20 @@ int alloc_files_stat(const struct alloc_dir *d, struct arena *a, const char *pat
     return 0;
 }
 
+/* Secrets in memory are a link on disk, and the directory that they are to who looks. */
+static int stat_entry(const struct alloc_dir *d, const char *path, int dir, const char *name,
+                      struct stat *ret)
+{
+    char rel[4096];
+    if (fstatat(dir, name, ret, AT_SYMLINK_NOFOLLOW) < 0)
+        return -1;
+    if (!S_ISLNK(ret->st_mode) || !streq(name, "secrets"))
+        return 0;
+    snprintf(rel, sizeof(rel), "%s/%s", path, name);
+    cleanup_fd int fd = alloc_dir_open(d, rel, O_PATH | O_DIRECTORY | O_NOFOLLOW, 0, NULL);
+    return fd < 0 ? 0 : fstat(fd, ret);
+}
+
 static int by_name(const void *x, const void *y)
 {
     const struct file_info *const *a = x, *const *b = y;
@@ -146,7 +168,7 @@ int alloc_files_list(const struct alloc_dir *d, struct arena *a, const char *pat
     while (r == 0 && (e = readdir(dir))) {
         struct stat st;
         if (streq(e->d_name, ".") || streq(e->d_name, "..") ||
-            fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+            stat_entry(d, path, dirfd(dir), e->d_name, &st) < 0)
             continue;
         struct file_info *i = info_of(a, e->d_name, &st);
         r = i ? objs_add(a, &list, i) : -ENOMEM;

@@ -8,9 +8,13 @@
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
 #include "client/node/client_internal.h"
+#include "client/template/keys.h"
+#include "client/template/turn.h"
 #include "client/node/client_node.h"
 #include "client/node/host_meter.h"
-#include "client/session/exec_session.h"
+#include "client/volume/volume_fill.h"
+#include "client/volume/volumes.h"
+#include "client/volume/volume_keeper.h"
 
 const struct artifact_limits artifact_limits_default = {
     .http_read_timeout = 30 * NSEC_MIN,
@@ -53,8 +57,9 @@ static bool stop_relay(struct client *c)
 static void check_stopped(struct client *c)
 {
     if (!c->env.stopping || !c->stopped_cb ||
-        (c->env.config.dev && (!list_empty(&c->allocs.all) || !list_empty(&c->env.works))) ||
-        c->relay_stopping || stop_relay(c))
+        (c->env.config.dev && (!list_empty(&c->allocs.all) || volume_keeper_clear(c->env.volumes) ||
+                               !list_empty(&c->env.works))) ||
+        client_end_networks(c) || c->relay_stopping || stop_relay(c))
         return;
     void (*cb)(void *user) = c->stopped_cb;
     c->stopped_cb = NULL;
@@ -65,6 +70,8 @@ static void on_passed(struct allocs *all)
 {
     struct client *c = container_of(all, struct client, allocs);
     client_confine_some(c);
+    client_keep_networks(c);
+    client_consul_passed(c);
     check_stopped(c);
 }
 
@@ -116,6 +123,7 @@ static void on_relist(void *user)
     struct client *c = user;
     struct err err = {0};
     client_ask_relay(c);
+    client_ask_helper(c);
     if (!c->started)
         return;
     if (!c->restored && client_restore(c, &err) < 0)
@@ -173,6 +181,7 @@ static int copy_config(struct client *c, const struct client_config *from, struc
     if (isempty(from->data_dir))
         return err_set(err, -EINVAL, "data_dir is not set");
     const char **texts[] = {&to->data_dir,
+                            &to->state_dir,
                             &to->alloc_dir,
                             &to->region,
                             &to->datacenter,
@@ -180,20 +189,45 @@ static int copy_config(struct client *c, const struct client_config *from, struc
                             &to->node_class,
                             &to->node_pool,
                             &to->http_addr,
+                            &to->intro_token,
                             &to->version,
                             &to->network_interface,
                             &to->launcher,
+                            &to->renderer,
                             &to->relay,
+                            &to->helper,
+                            &to->bridge.name,
+                            &to->bridge.subnet,
+                            &to->bridge.subnet6,
+                            &to->cni_config_dir,
+                            &to->cni_path,
+                            &to->volumes_dir,
+                            &to->volume_plugin_dir,
+                            &to->thin_pool,
+                            &to->common_plugin_dir,
                             &to->self,
                             &to->run_dir,
                             &to->reservable_cores,
                             &to->reserved_cores,
-                            &to->preferred_address_family};
+                            &to->preferred_address_family,
+                            &to->consul.address,
+                            &to->consul.token,
+                            &to->consul.ns,
+                            &to->consul.auth,
+                            &to->consul.ca_file,
+                            &to->consul.cert_file,
+                            &to->consul.key_file,
+                            &to->consul_auth_method,
+                            &to->names_domain,
+                            &to->names_address,
+                            &to->artifact.variables};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         *texts[i] = arena_strdup(c->arena, *texts[i]);
     to->host.launcher = to->launcher;
     if (isempty(to->alloc_dir))
         to->alloc_dir = arena_printf(c->arena, "%s/alloc", to->data_dir);
+    if (isempty(to->common_plugin_dir))
+        to->common_plugin_dir = arena_printf(c->arena, "%s/common_plugins", to->data_dir);
     if (isempty(to->region))
         to->region = "global";
     if (isempty(to->datacenter))
@@ -203,18 +237,20 @@ static int copy_config(struct client *c, const struct client_config *from, struc
     if (isempty(to->run_dir))
         to->run_dir = "/run/nomad";
     to->host.run_dir = to->run_dir;
-    to->host.state_dir = arena_printf(c->arena, "%s/client", to->data_dir);
+    if (isempty(to->state_dir))
+        to->state_dir = arena_printf(c->arena, "%s/client", to->data_dir);
+    to->host.state_dir = to->state_dir;
     to->meta = to->options = to->chroot_env = (struct smap){0};
     to->host.chroot_env = &to->chroot_env;
     if (copy_smap(c->arena, &to->meta, &from->meta) < 0 ||
         copy_smap(c->arena, &to->options, &from->options) < 0 ||
         copy_smap(c->arena, &to->chroot_env, &from->chroot_env) < 0 ||
-        copy_objects(c->arena, &host_volume_schema, &to->host_volumes) < 0 ||
-        copy_objects(c->arena, &host_network_schema, &to->host_networks) < 0)
+        copy_objects(c->arena, &host_network_schema, &to->host_networks) < 0 ||
+        volumes_configure(&c->env, &c->volumes_arena, &from->volumes) < 0)
         return -ENOMEM;
     to->host.only = env_option(&c->env, "driver.allowlist", "driver.whitelist");
     to->host.except = env_option(&c->env, "driver.denylist", "driver.blacklist");
-    return to->alloc_dir ? 0 : -ENOMEM;
+    return to->alloc_dir && to->state_dir ? 0 : -ENOMEM;
 }
 
 static struct client *above(struct client_env *env)
@@ -244,12 +280,28 @@ static void on_news(struct allocs *all)
 
 static const struct env_ops env_ops = {
     .ended = on_work_ended, .freed = on_files_freed, .ask_relay = on_no_relay};
+static void on_looked(struct alloc_runner *ar)
+{
+    checks_look(client_of(ar)->checks, ar);
+    service_books_look(&client_of(ar)->services, ar);
+    turn_look(ar);
+}
+
+static void on_forget(struct alloc_runner *ar)
+{
+    checks_drop(ar);
+    service_books_forget(ar);
+    client_forget_cores(ar);
+    turn_forget(ar);
+}
+
 static const struct allocs_ops allocs_ops = {.passed = on_passed,
                                              .news = on_news,
                                              .take_limits = client_take_limits,
                                              .share = client_share_cores,
-                                             .forget = client_forget_cores,
-                                             .ended = exec_sessions_end};
+                                             .looked = on_looked,
+                                             .passing_since = checks_passing_since,
+                                             .forget = on_forget};
 
 static int make_timers(struct client *c)
 {
@@ -261,8 +313,11 @@ static int make_timers(struct client *c)
     c->silence = env_timer_new(&c->env, c);
     c->leave = env_timer_new(&c->env, c);
     c->drivers_timer = env_timer_new(&c->env, c);
+    c->services_timer = env_timer_new(&c->env, c);
+    c->networks.timer = env_timer_new(&c->env, c);
+    c->networks.sweep = env_timer_new(&c->env, c);
     return c->heartbeat && c->poll && c->update && c->look && c->gc && c->silence && c->leave &&
-                   c->drivers_timer
+                   c->drivers_timer && c->services_timer && c->networks.timer && c->networks.sweep
                ? 0
                : -ENOMEM;
 }
@@ -271,11 +326,16 @@ static int build(struct client *c, const struct client_config *config, struct er
 {
     static const struct units_ops ops = {
         .relist_cb = on_relist, .down_cb = on_down, .warn_cb = on_warn};
+    static const struct client_calls calls = {client_call_new, client_call_send, client_call_drop};
     int r = copy_config(c, config, err);
+    if (r == 0)
+        r = client_vault_create(c, &config->vaults, client_look);
     if (r == 0)
         r = client_load_identity(c, err);
     if (r == 0 && !(c->env.config.host.node_id = arena_strdup(c->arena, UUID_Z(&c->env.node_id))))
         r = -ENOMEM;
+    if (r == 0)
+        r = client_meta_load(c, err);
     if (r == 0)
         r = client_route(c, err);
     if (r < 0)
@@ -284,9 +344,14 @@ static int build(struct client *c, const struct client_config *config, struct er
     if (!c->meter)
         return -ENOMEM;
     host_meter_tick(c->meter, now_mono());
-    c->record_dir = arena_printf(c->arena, "%s/client/allocs", c->env.config.data_dir);
-    const char *artifacts = arena_printf(c->arena, "%s/client/artifacts", c->env.config.data_dir);
-    r = c->record_dir && artifacts ? make_timers(c) : -ENOMEM;
+    c->record_dir = arena_printf(c->arena, "%s/allocs", c->env.config.state_dir);
+    const char *artifacts = arena_printf(c->arena, "%s/artifacts", c->env.config.state_dir);
+    c->env.calls = &calls;
+    c->env.client = c;
+    c->watches = watches_new(&c->env, &calls, c);
+    const struct template_place place = {.env = &c->env, .watches = c->watches};
+    c->env.template_keys = template_keys_new(&place, template_sources);
+    r = c->record_dir && artifacts && c->watches && c->env.template_keys ? make_timers(c) : -ENOMEM;
     if (r == 0)
         r = record_store_create(c->env.loop, c->record_dir, &c->env.store, err);
     if (r == 0)
@@ -294,6 +359,8 @@ static int build(struct client *c, const struct client_config *config, struct er
     if (r == 0)
         r = artifact_cache_create(&c->env, artifacts, c->env.config.artifact.cache_size,
                                   &c->env.cache, err);
+    if (r == 0)
+        r = client_volumes_create(c, err);
     return r < 0 ? r : client_node_build(c, err);
 }
 
@@ -305,13 +372,20 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
         return -ENOMEM;
     c->env.loop = loop;
     c->env.ops = &env_ops;
+    c->env.task_steps = client_task_steps;
+    c->env.alloc_steps = client_alloc_steps;
     c->rpc = rpc;
     list_init(&c->unconfined);
+    service_books_init(&c->services, client_on_services, client_service_status);
     list_init(&c->calls);
     list_init(&c->env.works);
     list_init(&c->env.sessions);
+    list_init(&c->env.fills);
+    list_init(&c->env.secrets.tasks);
     c->arena = arena_new(0);
     int r = allocs_init(&c->allocs, &c->env, &allocs_ops);
+    if (r == 0)
+        r = (c->checks = checks_new(&c->env)) ? 0 : -ENOMEM;
     if (r == 0)
         r = c->arena ? build(c, config, err) : -ENOMEM;
     if (r < 0) {
@@ -325,10 +399,14 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
 int client_start(struct client *c, struct err *err)
 {
     c->started = true;
-    uint64_t every = (uint64_t)(c->env.config.gc.interval / NSEC_MSEC);
-    int r = uv_timer_start(c->gc, client_on_gc_timer, every, every);
+    client_on_gc_timer(c);
     client_look_at_drivers(c);
-    return r < 0 ? r : client_restore(c, err);
+    client_names_start(c);
+    client_consul_start(c);
+    template_keys_set_consul(c->env.template_keys, c->consul);
+    client_vault_start(c);
+    client_plugins_start(c, client_look);
+    return client_restore(c, err);
 }
 
 void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
@@ -336,11 +414,13 @@ void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
     c->env.stopping = true;
     c->stopped_cb = done_cb;
     c->stopped_user = user;
-    uv_timer_stop(c->heartbeat);
-    uv_timer_stop(c->poll);
-    uv_timer_stop(c->look);
-    uv_timer_stop(c->drivers_timer);
-    uv_timer_stop(c->gc);
+    env_timer_stop(c->heartbeat);
+    env_timer_stop(c->poll);
+    env_timer_stop(c->look);
+    env_timer_stop(c->drivers_timer);
+    env_timer_stop(c->gc);
+    env_timer_stop(c->networks.timer);
+    env_timer_stop(c->networks.sweep);
     env_works_hurry(&c->env);
     if (c->env.config.dev) {
         client_let_go(c);
@@ -359,18 +439,30 @@ struct client *client_free(struct client *c)
     if (!c)
         return NULL;
     c->env.stopping = true; /* units stay for the next agent */
-    client_calls_drop(c);
+    client_names_end(c);
     list_for_each_safe (it, &c->allocs.all)
         alloc_runner_free(list_item(it, struct alloc_runner, node));
+    c->env.template_keys = template_keys_free(c->env.template_keys);
+    c->watches = watches_free(c->watches);
+    client_calls_drop(c); /* after those who drop their own */
+    c->checks = checks_free(c->checks);
+    client_consul_end(c);
+    client_vault_end(c);
+    volume_fills_drop(&c->env);
+    c->env.volumes = volume_keeper_free(c->env.volumes);
+    client_plugins_end(c);
     c->env.cache = artifact_cache_free(c->env.cache);
     c->meter = host_meter_free(c->meter);
     c->drivers_timer = env_timer_free(c->drivers_timer);
+    c->networks.timer = env_timer_free(c->networks.timer);
+    c->networks.sweep = env_timer_free(c->networks.sweep);
     env_works_drop(&c->env); /* the store runs the loop once more: nothing new may begin there */
     c->env.store = record_store_free(c->env.store);
     if (c->env.units)
         units_cancel(c->env.units, c);
     c->env.units = units_free(c->env.units);
-    uv_timer_t *timers[] = {c->heartbeat, c->poll, c->update, c->look, c->gc, c->silence, c->leave};
+    struct client_timer *timers[] = {c->heartbeat, c->poll,    c->update, c->look,
+                                     c->gc,        c->silence, c->leave,  c->services_timer};
     for (size_t i = 0; i < ARRAY_LEN(timers); i++)
         env_timer_free(timers[i]);
     client_gone_keep(c, NULL);
@@ -379,7 +471,11 @@ struct client *client_free(struct client *c)
     if (c->env.config.wire)
         rpc_table_route(c->rpc, NULL);
     server_list_free(&c->servers);
+    credentials_free(&c->credentials);
+    arena_free(c->networks.arena);
     arena_free(c->node_arena);
+    arena_free(c->volumes_arena);
+    arena_free(c->meta_arena);
     arena_free(c->drivers_arena);
     arena_free(c->lasting_arena);
     arena_free(c->arena);

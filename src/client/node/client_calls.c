@@ -36,22 +36,23 @@ struct rpc_call *client_call_new(struct client *c, const char *method)
         return NULL;
     struct rpc_common *common = rpc_common_of(call);
     common->region = arena_strdup(call->arena, c->env.config.region); /* outlives the client */
-    common->auth_token = arena_strdup(call->arena, UUID_Z(&c->secret_id));
+    common->auth_token = arena_strdup(call->arena, credentials_to_call(&c->credentials));
     return call;
 }
 
-void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     struct pending *p = calloc(1, sizeof(*p));
     if (!p) {
         rpc_call_free(call);
-        return;
+        return false;
     }
     *p = (struct pending){.c = c, .rpc = c->rpc, .call = call, .cb = cb, .user = user};
     list_add_tail(&c->calls, &p->node);
     call->ctx = p;
     call->done = on_done;
     rpc_invoke(c->rpc, call);
+    return true;
 }
 
 void client_call_drop(struct rpc_call *call)

@@ -29,14 +29,15 @@ static struct driver_info *withhold(const struct driver_look *l)
 }
 
 /* What it said before, if that was good and still is, else what it says now. */
-static struct driver_info *ask(const struct driver_look *l, const struct driver *d)
+static struct driver_info *ask(const struct driver_look *l, const struct driver *d,
+                               const struct driver_host *h)
 {
     struct driver_info *info = omap_get(&l->before, d->name);
-    if (info && info->healthy && !l->fully && d->is_well && d->is_well(&l->host))
+    if (info && info->healthy && !l->fully && d->is_well && d->is_well(h))
         return info;
     info = model_new(&driver_info_schema, l->a);
     if (info)
-        d->fingerprint(&l->host, l->a, info);
+        d->fingerprint(h, l->a, info);
     return info;
 }
 
@@ -46,12 +47,13 @@ static void run_look(struct env_work *w)
     size_t n;
     const struct driver *const *all = driver_all(&n);
     for (size_t i = 0; i < n; i++) {
-        struct driver_info *info = l->offered >> i & 1 ? ask(l, all[i]) : withhold(l);
+        const struct driver_host h = driver_host_of(&l->host, all[i]);
+        struct driver_info *info = l->offered >> i & 1 ? ask(l, all[i], &h) : withhold(l);
         if (!info || isempty(info->health_description))
             continue;
         omap_set(l->a, &l->found, all[i]->name, info);
         if (l->fully && info->healthy && all[i]->tidy)
-            all[i]->tidy(&l->host);
+            all[i]->tidy(&h);
     }
 }
 
@@ -65,7 +67,7 @@ static struct driver_look *look_free(struct driver_look *l)
     return NULL;
 }
 
-/* A program that is asked for its version may take long. */
+/* A program that is asked for its version may take long, and so may a daemon. */
 static void hurry(struct env_work *w)
 {
     (void)eventfd_write(container_of(w, struct driver_look, work)->host.stop_fd, 1);
@@ -84,9 +86,21 @@ static bool is_news(const struct client *c, const char *driver, struct driver_in
     return true;
 }
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(void *user)
 {
-    client_look_at_drivers(t->data);
+    client_look_at_drivers(user);
+}
+
+static void take_answers(struct client *c, struct driver_look *l)
+{
+    bool news = false;
+    for (size_t i = 0; i < l->found.n; i++)
+        news |= is_news(c, l->found.items[i].key, l->found.items[i].value);
+    arena_free(c->drivers_arena);
+    c->drivers_arena = take_ptr(l->a);
+    c->drivers = l->found;
+    if (news)
+        client_look(c);
 }
 
 static void on_looked(struct env_work *w, struct client_env *env)
@@ -94,26 +108,18 @@ static void on_looked(struct env_work *w, struct client_env *env)
     struct client *c = env ? container_of(env, struct client, env) : NULL;
     struct driver_look *l = container_of(w, struct driver_look, work);
     struct err err = {0};
-    bool news = false;
-    if (!c) {
-        look_free(l);
-        return;
-    }
-    for (size_t i = 0; i < l->found.n; i++)
-        news |= is_news(c, l->found.items[i].key, l->found.items[i].value);
-    arena_free(c->drivers_arena);
-    c->drivers_arena = take_ptr(l->a);
-    c->drivers = l->found;
+    if (c && !c->env.stopping) /* else they were cut short */
+        take_answers(c, l);
     look_free(l);
-    if (news)
-        client_look(c);
+    if (!c)
+        return;
     if (!c->drivers_known) {
         c->drivers_known = true;
         if (client_restore(c, &err) < 0)
             log_error("client", "%s", err.text);
     }
     if (!c->env.stopping)
-        uv_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS, 0);
+        env_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS);
 }
 
 /* The thread must not need the client, which may go meanwhile. */
@@ -147,7 +153,7 @@ void client_look_at_drivers(struct client *c)
                                   .host = c->env.config.host};
     if (!l || fill(l, c) < 0) {
         look_free(l);
-        uv_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS, 0);
+        env_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS);
         return;
     }
     l->fully = !c->drivers_asked || now_mono() - c->drivers_asked > FULLY_EVERY;

@@ -13,7 +13,7 @@ static void poll_in(struct client *c, uint64_t ms)
 {
     c->asks_at_once = true;
     if (!c->env.stopping)
-        uv_timer_start(c->poll, client_on_poll_timer, ms, 0);
+        env_timer_start(c->poll, client_on_poll_timer, ms);
 }
 
 static void call_failed(struct client *c, const struct rpc_call *call, const char *what)
@@ -27,7 +27,10 @@ static void call_failed(struct client *c, const struct rpc_call *call, const cha
 static uint64_t known_index(void *ctx, const struct uuid *id)
 {
     const struct alloc_runner *ar = client_find(ctx, id);
-    return ar ? ar->home.alloc->alloc_modify_index : client_gone_index(ctx, id);
+    if (!ar)
+        return client_gone_index(ctx, id);
+    uint64_t index = ar->home.alloc->alloc_modify_index;
+    return ar->held && index ? index - 1 : index; /* read again: take() */
 }
 
 /* Also of what an earlier agent has recorded. */
@@ -131,6 +134,10 @@ static bool take(struct client *c, const struct allocation *alloc)
         log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->home.id));
         alloc_runner_remove(ar);
     }
+    /* Its host restarted, and the disk had no room to record the end that was reported. */
+    if (ar->held &&
+        (alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED))
+        alloc_runner_remove(ar);
     if (ar->removed)
         return alloc_terminal(alloc);
     alloc_runner_update(ar, alloc);
@@ -158,9 +165,9 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user)
         return;
     }
     c->asks_at_once = false;
-    OBJS_FOR(struct allocation, alloc, reply->allocs)
-    if (alloc->job && !c->env.stopping)
-        all &= take(c, alloc);
+    OBJS_FOR (struct allocation, alloc, reply->allocs)
+        if (alloc->job && !c->env.stopping)
+            all &= take(c, alloc);
     go_on(c, (uint64_t)(uintptr_t)user);
     client_watch_silence(c);
     client_gc(c);
@@ -195,6 +202,8 @@ static void follow(struct client *c, const struct client_allocs_reply *reply,
 {
     if (l->other_state && reply->allocs.n)
         forget_versions(c);
+    if (allocs_take_tokens(&c->allocs, &reply->migrate_tokens) < 0)
+        log_warn("client", "out of memory: data on other nodes cannot be asked for yet");
     remove_forgotten(c, reply);
     client_gone_keep(c, &reply->allocs);
     if (l->fetch.n) {
@@ -255,16 +264,16 @@ static void send_poll(struct client *c)
     client_call_send(c, call, on_list, c->doubts ? c : NULL);
 }
 
-void client_on_poll_timer(uv_timer_t *t)
+void client_on_poll_timer(void *user)
 {
-    send_poll(t->data);
+    send_poll(user);
 }
 
 void client_follow_anew(struct client *c)
 {
     if (c->polling)
         client_call_drop(take_ptr(c->polling));
-    uv_timer_stop(c->poll);
+    env_timer_stop(c->poll);
     c->asks_at_once = true;
     send_poll(c);
 }

@@ -133,9 +133,12 @@ void client_gc(struct client *c)
         ;
 }
 
-void client_on_gc_timer(uv_timer_t *t)
+void client_on_gc_timer(void *user)
 {
-    client_gc(t->data);
+    struct client *c = user;
+    env_timer_start(c->gc, client_on_gc_timer,
+                    (uint64_t)(MAX(c->env.config.gc.interval, NSEC_SEC) / NSEC_MSEC));
+    client_gc(c);
 }
 
 /* ---- on request ---- */

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The node's id and secret: made once, kept in <data_dir>/client/{client-id,secret-id}. */
+/* The node's id and secret: made once, kept in <state_dir>/{client-id,secret-id}. Beside them
+ * `identity`, as servers of Nomad signed it last, and `intro_token.jwt`, if an operator left one to
+ * introduce the node with. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/log.h"
 #include "client/node/client_internal.h"
+
+enum { TOKEN_MAX = 16384 };
 
 static int read_id(const char *path, struct uuid *ret, struct err *err)
 {
@@ -21,13 +26,13 @@ static int read_id(const char *path, struct uuid *ret, struct err *err)
     return 0;
 }
 
-static int write_id(const char *dir, const char *path, const struct uuid *id, struct err *err)
+int client_write_text(const char *dir, const char *path, const char *text, struct err *err)
 {
+    ssize_t n = (ssize_t)strlen(text);
     char tmp[4200];
     snprintf(tmp, sizeof(tmp), "%s.tmp", path);
     cleanup_fd int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || write(fd, UUID_Z(id), UUID_TEXT_LEN) != UUID_TEXT_LEN || fsync(fd) < 0 ||
-        rename(tmp, path) < 0)
+    if (fd < 0 || write(fd, text, (size_t)n) != n || fsync(fd) < 0 || rename(tmp, path) < 0)
         return err_errno(err, errno ? -errno : -EIO, "cannot write %s", path);
     cleanup_fd int parent = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (parent < 0 || fsync(parent) < 0)
@@ -43,17 +48,60 @@ static int load(const char *dir, const char *name, struct uuid *ret, struct err 
     if (r != -ENOENT)
         return r;
     uuid_random(ret);
-    return write_id(dir, path, ret, err);
+    return client_write_text(dir, path, UUID_Z(ret), err);
+}
+
+/* NULL: there is none, or nothing in it. */
+static char *read_token(const char *dir, const char *name, char buf[static TOKEN_MAX])
+{
+    char path[4200];
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd < 0 ? -1 : read(fd, buf, TOKEN_MAX - 1);
+    if (n <= 0) {
+        if (n < 0 && errno != ENOENT)
+            log_warn("client", "cannot read %s: %s", path, strerror(errno));
+        return NULL;
+    }
+    buf[n] = '\0';
+    buf[strcspn(buf, " \r\n")] = '\0';
+    return buf[0] ? buf : NULL;
+}
+
+void client_keep_identity(struct client *c)
+{
+    const char *dir = c->env.config.state_dir;
+    char path[4200];
+    struct err err = {{0}};
+    snprintf(path, sizeof(path), "%s/identity", dir);
+    if (!c->credentials.identity)
+        (void)unlink(path);
+    else if (client_write_text(dir, path, c->credentials.identity, &err) < 0)
+        log_warn("client", "%s", err.text); /* the next start gets another one */
+}
+
+static int load_credentials(struct client *c, const char *dir)
+{
+    char buf[TOKEN_MAX];
+    struct credentials *cr = &c->credentials;
+    memcpy(cr->secret, UUID_Z(&c->secret_id), sizeof(cr->secret));
+    credentials_renew(cr, read_token(dir, "identity", buf));
+    cr->intro = c->env.config.intro_token;
+    if (!isempty(cr->intro) || !read_token(dir, "intro_token.jwt", buf))
+        return 0;
+    cr->intro = arena_strdup(c->arena, buf);
+    return cr->intro ? 0 : -ENOMEM;
 }
 
 int client_load_identity(struct client *c, struct err *err)
 {
-    char dir[4096];
-    snprintf(dir, sizeof(dir), "%s/client", c->env.config.data_dir);
+    const char *dir = c->env.config.state_dir;
     if (mkdir(c->env.config.data_dir, 0755) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s", c->env.config.data_dir);
     if (mkdir(dir, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s", dir);
     int r = load(dir, "client-id", &c->env.node_id, err);
-    return r < 0 ? r : load(dir, "secret-id", &c->secret_id, err);
+    if (r == 0)
+        r = load(dir, "secret-id", &c->secret_id, err);
+    return r < 0 ? r : load_credentials(c, dir);
 }

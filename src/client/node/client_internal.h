@@ -2,10 +2,13 @@
 /* The node as a whole, shared by the files of this room: what it is, what the servers say and hear,
  * and what becomes of all its allocations. */
 #pragma once
-#include "client/alloc/alloc_runner.h"
+#include "client/check/checks.h"
 #include "drivers/cores.h"
 #include "client/node/client_gc.h"
+#include "client/node/credentials.h"
 #include "client/node/server_list.h"
+#include "client/service/alloc_services.h"
+#include "client/watch/watch.h"
 #include "rpc/messages.h"
 #include "rpc/route.h"
 #include "systemd/relay_unit.h"
@@ -13,25 +16,59 @@
 struct client {
     struct client_env env;
     struct allocs allocs;
+    struct checks *checks;
+    struct consul *consul; /* NULL: this machine has none */
+    struct consul_keeper *keeper;
+    struct client_timer *consul_timer;
+    struct arena *consul_arena;
+    struct smap consul_attributes;
+    struct client_plugins *plugins; /* client_plugins.c; NULL: not begun */
+    struct client_vaults *vaults;   /* client_vault.c; NULL: this machine knows no Vault */
     struct rpc_table *rpc;
     struct arena *arena; /* config */
     char *record_dir;
     struct arena *lasting_arena, *node_arena;
+    struct arena *volumes_arena; /* has env.config.volumes */
     struct node *lasting; /* what stays as long as the agent runs; the base of every env.node */
     struct arena *drivers_arena;
     struct omap drivers; /* name -> struct driver_info, as they said last; copied into env.node */
+    struct arena *meta_arena;
+    struct smap meta;        /* client_meta.c: the node's, */
+    struct val meta_dynamic; /* and what of it was set while an agent ran: text or null by key */
     struct uuid secret_id;
+    struct credentials credentials;
+    bool renew_identity; /* with the next heartbeat */
     struct host_meter *meter;
     struct map gone;      /* 16 bytes -> its last index, of what was collected */
     nsec_t gc_all_before; /* what ended until then was asked to go */
     struct list calls;
+    struct watches *watches;
+    struct names *names;          /* client_names.c; NULL: it answers for none */
+    int names_link;               /* of which systemd-resolved was told last; 0: none */
+    bool names_asked;             /* whether there is a systemd-resolved that needs one */
+    bool names_routed;            /* ... and asks by it */
     struct cpuset reserved_cores; /* by tasks of all allocations that may still run */
     struct list unconfined;       /* whose slices may have another limit than they should */
     unsigned confining;
     unsigned cpu_shift, io_shift; /* of slices' weights: drivers/limits.h */
     bool io_asked;                /* a task has, or had, an io_weight of its own */
     uint64_t memory_low;          /* of nomad.slice; UINT64_MAX: not known */
-    uv_timer_t *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer;
+    struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
+        *services_timer;
+    struct service_books services;
+    unsigned services_calls; /* that tell the servers of them, under way */
+    bool services_late;      /* its timer is that of a retry */
+    struct {
+        struct client_timer *timer, *sweep;
+        uint64_t sweep_ms, looks;
+        struct arena *arena; /* has: */
+        struct uuids found;  /* allocations with a network, perhaps of nobody */
+        uint64_t state;      /* of the kernel's, when all was there */
+        uint64_t trouble;    /* hash of what was said last of files of CNI networks */
+        bool possible;       /* a bridge on this host */
+        void (*bridge_cb)(struct client *c); /* it may have one, or another than before */
+        bool asking, looking, asked, ending;
+    } networks;
     bool drivers_known;   /* nothing goes on or starts before */
     nsec_t drivers_asked; /* the last time fully */
     bool started, records_loaded, listing, restored, registered, ready, relay_asking, relay_asked,
@@ -74,9 +111,41 @@ static inline void client_soon(struct client *c, struct alloc_runner *ar)
 /* client.c: tasks start once the relay's socket is there: asks systemd for it, again if need be. */
 void client_ask_relay(struct client *c);
 
+/* client_networks.c: sees that nomad-helper can be asked, and asks it what this host can do */
+void client_ask_helper(struct client *c);
+/* -dev: the machine is as it was. True while that is under way. */
+bool client_end_networks(struct client *c);
+/* An allocation may have got a network: what others remove of it comes back from now on. */
+void client_keep_networks(struct client *c);
+
+/* steps.c */
+extern const struct step *const client_alloc_steps[], *const client_task_steps[];
+
+/* client_consul.c */
+void client_consul_start(struct client *c);
+void client_consul_end(struct client *c);
+/* client_vault.c. news: there are other attributes. -ENOMEM. */
+int client_vault_create(struct client *c, const struct objs *configs,
+                        void (*news)(struct client *c));
+void client_vault_start(struct client *c);
+void client_vault_end(struct client *c);
+int client_vault_add(const struct client *c, struct arena *a, struct smap *attributes);
+/* client_plugins.c: providers of secrets. news: there are other attributes. -ENOMEM. */
+void client_plugins_start(struct client *c, void (*news)(struct client *c));
+void client_plugins_end(struct client *c);
+int client_plugins_add(const struct client *c, struct arena *a, struct smap *attributes);
+/* client_consul_tell.c */
+/* Of services whose provider it is, and that are news. */
+void client_consul_tell(struct client *c);
+/* The deferred pass is over. */
+void client_consul_passed(struct client *c);
+
+/* client_volumes.c */
+int client_volumes_create(struct client *c, struct err *err);
+
 /* client_gc.c: makes room if need be; again whenever something has gone or come */
 void client_gc(struct client *c);
-void client_on_gc_timer(uv_timer_t *t);
+void client_on_gc_timer(void *user);
 void client_gc_all(struct client *c);
 int client_gc_one(struct client *c, const struct uuid *alloc); /* -ENOENT: not one that may go */
 
@@ -87,9 +156,9 @@ uint64_t client_gone_index(const struct client *c, const struct uuid *id);
 void client_gone_keep(struct client *c, const struct imap *listed);
 
 /* client_calls.c: calls to the servers. The callback runs on the loop, never from inside send. */
-typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *user);
 struct rpc_call *client_call_new(struct client *c, const char *method);
-void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
+/* False: memory, and no callback. */
+bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
 void client_calls_drop(struct client *c);
 void client_call_drop(struct rpc_call *call); /* sent, and nobody wants the answer any more */
 
@@ -103,12 +172,12 @@ void client_servers_start(struct client *c);
 uint64_t client_retry_ms(struct client *c);
 /* The node has changed: the servers are told at once. */
 void client_register_again(struct client *c);
-void client_on_heartbeat_timer(uv_timer_t *t);
+void client_on_heartbeat_timer(void *user);
 
 /* client_follow.c: the node has registered, perhaps with servers that know nothing of before. Asks
  * for its allocations, and from then on whenever they have changed. */
 void client_follow_anew(struct client *c);
-void client_on_poll_timer(uv_timer_t *t);
+void client_on_poll_timer(void *user);
 
 /* client_silence.c: after each word from the servers, and when an allocation has come */
 void client_watch_silence(struct client *c);
@@ -119,9 +188,16 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
 
 /* client_update.c */
 void client_update_soon(struct client *c);
-void client_on_update_timer(uv_timer_t *t);
+void client_on_update_timer(void *user);
 /* The servers thought this node was gone: they hear the state of everything again. */
 void client_update_all(struct client *c);
+
+/* client_services.c: some are to be told. Again: of all, the servers may have lost what they knew.
+ */
+void client_on_services(struct service_books *all);
+const char *client_service_status(const struct alloc_runner *ar,
+                                  const struct service_instance *is); /* service_books.status */
+void client_services_again(struct client *c);
 
 /* client_restore.c: records against units; then client_servers_start() */
 int client_restore(struct client *c, struct err *err);
@@ -144,5 +220,20 @@ void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret);
 /* They are in force, as far as this host has them at all. */
 bool client_slice_has(const char *slice, const struct unit_limits *l);
 
+/* client_names.c: services by name */
+void client_names_start(struct client *c);
+void client_names_end(struct client *c);
+/* client_networks.c: the bridge without any allocation, then networks.bridge_cb */
+void client_make_bridge(struct client *c);
+
+/* client_meta.c */
+int client_meta_load(struct client *c, struct err *err);
+int client_meta_merge(struct arena *a, const struct smap *fixed, struct val dynamic,
+                      struct smap *ret); /* pure */
+
 /* client_identity.c */
 int client_load_identity(struct client *c, struct err *err);
+/* Replaces a file of `dir` as a whole; it is on disk then. */
+int client_write_text(const char *dir, const char *path, const char *text, struct err *err);
+/* The identity that the servers signed is other than before: the next start has it, too. */
+void client_keep_identity(struct client *c);

@@ -19,9 +19,9 @@ static void finish(struct client *c)
         cb(c->left_user);
 }
 
-static void on_retry(uv_timer_t *t)
+static void on_retry(void *user)
 {
-    ask_drain(t->data);
+    ask_drain(user);
 }
 
 /* systemd must not lose patience, and we must. */
@@ -41,7 +41,7 @@ static void on_node(struct client *c, struct rpc_call *call, void *user unused_a
     if (!goes_on(c))
         return;
     if (call->code) {
-        uv_timer_start(c->leave, on_retry, 1000, 0);
+        env_timer_start(c->leave, on_retry, 1000);
     } else if (reply->node && reply->node->drain) {
         c->leave_index = reply->m.index;
         ask_node(c);
@@ -55,7 +55,7 @@ static void ask_node(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "Node.GetNode");
     if (!call) {
-        uv_timer_start(c->leave, on_retry, 1000, 0);
+        env_timer_start(c->leave, on_retry, 1000);
         return;
     }
     struct node_args *args = call->args;
@@ -71,7 +71,7 @@ static void on_drain(struct client *c, struct rpc_call *call, void *user unused_
         return;
     if (call->code) {
         log_warn("client", "cannot ask for a drain of this node: %s", call->err.text);
-        uv_timer_start(c->leave, on_retry, 1000, 0);
+        env_timer_start(c->leave, on_retry, 1000);
         return;
     }
     ask_node(c);
@@ -84,7 +84,7 @@ static void ask_drain(struct client *c)
     struct drain_strategy *d = call ? model_new(&drain_strategy_schema, call->arena) : NULL;
     if (!d) {
         rpc_call_free(call);
-        uv_timer_start(c->leave, on_retry, 1000, 0);
+        env_timer_start(c->leave, on_retry, 1000);
         return;
     }
     *d = c->env.config.drain;

@@ -8,45 +8,31 @@
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "base/signals.h"
+#include "rpc/messages_volume.h"
 
 /* ---- Allocations.Restart, Allocations.Signal ---- */
 
 struct verb {
-    void (*run)(struct task_runner *tr, const struct verb *v);
-    bool to_all;  /* not only to those that run */
-    nsec_t delay; /* before it concerns them */
+    void (*run)(struct alloc_runner *ar, struct task_runner *tr, const struct verb *v);
+    bool to_all; /* not only to those that run */
     int sig;
-    const char *sig_name;
 };
 
-static void restart_task(struct task_runner *tr, const struct verb *v)
+static void restart_one(struct alloc_runner *ar unused_arg, struct task_runner *tr,
+                        const struct verb *v unused_arg)
 {
-    struct task_note n = {.type = NOTE_RESTART_SIGNAL, .text = "User requested task to restart"};
-    task_runner_event(tr,
-                      &(struct task_fsm_event){.type = TFE_RESTART, .note = &n, .delay = v->delay});
+    task_runner_restart(tr, false, 0);
 }
 
-static void rerun_task(struct task_runner *tr, const struct verb *v)
+static void restart_each(struct alloc_runner *ar, struct task_runner *tr, const struct verb *v)
 {
-    struct task_note n = {.type = NOTE_RESTART_SIGNAL,
-                          .text = "User requested all tasks to restart"};
-    task_runner_event(tr,
-                      &(struct task_fsm_event){.type = TFE_RERUN, .note = &n, .delay = v->delay});
+    alloc_runner_restart_task(ar, tr, v->to_all);
 }
 
-static void ignore_answer(void *user unused_arg, int r unused_arg, const struct err *err unused_arg)
+static void signal_task(struct alloc_runner *ar unused_arg, struct task_runner *tr,
+                        const struct verb *v)
 {
-}
-
-static void signal_task(struct task_runner *tr, const struct verb *v)
-{
-    struct task_note n = {.type = NOTE_SIGNALING,
-                          .text = "User requested that a signal be sent",
-                          .detail = v->sig_name};
-    task_runner_note(tr, &n);
-    task_changed(tr);
-    (void)units_kill(tr->home->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, v->sig,
-                     ignore_answer, tr);
+    task_runner_signal(tr, v->sig, "User requested that a signal be sent");
 }
 
 static bool runs(const struct task_runner *tr)
@@ -72,7 +58,7 @@ static void apply_verb(struct client *c, struct rpc_call *call, const struct uui
         struct task_runner *tr = &ar->home.tasks[i];
         if ((!isempty(task) && !streq(task, tr->task->name)) || (!runs(tr) && !v->to_all))
             continue;
-        v->run(tr, v);
+        v->run(ar, tr, v);
         n++;
     }
     if (n == 0) {
@@ -86,10 +72,8 @@ static void apply_verb(struct client *c, struct rpc_call *call, const struct uui
 void client_alloc_restart(void *impl, struct rpc_call *call)
 {
     const struct alloc_restart_args *args = call->args;
-    const struct alloc_runner *ar = client_find(impl, &args->alloc_id);
-    const struct verb v = {.run = args->all_tasks ? rerun_task : restart_task,
-                           .to_all = args->all_tasks,
-                           .delay = ar && isempty(args->task_name) ? alloc_runner_delay(ar) : 0};
+    const struct verb v = {.run = isempty(args->task_name) ? restart_each : restart_one,
+                           .to_all = args->all_tasks};
     if (args->all_tasks && !isempty(args->task_name)) {
         rpc_fail(call, 400, "all tasks and the task \"%s\" exclude each other", args->task_name);
         return;
@@ -100,7 +84,6 @@ void client_alloc_restart(void *impl, struct rpc_call *call)
 void client_alloc_signal(void *impl, struct rpc_call *call)
 {
     const struct alloc_signal_args *args = call->args;
-    char buf[24];
     int sig = 0;
     if (signal_parse(args->signal, &sig) < 0) {
         rpc_fail(call, 400, "Unknown signal %s", args->signal);
@@ -108,8 +91,23 @@ void client_alloc_signal(void *impl, struct rpc_call *call)
     }
     if (sig == 0)
         sig = SIGKILL;
-    const struct verb v = {.run = signal_task, .sig = sig, .sig_name = signal_name(sig, buf)};
+    const struct verb v = {.run = signal_task, .sig = sig};
     apply_verb(impl, call, &args->alloc_id, args->task, &v);
+}
+
+void client_alloc_checks(void *impl, struct rpc_call *call)
+{
+    const struct alloc_args *args = call->args;
+    const struct alloc_runner *ar = client_find(impl, &args->alloc_id);
+    if (!ar) {
+        rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
+        return;
+    }
+    struct alloc_checks_reply *reply = rpc_reply(call);
+    if (checks_results(ar, call->arena, &reply->results) < 0)
+        rpc_fail(call, 500, "out of memory");
+    else
+        rpc_finish(call);
 }
 
 static void client_alloc_exec(void *impl, struct rpc_call *call, struct rpc_stream *stream)
@@ -117,7 +115,21 @@ static void client_alloc_exec(void *impl, struct rpc_call *call, struct rpc_stre
     exec_session_open(&((const struct client *)impl)->allocs, call, stream);
 }
 
+const char *client_alloc_namespace(const struct client *c, const struct uuid *alloc_id)
+{
+    const struct alloc_runner *ar = client_find(c, alloc_id);
+    return ar ? ar->home.alloc->ns : NULL;
+}
+
 /* ---- the table ---- */
+
+/* Called by servers. */
+#define VOLUME_METHOD(NAME, HANDLE)                                                                \
+    {                                                                                              \
+        .name = "ClientHostVolume." NAME, .client_name = "HostVolume." NAME,                       \
+        .args = &node_volume_args_schema, .reply = &node_volume_reply_schema, .flags = RPC_CLIENT, \
+        .capability = CAP_SERVER, .handle = (HANDLE)                                               \
+    }
 
 static const struct rpc_method methods[] = {
     {.name = "FileSystem.List",
@@ -137,18 +149,25 @@ static const struct rpc_method methods[] = {
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_READ_FS,
      .open = client_fs_stream},
+    {.name = "FileSystem.Snapshot",
+     .args = &fs_args_schema,
+     .flags = RPC_STREAM | RPC_CLIENT,
+     .capability = CAP_NONE,
+     .open = client_fs_snapshot},
     {.name = "FileSystem.Logs",
      .args = &fs_logs_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_READ_LOGS,
      .open = client_fs_logs},
     {.name = "Allocations.Restart",
+     .server_name = "ClientAllocations.Restart",
      .args = &alloc_restart_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_ALLOC_LIFECYCLE,
      .handle = client_alloc_restart},
     {.name = "Allocations.Signal",
+     .server_name = "ClientAllocations.Signal",
      .args = &alloc_signal_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
@@ -161,29 +180,76 @@ static const struct rpc_method methods[] = {
      .open = client_alloc_exec,
      .input = &exec_input},
     {.name = "Allocations.GarbageCollect",
+     .server_name = "ClientAllocations.GarbageCollect",
      .args = &alloc_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
-     .capability = CAP_SUBMIT_JOB,
+     .capability = CAP_GC_ALLOC,
      .handle = client_alloc_gc},
     {.name = "Allocations.GarbageCollectAll",
+     .server_name = "ClientAllocations.GarbageCollectAll",
      .args = &node_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_WRITE,
      .handle = client_node_gc},
     {.name = "Allocations.Stats",
+     .server_name = "ClientAllocations.Stats",
      .args = &alloc_stats_args_schema,
      .reply = &alloc_stats_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_READ_JOB,
      .handle = client_alloc_stats},
+    {.name = "Allocations.Checks",
+     .server_name = "ClientAllocations.Checks",
+     .args = &alloc_checks_args_schema,
+     .reply = &alloc_checks_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_READ_JOB,
+     .handle = client_alloc_checks},
     {.name = "ClientStats.Stats",
      .args = &node_args_schema,
      .reply = &host_stats_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_READ,
      .handle = client_host_stats},
+    {.name = "NodeIdentity.Get",
+     .args = &node_identity_args_schema,
+     .reply = &node_identity_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_NODE_READ,
+     .handle = client_identity_get},
+    {.name = "NodeIdentity.Renew",
+     .args = &node_identity_renew_args_schema,
+     .reply = &index_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_NODE_WRITE,
+     .handle = client_identity_renew},
+    {.name = "NodeMeta.Read",
+     .args = &node_args_schema,
+     .reply = &node_meta_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_NODE_READ,
+     .handle = client_meta_read},
+    {.name = "NodeMeta.Apply",
+     .args = &node_meta_args_schema,
+     .reply = &node_meta_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_NODE_WRITE,
+     .handle = client_meta_apply},
+    VOLUME_METHOD("Create", client_volume_create),
+    VOLUME_METHOD("Register", client_volume_register),
+    VOLUME_METHOD("Delete", client_volume_delete),
+    VOLUME_METHOD("Snapshot", client_volume_snapshot),
+    VOLUME_METHOD("SnapshotDelete", client_volume_snapshot_delete),
+    VOLUME_METHOD("Restore", client_volume_restore),
+    VOLUME_METHOD("Usage", client_volume_usage),
+    VOLUME_METHOD("Fill", client_volume_fill),
+    {.name = "ClientHostVolume.Data",
+     .args = &volume_data_args_schema,
+     .flags = RPC_STREAM | RPC_CLIENT,
+     .capability = CAP_NONE,
+     .open = client_volume_data},
 };
 
 void client_register_methods(struct client *c)

@@ -5,10 +5,15 @@
 #include <limits.h>
 
 #include "base/buf.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "client/node/host_meter.h"
+#include "client/volume/volume_look.h"
+#include "client/volume/volumes.h"
+#include "client/volume/volume_keeper.h"
 #include "fingerprint/fingerprint.h"
+#include "helper/cni_dir.h"
 
 #define LOOK_EVERY_MS 60000
 
@@ -24,6 +29,7 @@ static struct fingerprint_input input_of(const struct client *c)
         .cpu_total = cf->cpu_total_compute,
         .memory_total_mb = cf->memory_total_mb,
         .disk_total_mb = cf->disk_total_mb,
+        .disk_free_mb = cf->disk_free_mb,
         .reservable_cores = cf->reservable_cores,
         .reserved_cores = cf->reserved_cores,
         .host_networks = cf->host_networks,
@@ -49,6 +55,43 @@ static int add_drivers(struct client *c, struct arena *a, struct node *n)
     return 0;
 }
 
+static int add_mode(struct arena *a, struct node *n, const char *mode, const char *device)
+{
+    struct network_resource *r = model_new(&network_resource_schema, a);
+    struct node_network *w = model_new(&node_network_schema, a);
+    if (!r || !w || !mode)
+        return -ENOMEM;
+    r->mode = w->mode = mode;
+    w->device = device;
+    int e = objs_add(a, &n->resources->networks, r);
+    return e < 0 ? e : objs_add(a, &n->resources->node_networks, w);
+}
+
+static int add_bridge(const struct client *c, struct arena *a, struct node *n)
+{
+    if (!c->networks.possible)
+        return 0;
+    int r = add_mode(a, n, "bridge", c->env.config.bridge.name);
+    return r < 0 ? r : smap_set(a, &n->attributes, "nomad.bridge.hairpin_mode", "true");
+}
+
+/* The owner may add some at any time. */
+static int add_cni(struct client *c, struct arena *a, struct node *n)
+{
+    struct strs names = {0};
+    struct err err = {0};
+    if (!c->networks.possible || isempty(c->env.config.cni_config_dir))
+        return 0;
+    int r = cni_dir_names(c->env.config.cni_config_dir, a, &names, &err);
+    uint64_t trouble = hash_bytes(err.text, strlen(err.text), 0);
+    if (*err.text && trouble != c->networks.trouble)
+        log_warn("client", "CNI networks: %s", err.text);
+    c->networks.trouble = trouble;
+    for (size_t i = 0; r != -ENOMEM && i < names.n; i++)
+        r = add_mode(a, n, arena_printf(a, "cni/%s", names.items[i]), NULL);
+    return r == -ENOMEM ? r : 0;
+}
+
 static void fill_identity(const struct client *c, struct node *n)
 {
     const struct client_config *cf = &c->env.config;
@@ -58,12 +101,14 @@ static void fill_identity(const struct client *c, struct node *n)
     n->node_class = cf->node_class;
     n->node_pool = cf->node_pool;
     n->http_addr = cf->http_addr;
-    n->meta = cf->meta;
+    n->tls_enabled = !isempty(cf->https_cert);
+    n->meta = c->meta;
     n->status = NODE_INIT;
-    n->eligibility = NODE_ELIGIBLE;
+    n->eligibility = cf->default_ineligible ? NODE_INELIGIBLE : NODE_ELIGIBLE;
+    n->max_allocs = cf->max_allocs;
     n->reserved = cf->reserved;
-    n->host_volumes = cf->host_volumes;
     n->host_networks = cf->host_networks;
+    n->gc_volumes = cf->gc_volumes;
 }
 
 /* Identity, and what the machine is made of. */
@@ -77,6 +122,10 @@ static int build_lasting(struct client *c, const struct fingerprint_input *in, s
     int r = fingerprint_run(in, false, a, n, err);
     if (r < 0)
         return r;
+    if (n->resources && c->env.config.min_dynamic_port)
+        n->resources->min_dynamic_port = c->env.config.min_dynamic_port;
+    if (n->resources && c->env.config.max_dynamic_port)
+        n->resources->max_dynamic_port = c->env.config.max_dynamic_port;
     char host[HOST_NAME_MAX + 1] = "";
     gethostname(host, sizeof(host) - 1);
     n->name = isempty(c->env.config.node_name) ? arena_strdup(a, host) : c->env.config.node_name;
@@ -93,6 +142,21 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
     int r = n ? fingerprint_run(in, true, a, n, err) : -ENOMEM;
     if (r == 0)
         r = add_drivers(c, a, n);
+    if (r == 0)
+        r = add_bridge(c, a, n);
+    if (r == 0)
+        r = add_cni(c, a, n);
+    if (r == 0)
+        r = volumes_add_configured(&c->env, a, n);
+    if (r == 0)
+        r = client_vault_add(c, a, &n->attributes);
+    if (r == 0)
+        r = volume_keeper_add(c->env.volumes, a, n);
+    if (r == 0)
+        r = client_plugins_add(c, a, &n->attributes);
+    for (size_t i = 0; r == 0 && i < c->consul_attributes.n; i++)
+        r = smap_set(a, &n->attributes, c->consul_attributes.items[i].key,
+                     c->consul_attributes.items[i].value);
     if (r < 0)
         return r;
     n->computed_class = node_computed_class(a, n);
@@ -133,6 +197,7 @@ void client_look(struct client *c)
     struct node *n = NULL;
     cleanup_arena struct arena *a = arena_new(0);
     const struct fingerprint_input in = input_of(c);
+    volumes_look(&c->env, client_look);
     int r = a ? look(c, &in, a, &n, &err) : -ENOMEM;
     if (r < 0) {
         log_warn("client", "cannot look at the host again: %s", strerror(-r));
@@ -144,10 +209,12 @@ void client_look(struct client *c)
     }
 }
 
-static void on_look_timer(uv_timer_t *t)
+static void on_look_timer(void *user)
 {
-    struct client *c = t->data;
+    struct client *c = user;
+    env_timer_start(c->look, on_look_timer, LOOK_EVERY_MS);
     host_meter_tick(c->meter, now_mono());
+    volume_keeper_retry(c->env.volumes);
     client_look(c);
 }
 
@@ -164,5 +231,7 @@ int client_node_build(struct client *c, struct err *err)
     if (r < 0)
         return r;
     replace_node(c, take_ptr(a), n);
-    return uv_timer_start(c->look, on_look_timer, LOOK_EVERY_MS, LOOK_EVERY_MS);
+    env_timer_start(c->look, on_look_timer, LOOK_EVERY_MS);
+    volumes_look(&c->env, client_look);
+    return 0;
 }

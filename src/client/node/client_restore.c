@@ -7,6 +7,7 @@
 #include "client/env/errand.h"
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
+#include "client/volume/volume_keeper.h"
 
 static void on_record(void *user, struct arena *arena, struct alloc_record *rec)
 {
@@ -58,10 +59,15 @@ static void judge(struct client *c, const struct unit_item *it)
 {
     const struct alloc_runner *ar = client_find(c, &it->parts.alloc);
     if (it->parts.kind == UNIT_NAME_SERVICE) {
-        if (!uuid_eq(&it->state.node_id, &c->env.node_id) || is_attempt_of(ar, it->name))
+        if (!uuid_eq(&it->state.node_id, &c->env.node_id) || is_attempt_of(ar, it->name) ||
+            units_is_watched(c->env.units, it->name)) /* this agent is at work on a volume */
             return;
-        if ((ar && it->state.main_pid == 0) || has_prefix(it->parts.task, ERRAND_ARTIFACT) ||
-            has_prefix(it->parts.task, ERRAND_IMAGE) ||
+        if (ar && it->state.main_pid != 0 && has_prefix(it->parts.task, HOLDER_UNIT))
+            return; /* it ends with the slice */
+        if ((ar && it->state.main_pid == 0) || has_prefix(it->parts.task, HOLDER_UNIT) ||
+            has_prefix(it->parts.task, ERRAND_ARTIFACT) ||
+            has_prefix(it->parts.task, ERRAND_IMAGE) || has_prefix(it->parts.task, ERRAND_VOLUME) ||
+            has_prefix(it->parts.task, ERRAND_SECRET) ||
             has_prefix(it->parts.task, EXEC_UNIT_PREFIX))
             (void)units_reap(c->env.units, it->name, ignore_answer, c);
         else if (c->env.config.dev)
@@ -126,8 +132,7 @@ void client_let_go(struct client *c)
         if (!ar->held)
             continue;
         ar->held = false;
-        for (size_t i = 0; i < ar->home.n_tasks; i++)
-            task_runner_resume(&ar->home.tasks[i], NULL);
+        ar->returns = true;
         client_soon(c, ar);
     }
 }
@@ -138,7 +143,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     struct client *c = user;
     if (r < 0) { /* asked again when the bus is back */
         log_warn("client", "cannot list units: %s", err->text);
-        c->listing = c->allocs.units_asked = false;
+        c->listing = false;
         return;
     }
     for (size_t i = 0; i < n; i++)
@@ -147,7 +152,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     list_for_each_safe (it, &c->allocs.all)
         resume(list_item(it, struct alloc_runner, node), items, n);
     client_look_at_cores(c);
-    c->restored = true;
+    c->restored = c->allocs.units_known = true;
     client_servers_start(c);
 }
 
@@ -159,11 +164,9 @@ int client_restore(struct client *c, struct err *err)
             return r;
         c->records_loaded = true;
     }
-    if (c->restored || c->listing || !c->drivers_known || !units_is_up(c->env.units))
+    if (c->restored || c->listing || !c->drivers_known || !units_is_up(c->env.units) ||
+        !volume_keeper_start(c->env.volumes))
         return 0;
     c->listing = units_list(c->env.units, on_units, c) == 0;
-    c->allocs.units_asked = c->listing;
-    list_for_each (it, &c->allocs.all)
-        client_soon(c, list_item(it, struct alloc_runner, node));
     return 0;
 }

@@ -61,10 +61,15 @@ void client_learn_servers(struct client *c, const struct node_update_reply *repl
 {
     cleanup_arena struct arena *a = c->env.config.wire ? arena_new(0) : NULL;
     struct strs addresses = {0};
-    OBJS_FOR(const struct server_info, s, reply->servers)
-    if (a && !isempty(s->rpc_addr) && strs_add(a, &addresses, s->rpc_addr) < 0)
-        return;
+    OBJS_FOR (const struct server_info, s, reply->servers)
+        if (a && !isempty(s->rpc_addr) && strs_add(a, &addresses, s->rpc_addr) < 0)
+            return;
     (void)server_list_set(&c->servers, &addresses, dice());
+}
+
+int client_set_servers(struct client *c, const struct strs *addresses)
+{
+    return server_list_set(&c->servers, addresses, dice());
 }
 
 int client_servers(const struct client *c, struct arena *a, struct strs *ret)

@@ -11,10 +11,10 @@
 
 static void send_heartbeat(struct client *c);
 
-static void retry(struct client *c, uv_timer_t *t, uv_timer_cb cb, uint64_t ms)
+static void retry(struct client *c, struct client_timer *t, client_timer_cb cb, uint64_t ms)
 {
     if (!c->env.stopping)
-        uv_timer_start(t, cb, ms, 0);
+        env_timer_start(t, cb, ms);
 }
 
 uint64_t client_retry_ms(struct client *c)
@@ -31,11 +31,26 @@ static bool says_unknown_node(const struct rpc_call *call)
     return strstr(call->err.text, "node not found") || strstr(call->err.text, "Unknown node");
 }
 
+static void learn_identity(struct client *c, const struct node_update_reply *reply)
+{
+    if (credentials_renew(&c->credentials, reply->signed_identity))
+        client_keep_identity(c);
+}
+
+/* Servers that do not know the node, or not by what it has shown. */
+static void on_denied(struct client *c)
+{
+    if (credentials_denied(&c->credentials))
+        client_keep_identity(c);
+    c->registered = c->ready = false;
+}
+
 static void follow_ttl(struct client *c, const struct node_update_reply *reply)
 {
     nsec_t ttl = reply->heartbeat_ttl > 0 ? reply->heartbeat_ttl : 10 * NSEC_SEC;
     c->failures = 0;
     client_learn_servers(c, reply);
+    learn_identity(c, reply);
     c->last_heartbeat = now_mono();
     c->heartbeat_ttl = ttl;
     c->heard = c->last_heartbeat;
@@ -45,6 +60,13 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
     retry(c, c->heartbeat, client_on_heartbeat_timer, (uint64_t)(ttl / NSEC_MSEC * 9 / 10));
 }
 
+/* The servers thought that this node was gone. */
+static void tell_again(struct client *c)
+{
+    client_update_all(c);
+    client_services_again(c);
+}
+
 static void on_status(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
     if (call->code) {
@@ -52,12 +74,16 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
         snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
         if (says_unknown_node(call))
             c->registered = c->ready = false;
+        else if (call->code == 403)
+            on_denied(c);
         retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
         return;
     }
     c->ready = true;
+    if (((const struct node_status_args *)call->args)->renew_identity)
+        c->renew_identity = false;
     if (((const struct node_update_reply *)call->reply)->node_modify_index)
-        client_update_all(c);
+        tell_again(c);
     follow_ttl(c, call->reply);
 }
 
@@ -72,6 +98,7 @@ static void send_status(struct client *c)
     args->node_id = c->env.node_id;
     args->status = enum_text(&node_status_texts, NODE_READY);
     args->updated_at = now_wall() / NSEC_SEC;
+    args->renew_identity = c->renew_identity;
     client_call_send(c, call, on_status, NULL);
 }
 
@@ -80,12 +107,17 @@ static void on_registered(struct client *c, struct rpc_call *call, void *user un
     if (call->code) {
         log_error("client", "error registering node: %s", call->err.text);
         snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
+        if (call->code == 403)
+            on_denied(c);
         retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
         return;
     }
     c->registered = true;
+    credentials_taken(&c->credentials);
+    learn_identity(c, call->reply);
     log_info("client", "node registration complete: node_id=%s", UUID_Z(&c->env.node_id));
     c->last_heartbeat = now_mono();
+    client_services_again(c);
     send_status(c);
     client_follow_anew(c);
 }
@@ -101,6 +133,7 @@ static void send_register(struct client *c)
         retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
         return;
     }
+    args->c.auth_token = arena_strdup(call->arena, credentials_to_register(&c->credentials));
     args->node->status = c->ready ? NODE_READY : NODE_INIT;
     client_call_send(c, call, on_registered, NULL);
 }
@@ -113,9 +146,9 @@ static void send_heartbeat(struct client *c)
         send_register(c);
 }
 
-void client_on_heartbeat_timer(uv_timer_t *t)
+void client_on_heartbeat_timer(void *user)
 {
-    send_heartbeat(t->data);
+    send_heartbeat(user);
 }
 
 void client_servers_start(struct client *c)

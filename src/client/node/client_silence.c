@@ -25,9 +25,9 @@ static void give_up(struct alloc_runner *ar)
             task_runner_kill(&ar->home.tasks[i], &why, 0);
 }
 
-static void on_silence(uv_timer_t *t)
+static void on_silence(void *user)
 {
-    struct client *c = t->data;
+    struct client *c = user;
     nsec_t silent = now_mono() - c->heard;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
@@ -47,7 +47,7 @@ void client_watch_silence(struct client *c)
             next = max;
     }
     if (next && !c->env.stopping)
-        uv_timer_start(c->silence, on_silence, (uint64_t)((next - silent) / NSEC_MSEC) + 1, 0);
+        env_timer_start(c->silence, on_silence, (uint64_t)((next - silent) / NSEC_MSEC) + 1);
     else
-        uv_timer_stop(c->silence);
+        env_timer_stop(c->silence);
 }

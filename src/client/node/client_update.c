@@ -3,6 +3,7 @@
  */
 #include "base/log.h"
 #include "client/node/client_internal.h"
+#include "client/template/turn.h"
 
 #define BATCH_MS 200
 #define RETRY_MS 1000
@@ -15,8 +16,8 @@ struct sent {
 
 void client_update_soon(struct client *c)
 {
-    if (!uv_is_active((uv_handle_t *)c->update) && !c->update_in_flight)
-        uv_timer_start(c->update, client_on_update_timer, BATCH_MS, 0);
+    if (!env_timer_is_set(c->update) && !c->update_in_flight)
+        env_timer_start(c->update, client_on_update_timer, BATCH_MS);
 }
 
 void client_update_all(struct client *c)
@@ -77,7 +78,12 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
     to->ns = arena_strdup(a, ar->home.alloc->ns);
     to->client_status = alloc_runner_status(ar, &to->client_description);
     to->modify_time = now_wall();
-    return add_states(a, ar, to) < 0 || add_health(a, ar, to) < 0 ? NULL : to;
+    if (ar->home.network)
+        to->network_status = model_copy(&alloc_network_status_schema, a, &ar->home.network->status);
+    return add_states(a, ar, to) < 0 || add_health(a, ar, to) < 0 ||
+                   turn_report(a, ar, &to->turn) < 0
+               ? NULL
+               : to;
 }
 
 static void on_updated(struct client *c, struct rpc_call *call, void *user)
@@ -98,7 +104,7 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
         more |= !ar->removed && ar->sent_version < ar->version;
     }
     if (more)
-        uv_timer_start(c->update, client_on_update_timer, call->code ? RETRY_MS : BATCH_MS, 0);
+        env_timer_start(c->update, client_on_update_timer, call->code ? RETRY_MS : BATCH_MS);
     client_gc(c); /* what has ended may go now */
 }
 
@@ -108,17 +114,16 @@ static void send_update(struct client *c)
     struct sent *sent = call ? arena_array(call->arena, struct sent, BATCH_MAX) : NULL;
     if (!sent) {
         rpc_call_free(call);
-        uv_timer_start(c->update, client_on_update_timer, RETRY_MS, 0);
+        env_timer_start(c->update, client_on_update_timer, RETRY_MS);
         return;
     }
-    size_t room = 0;
     struct alloc_update_args *args = call->args;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (args->allocs.n >= BATCH_MAX || !has_news(ar))
             continue;
         struct allocation *view = client_view(call->arena, ar);
-        if (!view || objs_push(call->arena, &args->allocs, &room, view) < 0)
+        if (!view || objs_add(call->arena, &args->allocs, view) < 0)
             break;
         sent[args->allocs.n - 1] = (struct sent){ar->home.id, ar->version};
     }
@@ -130,11 +135,11 @@ static void send_update(struct client *c)
     client_call_send(c, call, on_updated, sent);
 }
 
-void client_on_update_timer(uv_timer_t *t)
+void client_on_update_timer(void *user)
 {
-    struct client *c = t->data;
+    struct client *c = user;
     if (!c->registered)
-        uv_timer_start(c->update, client_on_update_timer, RETRY_MS, 0);
+        env_timer_start(c->update, client_on_update_timer, RETRY_MS);
     else if (!c->update_in_flight)
         send_update(c);
 }

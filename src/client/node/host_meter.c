@@ -100,10 +100,9 @@ void host_meter_tick(struct host_meter *m, nsec_t now)
 static int add_cpus(const struct host_meter *m, struct arena *a, double mhz, struct host_stats *s)
 {
     double busy = 0;
-    size_t room = 0;
     for (size_t i = 0; i < m->last.n; i++) {
         struct host_cpu_stats *c = model_new(&host_cpu_stats_schema, a);
-        if (!c || objs_push(a, &s->cpu, &room, c) < 0)
+        if (!c || objs_add(a, &s->cpu, c) < 0)
             return -ENOMEM;
         *c = m->rates.items[i];
         c->cpu = arena_printf(a, "cpu%u", m->last.items[i].id);
@@ -155,9 +154,9 @@ static const char *unescape(struct arena *a, const char *p, size_t n)
 
 static bool is_known(const struct objs *disks, const char *device)
 {
-    OBJS_FOR(struct host_disk_stats, d, *disks)
-    if (streq(d->device, device))
-        return true;
+    OBJS_FOR (struct host_disk_stats, d, *disks)
+        if (streq(d->device, device))
+            return true;
     return false;
 }
 
@@ -200,8 +199,8 @@ static int add_disks(struct arena *a, const char *alloc_dir, struct host_stats *
     s->alloc_dir = model_new(&host_disk_stats_schema, a);
     if (!s->alloc_dir || host_disks_parse(a, nonull(mounts.p), &s->disks) < 0)
         return -ENOMEM;
-    OBJS_FOR(struct host_disk_stats, d, s->disks)
-    measure_disk(d, d->mountpoint);
+    OBJS_FOR (struct host_disk_stats, d, s->disks)
+        measure_disk(d, d->mountpoint);
     s->alloc_dir->mountpoint = arena_strdup(a, alloc_dir);
     measure_disk(s->alloc_dir, alloc_dir);
     return 0;

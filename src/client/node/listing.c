@@ -23,7 +23,6 @@ static bool says_less(const struct client_allocs_reply *list, const struct listi
 int listing_read(struct arena *a, const struct client_allocs_reply *list, bool consistent,
                  const struct listing_past *past, struct listing *ret)
 {
-    size_t room = 0;
     uint64_t highest = 0;
     bool less = says_less(list, past);
     *ret = (struct listing){.doubtful = less && !consistent, .other_state = less && consistent};
@@ -33,7 +32,7 @@ int listing_read(struct arena *a, const struct client_allocs_reply *list, bool c
         uint64_t known = known_index(past, &list->allocs.items[i], &id);
         if (known == UINT64_MAX || (known >= index && !ret->other_state))
             continue;
-        if (uuids_push(a, &ret->fetch, &room, &id) < 0)
+        if (uuids_add(a, &ret->fetch, &id) < 0)
             return -ENOMEM;
         highest = MAX(highest, index);
     }

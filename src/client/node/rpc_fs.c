@@ -198,7 +198,7 @@ void client_fs_logs(void *impl, struct rpc_call *call, struct rpc_stream *stream
     if (!ar)
         return;
     if (!task_home_find(&ar->home, nonull(args->task))) {
-        rpc_fail(call, 404, "unknown task name \"%s\"", nonull(args->task));
+        rpc_fail(call, 400, "unknown task name \"%s\"", nonull(args->task));
         return;
     }
     if (!streq(args->log_type, "stdout") && !streq(args->log_type, "stderr")) {

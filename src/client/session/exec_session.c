@@ -25,11 +25,12 @@ struct exec_session {
     struct arena *arena; /* cmd */
     struct strs cmd;
     bool tty, exited;
+    bool own;              /* the agent's: nobody asked for it */
     int launcher_end;      /* of the socket, until the unit has it */
     struct unit_name name; /* "" until systemd was asked */
     struct unit_watch *watch;
     struct unit_exit ex;
-    uv_timer_t *timer;
+    struct client_timer *timer;
     unsigned tries;
 };
 
@@ -63,8 +64,9 @@ static void session_free(struct exec_session *s)
 static void end_with(struct exec_session *s, const struct err *err)
 {
     struct rpc_stream *to = s->to;
-    log_info("client", "alloc_id=%s task=%s unit=%s: exec session ended: %s",
-             UUID_Z(&s->tr->home->id), s->tr->task->name, s->name.z, err ? err->text : s->ex.text);
+    log_at(s->own ? LOGL_DEBUG : LOGL_INFO, "client",
+           "alloc_id=%s task=%s unit=%s: exec session ended: %s", UUID_Z(&s->tr->home->id),
+           s->tr->task->name, s->name.z, err ? err->text : s->ex.text);
     session_free(s);
     to->end(to, err);
 }
@@ -172,7 +174,6 @@ static void start(struct exec_session *s)
     struct err err = {0};
     struct attempt at = {.a = arena_new(0),
                          .stdin_fd = -1,
-                         .stream_fds = {-1, -1},
                          .terminal = s->tty,
                          .name = unit_of(s),
                          .slice = unit_name_slice(&s->tr->home->id)};
@@ -191,9 +192,9 @@ static void start(struct exec_session *s)
 
 static void ask_for_task(struct exec_session *s);
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(void *user)
 {
-    ask_for_task(t->data);
+    ask_for_task(user);
 }
 
 static void on_task_state(void *user, int r, const struct unit_state *state,
@@ -204,7 +205,7 @@ static void on_task_state(void *user, int r, const struct unit_state *state,
     if (r >= 0)
         r = namespaces_send(exec_streams_socket(s->streams), state->main_pid, unit.z);
     if (r == -EAGAIN && s->tries++ < RETRIES) {
-        uv_timer_start(s->timer, on_timer, RETRY_MS, 0);
+        env_timer_start(s->timer, on_timer, RETRY_MS);
     } else if (r < 0) {
         struct err text;
         err_set(&text, r, "task \"%s\" is not running.", s->tr->task->name);
@@ -219,6 +220,15 @@ static void ask_for_task(struct exec_session *s)
     int r = units_get(s->env->units, task_runner_unit(s->tr).z, on_task_state, s);
     if (r < 0)
         on_task_state(s, r, NULL, NULL);
+}
+
+static void enter(struct exec_session *s)
+{
+    const struct driver *d = driver_find(s->tr->task->driver);
+    if (d->own_root && !d->own_image)
+        ask_for_task(s);
+    else
+        start(s);
 }
 
 /* ---- the call ---- */
@@ -248,18 +258,18 @@ static int copy_command(struct exec_session *s, const struct strs *cmd)
     return r;
 }
 
-static struct exec_session *session_new(struct task_runner *tr, const struct alloc_exec_args *args,
+static struct exec_session *session_new(struct task_runner *tr, const struct strs *cmd, bool tty,
                                         struct rpc_stream *to)
 {
     struct exec_session *s = calloc(1, sizeof(*s));
     if (!s)
         return NULL;
-    *s = (struct exec_session){.env = tr->home->env, .tr = tr, .to = to, .tty = args->tty};
+    *s = (struct exec_session){.env = tr->home->env, .tr = tr, .to = to, .tty = tty};
     s->arena = arena_new(0);
     s->timer = env_timer_new(s->env, s);
     s->streams = exec_streams_new(s->env->loop, to, end_if_done, s, &s->launcher_end);
     list_add_tail(&s->env->sessions, &s->node);
-    if (!s->timer || !s->streams || copy_command(s, &args->cmd) < 0) {
+    if (!s->timer || !s->streams || copy_command(s, cmd) < 0) {
         session_free(s);
         return NULL;
     }
@@ -301,7 +311,7 @@ void exec_session_open(const struct allocs *all, struct rpc_call *call, struct r
     struct task_runner *tr = find_task(all, call);
     if (!tr)
         return;
-    struct exec_session *s = session_new(tr, args, stream);
+    struct exec_session *s = session_new(tr, &args->cmd, args->tty, stream);
     if (!s) {
         rpc_fail(call, 500, "out of memory");
         return;
@@ -309,16 +319,28 @@ void exec_session_open(const struct allocs *all, struct rpc_call *call, struct r
     log_info("client", "alloc_id=%s task=%s: exec session: %s%s", UUID_Z(&args->alloc_id),
              args->task, args->cmd.items[0], args->tty ? " (with a terminal)" : "");
     rpc_finish(call);
-    const struct driver *d = driver_find(tr->task->driver);
-    if (d->own_root && !d->own_image)
-        ask_for_task(s);
-    else
-        start(s);
+    enter(s);
+}
+
+static void on_own_turn(void *user)
+{
+    enter(user);
+}
+
+int exec_session_run(struct task_runner *tr, const struct strs *cmd, struct rpc_stream *to)
+{
+    struct exec_session *s = session_new(tr, cmd, false, to);
+    if (!s)
+        return -ENOMEM;
+    s->own = true;
+    env_timer_start(s->timer, on_own_turn, 0);
+    return 0;
 }
 
 /* ---- the task's end ---- */
 
-void exec_sessions_end(struct task_runner *tr, bool at_once)
+/* at_once: none refers to the runner afterwards. */
+static void end_sessions(struct task_runner *tr, bool at_once)
 {
     struct err err;
     err_set(&err, -ESRCH, "task \"%s\" has ended", tr->task->name);
@@ -332,3 +354,17 @@ void exec_sessions_end(struct task_runner *tr, bool at_once)
             (void)units_stop(s->env->units, s->name.z, ignore_answer, s->env);
     }
 }
+
+static int end_now(void *of, struct err *err unused_arg)
+{
+    end_sessions(of, false);
+    return 0;
+}
+
+static void leave(void *of)
+{
+    end_sessions(of, true);
+}
+
+const struct step step_sessions = {
+    .name = "sessions", .each = true, .undo = end_now, .leave = leave};

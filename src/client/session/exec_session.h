@@ -8,6 +8,8 @@
 
 /* Allocations.Exec. */
 void exec_session_open(const struct allocs *all, struct rpc_call *call, struct rpc_stream *stream);
-/* The task's process has ended: so do its sessions, with what they still have to say unless
- * at_once, after which none refers to the runner. */
-void exec_sessions_end(struct task_runner *tr, bool at_once);
+/* The same for the agent itself, with a task whose unit runs: frames to `to`, which is not called
+ * before this returns. -ENOMEM. */
+int exec_session_run(struct task_runner *tr, const struct strs *cmd, struct rpc_stream *to);
+/* When a task's process has ended its sessions do, with what they still have to say. */
+extern const struct step step_sessions;

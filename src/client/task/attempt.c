@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "client/env/secrets.h"
 #include "drivers/cores.h"
 
 extern char **environ;
@@ -20,10 +21,8 @@ static const char *const env_denylist[] = {"CONSUL_TOKEN",
 void attempt_free(struct attempt *at)
 {
     arena_free(at->a);
-    int fds[] = {at->stdin_fd, at->stream_fds[0], at->stream_fds[1]};
-    for (size_t i = 0; i < ARRAY_LEN(fds); i++)
-        if (fds[i] >= 0)
-            close(fds[i]);
+    if (at->stdin_fd >= 0)
+        close(at->stdin_fd);
 }
 
 /* What the node's options say, else the usual names. */
@@ -47,7 +46,9 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
     dt->alloc_dir = arena_printf(at->a, "%s/alloc", h->dir.path);
     dt->task_dir = arena_printf(at->a, "%s/%s", h->dir.path, tr->task->name);
     dt->local_dir = arena_printf(at->a, "%s/local", nonull(dt->task_dir));
-    dt->secrets_dir = arena_printf(at->a, "%s/secrets", nonull(dt->task_dir));
+    const char *secrets = arena_printf(at->a, "%s/secrets", tr->task->name);
+    dt->secrets_dir =
+        arena_printf(at->a, "%s/%s", secrets_top_of(&h->dir, nonull(secrets)), nonull(secrets));
     struct task_env_spec s = {
         .node = h->env->node,
         .alloc = h->alloc,
@@ -55,17 +56,41 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .region = h->env->config.region,
         .alloc_dir = own_root ? "/alloc" : dt->alloc_dir,
         .local_dir = own_root ? "/local" : dt->local_dir,
-        .secrets_dir = own_root ? "/secrets" : dt->secrets_dir,
+        .secrets_dir =
+            own_root ? "/secrets" : arena_printf(at->a, "%s/secrets", nonull(dt->task_dir)),
         .host_env = d && d->own_image ? NULL : (const char *const *)environ,
         .denylist = denied_env(h->env, at->a),
         .user = at->user.name,
         .home = at->user.home,
+        .network = h->network ? &h->network->status : NULL,
+        .tokens = &tr->tokens.all,
+        .secrets = &tr->secrets,
+        .templates = &tr->template_env,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
     if (task_env_build(at->a, &s, &at->env) < 0)
         return -ENOMEM;
     dt->env = task_env_list(&at->env, at->a);
     return dt->env ? task_env_replace_val(&at->env, at->a, tr->task->config, &dt->config) : -ENOMEM;
+}
+
+int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
+                  struct task_env *ret)
+{
+    const struct task_env_spec s = {
+        .node = h->env->node, .alloc = h->alloc, .region = h->env->config.region};
+    struct attempt at = {.a = a, .stdin_fd = -1};
+    struct driver_task dt = {0};
+    struct err err;
+    if (!tr)
+        return task_env_build(a, &s, ret);
+    const struct driver *d = driver_find(tr->task->driver);
+    int r = user_find(task_runner_user(tr), &at.user, &err);
+    if (r == 0)
+        r = build_env(tr, &at, &dt, d && d->own_root);
+    if (r == 0)
+        *ret = at.env;
+    return r;
 }
 
 static int replace_map(const struct task_env *e, struct arena *a, const struct smap *from,
@@ -80,24 +105,33 @@ static int replace_map(const struct task_env *e, struct arena *a, const struct s
     return 0;
 }
 
-int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct artifact *raw,
-                         struct artifact *ret)
+int task_runner_host_env(struct task_runner *tr, struct arena *a, struct task_env *ret)
 {
     struct err err;
-    struct driver_task dt;
+    struct driver_task dt = {0};
     struct attempt at = {.a = a, .stdin_fd = -1};
     int r = user_find(task_runner_user(tr), &at.user, &err);
     if (r == 0)
         r = build_env(tr, &at, &dt, false);
+    if (r == 0)
+        *ret = at.env;
+    return r;
+}
+
+int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct artifact *raw,
+                         struct artifact *ret)
+{
+    struct task_env env;
+    int r = task_runner_host_env(tr, a, &env);
     if (r < 0)
         return r;
     struct artifact art = *raw;
-    art.source = task_env_replace(&at.env, a, raw->source);
-    art.destination = task_env_replace(&at.env, a, raw->destination);
-    art.mode = task_env_replace(&at.env, a, raw->mode);
-    r = replace_map(&at.env, a, &raw->options, &art.options);
+    art.source = task_env_replace(&env, a, raw->source);
+    art.destination = task_env_replace(&env, a, raw->destination);
+    art.mode = task_env_replace(&env, a, raw->mode);
+    r = replace_map(&env, a, &raw->options, &art.options);
     if (r == 0)
-        r = replace_map(&at.env, a, &raw->headers, &art.headers);
+        r = replace_map(&env, a, &raw->headers, &art.headers);
     if (r == 0)
         *ret = art;
     return r;
@@ -136,16 +170,25 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
 {
     const struct allocated_resources *res = tr->home->alloc->resources;
     const struct driver *d = driver_find(tr->task->driver);
-    struct driver_task dt = {.task = tr->task, .alloc = tr->home->alloc, .unit = at->name.z};
+    struct driver_task dt = {.task = tr->task,
+                             .alloc = tr->home->alloc,
+                             .unit = at->name.z,
+                             .own_network = !streq(network_mode_of(tr->home->group), "host")};
     if (!d)
         return err_set(err, -EINVAL, "driver \"%s\" is not known on this node",
                        nonull(tr->task->driver));
+    if (network_has_files(tr->home->group))
+        dt.etc_dir =
+            arena_printf(at->a, "%s/etc/%s", tr->home->env->config.run_dir, UUID_Z(&tr->home->id));
     int r = user_find(task_runner_user(tr), &at->user, err);
     if (r < 0)
         return r;
     r = build_env(tr, at, &dt, d->own_root);
     if (r < 0)
         return err_errno(err, r, "cannot build the environment");
+    r = task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
+    if (r < 0)
+        return r;
     dt.command = command;
     dt.terminal = at->terminal;
     dt.user = at->user.uid ? user_for_unit(&at->user, at->user_number) : NULL;
@@ -158,7 +201,9 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (dt.node_cpu && find_cores(at->a, dt.node_cpu, res, tr->task->name, &dt.cpus) < 0)
         return -ENOMEM;
     dt.driver = omap_get(&tr->home->env->node->drivers, d->name);
-    return driver_work(d, work, &tr->home->env->config.host, &dt, at->a, &at->unit, err);
+    r = driver_work(d, work, &tr->home->env->config.host, &dt, at->a, &at->unit, err);
+    at->unit.launch.keep_projects = r == 0 && task_keeps_projects(tr, at->a);
+    return r;
 }
 
 int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err)
@@ -178,6 +223,8 @@ int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err
     s->kill_timeout = task_runner_kill_timeout(tr);
     s->main_first = true;
     s->limits_best_effort = true;
+    if (tr->home->network && !driver_find(tr->task->driver)->network)
+        s->sandbox.network_namespace_path = tr->home->network->namespace_path;
     s->stdin_fd = at->stdin_fd;
     if (!fields)
         return -ENOMEM;

@@ -12,15 +12,23 @@ struct attempt {
     char user_number[16]; /* user_for_unit() */
     struct driver_unit unit;
     struct unit_name name, slice;
-    int stdin_fd, stream_fds[2];
+    int stdin_fd;
     bool terminal; /* for a session: it has one */
 };
 
-/* Frees the arena, closes the descriptors. */
+/* Frees the arena, closes the descriptor. */
 void attempt_free(struct attempt *at);
+/* What texts of a task may refer to; of the group's with NULL. -ENOMEM, or no such user. */
+int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
+                  struct task_env *ret);
 /* at->a is there. work: which of its driver's methods makes the unit, NULL: translate. command:
  * words to run instead of the task's own; the rest of its config holds. */
 int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method *work,
                       const struct strs *command, struct err *err);
+/* task_volumes.c: the mounts of `t`. -ENODEV: this node has no such volume, perhaps not yet. */
+int task_volumes(const struct task_runner *tr, const struct task_env *env, struct arena *a,
+                 struct driver_task *t, bool own_root, struct err *err);
+/* One of its volumes has a size that a task could get past: launch.keep_projects. */
+bool task_keeps_projects(const struct task_runner *tr, struct arena *a);
 /* Names, limits' policy, kill signal, journal fields; at->stdin_fd goes to the unit. */
 int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err);

@@ -48,7 +48,8 @@ static bool is_named_after_text(const char *name)
     static const char *const prefixes[] = {
         "NOMAD_ADDR_",     "NOMAD_IP_",         "NOMAD_PORT_", "NOMAD_HOST_ADDR_",
         "NOMAD_HOST_IP_",  "NOMAD_HOST_PORT_",  "NOMAD_META_", "NOMAD_ALLOC_ADDR_",
-        "NOMAD_ALLOC_IP_", "NOMAD_ALLOC_PORT_", "NOMAD_IPv4_", "NOMAD_IPv6_"};
+        "NOMAD_ALLOC_IP_", "NOMAD_ALLOC_PORT_", "NOMAD_IPv4_", "NOMAD_IPv6_",
+        "NOMAD_TOKEN_"};
     for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
         if (has_prefix(name, prefixes[i]))
             return true;
@@ -161,4 +162,74 @@ int task_env_replace_val(const struct task_env *e, struct arena *a, struct val v
         *ret = v;
         return 0;
     }
+}
+
+static int replace_fields(const struct task_env *e, struct arena *a, const struct schema *s,
+                          void *obj);
+
+static int replace_strs(const struct task_env *e, struct arena *a, struct strs *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        if (!(l->items[i] = task_env_replace(e, a, nonull(l->items[i]))))
+            return -ENOMEM;
+    return 0;
+}
+
+static int replace_smap(const struct task_env *e, struct arena *a, struct smap *m)
+{
+    struct smap out = {0};
+    for (size_t i = 0; i < m->n; i++) {
+        const char *key = task_env_replace(e, a, m->items[i].key),
+                   *value = task_env_replace(e, a, nonull(m->items[i].value));
+        if (!key || !value || smap_set(a, &out, key, value) < 0)
+            return -ENOMEM;
+    }
+    *m = out;
+    return 0;
+}
+
+static int replace_field(const struct task_env *e, struct arena *a, const struct field *f,
+                         void *member)
+{
+    const char **text = member;
+    const struct objs *list = member;
+    void **part = member;
+    switch (f->type) {
+    case FT_STR:
+        if (*text && !(*text = task_env_replace(e, a, *text)))
+            return -ENOMEM;
+        return 0;
+    case FT_STRS:
+        return replace_strs(e, a, member);
+    case FT_SMAP:
+        return replace_smap(e, a, member);
+    case FT_VAL:
+        return task_env_replace_val(e, a, *(const struct val *)member, member);
+    case FT_OBJ:
+        return *part ? replace_fields(e, a, f->sub, *part) : 0;
+    case FT_OBJS:
+        for (size_t i = 0; i < list->n; i++)
+            if (replace_fields(e, a, f->sub, list->items[i]) < 0)
+                return -ENOMEM;
+        return 0;
+    default:
+        return 0;
+    }
+}
+
+static int replace_fields(const struct task_env *e, struct arena *a, const struct schema *s,
+                          void *obj)
+{
+    for (size_t i = 0; i < s->n_fields; i++)
+        if (!(s->fields[i].flags & FF_REF) &&
+            replace_field(e, a, &s->fields[i], field_ptr(&s->fields[i], obj)) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+void *task_env_replace_obj(const struct task_env *e, struct arena *a, const struct schema *s,
+                           const void *obj)
+{
+    void *copy = model_copy(s, a, obj);
+    return copy && replace_fields(e, a, s, copy) == 0 ? copy : NULL;
 }

@@ -75,8 +75,11 @@ static void keep_swap(const char *cgroup, struct unit_limits *l)
     l->memory_swap_max = n;
 }
 
-void task_runner_weigh(struct task_runner *tr)
+/* A step, for what somebody else has given a weight: runc, by a rule that has changed, or an
+ * earlier agent. */
+static void weigh(void *of)
 {
+    struct task_runner *tr = of;
     struct client_env *env = tr->home->env;
     const struct allocated_resources *all = tr->home->alloc->resources;
     struct unit_limits l = {
@@ -91,3 +94,5 @@ void task_runner_weigh(struct task_runner *tr)
     keep_swap(path.p, &l);
     (void)units_set_limits(env->units, unit, slice.z, &l, true, on_weighed, env);
 }
+
+const struct step step_weight = {.name = "weight", .started = weigh};

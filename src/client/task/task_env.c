@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/number.h"
+#include "client/task/tokens.h"
 #include "drivers/cores.h"
 #include "systemd/unit_name.h"
 
@@ -76,7 +77,7 @@ static void add_ids(struct build *b, const struct task_env_spec *s)
     int64_t index = alloc_name_index(al->name);
     if (index >= 0)
         put_int(b, "NOMAD_ALLOC_INDEX", index);
-    put_text(b, "NOMAD_TASK_NAME", s->task->name);
+    put_text(b, "NOMAD_TASK_NAME", s->task ? s->task->name : NULL);
     put_text(b, "NOMAD_JOB_ID", al->job ? al->job->id : al->job_id);
     if (al->job) {
         put_text(b, "NOMAD_JOB_NAME", al->job->name);
@@ -103,6 +104,8 @@ static void put_cores(struct build *b, const struct ints *cores)
 static void add_limits(struct build *b, const struct task_env_spec *s)
 {
     const struct allocated_resources *ar = s->alloc->resources;
+    if (!s->task)
+        return;
     const struct allocated_task *r = ar ? omap_get(&ar->tasks, s->task->name) : NULL;
     int64_t cpu = s->task->resources ? s->task->resources->cpu : 0;
     int64_t mem = s->task->resources ? s->task->resources->memory_mb : 0;
@@ -120,10 +123,45 @@ static void add_limits(struct build *b, const struct task_env_spec *s)
         put_int(b, "NOMAD_MEMORY_MAX_LIMIT", r->memory->max_mb);
 }
 
+/* NOMAD_TOKEN and NOMAD_TOKEN_<name>, and where the API is that takes them. */
+static void add_tokens(struct build *b, const struct task_env_spec *s)
+{
+    if (!s->task || !task_shows_identities(s->task))
+        return;
+    put(b, "NOMAD_UNIX_ADDR",
+        arena_printf(b->a, "unix://%s/" TASK_API_SOCKET, nonull(s->secrets_dir)));
+    const struct identity *i;
+    for (size_t n = 0; s->tokens && (i = task_identity(s->task, &n));) {
+        const struct token_record *t = i->env ? token_find(s->tokens, i->name) : NULL;
+        if (t && streq(i->name, IDENTITY_DEFAULT))
+            put(b, "NOMAD_TOKEN", t->jwt);
+        else if (t)
+            put_label(b, "NOMAD_TOKEN_", i->name, t->jwt);
+    }
+}
+
+static void add_consul(struct build *b, const struct objs *tokens)
+{
+    const struct token_record *t = tokens ? token_find(tokens, TOKEN_CONSUL) : NULL;
+    if (!t)
+        return;
+    put(b, "CONSUL_TOKEN", t->jwt);
+    put(b, "CONSUL_HTTP_TOKEN", t->jwt);
+}
+
+static void add_vault(struct build *b, const struct task_env_spec *s)
+{
+    const struct vault_access *v = s->task ? s->task->vault : NULL;
+    const struct token_record *t = v && s->tokens ? token_find(s->tokens, TOKEN_VAULT) : NULL;
+    if (!t || !v->env)
+        return;
+    put_text(b, "VAULT_TOKEN", t->jwt);
+    put_text(b, "VAULT_NAMESPACE", v->ns);
+}
+
 static void own_ports(struct build *b, const char *ip, const struct objs *ports)
 {
-    OBJS_FOR(struct port, p, *ports)
-    {
+    OBJS_FOR (struct port, p, *ports) {
         put_label(b, "NOMAD_IP_", p->label, nonull(ip));
         put_label(b, strchr(nonull(ip), ':') ? "NOMAD_IPv6_" : "NOMAD_IPv4_", p->label, nonull(ip));
         put_label(b, "NOMAD_HOST_PORT_", p->label, number(b, p->value));
@@ -135,8 +173,7 @@ static void own_ports(struct build *b, const char *ip, const struct objs *ports)
 static void sibling_ports(struct build *b, const char *task, const char *ip,
                           const struct objs *ports)
 {
-    OBJS_FOR(struct port, p, *ports)
-    {
+    OBJS_FOR (struct port, p, *ports) {
         const char *label = arena_printf(b->a, "%s_%s", task, nonull(p->label));
         put_label(b, "NOMAD_ADDR_", label, host_port(b, ip, p->value));
         put_label(b, "NOMAD_IP_", label, nonull(ip));
@@ -146,8 +183,7 @@ static void sibling_ports(struct build *b, const char *task, const char *ip,
 
 static void group_ports(struct build *b, const struct objs *ports)
 {
-    OBJS_FOR(struct port, p, *ports)
-    {
+    OBJS_FOR (struct port, p, *ports) {
         put_label(b, "NOMAD_PORT_", p->label, number(b, p->to > 0 ? p->to : p->value));
         put_label(b, "NOMAD_HOST_PORT_", p->label, number(b, p->value));
     }
@@ -168,14 +204,22 @@ static void mapped_port(struct build *b, const struct port_mapping *p)
     put_label(b, "NOMAD_HOST_PORT_", p->label, number(b, p->value));
 }
 
+static void inner_port(struct build *b, const struct alloc_network_status *n,
+                       const struct port_mapping *p)
+{
+    put_label(b, "NOMAD_ALLOC_INTERFACE_", p->label, nonull(n->interface_name));
+    put_label(b, "NOMAD_ALLOC_IP_", p->label, n->address);
+    put_label(b, "NOMAD_ALLOC_ADDR_", p->label,
+              host_port(b, n->address, p->to > 0 ? p->to : p->value));
+}
+
 static void add_ports(struct build *b, const struct task_env_spec *s)
 {
     const struct allocated_resources *r = s->alloc->resources;
     for (size_t i = 0; r && i < r->tasks.n; i++) {
         const struct allocated_task *t = r->tasks.items[i].value;
-        bool own = streq(r->tasks.items[i].key, s->task->name);
-        OBJS_FOR(struct network_resource, nw, t->networks)
-        {
+        bool own = s->task && streq(r->tasks.items[i].key, s->task->name);
+        OBJS_FOR (struct network_resource, nw, t->networks) {
             if (own) {
                 own_ports(b, nw->ip, &nw->reserved_ports);
                 own_ports(b, nw->ip, &nw->dynamic_ports);
@@ -187,13 +231,15 @@ static void add_ports(struct build *b, const struct task_env_spec *s)
     }
     if (!r || !r->shared)
         return;
-    OBJS_FOR(struct network_resource, nw, r->shared->networks)
-    {
+    OBJS_FOR (struct network_resource, nw, r->shared->networks) {
         group_ports(b, &nw->reserved_ports);
         group_ports(b, &nw->dynamic_ports);
     }
-    OBJS_FOR(struct port_mapping, p, r->shared->ports)
-    mapped_port(b, p);
+    OBJS_FOR (struct port_mapping, p, r->shared->ports) {
+        mapped_port(b, p);
+        if (s->network && !isempty(s->network->address))
+            inner_port(b, s->network, p);
+    }
 }
 
 /* What the driver's own port_map says is inside. */
@@ -229,7 +275,8 @@ static void add_meta(struct build *b, const struct task_env *e, const struct tas
     if (j && j->dispatched && j->parameterized)
         for (size_t i = 0; i < j->parameterized->meta_optional.n; i++)
             put_meta(b, j->parameterized->meta_optional.items[i], "");
-    const struct smap *maps[] = {j ? &j->meta : NULL, g ? &g->meta : NULL, &s->task->meta};
+    const struct smap *maps[] = {j ? &j->meta : NULL, g ? &g->meta : NULL,
+                                 s->task ? &s->task->meta : NULL};
     for (size_t m = 0; m < ARRAY_LEN(maps); m++)
         for (size_t i = 0; maps[m] && i < maps[m]->n; i++) {
             struct task_env now = {.node = e->node, .building = &b->vars};
@@ -283,7 +330,7 @@ static void add_host(struct build *b, const struct task_env_spec *s)
 
 static void add_own(struct build *b, const struct task_env *e, const struct task_env_spec *s)
 {
-    for (size_t i = 0; i < s->task->env.n; i++) {
+    for (size_t i = 0; s->task && i < s->task->env.n; i++) {
         struct task_env now = {.node = e->node, .building = &b->vars};
         put(b, s->task->env.items[i].key,
             task_env_replace(&now, b->a, nonull(s->task->env.items[i].value)));
@@ -303,6 +350,8 @@ static void node_values(struct build *b, const struct task_env_spec *s)
         put_label(b, "attr.", n->attributes.items[i].key, nonull(n->attributes.items[i].value));
     for (size_t i = 0; i < n->meta.n; i++)
         put_label(b, "meta.", n->meta.items[i].key, nonull(n->meta.items[i].value));
+    for (size_t i = 0; s->secrets && i < s->secrets->n; i++)
+        put_label(b, "secret.", s->secrets->items[i].key, s->secrets->items[i].value);
 }
 
 int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_env *ret)
@@ -313,11 +362,16 @@ int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_e
     e.node = take_vars(&b);
     add_ids(&b, s);
     add_limits(&b, s);
+    add_tokens(&b, s);
+    add_consul(&b, s->tokens);
+    add_vault(&b, s);
     add_ports(&b, s);
     add_port_map(&b, s->port_map);
     add_meta(&b, &e, s);
     add_host(&b, s);
     add_own(&b, &e, s);
+    for (size_t i = 0; s->templates && i < s->templates->n; i++)
+        put(&b, s->templates->items[i].key, nonull(s->templates->items[i].value));
     e.env = take_vars(&b);
     if (b.failed)
         return -ENOMEM;

@@ -7,13 +7,17 @@
 struct task_env_spec {
     const struct node *node;
     const struct allocation *alloc; /* with its job */
-    const struct task *task;
+    const struct task *task;        /* NULL: what all tasks of the group see alike */
     const char *region;
     const char *alloc_dir, *local_dir, *secrets_dir; /* as the task sees them */
     const char *const *host_env; /* NULL-terminated; fills names not set otherwise. NULL: none */
     const char *const *denylist; /* NULL-terminated names of host variables to leave out */
     const char *user, *home;     /* NULL without `user` */
-    const struct val *port_map;  /* of the driver's config, where ports have other numbers inside */
+    const struct alloc_network_status *network; /* NULL: the host's */
+    const struct objs *tokens;                  /* token_record: of the task; NULL: none */
+    const struct smap *secrets;   /* "NAME.KEY": what ${secret.NAME.KEY} is; NULL: none */
+    const struct smap *templates; /* variables that they set: before the task's own. NULL: none */
+    const struct val *port_map; /* of the driver's config, where ports have other numbers inside */
 };
 
 /* Texts live in the arena given to task_env_build(). */
@@ -32,5 +36,9 @@ const char *task_env_name(struct arena *a, const char *name);
 const char *task_env_replace(const struct task_env *e, struct arena *a, const char *text);
 /* Every string in v, keys too. -ENOMEM. */
 int task_env_replace_val(const struct task_env *e, struct arena *a, struct val v, struct val *ret);
+/* A copy of the object in which every text is replaced, those of its parts and keys of maps too.
+ * NULL when memory is short. */
+void *task_env_replace_obj(const struct task_env *e, struct arena *a, const struct schema *s,
+                           const void *obj);
 /* NULL-terminated "NAME=value", sorted. */
 const char *const *task_env_list(const struct task_env *e, struct arena *a);

@@ -43,6 +43,8 @@ static const struct note_kind kinds[NOTE_MAX] = {
     [NOTE_HEALTH] = {"Alloc Unhealthy", "message", "", 0},
     [NOTE_DELAYING] = {"Waiting for shutdown delay", "message", "", 0},
     [NOTE_NOT_DELAYING] = {"Skipping shutdown delay", "message", "", 0},
+    [NOTE_TEMPLATE] = {"Template", "message", "", 0},
+    [NOTE_HOOK_MESSAGE] = {"Task hook message", "message", "", 0},
 };
 
 const char *task_note_type_name(enum task_note_type type)
@@ -241,6 +243,16 @@ struct task_state *task_status_copy(const struct task_status *s, struct arena *a
     return st;
 }
 
+/* What a task waits for is news once, however often its agent begins again: there is room for
+ * TASK_EVENTS_MAX events only, and what had happened before would be lost. */
+static bool is_known(const struct task_state *st, const struct task_event *e,
+                     enum task_note_type type)
+{
+    const struct task_event *last = st->events.n ? st->events.items[st->events.n - 1] : NULL;
+    return (type == NOTE_TEMPLATE || type == NOTE_DRIVER_MESSAGE) && last &&
+           streq(last->type, e->type) && streq(last->display_message, e->display_message);
+}
+
 int task_status_note(struct task_status *s, const struct task_note *n, nsec_t now)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -248,6 +260,8 @@ int task_status_note(struct task_status *s, const struct task_note *n, nsec_t no
     struct task_event *e = st ? task_event_new(a, n, now) : NULL;
     if (!e)
         return -ENOMEM;
+    if (is_known(st, e, n->type))
+        return 0;
     if (st->events.n >= TASK_EVENTS_MAX) {
         size_t drop = st->events.n - TASK_EVENTS_MAX + 1;
         st->events.items += drop;

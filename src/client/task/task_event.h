@@ -33,6 +33,8 @@ enum task_note_type {
     NOTE_HEALTH, /* why an allocation of a deployment is not healthy */
     NOTE_DELAYING,
     NOTE_NOT_DELAYING,
+    NOTE_TEMPLATE,
+    NOTE_HOOK_MESSAGE,
     NOTE_MAX
 };
 

@@ -26,6 +26,12 @@ struct unit_name task_runner_unit_of(const struct task_runner *tr, uint32_t atte
                    : (struct unit_name){0};
 }
 
+struct task_root task_runner_root(const struct task_runner *tr)
+{
+    const struct driver *d = driver_find(tr->task->driver);
+    return (struct task_root){tr->home->dir.path, tr->task->name, d && d->own_root};
+}
+
 void task_runner_note(struct task_runner *tr, const struct task_note *n)
 {
     if (task_status_note(&tr->status, n, now_wall()) < 0)

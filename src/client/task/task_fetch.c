@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A task's artifacts: some at a time are fetched, each into a directory of its own, and put into
- * place in the job's order, so that the last of two with one name wins whichever came first. */
+/* A step: a task's artifacts. Some at a time are fetched, each into a directory of its own, and put
+ * into place in the job's order, so that the last of two with one name wins whichever came first.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -10,16 +11,13 @@
 #include "base/redact.h"
 #include "client/env/artifact_cache.h"
 #include "client/env/artifact_place.h"
+#include "client/env/secrets.h"
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
 
 #define AT_A_TIME 3
 #define PROGRESS_EVERY (30 * NSEC_SEC)
 #define DIR_PREFIX ".fetch-"
-
-typedef void (*done_fn)(struct task_runner *tr);
-typedef void (*failed_fn)(struct task_runner *tr, enum task_note_type type, bool unrecoverable,
-                          const char *text);
 
 /* One artifact under way. */
 struct one {
@@ -34,15 +32,17 @@ struct one {
     bool fetched;
 };
 
+struct placement;
+
 struct task_fetch {
     struct task_runner *tr;
-    done_fn done;
-    failed_fn failed;
     struct one *items; /* of all of the task's artifacts */
     size_t n, begun;   /* tr->next_artifact is the next to be put into place */
     nsec_t told;
     struct user_ids user;
-    bool placing, final;
+    struct placement *placing; /* NULL: none */
+    bool final;
+    bool beginning, over;    /* over: before begin() has returned */
     char text[ERR_TEXT_MAX]; /* why it failed */
 };
 
@@ -70,19 +70,33 @@ static void fetch_free(struct task_fetch *f)
     free(f);
 }
 
+static int finish(struct task_fetch *f, struct step_failure *ret)
+{
+    *ret = (struct step_failure){.note = NOTE_DOWNLOAD_FAILED, .final = f->final};
+    int r = *f->text ? err_set(&ret->err, -EIO, "%s", f->text) : 0;
+    fetch_free(f);
+    return r;
+}
+
 static void end(struct task_fetch *f)
 {
     struct task_runner *tr = f->tr;
-    done_fn done = f->done;
-    failed_fn failed = f->failed;
-    bool final = f->final;
-    char text[ERR_TEXT_MAX];
-    snprintf(text, sizeof(text), "%s", f->text);
-    fetch_free(f);
-    if (*text)
-        failed(tr, NOTE_DOWNLOAD_FAILED, final, text);
-    else
-        done(tr);
+    struct step_failure why;
+    f->over = true;
+    if (f->beginning)
+        return;
+    int r = finish(f, &why);
+    steps_went(&tr->steps, r, &why);
+}
+
+/* A URL may have any of what the task knows. */
+static void hide_secrets(const struct task_runner *tr, char *text)
+{
+    for (size_t i = 0; i < tr->secrets.n; i++)
+        redact_word(text, tr->secrets.items[i].value);
+    OBJS_FOR (const struct token_record, t, tr->tokens.all)
+        redact_word(text, t->jwt);
+    redact_urls(text);
 }
 
 /* The first failure counts; go_on() calls off the rest. */
@@ -92,10 +106,14 @@ static void fail(struct one *o, int error, const char *text)
     const struct artifact *raw = f->tr->task->artifacts.items[o->index];
     if (*f->text)
         return;
+    cleanup_free char *url = strdup(isempty(o->spec.url) ? nonull(raw->source) : o->spec.url);
+    cleanup_free char *why = strdup(isempty(text) ? strerror(-error) : text);
+    if (url && why) { /* before they are cut: half a password is none to look for */
+        hide_secrets(f->tr, url);
+        hide_secrets(f->tr, why);
+    }
     snprintf(f->text, sizeof(f->text), "failed to download artifact \"%.300s\": %.600s",
-             isempty(o->spec.url) ? nonull(raw->source) : o->spec.url,
-             isempty(text) ? strerror(-error) : text);
-    redact_urls(f->text);
+             nonull(url), nonull(why));
     f->final = !fetch_may_go_away(error) && error != -ECONNABORTED;
 }
 
@@ -105,7 +123,8 @@ static void fail(struct one *o, int error, const char *text)
 struct placement {
     struct env_work work;
     struct task_runner *tr; /* as long as there is an env */
-    char *root, *from, *rel, *subdir;
+    struct alloc_dir root;
+    char *from, *rel, *subdir;
     uid_t uid;
     gid_t gid;
     int error;
@@ -115,14 +134,13 @@ struct placement {
 static void run_placement(struct env_work *w)
 {
     struct placement *p = container_of(w, struct placement, work);
-    const struct alloc_dir d = {.path = p->root};
-    cleanup_fd int to = alloc_dir_open(&d, p->rel, O_RDONLY | O_DIRECTORY, 0, &p->err);
+    cleanup_fd int to = alloc_dir_open(&p->root, p->rel, O_RDONLY | O_DIRECTORY, 0, &p->err);
     p->error = to < 0 ? to : artifact_place(p->from, p->subdir, to, p->uid, p->gid, &p->err);
 }
 
 static void placement_free(struct placement *p)
 {
-    free(p->root);
+    alloc_dir_free(&p->root);
     free(p->from);
     free(p->rel);
     free(p->subdir);
@@ -138,9 +156,9 @@ static void on_placed(struct env_work *w, struct client_env *env)
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
     }
-    if (f) { /* else called off */
+    if (f && f->placing == p) { /* else called off, and perhaps begun anew */
         struct one *o = &f->items[tr->next_artifact];
-        f->placing = false;
+        f->placing = NULL;
         if (p->error < 0)
             fail(o, p->error, p->err.text);
         else
@@ -159,72 +177,24 @@ static int place(struct task_fetch *f, struct one *o)
         return -ENOMEM;
     *p = (struct placement){.work = {.run = run_placement, .done = on_placed},
                             .tr = f->tr,
-                            .root = strdup(h->dir.path),
                             .from = strdup(o->target),
                             .rel = strdup(o->rel),
                             .subdir = strdup(nonull(o->spec.subdir)),
                             .uid = f->user.uid,
                             .gid = f->user.gid};
-    if (!p->root || !p->from || !p->rel || !p->subdir) {
+    const struct client_config *cf = &h->env->config;
+    if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &h->id, &p->root) < 0 || !p->from || !p->rel ||
+        !p->subdir) {
         placement_free(p);
         return -ENOMEM;
     }
-    f->placing = true;
+    f->placing = p;
     h->placements++;
     env_work_queue(h->env, &p->work);
     return 0;
 }
 
 /* ---- what an artifact block says ---- */
-
-/* With a root of its own the task sees the shared directory at /alloc. */
-static const char *as_seen(const struct task_runner *tr, const char *rel)
-{
-    const struct driver *d = driver_find(tr->task->driver);
-    const char *name = tr->task->name;
-    size_t n = strlen(name);
-    return d && d->own_root && has_prefix(rel, name) && has_prefix(rel + n, "/alloc/") ? rel + n + 1
-                                                                                       : rel;
-}
-
-/* Takes the last part of "a/b/" away; false: there is none. */
-static bool climb(struct buf *b)
-{
-    if (b->n == 0)
-        return false;
-    while (--b->n > 0 && b->p[b->n - 1] != '/')
-        ;
-    return true;
-}
-
-/* "local/x", "../alloc/x", "${NOMAD_ALLOC_DIR}/data": as a path below the allocation. */
-static int place_of(struct task_runner *tr, struct arena *a, const char *destination,
-                    const char **ret_rel, struct err *err)
-{
-    const char *base = tr->home->dir.path, *dest = isempty(destination) ? "local/" : destination;
-    size_t n = strlen(base);
-    bool inside = strncmp(dest, base, n) == 0 && (dest[n] == '/' || !dest[n]);
-    cleanup_buf struct buf b = {0};
-    if (!inside)
-        buf_printf(&b, "%s/", tr->task->name);
-    for (const char *p = inside ? dest + n : dest; *(p += strspn(p, "/"));) {
-        size_t k = strcspn(p, "/");
-        bool up = k == 2 && p[0] == '.' && p[1] == '.';
-        if (up && !climb(&b))
-            return err_set(err, -EXDEV,
-                           "artifact destination path \"%s\" escapes the alloc "
-                           "directory",
-                           dest);
-        if (!up && !(k == 1 && *p == '.'))
-            buf_printf(&b, "%.*s/", (int)k, p);
-        p += k;
-    }
-    const char *rel = b.failed ? NULL : arena_strndup(a, nonull(b.p), b.n);
-    if (!rel)
-        return -ENOMEM;
-    *ret_rel = inside ? rel : as_seen(tr, rel);
-    return 0;
-}
 
 /* In mode "file" the destination names the file. */
 static void split_file(struct arena *a, const char **rel, struct fetch_spec *s)
@@ -241,14 +211,38 @@ static void split_file(struct arena *a, const char **rel, struct fetch_spec *s)
     *rel = z;
 }
 
+/* For libcurl and git, which would ask a proxy for this machine, and read HTTP_PROXY only in small
+ * letters. */
 static int add_proxies(struct arena *a, struct fetch_spec *s)
 {
-    static const char *const names[] = {"http_proxy",  "https_proxy", "no_proxy",  "all_proxy",
-                                        "HTTPS_PROXY", "NO_PROXY",    "ALL_PROXY", "HTTP_PROXY"};
+    static const char *const names[][2] = {{"http_proxy", "HTTP_PROXY"},
+                                           {"https_proxy", "HTTPS_PROXY"},
+                                           {"all_proxy", "ALL_PROXY"},
+                                           {"no_proxy", "NO_PROXY"}};
     int r = 0;
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(names); i++)
-        if (getenv(names[i]))
-            r = smap_set(a, &s->env, names[i], getenv(names[i]));
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(names); i++) {
+        const char *v = getenv(names[i][0]);
+        if (isempty(v))
+            v = getenv(names[i][1]);
+        if (streq(names[i][0], "no_proxy"))
+            v = arena_printf(a, "%s%slocalhost,127.0.0.0/8,::1", nonull(v), isempty(v) ? "" : ",");
+        if (!isempty(v))
+            r = smap_set(a, &s->env, names[i][0], v);
+    }
+    return r;
+}
+
+static int add_variables(struct arena *a, const char *names, struct fetch_spec *s)
+{
+    int r = 0;
+    for (const char *p = nonull(names); r == 0 && *p; p += strspn(p, ", ")) {
+        const char *name = arena_strndup(a, p, strcspn(p, ", "));
+        if (!name)
+            return -ENOMEM;
+        if (getenv(name))
+            r = smap_set(a, &s->env, name, getenv(name));
+        p += strlen(name);
+    }
     return r;
 }
 
@@ -257,12 +251,16 @@ static int make_spec(struct one *o, struct err *err)
     struct task_runner *tr = o->f->tr;
     const struct artifact_limits *l = &tr->home->env->config.artifact;
     struct fetch_spec *s = &o->spec;
+    const struct task_root root = task_runner_root(tr);
     struct artifact art;
     int r = task_runner_artifact(tr, o->a, tr->task->artifacts.items[o->index], &art);
     if (r == 0)
         r = fetch_spec_of(o->a, &art, s, err);
     if (r == 0)
-        r = place_of(tr, o->a, art.destination, &o->rel, err);
+        r = task_path(&root, o->a, isempty(art.destination) ? "local/" : art.destination, &o->rel);
+    if (r == -EXDEV)
+        err_set(err, r, "artifact destination path \"%s\" escapes the alloc directory",
+                art.destination);
     if (r < 0)
         return r;
     split_file(o->a, &o->rel, s);
@@ -271,6 +269,8 @@ static int make_spec(struct one *o, struct err *err)
     s->max_bytes = l->decompression_size_limit;
     s->max_files = l->decompression_file_count_limit;
     r = add_proxies(o->a, s);
+    if (r == 0)
+        r = add_variables(o->a, l->variables, s);
     return r < 0 ? r : alloc_dir_make_path(&tr->home->dir, o->rel, err);
 }
 
@@ -324,8 +324,8 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
     struct task_home *h = o->f->tr->home;
     struct uuid nonce;
     uuid_random(&nonce);
-    if (asprintf(&o->target, "%s/" DIR_PREFIX "%s-%s", h->dir.path, UUID_Z(&nonce),
-                 o->f->tr->task->name) < 0)
+    if (asprintf(&o->target, "%s/" DIR_PREFIX "%s-%s", secrets_top_of(&h->dir, o->rel),
+                 UUID_Z(&nonce), o->f->tr->task->name) < 0) /* from there it can be moved */
         return -ENOMEM;
     int r = fetch_unit_make_target(o->target, err);
     const struct fetch_unit_spec s = {.order = &o->spec,
@@ -388,57 +388,70 @@ static void go_on(struct task_fetch *f)
 }
 
 /* Directories of a fetcher that an agent before this one has left. */
-static void remove_leftovers(struct task_runner *tr)
+static void remove_leftovers(struct task_runner *tr, const char *top)
 {
-    DIR *dir = opendir(tr->home->dir.path);
+    DIR *dir = opendir(top);
     struct dirent *e;
     char *path;
     size_t task = strlen(DIR_PREFIX) + UUID_TEXT_LEN + 1;
     while (dir && (e = readdir(dir)))
         if (has_prefix(e->d_name, DIR_PREFIX) && strlen(e->d_name) > task &&
             streq(e->d_name + task, tr->task->name) &&
-            asprintf(&path, "%s/%s", tr->home->dir.path, e->d_name) >= 0)
+            asprintf(&path, "%s/%s", top, e->d_name) >= 0)
             env_remove_later(tr->home->env, path);
     if (dir)
         closedir(dir);
 }
 
-void task_runner_fetch(struct task_runner *tr, done_fn done, failed_fn failed)
+static struct task_fetch *fetch_new(struct task_runner *tr)
 {
-    struct err err = {0};
     size_t n = tr->task->artifacts.n;
-    if (tr->next_artifact >= n) {
-        done(tr);
-        return;
-    }
     struct task_fetch *f = calloc(1, sizeof(*f));
-    if (f)
-        f->items = calloc(n, sizeof(*f->items));
-    int r = f && f->items ? user_find(task_runner_user(tr), &f->user, &err) : -ENOMEM;
-    if (r < 0) {
-        if (f)
-            free(f->items);
+    struct one *items = calloc(n, sizeof(*items));
+    if (!f || !items) {
         free(f);
-        failed(tr, NOTE_DOWNLOAD_FAILED, false, r == -ENOMEM ? "out of memory" : err.text);
-        return;
+        free(items);
+        return NULL;
     }
     for (size_t i = 0; i < n; i++)
-        f->items[i] = (struct one){.f = f, .index = i};
+        items[i] = (struct one){.f = f, .index = i};
     f->tr = tr;
-    f->done = done;
-    f->failed = failed;
+    f->items = items;
     f->n = n;
     f->begun = tr->next_artifact; /* those before it are in place since an earlier try */
     f->told = now_mono();
-    tr->fetch = f;
-    remove_leftovers(tr);
-    task_runner_note(tr, &(struct task_note){.type = NOTE_DOWNLOADING});
-    task_changed(tr);
-    go_on(f);
+    return f;
 }
 
-void task_runner_fetch_cancel(struct task_runner *tr)
+static int begin_artifacts(void *of, struct step_failure *why)
 {
+    struct task_runner *tr = of;
+    struct user_ids user;
+    if (tr->next_artifact >= tr->task->artifacts.n)
+        return 0;
+    why->note = NOTE_DOWNLOAD_FAILED;
+    int r = user_find(task_runner_user(tr), &user, &why->err);
+    struct task_fetch *f = r < 0 ? NULL : fetch_new(tr);
+    if (!f)
+        return r < 0 ? r : -ENOMEM;
+    f->user = user;
+    tr->fetch = f;
+    remove_leftovers(tr, tr->home->dir.path);
+    remove_leftovers(tr, nonull(tr->home->dir.secrets));
+    task_runner_note(tr, &(struct task_note){.type = NOTE_DOWNLOADING});
+    task_changed(tr);
+    f->beginning = true;
+    go_on(f);
+    f->beginning = false;
+    return f->over ? finish(f, why) : STEP_WAITS;
+}
+
+static void cancel_artifacts(void *of)
+{
+    struct task_runner *tr = of;
     if (tr->fetch)
         fetch_free(tr->fetch);
 }
+
+const struct step step_artifacts = {
+    .name = "artifacts", .begin = begin_artifacts, .cancel = cancel_artifacts};

@@ -11,7 +11,7 @@
 static const unsigned moves[TFS_MAX] = {
     [TFS_WAIT] = TO(SETUP) | TO(DEAD),
     [TFS_SETUP] = TO(STARTING) | TO(BACKOFF) | TO(DEAD) | TO(WAIT),
-    [TFS_STARTING] = TO(RUNNING) | TO(STOPPING) | TO(BACKOFF) | TO(DEAD) | TO(WAIT),
+    [TFS_STARTING] = TO(SETUP) | TO(RUNNING) | TO(STOPPING) | TO(BACKOFF) | TO(DEAD) | TO(WAIT),
     [TFS_RUNNING] = TO(KILL_DELAY) | TO(STOPPING) | TO(BACKOFF) | TO(DEAD) | TO(WAIT),
     [TFS_KILL_DELAY] = TO(STOPPING) | TO(BACKOFF) | TO(DEAD) | TO(WAIT),
     [TFS_STOPPING] = TO(BACKOFF) | TO(DEAD) | TO(WAIT),
@@ -30,7 +30,7 @@ static const char *const names[TFS_MAX] = {
     [TFS_DEAD] = "dead",
 };
 
-struct step {
+struct turn {
     struct task_fsm *f;
     const struct task_fsm_config *c;
     const struct task_fsm_event *e;
@@ -43,56 +43,56 @@ const char *task_fsm_state_name(enum task_fsm_state s)
     return names[s];
 }
 
-static void move(struct step *s, enum task_fsm_state to)
+static void move(struct turn *s, enum task_fsm_state to)
 {
     assert(moves[s->f->state] & (1U << to));
     s->f->state = to;
 }
 
-static void note(struct step *s, const struct task_note *n)
+static void note(struct turn *s, const struct task_note *n)
 {
     assert(s->fx->n_notes < TASK_FSM_NOTES);
     s->fx->notes[s->fx->n_notes++] = *n;
 }
 
-static void event_note(struct step *s)
+static void event_note(struct turn *s)
 {
     if (s->e->note)
         note(s, s->e->note);
 }
 
-static void run_state(struct step *s, enum task_run_state state)
+static void run_state(struct turn *s, enum task_run_state state)
 {
     s->fx->what |= TFX_RUN_STATE;
     s->fx->run_state = state;
 }
 
-static void timer(struct step *s, nsec_t delay)
+static void timer(struct turn *s, nsec_t delay)
 {
     s->fx->what |= TFX_TIMER;
     s->fx->delay = delay;
 }
 
-static void dead(struct step *s)
+static void dead(struct turn *s)
 {
     move(s, TFS_DEAD);
     run_state(s, TASK_DEAD);
     s->fx->what |= TFX_DEAD;
 }
 
-static void setup(struct step *s)
+static void setup(struct turn *s)
 {
     move(s, TFS_SETUP);
     s->fx->what |= TFX_SETUP;
 }
 
-static void stop_unit(struct step *s)
+static void stop_unit(struct turn *s)
 {
     move(s, TFS_STOPPING);
     s->fx->what |= TFX_STOP;
 }
 
-static void wait_again(struct step *s)
+static void wait_again(struct turn *s)
 {
     s->f->rerun = s->f->triggered = false;
     s->f->restart = (struct restart_tracker){0};
@@ -102,7 +102,7 @@ static void wait_again(struct step *s)
 }
 
 /* An attempt is over: what next? */
-static void after_attempt(struct step *s, struct restart_cause cause)
+static void after_attempt(struct turn *s, struct restart_cause cause)
 {
     struct restart_answer a;
     if (s->f->rerun && !s->f->killed) {
@@ -140,7 +140,7 @@ static void after_attempt(struct step *s, struct restart_cause cause)
     dead(s);
 }
 
-static int on_begin(struct step *s)
+static int on_begin(struct turn *s)
 {
     if (s->f->state != TFS_WAIT)
         return -EINVAL;
@@ -148,7 +148,7 @@ static int on_begin(struct step *s)
     return 0;
 }
 
-static int on_setup_done(struct step *s)
+static int on_setup_done(struct turn *s)
 {
     if (s->f->state != TFS_SETUP)
         return -EINVAL;
@@ -157,7 +157,7 @@ static int on_setup_done(struct step *s)
     return 0;
 }
 
-static int on_failed(struct step *s, enum task_fsm_state in)
+static int on_failed(struct turn *s, enum task_fsm_state in)
 {
     if (s->f->state != in)
         return -EINVAL;
@@ -167,7 +167,21 @@ static int on_failed(struct step *s, enum task_fsm_state in)
     return 0;
 }
 
-static int on_started(struct step *s)
+/* What was asked of it meanwhile is done at once: there is nothing to stop. */
+static int on_start_lost(struct turn *s)
+{
+    if (s->f->state != TFS_STARTING)
+        return -EINVAL;
+    if (s->f->killed || s->f->rerun) {
+        after_attempt(s, (struct restart_cause){.start_error = true});
+    } else {
+        s->f->triggered = false;
+        setup(s);
+    }
+    return 0;
+}
+
+static int on_started(struct turn *s)
 {
     if (s->f->state != TFS_STARTING)
         return -EINVAL;
@@ -183,7 +197,7 @@ static int on_started(struct step *s)
     return 0;
 }
 
-static int on_exited(struct step *s)
+static int on_exited(struct turn *s)
 {
     if (!task_fsm_has_unit(s->f) || s->f->state == TFS_STARTING)
         return -EINVAL;
@@ -194,13 +208,17 @@ static int on_exited(struct step *s)
                                 .sig = s->e->sig,
                                 .oom = s->e->oom,
                                 .detail = s->e->detail});
+    /* What was stopped for its failing check has failed, however well it ended. */
+    bool was_sick =
+        s->f->state == TFS_STOPPING && !s->f->killed && !s->f->triggered && !s->f->rerun;
     s->f->triggered |= s->e->lost;
-    bool success = s->e->code == 0 && s->e->sig == 0 && !s->e->oom && isempty(s->e->detail);
+    bool success =
+        !was_sick && s->e->code == 0 && s->e->sig == 0 && !s->e->oom && isempty(s->e->detail);
     after_attempt(s, (struct restart_cause){.success = success});
     return 0;
 }
 
-static int on_timer(struct step *s)
+static int on_timer(struct turn *s)
 {
     if (s->f->state == TFS_BACKOFF)
         setup(s);
@@ -212,7 +230,7 @@ static int on_timer(struct step *s)
 }
 
 /* Time for others to stop using the task, before it hears of its end. */
-static void stop_later(struct step *s)
+static void stop_later(struct turn *s)
 {
     nsec_t delay = s->c->shutdown_delay + s->e->delay;
     bool waits = delay > 0 && !s->e->no_delay;
@@ -227,7 +245,7 @@ static void stop_later(struct step *s)
     }
 }
 
-static int on_kill(struct step *s)
+static int on_kill(struct turn *s)
 {
     if (s->f->state == TFS_DEAD)
         return -EINVAL;
@@ -262,7 +280,7 @@ static int on_kill(struct step *s)
     return 0;
 }
 
-static int on_restart(struct step *s)
+static int on_restart(struct turn *s)
 {
     if (s->f->killed || (s->f->state != TFS_RUNNING && s->f->state != TFS_STARTING))
         return -EINVAL;
@@ -275,7 +293,7 @@ static int on_restart(struct step *s)
     return 0;
 }
 
-static int on_rerun(struct step *s)
+static int on_rerun(struct turn *s)
 {
     if (s->f->killed || s->f->state == TFS_WAIT)
         return -EINVAL;
@@ -290,7 +308,7 @@ static int on_rerun(struct step *s)
     return 0;
 }
 
-static int on_fail(struct step *s)
+static int on_fail(struct turn *s)
 {
     if (s->f->state != TFS_WAIT && s->f->state != TFS_SETUP && s->f->state != TFS_BACKOFF)
         return -EINVAL;
@@ -303,7 +321,7 @@ static int on_fail(struct step *s)
 int task_fsm_step(struct task_fsm *f, const struct task_fsm_config *c,
                   const struct task_fsm_event *e, struct task_fsm_effects *ret)
 {
-    struct step s = {f, c, e, ret};
+    struct turn s = {f, c, e, ret};
     *ret = (struct task_fsm_effects){0};
     switch (e->type) {
     case TFE_BEGIN:
@@ -316,6 +334,8 @@ int task_fsm_step(struct task_fsm *f, const struct task_fsm_config *c,
         return on_started(&s);
     case TFE_START_FAILED:
         return on_failed(&s, TFS_STARTING);
+    case TFE_START_LOST:
+        return on_start_lost(&s);
     case TFE_EXITED:
         return on_exited(&s);
     case TFE_TIMER:

@@ -16,6 +16,7 @@ enum task_fsm_event_type {
     TFE_SETUP_FAILED, /* note, unrecoverable */
     TFE_STARTED,
     TFE_START_FAILED, /* note, unrecoverable */
+    TFE_START_LOST,   /* an earlier agent was about to start it, and systemd never heard of that */
     TFE_EXITED,       /* code, sig, oom, detail, lost */
     TFE_TIMER,
     TFE_KILL,    /* note (NULL: none), no_delay, delay */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a driver wants on the node before each start of a task, such as its image: an errand. */
+/* A step: what a driver wants on the node before each start of a task, such as its image. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -10,8 +10,6 @@
 
 struct task_prepare {
     struct task_runner *tr;
-    void (*done)(struct task_runner *tr);
-    void (*failed)(struct task_runner *tr, enum task_note_type type, bool final, const char *text);
     struct errand *errand;
     const char *program, *const *argv; /* the driver's, for ever */
     nsec_t told;                       /* 0: nothing yet */
@@ -43,23 +41,24 @@ static void on_progress(void *user, int64_t done, int64_t total)
 
 static void on_done(void *user, const struct errand_result *result)
 {
-    struct task_prepare p = *(struct task_prepare *)user;
-    free(user);
-    p.tr->prepare = NULL;
+    struct task_prepare *p = user;
+    struct task_runner *tr = p->tr;
+    struct step_failure why = {.note = NOTE_DRIVER_FAILURE,
+                               .final = task_error_is_final(result->error)};
+    free(take_ptr(tr->prepare));
     if (result->error < 0)
-        p.failed(p.tr, NOTE_DRIVER_FAILURE, task_error_is_final(result->error), result->text);
-    else
-        p.done(p.tr);
+        err_set(&why.err, result->error, "%s", result->text);
+    steps_went(&tr->steps, result->error, &why);
 }
 
 /* Nothing to do: without an errand. */
-static int begin(struct task_prepare *p, const struct driver *d, struct err *err)
+static int start(struct task_prepare *p, const struct driver *d, struct err *err)
 {
     static const struct errand_ops ops = {
         .describe = describe, .progress = on_progress, .done = on_done};
     struct task_runner *tr = p->tr;
     char name[300];
-    struct attempt at = {.a = arena_new(0), .stdin_fd = -1, .stream_fds = {-1, -1}};
+    struct attempt at = {.a = arena_new(0), .stdin_fd = -1};
     int r = at.a ? attempt_translate(tr, &at, d->prepare, NULL, err) : -ENOMEM;
     if (r == 0 && at.unit.spec.exec) {
         p->program = at.unit.spec.exec;
@@ -72,37 +71,33 @@ static int begin(struct task_prepare *p, const struct driver *d, struct err *err
     return r;
 }
 
-void task_runner_prepare(struct task_runner *tr, void (*done)(struct task_runner *tr),
-                         void (*failed)(struct task_runner *tr, enum task_note_type type,
-                                        bool final, const char *text))
+static int begin_image(void *of, struct step_failure *why)
 {
-    struct err err = {0};
+    struct task_runner *tr = of;
     const struct driver *d = driver_find(tr->task->driver);
-    if (!d->prepare) {
-        done(tr);
-        return;
-    }
+    if (!d->prepare)
+        return 0;
     struct task_prepare *p = calloc(1, sizeof(*p));
     if (p)
-        *p = (struct task_prepare){.tr = tr, .done = done, .failed = failed};
-    int r = p ? begin(p, d, &err) : -ENOMEM;
-    if (r < 0) {
+        p->tr = tr;
+    int r = p ? start(p, d, &why->err) : -ENOMEM;
+    why->note = NOTE_DRIVER_FAILURE;
+    why->final = task_error_is_final(r);
+    if (r < 0 || !p->errand) {
         free(p);
-        failed(tr, NOTE_DRIVER_FAILURE, task_error_is_final(r),
-               isempty(err.text) ? strerror(-r) : err.text);
-        return;
-    }
-    if (!p->errand) {
-        free(p);
-        done(tr);
-        return;
+        return r;
     }
     tr->prepare = p;
+    return STEP_WAITS;
 }
 
-void task_runner_prepare_cancel(struct task_runner *tr)
+static void cancel_image(void *of)
 {
+    struct task_runner *tr = of;
     if (tr->prepare)
         errand_cancel(tr->prepare->errand);
     free(take_ptr(tr->prepare));
 }
+
+const struct step step_image = {
+    .name = "image", .each = true, .begin = begin_image, .cancel = cancel_image};

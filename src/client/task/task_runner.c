@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "client/task/task_metrics.h"
 #include "client/task/task_runner.h"
 
 static struct task_fsm_config config_of(const struct task_runner *tr)
@@ -25,7 +26,7 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->fsm.killed = rec->killed;
     tr->fsm.triggered = rec->triggered;
     tr->fsm.rerun = rec->rerun;
-    tr->setup_done = rec->setup_done;
+    tr->restart_due = (enum restart_due)rec->restart_due;
     tr->stop_requested = rec->stop_requested;
     struct unit_name_parts unit;
     if (!isempty(rec->unit) && unit_name_parse(str_of(rec->unit), &unit) == 0)
@@ -36,25 +37,64 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     }
 }
 
+static int restore_told(struct task_runner *tr, const struct ints *from)
+{
+    if (!from->n)
+        return 0;
+    tr->told.items = malloc(from->n * sizeof(*from->items));
+    if (!tr->told.items)
+        return -ENOMEM;
+    memcpy(tr->told.items, from->items, from->n * sizeof(*from->items));
+    tr->told.n = from->n;
+    return 0;
+}
+
+/* ---- steps ---- */
+
+static void on_ready(void *of)
+{
+    task_runner_event(of, &(struct task_fsm_event){.type = TFE_SETUP_DONE});
+}
+
+static void on_failed(void *of, const struct step *step unused_arg, const struct step_failure *f)
+{
+    task_runner_fail(of, TFE_SETUP_FAILED, f->note, f->final, f->err.text);
+}
+
+static void on_undone(void *of, bool all, bool broken)
+{
+    struct task_runner *tr = of;
+    if (all)
+        tr->home->ops->undone(tr->home, broken);
+}
+
+static const struct steps_ops steps_ops = {
+    .ready = on_ready, .failed = on_failed, .undone = on_undone};
+
+/* ---- making and freeing ---- */
+
 int task_runner_init(struct task_runner *tr, struct task_home *h, const struct task *task,
                      const struct task_record *rec)
 {
-    *tr = (struct task_runner){.task = task};
+    *tr = (struct task_runner){.task = task, .streams = {-1, -1}};
     int r = task_status_init(&tr->status, rec ? rec->state : NULL);
     if (r < 0)
         return r;
     tr->home = h;
-    if (rec)
+    steps_init(&tr->steps, h->env->task_steps, &steps_ops, tr, rec && rec->setup_done);
+    if (rec) {
         restore(tr, rec);
-    else
+        r = tokens_take(&tr->tokens, &rec->tokens);
+        if (r == 0)
+            r = restore_told(tr, &rec->templates);
+    } else
         r = task_status_note(&tr->status, &(struct task_note){.type = NOTE_RECEIVED}, now_wall());
     return r;
 }
 
 void task_runner_free(struct task_runner *tr)
 {
-    tr->home->ops->ended(tr, true);
-    task_runner_cancel_setup(tr);
+    steps_leave(&tr->steps);
     units_cancel(tr->home->env->units, tr);
     record_store_cancel(tr->home->env->store, tr);
     tr->watch = unit_watch_free(tr->watch);
@@ -63,6 +103,9 @@ void task_runner_free(struct task_runner *tr)
     tr->timer = env_timer_free(tr->timer);
     tr->start_timer = env_timer_free(tr->start_timer);
     task_status_free(&tr->status);
+    tokens_free(&tr->tokens);
+    free(tr->told.items);
+    tr->template_arena = arena_free(tr->template_arena);
     tr->home = NULL;
 }
 
@@ -77,8 +120,11 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->killed = tr->fsm.killed;
     ret->triggered = tr->fsm.triggered;
     ret->rerun = tr->fsm.rerun;
-    ret->setup_done = tr->setup_done;
+    ret->restart_due = tr->restart_due;
+    ret->setup_done = steps_are_done_once(&tr->steps);
     ret->stop_requested = tr->stop_requested;
+    ret->tokens = tr->tokens.all; /* the record is written at once */
+    ret->templates = tr->told;
     ret->unit = arena_strdup(a, task_runner_unit(tr).z);
     if (tr->has_invocation)
         ret->invocation_id = str_n((const char *)tr->invocation_id, sizeof(tr->invocation_id));
@@ -87,9 +133,9 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
 
 /* ---- effects ---- */
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(void *user)
 {
-    struct task_runner *tr = t->data;
+    struct task_runner *tr = user;
     task_runner_event(tr, &(struct task_fsm_event){.type = TFE_TIMER});
 }
 
@@ -98,7 +144,7 @@ static void start_timer(struct task_runner *tr, nsec_t delay)
     if (!tr->timer)
         tr->timer = env_timer_new(tr->home->env, tr);
     if (tr->timer)
-        uv_timer_start(tr->timer, on_timer, (uint64_t)(delay / NSEC_MSEC), 0);
+        env_timer_start(tr->timer, on_timer, (uint64_t)(delay / NSEC_MSEC));
 }
 
 static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nsec_t now)
@@ -109,15 +155,16 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         task_status_forget(&tr->status);
     if (fx->what & TFX_RUN_STATE)
         task_status_set(&tr->status, fx->run_state, now);
+    task_count(tr, fx);
     if (fx->what & TFX_CANCEL_SETUP)
-        task_runner_cancel_setup(tr);
+        steps_undo(&tr->steps, false);
     if ((fx->what & TFX_CANCEL_TIMER) && tr->timer)
-        uv_timer_stop(tr->timer);
+        env_timer_stop(tr->timer);
     if (fx->what & TFX_TIMER)
         start_timer(tr, fx->delay);
     task_changed(tr);
     if (fx->what & TFX_SETUP)
-        task_runner_setup(tr);
+        steps_begin(&tr->steps);
     if (fx->what & TFX_START)
         task_runner_start(tr);
     if (fx->what & TFX_STOP)
@@ -126,11 +173,12 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
 
 void task_runner_event(struct task_runner *tr, struct task_fsm_event *e)
 {
-    static uint64_t counter;
+    struct uuid dice;
     struct task_fsm_effects fx;
     enum task_fsm_state before = tr->fsm.state;
     e->now = now_wall();
-    e->seed = (uint64_t)e->now ^ ++counter;
+    uuid_random(&dice);
+    memcpy(&e->seed, dice.b, sizeof(e->seed));
     const struct task_fsm_config config = config_of(tr);
     int r = task_fsm_step(&tr->fsm, &config, e, &fx);
     log_debug("client", "alloc_id=%s task=%s event=%d: %s -> %s%s", UUID_Z(&tr->home->id),
@@ -160,6 +208,16 @@ void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nse
         task_runner_break_start(tr);
 }
 
+void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay)
+{
+    struct task_note n = {.type = NOTE_RESTART_SIGNAL,
+                          .text = from_hook ? "User requested all tasks to restart"
+                                            : "User requested task to restart"};
+    task_runner_event(tr, &(struct task_fsm_event){.type = from_hook ? TFE_RERUN : TFE_RESTART,
+                                                   .note = &n,
+                                                   .delay = delay});
+}
+
 /* ---- after an agent restart ---- */
 
 /* there: the unit still exists. If not, the watch tells of its end. */
@@ -173,7 +231,7 @@ static void resume_unit(struct task_runner *tr, bool there)
         return;
     }
     if (there)
-        task_runner_weigh(tr);
+        steps_started(&tr->steps);
     if (tr->fsm.state == TFS_STARTING)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_STARTED});
     if (tr->fsm.state == TFS_KILL_DELAY && there)
@@ -186,15 +244,15 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
 {
     switch (tr->fsm.state) {
     case TFS_SETUP:
-        task_runner_setup(tr);
+        steps_begin(&tr->steps);
         break;
     case TFS_BACKOFF:
         start_timer(tr, restart_left(&tr->fsm.restart, config_of(tr).policy, now_wall()));
         break;
     case TFS_STARTING:
-        if (!item) { /* recorded, but systemd never heard of it: start it now */
+        if (!item) {
             tr->attempt = 0;
-            task_runner_start(tr);
+            task_runner_event(tr, &(struct task_fsm_event){.type = TFE_START_LOST});
             break;
         }
         memcpy(tr->invocation_id, item->state.invocation_id, sizeof(tr->invocation_id));

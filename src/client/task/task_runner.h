@@ -4,17 +4,30 @@
 #pragma once
 #include "client/env/alloc_dir.h"
 #include "client/env/env.h"
+#include "client/env/network.h"
 #include "client/env/records.h"
 #include "client/task/stats.h"
 #include "client/task/task_env.h"
 #include "client/task/task_event.h"
+#include "client/task/steps.h"
 #include "client/task/task_fsm.h"
+#include "client/task/task_path.h"
+#include "client/task/tokens.h"
 #include "drivers/limits.h"
 #include "systemd/cgstat.h"
 
+struct task_api;
+struct task_consul;
 struct task_fetch;
 struct task_home;
 struct task_prepare;
+struct task_templates;
+struct secret_values;
+struct task_vault;
+struct token_renewal;
+
+/* To hear of changed templates: client/template/turn.h. */
+enum task_turn { TASK_NEEDS_NO_TURN, TASK_WANTS_TURN, TASK_HAS_TURN };
 
 struct task_runner {
     struct task_home *home;
@@ -24,26 +37,44 @@ struct task_runner {
     uint32_t attempt; /* its unit's nonce (unit_name.h); 0: there is none */
     uint32_t ended;   /* likewise: to be reaped once its end is recorded */
     uint8_t invocation_id[16];
-    bool has_invocation, setup_done, stop_requested, unit_started;
+    bool has_invocation, stop_requested, unit_started;
+    enum restart_due restart_due;
     bool lost;     /* the host restarted since it ran */
     uint64_t ooms; /* how often its allocation had met a memory limit before, memory.events */
     struct unit_watch *watch;
-    uv_timer_t *timer;       /* back-off and shutdown delay */
-    uv_timer_t *start_timer; /* until a lost start is tried again */
+    struct client_timer *timer;       /* back-off and shutdown delay */
+    struct client_timer *start_timer; /* until a lost start is tried again */
     unsigned lost_starts;
-    struct task_fetch *fetch;     /* NULL: none is under way */
+    struct steps steps;
+    struct task_fetch *fetch;     /* of step_artifacts; NULL: none is under way */
     size_t next_artifact;         /* those before it are in place */
-    struct task_prepare *prepare; /* likewise */
-    struct stats_seen seen;
+    struct task_prepare *prepare; /* of step_image, likewise */
+    int streams[2];               /* of step_logs: output, until the unit has them; -1: none */
+    struct client_timer *stream_timer;
+    unsigned stream_tries;
+    struct token_list tokens;         /* of its identities */
+    struct token_renewal *renewal;    /* of step_identity; NULL: it is shown no identity */
+    struct task_api *api;             /* of step_api; NULL: none */
+    struct task_consul *consul;       /* of step_consul; NULL: it gets no token of Consul's */
+    struct task_vault *vault;         /* of step_vault; NULL: it gets no token of Vault's */
+    struct secret_values *values;     /* of step_secret_values; NULL: it has no secret blocks */
+    struct arena *secret_arena;       /* ... has: */
+    struct smap secrets;              /* "NAME.KEY" */
+    struct task_templates *templates; /* of step_templates; NULL: there are none */
+    enum task_turn turn;              /* ... */
+    struct ints told;                 /* ... render_marks that its process knows, as numbers */
+    struct arena *template_arena;     /* ... has: */
+    struct smap template_env;         /* variables of templates with `env = true` */
+    struct list secrets_node;         /* of step_secrets: env.secrets.tasks */
+    struct stats_seen seen, metered;  /* by who asks for it, and by the agent's metrics */
 };
 
 struct task_home_ops {
     /* Something that the record, the servers or the other tasks should know. */
     void (*changed)(struct task_home *h);
     int (*save)(struct task_home *h, record_saved_cb cb, void *user);
-    void (*placed)(struct task_home *h); /* `placements` is lower */
-    /* Its process has ended, and what runs beside it is to end; at_once: without a last word. */
-    void (*ended)(struct task_runner *tr, bool at_once);
+    void (*placed)(struct task_home *h);              /* `placements` is lower */
+    void (*undone)(struct task_home *h, bool broken); /* all steps of a task */
 };
 
 /* What tasks see of their allocation. */
@@ -57,7 +88,8 @@ struct task_home {
     const char *user; /* task_home_user(); NULL: not asked for yet */
     struct task_runner *tasks;
     size_t n_tasks;
-    unsigned placements; /* artifacts being put into place: the directory must stay */
+    struct task_network *network; /* NULL: the host's */
+    unsigned placements;          /* artifacts being put into place: the directory must stay */
 };
 
 static inline void task_changed(struct task_runner *tr)
@@ -80,7 +112,7 @@ static inline struct unit_name task_runner_unit(const struct task_runner *tr)
 }
 /* What the job says, as far as the agent allows it. */
 nsec_t task_runner_kill_timeout(const struct task_runner *tr);
-/* What a task without kill_signal gets is SIGINT; docker and qemu have their own ways. -EINVAL. */
+/* What a task without kill_signal gets is SIGINT; some drivers have their own ways. -EINVAL. */
 int task_runner_kill_signal(const struct task_runner *tr);
 /* Trying again cannot help: the job itself must change. */
 bool task_error_is_final(int r);
@@ -94,6 +126,8 @@ void task_runner_fail(struct task_runner *tr, enum task_fsm_event_type type,
                       enum task_note_type note, bool unrecoverable, const char *text);
 /* delay: the group's, before the task's own; negative: none of both. */
 void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nsec_t delay);
+/* A user wants it, in place or when its lifecycle hook comes again. delay: as above. */
+void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay);
 int task_runner_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
 /* After a restore: what the recorded state needs now. `present`: its unit exists. */
 void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
@@ -103,32 +137,28 @@ const char *task_home_user(struct task_home *h);
 /* The task's user, else its driver's; NULL: root. */
 const char *task_runner_user(const struct task_runner *tr);
 
-/* task_setup.c */
-void task_runner_setup(struct task_runner *tr);
-void task_runner_cancel_setup(struct task_runner *tr);
-
-/* task_fetch.c: the artifacts; one of the two follows, perhaps at once. */
-void task_runner_fetch(struct task_runner *tr, void (*done)(struct task_runner *tr),
-                       void (*failed)(struct task_runner *tr, enum task_note_type type,
-                                      bool unrecoverable, const char *text));
-void task_runner_fetch_cancel(struct task_runner *tr);
-
-/* task_prepare.c: what its driver needs here; one of the two follows, perhaps at once. */
-void task_runner_prepare(struct task_runner *tr, void (*done)(struct task_runner *tr),
-                         void (*failed)(struct task_runner *tr, enum task_note_type type,
-                                        bool unrecoverable, const char *text));
-void task_runner_prepare_cancel(struct task_runner *tr);
+/* task_dir.c: what is there stays, but for a link in place of its secrets. */
+int task_runner_make_directory(struct task_runner *tr, struct err *err);
+/* Rows of env.task_steps, in files of their own. */
+extern const struct step step_check, step_directory, step_secrets, step_identity, step_api,
+    step_payload, step_artifacts, step_image, step_logs, step_weight;
 
 /* task_start.c */
 void task_runner_start(struct task_runner *tr);
 
-/* attempt.c: the block with its texts interpolated in the task's environment. -ENOMEM. */
+/* attempt.c: its environment with directories as the host sees them, for paths of ours. */
+int task_runner_host_env(struct task_runner *tr, struct arena *a, struct task_env *ret);
+/* The block with its texts interpolated in that. -ENOMEM. */
 int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct artifact *raw,
                          struct artifact *ret);
+/* For task_path(). */
+struct task_root task_runner_root(const struct task_runner *tr);
 
 /* task_unit.c */
 int task_runner_watch(struct task_runner *tr, bool attach);
 void task_runner_stop_unit(struct task_runner *tr);
+/* To its main process, with an event that says why. */
+void task_runner_signal(struct task_runner *tr, int sig, const char *why);
 /* A kill does not wait for a daemon that may take long to start the task. */
 void task_runner_break_start(struct task_runner *tr);
 void task_runner_forget_unit(struct task_runner *tr);
@@ -143,6 +173,3 @@ int task_home_sample(const struct task_home *h, const char *service, struct cgst
 void task_home_see_ooms(struct task_home *h, const struct task_runner *only);
 /* They are in force, as far as this host has them at all. */
 bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l);
-/* For what somebody else has given a weight: runc, by a rule that has changed, or an earlier agent.
- */
-void task_runner_weigh(struct task_runner *tr);

@@ -7,48 +7,14 @@
 
 #include "base/log.h"
 #include "client/task/attempt.h"
-#include "systemd/relay_unit.h"
 
 #define LOST_STARTS_MAX 20
 #define LOST_START_DELAY_MS 200
 
-static int give_stream(struct task_runner *tr, struct attempt *at, size_t i, struct err *err)
-{
-    static const char *const names[] = {"stdout", "stderr"};
-    const struct log_config *l = tr->task->logs;
-    char dir[4200], prefix[300], run[512];
-    snprintf(dir, sizeof(dir), "%s/alloc/logs", tr->home->dir.path);
-    snprintf(prefix, sizeof(prefix), "%s.%s", tr->task->name, names[i]);
-    snprintf(run, sizeof(run), "%s/fifo", tr->home->env->config.run_dir);
-    struct relay_stream_spec s = {
-        .dir = run,
-        .target_dir = dir,
-        .prefix = prefix,
-        .max_files = l && l->max_files > 0 ? (unsigned)l->max_files : 10,
-        .max_file_size = (uint64_t)(l && l->max_file_size_mb > 0 ? l->max_file_size_mb : 10) << 20,
-        .uid = at->user.uid,
-        .gid = at->user.gid,
-    };
-    struct relay_stream stream;
-    int r = relay_stream_register(&s, err, &stream);
-    if (r < 0)
-        return r;
-    at->stream_fds[i] = stream.write_fd;
-    *(i ? &at->unit.spec.stderr_fd : &at->unit.spec.stdout_fd) = stream.write_fd;
-    return 0;
-}
-
-static int give_streams(struct task_runner *tr, struct attempt *at, struct err *err)
-{
-    if (tr->task->logs && tr->task->logs->disabled)
-        return 0;
-    int r = give_stream(tr, at, 0, err);
-    return r < 0 ? r : give_stream(tr, at, 1, err);
-}
-
 static void start_failed(struct task_runner *tr, int r, const char *text)
 {
     task_runner_forget_unit(tr);
+    steps_undo(&tr->steps, false);
     if (tr->fsm.killed)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_START_FAILED});
     else
@@ -56,18 +22,17 @@ static void start_failed(struct task_runner *tr, int r, const char *text)
     task_runner_reap_later(tr);
 }
 
-static void on_start_timer(uv_timer_t *t)
+static void on_start_timer(void *user)
 {
-    struct task_runner *tr = t->data;
+    struct task_runner *tr = user;
     if (tr->fsm.state == TFS_STARTING && !tr->fsm.killed && !units_is_up(tr->home->env->units))
-        uv_timer_start(t, on_start_timer, LOST_START_DELAY_MS, 0);
+        env_timer_start(tr->start_timer, on_start_timer, LOST_START_DELAY_MS);
     else if (tr->fsm.state == TFS_STARTING)
         task_runner_start(tr);
 }
 
-/* systemd never heard of it, or forgot it, or the log relay's socket is not there yet: no fault of
- * the task's, so no event and no attempt of its policy. The name is not used again, whatever may
- * still come of it is reaped. */
+/* systemd never heard of it, or forgot it: no fault of the task's, so no event and no attempt of
+ * its policy. The name is not used again, whatever may still come of it is reaped. */
 static bool start_again(struct task_runner *tr, int r)
 {
     if ((r != -ECONNRESET && r != -ENOTCONN) || tr->fsm.killed ||
@@ -77,11 +42,10 @@ static bool start_again(struct task_runner *tr, int r)
         tr->start_timer = env_timer_new(tr->home->env, tr);
     if (!tr->start_timer)
         return false;
-    tr->home->env->ops->ask_relay(tr->home->env);
     tr->lost_starts++;
     task_runner_forget_unit(tr);
     task_runner_reap_later(tr);
-    uv_timer_start(tr->start_timer, on_start_timer, LOST_START_DELAY_MS, 0);
+    env_timer_start(tr->start_timer, on_start_timer, LOST_START_DELAY_MS);
     return true;
 }
 
@@ -98,8 +62,7 @@ static void on_started(void *user, int r, const struct unit_state *state, const 
     tr->lost_starts = 0;
     memcpy(tr->invocation_id, state->invocation_id, sizeof(tr->invocation_id));
     tr->has_invocation = tr->unit_started = true;
-    if (driver_find(tr->task->driver)->own_image)
-        task_runner_weigh(tr);
+    steps_started(&tr->steps);
     task_runner_event(tr, &(struct task_fsm_event){.type = TFE_STARTED});
 }
 
@@ -109,8 +72,8 @@ static int launch(struct task_runner *tr, struct attempt *at, struct err *err)
     if (r == 0)
         r = at->unit.order.n ? launch_seal(at->unit.order, err, &at->stdin_fd)
                              : launch_memfd(&at->unit.launch, err, &at->stdin_fd);
-    if (r == 0)
-        r = give_streams(tr, at, err);
+    at->unit.spec.stdout_fd = tr->streams[0];
+    at->unit.spec.stderr_fd = tr->streams[1];
     if (r == 0)
         r = attempt_complete(tr, at, err);
     if (r == 0)
@@ -124,7 +87,6 @@ static void on_recorded(void *user, int r)
     struct err err = {0};
     struct attempt at = {.a = arena_new(0),
                          .stdin_fd = -1,
-                         .stream_fds = {-1, -1},
                          .name = task_runner_unit(tr),
                          .slice = unit_name_slice(&tr->home->id)};
     if (tr->fsm.state != TFS_STARTING)

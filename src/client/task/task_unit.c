@@ -94,7 +94,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     }
     log_info("client", "alloc_id=%s task=%s unit=%s: %s", UUID_Z(&tr->home->id), tr->task->name,
              task_runner_unit(tr).z, e.text);
-    tr->home->ops->ended(tr, false);
+    steps_undo(&tr->steps, false);
     task_runner_forget_unit(tr);
     if (e.end == UNIT_END_GONE) /* nothing to reap: who has its name now is another */
         tr->ended = 0;
@@ -168,6 +168,20 @@ static void on_stop_recorded(void *user, int r unused_arg)
                          tr);
     if (r < 0 && r != -ENOTCONN)
         log_warn("client", "cannot stop %s: %s", task_runner_unit(tr).z, strerror(-r));
+}
+
+static void ignore_answer(void *user unused_arg, int r unused_arg, const struct err *err unused_arg)
+{
+}
+
+void task_runner_signal(struct task_runner *tr, int sig, const char *why)
+{
+    char name[24];
+    struct task_note n = {.type = NOTE_SIGNALING, .text = why, .detail = signal_name(sig, name)};
+    task_runner_note(tr, &n);
+    task_changed(tr);
+    (void)units_kill(tr->home->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, sig,
+                     ignore_answer, tr);
 }
 
 /* An obeyed SIGTERM leaves nothing behind that could be read after an agent restart, so that the

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 region_sim = executable(
   'region_sim',
-  'client.c', 'post.c', 'rules.c', 'sim.c', 'trouble.c', 'voter.c',
-  '../server/check.c', '../server/dump.c', '../server/people.c', '../server/rest.c',
+  'agent.c', 'post.c', 'rules.c', 'sim.c', 'steps.c',
+  'transfer.c', 'trouble.c', 'voter.c',
+  '../host/box.c', '../host/disk.c', '../host/helper.c', '../host/systemd.c',
+  '../server/check.c', '../server/claims.c', '../server/dump.c', '../server/people.c', '../server/quotas.c', '../server/rest.c', '../server/rollouts.c', '../server/secrets.c',
   '../server/usage.c', '../server/tally.c', '../server/world.c',
   dependencies: [client, raft_test, server_test],
 )

@@ -2,11 +2,12 @@
 /* A whole region in virtual time: servers with their log, disk, state and duties, the client agents
  * that call them, the people who use it, and all that goes wrong between them. */
 #pragma once
+#include "tests/sim/host/box.h"
 #include "tests/sim/server/world.h"
 #include "tests/support/raft/replica.h"
 
-enum { SERVERS_MAX = 5, CLIENTS = 100, RACKS = 5 };
-/* Where links end: servers, then racks, each with a part of the clients. */
+enum { SERVERS_MAX = 5, AGENTS = 100, RACKS = 5 };
+/* Where links end: servers, then racks, each with a part of the agents. */
 enum { ENDS = SERVERS_MAX + RACKS };
 
 struct region;
@@ -43,20 +44,20 @@ struct voter { /* a server */
     struct list letters; /* calls that it has, or has answered just now */
 };
 
-struct client {
+struct client;
+
+struct agent { /* a client agent, and its machine */
     struct region *g;
     struct host *h;
-    size_t server; /* whom it calls */
-    unsigned life; /* answers to an earlier one are for nobody */
-    struct env_timer *timer;
-    nsec_t timer_at;
-    bool polling, held;
-    bool asks_at_once, doubts; /* client/node/client_follow.c has the same */
-    nsec_t orphans_until;
-    nsec_t next_poll, next_report;
-    uint64_t listed_index, seen_index; /* of the last list, and of the last it has followed */
-    nsec_t in_touch_since, heard;      /* with, and of, a leader; 0: it is not */
-    VEC(struct work) works;            /* allocations */
+    struct box box;
+    struct client *c;                /* NULL: it does not run */
+    struct env_timer *start, *death; /* of the agent; NULL: not soon */
+    size_t server;                   /* whom it calls */
+    nsec_t in_touch_since, heard;    /* with, and of, a leader; 0: it is not */
+    uint64_t listed;                 /* index of the last list of what is to run there */
+    VEC(struct uuid) done;           /* batch work that has ended well since the host started */
+    VEC(struct uuid) cut_short;      /* batch work that was stopped */
+    VEC(struct uuid) wiped;          /* whose data went, as people do once a host is drained */
 };
 
 /* Hashes of an entry, and of the state after it. 0: not known. */
@@ -68,7 +69,8 @@ struct region {
     struct world w; /* its `v` is the time outside of servers; its `state` that of some server */
     struct voter voters[SERVERS_MAX];
     size_t n;
-    struct client clients[CLIENTS];
+    struct agent agents[AGENTS];
+    char data_dir[40];    /* of all agents: what they keep there is in their boxes */
     bool cut[ENDS][ENDS]; /* from, to */
     nsec_t delay, far;    /* of a message: up to; now and then */
     nsec_t calm;          /* mean time between troubles */
@@ -78,11 +80,12 @@ struct region {
     uint64_t acked;              /* index of the last change that somebody was told of */
     unsigned era;                /* of the log: a new one when all servers have lost theirs */
     nsec_t stamped;              /* the latest time in the log */
-    size_t elections, crashes, calls, lost;
-    struct buf copy;    /* of the state, somebody's; empty: none */
-    bool restores;      /* it may come back */
-    nsec_t restored_at; /* or begun anew */
-    bool blank;         /* begun anew, and no copy has come back since */
+    unsigned mishaps;            /* of a thousand things that client agents ask of their machines */
+    size_t elections, crashes, deaths, calls, lost; /* deaths: of client agents */
+    struct buf copy;                                /* of the state, somebody's; empty: none */
+    bool restores;                                  /* it may come back */
+    nsec_t restored_at;                             /* or begun anew */
+    bool blank; /* begun anew, and no copy has come back since */
     bool chaos;
 };
 
@@ -114,15 +117,20 @@ void post_call(struct region *g, size_t from_end, size_t server, struct rpc_call
 /* The server is gone, and what it had. */
 void post_drop(struct voter *m);
 
-/* client.c */
-void client_init(struct region *g, size_t number);
-void client_free(struct client *c);
-size_t client_end(const struct client *c);
-/* Its drain is over. */
-void client_check_empty(struct client *c);
+/* agent.c */
+void agent_init(struct region *g, size_t number);
+void agent_free(struct agent *m);
+size_t agent_end(const struct agent *m);
+/* Its drain is over, and its disk is emptied. */
+void agent_check_empty(struct agent *m);
 /* What runs on all hosts against what the servers say. */
-void clients_check(struct region *g);
-void clients_rest(struct region *g);
+void agents_check(struct region *g);
+void agents_rest(struct region *g);
+
+/* steps.c: before the client of that environment has any allocation */
+struct client_env;
+void steps_let_fail(struct client_env *env);
+const char *steps_without_failure(void); /* until now; NULL: there is none */
 
 /* trouble.c */
 void trouble_start(struct region *g);

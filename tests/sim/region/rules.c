@@ -54,16 +54,16 @@ static uint64_t hash_now(const struct voter *m)
 /* What an entry says ended. */
 static void check_ends(struct region *g, const struct command *c)
 {
-    if (c->type == CMD_RESTORE && c->part->last) {
+    if (c->type == CMD_RESTORE && c->restore.part->last) {
         map_free(&g->w.finished); /* work may be done again that was done since */
         g->restored_at = g->w.v.now;
         g->blank = false;
     }
     cleanup_snap struct snap *snap = state_pin(g->w.v.state);
-    for (size_t i = 0; c->type == CMD_NODE_DRAINED && i < c->node_ids.n; i++) {
-        const struct node *n = state_get_node(snap, &c->node_ids.items[i]);
+    for (size_t i = 0; c->type == CMD_NODE_DRAINED && i < c->node_drained.ids.n; i++) {
+        const struct node *n = state_get_node(snap, &c->node_drained.ids.items[i]);
         if (n && !n->drain && !g->restored_at) /* else the state may not know of all there is */
-            client_check_empty(&g->clients[n->id.b[0] / 2]);
+            agent_check_empty(&g->agents[n->id.b[0] / 2]);
     }
 }
 
@@ -87,6 +87,26 @@ void rules_after(struct voter *m, const struct raft_entry *e, const struct fsm_r
     a->state = hash;
 }
 
+/* What runs is found, once, and nothing else is: check_state() sees to that of what has ended. */
+static void check_registered(struct region *g)
+{
+    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
+    struct state_iter it, found;
+    const struct allocation *a;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    while ((a = state_next(&it))) {
+        const struct task_group *group = job_find_group(a->job, a->task_group);
+        bool runs = a->client_status == ALLOC_RUNNING && a->desired_status == ALLOC_RUN;
+        size_t n = 0;
+        state_services_by_alloc(&found, snap, &a->id);
+        while (state_next(&found))
+            n++;
+        if (group && n != (runs ? group->services.n : 0))
+            world_fail(&g->w, "at rest: allocation %s is %s and has %zu services", UUID_Z(&a->id),
+                       enum_text(&alloc_client_texts, a->client_status), n);
+    }
+}
+
 void rules_end(struct region *g)
 {
     struct voter *leader = region_leader(g);
@@ -105,5 +125,6 @@ void rules_end(struct region *g)
     g->w.v.state = leader->v.state;
     check_state(&g->w);
     check_rest(&g->w);
-    clients_rest(g);
+    check_registered(g);
+    agents_rest(g);
 }

@@ -6,6 +6,8 @@
  * Alone it runs 10 seeds, and more while half of $NOMAD_TEST_BUDGET_S lasts. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "client/node/listing.h"
@@ -21,7 +23,7 @@ static bool verbose;
 static struct region the_region;
 
 struct totals {
-    uint64_t entries, elections, crashes, calls, lost;
+    uint64_t entries, elections, crashes, deaths, calls, lost;
 };
 
 void region_note(const struct region *g, const char *fmt, ...)
@@ -69,7 +71,7 @@ static void on_people(void *ctx)
         return;
     if (m->up) {
         g->w.v.state = m->v.state;
-        people_act(&g->w);
+        (venv_roll(&g->w.v, 8) ? people_act : people_keep_secrets)(&g->w);
     }
     g->w.v.env.timer(&g->w.v.env, (nsec_t)venv_roll(&g->w.v, 800) * NSEC_MSEC, on_people, g);
 }
@@ -118,7 +120,7 @@ static void run(struct region *g, nsec_t t)
         steps = 0;
         bool led = region_leader(g);
         g->led_since = !led ? 0 : g->led_since ? g->led_since : looked;
-        clients_check(g);
+        agents_check(g);
     }
 }
 
@@ -131,15 +133,36 @@ static void set_weather(struct region *g)
     g->far = (nsec_t)(1 + venv_roll(v, 400)) * NSEC_MSEC;
     g->disk_delay = (nsec_t)(1 + venv_roll(v, venv_roll(v, 3) ? 8 : 100)) * NSEC_MSEC;
     g->restores = venv_roll(v, 4) == 0;
+    g->mishaps = venv_roll(v, 2) ? 0 : (unsigned)venv_roll(v, 30);
     g->calm = (nsec_t)(500 + venv_roll(v, 4000)) * NSEC_MSEC;
+}
+
+static void make_data_dir(struct region *g)
+{
+    char path[64];
+    snprintf(g->data_dir, sizeof(g->data_dir), "/tmp/region-sim-%d", (int)getpid());
+    snprintf(path, sizeof(path), "%s/client", g->data_dir);
+    (void)mkdir(g->data_dir, 0700);
+    (void)mkdir(path, 0700);
+}
+
+static void remove_data_dir(const struct region *g)
+{
+    static const char *const below[] = {"/client/artifacts", "/client", ""};
+    char path[64];
+    for (size_t i = 0; i < ARRAY_LEN(below); i++) {
+        snprintf(path, sizeof(path), "%s%s", g->data_dir, below[i]);
+        (void)rmdir(path);
+    }
 }
 
 static void begin(struct region *g, uint64_t seed)
 {
     *g = (struct region){0};
+    make_data_dir(g);
     venv_init(&g->w.v, seed, START, NULL, 0);
     g->n = venv_roll(&g->w.v, 2) ? 3 : 5;
-    g->w.n_hosts = CLIENTS;
+    g->w.n_hosts = AGENTS;
     g->w.crowd = 1 + (int64_t)venv_roll(&g->w.v, venv_roll(&g->w.v, 2) ? 3 : 12);
     set_weather(g);
     for (size_t i = 0; i < g->n; i++) {
@@ -148,8 +171,8 @@ static void begin(struct region *g, uint64_t seed)
     }
     g->w.v.state = g->voters[0].v.state;
     check_start(&g->w);
-    for (size_t i = 0; i < CLIENTS; i++) {
-        client_init(g, i);
+    for (size_t i = 0; i < AGENTS; i++) {
+        agent_init(g, i);
         if (venv_roll(&g->w.v, 10))
             host_boot(&g->w.hosts[i]);
     }
@@ -173,7 +196,8 @@ static bool is_busy(struct region *g)
            (alloc_client_terminal(a) ||
             (a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING)))
         ;
-    return e || a;
+    state_deployments_active(&it, snap); /* large jobs have many steps */
+    return e || a || state_next(&it);
 }
 
 /* False: something is not as it should be, and something is still under way. */
@@ -213,18 +237,20 @@ static void end(struct region *g)
 {
     g->w.quiet = true;
     g->chaos = false;
-    for (size_t i = 0; i < CLIENTS; i++)
+    for (size_t i = 0; i < AGENTS; i++)
         host_kill(&g->w.hosts[i]);
     for (size_t i = 0; i < g->n; i++)
         voter_free(&g->voters[i]);
     while (venv_step(&g->w.v)) /* answers that are still under way */
         ;
-    for (size_t i = 0; i < CLIENTS; i++)
-        client_free(&g->clients[i]);
+    for (size_t i = 0; i < AGENTS; i++)
+        agent_free(&g->agents[i]);
     vec_free(&g->applied);
     buf_free(&g->copy);
     venv_free(&g->w.v);
     check_end(&g->w);
+    remove_data_dir(g);
+    box_enter(NULL);
 }
 
 static bool run_seed(uint64_t seed, struct totals *t)
@@ -246,6 +272,7 @@ static bool run_seed(uint64_t seed, struct totals *t)
     t->entries += g->applied.n;
     t->elections += g->elections;
     t->crashes += g->crashes;
+    t->deaths += g->deaths;
     t->calls += g->calls;
     t->lost += g->lost;
     end(g);
@@ -274,8 +301,9 @@ int main(int argc, char **argv)
     for (; bad < most && (n ? done < n : done < 10 || now_mono() < stop); done++)
         bad += !run_seed(first + done, &t);
     printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " entries, %" PRIu64 " elections, %" PRIu64
-           " crashes, %" PRIu64 " calls, %" PRIu64 " of them lost\n",
-           first, first + done - 1, t.entries, t.elections, t.crashes, t.calls, t.lost);
+           " crashes, %" PRIu64 " deaths of client agents, %" PRIu64 " calls, %" PRIu64
+           " of them lost\n",
+           first, first + done - 1, t.entries, t.elections, t.crashes, t.deaths, t.calls, t.lost);
     const char *name = "a_region_in_trouble_keeps_its_word_and_recovers";
     printf("[ RUN      ] %s\n[  %s ] %s\n", name, bad ? "FAILED " : "     OK", name);
     return bad != 0;

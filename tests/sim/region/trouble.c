@@ -67,10 +67,9 @@ static int to_buf(void *arg, const void *p, size_t n)
 static void send_part(struct server *s, struct restore_part *p)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct command *c = command_new(a);
-    c->type = CMD_RESTORE;
+    struct command *c = command_new(a, CMD_RESTORE);
     c->now = server_stamp(s);
-    c->part = p;
+    c->restore.part = p;
     server_write_own(s, c);
 }
 
@@ -183,6 +182,10 @@ void trouble_recover(struct region *g, struct voter *leader)
 void trouble_end(struct region *g)
 {
     g->chaos = false;
+    for (size_t i = 0; i < AGENTS; i++) {
+        g->agents[i].box.fails = 0;
+        host_restart_agent(g->agents[i].h); /* what could not be removed is tried again */
+    }
     g->disk_delay = g->delay = 2 * NSEC_MSEC;
     g->far = NSEC_MSEC;
     cut(g, 0, false);

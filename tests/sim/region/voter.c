@@ -394,6 +394,7 @@ void voter_kill(struct voter *m, bool power)
         ;
     if (!done)
         abort(); /* something is in flight for ever */
+    access_cache_free(&m->s.access);
     post_drop(m);
     restore_forget(&m->s.restoring);
     while (state_reclaim(m->v.state))

@@ -17,6 +17,7 @@ void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state,
     w->propose = w->v.env.propose;
     w->v.env.propose = people_propose;
     world_server_init(s, &w->v);
+    volumes_register(w);
     w->whole = index == 0;
     check_start(w);
 }

@@ -99,30 +99,41 @@ void check_end(struct world *w)
 
 static bool job_unchanged(const struct snap *snap, const struct command *c)
 {
-    const struct job *j = state_get_job(snap, c->ns, c->job_id);
-    return j && !j->stop && j->version == c->job_version &&
-           j->job_modify_index == c->job_modify_index;
+    const struct job *j = state_get_job(snap, c->plan.ns, c->plan.job_id);
+    return j && !j->stop && j->version == c->plan.job_version &&
+           j->job_modify_index == c->plan.job_modify_index;
+}
+
+/* Then it was a canary when the plan was made, beside whom anybody may have that name. */
+static bool promoted_since(const struct snap *snap, const struct command *c,
+                           const struct allocation *a)
+{
+    const struct deployment *d = state_get_deployment(snap, &a->deployment_id);
+    const struct deployment_state *s = d ? omap_get(&d->task_groups, a->task_group) : NULL;
+    const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
+    return s && s->promoted && s->desired_canaries && e && d->modify_index > e->snapshot_index;
 }
 
 static bool name_lives(const struct snap *snap, const struct command *c,
                        const struct allocation *placed)
 {
-    bool everywhere = job_runs_everywhere(state_get_job(snap, c->ns, c->job_id));
+    bool everywhere = job_runs_everywhere(state_get_job(snap, c->plan.ns, c->plan.job_id));
     struct state_iter it;
     const struct allocation *a;
-    state_allocs_by_job(&it, snap, c->ns, c->job_id);
+    state_allocs_by_job(&it, snap, c->plan.ns, c->plan.job_id);
     while ((a = state_next(&it))) {
         /* Away, or just back: the two may live side by side for a moment. */
         bool away = a->client_status == ALLOC_UNKNOWN ||
                     (sched_may_return(a) && (uuid_eq(&a->id, &placed->previous_allocation) ||
                                              !uuid_is_zero(&a->next_allocation)));
         bool stopped = alloc_terminal(a) || away;
-        for (size_t i = 0; i < c->unknown.n; i++)
-            stopped |= uuid_eq(&c->unknown.items[i], &a->id);
-        OBJS_FOR(const struct stop_record, s, c->stops)
-        stopped |= uuid_eq(&s->id, &a->id);
-        if (!stopped && streq(a->name, placed->name) && !streq(a->node_name, ROGUE) &&
-            (!everywhere || uuid_eq(&a->node_id, &placed->node_id)))
+        for (size_t i = 0; i < c->plan.unknown.n; i++)
+            stopped |= uuid_eq(&c->plan.unknown.items[i], &a->id);
+        OBJS_FOR (const struct stop_record, s, c->plan.stops)
+            stopped |= uuid_eq(&s->id, &a->id);
+        if (!stopped && streq(a->name, placed->name) &&
+            alloc_is_canary(a) == alloc_is_canary(placed) && !streq(a->node_name, ROGUE) &&
+            (!everywhere || uuid_eq(&a->node_id, &placed->node_id)) && !promoted_since(snap, c, a))
             return true;
     }
     return false;
@@ -130,14 +141,14 @@ static bool name_lives(const struct snap *snap, const struct command *c,
 
 static bool is_rogue(const struct command *c)
 {
-    const struct allocation *first = c->placed.n ? c->placed.items[0] : NULL;
+    const struct allocation *first = c->plan.placed.n ? c->plan.placed.items[0] : NULL;
     return first && streq(first->node_name, ROGUE);
 }
 
 /* Only a change of the job, of a node or of the evaluation excuses a refused plan. */
 static void check_plan(struct world *w, const struct snap *snap, const struct command *c)
 {
-    const struct evaluation *e = state_get_eval(snap, &c->eval_id);
+    const struct evaluation *e = state_get_eval(snap, &c->plan.eval_id);
     /* The last plan of who led before came late. */
     bool inherited = e && e->create_index < w->led_from;
     if (e && (e->status == EVAL_COMPLETE || e->status == EVAL_FAILED) && !inherited && !is_rogue(c))
@@ -146,8 +157,7 @@ static void check_plan(struct world *w, const struct snap *snap, const struct co
         w->misled_at = w->v.now;
     if (!e || eval_terminal(e) || !job_unchanged(snap, c) || is_rogue(c))
         return;
-    OBJS_FOR(const struct allocation, a, c->placed)
-    {
+    OBJS_FOR (const struct allocation, a, c->plan.placed) {
         if (state_get_alloc(snap, &a->id))
             world_fail(w, "%s is placed again", a->name);
         if (name_lives(snap, c, a))
@@ -157,9 +167,9 @@ static void check_plan(struct world *w, const struct snap *snap, const struct co
 
 static void check_evals(struct world *w, const struct snap *snap, const struct command *c)
 {
-    OBJS_FOR(const struct evaluation, e, c->evals)
-    if (isempty(e->job_id) || isempty(e->triggered_by))
-        world_fail(w, "evaluation %s is empty", UUID_Z(&e->id));
+    OBJS_FOR (const struct evaluation, e, c->evals)
+        if (isempty(e->job_id) || isempty(e->triggered_by))
+            world_fail(w, "evaluation %s is empty", UUID_Z(&e->id));
 }
 
 void check_before(void *ctx, const struct command *c)
@@ -171,6 +181,7 @@ void check_before(void *ctx, const struct command *c)
         w->misled_at = w->v.now;
     if (c->type == CMD_PLAN)
         check_plan(w, snap, c);
+    check_quota_before(w, snap);
     check_evals(w, snap, c);
     state_unpin(snap);
 }
@@ -180,17 +191,18 @@ void check_before(void *ctx, const struct command *c)
 static struct str name_key(struct arena *a, const struct allocation *x)
 {
     struct uuid_text node;
-    return str_of(arena_printf(a, "%s/%s/%s/%s", x->ns, x->job_id, x->name, place_of(x, &node)));
+    return str_of(arena_printf(a, "%s/%s/%s/%s%s", x->ns, x->job_id, x->name, place_of(x, &node),
+                               alloc_is_canary(x) ? " canary" : ""));
 }
 
 /* A drain ends batch work for good; who asks for it by hand gets it again. */
 static void note_dropped(struct world *w, const struct snap *snap, const struct command *c)
 {
-    for (size_t i = 0; c->type == CMD_ALLOC_TRANSITION && i < c->ids.n; i++) {
-        const struct allocation *a = state_get_alloc(snap, &c->ids.items[i]);
+    for (size_t i = 0; c->type == CMD_ALLOC_TRANSITION && i < c->alloc_transition.ids.n; i++) {
+        const struct allocation *a = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
         if (!a || a->job->type != JOB_BATCH || !uuid_is_zero(&a->next_allocation))
             continue;
-        if (c->transition->migrate_disable_placement == 1)
+        if (c->alloc_transition.transition->migrate_disable_placement == 1)
             map_put(&w->finished, work_key(w->arena, a), w, NULL);
         else
             map_del(&w->finished, work_key(w->arena, a));
@@ -200,8 +212,9 @@ static void note_dropped(struct world *w, const struct snap *snap, const struct 
 /* As stored: what was placed of work that had been done before. */
 static void check_finished(struct world *w, const struct snap *snap, const struct command *c)
 {
-    OBJS_FOR(const struct allocation, p, c->placed)
-    {
+    const struct objs none = {0}, *placed = c->type == CMD_PLAN ? &c->plan.placed : &none;
+    const struct objs *told = c->type == CMD_ALLOC_CLIENT ? &c->alloc_client.allocs : &none;
+    OBJS_FOR (const struct allocation, p, *placed) {
         const struct allocation *a = state_get_alloc(snap, &p->id);
         if (!a)
             continue;
@@ -213,8 +226,8 @@ static void check_finished(struct world *w, const struct snap *snap, const struc
             world_fail(w, "%s has run and is started again", a->name);
         }
     }
-    OBJS_FOR(const struct allocation, u, c->allocs)
-    note_finished(w, state_get_alloc(snap, &u->id));
+    OBJS_FOR (const struct allocation, u, *told)
+        note_finished(w, state_get_alloc(snap, &u->id));
     note_dropped(w, snap, c);
 }
 
@@ -239,8 +252,7 @@ static void check_names(struct world *w, const struct snap *snap, struct arena *
 /* Whom a plan lets wait for an evaluation: nothing else would replace it. */
 static void check_marks(struct world *w, const struct snap *snap, const struct command *c)
 {
-    OBJS_FOR(const struct mark_record, m, c->marks)
-    {
+    OBJS_FOR (const struct mark_record, m, c->plan.marks) {
         const struct allocation *a = state_get_alloc(snap, &m->alloc_id);
         if (a && uuid_eq(&a->followup_eval_id, &m->eval_id) && !state_get_eval(snap, &m->eval_id))
             world_fail(w, "%s waits for an evaluation that does not exist", a->name);
@@ -249,9 +261,9 @@ static void check_marks(struct world *w, const struct snap *snap, const struct c
 
 static bool is_to_stop(const struct command *c, const struct uuid *id)
 {
-    OBJS_FOR(const struct stop_record, s, c->stops)
-    if (uuid_eq(&s->id, id))
-        return true;
+    OBJS_FOR (const struct stop_record, s, c->plan.stops)
+        if (uuid_eq(&s->id, id))
+            return true;
     return false;
 }
 
@@ -259,8 +271,7 @@ static bool is_to_stop(const struct command *c, const struct uuid *id)
  * is not stopped; it may have ended by now. */
 static void check_replaced(struct world *w, const struct snap *snap, const struct command *c)
 {
-    OBJS_FOR(const struct allocation, x, c->placed)
-    {
+    OBJS_FOR (const struct allocation, x, c->plan.placed) {
         const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
         if (!old)
             continue;
@@ -355,13 +366,24 @@ static void check_job(struct world *w, const struct snap *snap, const struct job
     if ((n.allocs || n.evals) && j->status != status)
         world_fail(w, "job %s is %s, should be %s", j->id, enum_text(&job_status_texts, j->status),
                    enum_text(&job_status_texts, status));
-    OBJS_FOR(const struct task_group, g, j->task_groups)
-    check_summary(w, snap, j, g);
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        check_summary(w, snap, j, g);
     struct state_key k = state_key_text(TABLE_JOBS, STATE_BY_ID, j->ns, j->id);
     if (state_key_index(snap, &k) != MAX(j->modify_index, snap_restored(snap)))
         world_fail(w, "job %s: key's index %llu, modify index %llu", j->id,
                    (unsigned long long)state_key_index(snap, &k),
                    (unsigned long long)j->modify_index);
+}
+
+static void check_planned(struct world *w, const struct snap *snap, const struct command *c)
+{
+    check_marks(w, snap, c);
+    check_replaced(w, snap, c);
+    OBJS_FOR (const struct allocation, a, c->plan.placed) {
+        const struct node *n = state_get_node(snap, &a->node_id);
+        if (n)
+            check_node(w, snap, n);
+    }
 }
 
 void check_entry(struct world *w, const struct command *c, const struct fsm_result *r)
@@ -371,18 +393,31 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
     if (r->no_room && (!w->misled_at || w->v.now - w->misled_at > NSEC_SEC))
         world_fail(w, "%llu placements found no room", (unsigned long long)r->no_room);
     check_finished(w, snap, c);
-    for (size_t i = 0; c->type == CMD_REAP && i < c->node_ids.n; i++)
-        if (!state_get_node(snap, &c->node_ids.items[i]))
-            forget_finished(w, &c->node_ids.items[i]);
-    check_marks(w, snap, c);
-    check_replaced(w, snap, c);
-    OBJS_FOR(const struct allocation, a, c->placed)
-    {
-        const struct node *n = state_get_node(snap, &a->node_id);
-        if (n)
-            check_node(w, snap, n);
-    }
+    check_quota(w, snap, c);
+    if (c->type == CMD_PLAN)
+        check_planned(w, snap, c);
+    if (c->type == CMD_NODE_PURGE)
+        forget_finished(w, &c->node_purge.id);
+    for (size_t i = 0; c->type == CMD_REAP && i < c->reap.nodes.n; i++)
+        if (!state_get_node(snap, &c->reap.nodes.items[i]))
+            forget_finished(w, &c->reap.nodes.items[i]);
     state_unpin(snap);
+}
+
+/* Instances of services are as long as their allocation and its node are. */
+static void check_services(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    const struct service_registration *r;
+    state_iter_all(&it, snap, TABLE_SERVICES);
+    while ((r = state_next(&it))) {
+        const struct allocation *a = state_get_alloc(snap, &r->alloc_id);
+        const struct node *n = state_get_node(snap, &r->node_id);
+        if (!a || alloc_client_terminal(a))
+            world_fail(w, "service %s is left of an allocation that has ended", r->id);
+        else if (!n || (node_is_away(n) && !n->held && n->modify_index > r->modify_index))
+            world_fail(w, "service %s is left of a node that is lost", r->id);
+    }
 }
 
 void check_state(struct world *w)
@@ -392,6 +427,9 @@ void check_state(struct world *w)
     struct state_iter it;
     const void *o;
     check_names(w, snap, a);
+    check_services(w, snap);
+    check_secrets(w, snap);
+    check_volumes(w, snap);
     state_iter_all(&it, snap, TABLE_NODES);
     while ((o = state_next(&it)))
         check_node(w, snap, o);

@@ -33,11 +33,27 @@ static void dump_eval(const struct evaluation *e)
            (unsigned long long)e->modify_index, (unsigned long long)e->snapshot_index);
 }
 
+static void dump_job(const struct snap *snap, const struct job *j)
+{
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    printf("job %s %llu v%llu%s", j->id, (unsigned long long)j->create_index,
+           (unsigned long long)j->version, j->stop ? ", stopped" : "");
+    if (d)
+        printf(", deployment of v%llu: %s (%s), entries %llu..%llu",
+               (unsigned long long)d->job_version, enum_text(&deployment_status_texts, d->status),
+               nonull(d->status_description), (unsigned long long)d->create_index,
+               (unsigned long long)d->modify_index);
+    printf("\n");
+}
+
 void world_dump(const struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     const void *o;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    while ((o = state_next(&it)))
+        dump_job(snap, o);
     state_iter_all(&it, snap, TABLE_EVALS);
     while ((o = state_next(&it)))
         dump_eval(o);

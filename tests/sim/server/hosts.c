@@ -27,7 +27,9 @@ static void registered(struct rpc_call *call)
 static void send_register(struct host *h)
 {
     struct rpc_call *call = world_call("Node.Register");
-    ((struct node_register_args *)call->args)->node = host_describe(call->arena, h);
+    struct node *n = host_describe(call->arena, h);
+    host_add_volumes(h->w, call->arena, n);
+    ((struct node_register_args *)call->args)->node = n;
     call->done = registered;
     call->ctx = h;
     h->calling = true;
@@ -87,6 +89,9 @@ static int next_status(const struct world *w, const struct allocation *a)
             return -1;
         return !w->quiet && (f >> 20) % 4 == 0 ? ALLOC_FAILED : ALLOC_COMPLETE;
     }
+    const struct alloc_deployment_status *h = a->deployment_status;
+    if (!uuid_is_zero(&a->deployment_id) && (!h || h->healthy == TRI_UNSET))
+        return ALLOC_RUNNING; /* it was updated in place, and is as well as before */
     bool fails = !w->quiet && (f >> 24) % 6 == 0 && age > (nsec_t)(f % 20000) * NSEC_MSEC;
     return fails ? ALLOC_FAILED : -1;
 }

@@ -15,6 +15,7 @@ static const struct {
     {"web", "team", JOB_BATCH, 6},      {"web-w", "default", JOB_SYSTEM, 1},
     {"sweep", "team", JOB_SYSBATCH, 2},
 };
+enum { KEEPS_DATA = 1 }; /* wherever it goes */
 
 static int64_t range(struct world *w, int64_t from, int64_t to)
 {
@@ -51,6 +52,7 @@ static void add_update(struct world *w, struct arena *a, struct task_group *g)
     g->update = model_new(&update_strategy_schema, a);
     g->update->max_parallel = range(w, 0, 2);
     g->update->stagger = 3 * NSEC_SEC;
+    g->update->min_healthy_time = NSEC_SEC / 5; /* some jobs take fifty steps */
 }
 
 static void add_reschedule(struct world *w, struct arena *a, struct task_group *g)
@@ -110,6 +112,22 @@ static void add_helpers(struct world *w, struct arena *a, struct task_group *g)
     }
 }
 
+static void add_network(struct arena *a, struct task_group *g)
+{
+    struct network_resource *n = model_new(&network_resource_schema, a);
+    n->mode = "bridge";
+    objs_add(a, &g->networks, n);
+}
+
+static void add_service(struct arena *a, struct task_group *g)
+{
+    struct service *s = model_new(&service_schema, a);
+    s->name = "app";
+    s->port_label = "80";
+    s->provider = "nomad";
+    objs_add(a, &g->services, s);
+}
+
 static struct task_group *make_group(struct world *w, struct arena *a, const char *name, size_t n)
 {
     struct task_group *g = model_new(&task_group_schema, a);
@@ -120,11 +138,18 @@ static struct task_group *make_group(struct world *w, struct arena *a, const cha
         add_update(w, a, g);
     if (jobs[n].type == JOB_SERVICE || jobs[n].type == JOB_BATCH)
         add_reschedule(w, a, g);
+    if (n == KEEPS_DATA) {
+        g->ephemeral_disk = model_new(&ephemeral_disk_schema, a);
+        g->ephemeral_disk->migrate = true;
+    }
     if (venv_roll(&w->v, 2))
         add_disconnect(w, a, g);
     smap_set(a, &t->env, "V", arena_printf(a, "%lld", (long long)range(w, 0, 2)));
     objs_add(a, &g->tasks, t);
+    add_service(a, g);
     add_helpers(w, a, g);
+    if (!venv_roll(&w->v, 3))
+        add_network(a, g);
     if (!venv_roll(&w->v, 5)) {
         struct constraint *c = model_new(&constraint_schema, a);
         c->ltarget = "${node.class}";
@@ -159,8 +184,7 @@ static struct job *make_job(struct world *w, struct arena *a, size_t n)
 /* Something of it is different, or nothing. */
 static void change(struct world *w, struct job *j, int64_t highest)
 {
-    OBJS_FOR(struct task_group, g, j->task_groups)
-    {
+    OBJS_FOR (struct task_group, g, j->task_groups) {
         struct task *t = g->tasks.items[0];
         switch (venv_roll(&w->v, 6)) {
         case 0:
@@ -256,7 +280,8 @@ static void evaluate_job(struct world *w)
     struct rpc_call *call = call_about(n, "Job.Evaluate");
     struct job_evaluate_args *args = call->args;
     args->job_id = jobs[n].id;
-    args->force_reschedule = venv_roll(&w->v, 2);
+    args->options = arena_new_of(call->arena, struct eval_options);
+    args->options->force_reschedule = venv_roll(&w->v, 2);
     ask(w, call);
 }
 
@@ -349,6 +374,7 @@ void people_rest(struct world *w)
 {
     pause_scheduling(w, false);
     end_drains(w);
+    people_lift_quotas(w);
 }
 
 static void plan_job(struct world *w)
@@ -420,11 +446,11 @@ int people_propose(struct server_env *env, const void *p, size_t n, env_proposed
     struct arena *a = arena_new(n * 2);
     struct command *c;
     const struct allocation *hit = NULL;
-    if (!w->quiet && command_decode(a, p, n, &c) == 0 && c->placed.n &&
-        !uuid_eq(&c->eval_id, &w->last_hit) && venv_roll(&w->v, 4) <= c->marks.n)
-        hit = c->placed.items[venv_roll(&w->v, c->placed.n)];
+    if (!w->quiet && command_decode(a, p, n, &c) == 0 && c->type == CMD_PLAN && c->plan.placed.n &&
+        !uuid_eq(&c->plan.eval_id, &w->last_hit) && venv_roll(&w->v, 4) <= c->plan.marks.n)
+        hit = c->plan.placed.items[venv_roll(&w->v, c->plan.placed.n)];
     if (hit) {
-        w->last_hit = c->eval_id; /* its next try is spared: five in a row would be its end */
+        w->last_hit = c->plan.eval_id; /* its next try is spared: five in a row would be its end */
         make_eligible(w, &hit->node_id, false);
     }
     int r = w->propose(env, p, n, cb, ctx);
@@ -452,8 +478,7 @@ static struct allocation *rogue_alloc(struct world *w, struct arena *a, const st
     x->task_group = g->name;
     x->name = arena_printf(a, "%s.%s[%lld]", j->id, g->name, (long long)range(w, 0, 5));
     x->resources = model_new(&allocated_resources_schema, a);
-    OBJS_FOR(const struct task, ask, g->tasks)
-    {
+    OBJS_FOR (const struct task, ask, g->tasks) {
         struct allocated_task *t = model_new(&allocated_task_schema, a);
         t->cpu = model_new(&allocated_cpu_schema, a);
         t->memory = model_new(&allocated_memory_schema, a);
@@ -472,14 +497,13 @@ static void fill_rogue(struct world *w, struct arena *a, struct command *c, cons
 {
     const struct host *h = &w->hosts[venv_roll(&w->v, w->n_hosts)];
     bool one_host = venv_roll(&w->v, 2);
-    c->type = CMD_PLAN;
     c->now = w->v.now;
-    c->ns = j->ns;
-    c->job_id = j->id;
-    c->job_version = j->version;
-    c->job_modify_index = j->job_modify_index;
+    c->plan.ns = j->ns;
+    c->plan.job_id = j->id;
+    c->plan.job_version = j->version;
+    c->plan.job_modify_index = j->job_modify_index;
     for (int64_t n = range(w, 1, 5); n > 0; n--) {
-        objs_add(a, &c->placed, rogue_alloc(w, a, j, j->task_groups.items[0], h));
+        objs_add(a, &c->plan.placed, rogue_alloc(w, a, j, j->task_groups.items[0], h));
         if (!one_host)
             h = &w->hosts[venv_roll(&w->v, w->n_hosts)];
     }
@@ -509,17 +533,16 @@ static void make_rogue_plan(struct world *w)
     struct arena *a = arena_new(0);
     struct snap *snap = state_pin(w->v.state);
     const struct job *j = get_job(snap, any_job(w));
-    struct command *c = command_new(a), *plan = command_new(a);
+    struct command *c = command_new(a, CMD_EVAL_UPDATE), *plan = command_new(a, CMD_PLAN);
     if (j && !j->stop && !needs_scheduler(snap, j)) {
         struct evaluation *e =
             server_new_eval(s, a, j->ns, j->id, j->type, j->priority, TRIGGER_JOB_REGISTER);
         e->wait_until = w->v.now + NSEC_SEC;
         objs_add(a, &c->evals, e);
-        c->type = CMD_EVAL_UPDATE;
         c->now = w->v.now;
         server_write_own(s, c);
         fill_rogue(w, a, plan, j);
-        plan->eval_id = e->id;
+        plan->plan.eval_id = e->id;
         server_write_own(s, plan);
     }
     state_unpin(snap);
@@ -553,4 +576,92 @@ void people_act(struct world *w)
     if (w->rogues && !venv_roll(&w->v, 4))
         make_rogue_plan(w);
     acts[venv_roll(&w->v, ARRAY_LEN(acts))](w);
+}
+
+/* A job comes with its file, or an autoscaler notes why it does not scale. */
+static void tell_more(struct world *w)
+{
+    static const char source[] = "job \"x\" {}\n";
+    size_t n = any_job(w);
+    bool registers = venv_roll(&w->v, 2);
+    struct snap *snap = state_pin(w->v.state);
+    const struct job *j = get_job(snap, n);
+    struct rpc_call *call = j ? call_about(n, registers ? "Job.Register" : "Job.Scale") : NULL;
+    if (j && registers) {
+        struct job_register_args *args = call->args;
+        args->job = model_copy(&job_schema, call->arena, j);
+        args->job->priority = range(w, 1, 99);
+        args->submission = model_new(&job_submission_schema, call->arena);
+        args->submission->source = source;
+        args->submission->format = "hcl2";
+    } else if (j) {
+        struct job_scale_args *args = call->args;
+        const struct task_group *g = j->task_groups.items[0];
+        args->job_id = jobs[n].id;
+        args->count = INT_UNSET;
+        args->message = "no figures";
+        args->error = true;
+        smap_set(call->arena, &args->target, "Group", arena_strdup(call->arena, g->name));
+    }
+    state_unpin(snap);
+    if (call)
+        ask(w, call);
+}
+
+/* Agents say which instances of services their allocations have. */
+static void tell_of_services(struct world *w)
+{
+    const struct host *h = &w->hosts[venv_roll(&w->v, w->n_hosts)];
+    struct rpc_call *call = world_call("ServiceRegistration.Upsert");
+    struct services_upsert_args *args = call->args;
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    const struct allocation *a;
+    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
+    state_allocs_by_node(&it, snap, &h->id);
+    while ((a = state_next(&it))) {
+        struct service_registration *r = model_new(&service_registration_schema, call->arena);
+        r->id = arena_printf(call->arena, "_nomad-task-%s-group-web", UUID_Z(&a->id));
+        r->name = "web";
+        r->alloc_id = a->id;
+        r->port = range(w, 8000, 8001);
+        objs_add(call->arena, &args->services, r);
+    }
+    state_unpin(snap);
+    ask(w, call);
+}
+
+static void forget_a_service(struct world *w)
+{
+    struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_SERVICES);
+    const struct service_registration *r = state_next(&it);
+    struct rpc_call *call = r ? world_call("ServiceRegistration.DeleteByID") : NULL;
+    if (call) {
+        rpc_common_of(call)->ns = arena_strdup(call->arena, r->ns);
+        ((struct service_id_args *)call->args)->id = arena_strdup(call->arena, r->id);
+    }
+    state_unpin(snap);
+    if (call)
+        ask(w, call);
+}
+
+void people_act_rarely(struct world *w)
+{
+    if (!venv_roll(&w->v, 8)) {
+        people_change_quota(w);
+        return;
+    }
+    if (!venv_roll(&w->v, 2)) {
+        (venv_roll(&w->v, 4) ? tell_of_services : forget_a_service)(w);
+        return;
+    }
+    if (venv_roll(&w->v, 3)) {
+        tell_more(w);
+        return;
+    }
+    struct rpc_call *call = world_call("Node.Deregister");
+    ((struct node_args *)call->args)->node_id = w->hosts[venv_roll(&w->v, w->n_hosts)].id;
+    ask(w, call);
 }

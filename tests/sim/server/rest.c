@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What must hold once nothing happens any more. */
 #include "sched/feasible.h"
-#include "server/scheduling_parts.h"
+#include "server/duties/scheduling_parts.h"
 #include "tests/sim/server/world.h"
 
 static bool distinct(const struct task_group *g)
 {
-    OBJS_FOR(const struct constraint, c, g->constraints)
-    if (streq(c->operand, "distinct_hosts"))
-        return true;
+    OBJS_FOR (const struct constraint, c, g->constraints)
+        if (streq(c->operand, "distinct_hosts"))
+            return true;
     return false;
 }
 
@@ -164,6 +164,8 @@ static void rest_group(struct world *w, const struct snap *snap, const struct jo
     rest_names(w, snap, j);
     const struct node *node;
     rest_queued(w, snap, j, g, n);
+    if (n == g->count && j->task_groups.n == 1)
+        rest_deployment(w, snap, j);
     if (n == g->count || (j->type == JOB_BATCH && n > g->count))
         return;
     if (n > g->count)
@@ -340,8 +342,8 @@ void check_rest(struct world *w)
         void (*rest)(struct world *, const struct snap *, const struct job *,
                      const struct task_group *) =
             job_runs_everywhere(j) ? rest_everywhere : rest_group;
-        OBJS_FOR(const struct task_group, g, j->task_groups)
-        rest(w, snap, j, g);
+        OBJS_FOR (const struct task_group, g, j->task_groups)
+            rest(w, snap, j, g);
     }
     state_unpin(snap);
 }

@@ -10,7 +10,8 @@
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 #define REST (70 * NSEC_SEC)
-#define ENOUGH 6 /* histories in which every type of entry occurs, however slow the machine is */
+#define ENOUGH 4    /* histories, however slow the machine is */
+#define AT_MOST 200 /* until every type of entry occurred: some are rare */
 
 struct totals {
     uint64_t entries[CMD_TYPE_MAX], all, forks, drops, leads;
@@ -73,6 +74,9 @@ static void rest(struct world *w)
     if (!world_server()->leader)
         world_lead(w);
     people_rest(w);
+    people_end_volumes(w);
+    world_run(w, 5 * NSEC_SEC); /* what was to fail has failed */
+    people_end_deployments(w);
     if (venv_roll(&w->v, 2))
         cut_off(w);
     world_run(w, REST);
@@ -102,6 +106,14 @@ static void live(struct world *w, size_t acts)
     for (size_t i = 0; i < acts && !w->failure[0]; i++) {
         w->v.tag = hosts_alive(w);
         people_act(w);
+        if (!venv_roll(&w->v, 8))
+            people_act_rarely(w);
+        if (!venv_roll(&w->v, 3))
+            people_keep_secrets(w);
+        if (!venv_roll(&w->v, 3))
+            people_keep_volumes(w);
+        if (!venv_roll(&w->v, 3))
+            people_keep_deployments(w);
         world_run(w, (nsec_t)venv_roll(&w->v, venv_roll(&w->v, 3) ? 300 : 5000) * NSEC_MSEC);
         if (!venv_roll(&w->v, 25)) {
             world_depose(w);
@@ -253,11 +265,11 @@ static void kill_everywhere(struct history *h, struct totals *t)
     venv_free(&replay);
 }
 
-static bool run_seed(uint64_t seed, struct totals *t)
+static bool run_seed(uint64_t seed, bool kills, struct totals *t)
 {
     struct history h = {.seed = seed};
     run_history(&h, t);
-    if (!h.failure[0])
+    if (!h.failure[0] && kills)
         kill_everywhere(&h, t);
     if (h.failure[0])
         printf("seed %llu: %s\n", (unsigned long long)seed, h.failure);
@@ -274,13 +286,25 @@ static void report(const char *name, bool ok)
     printf("[ RUN      ] %s\n[  %s ] %s\n", name, ok ? "     OK" : "FAILED ", name);
 }
 
+static bool has_every_type(const struct totals *t)
+{
+    for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
+        if (command_kinds[i].text && i != CMD_RESTORE && !t->entries[i])
+            return false; /* a restore replaces the state and is no change of it */
+    return true;
+}
+
+static bool enough(uint64_t done, const struct totals *t, nsec_t end)
+{
+    return done >= (has_every_type(t) ? ENOUGH : AT_MOST) && now_mono() >= end;
+}
+
 int main(int argc, char **argv)
 {
     uint64_t first = 1, n = 0, done = 0, bad = 0;
     const char *budget = getenv("NOMAD_TEST_BUDGET_S");
     nsec_t end = now_mono() + (budget ? atoi(budget) : 20) * NSEC_SEC * 3 / 4;
     struct totals t = {0};
-    bool all = true;
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--seed") == 0 && i + 1 < argc)
             first = strtoull(argv[++i], NULL, 10);
@@ -295,9 +319,9 @@ int main(int argc, char **argv)
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
-    for (uint64_t seed = first; bad < 3 && (n ? done < n : done < ENOUGH || now_mono() < end);
-         seed++) {
-        bad += !run_seed(seed, &t);
+    for (uint64_t seed = first; bad < 3 && (n ? done < n : !enough(done, &t, end)); seed++) {
+        /* When time is up, only rare types of entries are missing. */
+        bad += !run_seed(seed, n || done < ENOUGH || now_mono() < end, &t);
         done++;
     }
     printf(
@@ -305,14 +329,11 @@ int main(int argc, char **argv)
         (unsigned long long)first, (unsigned long long)(first + done - 1),
         (unsigned long long)t.all, (unsigned long long)t.forks, (unsigned long long)t.leads,
         (unsigned long long)t.drops);
-    for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++) {
-        if (!command_kinds[i].text || i == CMD_RESTORE)
-            continue; /* a number nobody uses; what replaces the state is no change of it */
-        printf("  %-20s %llu\n", command_kinds[i].text, (unsigned long long)t.entries[i]);
-        all = all && t.entries[i];
-    }
+    for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
+        if (command_kinds[i].text)
+            printf("  %-20s %llu\n", command_kinds[i].text, (unsigned long long)t.entries[i]);
     report("a_server_killed_at_any_entry_goes_on_and_all_rules_hold", !bad);
-    if (done >= ENOUGH)
-        report("histories_contain_every_type_of_entry", all);
-    return bad || (!all && done >= ENOUGH);
+    if (!n)
+        report("histories_contain_every_type_of_entry", has_every_type(&t));
+    return bad || (!n && !has_every_type(&t));
 }

@@ -171,8 +171,8 @@ void sparse_thin(struct sparse *s, const struct schema *schema, void *obj, const
         } else if (f->type == FT_OBJ && *(void **)p) {
             sparse_thin(s, f->sub, *(void **)p, keep);
         } else if (f->type == FT_OBJS) {
-            OBJS_FOR(void, o, *(struct objs *)p)
-            sparse_thin(s, f->sub, o, keep);
+            OBJS_FOR (void, o, *(struct objs *)p)
+                sparse_thin(s, f->sub, o, keep);
         }
     }
 }

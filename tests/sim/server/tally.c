@@ -84,8 +84,8 @@ void check_tally(struct world *w, const struct command *c)
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {
         const struct job_summary *s = state_get_job_summary(snap, j->ns, j->id);
-        OBJS_FOR(const struct task_group, g, j->task_groups)
-        if (s && omap_get(&s->summary, g->name))
-            check_group(w, j, g, omap_get(&s->summary, g->name));
+        OBJS_FOR (const struct task_group, g, j->task_groups)
+            if (s && omap_get(&s->summary, g->name))
+                check_group(w, j, g, omap_get(&s->summary, g->name));
     }
 }

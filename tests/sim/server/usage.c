@@ -23,8 +23,8 @@ int64_t task_mhz(const struct task *t)
 int64_t group_cores(const struct task_group *g)
 {
     int64_t n = 0;
-    OBJS_FOR(const struct task, t, g->tasks)
-    n += t->resources->cores;
+    OBJS_FOR (const struct task, t, g->tasks)
+        n += t->resources->cores;
     return n;
 }
 
@@ -44,8 +44,7 @@ struct capacity group_needs(const struct task_group *g)
     struct capacity most = {.disk_mb = g->ephemeral_disk->size_mb};
     for (enum moment m = 0; m < MOMENTS; m++) {
         int64_t cpu = 0, memory_mb = 0;
-        OBJS_FOR(const struct task, t, g->tasks)
-        {
+        OBJS_FOR (const struct task, t, g->tasks) {
             cpu += runs(t, m) || t->resources->cores ? task_mhz(t) : 0;
             memory_mb += runs(t, m) ? t->resources->memory_mb : 0;
         }

@@ -5,6 +5,7 @@
 
 #include "rpc/table.h"
 
+static struct region_keys *the_keys; /* all servers have the outer key */
 static struct rpc_table *the_table;
 static uv_loop_t the_loop;
 static uv_prepare_t awake;
@@ -35,13 +36,20 @@ struct rpc_table *world_table(void)
     uv_prepare_start(&awake, nothing); /* else the loop sees nothing to do */
     rpc_register(the_table, job_methods, n_job_methods, NULL);
     rpc_register(the_table, job_change_methods, n_job_change_methods, NULL);
+    rpc_register(the_table, deployment_change_methods, n_deployment_change_methods, NULL);
     rpc_register(the_table, operator_methods, n_operator_methods, NULL);
     rpc_register(the_table, eval_methods, n_eval_methods, NULL);
     rpc_register(the_table, alloc_methods, n_alloc_methods, NULL);
     rpc_register(the_table, node_methods, n_node_methods, NULL);
     rpc_register(the_table, system_methods, n_system_methods, NULL);
     rpc_register(the_table, named_methods, n_named_methods, NULL);
+    rpc_register(the_table, quota_methods, n_quota_methods, NULL);
     rpc_register(the_table, search_methods, n_search_methods, NULL);
+    rpc_register(the_table, service_methods, n_service_methods, NULL);
+    rpc_register(the_table, keyring_methods, n_keyring_methods, NULL);
+    rpc_register(the_table, variable_methods, n_variable_methods, NULL);
+    rpc_register(the_table, access_methods, n_access_methods, NULL);
+    rpc_register(the_table, one_time_methods, n_one_time_methods, NULL);
     return the_table;
 }
 
@@ -50,6 +58,14 @@ void world_turn(void)
     struct rpc_table *t = world_table();
     while (!list_empty(&t->posted) || !list_empty(&t->due))
         uv_run(&the_loop, UV_RUN_NOWAIT);
+}
+
+struct region_keys *world_keys(void)
+{
+    static const uint8_t outer[KEY_SIZE] = {1};
+    if (!the_keys && (!(the_keys = keyring_new(false)) || keyring_add_outer(the_keys, outer) < 0))
+        abort();
+    return the_keys;
 }
 
 void world_server_init(struct server *s, struct venv *v)
@@ -70,14 +86,22 @@ void world_server_init(struct server *s, struct venv *v)
               .job_gc_threshold = 20 * NSEC_SEC,
               .node_gc_threshold = 30 * NSEC_SEC,
               .gc_max_ended = 40,
-              .job_max_count = 1000},
+              .root_key_rotation_threshold = 10 * NSEC_MIN,
+              .root_key_gc_threshold = 5 * NSEC_SEC,
+              .job_max_count = 1000,
+              .job_max_source_size = 1000,
+              .acl = true},
         .loop = &the_loop,
         .rpc = world_table(),
         .env = &v->env,
         .state = v->state,
+        .keys = world_keys(),
+        .key_care.ready = true,
     };
+    access_cache_init(&s->access);
     list_init(&s->waiting);
     list_init(&s->reports);
+    list_init(&s->volume_works);
     if (server_new_duties(s) < 0)
         abort();
 }
@@ -120,6 +144,9 @@ struct node *host_describe(struct arena *a, const struct host *h)
         n->resources->cpu->reservable_cores.items[n->resources->cpu->reservable_cores.n++] = i;
     n->resources->memory->mb = 2048;
     n->resources->disk->mb = 10000;
+    struct network_resource *bridge = model_new(&network_resource_schema, a);
+    bridge->mode = "bridge";
+    objs_add(a, &n->resources->networks, bridge);
     smap_set(a, &n->attributes, "kernel.name", "linux");
     smap_set(a, &n->attributes, "unique.hostname", n->name);
     d->detected = d->healthy = true;

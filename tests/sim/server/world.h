@@ -45,10 +45,11 @@ struct world {
     size_t forks, leads;
     uint64_t led_from; /* the leader's no-op */
     struct arena *arena;
-    struct map finished; /* batch work that is done: "job's create index/version/name" */
-    struct map redone;   /* the same of what a rogue plan has started, done or not */
-    bool whole;          /* began with an empty state */
-    struct map tally;    /* of tally.c, if it did */
+    struct map finished;         /* batch work that is done: "job's create index/version/name" */
+    struct map redone;           /* the same of what a rogue plan has started, done or not */
+    bool whole;                  /* began with an empty state */
+    struct map tally;            /* of tally.c, if it did */
+    struct quota_use quota_used; /* before the entry at hand */
     struct kept kept[8];
     char failure[600];
 };
@@ -70,6 +71,8 @@ void world_dump(const struct world *w);
 struct rpc_table *world_table(void);
 /* What was posted to the loop is done. */
 void world_turn(void);
+/* Of all servers. */
+struct region_keys *world_keys(void);
 /* With duties that take seconds instead of minutes; the state is the world's. */
 void world_server_init(struct server *s, struct venv *v);
 
@@ -92,12 +95,32 @@ void host_restart_agent(struct host *h);
 
 /* people.c: somebody does something. */
 void people_act(struct world *w);
+/* Nodes are purged, jobs have sources, scaling events and services: not in the region, whose seeds
+ * it would change. */
+void people_act_rarely(struct world *w);
+/* quotas.c: likewise. */
+void people_change_quota(struct world *w);
+void people_lift_quotas(struct world *w);
+/* secrets.c: variables, their locks and keys. */
+void people_keep_secrets(struct world *w);
+void check_secrets(struct world *w, const struct snap *snap);
+/* volumes.c: not in the region either. */
+void volumes_register(struct world *w);
+void host_add_volumes(const struct world *w, struct arena *a, struct node *n);
+void people_keep_volumes(struct world *w);
+void people_end_volumes(struct world *w);
+/* rollouts.c: likewise */
+void people_keep_deployments(struct world *w);
+void people_end_deployments(struct world *w);
+void rest_deployment(struct world *w, const struct snap *snap, const struct job *j);
 /* What they have stopped goes on. */
 void people_rest(struct world *w);
 /* The env's `propose`: somebody's change gets into the log just before a plan it makes impossible.
  */
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx);
 
+/* claims.c */
+void check_volumes(struct world *w, const struct snap *snap);
 /* check.c */
 void check_start(struct world *w);
 void check_end(struct world *w);
@@ -117,5 +140,8 @@ int64_t cores_taken(const struct allocation *x, uint8_t taken[HOST_CORES]);
 void check_versions(struct world *w);
 /* tally.c: job summaries */
 void check_tally(struct world *w, const struct command *c);
+/* quotas.c */
+void check_quota_before(struct world *w, const struct snap *snap);
+void check_quota(struct world *w, const struct snap *snap, const struct command *c);
 /* rest.c: everything is as it should be once nothing happens any more. */
 void check_rest(struct world *w);

@@ -4,7 +4,7 @@
  * the order of calls; workers do not. */
 #pragma once
 #include "base/vec.h"
-#include "server/env.h"
+#include "server/duties/env.h"
 
 struct venv_entry {
     void *p;

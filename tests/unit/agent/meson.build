@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['certificates', 'config']
+foreach name : ['audit', 'callers', 'certificates', 'config', 'new-driver', 'outputs']
   test(
     'agent-' + name,
     executable(
-      'test-agent-' + name, 'test_' + name + '.c',
+      'test-agent-' + name, 'test_' + name.underscorify() + '.c',
       include_directories: root_inc,
       c_args: '-DDOCS="' + meson.project_source_root() / 'docs' + '"',
       dependencies: [agent, cmocka],

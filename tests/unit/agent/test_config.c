@@ -192,7 +192,7 @@ static void what_is_wrong_is_refused_with_its_place(void **state)
         {"client {\n host_network {\n }\n}\n", "one.hcl:2:2: host_network takes one label"},
         {"client {\n host_network \"a\" {\n cdir = \"\"\n }\n}\n", "did you mean \"cidr\"?"},
         {"client {\n gc_disk_usage_threshold = 101\n}\n", "must be within 0 and 100"},
-        {"acl {\n enabled = true\n}\n", "one.hcl:2:2: acl.enabled: there is no access control yet"},
+        {"acl {\n enabled = \"on\"\n}\n", "one.hcl:2:12: enabled wants true or false"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_arena struct arena *a = arena_new(0);
@@ -233,15 +233,14 @@ static void no_number_may_be_negative(void **state)
 static void what_has_no_effect_is_said(void **state)
 {
     static const char *const cases[][2] = {
-        {"consul {\n address = \"1.2.3.4\"\n}\n", "one.hcl:1:1: not supported: consul (Consul)"},
-        {"telemetry {\n prometheus_metrics = true\n}\n",
-         "one.hcl:1:1: telemetry has no effect yet: "},
-        {"acl {\n enabled = false\n token_ttl = \"30s\"\n}\n",
-         "one.hcl:3:2: acl.token_ttl has no effect yet: "},
+        {"consul {\n share_ssl = true\n}\n",
+         "one.hcl:2:2: not supported: consul.share_ssl (Consul Connect)"},
+        {"telemetry {\n prometheus_metrics = true\n}\n", NULL},
+        {"telemetry {\n circonus_api_url = \"x\"\n}\n",
+         "one.hcl:2:2: not supported: telemetry.circonus_api_url (Circonus)"},
+        {"acl {\n enabled = false\n token_ttl = \"30s\"\n}\n", NULL},
         {"client {\n cgroup_parent = \"x.slice\"\n}\n",
-         "one.hcl:2:2: client.cgroup_parent has no effect"},
-        {"client {\n host_volume \"data\" {\n path = \"/srv\"\n }\n}\n",
-         "one.hcl:2:2: client.host_volume has no effect yet"},
+         "one.hcl:2:2: not supported: client.cgroup_parent"},
         {"plugin \"raw_exec\" {\n config {\n no_cgroups = true\n }\n}\n",
          "not supported: plugin.raw_exec.config.no_cgroups"},
         {"plugin \"raw_exce\" { config { a = 1 } }\n",
@@ -250,7 +249,8 @@ static void what_has_no_effect_is_said(void **state)
          "mean \"raw_exec\"?"},
         {"{\"plugin\": {\"nomad-driver-podman\": {\"config\": {}}}}",
          "there is no driver \"nomad-driver-podman\" here"},
-        {"{\"vault\": {\"enabled\": true}}", "not supported: vault (Vault)"},
+        {"{\"vault\": {\"default_identity\": {\"extra_claims\": {\"a\": \"b\"}}}}",
+         "vault.default_identity.extra_claims has no effect yet"},
         {"disable_update_check = true\n", NULL},
         {"acl {\n enabled = false\n}\ntls {\n http = false\n}\n", NULL},
     };
@@ -263,6 +263,27 @@ static void what_has_no_effect_is_said(void **state)
             fail_msg("%s: %s", cases[i][0], c->warnings.items[0]);
         assert_string_equal(effective(a, c), "");
     }
+}
+
+static void each_name_of_a_vault_is_a_cluster(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct agent_config *c = agent_config_new(a);
+    assert_null(read_text(a, c,
+                          "vault {\n enabled = true\n address = \"http://a\"\n}\n"
+                          "vault {\n name = \"infra\"\n enabled = true\n}\n"
+                          "vault {\n name = \"infra\"\n address = \"http://b\"\n"
+                          " default_identity {\n aud = [\"x\"]\n }\n}\n"));
+    assert_string_equal(c->vault.address, "http://a");
+    assert_string_equal(c->vault.name, "default");
+    assert_int_equal(c->other_vaults.n, 1);
+    const struct vault_settings *v = omap_get(&c->other_vaults, "infra");
+    assert_true(v->enabled);
+    assert_string_equal(v->address, "http://b");
+    assert_string_equal(v->jwt_auth_backend_path, "jwt-nomad");
+    assert_int_equal(v->default_identity.aud.n, 1);
+    assert_non_null(
+        strstr(read_text(a, c, "vault {\n name = \"a/b\"\n}\n"), "one.hcl:2:2: the name"));
 }
 
 static void a_missing_file_says_so(void **state)
@@ -290,6 +311,17 @@ static void settings_that_contradict_are_refused(void **state)
          "one.hcl:4:2: server.retry_join wants an IP address or a name"},
         {SERVER "tls {\n rpc = true\n}\n", "tls.ca_file is needed for TLS"},
         {SERVER "tls {\n http = true\n cert_file = \"/c\"\n}\n", "tls.key_file is needed for TLS"},
+        {SERVER "telemetry {\n prefix_filter = [\"nomad.raft\"]\n}\n",
+         "telemetry.prefix_filter wants `+` or `-` before each name"},
+        {SERVER "telemetry {\n statsd_address = \"a b\"\n}\n",
+         "telemetry.statsd_address wants an IP address or a name"},
+        {SERVER "enable_syslog = true\nsyslog_facility = \"LOUD\"\n",
+         "syslog_facility \"LOUD\" is not known"},
+        {SERVER "server {\n job_default_priority = 100\n}\n",
+         "server.job_default_priority = 100 is not below server.job_max_priority"},
+        {SERVER "server {\n default_scheduler_config {\n scheduler_algorithm = \"x\"\n }\n}\n",
+         "scheduler_algorithm \"x\" is not known"},
+        {SERVER "client {\n state_dir = \"x\"\n}\n", "client.state_dir must be an absolute path"},
         {SERVER "log_level = \"LOUD\"\n", "one.hcl:5:1: log_level \"LOUD\" is not known"},
         {SERVER "ports {\n rpc = 4646\n}\n", "one.hcl:6:2: ports.rpc and ports.http are both 4646"},
         {SERVER "bind_addr = \"localhost\"\n", "bind_addr wants an IP address"},
@@ -297,6 +329,8 @@ static void settings_that_contradict_are_refused(void **state)
         {SERVER "http_api_response_headers {\n \"X Y\" = \"1\"\n}\n", "does not allow: \"X Y\""},
         {SERVER "http_api_response_headers = {\n X = \"1\\nY: 2\"\n}\n", "does not allow: \"X\""},
         {SERVER "addresses {\n http_socket_mode = \"rw\"\n}\n", "wants a mode in octal"},
+        {SERVER "client {\n min_dynamic_port = 40000\n}\n",
+         "one.hcl:6:2: client.min_dynamic_port = 40000 is higher than client.max_dynamic_port"},
         {SERVER "client {\n reserved {\n reserved_ports = \"22,90-80\"\n }\n}\n",
          "found \"90-80\""},
         {SERVER "client {\n artifact {\n http_max_size = \"many\"\n }\n}\n",
@@ -314,6 +348,16 @@ static void settings_that_contradict_are_refused(void **state)
          "network"},
         {SERVER "client {\n host_network \"lan\" {\n reserved_ports = \"80,65536\"\n }\n}\n",
          "one.hcl:6:2: client.host_network wants ports and ranges"},
+        {SERVER "client {\n host_volume \"db\" {\n }\n}\n",
+         "one.hcl:6:2: client.host_volume \"db\": path must be an absolute path, found \"\""},
+        {SERVER "client {\n host_volume_thin_pool = \"pool\"\n}\n",
+         "client.host_volume_thin_pool is \"pool\", not a volume group and its pool: \"vg/pool\""},
+        {SERVER "client {\n host_volume \"db\" {\n path = \"/d\"\n mode = \"0700\"\n }\n}\n",
+         "client.host_volume \"db\": owner and mode are those of a directory that the agent makes"},
+        {SERVER
+         "client {\n host_volume \"db\" {\n path = \"/d\"\n create = true\n mode = \"rwx\"\n "
+         "}\n}\n",
+         "client.host_volume \"db\": mode is octal, such as \"0750\", found \"rwx\""},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_arena struct arena *a = arena_new(0);
@@ -480,6 +524,34 @@ static void what_this_machine_lacks_is_refused(void **state)
     }
 }
 
+/* It may be for another machine. */
+static void addresses_that_this_machine_lacks_are_named(void **state)
+{
+    static const struct {
+        const char *text, *warning;
+    } cases[] = {
+        {SERVER "bind_addr = \"192.0.2.7\"\n",
+         "one.hcl:5:1: bind_addr = \"192.0.2.7\" is no address of this machine"},
+        {SERVER "addresses {\n http = \"127.0.0.1 192.0.2.7\"\n}\n",
+         "one.hcl:6:2: addresses.http = \"192.0.2.7\" is no address of this machine"},
+        {SERVER "addresses {\n rpc = \"2001:db8::1\"\n}\n", "addresses.rpc = \"2001:db8::1\""},
+        {SERVER "bind_addr = \"0.0.0.0\"\n", NULL},
+        {SERVER "addresses {\n http = \"127.0.0.1 unix:///run/x\"\n}\n", NULL},
+        {SERVER "advertise {\n http = \"192.0.2.7\"\n}\n", NULL}, /* behind a router */
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct agent_config *c = agent_config_new(a);
+        struct err err = {{0}};
+        assert_null(read_text(a, c, cases[i].text));
+        if (agent_config_finish(a, c, &err) < 0)
+            fail_msg("%s: %s", cases[i].text, err.text);
+        assert_int_equal(c->warnings.n, cases[i].warning ? 1 : 0);
+        if (cases[i].warning && !strstr(c->warnings.items[0], cases[i].warning))
+            fail_msg("%s: %s", cases[i].text, c->warnings.items[0]);
+    }
+}
+
 static void an_option_that_nobody_reads_is_named(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -537,7 +609,7 @@ static void a_wrong_flag_says_what_is_wrong(void **state)
         {"-http-port=99999", "-http-port: must be within 0 and 65535"},
         {"-server=maybe", "-server wants true or false"},
         {"-meta=x", "-meta wants key=value"},
-        {"-acl-enabled", "-acl-enabled: there is no access control yet"},
+        {"-acl-enabled=x", "-acl-enabled wants true or false"},
         {"start", "unexpected argument \"start\""},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -560,6 +632,7 @@ static void dev_mode_needs_nothing_else(void **state)
     assert_true(c->server.enabled && c->client.enabled);
     assert_string_equal(c->data_dir, DEV_DATA_DIR);
     assert_false(isempty(c->name));
+    assert_string_equal(c->local_operators, "*"); /* tasks may not change anything */
 }
 
 static void a_reload_knows_what_can_change_while_running(void **state)
@@ -612,6 +685,7 @@ int main(void)
         cmocka_unit_test(what_is_wrong_is_refused_with_its_place),
         cmocka_unit_test(no_number_may_be_negative),
         cmocka_unit_test(what_has_no_effect_is_said),
+        cmocka_unit_test(each_name_of_a_vault_is_a_cluster),
         cmocka_unit_test(a_missing_file_says_so),
         cmocka_unit_test(settings_that_contradict_are_refused),
         cmocka_unit_test(addresses_are_found_by_what_they_are_like),
@@ -619,6 +693,7 @@ int main(void)
         cmocka_unit_test(names_that_others_could_not_use_are_refused),
         cmocka_unit_test(an_address_is_one_wherever_it_stands),
         cmocka_unit_test(what_this_machine_lacks_is_refused),
+        cmocka_unit_test(addresses_that_this_machine_lacks_are_named),
         cmocka_unit_test(an_option_that_nobody_reads_is_named),
         cmocka_unit_test(flags_win_over_files_wherever_they_stand),
         cmocka_unit_test(a_wrong_flag_says_what_is_wrong),

@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/address.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/hash.h"
+#include "base/name.h"
 #include "base/redact.h"
 #include "base/text_file.h"
 #include "base/clock.h"
@@ -207,11 +209,13 @@ static void urls_are_shown_without_their_secrets(void **state)
         {"", ""},
         {"no URL: a@b?c=d", "no URL: a@b?c=d"},
         {"http://h:80/a@b", "http://h:80/a@b"},
-        {"http://me@h/x", "http://me@h/x"},
-        {"got \"http://me:pa:ss@word@h:80/x\": 404", "got \"http://me:@h:80/x\": 404"},
+        {"http://token@h/x", "http://h/x"},
+        {"https://token:x-oauth-basic@h/x", "https://h/x"},
+        {"git::ssh://git@h/x", "git::ssh://git@h/x"},
+        {"got \"ftp://me:pa:ss@word@h:80/x\": 404", "got \"ftp://me:@h:80/x\": 404"},
         {"s3::https://h/x?aws_access_key_secret=AB+C/D&archive=zip&z then",
          "s3::https://h/x?aws_access_key_secret=&archive=&z then"},
-        {"http://a:b@c http://d:e@f?g=h", "http://a:@c http://d:@f?g="},
+        {"http://a:b@c http://d:e@f?g=h", "http://c http://f?g="},
         {"://", "://"},
         {"x://:@", "x://:@"},
         {"x://a:b@?", "x://a:@?"},
@@ -222,6 +226,17 @@ static void urls_are_shown_without_their_secrets(void **state)
         redact_urls(text);
         assert_string_equal(text, cases[i][1]);
     }
+}
+
+static void words_are_taken_out_of_texts(void **state)
+{
+    char text[] = "a s3cret and s3crets3cret, not s3cre";
+    redact_word(text, "s3cret");
+    assert_string_equal(text, "a * and **, not s3cre");
+    redact_word(text, "a");
+    redact_word(text, "");
+    redact_word(text, NULL);
+    assert_string_equal(text, "a * and **, not s3cre");
 }
 
 static void sizes_are_read_and_written(void **state)
@@ -302,6 +317,44 @@ static void a_long_array_grows_in_place_and_a_copy_of_it_stays(void **state)
     arena_free(a);
 }
 
+static void addresses_have_a_host_and_perhaps_a_port(void **state)
+{
+    static const struct {
+        const char *text, *host, *port;
+    } cases[] = {
+        {"10.0.0.1:4646", "10.0.0.1", "4646"},
+        {"[::1]:4646", "::1", "4646"},
+        {"[fe80::1%eth0]", "fe80::1%eth0", ""},
+        {"fe80::1", "fe80::1", ""},
+        {"example.org", "example.org", ""},
+        {"example.org:http", "example.org", "http"},
+        {":4649", "", "4649"},
+        {"", "", ""},
+        {NULL, "", ""},
+        {"[", "[", ""},
+        {"[]:1", "", "1"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct address a = address_of(cases[i].text);
+        assert_true(str_eqz(a.host, cases[i].host));
+        assert_string_equal(a.port.p, cases[i].port);
+        assert_int_equal(a.port.n, strlen(cases[i].port));
+    }
+}
+
+static void names_have_letters_digits_and_what_is_allowed(void **state)
+{
+    char longest[NAME_MAX_LENGTH + 1];
+    memset(longest, 'x', sizeof(longest));
+    assert_true(name_is_valid(str_n(longest, NAME_MAX_LENGTH), ""));
+    assert_false(name_is_valid(str_n(longest, NAME_MAX_LENGTH + 1), ""));
+    assert_true(name_is_valid(str_of("Web-09"), "-"));
+    assert_false(name_is_valid(str_of("web_09"), "-"));
+    assert_false(name_is_valid(str_of("w\303\274b"), "-"));
+    assert_false(name_is_valid(str_n("web\0x", 5), "-*"));
+    assert_false(name_is_valid(str_of(NULL), "-"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,7 +373,10 @@ int main(void)
         cmocka_unit_test(a_number_is_in_its_ranges),
         cmocka_unit_test(nearest_name_suggests_typos_only),
         cmocka_unit_test(booleans_are_gos),
+        cmocka_unit_test(names_have_letters_digits_and_what_is_allowed),
+        cmocka_unit_test(addresses_have_a_host_and_perhaps_a_port),
         cmocka_unit_test(urls_are_shown_without_their_secrets),
+        cmocka_unit_test(words_are_taken_out_of_texts),
     };
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);
 }

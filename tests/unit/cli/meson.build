@@ -18,6 +18,24 @@ test(
   suite: 'unit',
 )
 test(
+  'cli-acl',
+  executable(
+    'test-cli-acl', 'test_acl.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'cli-login',
+  executable(
+    'test-cli-login', 'test_login.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'cli-nodes',
   executable(
     'test-cli-nodes', 'test_nodes.c', 'fake.c',
@@ -75,6 +93,50 @@ test(
   'cli-absent',
   executable(
     'test-cli-absent', 'test_absent.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'cli-deployment',
+  executable(
+    'test-cli-deployment', 'test_deployment.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+)
+test(
+  'cli-rollout',
+  executable(
+    'test-cli-rollout', 'test_rollout.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'cli-var',
+  executable(
+    'test-cli-var', 'test_var.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'cli-web',
+  executable(
+    'test-cli-web', 'test_web.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'cli-volumes',
+  executable(
+    'test-cli-volumes', 'test_volumes.c', 'fake.c',
     include_directories: root_inc,
     dependencies: [cli, microhttpd, cmocka],
   ),

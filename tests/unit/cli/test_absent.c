@@ -59,7 +59,7 @@ static void every_command_of_nomad_is_there_or_says_that_it_is_not(void **state)
         int argc = 1, used = 1;
         for (char *w; (w = strsep(&words, " "));)
             argv[argc++] = w;
-        const struct command *found = find_command(a, argc, argv, &used);
+        const struct cli_command *found = find_command(a, argc, argv, &used);
         if (command_is_absent(argc - 1, argv + 1, used - 1, &name, &more) ||
             (found && used == argc))
             continue;
@@ -70,13 +70,13 @@ static void every_command_of_nomad_is_there_or_says_that_it_is_not(void **state)
 static void it_is_one_line_whatever_follows(void **state)
 {
     static const char *const lines[][2] = {
-        {"acl", "nomad acl: not supported yet; there is no access control"},
-        {"acl -help", "nomad acl: not supported yet; there is no access control"},
-        {"help acl", "nomad acl: not supported yet; there is no access control"},
-        {"acl token create -name=x -type management", "nomad acl: not supported yet;"},
+        {"plugin", "nomad plugin: not supported yet; there are no storage plugins"},
+        {"plugin -help", "nomad plugin: not supported yet; there are no storage plugins"},
+        {"help plugin", "nomad plugin: not supported yet; there are no storage plugins"},
+        {"scaling policy list -type=x", "nomad scaling: not supported yet;"},
         {"job dispatch -meta a=b web", "nomad job dispatch: not supported yet\n"},
         {"monitor export -logs-since 1h", "nomad monitor export: not supported yet; `journalctl"},
-        {"volume status", "nomad volume: not supported yet\n"},
+        {"volume detach x", "nomad volume detach: not supported yet; it is of CSI volumes"},
     };
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         struct ran r = run_cli(lines[i][0]);

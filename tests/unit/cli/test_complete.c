@@ -27,7 +27,7 @@ static void offers(const char *line, const char *expected, const char *context)
 static void words_flags_and_objects_are_offered(void **state)
 {
     offers("nomad al", "alloc alloc-status allocation", NULL);
-    offers("nomad job st", "status stop", NULL);
+    offers("nomad job st", "start status stop", NULL);
     offers("nomad operator scheduler ", "get-config set-config", NULL);
     offers("nomad job run -check", "-check-index", NULL);
     offers("nomad run -check", "-check-index", NULL);
@@ -51,7 +51,7 @@ static bool is_sentence(const char *text)
 static void every_command_explains_itself(void **state)
 {
     for (size_t i = 0; commands[i]; i++) {
-        const struct command *c = commands[i];
+        const struct cli_command *c = commands[i];
         bool known = !strchr(c->name, ' ');
         if (i > 0 && strcmp(commands[i - 1]->name, c->name) >= 0)
             fail_msg("%s is not in order", c->name);

@@ -92,7 +92,8 @@ static void tls_and_plain_http_are_told_apart(void **state)
     snprintf(line, sizeof(line), "job status -address=https%s", strchr(getenv("NOMAD_ADDR"), ':'));
     r = run_cli(line);
     assert_int_equal(r.code, 1);
-    if (!strstr(r.err, "plain HTTP is spoken there"))
+    /* The refusal may be lost when the agent hangs up before it has read everything. */
+    if (!strstr(r.err, "say http://") && !strstr(r.err, "does it want http://"))
         fail_msg("%s", r.err);
     fake_stop();
 }
@@ -113,10 +114,54 @@ static void without_tls_it_says_where_nobody_listens(void **state)
     }
 }
 
+/* One line whichever command it is, and nothing of the page. */
+static void a_web_server_is_told_from_an_agent(void **state)
+{
+    static const char page[] = "<!DOCTYPE html>\n<html><body>It works!</body></html>";
+    static const struct {
+        const char *line, *method, *path;
+        unsigned status;
+        const char *body;
+    } cases[] = {
+        {"job status", "GET", "/v1/jobs", 404, page},
+        {"job status web", "GET", "/v1/jobs", 200, page},
+        {"job status", "GET", "/v1/jobs", 200, "hello"},
+        {"job status", "GET", "/v1/jobs", 302, ""},
+        {"status web", "PUT", "/v1/search", 501, "<html></html>"},
+        {"node status -self", "GET", "/v1/agent/self", 200, page},
+        {"node config -servers", "GET", "/v1/agent/servers", 502, page},
+        {"agent-info", "GET", "/v1/agent/self", 404, page},
+        {"check", "GET", "/v1/agent/self", 404, page},
+        {"monitor", "GET", "/v1/agent/monitor", 404, page},
+        {"server members", "GET", "/v1/agent/members", 404, page},
+        {"system gc", "PUT", "/v1/system/gc", 405, page},
+        {"namespace apply new", "GET", "/v1/namespace/new", 500, page},
+        {"operator api jobs", "GET", "/v1/jobs", 404, page},
+        {"operator autopilot health", "GET", "/v1/operator/autopilot/health", 404, page},
+        {"operator snapshot save /tmp/nomad-none", "GET", "/v1/operator/snapshot", 404, page},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        const struct canned list[] = {
+            {cases[i].method, cases[i].path, cases[i].status, cases[i].body}, {0}};
+        char status[32];
+        fake_start(list);
+        struct ran r = run_cli(cases[i].line);
+        fake_stop();
+        snprintf(status, sizeof(status), "(HTTP status %u)\n", cases[i].status);
+        const char *said = strstr(r.err, "there is no Nomad agent at http://127.0.0.1:");
+        if (!said)
+            said = strstr(r.out, "there is no Nomad agent at http://127.0.0.1:");
+        if (!r.code || !said || !strstr(said, status) || strchr(said, '\n')[1] ||
+            strstr(r.err, "<") || strstr(r.out, "<"))
+            fail_msg("%s: exit %d, %s%s", cases[i].line, r.code, r.err, r.out);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(over_tls_it_says_what_is_wrong_with_the_certificate),
+        cmocka_unit_test(a_web_server_is_told_from_an_agent),
         cmocka_unit_test(tls_and_plain_http_are_told_apart),
         cmocka_unit_test(without_tls_it_says_where_nobody_listens),
     };

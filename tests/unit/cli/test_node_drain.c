@@ -92,6 +92,41 @@ static void a_drain_that_somebody_ends_did_not_empty_the_node(void **state)
     fake_stop();
 }
 
+/* Servers that read the request otherwise than it was meant. */
+static void a_drain_that_did_nothing_is_not_complete(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, AFTER("complete")}, /* of last week */
+        {"PUT", "/v1/node/" ID "/drain", 200, "{}"},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        {NULL},
+    };
+    fake_start(one);
+    struct ran r = run_cli("node drain -enable -yes " ID);
+    assert_int_equal(r.code, 1);
+    assert_null(strstr(r.out, "Drain complete"));
+    assert_non_null(strstr(r.err, "Node \"" ID "\" does not drain"));
+    fake_stop();
+}
+
+static void an_empty_node_is_drained_at_once(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, NODE},
+        {"GET", "/v1/node/" ID, 200, AFTER("complete")},
+        {"PUT", "/v1/node/" ID "/drain", 200, "{}"},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        {NULL},
+    };
+    fake_start(one);
+    struct ran r = run_cli("node drain -enable -yes " ID);
+    assert_int_equal(r.code, 0);
+    assert_non_null(strstr(r.out, "Drain complete for node " ID));
+    fake_stop();
+}
+
 #define OF_WEB ",\"Namespace\":\"team\",\"JobID\":\"web\""
 #define BLOCKED                                                                                    \
     "[{\"ID\":\"" RUNS "\",\"Namespace\":\"other\",\"JobID\":\"web\",\"Status\":\"blocked\"},"     \
@@ -126,6 +161,54 @@ static void a_drain_that_waits_for_room_says_so_once(void **state)
     if (!at)
         fail_msg("%s", r.out);
     assert_null(strstr(at + strlen(WAITS), "waits for room"));
+    fake_stop();
+}
+
+#define THERE "bbbbbbbb-2222-3333-4444-555555555555"
+#define NEXT "cccccccc-2222-3333-4444-555555555555"
+#define MIGRATES                                                                                   \
+    "\"TaskGroup\":\"g\",\"Job\":{\"TaskGroups\":[{\"Name\":\"g\",\"EphemeralDisk\":"              \
+    "{\"Migrate\":true}}]}"
+#define MOVES                                                                                      \
+    "[{\"ID\":\"" THERE "\",\"Name\":\"db\",\"Unfinished\":\"move\",\"FromNodeID\":\"" ID          \
+    "\",\"NodeID\":\"" THERE "\",\"FailingSince\":1767323045000000000,\"Failure\":\"nobody is "    \
+    "there\"}]"
+#define FAILED                                                                                     \
+    "{\"ID\":\"" ID "\",\"LastDrain\":{\"Status\":\"complete\"},\"ModifyIndex\":9,"                \
+    "\"Events\":[{\"Subsystem\":\"Drain\",\"Message\":\"Node drain complete\",\"Details\":"        \
+    "{\"transfer_failed\":\"true\",\"volume db (bbbbbbbb)\":\"nobody was there\"}}]}"
+
+/* Who reads only the end, or only the exit code, must not believe that it is empty. */
+static void data_that_stay_on_a_drained_node_are_named(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, FAILED},
+        {"GET", "/v1/node/" ID "/allocations", 200,
+         "[{\"ID\":\"" RUNS "\",\"ClientStatus\":\"complete\",\"NextAllocation\":\"" NEXT
+         "\"," MIGRATES "}]"},
+        {"GET", "/v1/allocation/" NEXT, 200,
+         "{\"ID\":\"" NEXT "\",\"NodeID\":\"" THERE
+         "\",\"ClientStatus\":\"running\",\"TaskStates\":{\"t\":{\"Events\":[{"
+         "\"DisplayMessage\":\"Starts without the data of allocation aaaaaaaa: gone\"}]}}}"},
+        {"GET", "/v1/volumes", 200, MOVES},
+        {NULL},
+    };
+    static const char *const lines[] = {
+        "Volume \"db\" (bbbbbbbb) cannot go to node bbbbbbbb since ", "nobody is there\n",
+        ": Stays on the node: volume db (bbbbbbbb): nobody was there\n",
+        ": Alloc \"" NEXT "\": Starts without the data of allocation aaaaaaaa: gone\n",
+        ": Drain complete for node " ID ", but data that should have left it have not\n"};
+    fake_start(one);
+    struct ran r = run_cli("node drain -monitor " ID);
+    const char *at = r.out;
+    assert_int_equal(r.code, 1);
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++)
+        if (!(at = strstr(at, lines[i])))
+            fail_msg("no \"%s\" in its place in\n%s", lines[i], r.out);
     fake_stop();
 }
 
@@ -218,7 +301,10 @@ int main(void)
         cmocka_unit_test(a_drain_is_followed_to_its_end),
         cmocka_unit_test(a_drain_that_is_over_at_the_second_look_is_told_whole),
         cmocka_unit_test(a_drain_that_somebody_ends_did_not_empty_the_node),
+        cmocka_unit_test(a_drain_that_did_nothing_is_not_complete),
+        cmocka_unit_test(an_empty_node_is_drained_at_once),
         cmocka_unit_test(a_drain_that_waits_for_room_says_so_once),
+        cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
         cmocka_unit_test(flags_of_a_drain_that_contradict_are_refused),

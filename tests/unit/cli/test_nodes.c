@@ -116,12 +116,21 @@ static void a_client_that_does_not_answer_is_no_obstacle(void **state)
     fake_stop();
 }
 
+static void a_filter_and_a_page_are_asked_for(void **state)
+{
+    fake_start(answers);
+    run_cli("node status -filter Status==down -per-page 2 -page-token=x.1");
+    assert_non_null(strstr(fake_url, "filter=Status%3D%3Ddown&per_page=2&next_token=x.1"));
+    fake_stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_list_has_the_columns_that_are_asked_for),
         cmocka_unit_test(a_node_tells_what_is_promised_and_what_is_used),
         cmocka_unit_test(a_client_that_does_not_answer_is_no_obstacle),
+        cmocka_unit_test(a_filter_and_a_page_are_asked_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,8 +15,9 @@
 static const struct canned servers[] = {
     {"GET", "/v1/agent/members", 200,
      "{\"Members\":[" MEMBER("b.us", "10.0.0.2", "alive", "us", OURS) "," MEMBER(
-         "a.eu", "10.0.0.1", "alive", "eu", OURS) "," MEMBER("c.mars", "10.0.0.3", "left", "mars",
-                                                             "") "]}"},
+         "a.eu", "127.0.0.1", "alive", "eu",
+         OURS
+         ",\"rpc_addr\":\"10.0.0.1\"") "," MEMBER("c.mars", "10.0.0.3", "left", "mars", "") "]}"},
     {"GET", "/v1/status/leader", 200, "\"10.0.0.1:4647\""},
     {"GET", "/v1/agent/keyring/list", 200, "{\"Keys\":{\"a2V5\":2},\"NumNodes\":2}"},
     {"PUT", "/v1/agent/keyring/install", 200, "{}"},
@@ -37,22 +38,22 @@ static int stop(void **state)
     return 0;
 }
 
-/* Ours have a version of their own; Nomad's have one. */
+/* Ours have a version of their own; Nomad's have one. A leader may have gossip on loopback only. */
 static void members_stand_with_who_leads_their_region(void **state)
 {
     struct ran r = run_cli("server members");
     assert_int_equal(r.code, 0);
     assert_string_equal(
-        r.out, "Name    Address   Port  Status  Leader  Protocol  Build   Datacenter  Region\n"
-               "a.eu    10.0.0.1  4648  alive   true    2         0.9.1   dc1         eu\n"
-               "b.us    10.0.0.2  4648  alive   false   2         0.9.1   dc1         us\n"
-               "c.mars  10.0.0.3  4648  left    false   2         1.0.18  dc1         mars\n");
+        r.out, "Name    Address    Port  Status  Leader  Protocol  Build   Datacenter  Region\n"
+               "a.eu    127.0.0.1  4648  alive   true    2         0.9.1   dc1         eu\n"
+               "b.us    10.0.0.2   4648  alive   false   2         0.9.1   dc1         us\n"
+               "c.mars  10.0.0.3   4648  left    false   2         1.0.18  dc1         mars\n");
     assert_non_null(strstr(fake_url, "region=us")); /* nobody is left on mars to be asked */
     r = run_cli("server members -verbose");
     assert_non_null(strstr(r.out, "Raft Version"));
     assert_non_null(strstr(r.out, "dc=dc1,port=4647"));
     r = run_cli("server members -detailed");
-    assert_non_null(strstr(r.out, "Name    Address   Port  Tags\n"));
+    assert_non_null(strstr(r.out, "Name    Address    Port  Tags\n"));
     r = run_cli("server members -json");
     assert_non_null(strstr(r.out, "\"Leader\": \"true\""));
 }

@@ -68,7 +68,7 @@ static const struct flag_def flags[] = {
     {"var", FLAG_LIST, "<k=v>", "x"},
     {NULL},
 };
-static const struct command command = {"job test", "<path>", "x", NULL, flags, 0, -1, NULL};
+static const struct cli_command command = {"job test", "<path>", "x", NULL, flags, 0, -1, NULL};
 
 static int parse(struct cli *c, const char *line)
 {
@@ -221,6 +221,49 @@ static void a_new_job_is_one_line_a_part_until_verbose(void **state)
     assert_non_null(strstr(colorize(&c, plan_diff_text(a, d, true)), "+ Priority: \"50\""));
 }
 
+static const char *no_proxy;
+
+static char *environment(const char *name)
+{
+    return (char *)(streq(name, "http_proxy")    ? "http://p:1"
+                    : streq(name, "HTTPS_PROXY") ? "http://s:2"
+                    : streq(name, "no_proxy")    ? no_proxy
+                                                 : NULL);
+}
+
+static void a_proxy_is_asked_as_gos_programs_do(void **state)
+{
+    static const struct {
+        const char *address, *no_proxy, *want;
+    } cases[] = {
+        {"http://nomad.example.org:4646", NULL, "http://p:1"},
+        {"https://nomad.example.org:4646", NULL, "http://s:2"},
+        {"http://127.0.0.1:4646", NULL, ""},
+        {"http://127.1.2.3", NULL, ""},
+        {"https://[::1]:4646", NULL, ""},
+        {"http://localhost:4646/", NULL, ""},
+        {"unix:///run/nomad/http.sock", NULL, ""},
+        {"http://10.1.2.3:4646", "10.1.0.0/16", ""},
+        {"http://10.2.2.3:4646", "10.1.0.0/16", "http://p:1"},
+        {"http://10.1.2.3:4646", "x, 10.1.2.3", ""},
+        {"http://[fd00::5]:4646", "fd00::/8", ""},
+        {"http://a.example.org:4646", "example.org", ""},
+        {"http://example.org:4646", ".example.org", "http://p:1"},
+        {"http://a.example.org:4646", "*.Example.org", ""},
+        {"http://anexample.org:4646", "example.org", "http://p:1"},
+        {"http://example.org:4646", "example.org:80", "http://p:1"},
+        {"http://example.org", "example.org:80", ""},
+        {"http://example.org", "*", ""},
+        {"http://example.org", ",, ,", "http://p:1"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        no_proxy = cases[i].no_proxy;
+        const char *is = proxy_for(cases[i].address, environment);
+        if (!streq(is, cases[i].want))
+            fail_msg("%s without %s: \"%s\"", cases[i].address, nonull(no_proxy), is);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +278,7 @@ int main(void)
         cmocka_unit_test(metrics_say_why_nothing_was_placed),
         cmocka_unit_test(scores_are_a_table_of_nodes_and_scorers),
         cmocka_unit_test(a_plan_shows_what_changes_and_what_it_forces),
+        cmocka_unit_test(a_proxy_is_asked_as_gos_programs_do),
         cmocka_unit_test(a_new_job_is_one_line_a_part_until_verbose),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

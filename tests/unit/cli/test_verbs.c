@@ -62,11 +62,9 @@ static const char *line_with_file(const char *verb)
 static void a_prefix_that_fits_nothing_or_several_is_refused(void **state)
 {
     static const struct canned none[] = {
-        {"GET", "/v1/allocations", 200, "[]"},
-        {"GET", "/v1/jobs", 200, "null"},
-        {"GET", "/v1/nodes", 200, "[]"},
-        {"GET", "/v1/evaluations", 200, "[]"},
-        {NULL},
+        {"GET", "/v1/allocations", 200, "[]"},    {"GET", "/v1/jobs", 200, "null"},
+        {"GET", "/v1/nodes", 200, "[]"},          {"GET", "/v1/evaluations", 200, "[]"},
+        {"GET", "/v1/namespace/blue", 200, "{}"}, {NULL},
     };
     static const struct canned two[] = {
         {"GET", "/v1/allocations", 200, "[{\"ID\":\"" ID1 "\"},{\"ID\":\"" ID2 "\"}]"},
@@ -83,6 +81,7 @@ static void a_prefix_that_fits_nothing_or_several_is_refused(void **state)
         {none, "job status web", "No job(s) with prefix or id \"web\" found\n"},
         {none, "job status web", "in namespace \"default\"; -namespace='*' looks in all\n"},
         {none, "job status -namespace=blue web", "in namespace \"blue\"; "},
+        {none, "job status -namespace=green web", "found: there is no namespace \"green\"\n"},
         {none, "node status abcd", "No node(s) with prefix \"abcd\" found\n"},
         {none, "eval status abcd", "No evaluation(s) with prefix or id \"abcd\" found\n"},
         {none, "alloc status a", "Identifier must contain at least two characters.\n"},
@@ -97,6 +96,17 @@ static void a_prefix_that_fits_nothing_or_several_is_refused(void **state)
         has(r.err, cases[i].want);
         assert_string_equal(r.out, "");
     }
+}
+
+static void a_list_of_no_namespace_says_so(void **state)
+{
+    static const struct canned list[] = {
+        {"GET", "/v1/jobs", 200, "[]"}, {"GET", "/v1/namespace/blue", 200, "{}"}, {NULL}};
+    assert_string_equal(run_with(list, "job status -namespace=blue").err, "");
+    struct ran r = run_with(list, "job status -namespace=green");
+    assert_string_equal(r.out, "No running jobs\n");
+    assert_string_equal(r.err, "There is no namespace \"green\"\n");
+    assert_int_equal(r.code, 0);
 }
 
 static void the_whole_name_of_a_job_wins_over_longer_ones(void **state)
@@ -174,6 +184,46 @@ static void each_job_named_is_stopped_in_its_namespace(void **state)
     has(fake_url, "/v1/job/web?purge=false&namespace=b");
 }
 
+static void flags_reach_the_agent(void **state)
+{
+    static const struct canned list[] = {
+        {"GET", "/v1/jobs", 200, "[{\"ID\":\"web\"}]"},
+        {"GET", "/v1/job/web", 200, "{\"ID\":\"web\",\"TaskGroups\":[{\"Name\":\"g\"}]}"},
+        {"DELETE", "/v1/job/web", 200, "{\"EvalID\":\"" ID1 "\"}"},
+        {"PUT", "/v1/job/web/scale", 200, "{\"EvalID\":\"" ID1 "\"}"},
+        {"GET", "/v1/job/web/allocations", 200,
+         "[{\"ID\":\"" ID1 "\",\"TaskGroup\":\"a\",\"ClientStatus\":\"running\"},{\"ID\":\"" ID2
+         "\",\"TaskGroup\":\"b\"}]"},
+        {"GET", "/v1/node/pools", 200, "[{\"Name\":\"gpu\"}]"},
+        {"GET", "/v1/node/pool/gpu/jobs", 200, "[{\"ID\":\"web\"}]"},
+        {"GET", "/v1/agent/self", 200, "{\"stats\":{\"client\":{}}}"},
+        {"GET", "/v1/operator/autopilot/configuration", 200, "{\"MinQuorum\":3}"},
+        {NULL},
+    };
+    static const struct {
+        const char *line, *url, *body, *out, *err;
+    } cases[] = {
+        {"job stop -detach -no-shutdown-delay -eval-priority=70 web",
+         "?purge=false&no_shutdown_delay=true&eval_priority=70", "", ID1, ""},
+        {"job stop -eval-priority=x web", "", "", "", "\"x\": not a number"},
+        {"job scale -detach -check-index=7 web 2", "/scale", "\"JobModifyIndex\":7", ID1, ""},
+        {"alloc logs -job -group=b web", "/v1/allocations?prefix=" ID2, "", "", ""},
+        {"alloc logs -job -group=c web", "", "", "", "of job \"web\" and group \"c\" found"},
+        {"node pool jobs -json gpu", "", "", "\"ID\": \"web\"", ""},
+        {"job status -json", "", "", "\"ID\": \"web\"", ""},
+        {"agent-info -json", "", "", "\"stats\": {", ""},
+        {"operator autopilot get-config -json", "", "", "\"MinQuorum\": 3", ""},
+        {"operator api -dryrun -X GET -H A:b jobs", "", "", "-H 'A:b' \\\n", ""},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct ran r = run_with(list, cases[i].line);
+        has(fake_url, cases[i].url);
+        has(fake_body, cases[i].body);
+        has(r.out, cases[i].out);
+        has(r.err, cases[i].err);
+    }
+}
+
 static void a_jobs_allocation_is_found_in_the_jobs_namespace(void **state)
 {
     static const struct canned list[] = {
@@ -248,6 +298,29 @@ static void a_task_with_a_lifecycle_is_shown_with_it(void **state)
     has(run_with(list, "alloc status -short " ID1).out, "prestart sidecar\n");
 }
 
+static void checks_are_shown_by_service_and_name(void **state)
+{
+    static const struct canned list[] = {
+        {"GET", "/v1/allocations", 200, "[{\"ID\":\"" ID1 "\"}]"},
+        {"GET", "/v1/allocation/" ID1, 200,
+         "{\"ID\":\"" ID1 "\",\"TaskGroup\":\"app\",\"ClientStatus\":\"running\",\"Job\":{\"ID\":"
+         "\"web\",\"TaskGroups\":[{\"Name\":\"app\",\"Services\":[{\"Checks\":[{}]}]}]}}"},
+        {"GET", "/v1/client/allocation/" ID1 "/checks", 200,
+         "{\"1\":{\"ID\":\"1\",\"Service\":\"b\",\"Check\":\"x\",\"Status\":\"failure\","
+         "\"StatusCode\":"
+         "503,\"Mode\":\"readiness\",\"Output\":\"busy\"},\"2\":{\"ID\":\"2\",\"Service\":\"a\","
+         "\"Task\":\"t\",\"Check\":\"y\",\"Status\":\"success\",\"Mode\":\"healthiness\"}}"},
+        {NULL},
+    };
+    has(run_with(list, "alloc status " ID1).out,
+        "\nNomad Service Checks:\nService  Task     Name  Mode         Status\n"
+        "a        t        y     healthiness  success\nb        (group)  x     readiness    "
+        "failure\n");
+    struct ran r = run_with(list, "alloc checks " ID1);
+    has(r.out, "Status of 2 Nomad Service Checks\n\nID        = 2\nName      = y\n");
+    has(r.out, "StatusCode = 503\nMode       = readiness\n");
+}
+
 static void an_error_of_the_agent_is_shown_with_its_status(void **state)
 {
     static const struct canned list[] = {{"GET", "/v1/jobs", 500, "No cluster leader"}, {NULL}};
@@ -274,9 +347,9 @@ static void an_answer_that_is_no_list_is_an_error(void **state)
 
 static void region_namespace_and_names_are_escaped_in_the_url(void **state)
 {
-    static const struct canned list[] = {{"GET", "/v1/jobs", 200, "[]"}, {NULL}};
-    run_with(list, "job status -namespace=a&b -region=eu a/b");
-    assert_string_equal(fake_url, "/v1/jobs?prefix=a%2Fb&region=eu&namespace=a%26b");
+    static const struct canned list[] = {{"GET", "/v1/evaluations", 200, "[]"}, {NULL}};
+    run_with(list, "eval status -namespace=a&b -region=eu a/b");
+    assert_string_equal(fake_url, "/v1/evaluations?prefix=a%2Fb&region=eu&namespace=a%26b");
 }
 
 /* ---- run and its monitor ---- */
@@ -303,6 +376,7 @@ static void running_a_job_follows_its_evaluation(void **state)
         {"GET", EVAL_PATH "/allocations", 200, ALLOC("pending", "")},
         {"GET", EVAL_PATH "/allocations", 200,
          ALLOC("running", ",\"ClientDescription\":\"Tasks are running\"")},
+        {"GET", "/v1/job/web", 200, "{\"ID\":\"web\",\"Type\":\"batch\"}"},
         {NULL},
     };
     struct ran r = run_with(list, line_with_file("job run -check-index=0"));
@@ -384,11 +458,14 @@ static void a_failed_evaluation_exits_1(void **state)
 static void detached_prints_the_evaluation_and_leaves(void **state)
 {
     static const struct canned list[] = {REGISTERED, {NULL}};
-    struct ran r = run_with(list, line_with_file("run -detach -check-index=41 -eval-priority=70"));
+    struct ran r = run_with(list, line_with_file("run -detach -check-index=41 -eval-priority=70 "
+                                                 "-preserve-counts -preserve-resources"));
     assert_int_equal(r.code, 0);
     assert_string_equal(r.out, "Job registration successful\nEvaluation ID: " EVAL "\n");
     has(fake_body, "{\"Job\":{");
-    has(fake_body, ",\"EnforceIndex\":true,\"JobModifyIndex\":41,\"EvalPriority\":70}");
+    has(fake_body, ",\"EnforceIndex\":true,\"JobModifyIndex\":41,\"EvalPriority\":70,"
+                   "\"PreserveCounts\":true,\"PreserveResources\":true,"
+                   "\"Submission\":{\"Source\":\"job \\\"web\\\" {");
 }
 
 static void the_jobs_own_region_and_namespace_win(void **state)
@@ -451,7 +528,6 @@ static void what_run_cannot_use_is_refused_before_asking_anyone(void **state)
     static const char *const cases[][2] = {
         {"job run -check-index=x", "Error parsing check-index value \"x\""},
         {"job run -eval-priority=high", "Error parsing eval-priority value \"high\""},
-        {"job run -preserve-counts", "not supported yet: -preserve-counts"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct ran r = run_with(list, line_with_file(cases[i][0]));
@@ -523,18 +599,21 @@ static void plan_exits_by_what_would_happen(void **state)
          200, 0},
         {"{\"JobModifyIndex\":7,\"Annotations\":{\"DesiredTGUpdates\":{\"app\":{\"Place\":1}}}}",
          200, 1},
+        {"{\"JobModifyIndex\":7,\"Diff\":{\"Type\":\"None\"},"
+         "\"Annotations\":{\"DesiredTGUpdates\":{\"app\":{\"Place\":1}}}}",
+         200, 0}, /* it waits for room as it did before */
         {"bad job", 500, 255},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct canned list[] = {{"PUT", "/v1/job/web/plan", cases[i].status, cases[i].body},
                                 {NULL}};
-        struct ran r = run_with(list, line_with_file("job plan"));
+        struct ran r = run_with(list, line_with_file("job plan -hcl2-strict=false -var=a='b"));
         assert_int_equal(r.code, cases[i].code);
         if (r.code == 255)
             has(r.err, "Error during plan: Unexpected response code: 500 (bad job)");
         else
             has(r.out, "Job Modify Index: 7\nTo submit the job with version verification run:\n\n"
-                       "nomad job run -check-index 7 ");
+                       "nomad job run -check-index 7 -var='a='\\''b' -hcl2-strict=false /tmp/");
     }
     assert_int_equal(run_cli("job plan /nonexistent").code, 255);
     assert_int_equal(run_cli("job plan").code, 255);
@@ -590,6 +669,14 @@ static void namespaces_and_pools_are_found_shown_and_changed(void **state)
         {"PUT", "/v1/namespace/api", 200, ""},
         {"PUT", "/v1/namespace/new", 200, ""},
         {"DELETE", "/v1/namespace/api", 409, "namespace \"api\" has jobs"},
+        {"GET", "/v1/quotas", 200,
+         "[{\"Name\":\"few\",\"Limits\":[{\"Region\":\"global\",\"Hash\":\"AAAA\",\"RegionLimit\":{"
+         "\"CPU\":-1,"
+         "\"MemoryMB\":100,\"Devices\":[{\"Name\":\"nvidia/gpu\",\"Count\":2}],"
+         "\"Storage\":{\"VariablesMB\":7}}}]}]"},
+        {"GET", "/v1/quota/usage/few", 200,
+         "{\"Name\":\"few\",\"Used\":{\"AAAA\":{\"RegionLimit\":{\"MemoryMB\":64,\"Devices\":["
+         "{\"Name\":\"nvidia/gpu\",\"Count\":1}]},\"VariablesLimit\":3}}}"},
         {"PUT", "/v1/system/gc", 200, ""},
         {"PUT", "/v1/system/reconcile/summaries", 200, ""},
         {NULL},
@@ -600,7 +687,7 @@ static void namespaces_and_pools_are_found_shown_and_changed(void **state)
     } cases[] = {
         {"namespace list", "Name     Description\napi      The API\napi-old  <none>\n", "", NULL,
          0},
-        {"namespace status api", "Enabled Drivers  = *\n", "", NULL, 0},
+        {"namespace status api", "Enabled Drivers        = *\n", "", NULL, 0},
         {"namespace status ap", "", "Prefix matched multiple namespaces", NULL, 1},
         {"namespace inspect api", "\"Description\": \"The API\"", "", NULL, 0},
         {"namespace apply -description=x api", "Successfully applied namespace \"api\"!\n", "",
@@ -611,6 +698,11 @@ static void namespaces_and_pools_are_found_shown_and_changed(void **state)
          NULL, 1},
         {"node pool info g", "rack = r1\n", "", NULL, 0},
         {"node pool jobs gpu", "No jobs\n", "", NULL, 0},
+        {"quota list", "few   <none>\n", "", NULL, 0},
+        {"quota inspect few", "\"UsageLookupErrors\": {}", "", NULL, 0},
+        {"quota status few", "64 / 100", "", NULL, 0},
+        {"quota status few", "3 / 7\n", "", NULL, 0},
+        {"quota status few", "\nglobal  nvidia/gpu   1 / 2\n", "", NULL, 0},
         {"system gc", "", "", NULL, 0},
         {"system reconcile summaries", "", "", NULL, 0},
     };
@@ -627,8 +719,10 @@ static void namespaces_and_pools_are_found_shown_and_changed(void **state)
 
 static void specifications_are_read_from_files(void **state)
 {
-    static const struct canned list[] = {
-        {"PUT", "/v1/namespace/dev", 200, ""}, {"PUT", "/v1/node/pool/gpu", 200, ""}, {NULL}};
+    static const struct canned list[] = {{"PUT", "/v1/namespace/dev", 200, ""},
+                                         {"PUT", "/v1/node/pool/gpu", 200, ""},
+                                         {"PUT", "/v1/quota/team", 200, ""},
+                                         {NULL}};
     static const struct {
         const char *line, *text, *want;
         int code;
@@ -644,6 +738,45 @@ static void specifications_are_read_from_files(void **state)
         {"node pool apply", "node_pool \"gpu\" {\n description = \"d\"\n}\n",
          "\"Description\":\"d\"", 0},
         {"node pool apply", "description = \"d\"\n", "one block is wanted: node_pool \"name\"", 1},
+        {"namespace apply", " {\"Name\":\"dev\"}", "\"Name\":\"dev\"", 0},
+        {"namespace apply",
+         "{\"name\":\"dev\",\"capabilities\":{\"enabled_task_drivers\":[\"exec\"]}}",
+         "\"EnabledTaskDrivers\":[\"exec\"]", 0},
+        {"namespace apply", "{\"Name\":", "unexpected", 1},
+        {"node pool apply", "{\"Name\":\"gpu\",\"Description\":\"d\"}", "\"Description\":\"d\"", 0},
+        {"node pool apply",
+         "{\"node_pool\":{\"gpu\":{\"description\":\"d\",\"meta\":{\"a b\":\"c\"}}}}",
+         "\"Meta\":{\"a b\":\"c\"}", 0},
+        {"node pool apply", "node_pool \"gpu\" {\n scheduler_config {\n }\n}\n",
+         "not supported: a node pool's own scheduler settings (Enterprise) (\"scheduler_config\")",
+         1},
+        {"node pool apply",
+         "{\"Name\":\"gpu\",\"SchedulerConfiguration\":{\"SchedulerAlgorithm\":\"spread\"}}",
+         "not supported: a node pool's own scheduler settings (Enterprise)", 1},
+        {"namespace apply", "name = \"dev\"\nnode_pool_config {\n default = \"x\"\n}\n",
+         "\"NodePoolConfiguration\":{\"Default\":\"x\",\"Allowed\":null,", 0},
+        /* an empty list is not the same as none */
+        {"namespace apply",
+         "name = \"dev\"\nnode_pool_config {\n allowed = []\n default = \"x\"\n}\n",
+         "\"Allowed\":[\"x\"]", 0},
+        {"namespace apply", "{\"Name\":\"dev\",\"NodePoolConfiguration\":{\"Allowed\":[]}}",
+         "\"Allowed\":[\"default\"]", 0},
+        {"quota apply",
+         "name = \"team\"\nlimit {\n region = \"global\"\n region_limit {\n  cpu = 2500\n  device "
+         "\"gpu\" { }\n }\n}\n",
+         "\"Limits\":[{\"Region\":\"global\",\"RegionLimit\":{\"CPU\":2500,\"Cores\":null,", 0},
+        {"quota apply",
+         "name = \"team\"\nlimit {\n region = \"global\"\n region_limit {\n  storage {\n   "
+         "variables "
+         "= \"2 GiB\"\n  }\n }\n}\n",
+         "\"VariablesMB\":2048", 0},
+        {"quota apply",
+         "name = \"team\"\nlimit {\n region = \"global\"\n region_limit {\n  storage {\n   "
+         "variables "
+         "= \"2 KiB\"\n  }\n }\n}\n",
+         "variables wants at least 1 MiB", 1},
+        {"quota apply", "{\"Name\":\"team\",\"Limits\":[{\"Region\":\"global\"}]}",
+         "\"Limits\":[{\"Region\":\"global\"", 0},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char path[] = "/tmp/nomad-spec-XXXXXX", line[100];
@@ -744,6 +877,7 @@ static void a_job_is_reverted_and_scaled(void **state)
     struct ran r = run_with(list, "job revert -detach web 6");
     assert_int_equal(r.code, 0);
     assert_string_equal(fake_body, "{\"JobVersion\":6}");
+    assert_string_equal(r.out, "Evaluation ID: " EVAL "\n");
     r = run_with(list, "job scale -detach web 5");
     assert_string_equal(r.out, "Evaluation ID: " EVAL "\n");
     assert_string_equal(fake_body, "{\"Count\":5,\"Target\":{\"Group\":\"app\"},"
@@ -887,12 +1021,22 @@ static void a_prefix_of_several_kinds_is_listed(void **state)
 static void what_is_not_there_yet_is_refused_by_name(void **state)
 {
     static const struct canned list[] = {WEB, {NULL}};
-    struct ran r = run_with(list, "job history -t {{.}} web");
+    struct ran r = run_with(list, "job status -t {{`rsa`|sprig_genPrivateKey}} web");
     assert_int_equal(r.code, 1);
-    has(r.err, "not supported yet: -t (Go templates)");
-    r = run_with(list, "ui");
+    has(r.err, "genPrivateKey is not supported");
+}
+
+static void a_template_shows_what_json_does(void **state)
+{
+    static const struct canned list[] = {WEB, {NULL}};
+    struct ran r = run_with(list, "job status -t {{range(.)}}{{.ID}}:{{.Type}}{{end}} web");
+    assert_int_equal(r.code, 0);
+    has(r.out, "web:service");
+    r = run_with(list, "job status -json -t {{.ID}} web");
     assert_int_equal(r.code, 1);
-    has(r.err, "there is no web interface");
+    r = run_with(list, "job status -t {{.|len|len}} web");
+    assert_int_equal(r.code, 1);
+    has(r.err, "error calling len");
 }
 
 int main(void)
@@ -907,15 +1051,19 @@ int main(void)
         cmocka_unit_test(a_job_file_is_formatted_in_place),
         cmocka_unit_test(a_prefix_of_several_kinds_is_listed),
         cmocka_unit_test(what_is_not_there_yet_is_refused_by_name),
+        cmocka_unit_test(a_template_shows_what_json_does),
         cmocka_unit_test(a_prefix_that_fits_nothing_or_several_is_refused),
+        cmocka_unit_test(a_list_of_no_namespace_says_so),
         cmocka_unit_test(the_whole_name_of_a_job_wins_over_longer_ones),
         cmocka_unit_test(a_name_that_several_namespaces_have_is_refused_by_every_verb),
         cmocka_unit_test(the_whole_name_wins_wherever_its_namespace_stands_in_the_list),
         cmocka_unit_test(each_job_named_is_stopped_in_its_namespace),
+        cmocka_unit_test(flags_reach_the_agent),
         cmocka_unit_test(a_jobs_allocation_is_found_in_the_jobs_namespace),
         cmocka_unit_test(the_newest_allocations_and_evaluations_come_first),
         cmocka_unit_test(a_job_that_failed_says_when_it_is_tried_again),
         cmocka_unit_test(a_task_with_a_lifecycle_is_shown_with_it),
+        cmocka_unit_test(checks_are_shown_by_service_and_name),
         cmocka_unit_test(an_error_of_the_agent_is_shown_with_its_status),
         cmocka_unit_test(nobody_there_is_said_as_such),
         cmocka_unit_test(an_answer_that_is_no_list_is_an_error),

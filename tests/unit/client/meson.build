@@ -1,5 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['cores', 'policy', 'files', 'job', 'listing', 'node', 'stream']
+foreach name : [
+  'cores',
+  'credentials',
+  'policy', 'secrets',
+  'files',
+  'listing',
+  'lvm',
+  'names',
+  'network_text',
+  'node',
+  'plugin',
+  'service_books', 'services',
+  'source_vault',
+  'steps',
+  'sources',
+  'stream',
+  'templates',
+  'tokens',
+  'volume_mounts', 'volumes',
+  'watch',
+]
   test(
     'client-' + name,
     executable('test-client-' + name, 'test_' + name + '.c', dependencies: [client, cmocka]),
@@ -9,5 +29,26 @@ endforeach
 test(
   'client-fetch',
   executable('test-client-fetch', 'test_fetch.c', dependencies: [fetch, microhttpd, cmocka]),
+  suite: 'unit',
+)
+test(
+  'client-move',
+  executable('test-client-move', 'test_move.c', dependencies: [fetch, microhttpd, cmocka]),
+  suite: 'unit',
+)
+test(
+  'client-check',
+  executable('test-client-check', 'test_check.c', dependencies: [client, net_test, microhttpd, cmocka]),
+  suite: 'unit',
+)
+test(
+  'client-render',
+  executable(
+    'test-client-render',
+    'test_render.c',
+    c_args: ['-DNOMAD_RENDER="@0@"'.format(nomad_render.full_path())],
+    dependencies: [client, cmocka],
+  ),
+  depends: nomad_render,
   suite: 'unit',
 )

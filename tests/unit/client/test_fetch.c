@@ -312,6 +312,48 @@ static void rubbish_is_no_archive(void **state)
     }
 }
 
+/* `: | gzip`, and the like of the others; a file without a byte is none of them. */
+static void an_empty_file_may_be_compressed(void **state)
+{
+    static const struct {
+        const char *kind;
+        int (*filter)(struct archive *);
+    } cases[] = {
+        {"gz", archive_write_add_filter_gzip},
+        {"bz2", archive_write_add_filter_bzip2},
+        {"xz", archive_write_add_filter_xz},
+        {"zst", archive_write_add_filter_zstd},
+        {"gz", NULL},
+        {"xz", NULL},
+    };
+    struct fetch_limits l = {65536, 10};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct err err = {0};
+        char name[8];
+        struct stat st;
+        cleanup_fd int fd = memfd_create("empty", 0);
+        struct archive *out = archive_write_new();
+        archive_write_set_format_raw(out);
+        if (cases[i].filter) {
+            struct archive_entry *e = archive_entry_new();
+            cases[i].filter(out);
+            archive_write_open_fd(out, fd);
+            archive_entry_set_filetype(e, AE_IFREG);
+            archive_write_header(out, e);
+            archive_entry_free(e);
+            archive_write_close(out);
+            assert_true(lseek(fd, 0, SEEK_END) > 0);
+        }
+        archive_write_free(out);
+        snprintf(name, sizeof(name), "e%zu", i);
+        int r = fetch_unpack(fd, cases[i].kind, target_fd, name, false, &l, &err);
+        if (r != (cases[i].filter ? 0 : -EBADMSG))
+            fail_msg("%s: %d, %s", cases[i].kind, r, err.text);
+        assert_int_equal(fstatat(target_fd, name, &st, 0), cases[i].filter ? 0 : -1);
+        assert_true(r < 0 || st.st_size == 0);
+    }
+}
+
 /* One file "f" with the text "content" in an archive of that kind. */
 static int pack_as(int (*format)(struct archive *), int (*filter)(struct archive *))
 {
@@ -781,6 +823,7 @@ int main(void)
         cmocka_unit_test(honest_archives_are_unpacked),
         cmocka_unit_test(hostile_archives_are_refused),
         cmocka_unit_test(too_many_files_are_refused),
+        cmocka_unit_test(an_empty_file_may_be_compressed),
         cmocka_unit_test(rubbish_is_no_archive),
         cmocka_unit_test(archives_of_every_kind_are_read),
         cmocka_unit_test(names_in_any_script_are_kept),

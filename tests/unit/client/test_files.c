@@ -58,7 +58,7 @@ static struct alloc_dir made_dir(uint8_t n)
 {
     struct alloc_dir d;
     struct uuid id = id_of(n);
-    assert_int_equal(alloc_dir_of(base, &id, &d), 0);
+    assert_int_equal(alloc_dir_of(base, NULL, &id, &d), 0);
     assert_int_equal(alloc_dir_make(&d, NULL), 0);
     assert_int_equal(alloc_dir_make_task(&d, "web", 0, 0, NULL), 0);
     return d;
@@ -90,7 +90,7 @@ static void an_allocation_directory_may_be_as_deep_as_the_system_takes(void **st
     int n = snprintf(deep, sizeof(deep), "%s", base);
     while (n < PATH_MAX - 200)
         n += snprintf(deep + n, sizeof(deep) - (size_t)n, "/%0100d", n);
-    assert_int_equal(alloc_dir_of(deep, &id, &d), 0);
+    assert_int_equal(alloc_dir_of(deep, NULL, &id, &d), 0);
     assert_int_equal(alloc_dir_make(&d, &err), 0);
     assert_int_equal(alloc_dir_make_task(&d, "web", 0, 0, &err), 0);
     assert_int_equal(mode_of(&d, "web/secrets"), 0700);
@@ -98,7 +98,7 @@ static void an_allocation_directory_may_be_as_deep_as_the_system_takes(void **st
     alloc_dir_free(&d);
 
     snprintf(deep + n, sizeof(deep) - (size_t)n, "/%0*d", PATH_MAX - 20 - n, 1);
-    assert_int_equal(alloc_dir_of(deep, &id, &d), 0);
+    assert_int_equal(alloc_dir_of(deep, NULL, &id, &d), 0);
     assert_int_equal(alloc_dir_make(&d, &err), -ENAMETOOLONG);
     assert_non_null(strstr(err.text, "File name too long"));
     assert_int_equal(access(deep, F_OK), -1); /* nothing of it was made */

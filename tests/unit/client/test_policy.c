@@ -155,6 +155,26 @@ static void the_last_ten_events_are_kept(void **state)
     task_status_free(&s);
 }
 
+static void what_a_task_waits_for_is_told_once(void **state)
+{
+    static const struct task_note notes[] = {
+        {.type = NOTE_STARTED},
+        {.type = NOTE_TEMPLATE, .text = "waits for a"},
+        {.type = NOTE_TEMPLATE, .text = "waits for a"},
+        {.type = NOTE_TEMPLATE, .text = "waits for b"},
+        {.type = NOTE_TEMPLATE, .text = "waits for a"},
+        {.type = NOTE_STARTED},
+        {.type = NOTE_STARTED},
+    };
+    struct task_status s;
+    assert_int_equal(task_status_init(&s, NULL), 0);
+    for (size_t i = 0; i < ARRAY_LEN(notes); i++)
+        assert_int_equal(task_status_note(&s, &notes[i], 1), 0);
+    cleanup_arena struct arena *a = arena_new(0);
+    assert_int_equal(task_status_copy(&s, a)->events.n, ARRAY_LEN(notes) - 1);
+    task_status_free(&s);
+}
+
 /* ---- the task ---- */
 
 static const struct task_fsm_config service = {.policy = &two_in_a_minute, .on_success = true};
@@ -296,6 +316,22 @@ static void shutdown_delay_comes_before_a_requested_restart(void **state)
     assert_int_equal(fx.what, TFX_STOP);
 }
 
+static void a_task_that_restarts_for_its_check_has_failed_however_it_ended(void **state)
+{
+    const struct task_fsm_config batch = {.policy = &two_in_a_minute};
+    const struct task_fsm_event well = {.type = TFE_EXITED};
+    struct task_fsm f = {0};
+    go_to_running(&f);
+    step(&f, &batch, (struct task_fsm_event){.type = TFE_RESTART, .by_policy = true});
+    step(&f, &batch, well);
+    assert_int_equal(f.state, TFS_BACKOFF);
+    assert_int_equal(f.restart.count, 1);
+    f = (struct task_fsm){0};
+    go_to_running(&f);
+    step(&f, &batch, well);
+    assert_int_equal(f.state, TFS_DEAD);
+}
+
 static void a_rerun_begins_with_the_lifecycle_hook_for_the_dead_too(void **state)
 {
     struct task_fsm f = {0}, dead = {.state = TFS_DEAD}, killed = dead;
@@ -326,6 +362,21 @@ static void a_task_lost_with_its_host_starts_at_once(void **state)
     assert_int_equal(fx.what, TFX_RUN_STATE | TFX_TIMER);
     assert_int_equal(fx.delay, 0);
     assert_int_equal(f.restart.count, 0);
+}
+
+/* Not with the unit: its image may be gone meanwhile, and a kill must be able to call it off. */
+static void a_start_that_systemd_never_heard_of_begins_with_the_setup(void **state)
+{
+    const struct task_fsm_event lost = {.type = TFE_START_LOST};
+    struct task_fsm f = {.state = TFS_STARTING, .triggered = true}, killed = f, rerun = f;
+    assert_int_equal(step(&f, &service, lost).what, TFX_SETUP);
+    assert_int_equal(f.state, TFS_SETUP);
+    assert_false(f.triggered);
+    killed.killed = true;
+    assert_true(step(&killed, &service, lost).what & TFX_DEAD);
+    rerun.rerun = true;
+    assert_true(step(&rerun, &service, lost).what & TFX_FORGET);
+    assert_int_equal(rerun.state, TFS_WAIT);
 }
 
 /* Every event in every state: it is refused and changes nothing, or moves legally (the door
@@ -480,17 +531,32 @@ static void health_needs_time_without_restarts(void **state)
     struct task_state s = {0};
     struct alloc_fsm_task t = task_of("m", ROLE_MAIN, &s);
     nsec_t at = 0;
-    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 2, &at), HEALTH_WAIT);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 2, &at), HEALTH_WAIT);
     assert_int_equal(at, 101);
     s.state = TASK_RUNNING;
     s.started_at = 50;
-    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 55, &at), HEALTH_WAIT);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 55, &at), HEALTH_WAIT);
     assert_int_equal(at, 60);
-    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 60, &at), HEALTH_GOOD);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 60, &at), HEALTH_GOOD);
     s.state = TASK_PENDING;
-    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 101, &at), HEALTH_BAD);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 101, &at), HEALTH_BAD);
     s.state = TASK_DEAD;
-    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 10, &at), HEALTH_BAD);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 10, &at), HEALTH_BAD);
+}
+
+static void health_by_checks_needs_them_to_pass_as_long(void **state)
+{
+    struct health_times u = {.min_healthy_time = 10, .healthy_deadline = 100, .by_checks = true};
+    struct task_state s = {.state = TASK_RUNNING, .started_at = 50};
+    struct alloc_fsm_task t = task_of("m", ROLE_MAIN, &s);
+    nsec_t at = 0;
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 70, &at), HEALTH_WAIT);
+    assert_int_equal(at, 101);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 65, 70, &at), HEALTH_WAIT);
+    assert_int_equal(at, 75);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 65, 75, &at), HEALTH_GOOD);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 101, &at), HEALTH_BAD);
+    assert_int_equal(alloc_health_decide(&t, 1, u, 1, 1, 60, &at), HEALTH_GOOD); /* has none */
 }
 
 /* ---- usage ---- */
@@ -563,14 +629,17 @@ int main(void)
         cmocka_unit_test(lifecycle_decides_whether_success_restarts),
         cmocka_unit_test(events_say_what_nomad_says),
         cmocka_unit_test(the_last_ten_events_are_kept),
+        cmocka_unit_test(what_a_task_waits_for_is_told_once),
         cmocka_unit_test(an_exit_is_told_and_the_policy_asked),
         cmocka_unit_test(a_kill_stops_the_unit_once_and_then_the_task_is_dead),
         cmocka_unit_test(a_kill_during_the_start_stops_what_started),
         cmocka_unit_test(shutdown_delay_comes_before_the_stop),
         cmocka_unit_test(a_requested_restart_needs_no_policy),
         cmocka_unit_test(shutdown_delay_comes_before_a_requested_restart),
+        cmocka_unit_test(a_task_that_restarts_for_its_check_has_failed_however_it_ended),
         cmocka_unit_test(a_rerun_begins_with_the_lifecycle_hook_for_the_dead_too),
         cmocka_unit_test(a_task_lost_with_its_host_starts_at_once),
+        cmocka_unit_test(a_start_that_systemd_never_heard_of_begins_with_the_setup),
         cmocka_unit_test(no_event_hurts_in_any_state),
         cmocka_unit_test(tasks_begin_in_lifecycle_order),
         cmocka_unit_test(none_begins_again_before_all_have_ended),
@@ -579,6 +648,7 @@ int main(void)
         cmocka_unit_test(side_cars_outlive_those_they_serve_and_poststop_tasks_come_last),
         cmocka_unit_test(a_stop_spares_poststop_tasks_which_then_run),
         cmocka_unit_test(health_needs_time_without_restarts),
+        cmocka_unit_test(health_by_checks_needs_them_to_pass_as_long),
         cmocka_unit_test(a_failure_is_explained_by_its_last_events),
         cmocka_unit_test(usage_is_a_rate_and_a_peak_that_says_where_it_is_from),
     };

@@ -24,3 +24,8 @@ test(
   executable('test-sandboxed', 'test_sandboxed.c', dependencies: [drivers, cmocka]),
   suite: 'unit',
 )
+test(
+  'volumes',
+  executable('test-volumes', 'test_volumes.c', dependencies: [drivers, cmocka]),
+  suite: 'unit',
+)

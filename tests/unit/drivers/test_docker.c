@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/base64.h"
+#include "drivers/docker/dial.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/http.h"
 #include "drivers/docker/log_frames.h"
@@ -54,6 +55,38 @@ static void an_answer_may_come_in_any_pieces(void **state)
             assert_string_equal(body_of(a, rows[i].text, step, &status), rows[i].body);
             assert_int_equal(status, rows[i].status);
         }
+}
+
+static void dockerd_is_found_by_its_endpoint(void **state)
+{
+    static const struct {
+        const char *endpoint, *ca, *cert, *address, *error;
+    } rows[] = {
+        {NULL, NULL, NULL, DIAL_SOCKET, NULL},
+        {"unix:///run/x.sock", "", "", "/run/x.sock", NULL},
+        {"/run/x.sock", NULL, NULL, "/run/x.sock", NULL},
+        {"tcp://[::1]:2375", NULL, NULL, "tcp://[::1]:2375", NULL},
+        {"tcp://box:2376", "ca", "", "/p-tls\nbox:2376\nca\n\n", NULL},
+        {"tcp://box:2376", "ca", "cert", NULL, "belong together"},
+        {"tcp://box", NULL, NULL, NULL, "has no port"},
+        {"ssh://box", NULL, NULL, NULL, "no dockerd on this host"},
+        {"/run/x.sock", "ca", NULL, NULL, "tls is for an endpoint like"},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    char name[99];
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct err err = {0};
+        const char *address = NULL;
+        const struct dial_target t = {rows[i].endpoint, rows[i].ca, rows[i].cert, NULL, "/p"};
+        int r = dial_address(&t, a, &address, &err);
+        assert_int_equal(r, rows[i].error ? -EINVAL : 0);
+        if (rows[i].error)
+            assert_non_null(strstr(err.text, rows[i].error));
+        else
+            assert_string_equal(address, rows[i].address);
+    }
+    assert_string_equal(dial_name("/p-tls\nbox:2376\nca\n\n", name, sizeof(name)),
+                        "tcp://box:2376");
 }
 
 #define T(N) "2026-12-17T12:37:48.00000000" N "Z "
@@ -272,6 +305,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_may_come_in_any_pieces),
+        cmocka_unit_test(dockerd_is_found_by_its_endpoint),
         cmocka_unit_test(output_is_neither_lost_nor_repeated),
         cmocka_unit_test(the_log_comes_in_any_pieces),
         cmocka_unit_test(a_clock_that_is_set_back_stops_no_output),

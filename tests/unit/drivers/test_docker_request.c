@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "drivers/docker/request.h"
+#include "drivers/table.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -28,7 +29,8 @@ static const char *request_of(const char *name, struct arena *a, const struct do
     static const struct unit_limits limits = {.cpu_weight = 100, .memory_max = 64 << 20};
     struct allocation alloc = {
         .job = &job, .ns = "default", .task_group = "g", .resources = &resources};
-    const struct driver_host h = {.docker = o, .run_dir = "/run/nomad", .node_id = "node-1"};
+    const struct driver_host h = {
+        .own = {.settings = o}, .run_dir = "/run/nomad", .node_id = "node-1"};
     const struct driver_task t = {.task = &task,
                                   .alloc = &alloc,
                                   .resources = streq(name, "alone") ? &alone : NULL,

@@ -2,14 +2,20 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "drivers/caps.h"
 #include "drivers/command.h"
+#include "drivers/docker/options.h"
 #include "drivers/driver.h"
+#include "drivers/exec.h"
 #include "drivers/limits.h"
 #include "drivers/program.h"
+#include "drivers/raw_exec.h"
+#include "drivers/table.h"
 #include "tests/unit/cmocka_all.h"
 
 static char base[64];
@@ -77,6 +83,7 @@ static void what_a_node_will_put_in_is_not_judged_before(void **state)
 static const struct driver_info there = {.detected = true, .healthy = true};
 
 static struct strs allowed_paths;
+static const struct exec_rules no_rules = {0};
 
 static int translate(struct arena *a, struct val config, struct driver_unit *u, struct err *err)
 {
@@ -88,11 +95,11 @@ static int translate(struct arena *a, struct val config, struct driver_unit *u, 
     static struct allocated_memory mem = {.mb = 64};
     static struct allocated_task res = {.cpu = &cpu, .memory = &mem};
     static const struct node_cpu node = {.shares = 8000, .total_cores = 4};
+    const struct raw_exec_options o = {.enabled = true, .allowed_paths = allowed_paths};
     struct driver_host h = {.root = "",
                             .systemd = true,
-                            .raw_exec_enabled = true,
-                            .path = arena_printf(a, "%s/bin", base),
-                            .raw_exec_paths = &allowed_paths};
+                            .own = {.settings = &o},
+                            .path = arena_printf(a, "%s/bin", base)};
     struct driver_task t = {.task = &task, .config = config, .env = env, .resources = &res};
     env[0] = arena_printf(a, "PATH=%s/bin3:%s/bin", base, base);
     t.task_dir = arena_printf(a, "%s/task", base);
@@ -358,10 +365,11 @@ static void a_disabled_driver_is_not_detected(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct driver_info off = {0}, on = {0};
-    struct driver_host h = {.systemd = true};
+    struct raw_exec_options o = {.enabled = false};
+    struct driver_host h = {.systemd = true, .own = {.settings = &o}};
     raw_exec_driver.fingerprint(&h, a, &off);
     assert_false(off.detected || off.attributes.n);
-    h.raw_exec_enabled = true;
+    o.enabled = true;
     raw_exec_driver.fingerprint(&h, a, &on);
     assert_true(on.detected && on.healthy);
     assert_string_equal(smap_get(&on.attributes, "driver.raw_exec"), "1");
@@ -369,10 +377,38 @@ static void a_disabled_driver_is_not_detected(void **state)
     assert_ptr_equal(driver_find("raw_exec"), &raw_exec_driver);
 }
 
+/* The plugin's block, else the option, else -dev. */
+static void who_enables_raw_exec(void **state)
+{
+    static const struct {
+        int8_t enabled;
+        const char *option;
+        bool dev, on;
+    } rows[] = {
+        {TRI_UNSET, NULL, false, false},   {TRI_UNSET, NULL, true, true},
+        {TRI_UNSET, "1", false, true},     {TRI_UNSET, "true", false, true},
+        {TRI_UNSET, "false", true, false}, {true, "false", false, true},
+        {false, "true", true, false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct smap options = {0};
+        const struct raw_exec_options o = {.enabled = rows[i].enabled};
+        const struct driver_host h = {
+            .systemd = true, .dev = rows[i].dev, .options = &options, .own = {.settings = &o}};
+        struct driver_info info = {0};
+        if (rows[i].option)
+            smap_set(a, &options, "driver.raw_exec.enable", rows[i].option);
+        raw_exec_driver.fingerprint(&h, a, &info);
+        assert_int_equal(info.detected, rows[i].on);
+    }
+}
+
 static void a_disabled_driver_runs_nothing(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct driver_host h = {.root = "", .systemd = true};
+    static const struct raw_exec_options disabled = {0};
+    struct driver_host h = {.root = "", .systemd = true, .own = {.settings = &disabled}};
     struct task task = {.name = "web"};
     struct driver_task t = {.task = &task,
                             .task_dir = base,
@@ -416,8 +452,11 @@ static int translate_exec(struct arena *a, struct val config, struct driver_unit
                           struct err *err)
 {
     static struct task task = {.name = "web"};
-    struct driver_host h = {
-        .root = "", .systemd = true, .is_root = true, .launcher = "/usr/libexec/nomad/launcher"};
+    struct driver_host h = {.root = "",
+                            .systemd = true,
+                            .is_root = true,
+                            .launcher = "/usr/libexec/nomad/launcher",
+                            .own = {.settings = &no_rules}};
     struct driver_task t = {.task = &task, .config = config};
     t.task_dir = arena_printf(a, "%s/task", base);
     t.alloc_dir = arena_printf(a, "%s/alloc", base);
@@ -510,7 +549,11 @@ static void what_the_client_adds_to_the_root_of_exec_is_there(void **state)
     struct driver_unit u;
     struct err err = {0};
     struct smap more = {0};
-    struct driver_host h = {.root = "", .systemd = true, .is_root = true, .chroot_env = &more};
+    struct driver_host h = {.root = "",
+                            .systemd = true,
+                            .is_root = true,
+                            .chroot_env = &more,
+                            .own = {.settings = &no_rules}};
     struct task task = {.name = "web", .user = "daemon"};
     struct driver_task t = {
         .task = &task, .driver = &there, .task_dir = base, .alloc_dir = "/x/alloc"};
@@ -634,7 +677,8 @@ static void an_allocation_asks_for_what_its_tasks_ask_for(void **state)
 static void a_task_runs_on_the_processors_it_was_given(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct driver_host h = {.root = "", .systemd = true, .raw_exec_enabled = true};
+    static const struct raw_exec_options plain = {.enabled = true};
+    struct driver_host h = {.root = "", .systemd = true, .own = {.settings = &plain}};
     struct task task = {.name = "web"};
     struct driver_task t = {.task = &task, .driver = &there, .task_dir = base, .cpus = "1,3"};
     struct driver_unit u;
@@ -655,6 +699,28 @@ static void a_program_is_not_waited_for_when_the_agent_stops(void **state)
     close(fd);
 }
 
+/* It takes connections and says nothing. */
+static void nor_is_a_dockerd_that_hangs(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_fd int fd = eventfd(1, EFD_CLOEXEC);
+    cleanup_fd int daemon = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct sockaddr_un un = {.sun_family = AF_UNIX};
+    struct docker_options o = {.endpoint = un.sun_path, .gc.dangling_containers.enabled = true};
+    struct driver_host h = {
+        .own = {&o, "/bin/true"}, .systemd = true, .is_root = true, .stop_fd = fd};
+    struct driver_info info = {0};
+    snprintf(un.sun_path, sizeof(un.sun_path), "%s/docker.sock", base);
+    assert_int_equal(bind(daemon, (struct sockaddr *)&un, sizeof(un)), 0);
+    assert_int_equal(listen(daemon, 8), 0);
+    alarm(20); /* removing a container may take a minute */
+    docker_driver.fingerprint(&h, a, &info);
+    assert_non_null(strstr(info.health_description, strerror(ECANCELED)));
+    assert_false(docker_driver.is_well(&h));
+    docker_driver.tidy(&h);
+    alarm(0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -671,6 +737,7 @@ int main(void)
         cmocka_unit_test(a_hard_limit_needs_to_know_the_processors),
         cmocka_unit_test(tasks_may_open_many_files_and_say_how_many),
         cmocka_unit_test(a_disabled_driver_is_not_detected),
+        cmocka_unit_test(who_enables_raw_exec),
         cmocka_unit_test(a_disabled_driver_runs_nothing),
         cmocka_unit_test(a_denied_driver_runs_nothing),
         cmocka_unit_test(exec_has_its_own_root_and_few_capabilities),
@@ -682,6 +749,7 @@ int main(void)
         cmocka_unit_test(an_allocation_asks_for_what_its_tasks_ask_for),
         cmocka_unit_test(a_task_runs_on_the_processors_it_was_given),
         cmocka_unit_test(a_program_is_not_waited_for_when_the_agent_stops),
+        cmocka_unit_test(nor_is_a_dockerd_that_hangs),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -4,7 +4,8 @@
 #include <spawn.h>
 #include <sys/wait.h>
 
-#include "drivers/driver.h"
+#include "drivers/mock.h"
+#include "drivers/table.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -14,7 +15,8 @@ static int work(struct arena *a, driver_method *method, const char *config, stru
                 struct err *err)
 {
     struct task task = {.name = "web"};
-    struct driver_host h = {.root = "", .systemd = true, .mock_enabled = true};
+    static const struct mock_options on = {.enabled = true};
+    struct driver_host h = {.root = "", .systemd = true, .own = {.settings = &on}};
     static const char *const env[] = {"LD_PRELOAD=/alloc/data/own.so", NULL};
     struct driver_task t = {.task = &task, .driver = &there, .task_dir = "/", .env = env};
     assert_int_equal(val_from_json(a, str_of(config), &t.config, err), 0);
@@ -150,11 +152,12 @@ static void what_means_nothing_here_is_refused(void **state)
 static void a_node_speaks_of_it_only_if_its_agent_says_so(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct driver_host h = {.systemd = true, .raw_exec_enabled = true};
+    struct mock_options o = {.enabled = false};
+    struct driver_host h = {.systemd = true, .dev = true, .own = {.settings = &o}};
     struct driver_info off = {0}, on = {0};
     mock_driver.fingerprint(&h, a, &off);
     assert_true(!off.detected && isempty(off.health_description));
-    h.mock_enabled = true;
+    o.enabled = true;
     mock_driver.fingerprint(&h, a, &on);
     assert_true(on.detected && on.healthy);
 }

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "drivers/driver.h"
+#include "drivers/exec.h"
+#include "drivers/qemu/options.h"
+#include "drivers/table.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -47,6 +49,7 @@ struct row {
 };
 
 static const struct qemu_options no_options = {0};
+static const struct exec_rules no_rules = {0};
 static struct allocated_memory memory = {.mb = 256};
 
 /* The unit, or NULL with an error. */
@@ -64,11 +67,11 @@ static struct driver_unit *translate(struct arena *a, const struct driver *d,
     static const struct node_cpu node = {.shares = 8000, .total_cores = 4};
     static const struct driver_info there = {.detected = true, .healthy = true};
     static const struct task task = {.name = "t"};
-    const struct driver_host h = {.root = base,
-                                  .systemd = true,
-                                  .is_root = true,
-                                  .qemu = o,
-                                  .qemu_program = "/usr/libexec/nomad/nomad-qemu"};
+    const struct driver_host h = {
+        .root = base,
+        .systemd = true,
+        .is_root = true,
+        .own = {d == &qemu_driver ? (const void *)o : &no_rules, "/usr/libexec/nomad/nomad-qemu"}};
     struct driver_task t = {.task = &task,
                             .alloc = &alloc,
                             .driver = &there,
@@ -243,7 +246,7 @@ static void what_is_installed_is_told(void **state)
 {
     const struct qemu_options only = {.emulators_allowlist = {(const char *[]){"arm"}, 1}};
     const struct driver_host h = {
-        .root = base, .systemd = true, .is_root = true, .qemu = &no_options, .qemu_program = "/x"};
+        .root = base, .systemd = true, .is_root = true, .own = {&no_options, "/x"}};
     const struct {
         const struct driver *d;
         const char *attribute, *value;
@@ -263,18 +266,16 @@ static void what_is_installed_is_told(void **state)
         rows[i].d->fingerprint(&h, a, &info);
         assert_true(info.detected && info.healthy);
         assert_string_equal(nonull(smap_get(&info.attributes, rows[i].attribute)), rows[i].value);
-        rows[i].d->fingerprint(&(struct driver_host){.root = "/nowhere",
-                                                     .systemd = true,
-                                                     .is_root = true,
-                                                     .qemu = &no_options,
-                                                     .qemu_program = "/x"},
-                               a, &none);
+        rows[i].d->fingerprint(
+            &(struct driver_host){
+                .root = "/nowhere", .systemd = true, .is_root = true, .own = {&no_options, "/x"}},
+            a, &none);
         assert_false(none.detected);
         assert_non_null(strstr(none.health_description, "installed"));
     }
     struct driver_info info = {0};
     struct driver_host strict = h;
-    strict.qemu = &only;
+    strict.own.settings = &only;
     qemu_driver.fingerprint(&strict, a, &info);
     assert_string_equal(smap_get(&info.attributes, "driver.qemu.emulators"), "arm");
 }

@@ -13,7 +13,7 @@ static void errors_show_place_line_and_caret(void **state)
     check_text(
         "job \"x\" {\n  count = 1 + nothing\n}\n",
         "job.nomad:2:15: unknown name \"nothing\" (known are var, local and what is resolved "
-        "at run time: attr, meta, node, env, device, NOMAD_... and names in UPPER CASE)\n"
+        "at run time: attr, meta, node, env, device, secret, NOMAD_... and names in UPPER CASE)\n"
         "    2 |   count = 1 + nothing\n"
         "      |               ^~~~~~~");
     check_text("a = \n", "job.nomad:1:5: expected a value, found the end of the line\n"

@@ -17,6 +17,28 @@ static void numbers_become_the_shortest_text_that_means_them(void **state)
     CHECK_EXPRS(cases);
 }
 
+/* Nomad counts with 512 bits; a number that is only written down keeps all its digits. */
+static void long_numbers_keep_their_digits(void **state)
+{
+    static const struct hcl_case cases[] = {
+        {"\"${12345678901234567890} ${-12345678901234567890}\"",
+         "\"12345678901234567890 -12345678901234567890\""},
+        {"\"pi=${3.14159265358979323846}\"", "\"pi=3.14159265358979323846\""},
+        {"\"n=${convert(\"+00340282366920938463463374607431768211455.50\", number)}\"",
+         "\"n=340282366920938463463374607431768211455.5\""},
+        {"jsonencode(jsondecode(\"[18446744073709551615]\"))", "\"[18446744073709551615]\""},
+        {"format(\"%d\", 18446744073709551615)", "\"18446744073709551615\""},
+        {"[18446744073709551615 == 18446744073709551614, -18446744073709551615 < "
+         "-18446744073709551614, max(18446744073709551614, 18446744073709551615)]",
+         "[false,true,18446744073709551615]"},
+        {"[1.00000000000000000001 == 1, 1.00000000000000000000 == 1, 1.00000000000000000001 > 1]",
+         "[false,true,true]"},
+        {"ceil(18446744073709551615)", "18446744073709551615"},
+        {"abs(-18446744073709551615)", "18446744073709551615"},
+    };
+    CHECK_EXPRS(cases);
+}
+
 static void literals_have_their_values(void **state)
 {
     static const struct hcl_case cases[] = {
@@ -196,7 +218,7 @@ static void heredocs_keep_or_strip_their_indentation(void **state)
         {"<<EOF\na ${1 + 1}\n\\n $${x} \"q\"\nEOF\n", "\"a 2\\n\\\\n ${x} \\\"q\\\"\\n\""},
         {"<<EOF\nEOF2\n EOF x\n  EOF\n", "\"EOF2\\n EOF x\\n\""},
         {"<<EOF\na\nEOF", "\"a\\n\""},
-        {"<<EOF\r\na\r\nEOF\r\n", "\"a\\r\\n\""},
+        {"<<EOF\r\na\r\n${1}\r\nb\rc\r\nEOF\r\n", "\"a\\n1\\nb\\rc\\n\""},
         {"[<<A\n1\nA\n, <<B\n2\nB\n]", "[\"1\\n\",\"2\\n\"]"},
         {"upper(<<A\nx\nA\n)", "\"X\\n\""},
         {"<<-EOF\n  ${\"x\"}\n    y\n  EOF\n", "\"x\\n  y\\n\""},
@@ -269,6 +291,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_become_the_shortest_text_that_means_them),
+        cmocka_unit_test(long_numbers_keep_their_digits),
         cmocka_unit_test(literals_have_their_values),
         cmocka_unit_test(operators_follow_their_precedence),
         cmocka_unit_test(values_are_reached_by_index_name_and_splat),

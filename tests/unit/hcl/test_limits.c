@@ -88,6 +88,21 @@ static void work_memory_and_sizes_are_limited(void **state)
 }
 
 /* Each local doubles the one before without taking memory. */
+/* Each is looked for among all that have a name. */
+static void many_names_in_a_yaml_text_end_in_an_error(void **state)
+{
+    enum { NAMES = 40000 };
+    cleanup_buf struct buf b = {0};
+    buf_addz(&b, "x = yamldecode(<<EOT\n");
+    for (int i = 0; i < NAMES; i++)
+        buf_printf(&b, "- &a%d x\n", i);
+    for (int i = 0; i < NAMES; i++)
+        buf_addz(&b, "- *a0\n");
+    buf_addz(&b, "EOT\n)\n");
+    cleanup_run struct run run = run_attr_x(b.p, NULL);
+    check_run(&run, &(struct hcl_case){"many names", "!too many steps"});
+}
+
 static void values_that_share_their_parts_are_weighed(void **state)
 {
     cleanup_buf struct buf b = {0};
@@ -137,6 +152,7 @@ int main(void)
         cmocka_unit_test(nesting_is_limited),
         cmocka_unit_test(size_and_tokens_of_a_file_are_limited),
         cmocka_unit_test(work_memory_and_sizes_are_limited),
+        cmocka_unit_test(many_names_in_a_yaml_text_end_in_an_error),
         cmocka_unit_test(values_that_share_their_parts_are_weighed),
         cmocka_unit_test(depth_of_values_and_of_locals_is_limited),
         cmocka_unit_test(a_great_but_honest_file_is_read),

@@ -18,21 +18,26 @@ struct fixture {
 };
 
 static const struct rpc_method methods[] = {
-    {"Job.List", &empty_args_schema, &job_list_reply_schema, RPC_BLOCKING},
+    {"Job.List", &job_list_args_schema, &job_list_reply_schema, RPC_BLOCKING},
+    {"Job.Statuses", &job_statuses_args_schema, &job_statuses_reply_schema, RPC_BLOCKING},
     {"Job.Register", &job_register_args_schema, &job_register_reply_schema, RPC_WRITE},
     {"Job.Deregister", &job_deregister_args_schema, &job_register_reply_schema, RPC_WRITE},
     {"Job.Evaluate", &job_evaluate_args_schema, &job_register_reply_schema, RPC_WRITE},
     {"Job.GetJob", &job_args_schema, &job_reply_schema, RPC_BLOCKING},
+    {"Job.GetJobSubmission", &submission_args_schema, &submission_reply_schema, RPC_BLOCKING},
     {"Job.Allocations", &job_args_schema, &allocs_reply_schema, RPC_BLOCKING},
     {"Job.Plan", &job_plan_args_schema, &job_plan_reply_schema, RPC_WRITE},
     {"Job.Revert", &job_revert_args_schema, &job_register_reply_schema, RPC_WRITE},
     {"Job.Scale", &job_scale_args_schema, &job_register_reply_schema, RPC_WRITE},
     {"Operator.SchedulerSetConfiguration", &scheduler_config_args_schema, &updated_reply_schema,
      RPC_WRITE},
+    {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema, RPC_WRITE},
     {"Node.GetNode", &node_args_schema, &node_reply_schema, RPC_BLOCKING},
     {"Node.GetAllocs", &node_args_schema, &full_allocs_reply_schema, RPC_BLOCKING},
     {"Agent.Metrics", &agent_args_schema, &stats_reply_schema, 0},
     {"FileSystem.Logs", &fs_logs_args_schema, NULL, RPC_STREAM},
+    {"Namespace.UpsertNamespaces", &namespace_upsert_args_schema, NULL, RPC_WRITE},
+    {"NodePool.UpsertNodePools", &node_pool_upsert_args_schema, NULL, RPC_WRITE},
     {"Status.Leader", &empty_args_schema, &text_reply_schema, 0},
 };
 
@@ -182,12 +187,42 @@ static void jobs_are_stopped_evaluated_and_planned(void **state)
     struct job_evaluate_args *e =
         ask(f, HTTP_WRITE, "/v1/job/web/evaluate",
             "{\"JobID\":\"web\",\"EvalOptions\":{\"ForceReschedule\":true}}");
-    assert_true(e->force_reschedule);
+    assert_true(e->options->force_reschedule);
     e = ask(f, HTTP_WRITE, "/v1/job/web/evaluate", NULL);
     assert_string_equal(e->job_id, "web");
     struct job_plan_args *p =
         ask(f, HTTP_WRITE, "/v1/job/web/plan", "{\"Job\":{\"ID\":\"web\"},\"Diff\":true}");
     assert_true(p->diff);
+}
+
+/* Servers of Nomad take a request without a strategy for the end of the drain. */
+static void a_drain_goes_to_servers_as_its_strategy(void **state)
+{
+    static const char drain[] = "/v1/node/10000000-0000-0000-0000-000000000000/drain";
+    const struct node_drain_args *a = ask(
+        *state, HTTP_WRITE, drain, "{\"DrainSpec\":{\"Deadline\":5,\"IgnoreSystemJobs\":true}}");
+    assert_non_null(a->strategy);
+    assert_int_equal(a->strategy->deadline, 5);
+    assert_true(a->strategy->ignore_system_jobs);
+    assert_null(a->spec);
+}
+
+static void the_source_of_a_job_comes_and_is_asked_for_by_version(void **state)
+{
+    struct fixture *f = *state;
+    struct submission_args *s = ask(f, HTTP_GET, "/v1/job/a/b/submission?version=7", NULL);
+    assert_string_equal(s->job_id, "a/b");
+    assert_int_equal(s->version, 7);
+    refused(f, HTTP_GET, "/v1/job/a/submission", NULL, 400,
+            "Unable to parse job submission version parameter");
+    refused(f, HTTP_GET, "/v1/job/a/submission?version=x", NULL, 400,
+            "error parsing version: \"x\" is no whole number");
+    struct job_register_args *r =
+        ask(f, HTTP_WRITE, "/v1/jobs",
+            "{\"Job\":{\"ID\":\"a\"},\"Submission\":{\"Source\":\"job {}\","
+            "\"VariableFlags\":{\"x\":\"1+%2B%26\"}}}");
+    assert_string_equal(r->submission->source, "job {}");
+    assert_string_equal(smap_get(&r->submission->variable_flags, "x"), "1 +&");
 }
 
 static void a_job_is_reverted_and_scaled_under_one_name(void **state)
@@ -331,18 +366,34 @@ static void unknown_fields_of_a_job_are_among_its_warnings(void **state)
 {
     struct fixture *f = *state;
     const char *body = "{\"Submission\":{\"x\":1},\"Job\":{\"ID\":\"web\",\"Multiregion\":null,"
-                       "\"TaskGroups\":[{\"Consul\":{\"Cluster\":\"default\"}}]}}";
+                       "\"TaskGroups\":[{\"Fleet\":{\"Cluster\":\"default\"}}]}}";
     const char *text = "1 warning:\\n\\n* fields that are not known here are left out: "
-                       "Job.TaskGroups[0].Consul\\n\"";
+                       "Job.TaskGroups[0].Fleet\\n\"";
     assert_non_null(ask(f, HTTP_WRITE, "/v1/jobs", body));
     rpc_reply(f->call);
     answer(f);
     assert_non_null(strstr(f->resp.body.p, text));
     ask(f, HTTP_WRITE, "/v1/job/web/plan", body);
-    ((struct job_plan_reply *)rpc_reply(f->call))->warnings = "more";
+    ((struct job_plan_reply *)rpc_reply(f->call))->warnings = "1 warning:\n\n* first\n";
     answer(f);
-    assert_non_null(strstr(f->resp.body.p, text));
-    assert_non_null(strstr(f->resp.body.p, "\"more\\n1 warning"));
+    assert_non_null(strstr(f->resp.body.p, "\"2 warnings:\\n\\n* first\\n* fields that are"));
+    assert_null(strstr(f->resp.body.p, "1 warning"));
+}
+
+/* Left out in silence they would seem to hold. */
+static void settings_of_nomad_enterprise_are_refused(void **state)
+{
+    struct fixture *f = *state;
+    assert_null(
+        ask(f, HTTP_WRITE, "/v1/node/pools",
+            "{\"Name\":\"gpu\",\"SchedulerConfiguration\":{\"SchedulerAlgorithm\":\"spread\"}}"));
+    assert_int_equal(f->resp.status, 400);
+    assert_non_null(strstr(f->resp.body.p, "(Enterprise) (\"SchedulerConfiguration\")"));
+    assert_null(ask(f, HTTP_WRITE, "/v1/namespace/dev",
+                    "{\"Name\":\"dev\",\"VaultConfiguration\":{\"Default\":\"x\"}}"));
+    assert_int_equal(f->resp.status, 400);
+    assert_non_null(ask(f, HTTP_WRITE, "/v1/node/pools",
+                        "{\"Name\":\"gpu\",\"SchedulerConfiguration\":null,\"Later\":1}"));
 }
 
 static void writes_answer_the_whole_reply_and_only_the_index(void **state)
@@ -377,19 +428,54 @@ static void errors_of_a_call_carry_their_code_and_text(void **state)
 static void what_nomad_has_and_we_have_not_says_so(void **state)
 {
     struct fixture *f = *state;
-    refused(f, HTTP_WRITE, "/v1/node/x/purge", NULL, 501, "not supported yet: /v1/node/x/purge");
     refused(f, HTTP_GET, "/v1/event/stream", NULL, 501, "not supported yet: /v1/event/stream");
-    refused(f, HTTP_WRITE, "/v1/acl/bootstrap", NULL, 400, "ACL support disabled");
-    refused(f, HTTP_GET, "/v1/deployment/x", NULL, 404, "deployment not found");
+    refused(f, HTTP_GET, "/v1/acl/whoami", NULL, 400, "ACL support disabled");
+    refused(f, HTTP_WRITE, "/v1/deployment/unblock/x", NULL, 501,
+            "not supported yet: /v1/deployment/unblock/x");
+    refused(f, HTTP_GET, "/v1/recommendations", NULL, 501, "Nomad Enterprise only endpoint");
 }
 
-static void there_are_no_deployments_yet(void **state)
+static void no_last_word_of_a_path_becomes_part_of_an_id(void **state)
 {
     struct fixture *f = *state;
-    assert_null(ask(f, HTTP_GET, "/v1/deployments", NULL));
-    assert_string_equal(f->resp.body.p, "[]");
-    assert_null(ask(f, HTTP_GET, "/v1/job/web/deployment", NULL));
-    assert_string_equal(f->resp.body.p, "null");
+    static const char *const paths[] = {
+        "/v1/job/x/actions",
+        "/v1/job/x/dispatch/payload",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        char text[100];
+        snprintf(text, sizeof(text), "not supported yet: %s", paths[i]);
+        refused(f, HTTP_GET, paths[i], NULL, 501, text);
+    }
+}
+
+static void a_list_takes_a_filter_and_a_page(void **state)
+{
+    struct fixture *f = *state;
+    const struct rpc_common *c = ask(
+        f, HTTP_GET, "/v1/jobs?filter=ID+%3D%3D+%22a%22&per_page=2&next_token=x&reverse=true", "");
+    assert_string_equal(c->filter, "ID == \"a\"");
+    assert_int_equal(c->per_page, 2);
+    assert_string_equal(c->next_token, "x");
+    assert_true(c->reverse);
+    assert_null(ask(f, HTTP_GET, "/v1/jobs?per_page=many", ""));
+    assert_int_equal(f->resp.status, 400);
+}
+
+static void jobs_are_asked_for_by_page_or_by_name(void **state)
+{
+    struct fixture *f = *state;
+    const struct job_list_args *l = ask(f, HTTP_GET, "/v1/jobs?meta=true", "");
+    assert_true(l->fields->meta);
+    const struct job_statuses_args *a =
+        ask(f, HTTP_GET, "/v1/jobs/statuses?include_children=true", "");
+    assert_true(a->include_children);
+    a = ask(f, HTTP_WRITE, "/v1/jobs/statuses?namespace=*",
+            "{\"jobs\":[{\"id\":\"a\"},{\"id\":\"b\",\"namespace\":\"x\"}]}");
+    assert_int_equal(a->jobs.n, 2);
+    assert_string_equal(((const struct asked_job *)a->jobs.items[0])->ns, "default");
+    assert_string_equal(((const struct asked_job *)a->jobs.items[1])->ns, "x");
+    refused(f, HTTP_WRITE, "/v1/jobs/statuses", "{}", 400, "no jobs in request");
 }
 
 int main(void)
@@ -398,9 +484,13 @@ int main(void)
         cmocka_unit_test(unknown_paths_are_404_and_wrong_methods_405),
         cmocka_unit_test(the_most_specific_path_wins_and_ids_may_have_slashes),
         cmocka_unit_test(blocking_and_common_parameters_are_read),
+        cmocka_unit_test(a_list_takes_a_filter_and_a_page),
+        cmocka_unit_test(jobs_are_asked_for_by_page_or_by_name),
         cmocka_unit_test(a_job_registers_with_the_bodys_options),
         cmocka_unit_test(a_job_for_another_region_leaves_complete),
         cmocka_unit_test(jobs_are_stopped_evaluated_and_planned),
+        cmocka_unit_test(a_drain_goes_to_servers_as_its_strategy),
+        cmocka_unit_test(the_source_of_a_job_comes_and_is_asked_for_by_version),
         cmocka_unit_test(a_job_is_reverted_and_scaled_under_one_name),
         cmocka_unit_test(the_scheduler_configuration_is_the_body_itself),
         cmocka_unit_test(logs_need_a_task_and_a_type),
@@ -409,10 +499,11 @@ int main(void)
         cmocka_unit_test(lists_show_their_items_and_are_never_null),
         cmocka_unit_test(what_is_not_there_is_404_with_nomads_text),
         cmocka_unit_test(unknown_fields_of_a_job_are_among_its_warnings),
+        cmocka_unit_test(settings_of_nomad_enterprise_are_refused),
         cmocka_unit_test(writes_answer_the_whole_reply_and_only_the_index),
         cmocka_unit_test(errors_of_a_call_carry_their_code_and_text),
         cmocka_unit_test(what_nomad_has_and_we_have_not_says_so),
-        cmocka_unit_test(there_are_no_deployments_yet),
+        cmocka_unit_test(no_last_word_of_a_path_becomes_part_of_an_id),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

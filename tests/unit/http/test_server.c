@@ -227,6 +227,7 @@ struct client {
     void (*run)(struct client *c);
     struct reply reply, second;
     bool by_socket, packed, shows_certificate;
+    bool twice; /* the second time on a connection of its own, with what TLS remembers */
     long timeout_ms;
     pthread_t thread;
     int fd;
@@ -278,6 +279,9 @@ static void fetch(struct client *c, const char *method, const char *path, const 
         curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, socket_path + strlen("unix://"));
     if (c->packed)
         curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "gzip");
+    curl_easy_setopt(curl, CURLOPT_FORBID_REUSE, 1L);
+    if (c->twice)
+        curl_easy_perform(curl);
     curl_easy_perform(curl);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &r->status);
     curl_easy_cleanup(curl);
@@ -416,9 +420,9 @@ static void one_address_holds_so_many_connections(void **state)
     for (size_t i = 0; i < 3; i++)
         fds[i] = dial(&client, 0);
     assert_true(recv(fds[2], z, sizeof(z), 0) <= 0);
-    say(fds[0], "GET /v1/volumes HTTP/1.1\r\nHost: x\r\n\r\n");
+    say(fds[0], "GET /v1/operator/license HTTP/1.1\r\nHost: x\r\n\r\n");
     assert_true(recv(fds[0], z, sizeof(z) - 1, 0) > 0);
-    assert_non_null(strstr(z, "200 OK"));
+    assert_non_null(strstr(z, "501 "));
     for (size_t i = 0; i < 3; i++)
         close(fds[i]);
     http_server_free(other.server);
@@ -627,6 +631,52 @@ static void a_client_that_leaves_cancels_its_waiting_call(void **state)
     RUN_UNTIL(f, f->given_up);
 }
 
+static long status_at(int fd, const char *head)
+{
+    char answer[512] = "";
+    long status = 0;
+    say(fd, head);
+    recv(fd, answer, sizeof(answer) - 1, 0);
+    sscanf(answer, "HTTP/1.1 %ld", &status);
+    return status;
+}
+
+static const char *shown; /* by a task: a header */
+
+static void ask_as_a_task(struct client *c)
+{
+    char head[200];
+    snprintf(head, sizeof(head), "GET /v1/jobs HTTP/1.1\r\nHost: a\r\n%s\r\n\r\n", shown);
+    c->reply.status = status_at(c->fd, head);
+}
+
+static void a_task_is_served_if_it_shows_a_token(void **state)
+{
+    static const struct {
+        const char *header;
+        int status;
+    } cases[] = {
+        {"Accept: *", 401},
+        {"Authorization: Bearer x", 200},
+        {"authorization: bearer   x ", 200},
+        {"X-Nomad-Token: x", 200},
+        {"Authorization: Basic x", 401},
+        {"Authorization: Bearer", 401},
+    };
+    struct fixture *f = *state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct client c = {0};
+        int ends[2];
+        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+        http_server_take(f->server, ends[0]);
+        c.fd = ends[1];
+        shown = cases[i].header;
+        run(&c, f, ask_as_a_task);
+        assert_int_equal(c.reply.status, cases[i].status);
+        close(ends[1]);
+    }
+}
+
 static void half_a_request(struct client *c)
 {
     c->fd = dial(c, 0);
@@ -771,6 +821,15 @@ static void who_shows_no_certificate_is_refused_where_one_is_wanted(void **state
     free(c.reply.body);
 }
 
+/* nginx does so for every request but its first. */
+static void who_comes_again_is_served_again(void **state)
+{
+    struct client c = {.shows_certificate = true, .twice = true};
+    run(&c, *state, get_list);
+    assert_int_equal(c.reply.status, 200);
+    free(c.reply.body);
+}
+
 static void leaving_and_stopping_are_noticed_through_tls(void **state)
 {
     struct fixture *f = *state;
@@ -806,6 +865,7 @@ int main(void)
         TEST(who_reads_late_sees_that_the_body_was_too_large),
         TEST(a_head_of_any_length_is_answered),
         TEST(an_upload_has_any_size_and_is_kept_on_disk),
+        TEST(a_task_is_served_if_it_shows_a_token),
         TEST(a_client_that_leaves_cancels_its_waiting_call),
         TEST(half_a_request_keeps_nobody_from_being_served),
         TEST(a_stream_arrives_whole_and_its_errors_have_a_code),
@@ -822,6 +882,8 @@ int main(void)
         TLS_TEST(leaving_and_stopping_are_noticed_through_tls),
         cmocka_unit_test_setup_teardown(who_shows_no_certificate_is_refused_where_one_is_wanted,
                                         setup_mutual_tls, teardown),
+        cmocka_unit_test_setup_teardown(who_comes_again_is_served_again, setup_mutual_tls,
+                                        teardown),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int r = cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,6 +137,33 @@ static void what_depends_on_other_fields_is_filled(void **state)
     assert_int_equal(g->update->progress_deadline, 40 * NSEC_MIN);
 }
 
+static void checks_inherit_from_their_service(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct job *j = group_with(a, "",
+                                     "service {\n name = \"s\"\n on_update = \"ignore_warnings\"\n"
+                                     "check_restart {\n limit = 3\n grace = \"90s\"\n"
+                                     "ignore_warnings = true\n}\n"
+                                     "check {}\n check {\n name = \"c\"\n on_update = \"ignore\"\n"
+                                     "check_restart {\n limit = 5\n}\n}\n}",
+                                     "service {\n name = \"t\"\n check {}\n}");
+    const struct service *s = only_group(j)->services.items[0],
+                         *t = ((struct task *)only_group(j)->tasks.items[0])->services.items[0];
+    const struct service_check *first = s->checks.items[0], *second = s->checks.items[1],
+                               *of_task = t->checks.items[0];
+    assert_string_equal(first->name, "service: \"s\" check");
+    assert_string_equal(first->on_update, "ignore_warnings");
+    assert_int_equal(first->check_restart->limit, 3);
+    assert_int_equal(first->check_restart->grace, 90 * NSEC_SEC);
+    assert_string_equal(second->on_update, "ignore");
+    assert_int_equal(second->check_restart->limit, 5);
+    assert_int_equal(second->check_restart->grace, 90 * NSEC_SEC);
+    assert_true(second->check_restart->ignore_warnings);
+    assert_null(of_task->check_restart);
+    assert_string_equal(of_task->on_update, "require_healthy");
+    assert_string_equal(of_task->task_name, "main");
+}
+
 static void a_huge_deadline_does_not_overflow(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -181,6 +208,26 @@ static void a_bare_job_from_json_does_not_crash(void **state)
     }
 }
 
+static void the_default_identity_has_a_place_of_its_own(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct task *t =
+        only_group(group_with(a, "", "",
+                              "identity {\n name = \"b\"\n aud = [\"x\"]\n change_signal = "
+                              "\"sighup\"\n}\nidentity {\n file = true\n aud = [\"x\"]\n}\n"))
+            ->tasks.items[0];
+    assert_int_equal(t->identities.n, 1);
+    const struct identity *b = t->identities.items[0];
+    assert_string_equal(b->name, "b");
+    assert_string_equal(b->audience.items[0], "x");
+    assert_string_equal(b->change_signal, "SIGHUP");
+    assert_true(t->identity->file);
+    assert_int_equal(t->identity->audience.n, 1);
+    assert_string_equal(t->identity->audience.items[0], IDENTITY_AUDIENCE);
+    t = only_group(group_with(a, "", "", ""))->tasks.items[0];
+    assert_null(t->identity); /* jobs of before are the same as they were */
+}
+
 /* What a server keeps is canonical: `job inspect -hcl` prints that. */
 static void a_canonical_job_is_the_same_after_printing(void **state)
 {
@@ -200,6 +247,7 @@ static void a_canonical_job_is_the_same_after_printing(void **state)
          "config {\n args = [\"-c\", \"a\\nb\\n\", \"x\"]\n b = [\"c\\nd\\n\"]\n}\n"},
         {"constraint {\n distinct_hosts = true\n}\n",
          "restart {\n attempts = 0\n}\nupdate {\n max_parallel = 3\n}\n",
+         "identity {\n env = true\n}\nidentity {\n name = \"b\"\n aud = [\"c\"]\n ttl = \"1h\"\n}\n"
          "template {\n data = <<EOT\n{{ env \"X\" }}\nEOT\n destination = \"local/x\"\n}\n"},
     };
     for (size_t i = 0; i < ARRAY_LEN(jobs); i++) {
@@ -229,9 +277,11 @@ int main(void)
         cmocka_unit_test(a_service_job_gets_the_defaults_of_services),
         cmocka_unit_test(a_batch_job_gets_the_defaults_of_batches),
         cmocka_unit_test(a_server_of_nomad_writes_down_that_there_is_no_update),
+        cmocka_unit_test(the_default_identity_has_a_place_of_its_own),
         cmocka_unit_test(a_system_job_is_neither_rescheduled_nor_migrated),
         cmocka_unit_test(groups_inherit_field_by_field),
         cmocka_unit_test(what_depends_on_other_fields_is_filled),
+        cmocka_unit_test(checks_inherit_from_their_service),
         cmocka_unit_test(a_huge_deadline_does_not_overflow),
         cmocka_unit_test(doing_it_twice_changes_nothing),
         cmocka_unit_test(a_bare_job_from_json_does_not_crash),

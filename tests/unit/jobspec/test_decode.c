@@ -9,6 +9,12 @@
 
 /* ---- every field of the tables ---- */
 
+/* The text of a template must not have its own delimiters, which are "t" here. */
+static const char *text_of(const struct field *f)
+{
+    return !f->hcl ? "l" : streq(f->hcl, "data") ? "x" : "t";
+}
+
 static void write_body(struct buf *b, const struct schema *s)
 {
     for (size_t i = 0; i < s->n_fields; i++) {
@@ -29,7 +35,7 @@ static void write_body(struct buf *b, const struct schema *s)
             buf_printf(b, "%s = \"7s\"\n", f->hcl);
             break;
         case FT_STR:
-            buf_printf(b, "%s = \"t\"\n", f->hcl);
+            buf_printf(b, "%s = \"%s\"\n", f->hcl, text_of(f));
             break;
         case FT_ENUM:
             buf_printf(b, "%s = \"%s\"\n", f->hcl, f->texts->texts[1]);
@@ -78,7 +84,7 @@ static void check_field(const struct schema *s, const struct field *f, const voi
         ok = *(const nsec_t *)p == 7 * NSEC_SEC;
         break;
     case FT_STR:
-        ok = streq(*(const char *const *)p, f->hcl ? "t" : "l");
+        ok = streq(*(const char *const *)p, text_of(f));
         break;
     case FT_ENUM:
         ok = *(const int32_t *)p == 1;
@@ -192,6 +198,9 @@ static const struct job_case mistakes[] = {
     {"job \"a\" {\n  update \"x\" {}\n}", "!update takes no label"},
     {"job \"a\" {\n  group \"g\" {\n    task \"t\" {\n      name = \"x\"\n}\n}\n}",
      "!a task's name is its label"},
+    {IN_TASK "template {\n data = <<-E\n      one\n      {{ keyy \"a\" }}\n      E\n}" END3,
+     "!:8:10: template: function \"keyy\" not defined"},
+    {IN_TASK "template {\n data = \"{{ if .x }}\"\n}" END3, "!:6:9: template: "},
 };
 
 static void mistakes_are_refused_with_place_and_suggestion(void **state)
@@ -242,7 +251,7 @@ static const struct job_case group_cases[] = {
      "\"Volumes\":{\"data\":{\"Name\":\"data\",\"Type\":\"host\",\"Source\":\"ssd\""},
     {"volume \"v\" {\n source = \"a\"\n}\nvolume \"v\" {\n source = \"b\"\n}",
      "\"Volumes\":{\"v\":{\"Name\":\"v\",\"Type\":\"\",\"Source\":\"b\""},
-    {"consul {}", "\"Name\":\"app\""},
+    {"consul {}", "\"Consul\":{\"Namespace\":\"\",\"Cluster\":\"default\",\"Partition\":\"\"}"},
     {"scaling {\n max = 3\n policy {\n x = 1\n}\n}", "\"Policy\":{\"x\":1}"},
     {"dynamic \"task\" {\n for_each = [\"x\", \"y\"]\n labels = [task.value]\n"
      " content {\n driver = \"exec\"\n}\n}",
@@ -297,16 +306,42 @@ static void tasks_hold_what_the_driver_and_the_client_need(void **state)
 }
 
 static const struct job_case refused_cases[] = {
-    {IN_JOB "vault {}\n}", "!not supported: Vault integration (\"vault\")"},
     {IN_JOB "multiregion {}\n}", "!not supported: multiregion"},
     {IN_GROUP "service {\n connect {}\n}" END2, "!not supported: Consul Connect"},
     {IN_TASK "csi_plugin {}" END3, "!not supported: CSI plugins"},
-    {IN_TASK "secret \"x\" {}" END3, "!not supported: secret blocks"},
 };
 
 static void what_the_product_does_not_have_is_refused_by_name(void **state)
 {
     check_job_cases("", "", refused_cases, ARRAY_LEN(refused_cases));
+}
+
+#define VAULT(role) "vault {\n role = \"" role "\"\n}\n"
+#define SECRET(name, path) "secret \"" name "\" {\n provider = \"vault\"\n path = \"" path "\"\n}\n"
+static const struct job_case vault_cases[] = {
+    {IN_TASK "vault {}" END3, "\"Vault\":{\"Policies\":null,\"Role\":\"\",\"Namespace\":\"\","
+                              "\"Cluster\":\"default\",\"Env\":true,\"DisableFile\":false,"
+                              "\"ChangeMode\":\"restart\",\"ChangeSignal\":\"SIGHUP\","
+                              "\"AllowTokenExpiration\":false}"},
+    {IN_JOB VAULT("of-job") "group \"g\" {\ntask \"t\" {\n driver = \"exec\"" END3,
+     "\"Role\":\"of-job\""},
+    {IN_JOB VAULT("of-job") "group \"g\" {\n" VAULT(
+         "of-group") "task \"t\" {\n driver = \"exec\"" END3,
+     "\"Role\":\"of-group\""},
+    {IN_GROUP VAULT("of-group") "task \"t\" {\n driver = \"exec\"\n" VAULT("own") END3,
+     "\"Role\":\"own\""},
+    {IN_JOB VAULT("of-job") "task \"t\" {\n driver = \"exec\"\n}\n}", "\"Role\":\"of-job\""},
+    {IN_JOB SECRET("a", "1") "group \"g\" {\n" SECRET("b", "2")
+         SECRET("a", "3") "task \"t\" {\n driver = \"exec\"\n" SECRET("b", "4") END3,
+     "\"Secrets\":[{\"Name\":\"b\",\"Provider\":\"vault\",\"Path\":\"4\",\"Config\":null,"
+     "\"Env\":null},{\"Name\":\"a\",\"Provider\":\"vault\",\"Path\":\"3\","},
+    {IN_JOB "vault {}\nvault {}\n}", "!only one vault block is allowed here"},
+    {IN_JOB "vault {\n polices = []\n}\n}", "!did you mean \"policies\"?"},
+};
+
+static void a_vault_block_above_is_that_of_tasks_without_one(void **state)
+{
+    check_job_cases("", "", vault_cases, ARRAY_LEN(vault_cases));
 }
 
 static void a_task_under_the_job_becomes_a_group_of_its_name(void **state)
@@ -377,6 +412,7 @@ int main(void)
         cmocka_unit_test(groups_hold_ports_volumes_services_and_generated_tasks),
         cmocka_unit_test(tasks_hold_what_the_driver_and_the_client_need),
         cmocka_unit_test(what_the_product_does_not_have_is_refused_by_name),
+        cmocka_unit_test(a_vault_block_above_is_that_of_tasks_without_one),
         cmocka_unit_test(a_task_under_the_job_becomes_a_group_of_its_name),
         cmocka_unit_test(variables_and_locals_reach_the_job),
         cmocka_unit_test(the_first_documents_snippets_read_as_printed),

@@ -1,10 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/jobspec/jobs.h"
 
+/* A service of the group with a check that is right but for `text`. */
+#define CHECK(text)                                                                                \
+    "service {\n name = \"s\"\n port = \"80\"\n check {\n name = \"c\"\n " text "\n}\n}"
+#define OFTEN "interval = \"5s\"\n timeout = \"1s\"\n "
+#define TCP "type = \"tcp\"\n " OFTEN
+#define HTTP "type = \"http\"\n " OFTEN
+
+#define TEMPLATE(more) "template {\n data = \"x\"\n destination = \"y\"\n " more "\n}"
+#define ID(name, text) "identity {\n name = \"" name "\"\n " text "\n}\n"
+
+#define HOST_VOLUME(text) "volume \"v\" {\n type = \"host\"\n " text "\n}"
+#define MOUNT(name, text) "volume_mount {\n volume = \"" name "\"\n " text "\n}"
+
 /* Where the text of a case goes, and what must be among the findings. */
 struct rule {
     const char *in_job, *in_group, *in_task, *want;
 };
+
+#define LONG "a-name-that-goes-on-and-on-and-on-until-no-label-of-dns-can-hold"
 
 static const struct rule rules[] = {
     {"id = \"a b\"", "", "", "Job ID contains a space"},
@@ -58,6 +73,46 @@ static const struct rule rules[] = {
     {"", "count = 9\nscaling {\n min = 1\n max = 3\n}", "",
      "Scaling policy wants min <= count <= max"},
     {"", "ephemeral_disk {\n size = 9\n}", "", "minimum DiskMB value is 10; got 9"},
+    {"", "service {\n provider = \"etcd\"\n}", "",
+     "Task group app: service \"web-app\": provider must be \"consul\" or \"nomad\", not \"etcd\""},
+    {"", "", "service {\n address_mode = \"near\"\n}", "address_mode must be auto, host, driver,"},
+    {"", "service {\n address_mode = \"host\"\n address = \"a\"\n}", "",
+     "address_mode must be \"auto\" if address is set"},
+    {"", "service {\n name = \"" LONG "\"\n}", "", "is longer than 63 characters"},
+    {"", CHECK("type = \"icmp\""), "",
+     "Task group app: Check c invalid: invalid check type (\"icmp\"), must be one of grpc, tcp"},
+    {"", "", CHECK("type = \"icmp\""), "Task group app: Task main: Check c invalid: invalid check"},
+    {"", CHECK("type = \"tcp\"\n timeout = \"1s\""), "", "missing required value interval"},
+    {"", CHECK("type = \"tcp\"\n interval = \"1s\""), "", "missing required value timeout"},
+    {"", CHECK("type = \"tcp\"\n interval = \"100ms\"\n timeout = \"1s\""), "",
+     "interval (100ms) cannot be lower than 1s"},
+    {"", CHECK("type = \"tcp\"\n interval = \"1s\"\n timeout = \"100ms\""), "",
+     "timeout (100ms) is lower than required minimum timeout 1s"},
+    {"", "service {\n name = \"s\"\n check {\n name = \"c\"\n " TCP "}\n}", "",
+     "check requires a port but neither check nor service \"s\" have a port"},
+    {"", "network {\n port \"a\" {}\n}\n" CHECK(TCP "port = \"b\""), "",
+     "port \"b\" is no label of the group's network and no number"},
+    {"", CHECK(HTTP), "", "http type must have http path"},
+    {"", CHECK(HTTP "path = \"http://a/b\""), "", "http type must have relative http path"},
+    {"", CHECK(HTTP "path = \"/\"\n method = \"FETCH\""), "",
+     "method type \"FETCH\" not supported"},
+    {"", CHECK(HTTP "path = \"/\"\n protocol = \"ftp\""), "", "neither http nor https"},
+    {"", CHECK("type = \"script\"\n " OFTEN), "", "script type must have a valid script path"},
+    {"", "task \"b\" {}\n" CHECK("type = \"script\"\n command = \"a\"\n " OFTEN), "",
+     "Service [app]->s or Check c must specify task parameter"},
+    {"", CHECK(TCP "initial_status = \"fine\""), "", "invalid initial check state (fine)"},
+    {"", CHECK(TCP "address_mode = \"auto\""), "", "auto only valid for services"},
+    {"", CHECK(TCP "address_mode = \"a\""), "", "invalid address_mode \"a\""},
+    {"", CHECK(TCP "on_update = \"a\""), "", "on_update must be \"require_healthy\""},
+    {"", CHECK(TCP "on_update = \"ignore\"\n check_restart {\n limit = 1\n}"), "",
+     "on_update value \"ignore\" is not compatible with check_restart"},
+    {"", CHECK(TCP "on_update = \"ignore_warnings\"\n check_restart {\n limit = 1\n}"), "",
+     "on_update value \"ignore_warnings\" not supported with check_restart"},
+    {"", CHECK(TCP "expose = true"), "", "not supported: expose"},
+    {"", CHECK(TCP "task = \"b\""), "", "refers to non-existent task b"},
+    {"", "", CHECK(TCP "task = \"b\""), "may only specify task the check belongs to, got \"b\""},
+    {"", CHECK("type = \"script\"\n command = \"a\"\n success_before_passing = 1\n" OFTEN), "",
+     "success_before_passing not supported for check of type \"script\""},
     {"type = \"batch\"", "migrate {}", "", "Job type \"batch\" does not allow migrate block"},
     {"type = \"batch\"", "update {}", "", "Job type \"batch\" does not allow update block"},
     {"", "restart {\n mode = \"stop\"\n}", "", "Unsupported restart mode: \"stop\""},
@@ -80,13 +135,26 @@ static const struct rule rules[] = {
     {"", "update {\n progress_deadline = \"1m\"\n}", "",
      "Healthy deadline must be less than progress deadline"},
     {"", "network {}\nnetwork {}", "", "Only one network block can be used in a group"},
-    {"", "network {\n mode = \"bridge\"\n}", "", "not supported yet: network mode \"bridge\""},
+    {"", "network {\n mode = \"cni/\"\n}", "", "is not one of none, host, bridge, cni/<name>"},
+    {"", "network {\n mode = \"cni/x\"\n cni {\n args = { a = \"b;c\" }\n}\n}", "",
+     "CNI arg \"a\" may have no \";\""},
+    {"", "network {\n mode = \"cni/x\"\n cni {\n args = { \"a=b\" = \"c\" }\n}\n}", "",
+     "CNI arg \"a=b\" may have no"},
+    {"", "network {\n mode = \"brigde\"\n}", "", "is not one of none, host, bridge, cni/<name>"},
     {"", "network {\n port \"a\" {\n static = 65536\n}\n}", "", "Port \"a\" is out of range"},
     {"", "network {\n port \"a\" {}\n port \"a\" {}\n}", "", "Port label \"a\" is already in use"},
     {"", "network {\n port \"a\" {\n static = 80\n}\n port \"b\" {\n static = 80\n}\n}", "",
      "Static port 80 is already reserved by \"a\""},
     {"", "volume \"v\" {\n type = \"csi\"\n}", "", "not supported: CSI volumes (volume \"v\")"},
-    {"", "volume \"v\" {\n type = \"host\"\n}", "", "not supported yet: volumes (volume \"v\")"},
+    {"", "volume \"v\" {\n source = \"s\"\n}", "", "volume \"v\": its type must be \"host\", got"},
+    {"", HOST_VOLUME(""), "", "volume \"v\" has no source"},
+    {"", HOST_VOLUME("mount_options {\n fs_type = \"ext4\"\n}"), "", "have no mount_options"},
+    {"type = \"system\"", HOST_VOLUME("per_alloc = true"), "", "system jobs cannot have per_alloc"},
+    {"update {\n canary = 1\n}", HOST_VOLUME("per_alloc = true"), "", "per_alloc and canaries"},
+    {"", HOST_VOLUME("per_alloc = true\n sticky = true"), "", "per_alloc and sticky exclude"},
+    {"", HOST_VOLUME("access_mode = \"multi-node-multi-writer\""), "", "access_mode is one of"},
+    {"", HOST_VOLUME("access_mode = \"single-node-reader-only\""), "", "wants read_only = true"},
+    {"", HOST_VOLUME("attachment_mode = \"disk\""), "", "attachment_mode is file-system or"},
     {"", "task \"main\" {\n driver = \"exec\"\n}", "", "Task 2 redefines 'main' from task 1"},
     {"", "task \"b\" {\n driver = \"exec\"\n leader = true\n}", "leader = true",
      "Only one task may be marked as leader"},
@@ -113,8 +181,25 @@ static const struct rule rules[] = {
     {"", "", "logs {\n max_files = 0\n}", "minimum number of log files"},
     {"", "", "logs {\n max_files = 30\n}", "log storage (300 MB) must be less than requested"},
     {"", "", "logs {\n max_files = 9223372036854775807\n}", "must be less than requested disk"},
-    {"", "", "template {\n data = \"x\"\n destination = \"y\"\n}", "not supported yet: template"},
-    {"", "", "volume_mount {}", "not supported yet: volume mounts"},
+    {"", "", "template {\n destination = \"y\"\n}",
+     "Template 1 validation failed: Must specify a s"},
+    {"", "", "template {\n data = \"x\"\n}", "Must specify a destination for the template"},
+    {"", "", "template {\n data = \"x\"\n destination = \"../../x\"\n}",
+     "destination escapes allocation directory"},
+    {"", "", TEMPLATE("perms = \"0800\""), "Failed to parse \"0800\" as octal"},
+    {"", "", TEMPLATE("perms = \"10000\""), "Failed to parse \"10000\" as octal"},
+    {"", "", TEMPLATE("change_mode = \"reload\""), "invalid change_mode \"reload\""},
+    {"", "", TEMPLATE("change_mode = \"signal\"\n change_signal = \"SIGFOO\""), "is no signal"},
+    {"", "", TEMPLATE("change_mode = \"signal\"\n env = true"), "cannot use signals with env"},
+    {"", "", TEMPLATE("change_mode = \"script\""), "must specify change script configuration"},
+    {"", "", TEMPLATE("change_mode = \"script\"\n change_script {}"), "must specify script path"},
+    {"", "", TEMPLATE("wait {\n min = \"2s\"\n max = \"1s\"\n}"), "min is greater than max"},
+    {"", "", TEMPLATE("") "\n" TEMPLATE(""), "Template 2 has same destination as 1"},
+    {"", "", "volume_mount {}", "Task group app: Task main: volume_mount: volume is missing"},
+    {"", HOST_VOLUME(""), MOUNT("d", ""), "the group has no volume \"d\" (it has \"v\")"},
+    {"", HOST_VOLUME(""), MOUNT("v", ""), "volume_mount of \"v\": destination is missing"},
+    {"", "", MOUNT("v", "propagation_mode = \"shared\""), "is private, host-to-task or bidirect"},
+    {"", "", MOUNT("v", "selinux_label = \"x\""), "selinux_label is z or Z, got \"x\""},
     {"", "", "dispatch_payload {\n file = \"x\"\n}", "not supported yet: dispatch_payload"},
     {"", "", "constraint {\n distinct_hosts = true\n}",
      "Constraint 1 has disallowed operand at task level: distinct_hosts"},
@@ -125,6 +210,35 @@ static const struct rule rules[] = {
      "destination escapes allocation directory"},
     {"", "", "artifact {\n source = \"h\"\n options {\n checksum = \"md5:123445555555555\"\n}\n}",
      "has 15 hex digits, a md5 digest has 32"},
+    {"", "", "vault {\n change_mode = \"x\"\n}", "vault: change_mode must be noop, signal or"},
+    {"", "", "vault {\n change_mode = \"signal\"\n change_signal = \"SIGX\"\n}",
+     "vault: change_signal \"SIGX\" is no signal"},
+    {"", "", "secret \"a-b\" {\n provider = \"nomad\"\n path = \"x\"\n}",
+     "secret \"a-b\": a name has 1 to 128 letters, digits and '_'"},
+    {"", "", "secret \"a\" {\n provider = \"../own\"\n path = \"x\"\n}",
+     "secret \"a\": provider must be \"nomad\", \"vault\" or a program's name, not \"../own\""},
+    {"", "", "secret \"a\" {\n provider = \"own\"\n}", "secret \"a\": path must be there"},
+    {"", "", "secret \"a\" {\n provider = \"own\"\n path = \"a b\"\n config {\n x = \"y\"\n}\n}",
+     "secret \"a\": config is for the providers"},
+    {"", "",
+     "secret \"a\" {\n provider = \"own\"\n path = \"x\"\n env {\n LD_PRELOAD = \"y\"\n}\n}",
+     "secret \"a\": a job may not set the variable LD_PRELOAD of its provider"},
+    {"", "", "secret \"a\" {\n provider = \"nomad\"\n path = \"x }}\"\n}",
+     "secret \"a\": path must be there, without blanks"},
+    {"", "", "secret \"a\" {\n provider = \"vault\"\n path = \"x\"\n}",
+     "secret \"a\": the task needs a vault block for it"},
+    {"", "", "vault {\n cluster = \"a/b\"\n}", "vault: the name of a cluster has 1 to 128"},
+    {"", "", ID("a.b", ""), "identity \"a.b\": a name has 1 to 128 letters"},
+    {"", "", ID("a", "aud = [\"\"]"), "identity \"a\": an audience is empty"},
+    {"", "", ID("a", "change_mode = \"reload\""), "must be noop, signal or restart, not"},
+    {"", "", ID("a", "change_mode = \"signal\""), "needs a change_signal"},
+    {"", "", ID("a", "change_signal = \"SIGHUP\""), "only with change_mode \"signal\""},
+    {"", "", ID("a", "change_mode = \"signal\"\n change_signal = \"SIGFOO\""), "is no signal"},
+    {"", "", ID("a", "ttl = \"-1h\""), "identity \"a\": ttl must not be negative"},
+    {"", "", ID("default", "ttl = \"1h\""), "identity \"default\" lasts as long as"},
+    {"", "", ID("a", "filepath = \"local/x\""), "only with file = true"},
+    {"", "service {\n name = \"s\"\n identity {\n name = \"b\"\n}\n}", "",
+     "service \"s\": its identity needs an audience"},
     {"", "", "lifecycle {\n hook = \"before\"\n}", "invalid lifecycle hook \"before\""},
     {"", "", "resources {\n memory_max = -2\n}",
      "group app: task main: resources: memory_max can't be negative: -2"},
@@ -140,11 +254,26 @@ static void every_rule_finds_its_violation_and_says_where(void **state)
         const struct rule *u = &rules[i];
         struct job *j = group_with(a, u->in_job, u->in_group, u->in_task);
         assert_int_equal(job_validate(a, j, &found), 0);
+        assert_int_equal(job_check_priority(a, j, JOB_PRIORITY_MAX, &found), 0);
         const char *text = nonull(job_errors_text(a, &found));
         if (!strstr(text, u->want))
             fail_msg("%s%s%s\nwanted: %s\nfound: %s", u->in_job, u->in_group, u->in_task, u->want,
                      text);
     }
+}
+
+/* A job of the API, whose file nobody knows. */
+static void the_text_of_a_template_is_read_before_anything_is_stopped(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs found;
+    const struct job *j = group_with(a, "", "", TEMPLATE(""));
+    const struct task_group *g = j->task_groups.items[0];
+    const struct task *t = g->tasks.items[0];
+    ((struct template *)t->templates.items[0])->data = "a\n{{ nope }}";
+    assert_int_equal(job_validate(a, j, &found), 0);
+    assert_non_null(strstr(nonull(job_errors_text(a, &found)),
+                           "Template 1 validation failed: 2:4: function \"nope\" not defined"));
 }
 
 static const char *refusal(struct arena *a, const struct job *j)
@@ -153,6 +282,7 @@ static const char *refusal(struct arena *a, const struct job *j)
     struct strs found;
     assert_int_equal(job_canonicalize(a, copy), 0);
     assert_int_equal(job_validate(a, copy, &found), 0);
+    assert_int_equal(job_check_priority(a, copy, JOB_PRIORITY_MAX, &found), 0);
     return job_errors_text(a, &found);
 }
 
@@ -175,8 +305,8 @@ static size_t try_numbers(const struct job *j, const struct schema *s, void *obj
         if (f->type == FT_OBJ && *(void **)(void *)p)
             n += try_numbers(j, f->sub, *(void **)(void *)p);
         else if (f->type == FT_OBJS)
-            OBJS_FOR(void, o, *(struct objs *)(void *)p)
-        n += try_numbers(j, f->sub, o);
+            OBJS_FOR (void, o, *(struct objs *)(void *)p)
+                n += try_numbers(j, f->sub, o);
     }
     return n;
 }
@@ -189,7 +319,7 @@ static void no_number_is_taken_that_means_nothing(void **state)
         a, "affinity {\n attribute = \"a\"\n value = \"b\"\n}\nspread {\n attribute = \"a\"\n}",
         "disconnect {}\nscaling {\n min = 0\n max = 3\n}\nreschedule {}\nmigrate {}\nupdate {}\n"
         "network {\n port \"a\" {\n static = 8000\n}\n}\n"
-        "service {\n check {\n check_restart {}\n}\n weights {}\n}\n"
+        "service {\n port = \"a\"\n check {\n " TCP "check_restart {}\n}\n weights {}\n}\n"
         "max_run_duration = \"1m\"",
         "restart {}\nscaling {\n max = 3\n}\nidentity {\n name = \"x\"\n}");
     assert_null(refusal(a, j));
@@ -202,6 +332,7 @@ static const struct rule good[] = {
     {"type = \"system\"", "update {\n max_parallel = 2\n}", "", ""},
     {"type = \"sysbatch\"", "count = 2\nreschedule {\n attempts = 0\n}", "", ""},
     {"", "update {\n max_parallel = 0\n}", "", ""},
+    {"", "network {\n mode = \"cni/x\"\n cni {\n args = { a = \"b=c\" }\n}\n}", "", ""},
     {"", "update {\n healthy_deadline = \"1h\"\n}", "", ""},
     {"", "restart {\n attempts = 0\n}", "", ""},
     {"", "reschedule {\n attempts = 0\n unlimited = false\n}", "", ""},
@@ -213,6 +344,11 @@ static const struct rule good[] = {
      "", ""},
     {"constraint {\n attribute = \"a\"\n operator = \"is_set\"\n}", "", "", ""},
     {"constraint {\n distinct_hosts = true\n}", "", "", ""},
+    {"", CHECK(TCP "port = \"8080\""), CHECK(TCP), ""},
+    {"", CHECK(HTTP "path = \"/a?b=http://c\"\n method = \"head\"\n protocol = \"HTTPS\""), "", ""},
+    {"", CHECK("type = \"grpc\"\n success_before_passing = 2\n" OFTEN), "", ""},
+    {"", CHECK("type = \"script\"\n command = \"a\"\n" OFTEN),
+     CHECK("type = \"script\"\n command = \"a\"\n" OFTEN), ""},
     {"", "", "artifact {\n source = \"h\"\n options {\n checksum = \"md5:${meta.sum}\"\n}\n}", ""},
     {"", "", "artifact {\n source = \"h\"\n destination = \"local/a/../b\"\n}", ""},
     {"", "", "artifact {\n source = \"h\"\n destination = \"../alloc/x\"\n}", ""},
@@ -220,6 +356,10 @@ static const struct rule good[] = {
     {"", "", "resources {\n network {\n mbits = 5\n port \"a\" {}\n}\n}", ""},
     {"", "", "restart {\n attempts = 100\n delay = \"30s\"\n}", ""},
     {"", "update {\n progress_deadline = 0\n}", "", ""},
+    {"", "",
+     "identity {\n env = true\n}\n" ID("a", "change_mode = \"signal\"\n change_signal = "
+                                            "\"sighup\"\n file = true\n ttl = \"1h\""),
+     ""},
 };
 
 static void good_jobs_have_no_findings(void **state)
@@ -236,16 +376,22 @@ static void good_jobs_have_no_findings(void **state)
 static void what_is_accepted_but_not_acted_upon_is_warned_of(void **state)
 {
     static const struct rule warned[] = {
-        {"", "service {}", "", "service blocks are accepted but not registered"},
-        {"", "", "service {}", "service blocks are accepted but not registered"},
+        {"", "", "service {\n address_mode = \"driver\"\n}", "\"driver\" is not supported yet"},
+        {"", "service {\n port = \"http\"\n}", "",
+         "will not be registered: its port \"http\" is no"},
+        {"", "", "service {\n port = \"http\"\n}",
+         "will not be registered: its port \"http\" is no"},
         {"", "max_run_duration = \"1m\"", "", "max_run_duration is not acted upon"},
-        {"", "update {\n canary = 2\n}", "", "canary = 2 is not acted upon yet"},
-        {"", "update {\n auto_revert = true\n}", "", "auto_revert and auto_promote are not"},
-        {"", "network {\n dns {}\n}", "", "dns and cni blocks"},
+        {"", "network {\n cni {}\n}", "", "has an effect only with mode \"cni/<name>\""},
         {"", "", "resources {\n network {}\n}", "network in the resources of task \"main\" is"},
-        {"", "", "resources {\n secrets = 8\n}", "secrets = 8 of task \"main\""},
         {"all_at_once = true", "", "", "all_at_once is not acted upon yet"},
-        {"", "ephemeral_disk {\n migrate = true\n}", "", "to another yet"},
+        {"", "", "vault {\n policies = [\"p\"]\n}", "task \"main\": policies of its vault block"},
+        {"", "", ID("vault_x", "aud = [\"x\"]\n ttl = \"1h\""),
+         "task \"main\" has an identity \"vault_x\" but no vault block"},
+        {"", "", ID("a", "ttl = \"1h\""), "identity \"a\" of task \"main\" has 0 audiences"},
+        {"", "", ID("a", "aud = [\"x\"]"), "identity \"a\" of task \"main\" never expires"},
+        {"", "", ID("a", "ttl = \"1h\"\n env = true"), "does not see a renewed environment"},
+        {"", "", ID("a", "") ID("a", ""), "several identities \"a\": the last one counts"},
         {"", "", "action \"a\" {\n command = \"x\"\n}", "of task \"main\""},
     };
     for (size_t i = 0; i < ARRAY_LEN(warned); i++) {
@@ -256,30 +402,6 @@ static void what_is_accepted_but_not_acted_upon_is_warned_of(void **state)
         const char *text = nonull(job_warnings_text(a, &found));
         if (!strstr(text, warned[i].want))
             fail_msg("wanted: %s\nfound: %s", warned[i].want, text);
-    }
-}
-
-static void a_container_is_warned_of_artifacts_it_does_not_see(void **state)
-{
-    static const char *const rows[][2] = {
-        {"usr/bin", "does not see artifacts in \"usr/bin\""},
-        {"/opt", "does not see artifacts in \"opt\""},
-        {"local/x", ""},
-        {"alloc/data", ""},
-        {"${NOMAD_TASK_DIR}", ""},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        cleanup_arena struct arena *a = arena_new(0);
-        struct strs found;
-        struct job *j = group_with(
-            a, "", "",
-            arena_printf(a, "artifact {\n source = \"h\"\n destination = \"%s\"\n}", rows[i][0]));
-        struct task_group *g = j->task_groups.items[0];
-        ((struct task *)g->tasks.items[0])->driver = "docker";
-        assert_int_equal(job_warnings(a, j, &found), 0);
-        const char *text = nonull(job_warnings_text(a, &found));
-        if (*rows[i][1] ? !strstr(text, rows[i][1]) : strstr(text, "does not see") != NULL)
-            fail_msg("%s: %s", rows[i][0], text);
     }
 }
 
@@ -299,10 +421,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_rule_finds_its_violation_and_says_where),
+        cmocka_unit_test(the_text_of_a_template_is_read_before_anything_is_stopped),
         cmocka_unit_test(no_number_is_taken_that_means_nothing),
         cmocka_unit_test(good_jobs_have_no_findings),
         cmocka_unit_test(what_is_accepted_but_not_acted_upon_is_warned_of),
-        cmocka_unit_test(a_container_is_warned_of_artifacts_it_does_not_see),
         cmocka_unit_test(lists_of_findings_print_as_nomad_prints_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Every schema of the product, for tests that hold for all of them. */
 #pragma once
+#include "model/access.h"
 #include "model/kinds.h"
 #include "model/cluster.h"
 #include "model/eval.h"
 #include "model/diff.h"
 #include "model/host_stats.h"
+#include "model/login.h"
+#include "model/registration.h"
+#include "model/variable.h"
+#include "model/volume.h"
 
 static const struct schema *const all_schemas[] = {
     &job_schema,
@@ -31,7 +36,15 @@ static const struct schema *const all_schemas[] = {
     &requested_device_schema,
     &check_restart_schema,
     &service_schema,
+    &service_registration_schema,
     &service_check_schema,
+    &variable_schema,
+    &volume_schema,
+    &volume_claim_schema,
+    &volume_snapshot_schema,
+    &volume_capability_schema,
+    &variable_lock_schema,
+    &root_key_schema,
 
     &weights_schema,
     &volume_request_schema,
@@ -46,6 +59,9 @@ static const struct schema *const all_schemas[] = {
     &dispatch_payload_schema,
     &lifecycle_schema,
     &identity_schema,
+    &consul_schema,
+    &vault_schema,
+    &secret_schema,
     &action_schema,
     &ui_schema,
     &ui_link_schema,
@@ -84,6 +100,7 @@ static const struct schema *const all_schemas[] = {
     &alloc_deployment_status_schema,
     &desired_transition_schema,
     &alloc_network_status_schema,
+    &alloc_turn_schema,
     &evaluation_schema,
     &deployment_schema,
     &deployment_state_schema,
@@ -95,6 +112,12 @@ static const struct schema *const all_schemas[] = {
     &scheduler_config_schema,
     &preemption_config_schema,
     &namespace_capabilities_schema,
+    &auth_method_schema,
+    &auth_config_schema,
+    &client_assertion_schema,
+    &client_key_schema,
+    &binding_rule_schema,
+    &one_time_token_schema,
 #define KIND(type, ...) &type##_schema,
     NAMED_KINDS(KIND)
 #undef KIND

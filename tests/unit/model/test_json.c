@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/base64.h"
+#include "model/access.h"
 #include "model/json.h"
 
 /* jansson, like most readers, keeps integers in 64 signed bits. */
@@ -85,6 +86,17 @@ static void secrets_are_never_printed(void **state)
     arena_free(a);
 }
 
+static void maps_that_nomad_never_leaves_out_are_empty_objects(void **state)
+{
+    struct arena *a = arena_new(0);
+    struct node *n = model_new(&node_schema, a);
+    const char *z = printed(a, &node_schema, n, JSONF_AGENT);
+    assert_non_null(strstr(z, "\"Links\":{},\"Meta\":{}"));
+    assert_non_null(strstr(z, "\"HostNetworks\":null"));
+    assert_non_null(strstr(printed(a, &node_schema, n, 0), "\"Links\":null"));
+    arena_free(a);
+}
+
 static void the_job_of_an_allocation_is_printed_but_its_local_fields_are_not(void **state)
 {
     struct arena *a = arena_new(0);
@@ -121,6 +133,19 @@ static void keys_match_whatever_their_case_and_null_leaves_the_default(void **st
     assert_int_equal(g->max_run_duration, 90 * NSEC_MIN);
     assert_int_equal(g->shutdown_delay, 5 * NSEC_SEC);
     assert_int_equal(g->volumes.n, 1);
+    arena_free(a);
+}
+
+/* Nomad's clients send a token without an end so. */
+static void a_duration_that_is_printed_as_text_may_be_empty(void **state)
+{
+    struct arena *a = arena_new(0);
+    struct acl_token *t;
+    struct err err;
+    assert_int_equal(model_from_json(&acl_token_schema, a, str_of("{\"ExpirationTTL\":\"\"}"), "",
+                                     0, (void **)&t, &err),
+                     0);
+    assert_int_equal(t->expiration_ttl, 0);
     arena_free(a);
 }
 
@@ -235,26 +260,48 @@ static void fields_that_are_not_known_are_noted_unless_they_say_nothing(void **s
     struct strs unknown = {0};
     struct job *j;
     const char *text = "{\"ID\":\"a\",\"Priorty\":1,\"VaultToken\":\"\",\"Multiregion\":null,"
-                       "\"TaskGroups\":[{\"Consul\":{\"Cluster\":\"default\"}}]}";
+                       "\"TaskGroups\":[{\"Fleet\":{\"Cluster\":\"default\"}}]}";
     assert_int_equal(
         model_from_json_noting(&job_schema, a, str_of(text), "Job", 0, &unknown, (void **)&j, NULL),
         0);
     assert_string_equal(j->id, "a");
     assert_string_equal(json_unknown_text(a, &unknown),
                         "fields that are not known here are left out: Job.Priorty (did you mean "
-                        "\"Priority\"?), Job.TaskGroups[0].Consul");
+                        "\"Priority\"?), Job.TaskGroups[0].Fleet");
     arena_free(a);
+}
+
+/* Finding the nearest name takes a while, and a request may have a hundred thousand. */
+static void only_the_first_unknown_fields_are_explained(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf b = {0};
+    struct strs unknown = {0};
+    struct job *j;
+    buf_addz(&b, "{\"ID\":\"a\"");
+    for (int i = 0; i < 12; i++)
+        buf_printf(&b, ",\"Priority%c\":1", 'a' + i);
+    buf_addz(&b, "}");
+    assert_int_equal(
+        model_from_json_noting(&job_schema, a, buf_str(&b), "Job", 0, &unknown, (void **)&j, NULL),
+        0);
+    assert_int_equal(unknown.n, 12);
+    assert_string_equal(unknown.items[9], "Job.Priorityj (did you mean \"Priority\"?)");
+    assert_string_equal(unknown.items[10], "Job.Priorityk");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_the_first_unknown_fields_are_explained),
         cmocka_unit_test(fields_that_are_not_known_are_noted_unless_they_say_nothing),
         cmocka_unit_test(every_field_survives_json),
         cmocka_unit_test(objects_print_as_gos_encoder_prints_them),
+        cmocka_unit_test(maps_that_nomad_never_leaves_out_are_empty_objects),
         cmocka_unit_test(secrets_are_never_printed),
         cmocka_unit_test(the_job_of_an_allocation_is_printed_but_its_local_fields_are_not),
         cmocka_unit_test(keys_match_whatever_their_case_and_null_leaves_the_default),
+        cmocka_unit_test(a_duration_that_is_printed_as_text_may_be_empty),
         cmocka_unit_test(errors_name_the_path_and_what_was_found),
         cmocka_unit_test(deep_values_are_refused_not_followed),
         cmocka_unit_test(headers_of_a_check_are_a_map_from_name_to_values),

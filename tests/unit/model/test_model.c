@@ -397,9 +397,30 @@ static void checksums_read_with_type_and_length(void **state)
     assert_true(!c.type && str_eqz(c.url, "https://x/SUMS"));
 }
 
+/* As a list of a state's objects is made: other things are allocated in between. */
+static void long_lists_take_little_more_than_they_hold(void **state)
+{
+    enum { N = 100000, BETWEEN = 208 };
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs objs = {0};
+    struct uuids ids = {0};
+    for (size_t i = 0; i < N; i++) {
+        struct uuid id = {{(uint8_t)i, (uint8_t)(i >> 8), (uint8_t)(i >> 16)}};
+        char *between = arena_alloc(a, BETWEEN);
+        assert_int_equal(objs_add(a, &objs, between), 0);
+        assert_int_equal(uuids_add(a, &ids, &id), 0);
+        memset(between, 0xff, BETWEEN);
+    }
+    assert_true(arena_bytes(a) < N * (BETWEEN + 8 * (sizeof(void *) + sizeof(struct uuid))));
+    for (size_t i = 0; i < N; i++)
+        assert_true(ids.items[i].b[0] == (uint8_t)i && ids.items[i].b[2] == (uint8_t)(i >> 16) &&
+                    *(uint8_t *)objs.items[i] == 0xff);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(long_lists_take_little_more_than_they_hold),
         cmocka_unit_test(tables_are_well_formed),
         cmocka_unit_test(every_member_is_in_its_table),
         cmocka_unit_test(every_field_survives_copy_and_binary_form),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['net', 'yamux']
+foreach name : ['net', 'owner', 'yamux']
   test(
     name,
     executable(

@@ -121,6 +121,20 @@ static void no_file_is_begun_before_there_is_something_for_it(void **state)
     assert_null(content(f, 1));
 }
 
+static void a_silent_task_has_an_empty_file_and_a_new_attempt_no_further_one(void **state)
+{
+    struct fixture *f = *state;
+    open_target(f, 10, 5);
+    target_begin(f->t);
+    assert_string_equal(content(f, 0), "");
+    feed(f, "12345\nx\n");
+    f->t = target_unref(f->t);
+    open_target(f, 10, 5);
+    target_begin(f->t);
+    assert_string_equal(content(f, 1), "x\n");
+    assert_null(content(f, 2));
+}
+
 static void oldest_files_are_removed(void **state)
 {
     struct fixture *f = *state;
@@ -289,6 +303,7 @@ int main(void)
         T(files_are_cut_at_line_ends_only),
         T(a_line_that_comes_in_pieces_stays_whole),
         T(a_file_that_refuses_splice_is_written_all_the_same),
+        T(a_silent_task_has_an_empty_file_and_a_new_attempt_no_further_one),
         T(no_file_is_begun_before_there_is_something_for_it),
         T(oldest_files_are_removed),
         T(a_new_relay_goes_on_in_the_highest_file),

@@ -13,7 +13,7 @@ test(
   executable(
     'test-kinds', 'test_kinds.c',
     include_directories: root_inc,
-    dependencies: [rpc, cmocka],
+    dependencies: [server, client, cmocka],
   ),
   suite: 'unit',
 )
@@ -23,6 +23,15 @@ test(
     'test-wire', 'test_wire.c',
     include_directories: root_inc,
     dependencies: [rpc, net_test, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'neighbour',
+  executable(
+    'test-neighbour', 'test_neighbour.c',
+    include_directories: root_inc,
+    dependencies: [rpc, cmocka],
   ),
   suite: 'unit',
 )

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "model/table.h"
-#include "rpc/rpc.h"
+#include "rpc/table.h"
 #include "tests/unit/cmocka_all.h"
 
 #define S struct rpc_common
@@ -404,6 +404,33 @@ static void a_stream_that_cannot_open_fails_its_call(void **state)
     assert_int_equal(k.bytes + k.ends, 0);
 }
 
+/* "Volume.Make" is a method of servers, and another one of clients. */
+static void a_client_is_called_by_the_name_that_servers_of_nomad_use(void **state)
+{
+    static const struct rpc_method of_server[] = {
+        {.name = "Volume.Make", &args_schema, &reply_schema, 0, CAP_NONE, handle_fail}};
+    static const struct rpc_method of_client[] = {{.name = "ClientVolume.Make",
+                                                   &args_schema,
+                                                   &reply_schema,
+                                                   RPC_CLIENT,
+                                                   CAP_NONE,
+                                                   handle_count,
+                                                   .client_name = "Volume.Make"}};
+    struct world *w = *state;
+    for (int is_server = 0; is_server < 2; is_server++) {
+        struct rpc_table *t = rpc_table_new(&w->loop);
+        rpc_register(t, of_server, 1, is_server ? w : NULL);
+        rpc_register(t, of_client, 1, w);
+        struct rpc_call *taken = rpc_call_taken(t, "Volume.Make"),
+                        *own = rpc_call_new(t, "Volume.Make");
+        assert_ptr_equal(taken->method, is_server ? of_server : of_client);
+        assert_ptr_equal(own->method, of_server);
+        rpc_call_free(taken);
+        rpc_call_free(own);
+        rpc_table_free(t);
+    }
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -424,6 +451,7 @@ int main(void)
         T(a_stream_writes_and_ends_once),
         T(a_stream_stops_when_its_reader_is_gone),
         T(a_stream_that_cannot_open_fails_its_call),
+        T(a_client_is_called_by_the_name_that_servers_of_nomad_use),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

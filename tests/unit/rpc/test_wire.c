@@ -11,6 +11,7 @@
 #include "rpc/envelope.h"
 #include "rpc/messages.h"
 #include "rpc/route.h"
+#include "rpc/witness.h"
 #include "tests/support/net/rig.h"
 
 #define S struct rpc_common
@@ -344,6 +345,31 @@ static void test_an_error_keeps_its_text_and_its_status(void **state)
     drop(&b);
 }
 
+/* Nomad's agents make a 403 of these alone: of a coded one, and of a text that ends so. */
+static void test_nomads_agents_know_a_refusal(void **state)
+{
+    static const struct {
+        int code;
+        const char *text, *wire;
+    } cases[] = {
+        {403, "Permission denied", "Permission denied"},
+        {403, "Permission denied: it needs read-job in namespace \"default\"",
+         "RPC Error:: 403,Permission denied: it needs read-job in namespace \"default\""},
+        {404, "Unknown allocation \"a\"", "Unknown allocation \"a\""},
+        {500, "No cluster leader", "No cluster leader"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        char text[256];
+        struct rpc_call call = {.code = cases[i].code}, back = {0};
+        err_set(&call.err, 0, "%s", cases[i].text);
+        rpc_error_text(&call, text, sizeof(text));
+        assert_string_equal(text, cases[i].wire);
+        rpc_error_parse(text, &back);
+        assert_int_equal(back.code, call.code);
+        assert_string_equal(back.err.text, call.err.text);
+    }
+}
+
 static void test_a_long_poll_does_not_hold_others_up(void **state)
 {
     struct world *w = *state;
@@ -425,6 +451,59 @@ static void test_a_call_that_never_left_differs_from_one_that_was_lost(void **st
     assert_non_null(strstr(never.call->err.text, "127.0.0.1:1"));
     drop(&lost);
     drop(&never);
+}
+
+/* ---- a log of changes ---- */
+
+struct log_book {
+    char text[200]; /* "T.Write from 127.0.0.1:40000; 200; " */
+    bool full;
+};
+
+static int came(void *ctx, struct rpc_call *call, const struct rpc_visitor *v, void **ret_note)
+{
+    struct log_book *b = ctx;
+    size_t n = strlen(b->text);
+    snprintf(b->text + n, sizeof(b->text) - n, "%s %.10s; ", call->method->name, v->address);
+    *ret_note = b;
+    return b->full ? -ENOSPC : 0;
+}
+
+static void noted_end(void *ctx, void *note, const struct rpc_call *call)
+{
+    struct log_book *b = note;
+    size_t n = strlen(b->text);
+    snprintf(b->text + n, sizeof(b->text) - n, "%d; ", call->code ? call->code : 200);
+}
+
+static int said(struct world *w, const char *method)
+{
+    struct asked a;
+    ask(w, &a, method, "four");
+    rig_wait(&w->rig, a.done);
+    int code = a.call->code;
+    drop(&a);
+    return code;
+}
+
+static void test_a_change_is_noted_once_on_its_way(void **state)
+{
+    struct world *w = *state;
+    struct log_book book = {0};
+    const struct rpc_witness log = {&book, came, noted_end};
+    rpc_table_witness(w->server.table, &log);
+    assert_int_equal(said(w, "T.Count"), 0); /* it changes nothing */
+    assert_string_equal(book.text, "");
+    assert_int_equal(said(w, "T.Write"), 0);
+    assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
+    rpc_table_witness(w->client.table, &log); /* who calls has noted it */
+    assert_int_equal(said(w, "T.Write"), 0);
+    assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
+    rpc_table_witness(w->client.table, NULL);
+    book.full = true;
+    int calls = w->server.calls;
+    assert_int_equal(said(w, "T.Write"), 500);
+    assert_int_equal(w->server.calls, calls); /* and nothing was done */
 }
 
 static void test_a_reply_may_be_a_single_value(void **state)
@@ -802,8 +881,8 @@ static void test_what_no_method_is_gets_nomads_words(void **state)
     rig_take(&e, net_dial(w->rig.net, w->address));
     /* {"Seq": 1, "ServiceMethod": "No.Such"} {} */
     net_write(e.s, b, unhex("01 82a353657101ad536572766963654d6574686f64a74e6f2e5375636880", b));
-    rig_wait(&w->rig, e.ended);
-    assert_non_null(memmem(e.heard.p, e.heard.n, "rpc: can't find method No.Such", 30));
+    rig_wait(&w->rig,
+             e.heard.n && memmem(e.heard.p, e.heard.n, "rpc: can't find method No.Such", 30));
     rig_drop(&e);
 }
 
@@ -939,11 +1018,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_a_call_is_answered_by_the_other_agents_table),
         T(test_an_error_keeps_its_text_and_its_status),
+        T(test_nomads_agents_know_a_refusal),
         T(test_a_long_poll_does_not_hold_others_up),
         T(test_a_write_does_not_wait_for_reads),
         T(test_who_gives_up_is_no_longer_waited_for),
         T(test_a_server_calls_back_over_the_clients_connection),
         T(test_a_call_that_never_left_differs_from_one_that_was_lost),
+        T(test_a_change_is_noted_once_on_its_way),
         T(test_a_reply_may_be_a_single_value),
         cmocka_unit_test_setup_teardown(test_over_tls_servers_prove_their_region, set_up_tls,
                                         tear_down),

@@ -21,6 +21,7 @@ struct world {
     struct place_result *r;
     struct err err;
     uint64_t serial;
+    bool empty_first;
 };
 
 struct world *world_new(unsigned n_nodes, int64_t count);

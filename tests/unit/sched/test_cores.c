@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Processors that tasks have for themselves. */
+/* Processors that tasks have for themselves, and how many allocations a node may have. */
 #include "tests/unit/cmocka_all.h"
 
 #include "placing.h"
@@ -186,6 +186,42 @@ static void a_core_is_worth_what_its_node_makes_of_it(void **state)
     assert_int_equal(number(&failure(w)->dimension_exhausted, "cpu"), 2);
 }
 
+static void a_node_may_limit_its_allocations(void **state)
+{
+    WORLD(w, 2, 4);
+    w->nodes[0]->max_allocs = 2;
+    w->nodes[1]->max_allocs = 1;
+    feed(w);
+    ask_count(w, 4);
+    place(w);
+    assert_int_equal(w->r->allocs.n, 3);
+    assert_int_equal(number(&failure(w)->dimension_exhausted, "max allocation exceeded"), 2);
+
+    /* what is replaced makes way on its own node */
+    struct allocation *old = placed(w, 0);
+    assert_int_equal(ledger_alloc(w->ledger, NULL, old), 0);
+    w->n_requests = 0;
+    struct place_request *q = ask(w, "web.g[0]");
+    q->previous = old;
+    q->stop_description = STOP_UPDATING;
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
+    assert_int_equal(node_of(placed(w, 0)), node_of(old));
+
+    /* both are there until the old one has ended, and then it is full as before */
+    struct allocation *fresh = placed(w, 0);
+    ledger_alloc(w->ledger, NULL, fresh);
+    ledger_alloc(w->ledger, old, NULL);
+    w->n_requests = 0;
+    ask(w, "web.g[4]");
+    place(w);
+    assert_int_equal(w->r->allocs.n, 0);
+    ledger_alloc(w->ledger, fresh, NULL);
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
+    assert_int_equal(node_of(placed(w, 0)), node_of(fresh));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +230,7 @@ int main(void)
         cmocka_unit_test(who_has_no_cores_needs_one_that_nobody_has_reserved),
         cmocka_unit_test(cores_of_a_task_share_a_memory_node),
         cmocka_unit_test(a_core_is_worth_what_its_node_makes_of_it),
+        cmocka_unit_test(a_node_may_limit_its_allocations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

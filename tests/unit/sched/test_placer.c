@@ -59,6 +59,27 @@ static void a_placement_is_complete(void **state)
     assert_int_equal(ledger_claims(w->ledger), 1);
 }
 
+static void the_algorithm_says_whether_full_or_empty_nodes_come_first(void **state)
+{
+    for (int spread = 0; spread < 2; spread++) {
+        WORLD(w, 2, 1);
+        struct resources *asked = ((struct task *)fx_group(w->job)->tasks.items[0])->resources;
+        asked->cpu = 1500; /* as much of one as of the other */
+        asked->memory_mb = 3072;
+        w->empty_first = spread;
+        feed(w);
+        ask_count(w, 1);
+        place(w);
+        unsigned first = node_of(placed(w, 0));
+        w->job->id = "api"; /* which has nothing against the other's company */
+        place(w);
+        assert_int_equal(node_of(placed(w, 0)) == first, !spread);
+        const struct alloc_metric *m = placed(w, 0)->metrics;
+        const struct node_score *best = m->score_meta.items[0], *other = m->score_meta.items[1];
+        assert_true(best->norm_score > other->norm_score);
+    }
+}
+
 static void what_does_not_fit_says_which_dimension(void **state)
 {
     static const struct {
@@ -1089,6 +1110,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_placement_is_complete),
+        cmocka_unit_test(the_algorithm_says_whether_full_or_empty_nodes_come_first),
         cmocka_unit_test(what_does_not_fit_says_which_dimension),
         cmocka_unit_test(the_fleet_fills_exactly),
         cmocka_unit_test(constraints_filter_with_nomads_texts),

@@ -664,6 +664,35 @@ static void an_update_rolls_by_max_parallel(void **state)
     expect(run(&w), (struct desired_updates){.ignore = 6});
 }
 
+static void an_update_waits_for_checks_where_there_are_some(void **state)
+{
+    WORLD(w, JOB_SERVICE, 3);
+    struct alloc_deployment_status health = {.healthy = TRI_UNSET};
+    struct service service = {.name = "s"};
+    struct service_check check = {.name = "c"};
+    struct update_strategy *u = model_new(&update_strategy_schema, w.a);
+    fx_group(w.job)->update = u;
+    u->max_parallel = 1;
+    u->health_check = "checks";
+    objs_add(w.a, &service.checks, &check);
+    objs_add(w.a, &fx_group(w.job)->services, &service);
+    fill(&w, 3);
+    w.job = fx_next(w.a, w.job);
+    ((struct task *)fx_group(w.job)->tasks.items[0])->user = "nobody";
+    nth(&w, 0)->job = w.job;
+    nth(&w, 0)->job_version = w.job->version;
+    nth(&w, 0)->client_status = ALLOC_RUNNING;
+    nth(&w, 0)->deployment_status = &health;
+    expect(run(&w), (struct desired_updates){.ignore = 3});
+    health.healthy = 0;
+    expect(run(&w), (struct desired_updates){.ignore = 3});
+    health.healthy = 1;
+    expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 2});
+    health.healthy = 0;
+    fx_group(w.job)->update->health_check = "task_states";
+    expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 2});
+}
+
 static void without_max_parallel_all_are_replaced_at_once(void **state)
 {
     WORLD(w, JOB_BATCH, 5);
@@ -892,6 +921,17 @@ static void work_done_on_a_node_that_was_away_is_not_done_again(void **state)
     assert_ptr_equal(w.r->stop[0].alloc, original);
 }
 
+/* Both came of an update while the one before was away: neither knows of the other. */
+static void who_failed_beside_one_that_has_done_the_work_is_not_tried_again(void **state)
+{
+    WORLD(w, JOB_BATCH, 1);
+    struct allocation *failed = add(&w, w.job, 0, 0), *done = add(&w, w.job, 1, 0);
+    fx_failed(w.a, failed, NOW - NSEC_HOUR);
+    done->client_status = ALLOC_COMPLETE;
+    run(&w);
+    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->n_followups, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -931,6 +971,7 @@ int main(void)
         cmocka_unit_test(job_meta_reaches_the_tasks),
         cmocka_unit_test(a_node_that_no_longer_qualifies_makes_it_destructive),
         cmocka_unit_test(an_update_rolls_by_max_parallel),
+        cmocka_unit_test(an_update_waits_for_checks_where_there_are_some),
         cmocka_unit_test(without_max_parallel_all_are_replaced_at_once),
         cmocka_unit_test(names_stay_unique_in_random_histories),
         cmocka_unit_test(what_may_return_is_replaced_but_not_given_up),
@@ -939,6 +980,7 @@ int main(void)
         cmocka_unit_test(one_of_two_stays_when_a_node_returns),
         cmocka_unit_test(the_name_stays_with_the_replacement_though_it_is_away_too),
         cmocka_unit_test(work_done_on_a_node_that_was_away_is_not_done_again),
+        cmocka_unit_test(who_failed_beside_one_that_has_done_the_work_is_not_tried_again),
     };
     return cmocka_run_group_tests_name("sched-reconcile", tests, NULL, NULL);
 }

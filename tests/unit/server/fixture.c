@@ -108,11 +108,11 @@ struct allocation *fx_alloc(struct fx *f, unsigned n, const char *job, unsigned 
 
 struct command *fx_command(struct fx *f, enum command_type type)
 {
-    struct command *c = command_new(f->a);
-    c->type = type;
+    struct command *c = command_new(f->a, type);
     /* A restored state has an index like a time in milliseconds. */
     c->now = NOW + (nsec_t)MIN(f->index, UINT64_C(1) << 30) * NSEC_SEC;
-    c->job_modify_index = c->replaced_index = UINT64_MAX;
+    if (type == CMD_JOB_REGISTER)
+        c->job_register.job_modify_index = UINT64_MAX;
     return c;
 }
 
@@ -138,7 +138,7 @@ const struct snap *fx_snap(struct fx *f)
 void fx_add_job(struct fx *f, struct job *j, unsigned n)
 {
     struct command *c = fx_command(f, CMD_JOB_REGISTER);
-    c->job = j;
+    c->job_register.job = j;
     objs_add(f->a, &c->evals, fx_eval(f, n, j->id));
     assert_int_equal(fx_apply(f, c)->code, 0);
 }
@@ -146,7 +146,7 @@ void fx_add_job(struct fx *f, struct job *j, unsigned n)
 void fx_add_node(struct fx *f, struct node *n)
 {
     struct command *c = fx_command(f, CMD_NODE_REGISTER);
-    c->node = n;
+    c->node_register.node = n;
     assert_int_equal(fx_apply(f, c)->code, 0);
 }
 
@@ -156,11 +156,11 @@ struct command *fx_plan(struct fx *f, unsigned eval, const char *job)
     const struct job *j = state_get_job(fx_snap(f), "default", job);
     struct evaluation *e = fx_eval(f, eval, job);
     e->status = EVAL_COMPLETE;
-    c->ns = "default";
-    c->job_id = job;
-    c->eval_id = e->id;
-    c->job_version = j ? j->version : 0;
-    c->job_modify_index = j ? j->job_modify_index : 0;
+    c->plan.ns = "default";
+    c->plan.job_id = job;
+    c->plan.eval_id = e->id;
+    c->plan.job_version = j ? j->version : 0;
+    c->plan.job_modify_index = j ? j->job_modify_index : 0;
     objs_add(f->a, &c->evals, e);
     return c;
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'named', 'node', 'peers', 'query', 'report', 'restore', 'route', 'scheduling']
+foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'login', 'node', 'peers', 'report', 'restore', 'route', 'scheduling', 'services', 'turns', 'variables', 'vault']
   test(
     'server-' + t,
     executable(
@@ -10,6 +10,26 @@ foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'found
     suite: 'unit',
   )
 endforeach
+foreach t : ['named', 'page', 'query', 'sealed', 'volumes']
+  test(
+    'server-' + t,
+    executable(
+      'test-server-' + t,
+      'test_' + t + '.c', 'fixture.c', 'served.c',
+      dependencies: [server_test, net_test, cmocka],
+    ),
+    suite: 'unit',
+  )
+endforeach
+test(
+  'server-access',
+  executable(
+    'test-server-access', 'test_access.c', 'fixture.c',
+    dependencies: [server_test, client, http, net_test, cmocka],
+  ),
+  args: [meson.current_source_dir() / 'access.txt'],
+  suite: 'unit',
+)
 test(
   'server-golden',
   executable('test-server-golden', 'test_golden.c', dependencies: [server_test, cmocka]),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <stdio.h>
 
-#include "server/autopilot.h"
+#include "server/membership/autopilot.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

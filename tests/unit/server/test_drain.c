@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node is emptied: who goes when, and when it is done. */
-#include "server/drain.h"
+#include "model/moving.h"
+#include "server/duties/drain.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 
 static const char *job_of(unsigned n)
 {
-    static const char *const names[] = {"web", "batch", "sys"};
+    static const char *const names[] = {"web", "batch", "sys", "data"};
     return names[n / 10];
 }
 
@@ -39,7 +40,7 @@ static void place(struct fx *f, unsigned alloc, unsigned node)
     objs_add(f->a, &c->evals, fx_eval(f, 100 + alloc, job_of(alloc)));
     fx_apply(f, c);
     c = fx_plan(f, 100 + alloc, job_of(alloc));
-    objs_add(f->a, &c->placed, fx_alloc(f, alloc, job_of(alloc), node, (int)(alloc % 10)));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, alloc, job_of(alloc), node, (int)(alloc % 10)));
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }
 
@@ -51,7 +52,7 @@ static void report(struct fx *f, unsigned alloc, int32_t status, int8_t healthy)
     x->client_status = status;
     x->deployment_status = model_new(&alloc_deployment_status_schema, f->a);
     x->deployment_status->healthy = healthy;
-    objs_add(f->a, &c->allocs, x);
+    objs_add(f->a, &c->alloc_client.allocs, x);
     fx_apply(f, c);
 }
 
@@ -66,11 +67,11 @@ static struct drain_strategy *strategy(struct fx *f, nsec_t deadline, bool ignor
 static const struct node *drain(struct fx *f, unsigned node, struct drain_strategy *d)
 {
     struct command *c = fx_command(f, CMD_NODE_DRAIN);
-    c->node_id = fx_id('n', node);
-    c->drain = d;
-    c->mark_eligible = true;
+    c->node_drain.id = fx_id('n', node);
+    c->node_drain.strategy = d;
+    c->node_drain.mark_eligible = true;
     assert_int_equal(fx_apply(f, c)->code, 0);
-    return state_get_node(fx_snap(f), &c->node_id);
+    return state_get_node(fx_snap(f), &c->node_drain.id);
 }
 
 /* What a look at the state leads to, applied: "a1 a2", "done", both, or "". */
@@ -79,15 +80,15 @@ static const char *look(struct fx *f, nsec_t now, nsec_t *ret_next)
     uint64_t seed[2] = {f->index, 1};
     struct duty_result r = {{0}};
     const char *text = "";
-    assert_int_equal(drain_rules.decide(f->a, fx_snap(f), now, seed, &r), 0);
-    OBJS_FOR(struct command, c, r.commands)
-    {
-        for (size_t i = 0; i < c->ids.n; i++)
-            text = arena_printf(f->a, "%s%sa%u", text, *text ? " " : "", c->ids.items[i].b[2]);
-        if (c->node_ids.n)
-            text = arena_printf(f->a, "%s%sdone", text, *text ? " " : "");
+    assert_int_equal(drain_rules.decide(NULL, f->a, fx_snap(f), now, seed, &r), 0);
+    OBJS_FOR (struct command, c, r.commands) {
+        const struct uuids *ids = &c->alloc_transition.ids;
+        for (size_t i = 0; c->type == CMD_ALLOC_TRANSITION && i < ids->n; i++)
+            text = arena_printf(f->a, "%s%sa%u", text, *text ? " " : "", ids->items[i].b[2]);
         if (c->type == CMD_ALLOC_TRANSITION)
             assert_true(c->evals.n > 0);
+        else
+            text = arena_printf(f->a, "%s%sdone", text, *text ? " " : "");
         c->now = now;
         assert_int_equal(fx_apply(f, c)->code, 0);
     }
@@ -180,6 +181,75 @@ static void system_jobs_stay_if_wanted(void **state)
     assert_string_equal(look(f, NOW, NULL), "done");
 }
 
+static void replace(struct fx *f, unsigned alloc, unsigned next, unsigned node)
+{
+    struct command *c = fx_command(f, CMD_EVAL_UPDATE);
+    objs_add(f->a, &c->evals, fx_eval(f, 100 + next, job_of(next)));
+    fx_apply(f, c);
+    c = fx_plan(f, 100 + next, job_of(next));
+    struct allocation *x = fx_alloc(f, next, job_of(next), node, (int)(next % 10));
+    x->previous_allocation = fx_id('a', alloc);
+    objs_add(f->a, &c->plan.placed, x);
+    assert_int_equal(fx_apply(f, c)->dropped, 0);
+}
+
+/* Whoever powers it off once it is drained loses nothing. */
+static void a_node_is_needed_until_its_data_are_elsewhere(void **state)
+{
+    struct fx *f = *state;
+    set_up(f, 1);
+    struct job *j = fx_job(f, "data", 1);
+    ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->migrate = true;
+    fx_add_job(f, j, 3);
+    place(f, 31, 1);
+    drain(f, 1, strategy(f, -NSEC_SEC, false));
+    assert_string_equal(look(f, NOW, NULL), "a31");
+    replace(f, 31, 32, 2);
+    report(f, 31, ALLOC_COMPLETE, TRI_UNSET);
+    assert_string_equal(look(f, NOW, NULL), "");
+    report(f, 32, ALLOC_RUNNING, TRI_UNSET);
+    assert_string_equal(look(f, NOW, NULL), "done");
+}
+
+static void describe(struct fx *f, unsigned alloc, const char *description)
+{
+    struct command *c = fx_command(f, CMD_ALLOC_CLIENT);
+    struct allocation *x = model_new(&allocation_schema, f->a);
+    x->id = fx_id('a', alloc);
+    x->client_description = description;
+    objs_add(f->a, &c->alloc_client.allocs, x);
+    fx_apply(f, c);
+}
+
+/* Whoever takes them fails before it has them: they are the next one's. */
+static void a_node_is_needed_while_its_data_pass_from_one_to_the_next(void **state)
+{
+    struct fx *f = *state;
+    set_up(f, 1);
+    fx_add_node(f, fx_node(f, 3));
+    struct job *j = fx_job(f, "data", 1);
+    ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->migrate = true;
+    fx_add_job(f, j, 3);
+    place(f, 31, 1);
+    drain(f, 1, strategy(f, NSEC_HOUR, false));
+    report(f, 31, ALLOC_RUNNING, 1);
+    assert_string_equal(look(f, NOW, NULL), "a31");
+    replace(f, 31, 32, 2);
+    report(f, 31, ALLOC_COMPLETE, TRI_UNSET);
+    describe(f, 32, ALLOC_TAKES_DATA);
+    assert_string_equal(look(f, NOW, NULL), "");
+    report(f, 32, ALLOC_FAILED, TRI_UNSET);
+    struct command *c = fx_command(f, CMD_EVAL_UPDATE);
+    objs_add(f->a, &c->evals, fx_eval(f, 150, "data")); /* the next one is on its way */
+    fx_apply(f, c);
+    assert_string_equal(look(f, NOW, NULL), "");
+    replace(f, 32, 33, 3);
+    describe(f, 33, ALLOC_TAKES_DATA);
+    assert_string_equal(look(f, NOW, NULL), "");
+    describe(f, 33, "Has all that it needs");
+    assert_string_equal(look(f, NOW, NULL), "done");
+}
+
 static const struct node_event *last_event(const struct node *n)
 {
     return n->events.items[n->events.n - 1];
@@ -200,8 +270,8 @@ static void a_drain_is_told_at_the_node(void **state)
     assert_string_equal(last_event(n)->subsystem, "Drain");
 
     struct command *c = fx_command(f, CMD_NODE_ELIGIBILITY);
-    c->node_id = id;
-    c->eligibility = NODE_ELIGIBLE;
+    c->node_eligibility.id = id;
+    c->node_eligibility.eligibility = NODE_ELIGIBLE;
     assert_int_equal(fx_apply(f, c)->code, 400);
 
     n = drain(f, 1, strategy(f, INT64_MAX, false)); /* in centuries: never */
@@ -234,8 +304,8 @@ static void a_drain_that_changed_meanwhile_is_not_over(void **state)
     place(f, 21, 1);
     drain(f, 1, strategy(f, 0, true));
     struct command *c = fx_command(f, CMD_NODE_DRAINED);
-    c->seen_index = f->index;
-    uuids_add(f->a, &c->node_ids, &id);
+    c->node_drained.seen_index = f->index;
+    uuids_add(f->a, &c->node_drained.ids, &id);
     drain(f, 1, strategy(f, 0, false)); /* system jobs are to go now, too */
     fx_apply(f, c);
     assert_non_null(state_get_node(fx_snap(f), &id)->drain);
@@ -284,7 +354,7 @@ static void the_leader_sees_to_it(void **state)
     const struct node *n = drain(f, 1, strategy(f, NSEC_MIN, false));
     nsec_t deadline = n->drain->force_deadline;
     venv_init(&v, 1, NOW, f->st, f->index);
-    struct duty *d = duty_new(&v.env, f->st, &drain_rules);
+    struct duty *d = duty_new(&v.env, f->st, &drain_rules, NULL);
     duty_start(d);
     venv_run(&v, deadline - NSEC_SEC);
     assert_null(state_get_alloc(fx_snap(f), &alloc)->desired_transition);
@@ -310,6 +380,8 @@ int main(void)
         T(batch_work_has_until_the_deadline_and_system_jobs_go_last),
         T(system_jobs_go_once_the_others_have_ended),
         T(system_jobs_stay_if_wanted),
+        T(a_node_is_needed_until_its_data_are_elsewhere),
+        T(a_node_is_needed_while_its_data_pass_from_one_to_the_next),
         T(a_drain_is_told_at_the_node),
         T(a_drain_that_changed_meanwhile_is_not_over),
         T(a_drain_until_the_agent_starts_ends_with_it),

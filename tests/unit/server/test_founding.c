@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Servers that meet for the first time, in one process: who hears of whom, and when, is chance. */
 #include "base/hash.h"
-#include "server/founding.h"
+#include "server/membership/founding.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/collector.h"
+#include "server/duties/collector.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -14,6 +14,7 @@ static struct garbage_options options = {
     .job_threshold = HOURS(4),
     .deployment_threshold = HOURS(1),
     .node_threshold = HOURS(24),
+    .token_threshold = HOURS(1),
     .max_ended = 1000,
 };
 
@@ -27,7 +28,7 @@ static void place(struct fx *f, const char *job, unsigned n, unsigned previous)
     x->eval_id = fx_id('e', n);
     if (previous)
         x->previous_allocation = fx_id('a', previous);
-    objs_add(f->a, &c->placed, x);
+    objs_add(f->a, &c->plan.placed, x);
     assert_int_equal(fx_apply(f, c)->code, 0);
     assert_non_null(state_get_alloc(fx_snap(f), &x->id));
 }
@@ -49,7 +50,7 @@ static void client_says(struct fx *f, unsigned n, int32_t status)
     struct allocation *u = model_new(&allocation_schema, f->a);
     u->id = fx_id('a', n);
     u->client_status = status;
-    objs_add(f->a, &c->allocs, u);
+    objs_add(f->a, &c->alloc_client.allocs, u);
     assert_int_equal(fx_apply(f, c)->code, 0);
 }
 
@@ -70,8 +71,8 @@ static void finish_batch(struct fx *f, const char *job, unsigned n)
 static void stop_job(struct fx *f, const char *id, unsigned n)
 {
     struct command *c = fx_command(f, CMD_JOB_DEREGISTER);
-    c->ns = "default";
-    c->job_id = id;
+    c->job_deregister.ns = "default";
+    c->job_deregister.job_id = id;
     objs_add(f->a, &c->evals, fx_eval(f, n, id));
     assert_int_equal(fx_apply(f, c)->code, 0);
     fx_apply(f, fx_plan(f, n, id));
@@ -177,6 +178,38 @@ static void old_versions_of_batch_work_go_after_a_day(void **state)
     assert_true(has(&g.allocs, 'a', 1) && has(&g.evals, 'e', 1));
 }
 
+/* Of job "web". */
+static void deploy(struct fx *f, unsigned n, int32_t status)
+{
+    evaluate(f, "web", n);
+    const struct job *j = state_get_job(fx_snap(f), "default", "web");
+    struct command *c = fx_plan(f, n, "web");
+    struct deployment *d = model_new(&deployment_schema, f->a);
+    d->id = fx_id('d', n);
+    d->ns = "default";
+    d->job_id = "web";
+    d->job_version = j->version;
+    d->job_create_index = j->create_index;
+    d->status = status;
+    d->modify_time = NOW;
+    c->plan.begun = d;
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_non_null(state_get_deployment(fx_snap(f), &d->id));
+}
+
+static void a_failed_deployment_stays_as_long_as_it_holds_its_version_back(void **state)
+{
+    struct fx *f = *state;
+    fx_add_job(f, fx_job(f, "web", 1), 1);
+    deploy(f, 1, DEPLOYMENT_SUCCESSFUL);
+    deploy(f, 2, DEPLOYMENT_FAILED);
+    struct garbage g = find(f, HOURS(100));
+    assert_true(has(&g.deployments, 'd', 1) && !has(&g.deployments, 'd', 2));
+    fx_add_job(f, fx_job(f, "web", 2), 3);
+    g = find(f, HOURS(100));
+    assert_true(has(&g.deployments, 'd', 1) && has(&g.deployments, 'd', 2));
+}
+
 static void a_stopped_job_goes_and_one_scaled_to_nothing_stays(void **state)
 {
     struct fx *f = *state;
@@ -199,9 +232,9 @@ static void what_is_left_of_a_purged_job_goes(void **state)
     run_job(f, JOB_BATCH, "sum", 1);
     client_says(f, 1, ALLOC_COMPLETE);
     struct command *c = fx_command(f, CMD_JOB_DEREGISTER);
-    c->ns = "default";
-    c->job_id = "sum";
-    c->purge = true;
+    c->job_deregister.ns = "default";
+    c->job_deregister.job_id = "sum";
+    c->job_deregister.purge = true;
     fx_apply(f, c);
     struct garbage g = find(f, HOURS(25));
     assert_int_equal(size(&g), 2);
@@ -213,8 +246,8 @@ static void a_node_goes_when_it_was_down_for_a_day_and_nothing_lives_there(void 
     struct fx *f = *state;
     run_job(f, JOB_SERVICE, "web", 1);
     struct command *c = fx_command(f, CMD_NODE_STATUS);
-    c->node_id = fx_id('n', 1);
-    c->node_status = NODE_DOWN;
+    c->node_status.id = fx_id('n', 1);
+    c->node_status.status = NODE_DOWN;
     fx_apply(f, c);
     struct garbage g = find(f, HOURS(25));
     assert_int_equal(g.nodes.n, 0);
@@ -223,6 +256,63 @@ static void a_node_goes_when_it_was_down_for_a_day_and_nothing_lives_there(void 
     assert_int_equal(g.nodes.n, 0);
     g = find(f, HOURS(25));
     assert_true(has(&g.nodes, 'n', 1));
+}
+
+static void add_token(struct fx *f, unsigned n, bool global, nsec_t life)
+{
+    struct command *c = fx_command(f, CMD_ACCESS);
+    struct acl_token *t = model_new(&acl_token_schema, f->a);
+    t->accessor_id = fx_id('t', n);
+    t->secret_id = fx_id('s', n);
+    t->type = "management";
+    t->global = global;
+    t->expiration_time = life ? NOW + life : 0;
+    objs_add(f->a, &c->access.tokens, t);
+    assert_int_equal(fx_apply(f, c)->code, 0);
+}
+
+static void a_token_goes_an_hour_after_its_end_where_it_was_made(void **state)
+{
+    struct fx *f = *state;
+    add_token(f, 1, false, 0);
+    add_token(f, 2, false, HOURS(1));
+    add_token(f, 3, true, HOURS(1));
+    assert_int_equal(find(f, MINUTES(119)).tokens.n, 0);
+    struct garbage g = find(f, MINUTES(122));
+    assert_true(g.tokens.n == 2 && has(&g.tokens, 't', 2) && has(&g.tokens, 't', 3));
+    options.keep_global_tokens = true;
+    g = find(f, MINUTES(122));
+    options.keep_global_tokens = false;
+    assert_true(g.tokens.n == 1 && has(&g.tokens, 't', 2));
+    struct command *c = fx_command(f, CMD_REAP);
+    c->reap.seen_index = f->index;
+    struct uuid all[] = {fx_id('t', 1), fx_id('t', 2)};
+    c->reap.tokens = (struct uuids){all, 2};
+    fx_apply(f, c);
+    assert_non_null(state_get_token(fx_snap(f), &all[0])); /* it has no end */
+    assert_null(state_get_token(fx_snap(f), &all[1]));
+}
+
+static void a_one_time_token_goes_when_it_is_over(void **state)
+{
+    struct fx *f = *state;
+    struct uuid accessor = fx_id('t', 1);
+    add_token(f, 1, false, 0);
+    struct command *c = fx_command(f, CMD_ONE_TIME_TOKEN);
+    c->one_time.token = (struct one_time_token){
+        .accessor_id = accessor, .secret_id = fx_id('o', 1), .expires_at = NOW + MINUTES(10)};
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_int_equal(find(f, MINUTES(9)).one_time_tokens.n, 0);
+    struct garbage g = find(f, MINUTES(10));
+    assert_true(has(&g.one_time_tokens, 't', 1));
+    c = fx_command(f, CMD_REAP);
+    c->reap.one_time_tokens = g.one_time_tokens;
+    fx_apply(f, c); /* it is another since */
+    assert_non_null(state_get_one_time_token(fx_snap(f), &accessor));
+    c->reap.seen_index = f->index;
+    fx_apply(f, c);
+    assert_null(state_get_one_time_token(fx_snap(f), &accessor));
+    assert_non_null(state_get_token(fx_snap(f), &accessor));
 }
 
 static void of_too_much_only_the_newest_stays_however_young(void **state)
@@ -250,12 +340,12 @@ static void of_too_much_only_the_newest_stays_however_young(void **state)
 static struct command *reap(struct fx *f, const struct garbage *g, uint64_t seen)
 {
     struct command *c = fx_command(f, CMD_REAP);
-    c->seen_index = seen;
-    c->jobs = g->jobs;
-    c->orphans = g->orphans;
-    c->ids = g->allocs;
-    c->eval_ids = g->evals;
-    c->node_ids = g->nodes;
+    c->reap.seen_index = seen;
+    c->reap.jobs = g->jobs;
+    c->reap.orphans = g->orphans;
+    c->reap.allocs = g->allocs;
+    c->reap.evals = g->evals;
+    c->reap.nodes = g->nodes;
     return c;
 }
 
@@ -291,8 +381,8 @@ static void a_system_job_remembers_the_nodes_there_are(void **state)
     struct garbage g = find(f, HOURS(100));
     assert_int_equal(size(&g), 0);
     struct command *c = fx_command(f, CMD_NODE_STATUS);
-    c->node_id = fx_id('n', 1);
-    c->node_status = NODE_DOWN;
+    c->node_status.id = fx_id('n', 1);
+    c->node_status.status = NODE_DOWN;
     fx_apply(f, c);
     g = find(f, HOURS(100));
     assert_int_equal(size(&g), 1);
@@ -408,9 +498,12 @@ int main(void)
         T(a_failure_that_is_still_to_be_replaced_stays),
         T(a_batch_job_keeps_what_says_that_it_ran_until_it_goes_itself),
         T(old_versions_of_batch_work_go_after_a_day),
+        T(a_failed_deployment_stays_as_long_as_it_holds_its_version_back),
         T(a_stopped_job_goes_and_one_scaled_to_nothing_stays),
         T(what_is_left_of_a_purged_job_goes),
         T(a_node_goes_when_it_was_down_for_a_day_and_nothing_lives_there),
+        T(a_token_goes_an_hour_after_its_end_where_it_was_made),
+        T(a_one_time_token_goes_when_it_is_over),
         T(of_too_much_only_the_newest_stays_however_young),
         T(a_system_job_remembers_the_nodes_there_are),
         T(what_changed_since_it_was_judged_stays),

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Logs and images of the state written by earlier builds. After every entry the state is what it
  * was then, on every server and for ever: who changes what an entry means changes the state of
- * clusters that exist, so a new meaning is a new version (server/command.h). Each release adds a
- * pair, `server_sim --seed N --seeds 1 --write tests/golden/<release>`, of a history with entries
- * of every type. */
+ * clusters that exist, so a new meaning is a new version (server/apply/command.h). Each release
+ * adds a pair, `server_sim --seed N --seeds 1 --write tests/golden/<release>`, of a history with
+ * entries of every type. */
 #include "tests/unit/cmocka_all.h"
 
 #include <dirent.h>
 #include <stdio.h>
 
-#include "server/fsm.h"
+#include "server/apply/fsm.h"
 #include "state/image.h"
 
 static const char *folder;

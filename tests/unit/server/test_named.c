@@ -1,48 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Namespaces and node pools through the method table. */
-#include "server/server_parts.h"
-#include "tests/unit/server/fixture.h"
+#include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
-
-struct srv {
-    struct fx *f;
-    struct venv v;
-    struct server s;
-    uv_loop_t loop;
-    struct rpc_table *rpc;
-    int code;
-    char text[300]; /* error, or the names of the answer */
-};
 
 static int open_srv(void **state)
 {
-    struct srv *x = calloc(1, sizeof(*x));
-    void *f;
-    fx_setup(&f);
-    x->f = f;
-    uv_loop_init(&x->loop);
-    x->rpc = rpc_table_new(&x->loop);
-    venv_init(&x->v, 1, NOW, x->f->st, 0);
-    x->s = (struct server){.env = &x->v.env, .state = x->f->st, .rpc = x->rpc, .leader = true};
-    list_init(&x->s.waiting);
+    struct srv *x = srv_open();
     rpc_register(x->rpc, named_methods, n_named_methods, &x->s);
     rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
     rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
     rpc_register(x->rpc, search_methods, n_search_methods, &x->s);
     *state = x;
-    return 0;
-}
-
-static int close_srv(void **state)
-{
-    struct srv *x = *state;
-    void *f = x->f;
-    venv_free(&x->v);
-    rpc_table_free(x->rpc);
-    uv_run(&x->loop, UV_RUN_DEFAULT);
-    uv_loop_close(&x->loop);
-    fx_teardown(&f);
-    free(x);
     return 0;
 }
 
@@ -64,8 +32,8 @@ static void answered(struct rpc_call *call)
     snprintf(x->text, sizeof(x->text), "%s", call->err.text);
     size_t n = 0;
     if (!call->code && strstr(call->method->name, ".List"))
-        OBJS_FOR(const char *const, name, ((struct named_list_reply *)call->reply)->objects)
-    n += (size_t)snprintf(x->text + n, sizeof(x->text) - n, "%s ", *name);
+        OBJS_FOR (const char *const, name, ((struct named_list_reply *)call->reply)->objects)
+            n += (size_t)snprintf(x->text + n, sizeof(x->text) - n, "%s ", *name);
     if (!call->code && call->reply && streq(call->method->name, "Search.PrefixSearch"))
         read_matches(x, call->reply);
     rpc_call_free(call);
@@ -188,7 +156,96 @@ static void a_namespace_may_refuse_drivers(void **state)
     objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, n);
     assert_int_equal(finish(x, call), 0);
     assert_int_equal(run_job(x, "safe", NULL, "web"), 400);
-    assert_string_equal(x->text, "task driver \"raw_exec\" is not allowed in namespace \"safe\"");
+    assert_string_equal(x->text,
+                        "used task driver \"raw_exec\" is not allowed in namespace \"safe\"");
+}
+
+static int put_rules(struct srv *x, struct namespace_capabilities *c, struct namespace_pools *p,
+                     const char *quota)
+{
+    struct rpc_call *call = begin(x, "Namespace.UpsertNamespaces");
+    struct namespace *n = model_new(&namespace_schema, call->arena);
+    n->name = "safe";
+    n->quota = quota;
+    n->capabilities = c;
+    n->node_pools = p;
+    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, n);
+    return finish(x, call);
+}
+
+static void a_namespace_chooses_node_pools_and_network_modes(void **state)
+{
+    struct srv *x = *state;
+    const char *web[] = {"web-*"}, *host[] = {"host"};
+    struct namespace_pools pools = {.preset = "web", .allowed = {web, 1}};
+    struct namespace_capabilities caps = {.disabled_network_modes = {host, 1}};
+    assert_int_equal(put_rules(x, NULL, &pools, NULL), 400);
+    assert_string_equal(x->text, "namespace \"safe\" has nonexistent default node pool \"web\"");
+    assert_int_equal(PUT_POOL("web"), 0);
+    assert_int_equal(PUT_POOL("web-2"), 0);
+    assert_int_equal(put_rules(x, &caps, &pools, NULL), 0);
+    assert_int_equal(run_job(x, "safe", "default", "web"), 400);
+    assert_string_equal(x->text, "node pool \"default\" is not allowed in namespace \"safe\"");
+    assert_int_equal(run_job(x, "safe", "web-2", "web"), 0);
+    assert_int_equal(run_job(x, "safe", NULL, "api"), 0);
+    assert_string_equal(state_get_job(fx_snap(x->f), "safe", "api")->node_pool, "web");
+
+    struct rpc_call *call = begin(x, "Job.Register");
+    struct job *j = fx_job(x->f, "site", 1);
+    struct task_group *g = j->task_groups.items[0];
+    j->ns = "safe";
+    g->ephemeral_disk->size_mb = 300;
+    objs_add(x->f->a, &g->networks, model_new(&network_resource_schema, x->f->a));
+    ((struct job_register_args *)call->args)->job = j;
+    assert_int_equal(finish(x, call), 400);
+    assert_string_equal(x->text,
+                        "used group network mode \"host\" is not allowed in namespace \"safe\"");
+    pools.denied = pools.allowed;
+    assert_int_equal(put_rules(x, NULL, &pools, NULL), 400);
+}
+
+static int put_limit(struct srv *x, const char *region, const char *device)
+{
+    struct rpc_call *call = begin(x, "Quota.UpsertQuotaSpecs");
+    struct quota *q = model_new(&quota_schema, call->arena);
+    struct quota_limit *l = model_new(&quota_limit_schema, call->arena);
+    l->region = region;
+    l->region_limit = model_new(&quota_resources_schema, call->arena);
+    if (device) {
+        struct requested_device *d = model_new(&requested_device_schema, call->arena);
+        d->name = device;
+        objs_add(call->arena, &l->region_limit->devices, d);
+    }
+    q->name = "few";
+    objs_add(call->arena, &q->limits, l);
+    objs_add(call->arena, &((struct named_upsert_args *)call->args)->objects, q);
+    return finish(x, call);
+}
+
+static void a_quota_stays_while_a_namespace_has_it(void **state)
+{
+    struct srv *x = *state;
+    assert_int_equal(put_rules(x, NULL, NULL, "few"), 400);
+    assert_string_equal(x->text, "namespace \"safe\" has nonexistent quota \"few\"");
+    assert_int_equal(put_limit(x, "global", ""), 400);
+    assert_string_equal(x->text, "a limit of devices names them, such as \"nvidia/gpu\"");
+    assert_int_equal(put_limit(x, "global", "gpu"), 0);
+    assert_int_equal(put_limit(x, NULL, NULL), 400);
+    assert_int_equal(put_limit(x, "global", NULL), 0);
+    const struct quota *q = state_get_quota(fx_snap(x->f), "few");
+    assert_true(((const struct quota_limit *)q->limits.items[0])->hash.n);
+    assert_int_equal(put_rules(x, NULL, NULL, "few"), 0);
+    assert_int_equal(drop(x, "Quota.DeleteQuotaSpecs", "few"), 409);
+    assert_int_equal(DROP_NS("safe"), 0);
+    assert_int_equal(drop(x, "Quota.DeleteQuotaSpecs", "few"), 0);
+
+    x->v.env.command_version = 4; /* as long as there is a server of the last release */
+    assert_int_equal(put_limit(x, "global", NULL), 400);
+    assert_non_null(strstr(x->text, "not before all servers of the region are upgraded"));
+    struct namespace_pools pools = {.preset = "default"};
+    assert_int_equal(put_rules(x, NULL, &pools, NULL), 400);
+    assert_non_null(strstr(x->text, "not before all servers of the region are upgraded"));
+    assert_int_equal(put_rules(x, NULL, NULL, NULL), 0);
 }
 
 static void a_node_pool_begins_with_a_node_and_goes_without(void **state)
@@ -255,7 +312,7 @@ static void a_search_looks_where_it_is_told(void **state)
     expect_found(x, "default", "namespaces", "many-", arena_printf(x->f->a, "%s...", twenty));
 }
 
-#define T(name) cmocka_unit_test_setup_teardown(name, open_srv, close_srv)
+#define T(name) cmocka_unit_test_setup_teardown(name, open_srv, srv_close)
 
 int main(void)
 {
@@ -264,6 +321,8 @@ int main(void)
         T(names_are_checked),
         T(a_namespace_goes_when_its_jobs_are_over),
         T(a_namespace_may_refuse_drivers),
+        T(a_namespace_chooses_node_pools_and_network_modes),
+        T(a_quota_stays_while_a_namespace_has_it),
         T(a_search_looks_where_it_is_told),
         T(a_node_pool_begins_with_a_node_and_goes_without),
     };

@@ -10,7 +10,7 @@ static void add_job(struct fx *f, const char *id, int32_t type, const char *pool
     j->type = type;
     j->node_pool = pool;
     j->datacenters.items[0] = dc;
-    c->job = j;
+    c->job_register.job = j;
     assert_int_equal(fx_apply(f, c)->code, 0);
 }
 
@@ -42,8 +42,13 @@ static const char *told(struct fx *f)
 static const char *after(struct fx *f, enum command_type type, unsigned node, int32_t value)
 {
     struct command *c = fx_command(f, type);
-    c->node_id = fx_id('n', node);
-    *(type == CMD_NODE_STATUS ? &c->node_status : &c->eligibility) = value;
+    if (type == CMD_NODE_STATUS) {
+        c->node_status.id = fx_id('n', node);
+        c->node_status.status = value;
+    } else {
+        c->node_eligibility.id = fx_id('n', node);
+        c->node_eligibility.eligibility = value;
+    }
     assert_int_equal(fx_apply(f, c)->code, 0);
     return told(f);
 }
@@ -57,8 +62,8 @@ static void a_usable_node_is_told_to_system_jobs(void **state)
     add_job(f, "web", JOB_SERVICE, "default", "dc*");
     add_job(f, "gone", JOB_SYSTEM, "default", "dc*");
     struct command *c = fx_command(f, CMD_JOB_DEREGISTER);
-    c->ns = "default";
-    c->job_id = "gone";
+    c->job_deregister.ns = "default";
+    c->job_deregister.job_id = "gone";
     assert_int_equal(fx_apply(f, c)->code, 0);
 
     struct node *n = fx_node(f, 1);
@@ -89,10 +94,10 @@ static void a_node_that_dies_is_told_once_to_every_job_on_it(void **state)
     fx_add_job(f, fx_job(f, "api", 1), 2);
     fx_add_job(f, fx_job(f, "idle", 1), 3);
     struct command *c = fx_plan(f, 1, "web");
-    objs_add(f->a, &c->placed, fx_alloc(f, 1, "web", 1, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 1, "web", 1, 0));
     fx_apply(f, c);
     c = fx_plan(f, 2, "api");
-    objs_add(f->a, &c->placed, fx_alloc(f, 2, "api", 1, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 2, "api", 1, 0));
     fx_apply(f, c);
     assert_int_equal(f->r->dropped, 0);
     assert_string_equal(after(f, CMD_NODE_STATUS, 1, NODE_DOWN), "api web");
@@ -101,9 +106,9 @@ static void a_node_that_dies_is_told_once_to_every_job_on_it(void **state)
 static struct command *status_of(struct fx *f, int32_t status, bool held)
 {
     struct command *c = fx_command(f, CMD_NODE_STATUS);
-    c->node_id = fx_id('n', 1);
-    c->node_status = status;
-    c->held = held;
+    c->node_status.id = fx_id('n', 1);
+    c->node_status.status = status;
+    c->node_status.held = held;
     return c;
 }
 
@@ -114,7 +119,7 @@ static void a_node_that_is_held_keeps_its_work(void **state)
     fx_add_node(f, fx_node(f, 1));
     fx_add_job(f, fx_job(f, "web", 1), 1);
     struct command *c = fx_plan(f, 1, "web");
-    objs_add(f->a, &c->placed, fx_alloc(f, 1, "web", 1, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 1, "web", 1, 0));
     fx_apply(f, c);
     fx_apply(f, status_of(f, NODE_DOWN, true));
     assert_string_equal(told(f), "");
@@ -122,8 +127,8 @@ static void a_node_that_is_held_keeps_its_work(void **state)
     assert_string_equal(told(f), "web");
     fx_apply(f, status_of(f, NODE_DOWN, true));
     c = fx_command(f, CMD_NODE_DRAIN); /* somebody gives it up */
-    c->node_id = fx_id('n', 1);
-    c->drain = model_new(&drain_strategy_schema, f->a);
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = model_new(&drain_strategy_schema, f->a);
     fx_apply(f, c);
     assert_string_equal(told(f), "web");
     fx_apply(f, status_of(f, NODE_DOWN, true));
@@ -131,6 +136,22 @@ static void a_node_that_is_held_keeps_its_work(void **state)
     assert_string_equal(told(f), "web");
     fx_apply(f, status_of(f, NODE_DOWN, true)); /* it still drains */
     assert_string_equal(told(f), "web");
+}
+
+static void a_purged_node_is_gone_and_its_work_is_told(void **state)
+{
+    struct fx *f = *state;
+    fx_add_node(f, fx_node(f, 1));
+    fx_add_job(f, fx_job(f, "web", 1), 1);
+    struct command *c = fx_plan(f, 1, "web");
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 1, "web", 1, 0));
+    assert_int_equal(fx_apply(f, c)->dropped, 0);
+    c = fx_command(f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', 1);
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_string_equal(told(f), "web");
+    assert_null(state_get_node(fx_snap(f), &c->node_purge.id));
+    assert_int_equal(fx_apply(f, c)->code, 404);
 }
 
 static void a_system_job_has_one_name_on_every_node(void **state)
@@ -142,14 +163,14 @@ static void a_system_job_has_one_name_on_every_node(void **state)
     j->type = JOB_SYSTEM;
     fx_add_job(f, j, 1);
     struct command *c = fx_plan(f, 1, "sys");
-    objs_add(f->a, &c->placed, fx_alloc(f, 1, "sys", 1, 0));
-    objs_add(f->a, &c->placed, fx_alloc(f, 2, "sys", 2, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 1, "sys", 1, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 2, "sys", 2, 0));
     assert_int_equal(fx_apply(f, c)->dropped, 0);
     c = fx_command(f, CMD_EVAL_UPDATE);
     objs_add(f->a, &c->evals, fx_eval(f, 2, "sys"));
     fx_apply(f, c);
     c = fx_plan(f, 2, "sys");
-    objs_add(f->a, &c->placed, fx_alloc(f, 3, "sys", 2, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 3, "sys", 2, 0));
     assert_int_equal(fx_apply(f, c)->dropped, 1);
 }
 
@@ -160,6 +181,7 @@ int main(void)
         T(a_usable_node_is_told_to_system_jobs),
         T(a_node_that_dies_is_told_once_to_every_job_on_it),
         T(a_node_that_is_held_keeps_its_work),
+        T(a_purged_node_is_gone_and_its_work_is_told),
         T(a_system_job_has_one_name_on_every_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "server/peers.h"
+#include "server/membership/peers.h"
 #include "server/uv_env.h"
 #include "tests/support/net/rig.h"
 #include "tests/unit/server/fixture.h"

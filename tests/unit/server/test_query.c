@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads that wait, and writes the log refuses, through the method table. */
-#include "server/server_parts.h"
-#include "tests/unit/server/fixture.h"
+#include "rpc/gate.h"
+#include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
-struct srv {
-    struct fx *f;
-    struct venv v;
-    struct server s;
-    uv_loop_t loop;
-    struct rpc_table *rpc;
-};
+static const char *reader; /* the token that jobs are read with */
 
 /* What became of a call. */
 struct answer {
@@ -23,37 +17,15 @@ struct answer {
 
 static int open_srv(void **state)
 {
-    struct srv *x = calloc(1, sizeof(*x));
-    void *f;
-    fx_setup(&f);
-    x->f = f;
-    uv_loop_init(&x->loop);
-    x->rpc = rpc_table_new(&x->loop);
-    venv_init(&x->v, 1, NOW, x->f->st, 0);
-    x->s = (struct server){.env = &x->v.env, .state = x->f->st, .rpc = x->rpc, .leader = true};
-    list_init(&x->s.waiting);
-    list_init(&x->s.reports);
+    struct srv *x = srv_open();
     rpc_register(x->rpc, job_methods, n_job_methods, &x->s);
     rpc_register(x->rpc, eval_methods, n_eval_methods, &x->s);
     rpc_register(x->rpc, alloc_methods, n_alloc_methods, &x->s);
     rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
     rpc_register(x->rpc, operator_methods, n_operator_methods, &x->s);
+    rpc_register(x->rpc, job_change_methods, n_job_change_methods, &x->s);
+    rpc_register(x->rpc, scaling_methods, n_scaling_methods, &x->s);
     *state = x;
-    return 0;
-}
-
-static int close_srv(void **state)
-{
-    struct srv *x = *state;
-    void *f = x->f;
-    server_end_waiting(&x->s);
-    assert_int_equal(x->v.heap.n, 0); /* no timer is left */
-    venv_free(&x->v);
-    rpc_table_free(x->rpc);
-    uv_run(&x->loop, UV_RUN_DEFAULT);
-    uv_loop_close(&x->loop);
-    fx_teardown(&f);
-    free(x);
     return 0;
 }
 
@@ -76,6 +48,7 @@ static void get_job(struct srv *x, const char *id, uint64_t min_index, nsec_t wa
     struct rpc_call *call = rpc_call_new(x->rpc, "Job.GetJob");
     struct job_args *args = call->args;
     args->c.ns = "default";
+    args->c.auth_token = reader;
     args->c.min_query_index = min_index;
     args->c.max_query_time = wait;
     args->job_id = arena_strdup(call->arena, id);
@@ -107,7 +80,9 @@ static void a_read_without_an_index_is_answered_at_once(void **state)
     get_job(x, "web", 0, 0, &a);
     assert_true(a.done);
     assert_false(a.found);
-    assert_int_equal(a.index, 1); /* never 0: a client would spin */
+    assert_int_equal(a.index, 0);
+    get_job(x, "web", 0, NSEC_SEC, &a);
+    assert_int_equal(a.index, 1); /* who is going to wait would spin with 0 */
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     fx_add_job(x->f, fx_job(x->f, "api", 1), 2);
     get_job(x, "web", 0, 0, &a);
@@ -183,6 +158,76 @@ static void a_wait_ends_at_its_deadline_with_what_there_is(void **state)
     assert_true(a.done);
 }
 
+static int admit(void *ctx, struct rpc_call *call)
+{
+    return server_admit(ctx, call);
+}
+
+/* Three tokens: the first ends in time, the second is deleted, the third's policy is. */
+static void close_to_most(struct srv *x)
+{
+    struct acl_policy *p = model_new(&acl_policy_schema, x->f->a);
+    struct command *c = fx_command(x->f, CMD_ACL_POLICIES);
+    p->name = "reads";
+    p->rules = "namespace \"default\" { policy = \"read\" }";
+    objs_add(x->f->a, &c->named.objects, p);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    c = fx_command(x->f, CMD_ACCESS);
+    for (unsigned i = 0; i < 3; i++) {
+        struct acl_token *t = model_new(&acl_token_schema, x->f->a);
+        t->accessor_id = fx_id('t', i);
+        t->secret_id = fx_id('s', i);
+        t->type = "client";
+        t->expiration_time = i ? 0 : NOW + 10 * NSEC_SEC;
+        strs_add(x->f->a, &t->policies, p->name);
+        objs_add(x->f->a, &c->access.tokens, t);
+    }
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    x->s.o.acl = true;
+    access_cache_init(&x->s.access);
+}
+
+static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
+{
+    struct srv *x = *state;
+    struct answer a[3], sure;
+    struct uuid secret, dead = fx_id('t', 1);
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    const struct rpc_gate gate = {.ctx = &x->s, .admit = admit};
+    close_to_most(x);
+    rpc_table_guard(x->rpc, &gate);
+    for (unsigned i = 0; i < 3; i++) {
+        secret = fx_id('s', i);
+        reader = arena_strdup(x->f->a, UUID_Z(&secret));
+        get_job(x, "web", x->f->index, i ? 0 : 16 * NSEC_SEC, &a[i]);
+        assert_false(a[i].done);
+    }
+    get_job(x, "web", x->f->index, 0, &sure);
+    venv_run(&x->v, NOW + 17 * NSEC_SEC + 1);
+    assert_int_equal(a[0].code, 403);
+    assert_non_null(strstr(a[0].text, "expired"));
+    struct command *c = fx_command(x->f, CMD_ACCESS);
+    uuids_add(x->f->a, &c->access.dead_tokens, &dead);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    assert_false(a[1].done || sure.done);
+    fx_add_job(x->f, fx_job(x->f, "web", 2), 2);
+    turn(x);
+    assert_int_equal(a[1].code, 403);
+    assert_true(sure.done && sure.found);
+    assert_true(a[2].done && a[2].found);
+    get_job(x, "web", x->f->index, 0, &a[2]);
+    assert_false(a[2].done);
+    c = fx_command(x->f, CMD_ACL_POLICIES);
+    strs_add(x->f->a, &c->named.names, "reads");
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    fx_add_job(x->f, fx_job(x->f, "web", 3), 3);
+    turn(x);
+    assert_int_equal(a[2].code, 403);
+    access_cache_free(&x->s.access);
+    rpc_table_guard(x->rpc, NULL);
+    reader = NULL;
+}
+
 static void waiting_reads_end_when_the_server_does(void **state)
 {
     struct srv *x = *state;
@@ -224,13 +269,44 @@ static void a_write_answers_with_the_index_it_was_applied_at(void **state)
     assert_true(state_get_job(fx_snap(x->f), "default", "web")->stop);
 }
 
+static void the_end_of_a_job_is_evaluated_with_the_priority_asked_for(void **state)
+{
+    static const struct {
+        int64_t asked, priority;
+        int code;
+    } cases[] = {{0, 50, 0}, {90, 90, 0}, {101, 0, 400}, {-1, 0, 400}};
+    struct srv *x = *state;
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    x->v.index = 1;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct rpc_call *call = rpc_call_new(x->rpc, "Job.Deregister");
+        struct job_deregister_args *args = call->args;
+        struct answer a = {0};
+        args->c.ns = "default";
+        args->job_id = "web";
+        args->eval_priority = cases[i].asked;
+        call->done = answered;
+        call->ctx = &a;
+        rpc_invoke(x->rpc, call);
+        venv_run(&x->v, NOW + (nsec_t)(i + 1) * NSEC_SEC);
+        assert_int_equal(a.code, cases[i].code);
+        struct state_iter it;
+        const struct evaluation *e, *last = NULL;
+        state_evals_by_job(&it, fx_snap(x->f), "default", "web");
+        while ((e = state_next(&it)))
+            last = !last || e->create_index > last->create_index ? e : last;
+        if (!a.code)
+            assert_int_equal(last->priority, cases[i].priority);
+    }
+}
+
 static void refused_writes_say_why(void **state)
 {
     struct srv *x = *state;
     struct answer a;
-    stop_job(x, "web", &a);
-    assert_int_equal(a.code, 404);
-    assert_string_equal(a.text, "job \"web\" not found");
+    stop_job(x, "web", &a); /* of what is gone nothing is left to do */
+    assert_true(a.done);
+    assert_int_equal(a.code, 0);
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     x->v.index = 1;
     x->v.refuse = 100;
@@ -306,6 +382,19 @@ static void a_refusal_at_apply_reaches_the_caller(void **state)
     assert_int_equal(b.code, 404);
 }
 
+/* Programs that go on from the index of what they wrote find one. */
+static void stopping_a_job_that_is_gone_is_no_error_and_has_an_index(void **state)
+{
+    struct srv *x = *state;
+    struct answer a;
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    fx_add_job(x->f, fx_job(x->f, "api", 1), 2);
+    stop_job(x, "gone", &a);
+    assert_true(a.done);
+    assert_int_equal(a.code, 0);
+    assert_int_equal(a.index, 2); /* that of the last change */
+}
+
 /* A typing error in a count must not fill the server's memory. */
 static void a_job_asks_for_no_more_allocations_than_the_limit(void **state)
 {
@@ -350,6 +439,161 @@ static void a_job_keeps_its_type_until_it_is_purged(void **state)
         fail_msg("%s", a.text);
 }
 
+static void register_web(struct srv *x, int64_t count, int64_t cpu, bool counts, bool resources,
+                         struct answer *a)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "Job.Register");
+    struct job_register_args *args = call->args;
+    struct job *j = args->job = fx_job(x->f, "web", count);
+    struct task_group *g = j->task_groups.items[0];
+    g->ephemeral_disk->size_mb = 300;
+    ((struct task *)g->tasks.items[0])->resources->cpu = cpu;
+    args->preserve_counts = counts;
+    args->preserve_resources = resources;
+    *a = (struct answer){0};
+    call->done = answered;
+    call->ctx = a;
+    rpc_invoke(x->rpc, call);
+}
+
+static void a_deploy_keeps_what_it_is_to_preserve(void **state)
+{
+    static const struct {
+        bool counts, resources;
+        int64_t count, cpu;
+    } cases[] = {{false, false, 1, 100}, {true, false, 4, 100}, {false, true, 1, 700}};
+    struct srv *x = *state;
+    struct answer a;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        register_web(x, 4, 700, false, false, &a); /* as others have scaled it */
+        venv_run(&x->v, x->v.now + NSEC_SEC);
+        register_web(x, 1, 100, cases[i].counts, cases[i].resources, &a);
+        venv_run(&x->v, x->v.now + NSEC_SEC);
+        assert_int_equal(a.code, 0);
+        const struct task_group *g =
+            state_get_job(fx_snap(x->f), "default", "web")->task_groups.items[0];
+        assert_int_equal(g->count, cases[i].count);
+        assert_int_equal(((const struct task *)g->tasks.items[0])->resources->cpu, cases[i].cpu);
+    }
+}
+
+/* Between the look at the job and the entry in the log. */
+static void scaling_at_the_time_of_a_deploy_is_preserved_too(void **state)
+{
+    struct srv *x = *state;
+    struct answer scaled, deployed;
+    register_web(x, 1, 100, false, false, &scaled);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    register_web(x, 4, 100, false, false, &scaled);
+    register_web(x, 1, 200, true, false, &deployed);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    assert_int_equal(deployed.code, 0);
+    const struct job *j = state_get_job(fx_snap(x->f), "default", "web");
+    assert_int_equal(((const struct task_group *)j->task_groups.items[0])->count, 4);
+    assert_int_equal(j->version, 2);
+}
+
+static void scale_web(struct srv *x, int64_t count, const char *message, struct answer *a)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "Job.Scale");
+    struct job_scale_args *args = call->args;
+    args->c.ns = "default";
+    args->job_id = "web";
+    args->count = count;
+    args->message = message;
+    smap_set(call->arena, &args->target, "Group", "g");
+    *a = (struct answer){0};
+    call->done = answered;
+    call->ctx = a;
+    rpc_invoke(x->rpc, call);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+}
+
+static void a_file_that_is_too_large_is_not_kept(void **state)
+{
+    struct srv *x = *state;
+    x->s.o.job_max_source_size = 6;
+    for (uint64_t i = 0; i < 2; i++) {
+        struct rpc_call *call = rpc_call_new(x->rpc, "Job.Register");
+        struct job_register_args *args = call->args;
+        struct job_submission sub = {.source = i ? "job  {}" : "job {}", .format = "hcl2"};
+        struct answer a = {0};
+        args->job = fx_job(x->f, "web", (int64_t)i + 1);
+        ((struct task_group *)args->job->task_groups.items[0])->ephemeral_disk->size_mb = 300;
+        args->submission = &sub;
+        call->done = answered;
+        call->ctx = &a;
+        rpc_invoke(x->rpc, call);
+        venv_run(&x->v, x->v.now + NSEC_SEC);
+        assert_int_equal(a.code, 0);
+        assert_int_equal(!state_get_job_submission(fx_snap(x->f), "default", "web", i), i);
+    }
+}
+
+static void scaling_leaves_events(void **state)
+{
+    struct srv *x = *state;
+    struct answer a;
+    register_web(x, 1, 100, false, false, &a);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    scale_web(x, 3, "busy", &a);
+    assert_int_equal(a.code, 0);
+    scale_web(x, INT_UNSET, "nothing to do", &a);
+    assert_int_equal(a.code, 0);
+    const struct snap *v = fx_snap(x->f);
+    assert_int_equal(state_get_job(v, "default", "web")->version, 1);
+    const struct objs *l = &state_get_job_scaling(v, "default", "web")->events;
+    assert_int_equal(l->n, 2);
+    const struct scaling_event *noted = l->items[0], *scaled = l->items[1];
+    assert_string_equal(noted->message, "nothing to do");
+    assert_true(noted->count == INT_UNSET && noted->previous_count == 3);
+    assert_true(scaled->count == 3 && scaled->previous_count == 1);
+    assert_false(uuid_is_zero(&scaled->eval_id));
+    x->v.env.command_version = 2; /* one server is older */
+    scale_web(x, INT_UNSET, "nothing to do", &a);
+    assert_int_equal(a.code, 501);
+    scale_web(x, 2, "", &a);
+    assert_int_equal(a.code, 0);
+}
+
+static void copy_policy(struct rpc_call *call)
+{
+    struct scaling_view *ret = call->ctx;
+    assert_int_equal(call->code, 0);
+    bool list = streq(call->method->name, "Scaling.ListPolicies");
+    const struct objs *l = &((struct scaling_list_reply *)call->reply)->policies;
+    const struct scaling_view *v =
+        list ? (l->n == 1 ? l->items[0] : NULL) : ((struct scaling_reply *)call->reply)->policy;
+    *ret =
+        v ? (struct scaling_view){.id = v->id, .min = v->min, .max = v->max, .enabled = v->enabled}
+          : (struct scaling_view){.max = -1};
+    if (v)
+        assert_string_equal(smap_get(&v->target, "Group"), "g");
+    rpc_call_free(call);
+}
+
+static void the_policies_of_jobs_are_listed_and_found(void **state)
+{
+    struct srv *x = *state;
+    struct scaling_policy p = {.type = "horizontal", .enabled = true, .min = 1, .max = 9};
+    struct scaling_view listed, found;
+    struct job *j = fx_job(x->f, "web", 1);
+    ((struct task_group *)j->task_groups.items[0])->scaling = &p;
+    fx_add_job(x->f, fx_job(x->f, "api", 1), 1);
+    fx_add_job(x->f, j, 2);
+    struct rpc_call *call = rpc_call_new(x->rpc, "Scaling.ListPolicies");
+    call->done = copy_policy;
+    call->ctx = &listed;
+    rpc_invoke(x->rpc, call);
+    assert_int_equal(listed.max, 9);
+    call = rpc_call_new(x->rpc, "Scaling.GetPolicy");
+    ((struct scaling_args *)call->args)->id = listed.id;
+    call->done = copy_policy;
+    call->ctx = &found;
+    rpc_invoke(x->rpc, call);
+    assert_memory_equal(&found, &listed, sizeof(found));
+}
+
 /* --- lists of allocations --- */
 
 static void count_stubs(struct rpc_call *call)
@@ -357,8 +601,8 @@ static void count_stubs(struct rpc_call *call)
     const struct allocs_reply *reply = call->reply;
     assert_int_equal(call->code, 0);
     *(size_t *)call->ctx = reply->allocations.n;
-    OBJS_FOR(const struct alloc_stub, b, reply->allocations)
-    assert_null(b->resources);
+    OBJS_FOR (const struct alloc_stub, b, reply->allocations)
+        assert_null(b->resources);
     rpc_call_free(call);
 }
 
@@ -400,8 +644,8 @@ static size_t of_job(struct srv *x, bool all)
 static void place_web(struct fx *f, unsigned n)
 {
     struct command *c = fx_plan(f, n, "web");
-    objs_add(f->a, &c->placed, fx_alloc(f, n, "web", 1, (int)n));
-    ((struct allocation *)c->placed.items[0])->eval_id = c->eval_id;
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, n, "web", 1, (int)n));
+    ((struct allocation *)c->plan.placed.items[0])->eval_id = c->plan.eval_id;
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }
 
@@ -412,9 +656,9 @@ static void lists_show_the_allocations_asked_for(void **state)
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     place_web(x->f, 1);
     struct command *c = fx_command(x->f, CMD_JOB_DEREGISTER);
-    c->ns = "default";
-    c->job_id = "web";
-    c->purge = true;
+    c->job_deregister.ns = "default";
+    c->job_deregister.job_id = "web";
+    c->job_deregister.purge = true;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     assert_int_equal(of_job(x, false), 1); /* there is no other job of that name */
     fx_add_job(x->f, fx_job(x->f, "web", 1), 2);
@@ -438,24 +682,44 @@ static void restore(struct srv *x, const struct buf *copy)
     struct restoring r = {0};
     struct fsm_result res = {0};
     struct restore_part p = {.last = true, .data = buf_str(copy)};
-    struct command c = {.type = CMD_RESTORE, .version = 2, .now = NOW, .part = &p};
+    struct command c = {.type = CMD_RESTORE, .version = 2, .now = NOW, .restore.part = &p};
     uint64_t index = x->f->index + 1;
     assert_true(restore_apply(&r, x->f->st, index, &c, &res, &x->f->index));
 }
 
-static int beat(struct srv *x, struct answer *ret)
+static int beat_with(struct srv *x, const char *token, struct answer *ret)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "Node.UpdateStatus");
     struct node_status_args *args = call->args;
     struct node *n = fx_node(x->f, 1);
     args->node_id = n->id;
     args->status = "ready";
-    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&n->secret_id));
+    args->c.auth_token = arena_strdup(call->arena, token ? token : UUID_Z(&n->secret_id));
     *ret = (struct answer){0};
     call->done = answered;
     call->ctx = ret;
     rpc_invoke(x->rpc, call);
     return ret->code;
+}
+
+static int beat(struct srv *x, struct answer *ret)
+{
+    return beat_with(x, NULL, ret);
+}
+
+/* It shows what servers of Nomad have signed, and is given its secret back when it registers. */
+static void a_client_that_was_with_servers_of_nomad_is_to_register_again(void **state)
+{
+    struct srv *x = *state;
+    struct answer a;
+    x->s.heartbeat = heartbeat_new(
+        &x->v.env, &(struct heartbeat_options){.min_ttl = NSEC_SEC, .max_per_second = 1},
+        server_node_expired, &x->s);
+    fx_add_node(x->f, fx_node(x->f, 1));
+    assert_int_equal(beat_with(x, "eyJhbGciOiJSUzI1NiIsInR5cCI6IkpXVCJ9.e30.c2lnbmVk", &a), 404);
+    assert_string_equal(a.text, "node not found");
+    assert_int_equal(beat_with(x, "10000000-0000-0000-0000-000000000000", &a), 403);
+    x->s.heartbeat = heartbeat_free(x->s.heartbeat);
 }
 
 /* Else the servers would go on with what it was like when the copy was saved. */
@@ -503,7 +767,7 @@ static void a_node_hears_that_a_restored_state_has_nothing_for_it(void **state)
     assert_int_equal(a.index, x->f->index);
 }
 
-#define T(name) cmocka_unit_test_setup_teardown(name, open_srv, close_srv)
+#define T(name) cmocka_unit_test_setup_teardown(name, open_srv, srv_close)
 
 int main(void)
 {
@@ -513,14 +777,23 @@ int main(void)
         T(a_read_that_was_woken_may_end_before_its_turn),
         T(a_read_waits_for_what_does_not_exist_yet),
         T(a_wait_ends_at_its_deadline_with_what_there_is),
+        T(who_waits_is_told_only_what_is_allowed_by_then),
         T(waiting_reads_end_when_the_server_does),
         T(a_write_answers_with_the_index_it_was_applied_at),
+        T(the_end_of_a_job_is_evaluated_with_the_priority_asked_for),
         T(refused_writes_say_why),
         T(the_scheduler_configuration_says_what_holds),
         T(a_refusal_at_apply_reaches_the_caller),
+        T(stopping_a_job_that_is_gone_is_no_error_and_has_an_index),
         T(a_job_asks_for_no_more_allocations_than_the_limit),
         T(a_job_keeps_its_type_until_it_is_purged),
+        T(a_file_that_is_too_large_is_not_kept),
+        T(scaling_leaves_events),
+        T(the_policies_of_jobs_are_listed_and_found),
+        T(a_deploy_keeps_what_it_is_to_preserve),
+        T(scaling_at_the_time_of_a_deploy_is_preserved_too),
         T(lists_show_the_allocations_asked_for),
+        T(a_client_that_was_with_servers_of_nomad_is_to_register_again),
         T(a_node_of_a_restored_state_is_to_register_again),
         T(a_node_hears_that_a_restored_state_has_nothing_for_it),
     };

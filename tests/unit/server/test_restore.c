@@ -28,7 +28,7 @@ static bool part(struct fx *f, struct restoring *r, unsigned id, uint64_t number
                  struct str data, struct fsm_result *ret)
 {
     struct restore_part p = {.id = fx_id('r', id), .number = number, .last = last, .data = data};
-    struct command c = {.type = CMD_RESTORE, .now = NOW + (nsec_t)number, .part = &p};
+    struct command c = {.type = CMD_RESTORE, .now = NOW + (nsec_t)number, .restore.part = &p};
     *ret = (struct fsm_result){0};
     uint64_t index = ++f->index;
     return restore_apply(r, f->st, index, &c, ret, &f->index);
@@ -74,7 +74,7 @@ static void restored_allocations_are_news_to_their_clients(void **state)
     fx_add_node(f, fx_node(f, 1));
     fx_add_job(f, fx_job(f, "web", 1), 1);
     struct command *c = fx_plan(f, 1, "web");
-    objs_add(f->a, &c->placed, fx_alloc(f, 1, "web", 1, 0));
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 1, "web", 1, 0));
     fx_apply(f, c);
     save(f, &s);
     assert_true(part(f, &r, 1, 0, true, buf_str(&s.bytes), &res));
@@ -108,7 +108,7 @@ static void a_restored_state_begins_after_any_that_was_lost(void **state)
     fx_add_job(f, fx_job(f, "web", 1), 1);
     save(f, &s);
     struct restore_part p = {.id = fx_id('r', 1), .last = true, .data = buf_str(&s.bytes)};
-    struct command c = {.type = CMD_RESTORE, .version = 2, .now = NOW, .part = &p};
+    struct command c = {.type = CMD_RESTORE, .version = 2, .now = NOW, .restore.part = &p};
     uint64_t lost = 0;
     for (int i = 0; i < 2; i++) { /* the same copy twice */
         struct fsm_result res = {0};
@@ -181,7 +181,8 @@ static void a_refused_restore_uses_up_no_index(void **state)
     struct server_env env = {0};
     struct server s = {.state = f->st, .env = &env, .state_index = 1000}; /* restored before */
     struct restore_part p = {.id = fx_id('r', 1), .last = true, .data = str_of("no state")};
-    struct command eval = {.type = CMD_EVAL_UPDATE}, restore = {.type = CMD_RESTORE, .part = &p};
+    struct command eval = {.type = CMD_EVAL_UPDATE},
+                   restore = {.type = CMD_RESTORE, .restore.part = &p};
     apply_entry(&s, 5, &eval);
     apply_entry(&s, 6, &restore);
     assert_int_equal(s.state_index, 1001);

@@ -2,6 +2,7 @@
 /* Client agents on connections: who they are, and how calls about them reach them. */
 #include <stdio.h>
 
+#include "rpc/messages_access.h"
 #include "server/server_parts.h"
 #include "tests/support/net/rig.h"
 #include "tests/unit/server/fixture.h"
@@ -41,6 +42,13 @@ static const struct rpc_method client_methods[] = {
      RPC_CLIENT,
      CAP_NONE,
      list_there},
+    {.name = "ClientFiles.List",
+     &fs_args_schema,
+     &fs_list_reply_schema,
+     RPC_CLIENT,
+     CAP_NONE,
+     list_there,
+     .client_name = "Node.UpdateStatus"}, /* which is another method of servers */
 };
 
 static void start_server(struct world *w)
@@ -94,7 +102,7 @@ static int open_world(void **state)
     struct command *c = fx_plan(w->f, 1, "web");
     for (unsigned i = 1; i <= 3; i++) {
         fx_add_node(w->f, fx_node(w->f, i));
-        objs_add(w->f->a, &c->placed, fx_alloc(w->f, i, "web", i, (int)i));
+        objs_add(w->f->a, &c->plan.placed, fx_alloc(w->f, i, "web", i, (int)i));
     }
     assert_int_equal(fx_apply(w->f, c)->dropped, 0);
     w->v.index = w->f->index;
@@ -131,7 +139,7 @@ static void on_answered(void *ctx, int r)
     ((struct answer *)ctx)->done = true;
 }
 
-static struct answer ask(struct world *w, struct rpc_call *call, const char *token)
+static void await(struct world *w, struct rpc_call *call, const char *token)
 {
     struct answer a = {0};
     rpc_common_of(call)->auth_token = token;
@@ -140,6 +148,12 @@ static struct answer ask(struct world *w, struct rpc_call *call, const char *tok
         uv_run(&w->rig.loop, UV_RUN_NOWAIT);
         venv_run(&w->v, w->v.now + NSEC_MSEC);
     }
+}
+
+static struct answer ask(struct world *w, struct rpc_call *call, const char *token)
+{
+    struct answer a = {.done = true};
+    await(w, call, token);
     a.code = call->code;
     snprintf(a.text, sizeof(a.text), "%s", call->err.text);
     rpc_call_free(call);
@@ -177,12 +191,17 @@ static struct answer report(struct world *w, unsigned alloc, const char *token)
     return report_status(w, alloc, token, ALLOC_RUNNING);
 }
 
-static struct answer fetch(struct world *w, unsigned alloc, const char *token)
+static struct rpc_call *fetch_call(struct world *w, unsigned alloc)
 {
     struct rpc_call *call = rpc_call_new(w->client, "Alloc.GetAllocs");
     struct uuid id = fx_id('a', alloc);
     uuids_add(call->arena, &((struct alloc_ids_args *)call->args)->alloc_ids, &id);
-    return ask(w, call, token);
+    return call;
+}
+
+static struct answer fetch(struct world *w, unsigned alloc, const char *token)
+{
+    return ask(w, fetch_call(w, alloc), token);
 }
 
 static void a_node_speaks_for_itself_alone(void **state)
@@ -198,6 +217,53 @@ static void a_node_speaks_for_itself_alone(void **state)
         assert_string_equal(a.text, "Permission denied");
     }
     assert_string_equal(beat(w, 9, secret(w, 9)).text, "node not found");
+}
+
+static struct service_check *add_check(struct arena *a, struct objs *services)
+{
+    struct service *service = model_new(&service_schema, a);
+    struct service_check *check = model_new(&service_check_schema, a);
+    objs_add(a, &service->checks, check);
+    objs_add(a, services, service);
+    return check;
+}
+
+/* Of a job whose checks, the group's and the task's, are exposed. */
+static bool fetches_as_exposed(struct world *w, unsigned node)
+{
+    struct rpc_call *call = fetch_call(w, 10 + node);
+    await(w, call, secret(w, node));
+    assert_int_equal(call->code, 0);
+    const struct full_allocs_reply *reply = call->reply;
+    assert_int_equal(reply->allocs.n, 1);
+    const struct allocation *a = reply->allocs.items[0];
+    const struct task_group *g = a->job->task_groups.items[0];
+    const struct task *t = g->tasks.items[0];
+    const struct service *of_group = g->services.items[0], *of_task = t->services.items[0];
+    bool exposed = ((struct service_check *)of_group->checks.items[0])->expose;
+    assert_int_equal(((struct service_check *)of_task->checks.items[0])->expose, exposed);
+    rpc_call_free(call);
+    return exposed;
+}
+
+static void a_client_of_the_first_release_gets_no_exposed_checks(void **state)
+{
+    struct world *w = *state;
+    struct fx *f = w->f;
+    struct job *j = fx_job(f, "open", 2);
+    struct task_group *g = j->task_groups.items[0];
+    struct task *t = g->tasks.items[0];
+    add_check(f->a, &g->services)->expose = add_check(f->a, &t->services)->expose = true;
+    fx_add_job(f, j, 2);
+    struct node *later = fx_node(f, 2);
+    smap_set(f->a, &later->attributes, "nomad.release", "0.2.0");
+    fx_add_node(f, later);
+    struct command *c = fx_plan(f, 2, "open");
+    for (unsigned i = 1; i <= 2; i++)
+        objs_add(f->a, &c->plan.placed, fx_alloc(f, 10 + i, "open", i, (int)i));
+    assert_int_equal(fx_apply(f, c)->dropped, 0);
+    assert_false(fetches_as_exposed(w, 1));
+    assert_true(fetches_as_exposed(w, 2));
 }
 
 static void agents_that_send_no_secret_are_let_in_only_when_told_so(void **state)
@@ -221,6 +287,42 @@ static void a_service_that_ended_and_is_to_run_is_looked_at(void **state)
         ;
     assert_non_null(e);
     assert_string_equal(e->triggered_by, TRIGGER_ALLOC_STOP);
+}
+
+static int32_t status_after_end(struct world *w, const struct task *t, bool killed)
+{
+    struct rpc_call *call = rpc_call_new(w->client, "Node.UpdateAlloc");
+    struct allocation *a = model_new(&allocation_schema, call->arena);
+    struct task_state *state = model_new(&task_state_schema, call->arena);
+    struct task_event *e = model_new(&task_event_schema, call->arena);
+    const struct uuid id = fx_id('a', 12);
+    a->id = id;
+    a->client_status = ALLOC_COMPLETE;
+    e->type = killed ? "Killed" : "Terminated";
+    objs_add(call->arena, &state->events, e);
+    omap_set(call->arena, &a->task_states, t->name, state);
+    objs_add(call->arena, &((struct alloc_update_args *)call->args)->allocs, a);
+    assert_int_equal(ask(w, call, secret(w, 2)).code, 0);
+    return state_get_alloc(fx_snap(w->f), &id)->client_status;
+}
+
+/* Its client was told to end it, and reports that just when an older state comes back. */
+static void batch_work_that_was_killed_and_is_to_run_is_not_done(void **state)
+{
+    struct world *w = *state;
+    struct fx *f = w->f;
+    struct job *j = fx_job(f, "once", 1);
+    const struct task_group *g = j->task_groups.items[0];
+    struct node *n = fx_node(f, 2);
+    j->type = JOB_BATCH;
+    fx_add_job(f, j, 2);
+    smap_set(f->a, &n->attributes, "nomad.release", "0.2.0");
+    fx_add_node(f, n);
+    struct command *c = fx_plan(f, 2, "once");
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 12, "once", 2, 0));
+    assert_int_equal(fx_apply(f, c)->dropped, 0);
+    assert_int_equal(status_after_end(w, g->tasks.items[0], true), ALLOC_PENDING);
+    assert_int_equal(status_after_end(w, g->tasks.items[0], false), ALLOC_COMPLETE);
 }
 
 /* ---- the long poll ---- */
@@ -256,10 +358,10 @@ static void change(struct world *w, enum command_type type, unsigned alloc)
         struct allocation *a = model_new(&allocation_schema, w->f->a);
         a->id = id;
         a->client_status = ALLOC_RUNNING;
-        objs_add(w->f->a, &c->allocs, a);
+        objs_add(w->f->a, &c->alloc_client.allocs, a);
     } else {
-        c->transition = model_new(&desired_transition_schema, w->f->a);
-        uuids_add(w->f->a, &c->ids, &id);
+        c->alloc_transition.transition = model_new(&desired_transition_schema, w->f->a);
+        uuids_add(w->f->a, &c->alloc_transition.ids, &id);
     }
     assert_int_equal(fx_apply(w->f, c)->code, 0);
 }
@@ -293,10 +395,11 @@ static void on_done(struct rpc_call *call)
     rpc_call_free(call);
 }
 
-static struct answer list_files(struct world *w, unsigned alloc, const char *region)
+static struct answer list_by(struct world *w, const char *method, unsigned alloc,
+                             const char *region)
 {
     struct answer a = {0};
-    struct rpc_call *call = rpc_call_new(w->table, "FileSystem.List");
+    struct rpc_call *call = rpc_call_new(w->table, method);
     ((struct fs_args *)call->args)->alloc_id = fx_id('a', alloc);
     rpc_common_of(call)->region = region;
     call->done = on_done;
@@ -304,6 +407,19 @@ static struct answer list_files(struct world *w, unsigned alloc, const char *reg
     rpc_invoke(w->table, call);
     rig_wait(&w->rig, a.done);
     return a;
+}
+
+static struct answer list_files(struct world *w, unsigned alloc, const char *region)
+{
+    return list_by(w, "FileSystem.List", alloc, region);
+}
+
+static void a_client_is_called_by_its_own_name_for_a_method(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(beat(w, 1, secret(w, 1)).code, 0);
+    assert_int_equal(list_by(w, "ClientFiles.List", 1, "global").code, 0);
+    assert_int_equal(w->listed, 1);
 }
 
 static void a_call_reaches_the_client_agent_over_its_own_connection(void **state)
@@ -344,6 +460,44 @@ static void an_unknown_region_has_no_path(void **state)
     assert_string_equal(a.text, "No path to region");
 }
 
+static struct answer delete_token(struct world *w, unsigned token)
+{
+    struct answer a = {0};
+    struct uuid id = fx_id('t', token);
+    struct rpc_call *call = rpc_call_new(w->table, "ACL.DeleteTokens");
+    uuids_add(call->arena, &((struct token_ids_args *)call->args)->ids, &id);
+    call->done = on_done;
+    call->ctx = &a;
+    rpc_invoke(w->table, call);
+    venv_run(&w->v, w->v.now + NSEC_SEC);
+    assert_true(a.done);
+    return a;
+}
+
+/* Else the next copy would bring it back. */
+static void a_token_of_all_regions_is_deleted_where_it_was_made(void **state)
+{
+    struct world *w = *state;
+    struct command *c = fx_command(w->f, CMD_ACCESS);
+    for (unsigned i = 0; i < 2; i++) {
+        struct acl_token *t = model_new(&acl_token_schema, w->f->a);
+        t->accessor_id = fx_id('t', i);
+        t->secret_id = fx_id('s', i);
+        t->type = "management";
+        t->global = i;
+        objs_add(w->f->a, &c->access.tokens, t);
+    }
+    assert_int_equal(fx_apply(w->f, c)->code, 0);
+    w->v.index = w->f->index;
+    w->s.o.acl = true;
+    w->s.o.authoritative_region = "eu";
+    rpc_register(w->table, access_methods, n_access_methods, &w->s);
+    assert_string_equal(delete_token(w, 1).text, "No path to region");
+    struct uuid own = fx_id('t', 0);
+    assert_int_equal(delete_token(w, 0).code, 0);
+    assert_null(state_get_token(fx_snap(w->f), &own));
+}
+
 static void without_a_leader_only_stale_reads_are_answered_at_once(void **state)
 {
     struct world *w = *state;
@@ -370,12 +524,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(a_node_speaks_for_itself_alone),
+        T(a_client_of_the_first_release_gets_no_exposed_checks),
         T(agents_that_send_no_secret_are_let_in_only_when_told_so),
         T(a_service_that_ended_and_is_to_run_is_looked_at),
+        T(batch_work_that_was_killed_and_is_to_run_is_not_done),
         T(a_client_hears_of_its_own_allocations_and_not_of_its_own_reports),
         T(a_call_reaches_the_client_agent_over_its_own_connection),
+        T(a_client_is_called_by_its_own_name_for_a_method),
         T(the_agents_own_allocations_need_no_connection),
         T(an_unknown_region_has_no_path),
+        T(a_token_of_all_regions_is_deleted_where_it_was_made),
         T(without_a_leader_only_stale_reads_are_answered_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A leader's scheduling, from the evaluation to the applied plan. */
-#include "server/scheduling.h"
+#include "server/duties/scheduling.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -24,15 +24,17 @@ static void apply(struct lead *x, const struct command *c)
 static void before_entry(void *ctx, const struct command *c)
 {
     struct lead *x = ctx;
-    const struct allocation *a = c->placed.n ? c->placed.items[0] : NULL;
-    x->plans += c->type == CMD_PLAN;
-    x->most_stops = MAX(x->most_stops, c->stops.n);
+    if (c->type != CMD_PLAN)
+        return;
+    const struct allocation *a = c->plan.placed.n ? c->plan.placed.items[0] : NULL;
+    x->plans++;
+    x->most_stops = MAX(x->most_stops, c->plan.stops.n);
     if (!a || uuid_is_zero(&a->previous_allocation) || !x->to_refuse)
         return;
     struct command *e = fx_command(x->f, CMD_NODE_ELIGIBILITY);
     x->to_refuse--;
-    e->node_id = a->node_id;
-    e->eligibility = NODE_INELIGIBLE;
+    e->node_eligibility.id = a->node_id;
+    e->node_eligibility.eligibility = NODE_INELIGIBLE;
     apply(x, e);
 }
 
@@ -80,7 +82,7 @@ static void run_for(struct lead *x, nsec_t t)
 static void register_job(struct lead *x, struct job *j, unsigned eval)
 {
     struct command *c = fx_command(x->f, CMD_JOB_REGISTER);
-    c->job = j;
+    c->job_register.job = j;
     objs_add(x->f->a, &c->evals, fx_eval(x->f, eval, j->id));
     apply(x, c);
 }
@@ -89,7 +91,7 @@ static void add_nodes(struct lead *x, unsigned first, unsigned last)
 {
     for (unsigned i = first; i <= last; i++) {
         struct command *c = fx_command(x->f, CMD_NODE_REGISTER);
-        c->node = fx_node(x->f, i);
+        c->node_register.node = fx_node(x->f, i);
         apply(x, c);
     }
 }
@@ -118,7 +120,7 @@ static struct uuid fail_living(struct lead *x, unsigned n)
     u->client_status = ALLOC_FAILED;
     e->triggered_by = TRIGGER_ALLOC_FAILURE;
     c->now = x->v.now;
-    objs_add(x->f->a, &c->allocs, u);
+    objs_add(x->f->a, &c->alloc_client.allocs, u);
     objs_add(x->f->a, &c->evals, e);
     apply(x, c);
     return u->id;
@@ -265,7 +267,7 @@ static void what_waits_is_tried_once_by_a_new_leader(void **state)
     add_nodes(x, 1, 1);
     e->status = EVAL_BLOCKED;
     e->snapshot_index = x->v.index;
-    c->job = fx_job(x->f, "web", 1);
+    c->job_register.job = fx_job(x->f, "web", 1);
     objs_add(x->f->a, &c->evals, e);
     apply(x, c);
     scheduling_start(x->s);
@@ -273,11 +275,171 @@ static void what_waits_is_tried_once_by_a_new_leader(void **state)
     assert_non_null(living(x));
 }
 
+/* --- quotas --- */
+
+static void put_named(struct lead *x, enum command_type type, void *object)
+{
+    struct command *c = fx_command(x->f, type);
+    objs_add(x->f->a, &c->named.objects, object);
+    apply(x, c);
+}
+
+/* Of memory in MB; the region of the jobs. */
+static void put_quota(struct lead *x, int64_t memory)
+{
+    struct quota *q = model_new(&quota_schema, x->f->a);
+    struct quota_limit *l = model_new(&quota_limit_schema, x->f->a);
+    l->region_limit = model_new(&quota_resources_schema, x->f->a);
+    l->region_limit->limit.of[QUOTA_MEMORY] = memory;
+    l->region = "global";
+    q->name = "team";
+    objs_add(x->f->a, &q->limits, l);
+    put_named(x, CMD_QUOTAS, q);
+}
+
+static void give_quota(struct lead *x, const char *ns, const char *quota)
+{
+    struct namespace *n = model_new(&namespace_schema, x->f->a);
+    n->name = ns;
+    n->quota = quota;
+    put_named(x, CMD_NAMESPACES, n);
+}
+
+static int64_t n_living(struct lead *x, const char *job)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    int64_t n = 0;
+    state_allocs_by_job(&it, fx_snap(x->f), "default", job);
+    while ((a = state_next(&it)))
+        n += !alloc_terminal(a);
+    return n;
+}
+
+static const struct evaluation *waiting(struct lead *x)
+{
+    struct state_iter it;
+    const struct evaluation *e;
+    state_iter_all(&it, fx_snap(x->f), TABLE_EVALS);
+    while ((e = state_next(&it)))
+        if (e->status == EVAL_BLOCKED)
+            return e;
+    return NULL;
+}
+
+static int64_t memory_used(struct lead *x)
+{
+    return state_quota_used(fx_snap(x->f), "team").of[QUOTA_MEMORY];
+}
+
+static void a_job_waits_for_its_quota(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x, 1, 4);
+    put_quota(x, 600);
+    give_quota(x, "default", "team");
+    register_job(x, fx_job(x->f, "web", 3), 1);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "web"), 2);
+    assert_int_equal(memory_used(x), 512);
+    const struct evaluation *e = waiting(x);
+    assert_non_null(e);
+    assert_string_equal(e->quota_limit_reached, "team");
+    const struct evaluation *first = state_get_eval(x->f->snap, &e->previous_eval);
+    const struct alloc_metric *m = omap_get(&first->failed_tg_allocs, "g");
+    assert_int_equal(m->quota_exhausted.n, 1);
+    assert_string_equal(m->quota_exhausted.items[0], "memory exhausted (768 needed > 600 limit)");
+
+    add_nodes(x, 5, 6); /* news of nodes are none to it */
+    unsigned plans = x->plans;
+    run_for(x, NSEC_SEC);
+    assert_int_equal(x->plans, plans);
+    put_quota(x, 768);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "web"), 3);
+    assert_int_equal(memory_used(x), 768);
+    assert_null(waiting(x));
+}
+
+/* Of both jobs together: what one gives up is the other's. */
+static void a_quota_is_for_all_jobs_of_its_namespaces(void **state)
+{
+    struct lead *x = *state;
+    struct job *fewer = fx_job(x->f, "web", 1);
+    add_nodes(x, 1, 4);
+    put_quota(x, 512);
+    register_job(x, fx_job(x->f, "web", 2), 1); /* before the namespace has the quota */
+    run_for(x, NSEC_SEC);
+    assert_int_equal(memory_used(x), 0);
+    give_quota(x, "default", "team");
+    assert_int_equal(memory_used(x), 512);
+    register_job(x, fx_job(x->f, "api", 1), 2);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "api"), 0);
+    register_job(x, fewer, 3);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "web"), 1);
+    assert_int_equal(n_living(x, "api"), 1);
+    assert_int_equal(memory_used(x), 512);
+
+    register_job(x, fx_job(x->f, "api", 4), 4);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "api"), 1);
+    give_quota(x, "default", NULL);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "api"), 4);
+    assert_int_equal(memory_used(x), 0);
+}
+
+static void a_lowered_quota_does_not_stop_updates(void **state)
+{
+    struct lead *x = *state;
+    struct job *j = fx_job(x->f, "web", 2);
+    struct resources *r =
+        ((struct task *)((struct task_group *)j->task_groups.items[0])->tasks.items[0])->resources;
+    add_nodes(x, 1, 4);
+    put_quota(x, 512);
+    give_quota(x, "default", "team");
+    register_job(x, model_copy(&job_schema, x->f->a, j), 1);
+    run_for(x, NSEC_SEC);
+    put_quota(x, 100);
+    r->cpu++;
+    register_job(x, model_copy(&job_schema, x->f->a, j), 2);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "web"), 2);
+    assert_int_equal(snap_count(x->f->snap, TABLE_ALLOCS), 4);
+    r->memory_mb++;
+    register_job(x, j, 3);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_ALLOCS), 4);
+    assert_string_equal(waiting(x)->quota_limit_reached, "team");
+}
+
+static void a_system_job_goes_as_far_as_its_quota(void **state)
+{
+    struct lead *x = *state;
+    struct job *j = fx_job(x->f, "web", 1);
+    j->type = JOB_SYSTEM;
+    add_nodes(x, 1, 4);
+    put_quota(x, 512);
+    give_quota(x, "default", "team");
+    register_job(x, j, 1);
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "web"), 2);
+    put_quota(x, 0); /* no limit */
+    run_for(x, NSEC_SEC);
+    assert_int_equal(n_living(x, "web"), 4);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        T(a_job_waits_for_its_quota),
+        T(a_quota_is_for_all_jobs_of_its_namespaces),
+        T(a_lowered_quota_does_not_stop_updates),
+        T(a_system_job_goes_as_far_as_its_quota),
         T(nodes_that_come_together_are_served_together),
         T(many_stops_are_several_entries),
         T(a_system_job_waits_for_nodes_and_not_for_room),

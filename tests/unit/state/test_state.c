@@ -136,6 +136,82 @@ static void a_new_version_of_a_job_counts_up_and_six_are_kept(void **state)
     state_unpin(v);
 }
 
+static void each_version_has_the_status_that_it_ended_with(void **state)
+{
+    static const enum job_status expected[] = {JOB_RUNNING, JOB_DEAD, JOB_RUNNING};
+    struct fx_alloc a;
+    struct fx_job f;
+    begin();
+    state_note_entry_version(st, 3);
+    commit();
+    add_job(1);
+    put_alloc(fx_alloc(&a, 1, 1, 1));
+    begin();
+    fx_job(&f, 1)->stop = true;
+    state_upsert_job(st, &f.job, JOB_NEW_VERSION);
+    commit();
+    report_client(1, ALLOC_COMPLETE);
+    add_job(1);
+    struct allocation *next = fx_alloc(&a, 2, 1, 1);
+    next->job_version = 2;
+    put_alloc(next);
+    struct snap *v = state_pin(st);
+    struct state_iter it;
+    state_job_versions(&it, v, "default", "job1");
+    for (unsigned i = 0; i < ARRAY_LEN(expected); i++)
+        assert_int_equal(((const struct job *)state_next(&it))->status, expected[i]);
+    state_unpin(v);
+}
+
+static void the_source_of_a_version_goes_with_it(void **state)
+{
+    struct job_submission s = {.source = "job {}", .ns = "default", .job_id = "job1"};
+    for (unsigned i = 0; i < 7; i++) {
+        add_job(1);
+        s.version = i;
+        begin();
+        state_upsert_job_submission(st, &s);
+        commit();
+    }
+    struct snap *v = state_pin(st);
+    assert_null(state_get_job_submission(v, "default", "job1", 0));
+    const struct job_submission *kept = state_get_job_submission(v, "default", "job1", 6);
+    assert_string_equal(kept->source, "job {}");
+    assert_int_equal(kept->job_modify_index, raft_index);
+    state_unpin(v);
+    begin();
+    state_delete_job(st, "default", "job1");
+    commit();
+    v = state_pin(st);
+    assert_null(state_get_job_submission(v, "default", "job1", 6));
+    state_unpin(v);
+}
+
+static void the_last_scaling_events_of_each_group_are_kept(void **state)
+{
+    add_job(1);
+    for (int i = 0; i < 25; i++) {
+        struct scaling_event e = {.count = i, .task_group = i ? "web" : "api"};
+        begin();
+        state_add_scaling_event(st, "default", "job1", &e);
+        commit();
+    }
+    struct snap *v = state_pin(st);
+    const struct objs *l = &state_get_job_scaling(v, "default", "job1")->events;
+    assert_int_equal(l->n, SCALING_EVENTS_KEPT + 1);
+    const struct scaling_event *newest = l->items[0], *oldest = l->items[l->n - 1];
+    assert_int_equal(newest->count, 24);
+    assert_int_equal(newest->create_index, raft_index);
+    assert_string_equal(oldest->task_group, "api");
+    state_unpin(v);
+    begin();
+    state_delete_job(st, "default", "job1");
+    commit();
+    v = state_pin(st);
+    assert_null(state_get_job_scaling(v, "default", "job1"));
+    state_unpin(v);
+}
+
 static void a_summary_counts_queued_and_client_states(void **state)
 {
     struct fx_alloc f;
@@ -285,7 +361,8 @@ static void a_deployment_counts_placed_and_healthy(void **state)
     state_upsert_alloc(st, a);
     commit();
     f.status.healthy = 1;
-    f.status.timestamp = 5000;
+    f.status.timestamp = 7000; /* by the client's clock, which may be any */
+    a->modify_time = 5000;
     begin();
     state_update_alloc_from_client(st, a);
     commit();
@@ -603,6 +680,25 @@ static void a_restored_state_is_the_one_written(void **state)
     store_unlisten(&ear.listener);
 }
 
+/* As the log does it, which is news to whoever watches any table. */
+static void a_state_restored_by_an_entry_can_be_written_and_read(void **state)
+{
+    random_life(5, 50);
+    struct buf b = write_all();
+    struct state_reader *r = state_reader_new();
+    assert_int_equal(read_all(r, b.p, b.n, b.n, NULL), 0);
+    state_restore(st, r, raft_index + 100);
+    state_reader_free(r);
+    buf_free(&b);
+    b = write_all();
+    struct err err = {{0}};
+    r = state_reader_new();
+    if (read_all(r, b.p, b.n, b.n, &err) < 0)
+        fail_msg("%s", err.text);
+    state_reader_free(r);
+    buf_free(&b);
+}
+
 static void an_allocations_lost_job_survives_a_restore(void **state)
 {
     struct fx_alloc f;
@@ -622,6 +718,92 @@ static void an_allocations_lost_job_survives_a_restore(void **state)
     struct uuid id = uuid_n('a', 1);
     assert_string_equal(state_get_alloc(v, &id)->job->id, "job1");
     state_unpin(v);
+}
+
+static void what_is_used_of_a_quota_is_counted_again(void **state)
+{
+    struct fx_alloc f;
+    struct fx_job with;
+    struct requested_device two = {.name = "gpu", .count = 2}, any = {.name = "gpu", .count = 9};
+    void *asked[] = {&two}, *limited[] = {&any};
+    struct resources needs = {.devices = {asked, 1}};
+    struct quota_resources limits = {.devices = {limited, 1}};
+    struct quota_limit limit = {.region = "global", .region_limit = &limits};
+    void *one[] = {&limit};
+    struct quota q = {.name = "few", .limits = {one, 1}};
+    struct namespace ns = {.name = "default", .quota = "few"};
+    struct variable v = {.ns = "default", .path = "a", .sealed = str_of("sealed")};
+    struct job *j = fx_job(&with, 1);
+    j->region = "global";
+    with.task.resources = &needs;
+    begin();
+    assert_int_equal(state_upsert_job(st, j, JOB_NEW_VERSION), 0);
+    state_upsert_variable(st, &v);
+    state_upsert_named(st, TABLE_QUOTAS, &q);
+    state_upsert_named(st, TABLE_NAMESPACES, &ns);
+    commit();
+    put_alloc(fx_alloc(&f, 1, 1, 1));
+    struct snap *before = state_pin(st);
+    struct buf b = write_all();
+    struct state_reader *r = state_reader_new();
+    assert_int_equal(read_all(r, b.p, b.n, b.n, NULL), 0);
+    state_install(st, r);
+    state_reader_free(r);
+    buf_free(&b);
+    struct snap *after = state_pin(st);
+    struct quota_use was = state_quota_used(before, "few"), is = state_quota_used(after, "few");
+    assert_true(was.of[QUOTA_MEMORY] > 0);
+    assert_int_equal(was.of[QUOTA_DIMENSIONS], 2);
+    assert_memory_equal(&is, &was, sizeof(was));
+    assert_int_equal(state_quota_sum(before, "few").variables, 6);
+    assert_int_equal(state_quota_sum(after, "few").variables, 6);
+    assert_int_equal(state_hash(after), state_hash(before));
+    state_unpin(before);
+    state_unpin(after);
+}
+
+static int64_t devices_used(unsigned i)
+{
+    struct snap *v = state_pin(st);
+    struct quota_use u = state_quota_used(v, "few");
+    state_unpin(v);
+    return u.of[QUOTA_DIMENSIONS + i];
+}
+
+static void limits_of_other_devices_count_what_runs_already(void **state)
+{
+    struct fx_alloc f;
+    struct fx_job with;
+    struct requested_device two = {.name = "nvidia/gpu", .count = 2};
+    struct requested_device fpga = {.name = "fpga", .count = 9}, gpu = {.name = "gpu", .count = 9};
+    void *asked[] = {&two}, *limited[] = {&fpga, &gpu};
+    struct resources needs = {.devices = {asked, 1}};
+    struct quota_resources limits = {.devices = {limited, 1}};
+    struct quota_limit limit = {.region = "global", .region_limit = &limits};
+    void *one[] = {&limit};
+    struct quota q = {.name = "few", .limits = {one, 1}};
+    struct namespace ns = {.name = "default", .quota = "few"};
+    struct job *j = fx_job(&with, 1);
+    j->region = "global";
+    with.task.resources = &needs;
+    begin();
+    assert_int_equal(state_upsert_job(st, j, JOB_NEW_VERSION), 0);
+    state_upsert_named(st, TABLE_QUOTAS, &q);
+    state_upsert_named(st, TABLE_NAMESPACES, &ns);
+    commit();
+    put_alloc(fx_alloc(&f, 1, 1, 1));
+    assert_int_equal(devices_used(0), 0);
+    limits.devices.n = 2;
+    begin();
+    state_upsert_named(st, TABLE_QUOTAS, &q);
+    commit();
+    assert_int_equal(devices_used(0), 0);
+    assert_int_equal(devices_used(1), 2);
+    limits.devices.n = 0;
+    begin();
+    state_upsert_named(st, TABLE_QUOTAS, &q);
+    commit();
+    assert_int_equal(devices_used(1), 0);
 }
 
 static void a_damaged_or_cut_stream_is_refused(void **state)
@@ -649,6 +831,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_jobs_status_follows_its_allocations_and_evaluations),
         T(a_new_version_of_a_job_counts_up_and_six_are_kept),
+        T(each_version_has_the_status_that_it_ended_with),
+        T(the_source_of_a_version_goes_with_it),
+        T(the_last_scaling_events_of_each_group_are_kept),
         T(a_summary_counts_queued_and_client_states),
         T(a_parents_summary_counts_its_children),
         T(an_allocation_keeps_its_job_when_the_job_is_gone),
@@ -663,7 +848,10 @@ int main(void)
         T(counters_equal_a_recount_after_random_entries),
         T(replaying_the_same_entries_gives_the_same_hash),
         T(a_restored_state_is_the_one_written),
+        T(a_state_restored_by_an_entry_can_be_written_and_read),
         T(an_allocations_lost_job_survives_a_restore),
+        T(what_is_used_of_a_quota_is_counted_again),
+        T(limits_of_other_devices_count_what_runs_already),
         T(a_damaged_or_cut_stream_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,8 +4,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/wait.h>
 
 #include "systemd/launch.h"
@@ -225,6 +227,41 @@ static void a_sandbox_that_cannot_be_made_says_why(void **state)
     assert_non_null(strstr(o.out, "telling systemd of the task"));
 }
 
+#define ASK "--which-calls-are-refused"
+
+/* A descriptor that is none: who gets past the filter hears that. */
+static int refused(unsigned long request)
+{
+    return ioctl(-1, request, NULL) < 0 && errno == EPERM;
+}
+
+/* The same call as a 32-bit program makes it. */
+static int refused_there(unsigned long request)
+{
+    long r = -EPERM;
+#ifdef __x86_64__
+    __asm__ volatile("int $0x80" : "=a"(r) : "a"(54L), "b"(-1L), "c"(request), "d"(0L) : "memory");
+#endif
+    return r == -EPERM || r == -ENOSYS;
+}
+
+static int say_what_is_refused(void)
+{
+    return !printf("%d%d%d %d %d\n", refused(FS_IOC_FSSETXATTR), refused(FS_IOC_SETFLAGS),
+                   refused_there(FS_IOC_FSSETXATTR), refused(FS_IOC_GETFLAGS), refused(FIONREAD));
+}
+
+static void files_stay_in_the_project_that_counts_them(void **state)
+{
+    const char *const argv[] = {"/proc/self/exe", ASK, NULL};
+    char own[4096] = "";
+    assert_true(readlink("/proc/self/exe", own, sizeof(own) - 1) > 0);
+    struct launch l = {.path = own, .argv = argv, .keep_projects = true};
+    assert_string_equal(run(&l).out, "111 0 0\n");
+    l.keep_projects = false;
+    assert_int_equal(run(&l).out[0], '0');
+}
+
 static void nothing_to_run_is_refused_by_the_encoder(void **state)
 {
     const char *const none[] = {NULL};
@@ -246,8 +283,11 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_sandbox_has_the_task_directory_as_its_root),
         cmocka_unit_test(nothing_is_mounted_through_a_link),
         cmocka_unit_test(a_sandbox_that_cannot_be_made_says_why),
+        cmocka_unit_test(files_stay_in_the_project_that_counts_them),
         cmocka_unit_test(nothing_to_run_is_refused_by_the_encoder),
     };
     launcher = argv[argc - 1];
+    if (streq(launcher, ASK))
+        return say_what_is_refused();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

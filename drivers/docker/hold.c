@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The container that holds the network of an allocation, since dockerd joins none by its path. Its
+ * image is one program of ours, given to dockerd where it is missing: no registry is asked. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "drivers/docker/attendant.h"
+#include "drivers/docker/engine.h"
+
+#define BLOCK 512 /* of a tar archive */
+
+static int read_program(struct buf *ret, struct err *err)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    ssize_t n = readlink("/proc/self/exe", path, sizeof(path) - sizeof("/" DOCKER_PAUSE));
+    path[MAX(n, 0)] = '\0';
+    char *slash = strrchr(path, '/');
+    if (slash)
+        strcpy(slash, "/" DOCKER_PAUSE);
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, &st) < 0)
+        return err_errno(err, -errno, "%s", path);
+    char *to = buf_reserve(ret, (size_t)st.st_size);
+    n = to ? read(fd, to, (size_t)st.st_size) : -1;
+    ret->n += (size_t)MAX(n, 0);
+    return n == st.st_size ? 0 : err_set(err, -EIO, "%s cannot be read", path);
+}
+
+/* POSIX.1-1988's format (ustar): a head and the file's bytes, in whole blocks. */
+static void add_archive(struct buf *out, struct str program)
+{
+    static const char zero[2 * BLOCK];
+    char head[BLOCK] = "pause";
+    unsigned sum = 0;
+    memcpy(head + 100, "0000755", 8);
+    memcpy(head + 108, "0000000", 8);
+    memcpy(head + 116, "0000000", 8);
+    snprintf(head + 124, 12, "%011zo", program.n);
+    memcpy(head + 136, "00000000000", 12);
+    memset(head + 148, ' ', 8);
+    head[156] = '0';
+    memcpy(head + 257, "ustar", 6);
+    head[263] = head[264] = '0'; /* its version */
+    for (size_t i = 0; i < BLOCK; i++)
+        sum += (unsigned char)head[i];
+    snprintf(head + 148, 8, "%06o", sum);
+    buf_add(out, head, BLOCK);
+    buf_add_str(out, program);
+    buf_add(out, zero, (BLOCK - program.n % BLOCK) % BLOCK);
+    buf_add(out, zero, sizeof(zero));
+}
+
+static int give_image(const char *socket, struct err *err)
+{
+    struct engine e = {.socket = socket, .timeout = NSEC_MIN};
+    cleanup_buf struct buf program = {0}, archive = {0};
+    struct engine_stream s;
+    struct str piece;
+    int r =
+        engine_call(&e, "GET", "/images/" DOCKER_PAUSE_IMAGE "/json", (struct str){0}, NULL, err);
+    if (r != 404)
+        return MIN(r, 0);
+    r = read_program(&program, err);
+    if (r < 0)
+        return r;
+    add_archive(&archive, buf_str(&program));
+    const struct engine_request q = {.method = "POST",
+                                     .path = "/images/create?fromSrc=-&repo=" DOCKER_PAUSE
+                                             "&tag=" DOCKER_PAUSE_TAG,
+                                     .type = "application/x-tar",
+                                     .body = buf_str(&archive)};
+    r = archive.failed ? -ENOMEM : engine_open(&e, &q, &s, err);
+    if (r < 0)
+        return r;
+    bool bad = r != 200;
+    while (!bad && (r = engine_read(&e, &s, &piece)) > 0)
+        ;
+    engine_close(&s);
+    return bad ? err_wrap(err, -EIO, "image of " DOCKER_PAUSE) : r;
+}
+
+int hold_run(const void *order)
+{
+    const struct docker_order *o = order;
+    struct err err = {0};
+    int r = give_image(o->socket, &err);
+    if (r < 0)
+        report_never_ran(r, err.text);
+    return attendant_run(order);
+}

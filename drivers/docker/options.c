@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/docker/options.h"
+
+#define S struct docker_options
+#define DRIVER "docker"
+static const struct setting rows[] = {
+    DRIVER_SETTING(endpoint, "Endpoint", FT_STR, "unix:///var/run/docker.sock",
+                   "The dockerd on this host that runs the tasks: its Unix socket, or an address "
+                   "such as `tcp://127.0.0.1:2376`"),
+    DRIVER_SETTING(tls.ca, "TLS.CA", FT_STR, NULL,
+                   "File with the CA that signed the certificate of dockerd. With one of the `tls` "
+                   "settings, an endpoint with `tcp://` is reached over TLS"),
+    DRIVER_SETTING(tls.cert, "TLS.Cert", FT_STR, NULL,
+                   "File with the certificate that dockerd asks of the agent"),
+    DRIVER_SETTING(tls.key, "TLS.Key", FT_STR, NULL, "File with the private key of `tls.cert`"),
+    DRIVER_SETTING(auth.config, "Auth.Config", FT_STR, NULL,
+                   "File with registry credentials, such as `/root/.docker/config.json`"),
+    DRIVER_SETTING(
+        auth.helper, "Auth.Helper", FT_STR, NULL,
+        "Credential helper for registries: the program's name without `docker-credential-`"),
+    DRIVER_SETTING(
+        extra_labels, "ExtraLabels", FT_STRS, NULL,
+        "Labels of containers in addition to the allocation ID: `job_id`, `job_name`, `namespace`, "
+        "`node_id`, `node_name`, `task_group_name`, `task_name`, or patterns such as `task*`"),
+    DRIVER_SETTING(logging.type, "Logging.Type", FT_STR, "json-file",
+                   "Docker's logging driver for tasks without `logging`"),
+    DRIVER_SETTING(logging.config, "Logging.Config", FT_SMAP, NULL,
+                   "Options of the logging driver; `max-file = 2` and `max-size = 2m` if empty"),
+    DRIVER_SETTING(gc.image, "GC.Image", FT_BOOL, "true",
+                   "Remove images that were downloaded for tasks when no task uses them"),
+    DRIVER_SETTING(gc.image_delay, "GC.ImageDelay", FT_DUR, "3m",
+                   "How long an image stays after its last use"),
+    DRIVER_SETTING(gc.container, "GC.Container", FT_BOOL, "true",
+                   "Remove containers when they have ended. If false, an ended container stays "
+                   "until its task starts again or you remove it"),
+    DRIVER_SETTING(gc.dangling_containers.enabled, "GC.DanglingContainers.Enabled", FT_BOOL, "true",
+                   "Remove containers of this node whose task is gone"),
+    DRIVER_SETTING(gc.dangling_containers.dry_run, "GC.DanglingContainers.DryRun", FT_BOOL, NULL,
+                   "Only log such containers"),
+    DRIVER_KNOWN("config.gc.dangling_containers.period", USE_MOOT,
+                 "the agent looks for them every minute"),
+    DRIVER_SETTING(gc.dangling_containers.creation_grace, "GC.DanglingContainers.CreationGrace",
+                   FT_DUR, "5m", "Minimum age of such a container before it is removed"),
+    DRIVER_SETTING(volumes.enabled, "Volumes.Enabled", FT_BOOL, NULL,
+                   "Allow tasks to use paths and devices of the host, and named volumes. Such a "
+                   "task can become root on the host"),
+    DRIVER_SETTING(volumes.selinuxlabel, "Volumes.SelinuxLabel", FT_STR, NULL,
+                   "SELinux label for mounts: `z` or `Z`"),
+    DRIVER_SETTING(allow_privileged, "AllowPrivileged", FT_BOOL, NULL,
+                   "Allow `privileged = true`, which gives a task full access to the host"),
+    DRIVER_SETTING(allow_caps, "AllowCaps", FT_STRS, NULL,
+                   "Capabilities that tasks may have; Nomad's default set if empty (docs/exec.md)"),
+    DRIVER_SETTING(allow_devices, "AllowDevices", FT_STRS, NULL,
+                   "Devices that tasks may use without `volumes.enabled`: paths, patterns such as "
+                   "`/dev/ttyUSB*`, or directories. If empty: sound, video, graphics, serial "
+                   "lines, `/dev/net/tun`, `/dev/fuse` and `/dev/kvm`. Nomad has no such setting"),
+    DRIVER_SETTING(allow_runtimes, "AllowRuntimes", FT_STRS, NULL,
+                   "Runtimes that tasks may select; `runc` and `nvidia` if empty"),
+    DRIVER_SETTING(
+        allowed_modes.pid, "AllowedModes.PID", FT_STRS, NULL,
+        "Values of `pid_mode` that tasks may use in addition to `private`, such as `host`"),
+    DRIVER_SETTING(allowed_modes.ipc, "AllowedModes.IPC", FT_STRS, NULL, "The same for `ipc_mode`"),
+    DRIVER_SETTING(allowed_modes.uts, "AllowedModes.UTS", FT_STRS, NULL, "The same for `uts_mode`"),
+    DRIVER_SETTING(allowed_modes.userns, "AllowedModes.UserNS", FT_STRS, NULL,
+                   "The same for `userns_mode`"),
+    DRIVER_SETTING(pids_limit, "PidsLimit", FT_INT, NULL,
+                   "Maximum number of processes in a container; 0 is no limit"),
+    DRIVER_SETTING(pull_activity_timeout, "PullActivityTimeout", FT_DUR, "2m",
+                   "Abort an image download that makes no progress for this long"),
+    DRIVER_SETTING(disable_log_collection, "DisableLogCollection", FT_BOOL, NULL,
+                   "Leave the output of tasks with Docker. `nomad alloc logs` then shows nothing"),
+    DRIVER_KNOWN("config.infra_image", USE_MOOT, "group networks need no container"),
+    DRIVER_KNOWN("config.infra_image_pull_timeout", USE_MOOT, "group networks need no container"),
+    DRIVER_KNOWN("config.nvidia_runtime", USE_LATER, "no devices yet"),
+    DRIVER_KNOWN("config.oom_score_adj", USE_LATER, "set it in the job's `config`"),
+    DRIVER_KNOWN(
+        "config.container_exists_attempts", USE_MOOT,
+        "a container of the same name is replaced if it is the task's own, and an error otherwise"),
+    DRIVER_KNOWN("config.windows_allow_insecure_container_admin", USE_MOOT, "Windows"),
+    DRIVER_ARGS,
+};
+const struct driver_settings docker_settings = DRIVER_SETTINGS(rows);

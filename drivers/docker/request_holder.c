@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The container that holds the network of an allocation. Those of its tasks join it, and have host
+ * name, name servers and further hosts from there: dockerd lets them say none of their own. */
+#include "drivers/docker/container.h"
+#include "drivers/docker/order.h"
+#include "drivers/docker/request.h"
+#include "model/json.h"
+#include "systemd/unit_name.h"
+
+static int put_labels(struct json_writer *w, const struct driver_host *h,
+                      const struct driver_task *t, struct arena *a)
+{
+    struct smap labels = {0};
+    int r = smap_set(a, &labels, LABEL_ALLOC, arena_strdup(a, UUID_Z(&t->alloc->id)));
+    if (r == 0)
+        r = smap_set(a, &labels, LABEL_UNIT, nonull(t->unit));
+    if (r == 0)
+        r = smap_set(a, &labels, LABEL_NODE, nonull(h->node_id));
+    request_put_smap(w, "Labels", &labels);
+    return r;
+}
+
+const char *docker_holder_request(const struct driver_host *h, const struct driver_task *t,
+                                  const struct docker_config *c, struct arena *a)
+{
+    static const char *paths[] = {"/pause"}, *all[] = {"ALL"};
+    const struct network_resource *n = request_group_network(t);
+    const struct strs entry = {paths, 1}, caps = {all, 1};
+    struct unit_name slice = unit_name_slice(&t->alloc->id);
+    cleanup_buf struct buf b = {0};
+    struct json_writer w = json_writer(&b, 0);
+    jw_obj_begin(&w);
+    request_put_str(&w, "Image", DOCKER_PAUSE_IMAGE);
+    request_put_strs(&w, "Entrypoint", &entry);
+    request_put_str(&w, "Hostname", n && !isempty(n->hostname) ? n->hostname : c->hostname);
+    int r = put_labels(&w, h, t, a);
+    jw_key(&w, "HostConfig");
+    jw_obj_begin(&w);
+    request_put_str(&w, "NetworkMode", "none");
+    request_put_str(&w, "CgroupParent", slice.z);
+    request_put_strs(&w, "CapDrop", &caps);
+    request_put_true(&w, "ReadonlyRootfs", true);
+    request_put_names(&w, t, c);
+    jw_key(&w, "LogConfig");
+    jw_obj_begin(&w);
+    request_put_str(&w, "Type", "none");
+    jw_obj_end(&w);
+    jw_obj_end(&w);
+    jw_obj_end(&w);
+    return r < 0 || b.failed ? NULL : arena_strndup(a, b.p, b.n);
+}

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+/* nomad-docker-tls: between a socket that is its descriptor 0 and a dockerd over TLS. It exits once
+ * they are connected, with an errno if they are not; a child of it stays until one end is gone. So
+ * neither its caller's program nor its loop needs to know TLS. */
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/macros.h"
+#include "drivers/docker/dial.h"
+
+struct flow {
+    char bytes[16384];
+    size_t at, n;
+    bool ended; /* nothing more comes */
+};
+
+struct pump {
+    SSL *ssl;
+    int plain;
+    struct flow up, down; /* to dockerd, from it */
+    short tls_events;     /* what OpenSSL waits for */
+};
+
+static int say(const char *what)
+{
+    char text[256];
+    ERR_error_string_n(ERR_get_error(), text, sizeof(text));
+    fprintf(stderr, "docker: %s: %s\n", what, text);
+    return EPROTO;
+}
+
+/* ---- both ways ---- */
+
+/* 1: done; 0: it would wait; -1: the end of this side. */
+static int judge(struct pump *p, int r)
+{
+    int e = SSL_get_error(p->ssl, r);
+    if (r > 0)
+        return 1;
+    if (e != SSL_ERROR_WANT_READ && e != SSL_ERROR_WANT_WRITE)
+        return -1;
+    p->tls_events |= e == SSL_ERROR_WANT_WRITE ? POLLOUT : POLLIN;
+    return 0;
+}
+
+static bool waits(ssize_t n)
+{
+    return n < 0 && (errno == EAGAIN || errno == EINTR);
+}
+
+/* False: that way is closed for good. */
+static bool move_up(struct pump *p, bool *moved)
+{
+    struct flow *f = &p->up;
+    if (f->n == 0 && !f->ended) {
+        ssize_t n = recv(p->plain, f->bytes, sizeof(f->bytes), 0);
+        if (waits(n))
+            return true;
+        *moved = true;
+        f->at = 0;
+        f->n = (size_t)MAX(n, 0);
+        f->ended = n <= 0;
+        if (f->ended)
+            SSL_shutdown(p->ssl); /* one way only: the answer still comes */
+    }
+    int r = f->n > 0 ? judge(p, SSL_write(p->ssl, f->bytes + f->at, (int)f->n)) : 0;
+    if (r > 0)
+        f->n = 0;
+    *moved |= r > 0;
+    return r >= 0;
+}
+
+static bool move_down(struct pump *p, bool *moved)
+{
+    struct flow *f = &p->down;
+    if (f->n == 0) {
+        int n = SSL_read(p->ssl, f->bytes, sizeof(f->bytes));
+        int r = judge(p, n);
+        if (r <= 0)
+            return r == 0;
+        f->at = 0;
+        f->n = (size_t)n;
+    }
+    ssize_t n = send(p->plain, f->bytes + f->at, f->n, MSG_NOSIGNAL);
+    if (n > 0) {
+        f->at += (size_t)n;
+        f->n -= (size_t)n;
+        *moved = true;
+    }
+    return n > 0 || waits(n);
+}
+
+static void pump(struct pump *p)
+{
+    for (;;) {
+        bool moved = false;
+        p->tls_events = 0;
+        if (!move_up(p, &moved) || !move_down(p, &moved))
+            return;
+        if (moved)
+            continue;
+        short plain =
+            (short)((p->up.n == 0 && !p->up.ended ? POLLIN : 0) | (p->down.n > 0 ? POLLOUT : 0));
+        struct pollfd all[] = {{.fd = p->plain, .events = plain},
+                               {.fd = SSL_get_fd(p->ssl), .events = p->tls_events}};
+        if (poll(all, 2, -1) < 0 && errno != EINTR)
+            return;
+        if (all[0].revents & (POLLHUP | POLLERR) && p->up.ended)
+            return; /* nobody reads the answer */
+    }
+}
+
+/* ---- the connection ---- */
+
+static SSL_CTX *settings(const char *ca, const char *cert, const char *key)
+{
+    SSL_CTX *c = SSL_CTX_new(TLS_client_method());
+    if (!c)
+        return NULL;
+    SSL_CTX_set_verify(c, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_mode(c, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    if ((*ca ? SSL_CTX_load_verify_file(c, ca) : SSL_CTX_set_default_verify_paths(c)) != 1 ||
+        (*cert && (SSL_CTX_use_certificate_chain_file(c, cert) != 1 ||
+                   SSL_CTX_use_PrivateKey_file(c, key, SSL_FILETYPE_PEM) != 1))) {
+        SSL_CTX_free(c);
+        return NULL;
+    }
+    return c;
+}
+
+/* The certificate is for the address or for the name. */
+static bool expect(SSL *s, const char *host_port)
+{
+    char host[DIAL_HOST_MAX];
+    (void)dial_split(host_port, host);
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(s), host) == 1)
+        return true;
+    return SSL_set1_host(s, host) == 1 && SSL_set_tlsext_host_name(s, host) == 1;
+}
+
+static int shake_hands(struct pump *p, int timeout_ms)
+{
+    for (int r; (r = judge(p, SSL_connect(p->ssl))) != 1;) {
+        struct pollfd at = {.fd = SSL_get_fd(p->ssl), .events = p->tls_events};
+        if (r < 0)
+            return say("no TLS connection to dockerd");
+        if (poll(&at, 1, timeout_ms) == 0)
+            return ETIMEDOUT;
+        p->tls_events = 0;
+    }
+    return 0;
+}
+
+int main(int argc, char **argv)
+{
+    static struct pump p = {.plain = STDIN_FILENO};
+    if (argc != 6 || !strrchr(argv[1], ':')) {
+        fprintf(stderr, "usage: %s host:port ca cert key timeout, with a socket as descriptor 0\n",
+                DIAL_TLS_PROGRAM);
+        return EINVAL;
+    }
+    int timeout_ms = atoi(argv[5]), fd = dial_tcp(argv[1], timeout_ms);
+    SSL_CTX *c = settings(argv[2], argv[3], argv[4]);
+    p.ssl = c ? SSL_new(c) : NULL;
+    if (fd < 0)
+        return -fd;
+    if (!p.ssl || SSL_set_fd(p.ssl, fd) != 1 || !expect(p.ssl, argv[1]))
+        return say("the files of docker's tls block cannot be used");
+    int r = shake_hands(&p, timeout_ms);
+    if (r != 0)
+        return r;
+    pid_t child = fork();
+    if (child == 0)
+        pump(&p);
+    _exit(child < 0 ? errno : 0);
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/quoted.h"
+
+#include <ctype.h>
+#include <errno.h>
+
+#include "base/buf.h"
+
+struct cursor {
+    const char *p, *end, *why;
+};
+
+static int wrong(struct cursor *l, const char *why)
+{
+    l->why = why;
+    return -EINVAL;
+}
+
+static void add_utf8(struct buf *b, uint32_t c)
+{
+    if (c < 0x80) {
+        buf_addc(b, (char)c);
+        return;
+    }
+    int more = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
+    static const unsigned char heads[] = {0, 0xc0, 0xe0, 0xf0};
+    buf_addc(b, (char)(heads[more] | c >> (6 * more)));
+    while (more--)
+        buf_addc(b, (char)(0x80 | (c >> (6 * more) & 0x3f)));
+}
+
+/* \x41 \u00e9 \U0001f600 \101 */
+static int escape_number(struct cursor *l, char kind, struct buf *b)
+{
+    bool octal = kind >= '0' && kind <= '7';
+    int n = kind == 'x' ? 2 : kind == 'u' ? 4 : kind == 'U' ? 8 : 3;
+    uint32_t c = 0;
+    l->p -= octal;
+    for (; n > 0 && l->p < l->end; n--, l->p++) {
+        char d = (char)(*l->p | 0x20);
+        int v = isdigit((unsigned char)*l->p) ? *l->p - '0'
+                : d >= 'a' && d <= 'f'        ? d - 'a' + 10
+                                              : 16;
+        if (v >= (octal ? 8 : 16))
+            break;
+        c = c * (octal ? 8 : 16) + (uint32_t)v;
+    }
+    bool is_byte = octal || kind == 'x';
+    if (n > 0 || c > (is_byte ? 0xff : 0x10ffff) || (c >= 0xd800 && c < 0xe000))
+        return wrong(l, "the escape is not valid");
+    if (is_byte)
+        buf_addc(b, (char)c);
+    else
+        add_utf8(b, c);
+    return 0;
+}
+
+static int escape(struct cursor *l, struct buf *b)
+{
+    static const char from[] = "abfnrtv\\\"", to[] = "\a\b\f\n\r\t\v\\\"";
+    char c = l->p < l->end ? *l->p++ : 0;
+    const char *simple = c ? strchr(from, c) : NULL;
+    if (simple) {
+        buf_addc(b, to[simple - from]);
+        return 0;
+    }
+    if (c && strchr("xuU01234567", c))
+        return escape_number(l, c, b);
+    l->p -= c != 0;
+    return wrong(l, "no escape begins so; a backslash is written \\\\, or the text in `…`");
+}
+
+int quoted_text(struct arena *a, const char **at, const char *end, struct str *ret,
+                const char **ret_why)
+{
+    cleanup_buf struct buf b = {0};
+    struct cursor l = {*at + 1, end, NULL};
+    char quote = **at;
+    int r = 0;
+    while (r == 0 && l.p < end && *l.p != quote) {
+        char c = *l.p++;
+        if (c != '\\' || quote == '`')
+            buf_addc(&b, c);
+        else
+            r = escape(&l, &b);
+    }
+    if (r == 0 && l.p == end) {
+        *ret_why = "the text has no end";
+        return -EINVAL;
+    }
+    *at = l.p + (r == 0);
+    *ret_why = l.why;
+    if (r < 0)
+        return r;
+    *ret = str_n(b.failed ? NULL : arena_strndup(a, nonull(b.p), b.n), b.n);
+    return ret->p ? 0 : -ENOMEM;
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/alloc/alloc_data.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+
+struct root {
+    const char *dir, *name;
+};
+
+/* i: up to and with n_tasks */
+static struct root root_of(const struct task_home *h, size_t i)
+{
+    return i == 0 ? (struct root){"alloc", "data"}
+                  : (struct root){h->tasks[i - 1].task->name, "local"};
+}
+
+int alloc_data_roots(struct arena *a, const struct task_home *h, struct strs *ret)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i <= h->n_tasks; i++) {
+        const struct root root = root_of(h, i);
+        const char *path = arena_printf(a, "%s/%s", root.dir, root.name);
+        r = path ? strs_add(a, ret, path) : -ENOMEM;
+    }
+    return r;
+}
+
+static bool is_empty(int fd)
+{
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *e = NULL;
+    while (dir && (e = readdir(dir)) && (streq(e->d_name, ".") || streq(e->d_name, "..")))
+        ;
+    if (dir)
+        closedir(dir);
+    return !e;
+}
+
+bool alloc_data_is_there(const struct alloc_dir *from, const struct task_home *to)
+{
+    bool empty = true;
+    for (size_t i = 0; empty && i <= to->n_tasks; i++) {
+        const struct root root = root_of(to, i);
+        empty =
+            is_empty(alloc_dir_open_in(from, root.dir, root.name, O_RDONLY | O_DIRECTORY, NULL));
+    }
+    return !empty;
+}
+
+int alloc_data_take(const struct alloc_dir *from, const struct task_home *to, struct err *err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i <= to->n_tasks; i++) {
+        const struct root root = root_of(to, i);
+        r = alloc_dir_move(from, &to->dir, root.dir, root.name, err);
+    }
+    return r;
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Steps of an allocation. Its record is removed last, and only if all else could be: so an agent
+ * that dies in between, or cannot remove something, finds it at its next start and tries again. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_runner.h"
+
+/* ---- record: there before anything else is, so that nothing is left that no agent knows ---- */
+
+static void on_recorded(void *user, int r)
+{
+    struct alloc_runner *ar = user;
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    if (r < 0)
+        err_errno(&f.err, r, "cannot record the allocation");
+    steps_went(&ar->steps, r, &f);
+}
+
+static int write_record(void *of, struct step_failure *f unused_arg)
+{
+    int r = alloc_runner_save(of, on_recorded, of);
+    return r < 0 ? r : STEP_WAITS;
+}
+
+static int remove_record(void *of, struct err *err)
+{
+    struct alloc_runner *ar = of;
+    int r = ar->steps.broken ? 0 : record_store_remove(ar->home.env->store, &ar->home.id);
+    return r < 0 ? err_errno(err, r, "record of allocation %s", UUID_Z(&ar->home.id)) : 0;
+}
+
+const struct step step_alloc_record = {
+    .name = "record", .begin = write_record, .undo = remove_record};
+
+/* ---- directory ---- */
+
+static int make_directory(void *of, struct step_failure *f)
+{
+    const struct alloc_runner *ar = of;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
+        r = alloc_dir_check_task_name(ar->home.tasks[i].task->name, &f->err);
+    return r < 0 ? r : alloc_dir_make(&ar->home.dir, &f->err);
+}
+
+struct removal {
+    struct env_work work;
+    struct alloc_runner *ar; /* as long as there is an env */
+    struct alloc_dir dir;
+    int error;
+    struct err err;
+};
+
+static void run_removal(struct env_work *w)
+{
+    struct removal *d = container_of(w, struct removal, work);
+    d->error = alloc_dir_destroy(&d->dir, &d->err);
+}
+
+static void on_removed(struct env_work *w, struct client_env *env)
+{
+    struct removal *d = container_of(w, struct removal, work);
+    const struct step_failure f = {.err = d->err};
+    struct alloc_runner *ar = d->ar;
+    int r = d->error;
+    alloc_dir_free(&d->dir);
+    free(d);
+    if (env)
+        steps_went(&ar->steps, r, &f);
+}
+
+/* Takes over dir. */
+static int remove_later(struct alloc_runner *ar, struct alloc_dir dir, struct err *err)
+{
+    struct removal *d = dir.path ? calloc(1, sizeof(*d)) : NULL;
+    if (!d) {
+        alloc_dir_free(&dir);
+        return err_errno(err, -ENOMEM, "%s", ar->home.dir.path);
+    }
+    d->dir = dir;
+    d->work = (struct env_work){.run = run_removal, .done = on_removed};
+    d->ar = ar;
+    env_work_queue(ar->home.env, &d->work);
+    return STEP_WAITS;
+}
+
+static int remove_directory(void *of, struct err *err)
+{
+    struct alloc_runner *ar = of;
+    const struct client_config *cf = &ar->home.env->config;
+    struct alloc_dir dir = {0};
+    (void)alloc_dir_of(cf->alloc_dir, cf->run_dir, &ar->home.id, &dir);
+    return remove_later(ar, dir, err);
+}
+
+const struct step step_alloc_directory = {
+    .name = "directory", .begin = make_directory, .undo = remove_directory};
+
+/* ---- memory: nobody needs the secrets of tasks that have ended, and others may need the room ----
+ */
+
+static int remove_secrets(void *of, struct err *err)
+{
+    struct alloc_runner *ar = of;
+    const char *path = ar->home.dir.secrets;
+    return path && access(path, F_OK) == 0
+               ? remove_later(ar, (struct alloc_dir){.path = strdup(path)}, err)
+               : 0;
+}
+
+const struct step step_alloc_memory = {.name = "memory", .each = true, .undo = remove_secrets};
+
+/* ---- data of the one it replaces ---- */
+
+static int take_data(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    struct uuid id;
+    struct alloc_runner *before = alloc_runner_source(ar, &id);
+    if (!alloc_runner_takes_data(ar))
+        return 0;
+    if (!before)
+        return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
+    ar->home.user = task_home_user(&before->home); /* to whom the data belongs */
+    return alloc_data_take(&before->home.dir, &ar->home, &f->err);
+}
+
+const struct step step_alloc_data = {
+    .name = "data", .begin = take_data, .cancel = alloc_move_cancel};
+
+/* ---- tasks: what they have done once is undone while their directories are there ---- */
+
+static int undo_tasks(void *of, struct err *err unused_arg)
+{
+    struct alloc_runner *ar = of;
+    ar->undoing = ar->home.n_tasks + 1;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        steps_undo(&ar->home.tasks[i].steps, true);
+    return --ar->undoing ? STEP_WAITS : 0;
+}
+
+void alloc_runner_task_undone(struct alloc_runner *ar, bool broken)
+{
+    ar->steps.broken |= broken;
+    if (--ar->undoing == 0)
+        steps_went(&ar->steps, 0, NULL);
+}
+
+const struct step step_alloc_tasks = {.name = "tasks", .undo = undo_tasks};
+
+/* ---- slice ---- */
+
+/* err: NULL if all went well. */
+static void went(struct alloc_runner *ar, int r, const struct err *err)
+{
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    if (err)
+        f.err = *err;
+    steps_went(&ar->steps, r, &f);
+}
+
+static void on_slice(void *user, int r, const struct err *err)
+{
+    went(user, r, err);
+}
+
+static int make_slice(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    struct unit_name name = unit_name_slice(&ar->home.id);
+    cleanup_free char *description = NULL;
+    struct unit_spec spec = UNIT_SPEC_INIT;
+    struct uuid_text node = uuid_text(&ar->home.env->node_id);
+    if (asprintf(&description, "nomad allocation %s of node %s", nonull(ar->home.alloc->name),
+                 node.z) < 0)
+        return -ENOMEM;
+    spec.name = name.z;
+    spec.description = description;
+    spec.node_id = node.z;
+    spec.limits_best_effort = true;
+    ar->allocs->ops->take_limits(ar, &spec.limits);
+    int r = units_ensure_slice(ar->home.env->units, &spec, on_slice, ar, &f->err);
+    return r < 0 ? r : STEP_WAITS;
+}
+
+static void on_slice_stopped(void *user, int r, const struct err *err)
+{
+    struct alloc_runner *ar = user;
+    struct allocs *all = ar->allocs;
+    if (r == -ECONNRESET) { /* asked again when the bus is back */
+        ar->destroying = false;
+        allocs_soon(all, ar);
+    }
+    went(ar, r == -ENOENT ? 0 : r, err);
+}
+
+static int stop_slice(void *of, struct err *err)
+{
+    struct alloc_runner *ar = of;
+    struct unit_name name = unit_name_slice(&ar->home.id);
+    if (units_reap(ar->home.env->units, name.z, on_slice_stopped, ar) == 0)
+        return STEP_WAITS;
+    ar->destroying = false;
+    return err_errno(err, -ECONNRESET, "%s", name.z);
+}
+
+const struct step step_alloc_slice = {
+    .name = "slice", .each = true, .begin = make_slice, .undo = stop_slice};
+
+/* ---- shares: what it may use counts for what the others get ---- */
+
+static int begin_shares(void *of, struct step_failure *f unused_arg)
+{
+    struct alloc_runner *ar = of;
+    ar->allocs->ops->share(ar);
+    return 0;
+}
+
+const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = begin_shares};

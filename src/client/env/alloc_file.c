@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/env/alloc_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "base/write.h"
+#include "drivers/secrets_tree.h"
+
+/* The directory may be the task's: what lies there is not followed. */
+static int replace_file(int dir, const char *name, struct str bytes,
+                        const struct alloc_file_owner *own)
+{
+    char aside[300];
+    snprintf(aside, sizeof(aside), ".%.280s.new", name);
+    (void)unlinkat(dir, aside, 0);
+    cleanup_fd int fd =
+        openat(dir, aside, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return -errno;
+    int r = write_all(fd, bytes);
+    if (r == 0 && (fchown(fd, own->uid, own->gid) < 0 || fchmod(fd, own->mode) < 0 ||
+                   renameat(dir, aside, dir, name) < 0))
+        r = -errno;
+    if (r < 0)
+        (void)unlinkat(dir, aside, 0);
+    return r;
+}
+
+/* The part of the allocation that is the task's world: "web/secrets", "web", "alloc". */
+static int find_part(const char *task, const char *rel, size_t *ret)
+{
+    size_t n = strlen(task), part = strcspn(rel, "/");
+    bool own = part == n && strncmp(rel, task, n) == 0;
+    if (!own && !(part == 5 && has_prefix(rel, "alloc")))
+        return -EXDEV;
+    size_t secrets = own ? secrets_part_of(rel) : 0;
+    *ret = secrets ? secrets : part;
+    return 0;
+}
+
+static int open_own(const struct alloc_dir *d, const char *task, const char *rel, int flags,
+                    struct err *err)
+{
+    size_t n;
+    if (find_part(task, rel, &n) < 0)
+        return err_set(err, -EXDEV, "path \"%s\" leads out of the task's directory", rel);
+    cleanup_free char *part = strndup(rel, n);
+    const char *rest = rel + n + strspn(rel + n, "/");
+    return part ? alloc_dir_open_in(d, part, *rest ? rest : ".", flags, err) : -ENOMEM;
+}
+
+static int open_dir(const struct alloc_dir *d, const char *task, const char *rel, struct err *err)
+{
+    const int flags = O_RDONLY | O_DIRECTORY;
+    int fd = task ? open_own(d, task, rel, flags, err) : alloc_dir_open(d, rel, flags, 0, err);
+    if (fd != -ENOENT)
+        return fd;
+    int r = alloc_dir_make_path(d, rel, err);
+    return r < 0  ? r
+           : task ? open_own(d, task, rel, flags, err)
+                  : alloc_dir_open(d, rel, flags, 0, err);
+}
+
+int alloc_file_write(const struct alloc_dir *d, const char *task, const char *rel, struct str bytes,
+                     const struct alloc_file_owner *own, struct err *err)
+{
+    const char *slash = strrchr(rel, '/');
+    if (!slash || !slash[1])
+        return err_set(err, -EISDIR, "\"%s\" names no file", rel);
+    cleanup_free char *path = strndup(rel, (size_t)(slash - rel));
+    if (!path)
+        return -ENOMEM;
+    cleanup_fd int dir = open_dir(d, task, path, err);
+    if (dir < 0)
+        return dir;
+    int r = replace_file(dir, slash + 1, bytes, own);
+    return r < 0 ? err_errno(err, r, "cannot write \"%s\"", rel) : 0;
+}
+
+static int read_all(int fd, size_t max, struct buf *out)
+{
+    for (size_t from = out->n;;) {
+        char *p = buf_reserve(out, 65536);
+        ssize_t n = p ? read(fd, p, 65536) : -1;
+        if (n < 0)
+            return p ? -errno : -ENOMEM;
+        p[n] = '\0';
+        if (n == 0)
+            return 0;
+        out->n += (size_t)n;
+        if (out->n - from > max)
+            return -EFBIG;
+    }
+}
+
+static int read_path_fd(int at, const char *name, size_t max, struct buf *out, struct err *err)
+{
+    struct stat st;
+    cleanup_fd int fd = plain_file_open(at, &st);
+    int r = fd < 0 ? fd : read_all(fd, max, out);
+    return r < 0 ? err_errno(err, r, "cannot read \"%s\"", name) : 0;
+}
+
+int alloc_file_read(const struct alloc_dir *d, const char *task, const char *rel, size_t max,
+                    struct buf *out, struct err *err)
+{
+    cleanup_fd int at = open_own(d, task, rel, O_PATH, err);
+    return at < 0 ? at : read_path_fd(at, rel, max, out, err);
+}
+
+int plain_file_read(const char *path, size_t max, struct buf *out, struct err *err)
+{
+    cleanup_fd int at = open(path, O_PATH | O_CLOEXEC);
+    return at < 0 ? err_errno(err, -errno, "\"%s\"", path) : read_path_fd(at, path, max, out, err);
+}

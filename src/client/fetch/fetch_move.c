@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What an allocation has left on another node (client/fetch/pack.h), unpacked while it comes in: a
+ * disk need not have room for it twice. A thread has the connection, which is taken up again where
+ * it broke; this one unpacks, then packs the copy to compare. */
+#include <archive.h>
+#include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/vec.h"
+#include "client/fetch/fetch_renew.h"
+#include "client/fetch/pack.h"
+#include "client/fetch/parts.h"
+
+#define CHUNK 65536
+
+/* Set at the end: what is made in it changes a directory. */
+struct directory {
+    char *path;
+    mode_t mode;
+    struct timespec changed;
+};
+
+struct move {
+    const struct fetch_spec *s;
+    const struct pack_owner *tasks;
+    fetch_progress_cb progress;
+    void *user;
+    int pipe[2];
+    int came; /* how the thread has ended */
+    struct err came_err;
+    struct renewal *renewal; /* of a whole directory, where something like it may be; else NULL */
+    VEC(struct directory) directories;
+    char chunk[CHUNK];
+    char last[PACK_DIGEST_LEN + 1]; /* bytes that were read */
+};
+
+static void *receive(void *user)
+{
+    struct move *m = user;
+    m->came = fetch_stream(m->s, m->pipe[1], m->progress, m->user, &m->came_err);
+    close(m->pipe[1]);
+    return NULL;
+}
+
+static void remember(struct move *m, size_t n)
+{
+    const size_t fresh = MIN(n, PACK_DIGEST_LEN), old = PACK_DIGEST_LEN - fresh;
+    memmove(m->last, m->last + fresh, old);
+    memcpy(m->last + old, m->chunk + (n - fresh), fresh);
+}
+
+static la_ssize_t on_read(struct archive *a, void *user, const void **ret)
+{
+    struct move *m = user;
+    ssize_t n = read(m->pipe[0], m->chunk, CHUNK);
+    if (n < 0)
+        archive_set_error(a, errno, "%s", strerror(errno));
+    else
+        remember(m, (size_t)n);
+    *ret = m->chunk;
+    return n;
+}
+
+/* The user of tasks has its own number here. */
+static void take_owner(const struct move *m, struct archive_entry *e)
+{
+    if (streq(nonull(archive_entry_uname(e)), PACK_TASK_USER))
+        archive_entry_set_uid(e, m->tasks->uid);
+    if (streq(nonull(archive_entry_gname(e)), PACK_TASK_USER))
+        archive_entry_set_gid(e, m->tasks->gid);
+}
+
+static int remember_directory(struct move *m, struct archive_entry *e)
+{
+    struct directory d = {.path = strdup(nonull(archive_entry_pathname(e))),
+                          .mode = archive_entry_perm(e),
+                          .changed = {archive_entry_mtime(e), archive_entry_mtime_nsec(e)}};
+    int r = d.path ? vec_push(&m->directories, d) : -ENOMEM;
+    if (r < 0)
+        free(d.path);
+    return r;
+}
+
+/* The innermost first. */
+static int finish_directories(struct move *m, struct err *err)
+{
+    int r = 0;
+    while (m->directories.n) {
+        struct directory *d = &m->directories.items[--m->directories.n];
+        const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, d->changed};
+        if (r == 0 && (fchmodat(AT_FDCWD, d->path, d->mode, 0) < 0 ||
+                       utimensat(AT_FDCWD, d->path, times, AT_SYMLINK_NOFOLLOW) < 0))
+            r = err_errno(err, -errno, "%s", d->path);
+        free(d->path);
+    }
+    vec_free(&m->directories);
+    return r;
+}
+
+static int refuse(struct err *err, int r, const char *path, struct archive *a)
+{
+    return err_set(err, r, "cannot unpack \"%s\": %s", path, nonull(archive_error_string(a)));
+}
+
+static int unpack(struct archive *in, struct archive *disk, struct move *m, struct err *err)
+{
+    struct archive_entry *e;
+    int r;
+    while ((r = archive_read_next_header(in, &e)) != ARCHIVE_EOF) {
+        if (r < ARCHIVE_WARN)
+            return refuse(err, -EHOSTUNREACH, "", in);
+        const char *path = nonull(archive_entry_pathname(e));
+        mode_t type = archive_entry_filetype(e);
+        if (!archive_entry_hardlink(e) && type != AE_IFREG && type != AE_IFDIR &&
+            type != AE_IFLNK && type != AE_IFIFO)
+            return err_set(err, -EPERM, "\"%s\" is neither a file nor a directory", path);
+        take_owner(m, e);
+        if (type == AE_IFDIR && remember_directory(m, e) < 0)
+            return -ENOMEM;
+        int done = m->renewal ? renewal_entry(m->renewal, in, e, err) : 0;
+        if (done < 0)
+            return done;
+        r = done ? ARCHIVE_OK : archive_read_extract2(in, e, disk);
+        if (r < ARCHIVE_WARN)
+            return refuse(err, archive_errno(in) == ENOSPC ? -ENOSPC : -EIO, path, in);
+    }
+    if (archive_write_close(disk) < ARCHIVE_WARN)
+        return refuse(err, -EIO, "", disk);
+    return m->renewal ? renewal_finish(m->renewal, err) : 0;
+}
+
+static int run(struct move *m, struct err *err)
+{
+    struct archive *in = archive_read_new(), *disk = archive_write_disk_new();
+    int r = -ENOMEM;
+    if (in && disk && archive_read_support_format_tar(in) == ARCHIVE_OK &&
+        archive_write_disk_set_options(
+            disk, ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
+                      ARCHIVE_EXTRACT_SPARSE | ARCHIVE_EXTRACT_SECURE_SYMLINKS |
+                      ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS) ==
+            ARCHIVE_OK)
+        r = archive_read_open(in, m, NULL, on_read, NULL) == ARCHIVE_OK
+                ? unpack(in, disk, m, err)
+                : refuse(err, -EHOSTUNREACH, "", in);
+    for (ssize_t n = 1; n > 0;) /* what comes after the archive */
+        if ((n = read(m->pipe[0], m->chunk, r == 0 ? CHUNK : 0)) > 0)
+            remember(m, (size_t)n);
+    archive_read_free(in);
+    archive_write_free(disk);
+    int finished = finish_directories(m, r == 0 ? err : NULL);
+    return r < 0 ? r : finished;
+}
+
+/* Into the working directory. */
+static int take(struct move *m, struct err *err)
+{
+    bool whole = m->s->moved.n == 1 && streq(m->s->moved.items[0], ".");
+    m->renewal = whole ? renewal_new() : NULL;
+    int r = whole && !m->renewal ? -ENOMEM : run(m, err);
+    m->renewal = renewal_free(m->renewal);
+    return r;
+}
+
+int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err)
+{
+    const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
+    struct move m = {.s = s, .tasks = &tasks, .pipe = {fd, -1}};
+    return fchdir(dir) < 0 ? err_errno(err, -errno, "target directory") : take(&m, err);
+}
+
+static int compare(const struct move *m, int dir, struct err *err)
+{
+    char own[PACK_DIGEST_LEN + 1];
+    int r = pack_digest(dir, &m->s->moved, m->tasks, own, err);
+    if (r < 0)
+        return r;
+    return !m->last[0] || streq(own, m->last) /* Nomad's own agents send none */
+               ? 0
+               : err_set(err, -EBADMSG, "the copy is not what was sent: its digest is %s, not %s",
+                         own, m->last);
+}
+
+/* "host:port" of the other node */
+static struct str address_of(const struct fetch_spec *s)
+{
+    const char *at = strstr(s->url, "://");
+    if (!isempty(s->connect_to))
+        return str_of(s->connect_to + strspn(s->connect_to, ":"));
+    at = at ? at + 3 : s->url;
+    return str_n(at, strcspn(at, "/"));
+}
+
+int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, void *user,
+               struct err *err)
+{
+    const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
+    struct move m = {.s = s, .tasks = &tasks, .progress = progress, .user = user};
+    pthread_t thread;
+    signal(SIGPIPE, SIG_IGN);
+    if (fchdir(dir) < 0 || pipe2(m.pipe, O_CLOEXEC) < 0)
+        return err_errno(err, -errno, "target directory");
+    int r = -pthread_create(&thread, NULL, receive, &m);
+    if (r < 0) {
+        close(m.pipe[0]);
+        close(m.pipe[1]);
+        return r;
+    }
+    r = take(&m, err);
+    close(m.pipe[0]); /* whoever still writes is told */
+    pthread_join(thread, NULL);
+    if (m.came < 0 && m.came != -EPIPE) {
+        const struct str from = address_of(s);
+        *err = m.came_err;
+        return err_wrap(err, m.came, "%.*s", (int)from.n, from.p);
+    }
+    return r < 0 ? r : compare(&m, dir, err);
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/task/steps.h"
+
+#include <errno.h>
+
+#include "base/log.h"
+
+void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
+                void *of, bool done)
+{
+    *s = (struct steps){.rows = rows, .ops = ops, .of = of};
+    for (size_t i = 0; done && rows[i]; i++)
+        if (!rows[i]->each)
+            s->done |= UINT64_C(1) << i;
+    s->begun = s->done;
+}
+
+bool steps_are_done_once(const struct steps *s)
+{
+    for (size_t i = 0; s->rows[i]; i++)
+        if (!s->rows[i]->each && s->rows[i]->begin && !(s->done >> i & 1))
+            return false;
+    return true;
+}
+
+static size_t count(const struct steps *s)
+{
+    size_t n = 0;
+    while (s->rows[n])
+        n++;
+    return n;
+}
+
+/* ---- undoing ---- */
+
+static bool is_due(const struct steps *s, size_t i)
+{
+    return s->begun >> i & 1 && (s->all || s->rows[i]->each);
+}
+
+static void undone(struct steps *s, int r, const struct err *err)
+{
+    if (r < 0) {
+        log_error("client", "%s: cannot be undone: %s", s->rows[s->at]->name, err->text);
+        s->broken = true;
+    }
+    s->begun &= ~(UINT64_C(1) << s->at);
+    s->done &= ~(UINT64_C(1) << s->at);
+}
+
+/* Another steps_undo() goes on with it; who waits to begin need not wait for that. */
+static void leave_undone(struct steps *s)
+{
+    bool next = s->next;
+    s->doing = STEPS_REST;
+    s->next = s->told = false;
+    if (next)
+        steps_begin(s);
+}
+
+/* False: it waits, or is to be asked again. */
+static bool undo_one(struct steps *s)
+{
+    const struct step *row = s->rows[s->at];
+    struct err err = {0};
+    int r = row->undo ? row->undo(s->of, &err) : 0;
+    s->waits = r == STEP_WAITS;
+    if (r == -ECONNRESET)
+        leave_undone(s);
+    if (r == STEP_WAITS || r == -ECONNRESET)
+        return false;
+    undone(s, r, &err);
+    return true;
+}
+
+/* The last one of those that are due, as more may have become it meanwhile. */
+static bool find_due(struct steps *s)
+{
+    for (s->at = count(s); s->at > 0;)
+        if (is_due(s, --s->at))
+            return true;
+    return false;
+}
+
+static void undo_more(struct steps *s)
+{
+    while (find_due(s))
+        if (!undo_one(s))
+            return;
+    bool next = s->next, told = s->told;
+    s->doing = STEPS_REST;
+    s->next = s->told = false;
+    if (next)
+        steps_begin(s);
+    else if (told && s->ops->undone)
+        s->ops->undone(s->of, s->all, s->broken);
+}
+
+static void undo(struct steps *s, bool all)
+{
+    if (s->waits && s->rows[s->at]->cancel)
+        s->rows[s->at]->cancel(s->of);
+    s->waits = s->broken = false;
+    s->all = all;
+    s->doing = STEPS_UNDO;
+    undo_more(s);
+}
+
+void steps_undo(struct steps *s, bool all)
+{
+    s->next = false;
+    s->told = true;
+    if (s->doing == STEPS_UNDO || s->ends)
+        s->all |= all;
+    else if (s->doing == STEPS_BEGIN && s->waits && !s->rows[s->at]->cancel) {
+        s->ends = true;
+        s->all = all;
+    } else {
+        undo(s, all);
+    }
+}
+
+/* ---- beginning ---- */
+
+static void fail(struct steps *s, int r, const struct step_failure *f)
+{
+    const struct step *row = s->rows[s->at];
+    struct step_failure why = f ? *f : (struct step_failure){.note = NOTE_SETUP_FAILURE};
+    why.error = r;
+    if (!*why.err.text)
+        err_errno(&why.err, r, "%s", row->name);
+    s->waits = false;
+    undo(s, false);
+    s->ops->failed(s->of, row, &why);
+}
+
+static void begin_more(struct steps *s)
+{
+    for (; s->rows[s->at]; s->at++) {
+        const struct step *row = s->rows[s->at];
+        uint64_t bit = UINT64_C(1) << s->at;
+        struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+        if (s->done & bit)
+            continue;
+        s->begun |= bit;
+        int r = row->begin ? row->begin(s->of, &f) : 0;
+        if (r == STEP_WAITS) {
+            s->waits = true;
+            return;
+        }
+        if (r < 0) {
+            fail(s, r, &f);
+            return;
+        }
+        if (!row->each)
+            s->done |= bit;
+    }
+    s->doing = STEPS_REST;
+    s->ops->ready(s->of);
+}
+
+void steps_begin(struct steps *s)
+{
+    if (s->doing == STEPS_UNDO || s->ends) {
+        s->next = true;
+        return;
+    }
+    s->doing = STEPS_BEGIN;
+    s->at = 0;
+    begin_more(s);
+}
+
+void steps_went(struct steps *s, int r, const struct step_failure *f)
+{
+    s->waits = false;
+    if (s->doing == STEPS_UNDO) {
+        if (r == -ECONNRESET) {
+            leave_undone(s);
+            return;
+        }
+        undone(s, r, f ? &f->err : &(struct err){0});
+        undo_more(s);
+        return;
+    }
+    if (s->ends) {
+        s->ends = false;
+        undo(s, s->all);
+        return;
+    }
+    if (r < 0) {
+        fail(s, r, f);
+        return;
+    }
+    if (!s->rows[s->at]->each)
+        s->done |= UINT64_C(1) << s->at;
+    s->at++;
+    begin_more(s);
+}
+
+void steps_found(struct steps *s)
+{
+    s->begun = ~UINT64_C(0) >> (64 - count(s));
+}
+
+void steps_started(struct steps *s)
+{
+    steps_found(s);
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->started)
+            s->rows[i]->started(s->of);
+}
+
+void steps_leave(struct steps *s)
+{
+    if (s->waits && s->rows[s->at]->cancel)
+        s->rows[s->at]->cancel(s->of);
+    s->waits = false;
+    s->doing = STEPS_REST;
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->leave)
+            s->rows[i]->leave(s->of);
+}

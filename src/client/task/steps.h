@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What is done around the life of a task or an allocation: directories, artifacts, images, logs. A
+ * step is a file and a row of a table (client/node/steps.c). The order follows from the table:
+ * steps begin one after the other and are undone the other way round, and one that fails keeps no
+ * other from being undone. Pure but for what the rows do. */
+#pragma once
+#include "base/err.h"
+#include "client/task/task_event.h"
+
+enum { STEP_WAITS = 1 };
+
+struct step_failure {
+    enum task_note_type note; /* the event that tells of it */
+    bool final;               /* trying again cannot help */
+    int error;                /* what the step answered */
+    struct err err;
+};
+
+/* `of` is the task_runner or alloc_runner. Whatever is missing need not be done. */
+struct step {
+    const char *name;
+    bool each; /* before each attempt, and undone after it; else once, and undone at the very end */
+    /* 0, STEP_WAITS (then steps_went() once, later), or a negative errno and what of `f` is not as
+     * it should be: it says NOTE_SETUP_FAILURE, not final, and without a text the errno's. */
+    int (*begin)(void *of, struct step_failure *f);
+    /* begin waits and is not wanted any more, or the agent ends. NULL: its end is awaited. */
+    void (*cancel)(void *of);
+    /* The task's process runs. A new agent finds it so, too. */
+    void (*started)(void *of);
+    /* 0, STEP_WAITS, or a negative errno, which is logged. Comes after a begin that failed or was
+     * cancelled, too, and once for all begins of a step that is done once but failed at first.
+     * -ECONNRESET: not undone yet, which the caller of steps_undo() asks for again. */
+    int (*undo)(void *of, struct err *err);
+    void (*leave)(void *of); /* the agent ends, the task may go on: free what is in memory */
+};
+
+struct steps;
+struct steps_ops {
+    void (*ready)(void *of); /* perhaps from inside steps_begin() */
+    void (*failed)(void *of, const struct step *step, const struct step_failure *f);
+    /* After steps_undo(). broken: a row could not be undone, and has been logged. May be NULL */
+    void (*undone)(void *of, bool all, bool broken);
+};
+
+struct steps {
+    const struct step *const *rows; /* up to NULL; 64 at most */
+    const struct steps_ops *ops;
+    void *of;
+    uint64_t begun; /* bits by row: to be undone */
+    uint64_t done;  /* of those that are done once: not to be begun again */
+    size_t at;      /* the row whose turn it is */
+    enum { STEPS_REST, STEPS_BEGIN, STEPS_UNDO } doing;
+    bool waits;  /* for steps_went() */
+    bool all;    /* to be undone, not only what each attempt does */
+    bool broken; /* a row could not be undone */
+    bool ends;   /* a begin that cannot be cancelled is waited for, then undoing begins */
+    bool next;   /* steps_begin() has come while undoing: it follows */
+    bool told;   /* steps_undo() has: its caller hears of the end */
+};
+
+/* done: an earlier agent has done all that is done once. */
+void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
+                void *of, bool done);
+bool steps_are_done_once(const struct steps *s);
+void steps_begin(struct steps *s);
+/* The row that waits has ended. r: 0 or a negative errno, with f for a begin, which may be NULL. */
+void steps_went(struct steps *s, int r, const struct step_failure *f);
+void steps_started(struct steps *s);
+/* An earlier agent may have begun all of them: each is to be undone. */
+void steps_found(struct steps *s);
+/* What is under way is cancelled; then what each attempt does is undone, or all. */
+void steps_undo(struct steps *s, bool all);
+/* The agent ends. */
+void steps_leave(struct steps *s);

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A step: the agent's HTTP API on a socket in the secrets of each task that is shown an identity.
+ * Who connects is served by the agent's HTTP server, which asks for a token there. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "base/log.h"
+#include "client/env/user.h"
+#include "client/task/task_runner.h"
+#include "client/task/tokens.h"
+
+struct task_api {
+    uv_poll_t poll;
+    int fd;
+    const struct client_env *env;
+};
+
+static void on_closed(uv_handle_t *h)
+{
+    struct task_api *api = container_of((uv_poll_t *)h, struct task_api, poll);
+    close(api->fd);
+    free(api);
+}
+
+static void stop(struct task_runner *tr)
+{
+    struct task_api *api = take_ptr(tr->api);
+    if (api)
+        uv_close((uv_handle_t *)&api->poll, on_closed);
+}
+
+static void on_visitor(uv_poll_t *poll, int status unused_arg, int events unused_arg)
+{
+    const struct task_api *api = container_of(poll, struct task_api, poll);
+    const struct client_config *c = &api->env->config;
+    int fd = accept4(api->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (fd >= 0)
+        c->serve(c->serve_ctx, fd);
+}
+
+/* The directory is the task's, which may have put anything in the socket's place meanwhile. */
+static int give_to_task(int dir, const struct user_ids *user, bool for_all)
+{
+    char link[40];
+    struct stat st;
+    cleanup_fd int fd = openat(dir, TASK_API_SOCKET, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, &st) < 0)
+        return -errno;
+    if (!S_ISSOCK(st.st_mode) || st.st_uid != geteuid() || st.st_nlink != 1)
+        return -EEXIST;
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    return chmod(link, for_all ? 0666 : 0600) < 0 ||
+                   fchownat(fd, "", user->uid, user->gid, AT_EMPTY_PATH) < 0
+               ? -errno
+               : 0;
+}
+
+/* By the directory's descriptor: the path itself may be longer than a socket's may be. */
+static int listen_in(int dir, const struct user_ids *user, bool for_all)
+{
+    struct sockaddr_un sa = {.sun_family = AF_UNIX};
+    snprintf(sa.sun_path, sizeof(sa.sun_path), "/proc/self/fd/%d/" TASK_API_SOCKET, dir);
+    (void)unlinkat(dir, TASK_API_SOCKET, 0);
+    cleanup_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || bind(fd, (const void *)&sa, sizeof(sa)) < 0)
+        return -errno;
+    int r = give_to_task(dir, user, for_all);
+    if (r == 0 && listen(fd, 128) < 0)
+        r = -errno;
+    return r < 0 ? r : take_fd(&fd);
+}
+
+static int open_secrets(const struct task_runner *tr, struct err *err)
+{
+    char rel[300];
+    snprintf(rel, sizeof(rel), "%s/secrets", tr->task->name);
+    return alloc_dir_open(&tr->home->dir, rel, O_RDONLY | O_DIRECTORY, 0, err);
+}
+
+static int serve(struct task_runner *tr, struct err *err)
+{
+    struct user_ids user = {0};
+    int r = user_find(task_runner_user(tr), &user, err);
+    cleanup_fd int dir = r < 0 ? r : open_secrets(tr, err);
+    if (dir < 0)
+        return dir;
+    struct task_api *api = calloc(1, sizeof(*api));
+    cleanup_fd int fd =
+        api ? listen_in(dir, &user, driver_find(tr->task->driver)->own_image) : -ENOMEM;
+    r = fd < 0 ? fd : uv_poll_init(tr->home->env->loop, &api->poll, fd);
+    if (r < 0) {
+        free(api);
+        return err_errno(err, r, "secrets/" TASK_API_SOCKET);
+    }
+    api->fd = take_fd(&fd);
+    api->env = tr->home->env;
+    tr->api = api;
+    (void)uv_poll_start(&api->poll, UV_READABLE, on_visitor);
+    return 0;
+}
+
+/* A task that does without it is not kept from starting. */
+static void open_api(void *of)
+{
+    struct task_runner *tr = of;
+    struct err err = {0};
+    if (!tr->api && tr->home->env->config.serve && task_shows_identities(tr->task) &&
+        serve(tr, &err) < 0)
+        log_warn("client", "alloc_id=%s task=%s: no API for the task: %s", UUID_Z(&tr->home->id),
+                 tr->task->name, err.text);
+}
+
+static int begin_api(void *of, struct step_failure *f unused_arg)
+{
+    open_api(of);
+    return 0;
+}
+
+static int undo_api(void *of, struct err *err unused_arg)
+{
+    struct task_runner *tr = of;
+    if (!task_shows_identities(tr->task))
+        return 0;
+    cleanup_fd int dir = open_secrets(tr, NULL);
+    stop(tr);
+    if (dir >= 0)
+        (void)unlinkat(dir, TASK_API_SOCKET, 0);
+    return 0;
+}
+
+static void leave(void *of)
+{
+    stop(of);
+}
+
+const struct step step_api = {.name = "api",
+                              .each = true,
+                              .begin = begin_api,
+                              .started = open_api,
+                              .undo = undo_api,
+                              .leave = leave};

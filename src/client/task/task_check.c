@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A step: what no other try would make right is refused before anything is done. */
+#include <errno.h>
+
+#include "client/env/user.h"
+#include "client/task/task_runner.h"
+#include "drivers/table.h"
+
+static const char *unsupported(const struct task *t, const struct task_group *g)
+{
+    if (t->resources && t->resources->devices.n > 0)
+        return "not supported: device blocks";
+    return NULL;
+}
+
+static int check_ids(const struct driver *d, const struct user_limits *l,
+                     const struct user_ids *user, struct err *err)
+{
+    if (l->allowed_users.n == 0 || user_is_among(user, &l->allowed_users))
+        return user_check(user, l->denied_uids, l->denied_gids, err);
+    cleanup_arena struct arena *a = arena_new(0);
+    return err_set(err, -EPERM,
+                   "running as user \"%s\" is disallowed: the agent's plugin \"%s\" allows only %s "
+                   "(allowed_users)",
+                   user->uid ? user->name : "root", d->name,
+                   a ? nonull(strs_join(a, &l->allowed_users)) : "");
+}
+
+/* As in Nomad, nobody is root in an isolated task unless the node's options say so. */
+static int check_user(struct task_runner *tr, struct err *err)
+{
+    const struct client_config *cf = &tr->home->env->config;
+    const char *drivers = smap_get(&cf->options, "user.checked_drivers");
+    const char *denied = env_option(tr->home->env, "user.denylist", "user.blacklist");
+    struct user_ids user;
+    if (user_find(task_runner_user(tr), &user, err) < 0)
+        return 0; /* told when its directory is made */
+    if (isempty(tr->task->user) && streq(user.name, USER_OF_TASKS))
+        return 0; /* no user of the machine's, whatever its number is */
+    if (list_has(drivers ? drivers : DRIVERS_WITHOUT_ROOT, tr->task->driver) &&
+        list_has(denied ? denied : "root", user.uid ? user.name : "root"))
+        return err_set(err, -EPERM,
+                       "running as user \"%s\" is disallowed (user.denylist in the agent's "
+                       "client.options)",
+                       task_runner_user(tr));
+    const struct driver *d = driver_find(tr->task->driver);
+    const struct user_limits *limits = driver_user_limits(&cf->host, d);
+    return limits ? check_ids(d, limits, &user, err) : 0;
+}
+
+static int check(void *of, struct step_failure *f)
+{
+    struct task_runner *tr = of;
+    const char *no = unsupported(tr->task, tr->home->group);
+    f->final = true;
+    if (!driver_find(tr->task->driver)) {
+        f->note = NOTE_DRIVER_FAILURE;
+        return err_set(&f->err, -EINVAL, "driver \"%s\" is not known on this node",
+                       nonull(tr->task->driver));
+    }
+    f->note = NOTE_VALIDATION;
+    return no ? err_set(&f->err, -ENOTSUP, "%s", no) : check_user(tr, &f->err);
+}
+
+const struct step step_check = {.name = "check", .begin = check};

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "job-check/job_check.h"
+
+#include <errno.h>
+
+#include "client/fetch/fetch.h"
+#include "drivers/driver.h"
+
+static int add(struct arena *a, struct strs *to, const struct task_group *g, const struct task *t,
+               const char *text)
+{
+    const char *whole = arena_printf(a, "Task group %s: Task %s: %s", nonull(g->name),
+                                     nonull(t->name), nonull(text));
+    return whole ? strs_add(a, to, whole) : -ENOMEM;
+}
+
+/* A node with Nomad's own agent may have any driver. */
+static const char *unknown_driver(struct arena *a, const char *name)
+{
+    size_t n;
+    const struct driver *const *all = driver_all(&n);
+    const char **known = arena_array(a, const char *, n);
+    for (size_t i = 0; known && i < n; i++)
+        known[i] = all[i]->name;
+    const char *near = known ? nearest_name(str_of(name), known, n) : NULL;
+    if (near)
+        return arena_printf(a, "driver \"%s\" is not known; did you mean \"%s\"?", name, near);
+    return arena_printf(a,
+                        "driver \"%s\" is not supported yet: only a node with Nomad's own agent "
+                        "can have it",
+                        name);
+}
+
+static int check_driver(struct arena *a, const struct task_group *g, const struct task *t,
+                        struct strs *errors, struct strs *warnings)
+{
+    const struct driver *d = driver_find(t->driver);
+    struct err err = {{0}};
+    if (isempty(t->driver)) /* the job's own rules have said so */
+        return 0;
+    if (!d)
+        return add(a, warnings, g, t, unknown_driver(a, t->driver));
+    int r = driver_config_check(d, a, t->config, &err);
+    return r == 0 || r == -ENOMEM ? r : add(a, errors, g, t, err.text);
+}
+
+/* The first directory that a path below the task's leads to. Empty: none, one above, or one that
+ * only the node knows (${…}). */
+static struct str top_of(const char *path)
+{
+    struct str top = {0};
+    size_t depth = 0;
+    for (const char *p = nonull(path); *p;) {
+        struct str part = str_n(p, strcspn(p, "/"));
+        p += part.n + (p[part.n] == '/');
+        if (!part.n || str_eqz(part, "."))
+            continue;
+        if (str_has_prefix(part, "${") || (str_eqz(part, "..") && !depth))
+            return (struct str){0};
+        if (str_eqz(part, ".."))
+            depth--;
+        else if (depth++ == 0)
+            top = part;
+    }
+    return depth ? top : (struct str){0};
+}
+
+static bool is_one_of(struct str s, const char *const *names)
+{
+    while (*names && !str_eqz(s, *names))
+        names++;
+    return *names;
+}
+
+/* A container has three directories of its task, not the one they are in. Others with a root of
+ * their own have all of it, but for what the kernel's file systems cover. */
+static int warn_unseen(struct arena *a, const struct task_group *g, const struct task *t,
+                       const struct artifact *x, struct strs *warnings)
+{
+    static const char *const shared[] = {"local", "secrets", "alloc", NULL}, *const covered[] = {
+                                                                                 "dev", "proc",
+                                                                                 "sys", NULL};
+    const struct driver *d = driver_find(t->driver);
+    struct str top = top_of(x->destination);
+    if (!d || !d->own_root || !top.n ||
+        is_one_of(top, d->own_image ? shared : covered) == d->own_image)
+        return 0;
+    return add(a, warnings, g, t,
+               arena_printf(a, "it does not see artifacts in \"%s\"%s", x->destination,
+                            d->own_image ? ", only in local, secrets and alloc" : ""));
+}
+
+static int check_artifacts(struct arena *a, const struct task_group *g, const struct task *t,
+                           struct strs *errors, struct strs *warnings)
+{
+    OBJS_FOR (const struct artifact, x, t->artifacts) {
+        struct fetch_spec spec;
+        struct err err = {{0}};
+        if (warn_unseen(a, g, t, x, warnings) < 0)
+            return -ENOMEM;
+        /* What is missing or only wrong in form is found with the rest of the job. */
+        if (!isempty(x->source) && !strstr(x->source, "${") && !text_awaits_value(x->source) &&
+            fetch_spec_of(a, x, &spec, &err) == -EOPNOTSUPP && add(a, errors, g, t, err.text) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int job_check_tasks(struct arena *a, const struct job *j, struct strs *errors,
+                    struct strs *warnings)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks)
+            if (check_driver(a, g, t, errors, warnings) < 0 ||
+                check_artifacts(a, g, t, errors, warnings) < 0)
+                return -ENOMEM;
+    return 0;
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Blocks that a job or group holds for its tasks: `vault` for those without one, `secret` for those
+ * without one of its name. The job that comes of it has them in the tasks alone. */
+#include <errno.h>
+
+#include "jobspec/decode.h"
+
+bool inherits_block(const struct schema *s, struct str type)
+{
+    return (s == &job_schema || s == &task_group_schema) &&
+           (str_eqz(type, "vault") || str_eqz(type, "secret"));
+}
+
+static bool has_secret(const struct task *t, const char *name)
+{
+    OBJS_FOR (const struct secret_source, s, t->secrets)
+        if (streq(s->name, name))
+            return true;
+    return false;
+}
+
+static int give(struct arena *a, const struct task_group *g, const struct task *from)
+{
+    OBJS_FOR (struct task, t, g->tasks) {
+        if (from->vault && !t->vault && !(t->vault = model_copy(&vault_schema, a, from->vault)))
+            return -ENOMEM;
+        OBJS_FOR (const struct secret_source, s, from->secrets)
+            if (!has_secret(t, s->name) &&
+                objs_add(a, &t->secrets, model_copy(&secret_schema, a, s)) < 0)
+                return -ENOMEM;
+    }
+    return 0;
+}
+
+static int read_block(struct decode *d, const struct hcl_block *b, struct task *to)
+{
+    bool vault = str_eqz(b->type, "vault");
+    const struct schema *s = vault ? &vault_schema : &secret_schema;
+    if (vault && to->vault)
+        return hcl_error(d->err, b->def_range, "only one vault block is allowed here");
+    void *obj = model_new(s, d->arena);
+    int r = obj ? decode_block(d, s, b, obj) : -ENOMEM;
+    if (r == 0 && vault)
+        to->vault = obj;
+    return r < 0 || vault ? r : objs_add(d->arena, &to->secrets, obj);
+}
+
+int inherit_blocks(struct decode *d, const struct schema *s, const struct hcl_body *body, void *obj)
+{
+    struct task common = {0};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < body->n_blocks; i++)
+        if (inherits_block(s, body->blocks[i].type))
+            r = read_block(d, &body->blocks[i], &common);
+    if (r < 0 || s == &task_group_schema)
+        return r < 0 ? r : give(d->arena, obj, &common);
+    OBJS_FOR (const struct task_group, g, ((const struct job *)obj)->task_groups)
+        r = r == 0 ? give(d->arena, g, &common) : r;
+    return r;
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Whether an address is this machine's, or that of a container on it: the kernel knows the way. */
+#include "net/owner_route.h"
+
+#include <linux/if_link.h>
+#include <linux/neighbour.h>
+#include <linux/rtnetlink.h>
+#include <netinet/in.h>
+#include <string.h>
+
+#include "base/str.h"
+#include "net/netlink.h"
+
+union answer {
+    struct nlmsghdr h;
+    char room[NETLINK_ANSWER_MAX];
+};
+
+struct address {
+    uint8_t family, n;
+    const void *p;
+};
+
+static struct address address_in(const struct sockaddr *sa)
+{
+    return sa->sa_family == AF_INET
+               ? (struct address){AF_INET, 4,
+                                  &((const struct sockaddr_in *)(const void *)sa)->sin_addr}
+               : (struct address){AF_INET6, 16,
+                                  &((const struct sockaddr_in6 *)(const void *)sa)->sin6_addr};
+}
+
+static int ask(struct netlink_question *q, union answer *ret)
+{
+    return netlink_ask(NETLINK_ROUTE, q, ret->room);
+}
+
+/* "veth", "bridge", …; "" for hardware. And the link's name. */
+static void find_kind(unsigned link, char ret[32], char ret_name[16])
+{
+    const struct ifinfomsg m = {.ifi_index = (int)link};
+    union answer a;
+    struct netlink_question q;
+    netlink_begin(&q, RTM_GETLINK, &m, sizeof(m));
+    if (ask(&q, &a) < 0)
+        return;
+    const struct nlattr *name = netlink_find(&a, sizeof(m), IFLA_IFNAME);
+    const struct nlattr *info = netlink_find(&a, sizeof(m), IFLA_LINKINFO);
+    const struct nlattr *kind = netlink_within(info, IFLA_INFO_KIND);
+    if (name)
+        memccpy(ret_name, netlink_value(name), '\0', 15);
+    if (kind)
+        memccpy(ret, netlink_value(kind), '\0', 31);
+}
+
+/* The bridge's port behind which the address is; 0: not known. */
+static unsigned find_port(unsigned bridge, struct address at)
+{
+    struct ndmsg m = {.ndm_family = at.family, .ndm_ifindex = (int)bridge};
+    union answer a;
+    struct netlink_question q;
+    char mac[6];
+    netlink_begin(&q, RTM_GETNEIGH, &m, sizeof(m));
+    netlink_add(&q, NDA_DST, at.p, at.n);
+    const struct nlattr *found = ask(&q, &a) < 0 ? NULL : netlink_find(&a, sizeof(m), NDA_LLADDR);
+    if (!found || found->nla_len != NLA_HDRLEN + sizeof(mac))
+        return 0;
+    memcpy(mac, netlink_value(found), sizeof(mac));
+    m = (struct ndmsg){.ndm_family = AF_BRIDGE};
+    netlink_begin(&q, RTM_GETNEIGH, &m, sizeof(m));
+    netlink_add(&q, NDA_MASTER, &bridge, sizeof(bridge));
+    netlink_add(&q, NDA_LLADDR, mac, sizeof(mac));
+    return ask(&q, &a) < 0 ? 0 : (unsigned)((struct ndmsg *)NLMSG_DATA(&a.h))->ndm_ifindex;
+}
+
+static bool is_container(const char *kind)
+{
+    return streq(kind, "veth") || streq(kind, "netkit");
+}
+
+/* The host's end of a container's link is a port of a bridge, or has a route for the container
+ * alone. A machine that is a container itself reaches others by such a link, too, but a whole
+ * network of them. */
+enum owner_place owner_place_of(const struct owner_route *r)
+{
+    if (r->own)
+        return OWNER_HERE;
+    if (r->gateway)
+        return OWNER_REMOTE;
+    return is_container(streq(r->link, "bridge") ? r->port
+                        : r->host                ? r->link
+                                                 : "")
+               ? OWNER_BESIDE
+               : OWNER_REMOTE;
+}
+
+enum owner_place owner_place_at(const struct sockaddr *theirs, char ret_link[16])
+{
+    const struct address at = address_in(theirs);
+    const struct rtmsg m = {
+        .rtm_family = at.family, .rtm_dst_len = (uint8_t)(at.n * 8), .rtm_flags = RTM_F_FIB_MATCH};
+    char link[32] = "", port[32] = "", name[16];
+    union answer a;
+    struct netlink_question q;
+    unsigned out = 0, behind;
+    netlink_begin(&q, RTM_GETROUTE, &m, sizeof(m));
+    netlink_add(&q, RTA_DST, at.p, at.n);
+    if (ask(&q, &a) < 0)
+        return OWNER_REMOTE;
+    const struct rtmsg *found = NLMSG_DATA(&a.h);
+    const struct nlattr *oif = netlink_find(&a, sizeof(m), RTA_OIF);
+    struct owner_route r = {
+        .own = found->rtm_type == RTN_LOCAL,
+        .gateway = netlink_find(&a, sizeof(m), RTA_GATEWAY) ||
+                   netlink_find(&a, sizeof(m), RTA_VIA) ||
+                   netlink_find(&a, sizeof(m), RTA_MULTIPATH),
+        .host = found->rtm_dst_len == at.n * 8,
+        .link = link,
+        .port = port,
+    };
+    if (oif)
+        memcpy(&out, netlink_value(oif), sizeof(out));
+    if (r.own || r.gateway || !out)
+        return owner_place_of(&r);
+    find_kind(out, link, ret_link);
+    if (streq(link, "bridge") && (behind = find_port(out, at)))
+        find_kind(behind, port, name);
+    return owner_place_of(&r);
+}

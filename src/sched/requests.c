@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
+#include "sched/reconcile_impl.h"
+
+int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size)
+{
+    if (n < *cap)
+        return 0;
+    size_t fresh = MAX(*cap * 2, (size_t)16);
+    void *p = arena_calloc(a, fresh, size);
+    if (!p)
+        return -ENOMEM;
+    if (n)
+        memcpy(p, *items, n * size);
+    *items = p;
+    *cap = fresh;
+    return 0;
+}
+
+int alloc_list_add(struct arena *a, struct alloc_list *l, const struct allocation *x)
+{
+    return arena_push(a, l->items, l->n, l->cap, x);
+}
+
+static int by_index(const void *pa, const void *pb)
+{
+    const struct allocation *a = *(const struct allocation *const *)pa,
+                            *b = *(const struct allocation *const *)pb;
+    int64_t ia = alloc_name_index(a->name), ib = alloc_name_index(b->name);
+    if (ia != ib)
+        return ia < ib ? -1 : 1;
+    return uuid_cmp(&a->id, &b->id);
+}
+
+void alloc_list_sort(struct alloc_list *l)
+{
+    if (l->n > 1)
+        qsort(l->items, l->n, sizeof(*l->items), by_index);
+}
+
+bool node_lost(const struct reconciler *r, const struct allocation *x)
+{
+    return node_is_lost(r->in->node_cb(r->in->ctx, &x->node_id));
+}
+
+/* --- what is to be done --- */
+
+int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client)
+{
+    struct stop_request s = {.alloc = x, .description = why, .client_status = client};
+    return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);
+}
+
+int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at)
+{
+    struct later l = {x, at};
+    return arena_push(r->a, s->later, s->n_later, s->cap_later, l);
+}
+
+const char *member_name(const struct reconciler *r, const struct task_group *g, int64_t index)
+{
+    return arena_printf(r->a, "%s.%s[%lld]", r->in->job->id, g->name, (long long)index);
+}
+
+struct place_request reschedule_of(const struct reconciler *r, struct task_group *g,
+                                   const struct allocation *x)
+{
+    return (struct place_request){
+        .name = x->name,
+        .group = g,
+        .previous = x,
+        .stop_description = STOP_RESCHEDULED,
+        .tracker = tracker_next(r->a, x, r->in->now),
+        .reschedule = true,
+    };
+}
+
+/* While an update may not go on, it is that of what is replaced. */
+static void keep_version(const struct reconciler *r, struct place_request *p)
+{
+    struct job *old = p->previous && !p->canary ? p->previous->job : NULL;
+    struct task_group *g = old && r->holds_back ? job_find_group(old, p->group->name) : NULL;
+    if (!g || old->version == r->in->job->version || old->create_index != r->in->job->create_index)
+        return;
+    p->job = old;
+    p->group = g;
+}
+
+int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
+{
+    out->queued++;
+    keep_version(r, &p);
+    return arena_push(r->a, r->out->place, r->out->n_place, r->cap_place, p);
+}
+
+struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
+                                const char *description)
+{
+    const struct job *j = r->in->job;
+    struct evaluation *e = model_new(&evaluation_schema, r->a);
+    if (!e)
+        return NULL;
+    uuid_from_seed(r->seed, &e->id);
+    e->ns = j->ns;
+    e->priority = j->priority;
+    e->type = j->type;
+    e->triggered_by = trigger;
+    e->job_id = j->id;
+    e->job_modify_index = j->modify_index;
+    e->status = EVAL_PENDING;
+    e->status_description = description;
+    e->previous_eval = r->in->eval->id;
+    e->wait_until = at;
+    return e;
+}

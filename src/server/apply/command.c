@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/apply/command.h"
+
+#include <errno.h>
+
+#include "model/access.h"
+#include "model/deployment.h"
+#include "model/login.h"
+#include "model/table.h"
+#include "server/apply/fsm_parts.h"
+
+#define B CHG_NONE
+
+#define S struct stop_record
+static const struct field stop_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, description, "Description", NULL, FT_STR, B),
+    F(3, client_status, "ClientStatus", NULL, FT_INT, B, .def = "-1"),
+};
+static SCHEMA(stop_schema, "StopRecord", stop_fields);
+#undef S
+
+#define S struct mark_record
+static const struct field mark_fields[] = {
+    F(1, alloc_id, "AllocID", NULL, FT_UUID, B),
+    F(2, eval_id, "EvalID", NULL, FT_UUID, B),
+};
+static SCHEMA(mark_schema, "MarkRecord", mark_fields);
+#undef S
+
+#define S struct job_ref
+static const struct field job_ref_fields[] = {
+    F(1, ns, "Namespace", NULL, FT_STR, B),
+    F(2, id, "ID", NULL, FT_STR, B),
+};
+static SCHEMA(job_ref_schema, "JobRef", job_ref_fields);
+#undef S
+
+/* --- what entries say: a record for each type, its fields in the order of their numbers, in which
+ * they are written. 1, 2 and 7 are the same in all. --- */
+
+static const struct enum_def types = {NULL, CMD_TYPE_MAX};
+static const struct enum_def variable_ops = {NULL, VARIABLE_OP_MAX};
+static const struct enum_def volume_ops = {NULL, VOLUME_OP_MAX};
+static const struct enum_def deployment_events = {NULL, DEPLOYMENT_EVENT_MAX};
+
+#define S struct command
+#define EVALS F(7, evals, "Evals", NULL, FT_OBJS, B, .sub = &evaluation_schema)
+#define RECORD(NAME, ...)                                                                          \
+    static const struct field NAME##_fields[] = {                                                  \
+        F(1, type, "Type", NULL, FT_ENUM, B, .texts = &types), F(2, now, "Now", NULL, FT_TIME, B), \
+        __VA_ARGS__};                                                                              \
+    static SCHEMA(NAME, #NAME, NAME##_fields)
+
+RECORD(plain, EVALS);
+RECORD(job_register, F(6, job_register.job, "Job", NULL, FT_OBJ, B, .sub = &job_schema), EVALS,
+       F(19, job_register.job_modify_index, "JobModifyIndex", NULL, FT_UINT, B),
+       F(63, job_register.submission, "Submission", NULL, FT_OBJ, B, .sub = &job_submission_schema),
+       F(64, job_register.event, "ScalingEvent", NULL, FT_OBJ, B, .sub = &scaling_event_schema),
+       F(65, job_register.versions_kept, "VersionsKept", NULL, FT_UINT, B));
+RECORD(scaling_event, F(3, scaling_event.ns, "Namespace", NULL, FT_STR, B),
+       F(4, scaling_event.job_id, "JobID", NULL, FT_STR, B), EVALS,
+       F(64, scaling_event.event, "ScalingEvent", NULL, FT_OBJ, B, .sub = &scaling_event_schema));
+RECORD(job_deregister, F(3, job_deregister.ns, "Namespace", NULL, FT_STR, B),
+       F(4, job_deregister.job_id, "JobID", NULL, FT_STR, B),
+       F(5, job_deregister.purge, "Purge", NULL, FT_BOOL, B), EVALS,
+       F(62, job_deregister.no_shutdown_delay, "NoShutdownDelay", NULL, FT_BOOL, B),
+       F(65, job_deregister.versions_kept, "VersionsKept", NULL, FT_UINT, B));
+RECORD(job_stable, F(3, job_stable.ns, "Namespace", NULL, FT_STR, B),
+       F(4, job_stable.job_id, "JobID", NULL, FT_STR, B), EVALS,
+       F(18, job_stable.version, "JobVersion", NULL, FT_UINT, B),
+       F(41, job_stable.stable, "Stable", NULL, FT_BOOL, B));
+RECORD(job_tag, F(3, job_tag.ns, "Namespace", NULL, FT_STR, B),
+       F(4, job_tag.job_id, "JobID", NULL, FT_STR, B), EVALS,
+       F(18, job_tag.version, "JobVersion", NULL, FT_UINT, B),
+       F(120, job_tag.tag, "Tag", NULL, FT_OBJ, B, .sub = &version_tag_schema),
+       F(121, job_tag.name, "Name", NULL, FT_STR, B),
+       F(122, job_tag.latest, "Latest", NULL, FT_BOOL, B));
+RECORD(node_register, EVALS,
+       F(8, node_register.node, "Node", NULL, FT_OBJ, B, .sub = &node_schema));
+RECORD(node_status, EVALS, F(9, node_status.id, "NodeID", NULL, FT_UUID, B),
+       F(11, node_status.status, "NodeStatus", NULL, FT_ENUM, B, .texts = &node_status_texts),
+       F(13, node_status.event, "Event", NULL, FT_OBJ, B, .sub = &node_event_schema),
+       F(53, node_status.held, "Held", NULL, FT_BOOL, B));
+RECORD(node_eligibility, EVALS, F(9, node_eligibility.id, "NodeID", NULL, FT_UUID, B),
+       F(12, node_eligibility.eligibility, "Eligibility", NULL, FT_ENUM, B,
+         .texts = &node_eligibility_texts));
+RECORD(node_evaluate, EVALS, F(9, node_evaluate.id, "NodeID", NULL, FT_UUID, B));
+RECORD(node_purge, EVALS, F(9, node_purge.id, "NodeID", NULL, FT_UUID, B));
+RECORD(node_drain, EVALS, F(9, node_drain.id, "NodeID", NULL, FT_UUID, B),
+       F(50, node_drain.strategy, "Drain", NULL, FT_OBJ, B, .sub = &drain_strategy_schema),
+       F(51, node_drain.mark_eligible, "MarkEligible", NULL, FT_BOOL, B),
+       F(52, node_drain.meta, "Meta", NULL, FT_SMAP, B));
+RECORD(node_drained, EVALS, F(28, node_drained.ids, "NodeIDs", NULL, FT_UUIDS, B),
+       F(29, node_drained.seen_index, "SeenIndex", NULL, FT_UINT, B),
+       F(30, node_drained.left, "Left", NULL, FT_SMAP, B));
+RECORD(alloc_client, EVALS,
+       F(14, alloc_client.allocs, "Allocs", NULL, FT_OBJS, B, .sub = &allocation_schema));
+RECORD(alloc_transition, EVALS, F(15, alloc_transition.ids, "IDs", NULL, FT_UUIDS, B),
+       F(17, alloc_transition.transition, "Transition", NULL, FT_OBJ, B,
+         .sub = &desired_transition_schema),
+       F(96, alloc_transition.turn_until, "TurnUntil", NULL, FT_TIME, B));
+RECORD(plan, F(3, plan.ns, "Namespace", NULL, FT_STR, B),
+       F(4, plan.job_id, "JobID", NULL, FT_STR, B), EVALS,
+       F(10, plan.eval_id, "EvalID", NULL, FT_UUID, B),
+       F(18, plan.job_version, "JobVersion", NULL, FT_UINT, B),
+       F(19, plan.job_modify_index, "JobModifyIndex", NULL, FT_UINT, B),
+       F(20, plan.stops, "Stops", NULL, FT_OBJS, B, .sub = &stop_schema),
+       F(21, plan.placed, "Placed", NULL, FT_OBJS, B, .sub = &allocation_schema),
+       F(22, plan.inplace, "InPlace", NULL, FT_UUIDS, B),
+       F(23, plan.marks, "Marks", NULL, FT_OBJS, B, .sub = &mark_schema),
+       F(54, plan.unknown, "Unknown", NULL, FT_UUIDS, B),
+       F(110, plan.begun, "Begun", NULL, FT_OBJ, B, .sub = &deployment_schema),
+       F(111, plan.deployment_id, "DeploymentID", NULL, FT_UUID, B),
+       F(112, plan.deployed, "Deployed", NULL, FT_BOOL, B));
+RECORD(reap, EVALS, F(15, reap.allocs, "IDs", NULL, FT_UUIDS, B),
+       F(16, reap.evals, "EvalIDs", NULL, FT_UUIDS, B),
+       F(25, reap.jobs, "Jobs", NULL, FT_OBJS, B, .sub = &job_ref_schema),
+       F(26, reap.orphans, "Orphans", NULL, FT_UUIDS, B),
+       F(27, reap.deployments, "DeploymentIDs", NULL, FT_UUIDS, B),
+       F(28, reap.nodes, "NodeIDs", NULL, FT_UUIDS, B),
+       F(29, reap.seen_index, "SeenIndex", NULL, FT_UINT, B),
+       F(78, reap.tokens, "Tokens", NULL, FT_UUIDS, B),
+       F(79, reap.one_time_tokens, "OneTimeTokens", NULL, FT_UUIDS, B));
+RECORD(scheduler_config, EVALS,
+       F(19, scheduler_config.replaced_index, "ReplacedIndex", NULL, FT_UINT, B),
+       F(40, scheduler_config.config, "SchedulerConfig", NULL, FT_OBJ, B,
+         .sub = &scheduler_config_schema));
+RECORD(autopilot_config, EVALS,
+       F(19, autopilot_config.replaced_index, "ReplacedIndex", NULL, FT_UINT, B),
+       F(60, autopilot_config.config, "AutopilotConfig", NULL, FT_OBJ, B,
+         .sub = &autopilot_config_schema));
+RECORD(restore, EVALS, F(61, restore.part, "Part", NULL, FT_OBJ, B, .sub = &restore_part_schema));
+RECORD(services, EVALS,
+       F(66, services.stored, "Services", NULL, FT_OBJS, B, .sub = &service_registration_schema),
+       F(67, services.deleted, "Deleted", NULL, FT_OBJS, B, .sub = &job_ref_schema));
+RECORD(access_change, EVALS,
+       F(68, access.tokens, "Tokens", NULL, FT_OBJS, B, .sub = &acl_token_schema),
+       F(69, access.roles, "Roles", NULL, FT_OBJS, B, .sub = &acl_role_schema),
+       F(70, access.dead_tokens, "DeadTokens", NULL, FT_UUIDS, B),
+       F(71, access.dead_roles, "DeadRoles", NULL, FT_UUIDS, B),
+       F(72, access.bootstrap, "Bootstrap", NULL, FT_BOOL, B),
+       F(73, access.reset_index, "ResetIndex", NULL, FT_UINT, B),
+       F(74, access.methods, "AuthMethods", NULL, FT_OBJS, B, .sub = &auth_method_schema),
+       F(75, access.rules, "BindingRules", NULL, FT_OBJS, B, .sub = &binding_rule_schema),
+       F(76, access.dead_methods, "DeadAuthMethods", NULL, FT_STRS, B),
+       F(77, access.dead_rules, "DeadBindingRules", NULL, FT_UUIDS, B),
+       F(90, access.copied, "Copied", NULL, FT_BOOL, B));
+RECORD(one_time_token, EVALS, F(91, one_time.token.secret_id, "OneTimeSecretID", NULL, FT_UUID, B),
+       F(92, one_time.token.accessor_id, "AccessorID", NULL, FT_UUID, B),
+       F(93, one_time.token.expires_at, "ExpiresAt", NULL, FT_TIME, B),
+       F(94, one_time.used, "Used", NULL, FT_BOOL, B));
+RECORD(variable, EVALS, F(75, variable.op, "Op", NULL, FT_ENUM, B, .texts = &variable_ops),
+       F(76, variable.object, "Variable", NULL, FT_OBJ, B, .sub = &variable_schema),
+       F(91, variable.region, "Region", NULL, FT_STR, B));
+RECORD(variables_resealed, EVALS,
+       F(77, variables_resealed.objects, "Variables", NULL, FT_OBJS, B, .sub = &variable_schema),
+       F(95, variables_resealed.methods, "AuthMethods", NULL, FT_OBJS, B,
+         .sub = &auth_method_schema));
+RECORD(root_keys, EVALS,
+       F(78, root_keys.stored, "RootKeys", NULL, FT_OBJS, B, .sub = &root_key_schema),
+       F(79, root_keys.deleted, "DeletedKeys", NULL, FT_UUIDS, B),
+       F(80, root_keys.rekey, "Rekey", NULL, FT_BOOL, B),
+       F(81, root_keys.force, "Force", NULL, FT_BOOL, B),
+       F(82, root_keys.lost, "LostOuterKey", NULL, FT_UUID, B));
+RECORD(volume, EVALS, F(96, volume.op, "Op", NULL, FT_ENUM, B, .texts = &volume_ops),
+       F(97, volume.object, "Volume", NULL, FT_OBJ, B, .sub = &volume_schema),
+       F(98, volume.region, "Region", NULL, FT_STR, B),
+       F(99, volume.force, "Force", NULL, FT_BOOL, B));
+RECORD(volume_claim, EVALS, F(100, volume_claim.dead, "DeadClaims", NULL, FT_UUIDS, B));
+RECORD(deployment_change, EVALS, F(65, deployment.versions_kept, "VersionsKept", NULL, FT_UINT, B),
+       F(113, deployment.id, "ID", NULL, FT_UUID, B),
+       F(114, deployment.event, "Event", NULL, FT_ENUM, B, .texts = &deployment_events),
+       F(115, deployment.groups, "Groups", NULL, FT_STRS, B),
+       F(116, deployment.healthy, "Healthy", NULL, FT_UUIDS, B),
+       F(117, deployment.unhealthy, "Unhealthy", NULL, FT_UUIDS, B),
+       F(118, deployment.why, "Why", NULL, FT_STR, B),
+       F(119, deployment.revert, "Revert", NULL, FT_BOOL, B));
+#define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, ...)            \
+    RECORD(type##_kind, EVALS,                                                                     \
+           F(number, named.objects, Many, NULL, FT_OBJS, B, .sub = &type##_schema),                \
+           F(32, named.names, "Names", NULL, FT_STRS, B));
+NAMED_KINDS(KIND)
+#undef KIND
+#undef S
+
+const struct command_kind command_kinds[CMD_TYPE_MAX] = {
+    [CMD_NONE] = {"none", &plain, NULL},
+    [CMD_JOB_REGISTER] = {"job-register", &job_register, fsm_job_register},
+    [CMD_JOB_DEREGISTER] = {"job-deregister", &job_deregister, fsm_job_deregister},
+    [CMD_EVAL_UPDATE] = {"eval-update", &plain, fsm_put_evals},
+    [CMD_NODE_REGISTER] = {"node-register", &node_register, fsm_node_register},
+    [CMD_NODE_STATUS] = {"node-status", &node_status, fsm_node_status},
+    [CMD_NODE_ELIGIBILITY] = {"node-eligibility", &node_eligibility, fsm_node_eligibility},
+    [CMD_ALLOC_CLIENT] = {"alloc-client-update", &alloc_client, fsm_alloc_client},
+    [CMD_ALLOC_TRANSITION] = {"alloc-transition", &alloc_transition, fsm_alloc_transition},
+    [CMD_PLAN] = {"plan", &plan, fsm_plan},
+    [CMD_REAP] = {"reap", &reap, fsm_reap},
+    [CMD_JOB_SUMMARIES] = {"job-summaries", &plain, fsm_job_summaries},
+    [CMD_NODE_EVALUATE] = {"node-evaluate", &node_evaluate, fsm_node_evaluate},
+    [CMD_SCHEDULER_CONFIG] = {"scheduler-config", &scheduler_config, fsm_scheduler_config},
+    [CMD_JOB_STABLE] = {"job-stable", &job_stable, fsm_job_stable},
+    [CMD_AUTOPILOT_CONFIG] = {"autopilot-config", &autopilot_config, fsm_autopilot_config},
+    [CMD_RESTORE] = {"restore", &restore, NULL}, /* server/apply/restore.h takes it */
+    [CMD_NODE_DRAIN] = {"node-drain", &node_drain, fsm_node_drain},
+    [CMD_NODE_DRAINED] = {"node-drained", &node_drained, fsm_node_drained},
+    [CMD_SCALING_EVENT] = {"scaling-event", &scaling_event, fsm_scaling_event},
+    [CMD_NODE_PURGE] = {"node-purge", &node_purge, fsm_node_purge},
+    [CMD_SERVICES] = {"services", &services, fsm_services, 4},
+    [CMD_VARIABLE] = {"variable", &variable, fsm_variable, 5},
+    [CMD_VARIABLES_RESEALED] = {"variables-resealed", &variables_resealed, fsm_variables_resealed,
+                                5},
+    [CMD_ROOT_KEYS] = {"root-keys", &root_keys, fsm_root_keys, 5},
+    [CMD_VOLUME] = {"volume", &volume, fsm_volume, 5},
+    [CMD_VOLUME_CLAIM] = {"volume-claim", &volume_claim, fsm_volume_claim, 5},
+    [CMD_JOB_TAG] = {"job-tag", &job_tag, fsm_job_tag, 5},
+    [CMD_DEPLOYMENT] = {"deployment", &deployment_change, fsm_deployment, 5},
+    [CMD_ACCESS] = {"access", &access_change, fsm_access, 5},
+    [CMD_ONE_TIME_TOKEN] = {"one-time-token", &one_time_token, fsm_one_time_token, 5},
+#define KIND(type, ID, text, table, entry, ...)                                                    \
+    [CMD_##ID] = {text, &type##_kind, fsm_named, (entry) < 29 ? 0 : 5},
+    NAMED_KINDS(KIND)
+#undef KIND
+};
+
+/* A type without a row says and does nothing. */
+const struct command_kind *command_kind(int64_t type)
+{
+    bool known = type > 0 && type < CMD_TYPE_MAX && command_kinds[type].record;
+    return &command_kinds[known ? type : CMD_NONE];
+}
+
+struct command *command_new(struct arena *a, enum command_type type)
+{
+    struct command *c = arena_new_of(a, struct command);
+    if (c)
+        *c = (struct command){.type = type};
+    return c;
+}
+
+/* The type is an entry's first field. */
+static int64_t type_of(struct reader r)
+{
+    uint64_t tag, v;
+    bool there = reader_varint(&r, &tag) == 0 && tag == 1 << 3 && reader_varint(&r, &v) == 0;
+    return there && v < 2 * CMD_TYPE_MAX ? (int64_t)(v >> 1) : CMD_NONE; /* zigzag */
+}
+
+void command_encode(const struct command *c, uint8_t version, struct buf *out)
+{
+    buf_addc(out, (char)version);
+    model_encode(command_kind(c->type)->record, c, out);
+}
+
+int command_decode(struct arena *a, const void *p, size_t n, struct command **ret)
+{
+    struct reader r = reader_of(p, n);
+    uint8_t version;
+    if (reader_u8(&r, &version) < 0)
+        return -EBADMSG;
+    if (version > COMMAND_VERSION)
+        return -EPROTONOSUPPORT;
+    int q = model_decode(command_kind(type_of(r))->record, a, &r, (void **)ret);
+    if (q == 0)
+        (*ret)->version = version;
+    return q;
+}
+
+int command_check(const void *p, size_t n)
+{
+    cleanup_arena struct arena *a = arena_new(n * 2);
+    struct command *c;
+    return a ? command_decode(a, p, n, &c) : -ENOMEM;
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/apply/fsm.h"
+
+#include "server/apply/fsm_parts.h"
+
+void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct fsm_result **ret)
+{
+    struct fsm_result *r = calloc(1, sizeof(*r));
+    struct arena *a = arena_new(0);
+    if (!r || !a)
+        abort(); /* an entry one server applies and another does not would be worse */
+    r->index = index;
+    struct fsm_apply f = {.st = st, .arena = a, .cmd = c, .result = r};
+    f.snap = state_begin(st, index, c->type);
+    state_note_entry_version(st, c->version);
+    const struct command_kind *k = command_kind(c->type);
+    if (k->apply)
+        k->apply(&f);
+    state_commit(st);
+    arena_free(a);
+    *ret = r;
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/apply/fsm_parts.h"
+
+/* Of the deployment status the client says health and when; whether it is a canary is ours. */
+static void merge_health(struct fsm_apply *f, struct allocation *a,
+                         const struct alloc_deployment_status *update)
+{
+    struct alloc_deployment_status *s = a->deployment_status;
+    if (!s && !(s = model_new(&alloc_deployment_status_schema, f->arena)))
+        abort();
+    s->healthy = update->healthy;
+    s->timestamp = update->timestamp;
+    s->modify_index = f->result->index;
+    a->deployment_status = s;
+}
+
+/* For a deployment health counts until its end; clients tell of the first verdict only. */
+static void doubt_health(struct fsm_apply *f, struct allocation *a)
+{
+    struct alloc_deployment_status *s = a->deployment_status;
+    const struct deployment *d = a->client_status == ALLOC_FAILED && s && s->healthy == 1
+                                     ? state_get_deployment(f->snap, &a->deployment_id)
+                                     : NULL;
+    if (!d || deployment_terminal(d))
+        return;
+    s->healthy = 0;
+    s->timestamp = f->cmd->now;
+}
+
+/* The client says what it waits for; whose turn it is the servers do. */
+static void merge_turn(struct fsm_apply *f, struct allocation *a, const struct alloc_turn *update)
+{
+    if (!a->turn && update->asked && !(a->turn = model_new(&alloc_turn_schema, f->arena)))
+        abort();
+    if (update->asked)
+        a->turn->asked = update->asked;
+    else
+        a->turn = NULL;
+}
+
+/* Only what the client owns is taken from its update; the rest is the servers'. */
+static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
+                                const struct allocation *update)
+{
+    a->client_status = update->client_status;
+    a->client_description = update->client_description;
+    a->task_states = update->task_states;
+    if (update->network_status)
+        a->network_status = update->network_status;
+    if (update->deployment_status)
+        merge_health(f, a, update->deployment_status);
+    if (f->cmd->version >= 5)
+        doubt_health(f, a);
+    if (update->turn && f->cmd->version >= 5)
+        merge_turn(f, a, update->turn);
+}
+
+static bool same_event(const struct task_event *a, const struct task_event *b)
+{
+    return a->time == b->time && streq(a->type, b->type);
+}
+
+/* How many events have come after the last one of `was`; -1: it is not among them. */
+static int64_t events_since(const struct task_state *is, const struct task_state *was)
+{
+    if (was->events.n == 0)
+        return (int64_t)is->events.n;
+    const struct task_event *last = was->events.items[was->events.n - 1];
+    for (size_t i = is->events.n; i-- > 0;)
+        if (same_event(is->events.items[i], last))
+            return (int64_t)(is->events.n - 1 - i);
+    return -1;
+}
+
+/* An update that was sent before one that is known already: some task had fewer events then, and
+ * none has others. Clocks of clients jump, so times do not tell. */
+static bool is_late(const struct allocation *old, const struct allocation *u)
+{
+    bool behind = false;
+    for (size_t i = 0; i < u->task_states.n; i++) {
+        const struct task_state *known = omap_get(&old->task_states, u->task_states.items[i].key);
+        int64_t since = known ? events_since(known, u->task_states.items[i].value) : -1;
+        if (since < 0)
+            return false;
+        behind |= since > 0;
+    }
+    return behind;
+}
+
+void fsm_alloc_client(struct fsm_apply *f)
+{
+    OBJS_FOR (struct allocation, u, f->cmd->alloc_client.allocs) {
+        const struct allocation *old = state_get_alloc(f->snap, &u->id);
+        struct allocation *a;
+        /* Deleted meanwhile; or a late word, as from a node it was declared lost on, that would
+         * make it alive again after its replacement started. */
+        if (!old || (alloc_client_terminal(old) && !alloc_client_terminal(u)) ||
+            (f->cmd->version >= 4 && is_late(old, u)))
+            continue;
+        if (!(a = model_copy(&allocation_schema, f->arena, old)))
+            abort();
+        merge_client_fields(f, a, u);
+        a->modify_time = f->cmd->now;
+        state_update_alloc_from_client(f->st, a);
+    }
+    fsm_put_evals(f);
+}
+
+/* Those that still wait. Who has its turn already keeps the end of it. */
+static void give_turns(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
+        const struct allocation *old =
+            state_get_alloc(f->snap, &f->cmd->alloc_transition.ids.items[i]);
+        struct allocation *a;
+        if (!old || !old->turn)
+            continue;
+        if (!(a = model_copy(&allocation_schema, f->arena, old)))
+            abort();
+        a->turn->given = a->turn->asked;
+        if (a->turn->until <= f->cmd->now)
+            a->turn->until = f->cmd->alloc_transition.turn_until;
+        a->modify_time = f->cmd->now;
+        state_upsert_alloc(f->st, a);
+    }
+}
+
+void fsm_alloc_transition(struct fsm_apply *f)
+{
+    if (f->cmd->alloc_transition.turn_until) {
+        give_turns(f);
+        return;
+    }
+    if (f->cmd->version < 2 &&
+        f->cmd->alloc_transition.transition) /* servers that do not know it read along */
+        f->cmd->alloc_transition.transition->migrate_disable_placement = TRI_UNSET;
+    for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
+        const struct allocation *old =
+            state_get_alloc(f->snap, &f->cmd->alloc_transition.ids.items[i]);
+        struct allocation *a;
+        if (!old) {
+            fsm_refuse(f, 404, "alloc not found");
+            return;
+        }
+        if (!(a = model_copy(&allocation_schema, f->arena, old)))
+            abort();
+        a->desired_transition = f->cmd->alloc_transition.transition;
+        a->modify_time = f->cmd->now;
+        state_upsert_alloc(f->st, a);
+    }
+    fsm_put_evals(f);
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What a job finds where it is to live: a namespace and a node pool, and what the namespace allows.
+ */
+#include <errno.h>
+
+#include "model/constraint.h"
+#include "server/apply/fsm_parts.h"
+
+static bool among(const struct strs *enabled, const struct strs *disabled, const char *name)
+{
+    return (!enabled->n || strs_has(enabled, name)) && !strs_has(disabled, name);
+}
+
+/* `what`: "task driver". */
+static int refuse_all(struct arena *a, const struct strs *found, const char *what, const char *ns,
+                      struct err *err)
+{
+    const char *all = "";
+    if (found->n < 2)
+        return !found->n
+                   ? 0
+                   : err_set(err, -EINVAL, "used %s \"%s\" is not allowed in namespace \"%s\"",
+                             what, found->items[0], ns);
+    for (size_t i = 0; i < found->n; i++)
+        all = arena_printf(a, "%s%s\"%s\"", all, i ? " " : "", found->items[i]);
+    return err_set(err, -EINVAL, "used %ss [%s] are not allowed in namespace \"%s\"", what, all,
+                   ns);
+}
+
+static int check_capabilities(struct arena *a, const struct namespace_capabilities *c,
+                              const struct job *j, struct err *err)
+{
+    struct strs drivers = {0}, modes = {0};
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        OBJS_FOR (const struct task, t, g->tasks)
+            if (!among(&c->enabled_task_drivers, &c->disabled_task_drivers, t->driver) &&
+                strs_add(a, &drivers, t->driver) < 0)
+                return -ENOMEM;
+        OBJS_FOR (const struct network_resource, w, g->networks) {
+            const char *mode = isempty(w->mode) ? "host" : w->mode;
+            if (!among(&c->enabled_network_modes, &c->disabled_network_modes, mode) &&
+                strs_add(a, &modes, mode) < 0)
+                return -ENOMEM;
+        }
+    }
+    int r = refuse_all(a, &drivers, "task driver", j->ns, err);
+    return r < 0 ? r : refuse_all(a, &modes, "group network mode", j->ns, err);
+}
+
+static bool any_matches(const struct strs *patterns, const char *name)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (glob_matches(patterns->items[i], name))
+            return true;
+    return false;
+}
+
+const char *fsm_preset_pool(const struct snap *snap, const char *ns)
+{
+    const struct namespace *n = state_get_namespace(snap, isempty(ns) ? "default" : ns);
+    const char *preset = n && n->node_pools ? n->node_pools->preset : NULL;
+    return isempty(preset) ? "default" : preset;
+}
+
+static bool pool_allowed(const struct namespace_pools *p, const char *preset, const char *pool)
+{
+    return streq(pool, preset) ||
+           (!any_matches(&p->denied, pool) && (!p->allowed.n || any_matches(&p->allowed, pool)));
+}
+
+int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err)
+{
+    const struct namespace *ns = state_get_namespace(snap, j->ns);
+    if (!ns)
+        return err_set(err, -EINVAL, "job \"%s\" is in nonexistent namespace \"%s\"", j->id, j->ns);
+    if (!isempty(j->node_pool) && !state_get_node_pool(snap, j->node_pool))
+        return err_set(err, -EINVAL, "job \"%s\" is in nonexistent node pool \"%s\"", j->id,
+                       j->node_pool);
+    if (ns->node_pools && !isempty(j->node_pool) &&
+        !pool_allowed(ns->node_pools, fsm_preset_pool(snap, j->ns), j->node_pool))
+        return err_set(err, -EINVAL, "node pool \"%s\" is not allowed in namespace \"%s\"",
+                       j->node_pool, j->ns);
+    if (!ns->capabilities)
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    int r = a ? check_capabilities(a, ns->capabilities, j, err) : -ENOMEM;
+    if (r == -ENOMEM)
+        abort(); /* what one server accepts and another does not would be worse */
+    return r;
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/apply/fsm_parts.h"
+
+/* Of the version that has just been made. */
+static void keep_source(struct fsm_apply *f)
+{
+    struct job_submission *s = f->cmd->job_register.submission;
+    const struct job *j = f->cmd->job_register.job, *now = state_get_job(f->snap, j->ns, j->id);
+    if (!s)
+        return;
+    s->ns = now->ns;
+    s->job_id = now->id;
+    s->version = now->version;
+    state_upsert_job_submission(f->st, s);
+}
+
+void fsm_job_register(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    struct job *j = c->job_register.job;
+    const struct job *old = state_get_job(f->snap, j->ns, j->id);
+    /* The check-index promise is kept here, where nothing can come between. */
+    if (c->job_register.job_modify_index != UINT64_MAX &&
+        c->job_register.job_modify_index != (old ? old->job_modify_index : 0)) {
+        if (c->job_register.job_modify_index == 0)
+            fsm_refuse(f, 500, "Enforcing job modify index 0: job already exists");
+        else if (!old)
+            fsm_refuse(f, 500, "Enforcing job modify index %llu: job does not exist",
+                       (unsigned long long)c->job_register.job_modify_index);
+        else
+            fsm_refuse(f, 500,
+                       "Enforcing job modify index %llu: job exists with conflicting job modify "
+                       "index: %llu",
+                       (unsigned long long)c->job_register.job_modify_index,
+                       (unsigned long long)old->job_modify_index);
+        f->result->outdated = true;
+        return;
+    }
+    struct err err;
+    if (fsm_check_home(f->snap, j, &err) < 0) {
+        fsm_refuse(f, 400, "%s", err.text);
+        return;
+    }
+    /* The same job again is not a new version; its evaluation runs all the same. */
+    if (!old || !model_equal(&job_schema, old, j, false)) {
+        state_keep_versions(f->st, c->version >= 3 ? c->job_register.versions_kept : 0);
+        if (state_upsert_job(f->st, j, JOB_NEW_VERSION) < 0) {
+            fsm_refuse(f, 400, "job ID is too long");
+            return;
+        }
+        keep_source(f);
+        fsm_outdate_deployment(f, j->ns, j->id);
+    }
+    const struct job *now = state_get_job(f->snap, j->ns, j->id);
+    if (c->job_register.event)
+        state_add_scaling_event(f->st, j->ns, j->id, c->job_register.event);
+    OBJS_FOR (struct evaluation, e, c->evals)
+        e->job_modify_index = now->job_modify_index;
+    fsm_put_evals(f);
+}
+
+/* Clients look at it when they are told to stop an allocation. */
+static void skip_shutdown_delays(struct fsm_apply *f)
+{
+    struct state_iter it;
+    const struct allocation *old;
+    state_allocs_by_job(&it, f->snap, f->cmd->job_deregister.ns, f->cmd->job_deregister.job_id);
+    while ((old = state_next(&it))) {
+        if (alloc_terminal(old))
+            continue;
+        struct allocation *a = model_copy(&allocation_schema, f->arena, old);
+        if (a && !a->desired_transition)
+            a->desired_transition = model_new(&desired_transition_schema, f->arena);
+        if (!a || !a->desired_transition)
+            abort();
+        a->desired_transition->no_shutdown_delay = 1;
+        state_upsert_alloc(f->st, a);
+    }
+}
+
+void fsm_job_deregister(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    const struct job *old = state_get_job(f->snap, c->job_deregister.ns, c->job_deregister.job_id);
+    if (!old) {
+        fsm_refuse(f, 404, "job \"%s\" not found", nonull(c->job_deregister.job_id));
+        return;
+    }
+    if (c->job_deregister.no_shutdown_delay &&
+        c->version >= 2) /* servers that do not know it read along */
+        skip_shutdown_delays(f);
+    if (c->job_deregister.purge) {
+        state_delete_job(f->st, c->job_deregister.ns, c->job_deregister.job_id);
+    } else if (!old->stop) {
+        struct job *j = model_copy(&job_schema, f->arena, old);
+        if (!j)
+            abort();
+        j->stop = true;
+        state_keep_versions(f->st, c->version >= 3 ? c->job_deregister.versions_kept : 0);
+        state_upsert_job(f->st, j, JOB_NEW_VERSION);
+    }
+    fsm_outdate_deployment(f, c->job_deregister.ns, c->job_deregister.job_id);
+    fsm_put_evals(f);
+}
+
+void fsm_job_stable(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    if (state_set_job_stable(f->st, c->job_stable.ns, c->job_stable.job_id, c->job_stable.version,
+                             c->job_stable.stable) < 0)
+        fsm_refuse(f, 404, "job \"%s\" in namespace \"%s\" at version %llu not found",
+                   nonull(c->job_stable.job_id), nonull(c->job_stable.ns),
+                   (unsigned long long)c->job_stable.version);
+}
+
+/* NULL: no version has a tag of that name. */
+static const struct job *find_tagged(struct fsm_apply *f, const char *name)
+{
+    struct state_iter it;
+    const struct job *v;
+    state_job_versions(&it, f->snap, f->cmd->job_tag.ns, f->cmd->job_tag.job_id);
+    while ((v = state_next(&it)) && !(v->tag && streq(v->tag->name, name)))
+        ;
+    return v;
+}
+
+void fsm_job_tag(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    const char *ns = c->job_tag.ns, *id = c->job_tag.job_id;
+    const struct version_tag *tag = c->job_tag.tag;
+    const struct job *now = state_get_job(f->snap, ns, id);
+    const struct job *tagged = find_tagged(f, tag ? tag->name : c->job_tag.name);
+    uint64_t version = c->job_tag.latest && now ? now->version : c->job_tag.version;
+    const struct job *v = tag ? state_get_job_version(f->snap, ns, id, version) : tagged;
+    if (!now)
+        fsm_refuse(f, 404, "job \"%s\" not found", nonull(id));
+    else if (!v && tag)
+        fsm_refuse(f, 404, "job \"%s\" version %llu not found", id, (unsigned long long)version);
+    else if (!v)
+        fsm_refuse(f, 404, "tag \"%s\" not found on job \"%s\"", nonull(c->job_tag.name), id);
+    else if (tag && tagged && tagged->version != version)
+        fsm_refuse(f, 400, "tag \"%s\" already exists on a different version of job \"%s\"",
+                   tag->name, id);
+    else
+        state_tag_job_version(f->st, v, tag);
+}
+
+void fsm_scaling_event(struct fsm_apply *f)
+{
+    const char *ns = f->cmd->scaling_event.ns, *id = f->cmd->scaling_event.job_id;
+    if (!state_get_job(f->snap, ns, id))
+        fsm_refuse(f, 404, "job \"%s\" not found", nonull(id));
+    else if (f->cmd->scaling_event.event)
+        state_add_scaling_event(f->st, ns, id, f->cmd->scaling_event.event);
+}

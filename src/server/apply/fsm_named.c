@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Changes of named objects (model/kinds.h). */
+#include "server/apply/named.h"
+
+void fsm_named(struct fsm_apply *f)
+{
+    static const struct {
+        const char *text;
+        enum state_table table;
+    } kinds[CMD_TYPE_MAX] = {
+#define KIND(type, ID, text, ...) [CMD_##ID] = {text, TABLE_##ID},
+        NAMED_KINDS(KIND)
+#undef KIND
+    };
+    const struct strs *names = &f->cmd->named.names;
+    enum state_table table = kinds[f->cmd->type].table;
+    const struct named_rules *rules = &named_rules[table];
+    for (size_t i = 0; i < names->n; i++) {
+        if (!state_get_named(f->snap, table, names->items[i])) {
+            fsm_refuse(f, 404, "%s \"%s\" not found", kinds[f->cmd->type].text, names->items[i]);
+            return;
+        }
+        if (rules->is_free && !rules->is_free(f, names->items[i]))
+            return;
+    }
+    OBJS_FOR (const void, o, f->cmd->named.objects)
+        if (rules->is_sound && !rules->is_sound(f, o))
+            return;
+    for (size_t i = 0; i < names->n; i++)
+        state_delete_named(f->st, table, names->items[i]);
+    OBJS_FOR (const void, o, f->cmd->named.objects)
+        state_upsert_named(f->st, table, o);
+}

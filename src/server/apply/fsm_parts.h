@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One apply, handed from fsm.c to the file that knows the command. */
+#pragma once
+#include "server/apply/fsm.h"
+
+struct fsm_apply {
+    struct state *st;
+    const struct snap *snap; /* the transaction's own view */
+    struct arena *arena;     /* scratch of this entry */
+    const struct command *cmd;
+    struct fsm_result *result;
+};
+
+void fsm_job_register(struct fsm_apply *f);
+void fsm_job_deregister(struct fsm_apply *f);
+void fsm_job_stable(struct fsm_apply *f);
+void fsm_scaling_event(struct fsm_apply *f);
+void fsm_job_tag(struct fsm_apply *f);
+void fsm_node_register(struct fsm_apply *f);
+void fsm_node_status(struct fsm_apply *f);
+void fsm_node_eligibility(struct fsm_apply *f);
+void fsm_alloc_client(struct fsm_apply *f);
+void fsm_alloc_transition(struct fsm_apply *f);
+void fsm_plan(struct fsm_apply *f);
+void fsm_reap(struct fsm_apply *f);
+void fsm_named(struct fsm_apply *f);
+void fsm_node_evaluate(struct fsm_apply *f);
+void fsm_node_purge(struct fsm_apply *f);
+void fsm_node_drain(struct fsm_apply *f);
+void fsm_node_drained(struct fsm_apply *f);
+void fsm_services(struct fsm_apply *f);
+void fsm_access(struct fsm_apply *f);
+void fsm_one_time_token(struct fsm_apply *f);
+void fsm_variable(struct fsm_apply *f);
+void fsm_variables_resealed(struct fsm_apply *f);
+void fsm_root_keys(struct fsm_apply *f);
+void fsm_volume(struct fsm_apply *f);
+void fsm_volume_claim(struct fsm_apply *f);
+void fsm_deployment(struct fsm_apply *f);
+void fsm_job_summaries(struct fsm_apply *f);
+void fsm_scheduler_config(struct fsm_apply *f);
+void fsm_autopilot_config(struct fsm_apply *f);
+
+/* fsm_node.c. A copy that may be changed; NULL after refusing with 404. */
+struct node *fsm_node_change(struct fsm_apply *f, const struct uuid *id);
+void fsm_node_event(struct fsm_apply *f, struct node *n, const char *subsystem, const char *text);
+/* Evaluations for the jobs that are on the node, and those that are to run on every node. */
+void fsm_node_tell(struct fsm_apply *f, const struct node *n);
+
+/* fsm_deployment.c. d: NULL, or one to which the event (enum deployment_event) cannot happen any
+ * more: nothing changes. */
+void fsm_end_deployment(struct fsm_apply *f, const struct deployment *d, int32_t event,
+                        const char *description);
+/* After a change of the job: ends the deployment of what it was. */
+void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job_id);
+
+/* fsm_variable.c. False: the root key went after the entry was made, which then changes nothing. */
+bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_id);
+
+void fsm_put_eval(struct fsm_apply *f, struct evaluation *e);
+void fsm_put_evals(struct fsm_apply *f);
+void fsm_refuse(struct fsm_apply *f, int code, const char *fmt, ...) printf_like(3, 4);

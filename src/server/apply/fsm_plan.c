@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A plan's stops and placements. Every placement is checked again, in integers, alike on every
+ * server: node ready, job unchanged, name free, work not done yet, room. What fails is dropped, and
+ * what it was to replace does not stop; then the evaluation's own update is held back, so that it
+ * is tried again. */
+#include "base/hash.h"
+#include "model/deployment.h"
+#include "sched/sched.h"
+#include "server/apply/fsm_volumes.h"
+
+static struct allocation *copy_alloc(struct fsm_apply *f, const struct uuid *id)
+{
+    const struct allocation *old = state_get_alloc(f->snap, id);
+    struct allocation *a = old ? model_copy(&allocation_schema, f->arena, old) : NULL;
+    if (old && !a)
+        abort();
+    if (a)
+        a->modify_time = f->cmd->now;
+    return a;
+}
+
+static void stop(struct fsm_apply *f, const struct stop_record *s)
+{
+    struct allocation *a = copy_alloc(f, &s->id);
+    if (!a)
+        return;
+    a->desired_status = ALLOC_STOP;
+    a->desired_description = s->description;
+    if (s->client_status >= 0 && !alloc_client_terminal(a))
+        a->client_status = (int32_t)s->client_status;
+    state_upsert_alloc(f->st, a);
+}
+
+/* Given up by the plan, and meanwhile its client has told how it ended: that is what counts. */
+static bool is_late_loss(struct fsm_apply *f, const struct stop_record *s)
+{
+    const struct allocation *a = state_get_alloc(f->snap, &s->id);
+    return s->client_status == ALLOC_LOST && a && alloc_client_terminal(a);
+}
+
+/* Those that nothing in this entry replaces. The others are returned beside the placements they
+ * belong to. */
+static const struct stop_record **apply_stops(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    const struct stop_record **with =
+        arena_array(f->arena, const struct stop_record *, c->plan.placed.n);
+    struct map stops = {0};
+    if (!with)
+        abort();
+    OBJS_FOR (struct stop_record, s, c->plan.stops)
+        if (map_put(&stops, uuid_key(&s->id), s, NULL) < 0)
+            abort();
+    for (size_t i = 0; i < c->plan.placed.n; i++) {
+        const struct allocation *a = c->plan.placed.items[i];
+        with[i] = map_del(&stops, uuid_key(&a->previous_allocation));
+    }
+    OBJS_FOR (const struct stop_record, s, c->plan.stops)
+        if (map_get(&stops, uuid_key(&s->id)) && !is_late_loss(f, s))
+            stop(f, s);
+    map_free(&stops);
+    return with;
+}
+
+/* Unless the node came back meanwhile. */
+static void apply_unknown(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->plan.unknown.n; i++) {
+        struct allocation *a = copy_alloc(f, &f->cmd->plan.unknown.items[i]);
+        const struct node *n = a ? state_get_node(f->snap, &a->node_id) : NULL;
+        if (!n || alloc_terminal(a) || !node_is_away(n))
+            continue;
+        a->client_status = ALLOC_UNKNOWN;
+        a->client_description = ALLOC_UNKNOWN_DESC;
+        state_upsert_alloc(f->st, a);
+    }
+}
+
+/* It belongs to the deployment under way, whose group waits until it is healthy again. */
+static void join_deployment(struct fsm_apply *f, struct allocation *a)
+{
+    const struct deployment *d = state_get_deployment(f->snap, &f->cmd->plan.deployment_id);
+    if (!d || !omap_get(&d->task_groups, a->task_group))
+        return;
+    a->deployment_id = d->id;
+    a->deployment_status = NULL;
+}
+
+static void apply_inplace(struct fsm_apply *f, const struct job *j)
+{
+    for (size_t i = 0; i < f->cmd->plan.inplace.n; i++) {
+        struct allocation *a = copy_alloc(f, &f->cmd->plan.inplace.items[i]);
+        if (!a || alloc_terminal(a))
+            continue;
+        a->job_version = j->version;
+        a->job_create_index = j->create_index;
+        a->eval_id = f->cmd->plan.eval_id;
+        join_deployment(f, a);
+        state_upsert_alloc(f->st, a);
+    }
+}
+
+static void apply_marks(struct fsm_apply *f)
+{
+    OBJS_FOR (struct mark_record, m, f->cmd->plan.marks) {
+        struct allocation *a = copy_alloc(f, &m->alloc_id);
+        if (!a)
+            continue;
+        a->followup_eval_id = m->eval_id;
+        state_upsert_alloc(f->st, a);
+    }
+}
+
+/* Against what the node's allocations that are to run hold: the state keeps the sums. `old`, which
+ * may be NULL, gives up its room. */
+static bool fits(struct fsm_apply *f, const struct node *n, const struct allocation *a,
+                 const struct allocation *old)
+{
+    struct node_usage used = state_node_usage(f->snap, &n->id);
+    struct capacity cap = node_capacity(n), ask = alloc_usage(a->resources), back = {0};
+    bool makes_way = old && !alloc_terminal(old) && uuid_eq(&old->node_id, &n->id);
+    if (makes_way)
+        back = alloc_usage(old->resources);
+    if (n->max_allocs && used.live_allocs - makes_way >= n->max_allocs)
+        return false;
+    return used.live_cpu - back.cpu + ask.cpu <= cap.cpu &&
+           used.live_memory_mb - back.memory_mb + ask.memory_mb <= cap.memory_mb &&
+           used.live_disk_mb - back.disk_mb + ask.disk_mb <= cap.disk_mb;
+}
+
+/* What does not fit in the namespace's quota is no fault of the placer's: the quota may have
+ * changed since. */
+static bool quota_has_room(struct fsm_apply *f, const struct job *j, const struct allocation *a,
+                           const struct allocation *old)
+{
+    const struct quota *q = state_quota_of(f->snap, j->ns);
+    if (!q)
+        return true;
+    struct allocation with_job = *a;
+    with_job.job = (struct job *)(uintptr_t)j;
+    struct quota_use used = state_quota_used(f->snap, q->name), growth = quota_use_of(q, &with_job),
+                     back = quota_use_of(q, old);
+    quota_use_add(&growth, &back, -1);
+    return quota_allows(quota_limits(q, j->region), &used, &growth);
+}
+
+/* What only one living allocation of the job may have: its name, in system jobs on each node. A
+ * canary has that of what it may replace. */
+static struct str name_key(struct fsm_apply *f, const struct job *j, const struct allocation *a)
+{
+    const char *key = a->name;
+    if (job_runs_everywhere(j))
+        key = arena_printf(f->arena, "%s %s", a->name, UUID_Z(&a->node_id));
+    else if (alloc_is_canary(a))
+        key = arena_printf(f->arena, "%s canary", a->name);
+    if (!key)
+        abort();
+    return str_of(key);
+}
+
+/* Those that are away have none: their replacements have it. Borrowed from objects that this entry
+ * has not stored itself: they last until it is committed. */
+static void live_names(struct fsm_apply *f, const struct job *j, struct map *names)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    state_allocs_by_job(&it, f->snap, f->cmd->plan.ns, f->cmd->plan.job_id);
+    while ((a = state_next(&it)))
+        if (!alloc_terminal(a) && a->client_status != ALLOC_UNKNOWN &&
+            map_put(names, name_key(f, j, a), (void *)a, NULL) < 0)
+            abort();
+}
+
+/* The job the plan was made for; NULL when it changed or is to stop: another evaluation sees to
+ * that. */
+static const struct job *planned_job(struct fsm_apply *f)
+{
+    const struct job *j = state_get_job(f->snap, f->cmd->plan.ns, f->cmd->plan.job_id);
+    bool same = j && !j->stop && j->version == f->cmd->plan.job_version &&
+                j->job_modify_index == f->cmd->plan.job_modify_index;
+    return same ? j : NULL;
+}
+
+/* `old`, which may be NULL, gives up its name. */
+static bool name_is_free(const struct map *names, struct str key, const struct allocation *old)
+{
+    const struct allocation *same = map_get(names, key);
+    return !same || (old && uuid_eq(&same->id, &old->id));
+}
+
+/* Batch work that ended well while the plan to move it was made: it is not done again. */
+static bool is_done(struct fsm_apply *f, const struct job *j, const struct uuid *previous)
+{
+    const struct allocation *x = j->type == JOB_BATCH ? state_get_alloc(f->snap, previous) : NULL;
+    return x && x->client_status == ALLOC_COMPLETE && x->desired_status == ALLOC_RUN &&
+           x->job_version == j->version && x->job_create_index == j->create_index;
+}
+
+/* While a deployment may not go on, a replacement is of the version of what it replaces. */
+static bool keeps_version(struct fsm_apply *f, const struct allocation *a)
+{
+    const struct allocation *old = state_get_alloc(f->snap, &a->previous_allocation);
+    return f->cmd->version >= 5 && old && old->job_version == a->job_version &&
+           old->job_create_index == a->job_create_index;
+}
+
+static bool place(struct fsm_apply *f, const struct job *j, struct map *names, struct allocation *a,
+                  const struct stop_record *with)
+{
+    struct str key = name_key(f, j, a);
+    const struct node *n = state_get_node(f->snap, &a->node_id);
+    const struct allocation *old = with ? state_get_alloc(f->snap, &with->id) : NULL;
+    if (!n || !node_is_ready(n) || state_get_alloc(f->snap, &a->id) ||
+        !name_is_free(names, key, old) || is_done(f, j, &a->previous_allocation) ||
+        !quota_has_room(f, j, a, old) || !fsm_volumes_fit(f, j, n, a))
+        return false;
+    if (!fits(f, n, a, old)) {
+        f->result->no_room++;
+        return false;
+    }
+    a->create_time = a->modify_time = f->cmd->now;
+    if (!keeps_version(f, a))
+        a->job_version = f->cmd->plan.job_version;
+    if (state_upsert_alloc(f->st, a) < 0)
+        return false;
+    fsm_claim_volumes(f, j, n, a);
+    if (old) {
+        map_del(names, key);
+        stop(f, with);
+    }
+    if (map_put(names, key, a, NULL) < 0)
+        abort();
+    return true;
+}
+
+static void apply_placed(struct fsm_apply *f, const struct job *j, const struct stop_record **with)
+{
+    struct map names = {0};
+    if (f->cmd->plan.placed.n)
+        live_names(f, j, &names);
+    for (size_t i = 0; i < f->cmd->plan.placed.n; i++)
+        f->result->dropped += !place(f, j, &names, f->cmd->plan.placed.items[i], with[i]);
+    map_free(&names);
+}
+
+static void apply_begun(struct fsm_apply *f)
+{
+    struct deployment *d = f->cmd->plan.begun;
+    if (!d || state_get_deployment(f->snap, &d->id))
+        return;
+    d->create_time = d->modify_time = f->cmd->now;
+    state_upsert_deployment(f->st, d);
+}
+
+void fsm_plan(struct fsm_apply *f)
+{
+    const struct evaluation *e = state_get_eval(f->snap, &f->cmd->plan.eval_id);
+    if (!e || eval_terminal(e)) { /* somebody else finished it: nothing of this plan may count */
+        f->result->dropped = f->cmd->plan.placed.n;
+        fsm_refuse(f, 409, "evaluation is no longer pending");
+        return;
+    }
+    const struct job *j = planned_job(f);
+    if (j)
+        apply_begun(f);
+    const struct stop_record **with = apply_stops(f);
+    apply_unknown(f);
+    if (j) {
+        apply_placed(f, j, with);
+        apply_inplace(f, j);
+    } else {
+        f->result->dropped = f->cmd->plan.placed.n;
+    }
+    if (f->result->dropped == 0) {
+        if (j && f->cmd->plan.deployed) /* unless somebody has paused or ended it meanwhile */
+            fsm_end_deployment(f, state_get_deployment(f->snap, &f->cmd->plan.deployment_id),
+                               DEPLOYMENT_SUCCEED, DEPLOYMENT_IS_DONE);
+        apply_marks(f); /* they name evaluations of this entry */
+        fsm_put_evals(f);
+    }
+}

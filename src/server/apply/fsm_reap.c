@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Forgetting what has ended. What changed since it was judged stays: it may have come to life
+ * again. */
+#include "server/apply/fsm_volumes.h"
+
+static bool unchanged(const struct fsm_apply *f, uint64_t modify_index)
+{
+    return modify_index <= f->cmd->reap.seen_index;
+}
+
+static void reap_jobs(struct fsm_apply *f)
+{
+    OBJS_FOR (const struct job_ref, ref, f->cmd->reap.jobs) {
+        const struct job *j = state_get_job(f->snap, ref->ns, ref->id);
+        if (j && j->status == JOB_DEAD && unchanged(f, j->modify_index))
+            state_delete_job(f->st, ref->ns, ref->id);
+    }
+}
+
+/* An orphan's job may have stayed, and then needs it. */
+static void reap_allocs(struct fsm_apply *f, const struct uuids *ids, bool orphans)
+{
+    for (size_t i = 0; i < ids->n; i++) {
+        const struct allocation *a = state_get_alloc(f->snap, &ids->items[i]);
+        if (!a || !alloc_client_terminal(a) || !unchanged(f, a->modify_index))
+            continue;
+        const struct job *j = state_get_job(f->snap, a->ns, a->job_id);
+        bool its_job = j && j->create_index == a->job_create_index;
+        if (orphans ? !its_job : !j || unchanged(f, j->job_modify_index))
+            state_delete_alloc(f->st, &ids->items[i]);
+    }
+}
+
+static void reap_evals(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->reap.evals.n; i++) {
+        const struct uuid *id = &f->cmd->reap.evals.items[i];
+        const struct evaluation *e = state_get_eval(f->snap, id);
+        struct state_iter allocs;
+        state_allocs_by_eval(&allocs, f->snap, id);
+        if (e && eval_terminal(e) && unchanged(f, e->modify_index) && !state_next(&allocs))
+            state_delete_eval(f->st, id);
+    }
+}
+
+static void reap_deployments(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->reap.deployments.n; i++) {
+        const struct uuid *id = &f->cmd->reap.deployments.items[i];
+        const struct deployment *d = state_get_deployment(f->snap, id);
+        if (d && deployment_terminal(d) && unchanged(f, d->modify_index))
+            state_delete_deployment(f->st, id);
+    }
+}
+
+static void reap_nodes(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->reap.nodes.n; i++) {
+        const struct uuid *id = &f->cmd->reap.nodes.items[i];
+        const struct node *n = state_get_node(f->snap, id);
+        if (n && node_is_away(n) && unchanged(f, n->modify_index) &&
+            !state_node_usage(f->snap, id).allocs) {
+            fsm_forget_node_volumes(f, n);
+            state_delete_node(f->st, id);
+        }
+    }
+}
+
+static void reap_tokens(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->reap.tokens.n; i++) {
+        const struct uuid *id = &f->cmd->reap.tokens.items[i];
+        const struct acl_token *t = state_get_token(f->snap, id);
+        if (t && t->expiration_time && unchanged(f, t->modify_index))
+            state_delete_token(f->st, id);
+    }
+}
+
+static void reap_one_time_tokens(struct fsm_apply *f)
+{
+    for (size_t i = 0; i < f->cmd->reap.one_time_tokens.n; i++) {
+        const struct uuid *accessor = &f->cmd->reap.one_time_tokens.items[i];
+        const struct one_time_token *t = state_get_one_time_token(f->snap, accessor);
+        if (t && unchanged(f, t->modify_index))
+            state_delete_one_time_token(f->st, accessor);
+    }
+}
+
+void fsm_reap(struct fsm_apply *f)
+{
+    reap_jobs(f);
+    reap_allocs(f, &f->cmd->reap.orphans, true);
+    reap_allocs(f, &f->cmd->reap.allocs, false);
+    reap_evals(f);
+    reap_deployments(f);
+    reap_nodes(f);
+    reap_tokens(f);
+    reap_one_time_tokens(f);
+}

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/duties/drain.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "model/moving.h"
+#include "server/duties/drain_volumes.h"
+
+struct pass {
+    struct arena *a;
+    const struct snap *snap;
+    nsec_t now;
+    uint64_t *seed;
+    struct duty_result *out;
+    /* Allocations that are told to go, and the evaluations of their jobs. */
+    struct command *move; /* to other nodes */
+    struct command *end;  /* batch work, which is not placed again */
+    struct command *done; /* nodes that are empty */
+    struct map services;  /* jobs whose allocations go a few at a time */
+    struct map evaluated; /* jobs that have an evaluation in an order */
+};
+
+static bool is_told(const struct allocation *x)
+{
+    return x->desired_transition && x->desired_transition->migrate == 1;
+}
+
+static bool is_over(const struct drain_strategy *d, nsec_t now)
+{
+    return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
+}
+
+/* A set of jobs by name. *ret_new: it was not in there. */
+static int add_job(struct pass *p, struct map *to, const char *ns, const char *id,
+                   const void *value, bool *ret_new)
+{
+    const char *key = arena_printf(p->a, "%s/%s", ns, id); /* no namespace has a slash */
+    if (!key)
+        return -ENOMEM;
+    *ret_new = !map_get(to, str_of(key));
+    return *ret_new ? map_put(to, str_of(key), (void *)value, NULL) : 0;
+}
+
+static int evaluate(struct pass *p, struct command *c, const struct allocation *x)
+{
+    struct evaluation *e = duty_eval(p->a, p->seed, x->job, TRIGGER_NODE_DRAIN);
+    return e ? objs_add(p->a, &c->evals, e) : -ENOMEM;
+}
+
+static int tell(struct pass *p, const struct allocation *x)
+{
+    bool fresh;
+    struct command *c = x->job->type == JOB_BATCH ? p->end : p->move;
+    int r = add_job(p, &p->evaluated, x->ns, x->job_id, x, &fresh);
+    if (r == 0 && fresh)
+        r = evaluate(p, c, x);
+    return r < 0 ? r : uuids_add(p->a, &c->alloc_transition.ids, &x->id);
+}
+
+/* --- a node --- */
+
+/* Must it go before the drain is complete? */
+static bool must_go(const struct node *n, const struct allocation *x)
+{
+    return !alloc_client_terminal(x) &&
+           !(x->job->type == JOB_SYSTEM && n->drain->ignore_system_jobs);
+}
+
+static bool has_others(struct pass *p, const struct node *n)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_node(&it, p->snap, &n->id);
+    while ((x = state_next(&it)))
+        if (!alloc_client_terminal(x) && x->job->type != JOB_SYSTEM)
+            return true;
+    return false;
+}
+
+static int look_at_alloc(struct pass *p, const struct allocation *x, bool over, bool others)
+{
+    const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
+    bool fresh;
+    if (alloc_terminal(x) || is_told(x))
+        return 0;
+    if (over || (x->job->type == JOB_SYSTEM && !others))
+        return tell(p, x);
+    return x->job->type == JOB_SERVICE && j ? add_job(p, &p->services, j->ns, j->id, j, &fresh) : 0;
+}
+
+/* Nothing has taken its place yet, but something is to. */
+static bool is_awaited(const struct pass *p, const struct allocation *x)
+{
+    struct state_iter it;
+    const struct evaluation *e;
+    const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
+    if (!alloc_wants_data(x) || !j || j->stop)
+        return false;
+    state_evals_by_job(&it, p->snap, x->ns, x->job_id);
+    while ((e = state_next(&it)) && e->status != EVAL_PENDING && e->status != EVAL_BLOCKED)
+        ;
+    return e;
+}
+
+/* Its data are still to be read by what replaces it. */
+static bool has_data_to_give(const struct pass *p, const struct allocation *x, bool over)
+{
+    const struct allocation *last = x, *next = state_get_alloc(p->snap, &x->next_allocation);
+    while (next && alloc_passes_data(next)) {
+        last = next;
+        next = state_get_alloc(p->snap, &next->next_allocation);
+    }
+    const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
+    return next ? there && there->status == NODE_READY && alloc_is_needed_by(x, next)
+                : !over && (last != x || is_told(x)) && is_awaited(p, last);
+}
+
+/* An order of its own says what stays. */
+static int end_with(struct pass *p, const struct node *n, const struct smap *left)
+{
+    struct command *c = command_new(p->a, CMD_NODE_DRAINED);
+    if (!c)
+        return -ENOMEM;
+    c->node_drained.seen_index = snap_index(p->snap);
+    c->node_drained.left = *left;
+    return uuids_add(p->a, &c->node_drained.ids, &n->id) < 0 ? -ENOMEM
+                                                             : objs_add(p->a, &p->out->commands, c);
+}
+
+static int look_at_node(struct pass *p, const struct node *n)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct drain_strategy *d = n->drain;
+    bool over = is_over(d, p->now), others = has_others(p, n), empty = true;
+    struct drained_volumes volumes = {0};
+    int r = 0;
+    p->out->busy = true;
+    state_allocs_by_node(&it, p->snap, &n->id);
+    while (r == 0 && (x = state_next(&it))) {
+        if (alloc_client_terminal(x))
+            empty = empty && !has_data_to_give(p, x, over);
+        if (!must_go(n, x))
+            continue;
+        empty = false;
+        r = look_at_alloc(p, x, over, others);
+    }
+    if (r == 0) /* those that nobody uses any more wait for nobody */
+        r = drain_volumes(p->a, p->snap, n, p->now, &p->out->commands, &volumes);
+    empty = empty && !volumes.moving;
+    if (r == 0 && empty)
+        return volumes.left.n ? end_with(p, n, &volumes.left)
+                              : uuids_add(p->a, &p->done->node_drained.ids, &n->id);
+    if (!over && d->force_deadline && (!p->out->next || d->force_deadline < p->out->next))
+        p->out->next = d->force_deadline;
+    return r;
+}
+
+/* --- a service --- */
+
+static bool is_of(const struct allocation *x, const struct job *j, const struct task_group *g)
+{
+    return !alloc_terminal(x) && !is_told(x) && x->job_create_index == j->create_index &&
+           streq(x->task_group, g->name);
+}
+
+/* Unhealthy ones count too: a service that never gets well could not move otherwise. */
+static int64_t count_settled(struct pass *p, const struct job *j, const struct task_group *g)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    int64_t n = 0;
+    state_allocs_by_job(&it, p->snap, j->ns, j->id);
+    while ((x = state_next(&it)))
+        n += is_of(x, j, g) && x->deployment_status && x->deployment_status->healthy != TRI_UNSET;
+    return n;
+}
+
+static int move_some(struct pass *p, const struct job *j, const struct task_group *g)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    int64_t parallel = g->migrate ? g->migrate->max_parallel : 1;
+    int64_t room = count_settled(p, j, g) - (g->count - parallel);
+    int r = 0;
+    state_allocs_by_job(&it, p->snap, j->ns, j->id);
+    while (r == 0 && room > 0 && (x = state_next(&it))) {
+        const struct node *n = state_get_node(p->snap, &x->node_id);
+        if (!is_of(x, j, g) || !n || !n->drain || is_over(n->drain, p->now))
+            continue;
+        r = tell(p, x);
+        room--;
+    }
+    return r;
+}
+
+static int look_at_services(struct pass *p)
+{
+    size_t i = 0;
+    struct map_slot *slot;
+    int r = 0;
+    while (r == 0 && (slot = map_next(&p->services, &i))) {
+        const struct job *j = slot->value;
+        OBJS_FOR (const struct task_group, g, j->task_groups)
+            r = r < 0 ? r : move_some(p, j, g);
+    }
+    return r;
+}
+
+/* --- all --- */
+
+static struct command *order_new(struct pass *p)
+{
+    struct command *c = command_new(p->a, CMD_ALLOC_TRANSITION);
+    if (!c || !(c->alloc_transition.transition = model_new(&desired_transition_schema, p->a)))
+        return NULL;
+    c->alloc_transition.transition->migrate = 1;
+    return c;
+}
+
+static int give_order(struct pass *p, struct command *c)
+{
+    return c->alloc_transition.ids.n ? objs_add(p->a, &p->out->commands, c) : 0;
+}
+
+static int run(struct pass *p)
+{
+    struct state_iter it;
+    const struct node *n;
+    int r = 0;
+    if (!p->done || !(p->move = order_new(p)) || !(p->end = order_new(p)))
+        return -ENOMEM;
+    p->end->alloc_transition.transition->migrate_disable_placement = 1;
+    p->done->node_drained.seen_index = snap_index(p->snap);
+    state_iter_all(&it, p->snap, TABLE_NODES);
+    while (r == 0 && (n = state_next(&it)))
+        if (n->drain)
+            r = look_at_node(p, n);
+    if (r == 0)
+        r = look_at_services(p);
+    if (r == 0)
+        r = give_order(p, p->move);
+    if (r == 0)
+        r = give_order(p, p->end);
+    if (r == 0 && p->done->node_drained.ids.n)
+        r = objs_add(p->a, &p->out->commands, p->done);
+    return r;
+}
+
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
+                  struct duty_result *ret)
+{
+    struct pass p = {
+        .a = a,
+        .snap = snap,
+        .now = now,
+        .seed = seed,
+        .out = ret,
+        .done = command_new(a, CMD_NODE_DRAINED),
+    };
+    int r = run(&p);
+    map_free(&p.services);
+    map_free(&p.evaluated);
+    return r;
+}
+
+/* A node that drains, and meanwhile whatever becomes of any allocation: replacements too have to
+ * get well. */
+static bool cares(const struct store_change *c, bool busy)
+{
+    const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;
+    return (n && n->drain) || (busy && (c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
+                                        c->table == TABLE_VOLUMES));
+}
+
+const struct duty_rules drain_rules = {cares, decide};

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What draining nodes need next:
+ *  - of a service, as many allocations at once are told to move as the group's `migrate` block
+ *    lets go: max_parallel fewer than its count may be healthy;
+ *  - batch work goes on until the deadline, and is then stopped for good;
+ *  - system jobs stop once all others have ended, or stay if that is wanted;
+ *  - after the deadline whatever else is left is told to move;
+ *  - a drain is complete when the client has reported the end of everything that had to go. */
+#pragma once
+#include "server/duties/duty.h"
+
+extern const struct duty_rules drain_rules;

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/duties/garbage.h"
+
+#include <errno.h>
+
+#include "base/vec.h"
+#include "model/deployment.h"
+#include "sched/sched.h"
+
+/* One walk over the state. What is older than `cut` goes whatever its threshold; with `times` the
+ * walk only notes how old everything is that may ever go. */
+struct walk {
+    struct arena *a;
+    const struct snap *snap;
+    const struct garbage_options *o;
+    nsec_t now, cut;
+    struct garbage *out;
+    struct time_list {
+        nsec_t *items;
+        size_t n, cap;
+    } * times;
+};
+
+static bool is_batch(int32_t type)
+{
+    return type == JOB_BATCH || type == JOB_SYSBATCH;
+}
+
+static bool is_old(const struct walk *w, nsec_t changed, nsec_t threshold)
+{
+    return changed <= w->cut || w->now - changed > threshold;
+}
+
+static nsec_t eval_threshold(const struct walk *w, int32_t type)
+{
+    return is_batch(type) ? w->o->batch_eval_threshold : w->o->eval_threshold;
+}
+
+/* --- what goes --- */
+
+/* What a system job knows of a node is of use while there is that node. */
+static bool is_needed(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    return sched_needs_ended(j, x) &&
+           (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
+}
+
+static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    return alloc_client_terminal(x) && !is_needed(w, j, x) &&
+           is_old(w, x->modify_time, eval_threshold(w, x->job->type));
+}
+
+/* *ret_changed: when it or the last of its allocations did. */
+static bool eval_goes(const struct walk *w, const struct job *j, const struct evaluation *e,
+                      nsec_t *ret_changed)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    nsec_t changed = e->modify_time;
+    if (!eval_terminal(e) || !is_old(w, changed, eval_threshold(w, e->type)))
+        return false;
+    state_allocs_by_eval(&it, w->snap, &e->id);
+    while ((x = state_next(&it))) {
+        if (!alloc_goes(w, j, x))
+            return false;
+        changed = MAX(changed, x->modify_time);
+    }
+    *ret_changed = changed;
+    return true;
+}
+
+static bool job_is_over(const struct job *j)
+{
+    return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
+}
+
+/* With everything that bears its name. */
+static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_changed)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct evaluation *e;
+    nsec_t changed = j->submit_time;
+    state_allocs_by_job(&it, w->snap, j->ns, j->id);
+    while ((x = state_next(&it))) {
+        if (!alloc_client_terminal(x))
+            return false;
+        changed = MAX(changed, x->modify_time);
+    }
+    state_evals_by_job(&it, w->snap, j->ns, j->id);
+    while ((e = state_next(&it))) {
+        if (!eval_terminal(e))
+            return false;
+        changed = MAX(changed, e->modify_time);
+    }
+    *ret_changed = changed;
+    return is_old(w, changed, w->o->job_threshold);
+}
+
+/* --- the walk --- */
+
+static int note(struct walk *w, struct uuids *list, const struct uuid *id, nsec_t changed)
+{
+    return w->times ? vec_push(w->times, changed) : uuids_add(w->a, list, id);
+}
+
+static int take_job(struct walk *w, const struct job *j, nsec_t changed)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct evaluation *e;
+    int r = 0;
+    if (w->times) {
+        r = vec_push(w->times, changed);
+    } else {
+        struct job_ref *ref = arena_new_of(w->a, struct job_ref);
+        if (!ref || objs_add(w->a, &w->out->jobs, ref) < 0)
+            return -ENOMEM;
+        *ref = (struct job_ref){arena_strdup(w->a, j->ns), arena_strdup(w->a, j->id)};
+        r = ref->ns && ref->id ? 0 : -ENOMEM;
+    }
+    state_allocs_by_job(&it, w->snap, j->ns, j->id);
+    while (r == 0 && (x = state_next(&it)))
+        r = note(w, &w->out->orphans, &x->id, changed);
+    state_evals_by_job(&it, w->snap, j->ns, j->id);
+    while (r == 0 && (e = state_next(&it)))
+        r = note(w, &w->out->evals, &e->id, changed);
+    return r;
+}
+
+static int take_parts(struct walk *w, const struct job *j, const char *ns, const char *id)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    const struct evaluation *e;
+    nsec_t changed;
+    int r = 0;
+    state_allocs_by_job(&it, w->snap, ns, id);
+    while (r == 0 && (x = state_next(&it)))
+        if (alloc_goes(w, j, x))
+            r = note(w, &w->out->allocs, &x->id, x->modify_time);
+    state_evals_by_job(&it, w->snap, ns, id);
+    while (r == 0 && (e = state_next(&it)))
+        if (eval_goes(w, j, e, &changed))
+            r = note(w, &w->out->evals, &e->id, changed);
+    return r;
+}
+
+static int walk_jobs(struct walk *w)
+{
+    struct state_iter it;
+    const struct job *j;
+    const struct job_stats *s;
+    nsec_t changed;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_JOBS);
+    while (r == 0 && (j = state_next(&it)))
+        r = job_is_over(j) && job_goes(w, j, &changed) ? take_job(w, j, changed)
+                                                       : take_parts(w, j, j->ns, j->id);
+    /* Purged ones leave something behind, too. */
+    state_iter_all(&it, w->snap, TABLE_JOB_STATS);
+    while (r == 0 && (s = state_next(&it)))
+        if (!state_get_job(w->snap, s->ns, s->job_id))
+            r = take_parts(w, NULL, s->ns, s->job_id);
+    return r;
+}
+
+static int by_time(const void *pa, const void *pb)
+{
+    nsec_t a = *(const nsec_t *)pa, b = *(const nsec_t *)pb;
+    return (a > b) - (a < b);
+}
+
+/* The time up to which things go so that the newest max_ended stay; what ended last stays even if
+ * it is more than that. */
+static nsec_t cut_of(struct time_list *times, size_t max)
+{
+    if (times->n <= max)
+        return INT64_MIN;
+    qsort(times->items, times->n, sizeof(*times->items), by_time);
+    for (size_t i = times->n - max; i-- > 0;)
+        if (times->items[i] < times->items[times->n - 1])
+            return times->items[i];
+    return INT64_MIN;
+}
+
+static int find_cut(struct walk *w)
+{
+    struct time_list times = {0};
+    w->cut = INT64_MAX;
+    w->times = &times;
+    int r = walk_jobs(w);
+    w->times = NULL;
+    w->cut = cut_of(&times, w->o->max_ended);
+    vec_free(&times);
+    return r;
+}
+
+/* Without it the job would go on with the version that failed. */
+static bool holds_back(const struct walk *w, const struct deployment *d)
+{
+    const struct job *j = state_get_job(w->snap, d->ns, d->job_id);
+    return d->status == DEPLOYMENT_FAILED && j && !j->stop && deployment_is_of(d, j) &&
+           state_latest_deployment(w->snap, d->ns, d->job_id) == d;
+}
+
+static int walk_deployments(struct walk *w)
+{
+    struct state_iter it, allocs;
+    const struct deployment *d;
+    const struct allocation *x;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_DEPLOYMENTS);
+    while (r == 0 && (d = state_next(&it))) {
+        bool goes = deployment_terminal(d) && !holds_back(w, d) &&
+                    w->now - d->modify_time > w->o->deployment_threshold;
+        state_allocs_by_deployment(&allocs, w->snap, &d->id);
+        while (goes && (x = state_next(&allocs)))
+            goes = alloc_client_terminal(x);
+        if (goes)
+            r = uuids_add(w->a, &w->out->deployments, &d->id);
+    }
+    return r;
+}
+
+/* Then it is remembered until it is purged, unless it wants that they go: its data may come back
+ * with it. */
+static bool has_volumes(const struct walk *w, const struct node *n)
+{
+    struct state_iter it;
+    state_volumes_by_node(&it, w->snap, &n->id);
+    return state_next(&it) && !n->gc_volumes;
+}
+
+static int walk_nodes(struct walk *w)
+{
+    struct state_iter it;
+    const struct node *n;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_NODES);
+    while (r == 0 && (n = state_next(&it)))
+        if (node_is_away(n) && !state_node_usage(w->snap, &n->id).allocs &&
+            w->now - n->status_updated_at * NSEC_SEC > w->o->node_threshold && !has_volumes(w, n))
+            r = uuids_add(w->a, &w->out->nodes, &n->id);
+    return r;
+}
+
+static int walk_tokens(struct walk *w)
+{
+    struct state_iter it;
+    const struct acl_token *t;
+    int r = 0;
+    state_iter_all(&it, w->snap, TABLE_ACL_TOKENS);
+    while (r == 0 && (t = state_next(&it)))
+        if (t->expiration_time && w->now - t->expiration_time > w->o->token_threshold &&
+            !(t->global && w->o->keep_global_tokens))
+            r = uuids_add(w->a, &w->out->tokens, &t->accessor_id);
+    return r;
+}
+
+int garbage_find_one_time_tokens(struct arena *a, const struct snap *snap, nsec_t now,
+                                 struct uuids *ret)
+{
+    struct state_iter it;
+    const struct one_time_token *t;
+    int r = 0;
+    state_iter_all(&it, snap, TABLE_ONE_TIME_TOKENS);
+    while (r == 0 && (t = state_next(&it)))
+        if (t->expires_at <= now)
+            r = uuids_add(a, ret, &t->accessor_id);
+    return r;
+}
+
+int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_options *o,
+                 nsec_t now, struct garbage *ret)
+{
+    struct garbage out = {{0}};
+    struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = &out};
+    if (find_cut(&w) < 0 || walk_jobs(&w) < 0 || walk_deployments(&w) < 0 || walk_nodes(&w) < 0 ||
+        walk_tokens(&w) < 0 || garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
+        return -ENOMEM;
+    *ret = out;
+    return 0;
+}

@@ -1,0 +1,483 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Job.*: what users ask of jobs. */
+#include <errno.h>
+
+#include "jobspec/jobspec.h"
+#include "model/diff.h"
+#include "server/methods/job_volumes.h"
+#include "server/methods/plan_endpoint.h"
+#include "rpc/gate.h"
+#include "server/server_parts.h"
+
+/* --- writes --- */
+
+/* What runs under one scheduler cannot be judged by another. */
+static int check_type(struct server *s, struct arena *a, const struct job *j, struct strs *errors)
+{
+    struct snap *snap = state_pin(s->state);
+    const struct job *old = j->id ? state_get_job(snap, j->ns, j->id) : NULL;
+    int32_t before = old ? old->type : j->type;
+    state_unpin(snap);
+    if (before == j->type)
+        return 0;
+    const char *text = arena_printf(
+        a, "cannot update job from type \"%s\" to \"%s\" (job stop -purge makes room for it)",
+        enum_text(&job_type_texts, before), enum_text(&job_type_texts, j->type));
+    return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
+static int choose_pool(struct server *s, struct arena *a, struct job *j)
+{
+    if (!isempty(j->node_pool))
+        return 0;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    return (j->node_pool = arena_strdup(a, fsm_preset_pool(snap, j->ns))) ? 0 : -ENOMEM;
+}
+
+int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
+                     struct strs *ret_errors, struct strs *ret_warnings)
+{
+    struct arena *a = call->arena;
+    int64_t count = 0, max = s->o.job_max_count;
+    struct strs missing = {0}; /* job_validate() begins the list of errors */
+    if (!j->priority)
+        j->priority = s->o.job_default_priority ? s->o.job_default_priority : JOB_PRIORITY;
+    if (server_settle_follows(s, call, j, &missing) < 0 || choose_pool(s, a, j) < 0 ||
+        job_canonicalize(a, j) < 0 || job_validate(a, j, ret_errors) < 0 ||
+        job_check_priority(a, j, s->o.job_max_priority ? s->o.job_max_priority : JOB_PRIORITY_MAX,
+                           ret_errors) < 0 ||
+        job_warnings(a, j, ret_warnings) < 0 || server_settle_services(s, a, j, ret_warnings) < 0 ||
+        server_settle_consul(s, a, j) < 0 || server_settle_vault(s, a, j, ret_errors) < 0 ||
+        server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
+        (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
+        return -ENOMEM;
+    for (size_t i = 0; i < missing.n; i++)
+        if (strs_add(a, ret_errors, missing.items[i]) < 0)
+            return -ENOMEM;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        count += ret_errors->n ? 0 : g->count;
+    if (max == 0 || count <= max)
+        return 0;
+    const char *text =
+        arena_printf(a, "total count was greater than configured job_max_count: %lld > %lld",
+                     (long long)count, (long long)max);
+    return text ? strs_add(a, ret_errors, text) : -ENOMEM;
+}
+
+/* Canonical and valid, or the call is finished. */
+static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
+                    const char **ret_warnings)
+{
+    struct strs errors = {0}, warnings = {0};
+    if (!j) {
+        rpc_fail(call, 400, "Job must be specified");
+        return false;
+    }
+    if (server_check_job(s, call, j, &errors, &warnings) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return false;
+    }
+    if (errors.n) {
+        rpc_fail(call, 400, "%s", job_errors_text(call->arena, &errors));
+        return false;
+    }
+    *ret_warnings = nonull(job_warnings_text(call->arena, &warnings));
+    return true;
+}
+
+static void registered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct job_register_reply *reply = call->reply;
+    struct snap *snap = state_pin(s->state);
+    const struct evaluation *e = state_get_eval(snap, &reply->eval_id);
+    reply->job_modify_index = e ? e->job_modify_index : res->index;
+    reply->eval_create_index = res->index;
+    state_unpin(snap);
+}
+
+static bool registration_disabled(struct server *s)
+{
+    struct snap *snap = state_pin(s->state);
+    bool disabled = state_scheduler_config(snap)->reject_job_registration;
+    state_unpin(snap);
+    return disabled;
+}
+
+void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
+                         const struct registration *how)
+{
+    struct job_register_reply *reply = rpc_reply(call);
+    struct command *c = command_new(call->arena, CMD_JOB_REGISTER);
+    const char *warnings;
+    if (!reply || !c) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (registration_disabled(s)) {
+        rpc_fail(call, 403,
+                 "Job registration, dispatch, and scale are disabled by the scheduler "
+                 "configuration");
+        return;
+    }
+    if (!prepare(s, call, j, &warnings) || (!how->event && !job_may_mount(call, j)))
+        return;
+    j->submit_time = server_stamp(s);
+    struct evaluation *e =
+        server_new_eval(s, call->arena, j->ns, j->id, j->type,
+                        how->eval_priority ? how->eval_priority : j->priority, how->trigger);
+    if (!e || objs_add(call->arena, &c->evals, e) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    c->now = j->submit_time;
+    c->job_register.job = j;
+    c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    c->job_register.job_modify_index = how->job_modify_index;
+    if (s->env->command_version >= 3) { /* older servers cannot read it */
+        c->job_register.submission = how->submission;
+        c->job_register.event = how->event;
+        if (how->event)
+            how->event->eval_id = e->id;
+    }
+    reply->eval_id = e->id;
+    reply->warnings =
+        how->warning ? job_warnings_add(call->arena, warnings, how->warning) : warnings;
+    (how->derived ? server_write_derived : server_write)(s, call, c, registered);
+}
+
+/* 0: the job's. */
+static bool check_eval_priority(struct rpc_call *call, int64_t priority)
+{
+    if (priority < 0 || priority > 100)
+        rpc_fail(call, 400, "the priority of an evaluation is a number from 1 to 100");
+    return priority >= 0 && priority <= 100;
+}
+
+/* A deploy that is not to undo what others have changed since the last one. */
+static int preserve(struct server *s, struct rpc_call *call, struct registration *how)
+{
+    const struct job_register_args *args = call->args;
+    const char *ns = isempty(args->job->ns) ? "default" : args->job->ns;
+    struct snap *snap = state_pin(s->state);
+    const struct job *old = args->job->id ? state_get_job(snap, ns, args->job->id) : NULL;
+    int r = old ? job_preserve(call->arena, args->job, old, args->preserve_counts,
+                               args->preserve_resources)
+                : 0;
+    if (!args->enforce_index) {
+        how->job_modify_index = old ? old->job_modify_index : 0;
+        how->derived = true;
+    }
+    state_unpin(snap);
+    return r;
+}
+
+static size_t source_size(const struct job_submission *s)
+{
+    size_t n = strlen(nonull(s->source)) + strlen(nonull(s->variables));
+    for (size_t i = 0; i < s->variable_flags.n; i++)
+        n += strlen(s->variable_flags.items[i].key) +
+             strlen(nonull(s->variable_flags.items[i].value));
+    return n;
+}
+
+/* A file that is too large is not worth refusing the job. */
+static void drop_large_source(struct server *s, struct rpc_call *call, struct registration *how)
+{
+    size_t n = how->submission ? source_size(how->submission) : 0;
+    if ((int64_t)n <= s->o.job_max_source_size)
+        return;
+    how->submission = NULL;
+    if (s->o.job_max_source_size > 0)
+        how->warning = arena_printf(
+            call->arena,
+            "the job file is not kept: it has %zu bytes, and server.job_max_source_size is %lld", n,
+            (long long)s->o.job_max_source_size);
+}
+
+static void handle_register(void *impl, struct rpc_call *call)
+{
+    struct job_register_args *args = call->args;
+    if (!check_eval_priority(call, args->eval_priority))
+        return;
+    struct registration how = {
+        .job_modify_index = args->enforce_index ? args->job_modify_index : UINT64_MAX,
+        .eval_priority = args->eval_priority,
+        .trigger = TRIGGER_JOB_REGISTER,
+        .submission = args->submission,
+    };
+    drop_large_source(impl, call, &how);
+    if ((args->preserve_counts || args->preserve_resources) && args->job &&
+        preserve(impl, call, &how) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else
+        server_register_job(impl, call, args->job, &how);
+}
+
+static void deregistered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct job_register_reply *reply = call->reply;
+    reply->job_modify_index = reply->eval_create_index = res->index;
+}
+
+static void handle_deregister(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct job_deregister_args *args = call->args;
+    if (!check_eval_priority(call, args->eval_priority))
+        return;
+    if (args->purge && !caller_may(call, CAP_PURGE_JOB, rpc_common_of(call)->ns, NULL)) {
+        rpc_fail(call, 403, "Permission denied: it needs %s", cap_name(CAP_PURGE_JOB));
+        return;
+    }
+    struct job_register_reply *reply = rpc_reply(call);
+    struct command *c = command_new(call->arena, CMD_JOB_DEREGISTER);
+    struct snap *snap = state_pin(s->state);
+    const struct job *j = state_get_job(snap, rpc_common_of(call)->ns, args->job_id);
+    struct evaluation *e =
+        j && reply && c
+            ? server_new_eval(s, call->arena, rpc_common_of(call)->ns, args->job_id, j->type,
+                              args->eval_priority ? args->eval_priority : j->priority,
+                              TRIGGER_JOB_DEREGISTER)
+            : NULL;
+    uint64_t index = state_index(snap);
+    state_unpin(snap);
+    if (!j && reply) { /* no error in Nomad: it is gone already */
+        rpc_meta_of(call)->index = index;
+        rpc_finish(call);
+        return;
+    }
+    if (!e || objs_add(call->arena, &c->evals, e) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    c->now = server_stamp(s);
+    c->job_deregister.ns = rpc_common_of(call)->ns;
+    c->job_deregister.job_id = args->job_id;
+    c->job_deregister.purge = args->purge;
+    c->job_deregister.no_shutdown_delay = args->no_shutdown_delay;
+    c->job_deregister.versions_kept = (uint64_t)s->o.job_tracked_versions;
+    reply->eval_id = e->id;
+    server_write(s, call, c, deregistered);
+}
+
+static void handle_validate(void *impl, struct rpc_call *call)
+{
+    struct job_validate_args *args = call->args;
+    struct job_validate_reply *reply = rpc_reply(call);
+    struct strs warnings = {0};
+    if (!reply || !args->job) {
+        rpc_fail(call, reply ? 400 : 503, reply ? "Job must be specified" : "out of memory");
+        return;
+    }
+    if (server_check_job(impl, call, args->job, &reply->validation_errors, &warnings) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    reply->driver_config_validated = true; /* as Nomad says whenever a server has looked at it */
+    reply->error = nonull(job_errors_text(call->arena, &reply->validation_errors));
+    reply->warnings = nonull(job_warnings_text(call->arena, &warnings));
+    rpc_finish(call);
+}
+
+/* --- reads --- */
+
+static struct job_stub *stub_of(struct arena *a, const struct job *j, const struct snap *snap,
+                                const struct job_stub_fields *more)
+{
+    struct job_stub *b = arena_new_of(a, struct job_stub);
+    if (!b)
+        return NULL;
+    *b = (struct job_stub){
+        .id = j->id,
+        .parent_id = j->parent_id,
+        .name = j->name,
+        .ns = j->ns,
+        .node_pool = j->node_pool,
+        .status_description = j->status_description,
+        .datacenters = j->datacenters,
+        .type = j->type,
+        .status = j->status,
+        .priority = j->priority,
+        .submit_time = j->submit_time,
+        .periodic = j->periodic,
+        .parameterized = j->parameterized,
+        .stop = j->stop,
+        .summary = state_get_job_summary(snap, j->ns, j->id),
+        .create_index = j->create_index,
+        .modify_index = j->modify_index,
+        .job_modify_index = j->job_modify_index,
+    };
+    if (more && more->meta)
+        b->meta = j->meta;
+    return b;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    struct job_list_reply *reply = call->reply;
+    struct rpc_common *c = rpc_common_of(call);
+    const struct job_list_args *args = call->args;
+    const char *pool = args->node_pool;
+    struct state_iter it;
+    const struct job *j;
+    if (!isempty(pool) && !state_get_node_pool(snap, pool))
+        return read_error(call, 404, "node pool not found");
+    if (streq(c->ns, "*"))
+        state_iter_all(&it, snap, TABLE_JOBS);
+    else
+        state_iter_id_prefix(&it, snap, TABLE_JOBS, c->ns, c->prefix);
+    while ((j = state_next(&it))) {
+        if ((streq(c->ns, "*") && !has_prefix(j->id, nonull(c->prefix))) ||
+            (!isempty(pool) && !streq(j->node_pool, pool)))
+            continue;
+        if (objs_add(call->arena, &reply->jobs, (void *)j) < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, &reply->jobs);
+    for (size_t i = 0; code == 0 && i < reply->jobs.n; i++)
+        if (!(reply->jobs.items[i] =
+                  stub_of(call->arena, reply->jobs.items[i], snap, args->fields)))
+            return read_error(call, 503, "out of memory");
+    /* A list shows the summaries too, which change with every allocation. */
+    *ret_key = state_key_table(TABLE_JOB_SUMMARIES);
+    struct state_key jobs = state_key_table(TABLE_JOBS);
+    if (state_key_index(snap, &jobs) > state_key_index(snap, ret_key))
+        *ret_key = jobs;
+    return code;
+}
+
+static int read_job(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    struct state_key *ret_key)
+{
+    struct job_args *args = call->args;
+    *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, args->c.ns, args->job_id);
+    ((struct job_reply *)call->reply)->job =
+        (struct job *)state_get_job(snap, args->c.ns, args->job_id);
+    return 0;
+}
+
+static int read_allocations(struct server *s, struct rpc_call *call, const struct snap *snap,
+                            struct state_key *ret_key)
+{
+    struct job_args *args = call->args;
+    const struct job *j = state_get_job(snap, args->c.ns, args->job_id);
+    struct state_iter it;
+    *ret_key = state_key_text(TABLE_ALLOCS, ALLOCS_BY_JOB, args->c.ns, args->job_id);
+    state_allocs_by_job(&it, snap, args->c.ns, args->job_id);
+    /* Those of a purged job of the same name are only shown when asked for. */
+    uint64_t only = j && !args->all ? j->create_index : 0;
+    return read_alloc_stubs(call, &it, (struct alloc_listing){.job_create_index = only});
+}
+
+static int read_evaluations(struct server *s, struct rpc_call *call, const struct snap *snap,
+                            struct state_key *ret_key)
+{
+    struct job_args *args = call->args;
+    struct evals_reply *reply = call->reply;
+    struct state_iter it;
+    const struct evaluation *e;
+    *ret_key = state_key_text(TABLE_EVALS, EVALS_BY_JOB, args->c.ns, args->job_id);
+    state_evals_by_job(&it, snap, args->c.ns, args->job_id);
+    while ((e = state_next(&it)))
+        if (objs_add(call->arena, &reply->evaluations, (void *)e) < 0)
+            return read_error(call, 503, "out of memory");
+    return 0;
+}
+
+static int read_summary(struct server *s, struct rpc_call *call, const struct snap *snap,
+                        struct state_key *ret_key)
+{
+    struct job_args *args = call->args;
+    *ret_key = state_key_text(TABLE_JOB_SUMMARIES, STATE_BY_ID, args->c.ns, args->job_id);
+    ((struct job_summary_reply *)call->reply)->summary =
+        (struct job_summary *)state_get_job_summary(snap, args->c.ns, args->job_id);
+    return 0;
+}
+
+/* Each version's difference to the one before it. */
+static int add_diffs(struct rpc_call *call, struct job_versions_reply *reply)
+{
+    for (size_t i = 0; i + 1 < reply->versions.n; i++) {
+        struct job_diff *d =
+            job_diff(call->arena, reply->versions.items[i + 1], reply->versions.items[i], true);
+        if (!d || objs_add(call->arena, &reply->diffs, d) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static int read_submission(struct server *s, struct rpc_call *call, const struct snap *snap,
+                           struct state_key *ret_key)
+{
+    const struct submission_args *args = call->args;
+    *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, args->c.ns, args->job_id);
+    ((struct submission_reply *)call->reply)->submission =
+        (struct job_submission *)state_get_job_submission(snap, args->c.ns, args->job_id,
+                                                          args->version);
+    return 0;
+}
+
+static int read_versions(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         struct state_key *ret_key)
+{
+    struct job_args *args = call->args;
+    struct job_versions_reply *reply = call->reply;
+    struct state_iter it;
+    const struct job *j;
+    int r = 0;
+    *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, args->c.ns, args->job_id);
+    state_job_versions(&it, snap, args->c.ns, args->job_id);
+    while (r == 0 && (j = state_next(&it)))
+        r = objs_add(call->arena, &reply->versions, (void *)j);
+    if (r == 0 && reply->versions.n == 0)
+        return read_error(call, 404, "job versions not found");
+    if (r == 0 && args->diffs)
+        r = add_diffs(call, reply);
+    return r < 0 ? read_error(call, 503, "out of memory") : 0;
+}
+
+#define READ(FN)                                                                                   \
+    static void handle_##FN(void *impl, struct rpc_call *call)                                     \
+    {                                                                                              \
+        server_read(impl, call, FN);                                                               \
+    }
+READ(read_list)
+READ(read_job)
+READ(read_allocations)
+READ(read_evaluations)
+READ(read_summary)
+READ(read_versions)
+READ(read_submission)
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+const struct rpc_method job_methods[] = {
+    {"Job.Register", &job_register_args_schema, &job_register_reply_schema, RPC_WRITE,
+     CAP_REGISTER_JOB, handle_register, NULL},
+    {"Job.Deregister", &job_deregister_args_schema, &job_register_reply_schema, RPC_WRITE,
+     CAP_DEREGISTER_JOB, handle_deregister, NULL},
+    {"Job.Validate", &job_validate_args_schema, &job_validate_reply_schema, RPC_ANY_THREAD,
+     CAP_READ_JOB, handle_validate, NULL},
+    {"Job.Plan", &job_plan_args_schema, &job_plan_reply_schema, RPC_WRITE, CAP_PLAN_JOB,
+     handle_plan, NULL},
+    {"Job.List", &job_list_args_schema, &job_list_reply_schema, READ_FLAGS, CAP_LIST_JOBS,
+     handle_read_list, NULL},
+    {"NodePool.ListJobs", &pool_jobs_args_schema, &job_list_reply_schema, READ_FLAGS, CAP_LIST_JOBS,
+     handle_read_list, NULL},
+    {"Job.GetJob", &job_args_schema, &job_reply_schema, READ_FLAGS, CAP_READ_JOB, handle_read_job,
+     NULL},
+    {"Job.Allocations", &job_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_allocations, NULL},
+    {"Job.Evaluations", &job_args_schema, &evals_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_evaluations, NULL},
+    {"Job.Summary", &job_args_schema, &job_summary_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_summary, NULL},
+    {"Job.GetJobVersions", &job_args_schema, &job_versions_reply_schema, READ_FLAGS, CAP_READ_JOB,
+     handle_read_versions, NULL},
+    {"Job.GetJobSubmission", &submission_args_schema, &submission_reply_schema, READ_FLAGS,
+     CAP_READ_JOB, handle_read_submission, NULL},
+    {"Job.Statuses", &job_statuses_args_schema, &job_statuses_reply_schema, READ_FLAGS,
+     CAP_READ_JOB, server_job_statuses, NULL},
+};
+const size_t n_job_methods = ARRAY_LEN(job_methods);

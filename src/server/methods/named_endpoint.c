@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The methods of the kinds in model/kinds.h. */
+#include <errno.h>
+
+#include "base/name.h"
+#include "rpc/gate.h"
+#include "server/apply/named.h"
+#include "server/server_parts.h"
+
+enum { DESCRIPTION_MAX = 256, METHODS = 4 /* of each kind */ };
+
+struct described { /* how all begin */
+    const char *name, *description;
+};
+#define KIND(type, ...)                                                                            \
+    _Static_assert(offsetof(struct type, name) == 0 &&                                             \
+                       offsetof(struct type, description) == sizeof(char *),                       \
+                   "named objects begin alike");
+NAMED_KINDS(KIND)
+#undef KIND
+
+static const struct kind {
+    const char *text;
+    enum state_table table;
+    enum command_type command;
+    const struct schema *schema;
+} kinds[] = {
+#define KIND(type, ID, text, ...) {text, TABLE_##ID, CMD_##ID, &type##_schema},
+    NAMED_KINDS(KIND)
+#undef KIND
+};
+
+static const struct kind *kind_of(const struct rpc_call *call)
+{
+    return &kinds[(call->method - named_methods) / METHODS];
+}
+
+/* Without access control there is nothing of what belongs to it. */
+static bool is_on(const struct server *s, struct rpc_call *call)
+{
+    return !named_rules[kind_of(call)->table].access || access_is_on(s, call);
+}
+
+static bool is_fixed(enum state_table table, const char *name)
+{
+    const struct named_rules *r = &named_rules[table];
+    for (size_t i = 0; i < ARRAY_LEN(r->fixed); i++)
+        if (r->fixed[i] && streq(r->fixed[i], name))
+            return true;
+    return false;
+}
+
+/* --- reads --- */
+
+/* Of policies one sees those of one's own token, and nobody's. */
+static int hide_policies(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         struct objs *l)
+{
+    const struct acl_token *own = server_token_of(s, snap, call);
+    struct strs names = {0};
+    size_t kept = 0;
+    if (kind_of(call)->table != TABLE_ACL_POLICIES || caller_may(call, CAP_MANAGEMENT, NULL, NULL))
+        return 0;
+    if (own && server_policies_of(snap, call->arena, own, &names) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct described *o = l->items[i];
+        if (streq(o->name, "anonymous") || strs_has(&names, o->name))
+            l->items[kept++] = l->items[i];
+    }
+    l->n = kept;
+    return 0;
+}
+
+static int read_one(struct server *s, struct rpc_call *call, const struct snap *snap,
+                    struct state_key *ret_key)
+{
+    const struct kind *k = kind_of(call);
+    const struct named_args *args = call->args;
+    *ret_key = state_key_text(k->table, STATE_BY_ID, NULL, nonull(args->name));
+    void *one = (void *)state_get_named(snap, k->table, args->name);
+    struct objs l = {&one, one != NULL};
+    if (hide_policies(s, call, snap, &l) < 0)
+        return read_error(call, 503, "out of memory");
+    if (one && !l.n)
+        return read_error(call, 403, "Permission denied");
+    ((struct named_reply *)call->reply)->object = one;
+    return 0;
+}
+
+static int by_name(const void *pa, const void *pb)
+{
+    const struct described *a = *(void *const *)pa, *b = *(void *const *)pb;
+    return strcmp(a->name, b->name);
+}
+
+int server_named(struct arena *a, const struct snap *snap, enum state_table table,
+                 const char *prefix, struct objs *ret)
+{
+    const char *const *fixed = named_rules[table].fixed;
+    struct state_iter it;
+    const struct described *o;
+    int r = 0;
+    for (size_t i = 0; r == 0 && fixed[i]; i++)
+        if (has_prefix(fixed[i], prefix))
+            r = objs_add(a, ret, (void *)state_get_named(snap, table, fixed[i]));
+    state_iter_all(&it, snap, table);
+    while (r == 0 && (o = state_next(&it)))
+        if (!is_fixed(table, o->name) && has_prefix(o->name, prefix))
+            r = objs_add(a, ret, (void *)o);
+    if (ret->n > 1)
+        qsort(ret->items, ret->n, sizeof(*ret->items), by_name);
+    return r;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    enum state_table table = kind_of(call)->table;
+    struct objs *l = &((struct named_list_reply *)call->reply)->objects;
+    *ret_key = state_key_table(table);
+    if (server_named(call->arena, snap, table, nonull(rpc_common_of(call)->prefix), l) < 0 ||
+        hide_policies(s, call, snap, l) < 0)
+        return read_error(call, 503, "out of memory");
+    return read_page(call, kind_of(call)->schema, PAGE_AS_READ, l);
+}
+
+static void handle_get(void *impl, struct rpc_call *call)
+{
+    if (is_on(impl, call))
+        server_read(impl, call, read_one);
+}
+
+static void handle_list(void *impl, struct rpc_call *call)
+{
+    if (is_on(impl, call))
+        server_read(impl, call, read_list);
+}
+
+/* --- writes --- */
+
+static bool may_store(struct rpc_call *call, const struct kind *k, const struct described *o)
+{
+    const struct named_rules *rules = &named_rules[k->table];
+    const char *punctuation = rules->punctuation ? rules->punctuation : "-_";
+    const char *refusal = rules->refusal ? rules->refusal(o) : NULL;
+    if (!name_is_valid(str_of(o->name), punctuation))
+        rpc_fail(call, 400,
+                 "invalid %s \"%s\": a name has 1 to %d characters, which are letters, digits and "
+                 "any of \"%s\"",
+                 k->text, nonull(o->name), NAME_MAX_LENGTH, punctuation);
+    else if (strlen(nonull(o->description)) > DESCRIPTION_MAX)
+        rpc_fail(call, 400, "invalid %s \"%s\": description longer than %d", k->text, o->name,
+                 DESCRIPTION_MAX);
+    else if (is_fixed(k->table, o->name) && !rules->fixed_changes)
+        rpc_fail(call, 400, "modifying %s \"%s\" is not allowed", k->text, o->name);
+    else if (refusal)
+        rpc_fail(call, 400, "%s", refusal);
+    else
+        return true;
+    return false;
+}
+
+/* Servers that are still to be upgraded would leave something out. */
+static bool all_servers_know(struct server *s, struct rpc_call *call, const struct kind *k,
+                             const struct described *o)
+{
+    uint8_t (*version)(const void *) = named_rules[k->table].version;
+    if (!version || version(o) <= s->env->command_version)
+        return true;
+    rpc_fail(call, 400, "not before all servers of the region are upgraded: %s \"%s\"", k->text,
+             o->name);
+    return false;
+}
+
+static void handle_upsert(void *impl, struct rpc_call *call)
+{
+    const struct kind *k = kind_of(call);
+    const struct named_upsert_args *args = call->args;
+    if (!is_on(impl, call))
+        return;
+    if (!args->objects.n) {
+        rpc_fail(call, 400, "must specify at least one %s", k->text);
+        return;
+    }
+    OBJS_FOR (struct described, o, args->objects) {
+        int (*complete)(struct arena *, void *) = named_rules[k->table].complete;
+        if (!may_store(call, k, o) || !all_servers_know(impl, call, k, o))
+            return;
+        if (complete && complete(call->arena, o) < 0) {
+            rpc_fail(call, 503, "out of memory");
+            return;
+        }
+    }
+    struct command *c = server_command(impl, call, k->command);
+    if (!c)
+        return;
+    c->named.objects = args->objects;
+    server_write(impl, call, c, NULL);
+}
+
+static void handle_delete(void *impl, struct rpc_call *call)
+{
+    const struct kind *k = kind_of(call);
+    const struct named_delete_args *args = call->args;
+    if (!is_on(impl, call))
+        return;
+    if (!args->names.n) {
+        rpc_fail(call, 400, "must specify at least one %s to delete", k->text);
+        return;
+    }
+    for (size_t i = 0; i < args->names.n; i++)
+        if (is_fixed(k->table, args->names.items[i])) {
+            const char *text = named_rules[k->table].fixed_stays;
+            if (text)
+                rpc_fail(call, 400, "%s", text);
+            else
+                rpc_fail(call, 400, "deleting %s \"%s\" is not allowed", k->text,
+                         args->names.items[i]);
+            return;
+        }
+    struct command *c = server_command(impl, call, k->command);
+    if (!c)
+        return;
+    c->named.names = args->names;
+    server_write(impl, call, c, NULL);
+}
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+#define READS(NAME, ARGS, REPLY, CAPABILITY, HANDLE)                                               \
+    {                                                                                              \
+        NAME, &(ARGS), &(REPLY), READ_FLAGS, CAPABILITY, HANDLE, NULL                              \
+    }
+#define WRITES(NAME, ARGS, CAPABILITY, HANDLE)                                                     \
+    {                                                                                              \
+        NAME, &(ARGS), &index_reply_schema, RPC_WRITE | RPC_GLOBAL, CAPABILITY, HANDLE, NULL       \
+    }
+
+const struct rpc_method named_methods[] = {
+#define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, read,    \
+             write, erase, ...)                                                                    \
+    READS(Service "." List, empty_args_schema, type##_list_reply_schema, read, handle_list),       \
+        READS(Service ".Get" One, named_args_schema, type##_reply_schema, read, handle_get),       \
+        WRITES(Service ".Upsert" Many, type##_upsert_args_schema, write, handle_upsert),           \
+        WRITES(Service ".Delete" Many, type##_delete_args_schema, erase, handle_delete),
+    NAMED_KINDS(KIND)
+#undef KIND
+};
+const size_t n_named_methods = ARRAY_LEN(named_methods);
+_Static_assert(ARRAY_LEN(named_methods) == METHODS * ARRAY_LEN(kinds), "see kind_of()");

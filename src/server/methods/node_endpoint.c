@@ -1,0 +1,468 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Node.*: what client agents say about themselves, and what people ask about nodes. */
+#include <errno.h>
+
+#include "base/address.h"
+#include "model/moving.h"
+#include "rpc/gate.h"
+#include "rpc/move_token.h"
+#include "server/server_parts.h"
+#include "server/node_proof.h"
+
+static bool node_error(struct rpc_call *call, int code, const char *text)
+{
+    rpc_fail(call, code, "%s", text);
+    return false;
+}
+
+/* Every server a client may talk to. */
+static int fill_servers(struct server *s, struct rpc_call *call, struct node_update_reply *reply)
+{
+    struct strs all = {0};
+    int r = server_addresses(s, call->arena, &all);
+    for (size_t i = 0; r == 0 && i < all.n; i++) {
+        struct server_info *one = model_new(&server_info_schema, call->arena);
+        if (!one || objs_add(call->arena, &reply->servers, one) < 0)
+            return -ENOMEM;
+        one->rpc_addr = all.items[i];
+        one->datacenter = s->o.datacenter;
+        one->rpc_major = one->rpc_minor = 1;
+    }
+    reply->leader_rpc_addr = s->o.rpc_addr;
+    reply->num_nodes = (int64_t)heartbeat_active(s->heartbeat);
+    return r;
+}
+
+static const struct uuid *node_of_call(struct rpc_call *call)
+{
+    return call->method->args == &node_register_args_schema
+               ? &((struct node_register_args *)call->args)->node->id
+               : &((struct node_status_args *)call->args)->node_id;
+}
+
+static void node_updated(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct node_update_reply *reply = call->reply;
+    reply->node_modify_index = res->index;
+    reply->heartbeat_ttl = heartbeat_reset(s->heartbeat, node_of_call(call));
+}
+
+/* --- register --- */
+
+static bool check_node(struct server *s, struct rpc_call *call, const struct node *n,
+                       const struct node *old)
+{
+    if (!n || uuid_is_zero(&n->id))
+        return node_error(call, 400, "missing node ID for client registration");
+    if (isempty(n->datacenter))
+        return node_error(call, 400, "missing datacenter for client registration");
+    if (isempty(n->name))
+        return node_error(call, 400, "missing node name for client registration");
+    if (n->attributes.n == 0)
+        return node_error(call, 400, "missing attributes for client registration");
+    if (uuid_is_zero(&n->secret_id))
+        return node_error(call, 400, "missing node secret ID for client registration");
+    if (streq(n->node_pool, "all"))
+        return node_error(call, 400, "node is not allowed to register in node pool \"all\"");
+    if (old && !uuid_eq(&old->secret_id, &n->secret_id))
+        return node_error(call, 403, "node secret ID does not match. Not registering node.");
+    return true;
+}
+
+static void handle_register(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct node_register_args *args = call->args;
+    struct node_update_reply *reply = rpc_reply(call);
+    struct command *c = command_new(call->arena, CMD_NODE_REGISTER);
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *old = args->node ? state_get_node(snap, &args->node->id) : NULL;
+    if (!check_node(s, call, args->node, old) ||
+        (!old && !server_welcomes_node(s, call, snap, args->node)))
+        return;
+    if (!reply || !c || fill_servers(s, call, reply) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    reply->signed_identity = server_node_identity(s, call, snap, args->node, false);
+    c->now = server_stamp(s);
+    c->node_register.node = args->node;
+    if (s->env->command_version < 3) /* older servers would not keep to it */
+        args->node->max_allocs = 0;
+    server_write(s, call, c, node_updated);
+}
+
+/* --- heartbeat --- */
+
+#define CLOCK_OFF (30 * NSEC_SEC)
+
+/* Said whenever a node comes back: certificates, the times of events and what waits for a time go
+ * wrong there, and nothing else would tell why. */
+static void compare_clocks(const struct uuid *node_id, int64_t theirs_s, nsec_t ours)
+{
+    nsec_t ahead;
+    cleanup_buf struct buf b = {0};
+    if (theirs_s <= 0 || __builtin_mul_overflow(theirs_s, NSEC_SEC, &ahead))
+        return;
+    ahead -= ours;
+    if (ahead < CLOCK_OFF && ahead > -CLOCK_OFF)
+        return;
+    duration_format(&b, (ahead < 0 ? -ahead : ahead) / NSEC_SEC * NSEC_SEC);
+    log_warn("server", "the clock of node %s is %s %s this server's", UUID_Z(node_id), nonull(b.p),
+             ahead < 0 ? "behind" : "ahead of");
+}
+
+/* "node not found" makes an agent register again, Nomad's too. */
+static const char unknown_node[] = "node not found",
+                  outdated_node[] = "node not found as it is: a saved state was restored";
+
+static void handle_status(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct node_status_args *args = call->args;
+    struct node_update_reply *reply = rpc_reply(call);
+    struct command *c = command_new(call->arena, CMD_NODE_STATUS);
+    int32_t status;
+    if (!reply || !c || fill_servers(s, call, reply) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (enum_parse(&node_status_texts, str_of(nonull(args->status)), &status) < 0) {
+        rpc_fail(call, 400, "invalid status \"%s\" for node", nonull(args->status));
+        return;
+    }
+    struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, &args->node_id);
+    bool known = n && !node_shows_identity(call), same = n && n->status == status,
+         allowed = n && server_is_node(s, call, n);
+    bool outdated = n && n->modify_index < snap_restored(snap);
+    reply->eligibility = n ? enum_text(&node_eligibility_texts, n->eligibility) : "";
+    if (allowed && (args->renew_identity || node_shows_identity(call)))
+        reply->signed_identity = server_node_identity(s, call, snap, n, args->renew_identity);
+    state_unpin(snap);
+    if (!allowed || outdated) {
+        rpc_fail(call, known && !allowed ? 403 : 404, "%s",
+                 !known     ? unknown_node
+                 : !allowed ? "Permission denied"
+                            : outdated_node);
+        return;
+    }
+    /* Nearly always: costs no log entry. An index would tell the client that it had been down. */
+    if (same) {
+        reply->heartbeat_ttl = heartbeat_reset(s->heartbeat, &args->node_id);
+        rpc_finish(call);
+        return;
+    }
+    c->now = server_stamp(s);
+    c->node_status.id = args->node_id;
+    c->node_status.status = status;
+    compare_clocks(&args->node_id, args->updated_at, now_wall());
+    server_write(s, call, c, node_updated);
+}
+
+/* --- what to run --- */
+
+/* It may still take the data of one on another node. */
+static bool moves(const struct allocation *a)
+{
+    return !uuid_is_zero(&a->previous_allocation) && a->desired_status == ALLOC_RUN &&
+           a->client_status == ALLOC_PENDING && alloc_wants_data(a);
+}
+
+/* Lets its node read them there: of the one that it replaces, as Nomad does, and of those before
+ * while they may be the ones that have them, by their own IDs. */
+static int add_move_tokens(struct arena *a, const struct snap *snap, const struct allocation *alloc,
+                           struct smap *ret)
+{
+    const struct allocation *before = state_get_alloc(snap, &alloc->previous_allocation);
+    const struct uuid *key = &alloc->id;
+    while (before) {
+        const struct node *n = state_get_node(snap, &before->node_id);
+        if (n && !uuid_eq(&n->id, &alloc->node_id)) {
+            const char *id = arena_strdup(a, UUID_Z(key)),
+                       *token = move_token_new(a, &before->id, &n->secret_id);
+            if (!id || !token || smap_set(a, ret, id, token) < 0)
+                return -ENOMEM;
+        }
+        before =
+            alloc_passes_data(before) ? state_get_alloc(snap, &before->previous_allocation) : NULL;
+        key = before ? &before->id : NULL;
+    }
+    return 0;
+}
+
+static int read_client_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
+                              struct state_key *ret_key)
+{
+    struct node_args *args = call->args;
+    struct client_allocs_reply *reply = call->reply;
+    const struct node *n = state_get_node(snap, &args->node_id);
+    struct state_iter it;
+    const struct allocation *a;
+    size_t count = 0;
+    *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_NODE, &args->node_id);
+    if (!n) /* Nomad's agents ask before they have registered */
+        return 0;
+    if (!uuid_eq(&n->secret_id, &args->secret_id))
+        return read_error(call, 403, "node secret ID does not match");
+    state_allocs_by_node(&it, snap, &args->node_id);
+    while (state_next(&it))
+        count++;
+    if (!(reply->allocs.items = arena_array(call->arena, struct ikv, count)))
+        return read_error(call, 503, "out of memory");
+    state_allocs_by_node(&it, snap, &args->node_id);
+    while ((a = state_next(&it))) {
+        const char *id = arena_strdup(call->arena, UUID_Z(&a->id));
+        if (!id)
+            return read_error(call, 503, "out of memory");
+        /* By node, the index is in the order of ids: sorted as a map has to be. */
+        assert(reply->allocs.n == 0 ||
+               strcmp(reply->allocs.items[reply->allocs.n - 1].key, id) < 0);
+        reply->allocs.items[reply->allocs.n++] = (struct ikv){id, (int64_t)a->alloc_modify_index};
+        if (moves(a) && add_move_tokens(call->arena, snap, a, &reply->migrate_tokens) < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    return 0;
+}
+
+/* Which allocations, and in which version of the servers': what the client reports itself is no
+ * news to it. That a restored state has none for it is. */
+static uint64_t digest_client_allocs(const struct rpc_call *call, const struct snap *snap)
+{
+    const struct node_args *args = call->args;
+    struct state_iter it;
+    const struct allocation *a;
+    uint64_t h = snap_restored(snap);
+    state_allocs_by_node(&it, snap, &args->node_id);
+    while ((a = state_next(&it)))
+        h = hash_bytes(a->id.b, sizeof(a->id.b), h ^ a->alloc_modify_index);
+    return h;
+}
+
+static void handle_client_allocs(void *impl, struct rpc_call *call)
+{
+    server_read_news(impl, call, read_client_allocs, digest_client_allocs);
+}
+
+/* --- people --- */
+
+static int read_node(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    struct node_args *args = call->args;
+    const struct node *n = state_get_node(snap, &args->node_id);
+    *ret_key = state_key_uuid(TABLE_NODES, STATE_BY_ID, &args->node_id);
+    ((struct node_reply *)call->reply)->node = (struct node *)n;
+    return 0;
+}
+
+static struct node_stub *stub_of(struct arena *a, const struct node *n,
+                                 const struct node_list_args *args)
+{
+    struct node_stub *b = arena_new_of(a, struct node_stub);
+    bool resources = args->fields && args->fields->resources, os = args->fields && args->fields->os;
+    const struct str host = address_of(n->http_addr).host;
+    if (!b)
+        return NULL;
+    *b = (struct node_stub){
+        .id = n->id,
+        .address = arena_strndup(a, host.p, host.n),
+        .datacenter = n->datacenter,
+        .name = n->name,
+        .node_class = n->node_class,
+        .node_pool = n->node_pool,
+        .version = nonull(smap_get(&n->attributes, "nomad.version")),
+        .release = nonull(smap_get(&n->attributes, "nomad.release")),
+        .status_description = n->status_description,
+        .drain = n->drain,
+        .last_drain = n->last_drain,
+        .eligibility = n->eligibility,
+        .status = n->status,
+        .drivers = n->drivers,
+        .host_volumes = n->host_volumes,
+        .resources = resources ? n->resources : NULL,
+        .reserved = resources ? n->reserved : NULL,
+        .create_index = n->create_index,
+        .modify_index = n->modify_index,
+    };
+    if (os && smap_get(&n->attributes, "os.name"))
+        smap_set(a, &b->attributes, "os.name", smap_get(&n->attributes, "os.name"));
+    return b;
+}
+
+static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    struct node_list_args *args = call->args;
+    struct node_list_reply *reply = call->reply;
+    struct state_iter it;
+    const struct node *n;
+    *ret_key = state_key_table(TABLE_NODES);
+    if (state_iter_uuid_prefix(&it, snap, TABLE_NODES, nonull(args->c.prefix)) < 0)
+        return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
+    if (!isempty(args->node_pool) && !state_get_node_pool(snap, args->node_pool))
+        return read_error(call, 404, "node pool not found");
+    while ((n = state_next(&it))) {
+        if (!isempty(args->node_pool) && !node_in_pool(n, args->node_pool))
+            continue;
+        if (objs_add(call->arena, &reply->nodes, (void *)n) < 0)
+            return read_error(call, 503, "out of memory");
+    }
+    int code = read_page(call, &node_schema, PAGE_AS_READ, &reply->nodes);
+    for (size_t i = 0; code == 0 && i < reply->nodes.n; i++)
+        if (!(reply->nodes.items[i] = stub_of(call->arena, reply->nodes.items[i], args)))
+            return read_error(call, 503, "out of memory");
+    return code;
+}
+
+static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    struct node_args *args = call->args;
+    struct full_allocs_reply *reply = call->reply;
+    struct state_iter it;
+    const struct allocation *a;
+    *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_NODE, &args->node_id);
+    state_allocs_by_node(&it, snap, &args->node_id);
+    while ((a = state_next(&it)))
+        if (caller_may(call, CAP_READ_JOB, a->ns, NULL) &&
+            objs_add(call->arena, &reply->allocs, (void *)a) < 0)
+            return read_error(call, 503, "out of memory");
+    return 0;
+}
+
+static void handle_get(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_node);
+}
+
+static void handle_list(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_list);
+}
+
+static void handle_allocs(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_allocs);
+}
+
+static int new_evals(struct server *s, struct arena *a, uint64_t index, struct uuids *ret)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct state_iter it;
+    const struct evaluation *e;
+    state_iter_all(&it, snap, TABLE_EVALS);
+    while ((e = state_next(&it)))
+        if (e->create_index == index && uuids_add(a, ret, &e->id) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+static void node_changed(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct node_change_reply *reply = call->reply;
+    reply->node_modify_index = res->index;
+    (void)new_evals(s, call->arena, res->index, &reply->eval_ids); /* they exist all the same */
+    reply->eval_create_index = reply->eval_ids.n ? res->index : 0;
+}
+
+static void handle_eligibility(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct node_eligibility_args *args = call->args;
+    int32_t eligibility;
+    if (enum_parse(&node_eligibility_texts, str_of(nonull(args->eligibility)), &eligibility) < 0) {
+        rpc_fail(call, 400, "invalid scheduling eligibility \"%s\"", nonull(args->eligibility));
+        return;
+    }
+    struct command *c = server_command(s, call, CMD_NODE_ELIGIBILITY);
+    if (!c)
+        return;
+    c->node_eligibility.id = args->node_id;
+    c->node_eligibility.eligibility = eligibility;
+    server_write(s, call, c, node_changed);
+}
+
+static void handle_drain(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct node_drain_args *args = call->args;
+    struct command *c = server_command(s, call, CMD_NODE_DRAIN);
+    if (!c)
+        return;
+    c->node_drain.id = args->node_id;
+    c->node_drain.strategy = args->strategy ? args->strategy : args->spec;
+    c->node_drain.mark_eligible = args->mark_eligible;
+    c->node_drain.meta = args->meta;
+    server_write(s, call, c, node_changed);
+}
+
+static void node_evaluated(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct node_update_reply *reply = call->reply;
+    reply->eval_create_index = res->index;
+    (void)new_evals(s, call->arena, res->index, &reply->eval_ids); /* likewise */
+}
+
+static void handle_evaluate(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct node_args *args = call->args;
+    struct command *c = server_command(s, call, CMD_NODE_EVALUATE);
+    if (!c)
+        return;
+    c->node_evaluate.id = args->node_id;
+    server_write(s, call, c, node_evaluated);
+}
+
+static void node_purged(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    heartbeat_forget(s->heartbeat, &((const struct node_args *)call->args)->node_id);
+    ((struct node_update_reply *)call->reply)->node_modify_index = res->index;
+    node_evaluated(s, call, res);
+}
+
+static void handle_deregister(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct node_args *args = call->args;
+    if (s->env->command_version < 3) {
+        rpc_fail(call, 400, "a node can be purged once all servers of the region are upgraded");
+        return;
+    }
+    struct command *c = server_command(s, call, CMD_NODE_PURGE);
+    if (!c)
+        return;
+    c->node_purge.id = args->node_id;
+    server_write(s, call, c, node_purged);
+}
+
+#define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
+
+const struct rpc_method node_methods[] = {
+    {"Node.Register", &node_register_args_schema, &node_update_reply_schema, RPC_WRITE | RPC_NODE,
+     CAP_NODE_SELF, handle_register, NULL},
+    {"Node.UpdateStatus", &node_status_args_schema, &node_update_reply_schema, RPC_WRITE | RPC_NODE,
+     CAP_NODE_SELF, handle_status, NULL},
+    {"Node.GetClientAllocs", &node_args_schema, &client_allocs_reply_schema, READ_FLAGS | RPC_NODE,
+     CAP_NODE_SELF, handle_client_allocs, NULL},
+    {"Node.UpdateAlloc", &alloc_update_args_schema, &index_reply_schema, RPC_WRITE | RPC_NODE,
+     CAP_NODE_SELF, server_take_report, NULL},
+    {"Node.UpdateEligibility", &node_eligibility_args_schema, &node_change_reply_schema, RPC_WRITE,
+     CAP_NODE_WRITE, handle_eligibility, NULL},
+    {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema, RPC_WRITE,
+     CAP_NODE_WRITE, handle_drain, NULL},
+    {"Node.Deregister", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
+     handle_deregister, NULL},
+    {"Node.Evaluate", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
+     handle_evaluate, NULL},
+    {"Node.GetNode", &node_args_schema, &node_reply_schema, READ_FLAGS | RPC_NODE_TOO,
+     CAP_NODE_READ, handle_get, NULL},
+    {"Node.List", &node_list_args_schema, &node_list_reply_schema, READ_FLAGS, CAP_NODE_READ,
+     handle_list, NULL},
+    {"NodePool.ListNodes", &pool_nodes_args_schema, &node_list_reply_schema, READ_FLAGS,
+     CAP_NODE_READ, handle_list, NULL},
+    {"Node.GetAllocs", &node_args_schema, &full_allocs_reply_schema, READ_FLAGS, CAP_NODE_READ,
+     handle_allocs, NULL},
+};
+const size_t n_node_methods = ARRAY_LEN(node_methods);

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Operator.*: how the cluster schedules and looks after its servers. */
+#include <errno.h>
+
+#include "server/server_parts.h"
+
+static int read_scheduler_config(struct server *s, struct rpc_call *call, const struct snap *snap,
+                                 struct state_key *ret_key)
+{
+    *ret_key = state_key_table(TABLE_SCHEDULER_CONFIG);
+    struct scheduler_config *c =
+        model_copy(&scheduler_config_schema, call->arena, state_scheduler_config(snap));
+    if (!c)
+        return read_error(call, 503, "out of memory");
+    if (c->preemption) /* stored by a server that kept it without acting upon it */
+        c->preemption->system = false;
+    c->memory_oversubscription = true;
+    ((struct scheduler_config_reply *)call->reply)->config = c;
+    return 0;
+}
+
+static void handle_get_config(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_scheduler_config);
+}
+
+#define NO_PREEMPTION                                                                              \
+    "not supported yet: preemption for system jobs. SystemSchedulerEnabled stays false"
+#define OVERSUBSCRIPTION                                                                           \
+    "a task's memory_max always holds. MemoryOversubscriptionEnabled stays true"
+
+/* What nothing acts upon yet is refused, not stored in silence. Nomad's defaults, which tools send
+ * along, are answered with a warning: system jobs preempt, and memory is not oversubscribed. */
+const char *server_lacks_for(const struct scheduler_config *c)
+{
+    const struct preemption_config *p = c->preemption;
+    if (p && (p->sysbatch || p->batch || p->service))
+        return "preemption";
+    return NULL;
+}
+
+static const char *warnings_of(const struct scheduler_config *c)
+{
+    bool preempts = c->preemption && c->preemption->system;
+    if (c->memory_oversubscription)
+        return preempts ? NO_PREEMPTION : NULL;
+    return preempts ? NO_PREEMPTION "\n" OVERSUBSCRIPTION : OVERSUBSCRIPTION;
+}
+
+static void config_set(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    struct snap *snap = state_pin(s->state);
+    ((struct updated_reply *)call->reply)->updated =
+        state_scheduler_config(snap)->modify_index == res->index;
+    state_unpin(snap);
+}
+
+static void handle_set_config(void *impl, struct rpc_call *call)
+{
+    const struct scheduler_config_args *args = call->args;
+    struct command *c = server_command(impl, call, CMD_SCHEDULER_CONFIG);
+    if (!c)
+        return;
+    const char *what = args->config ? server_lacks_for(args->config) : NULL;
+    if (!args->config || what) {
+        rpc_fail(call, 400, what ? "not supported yet: %s" : "%s",
+                 what ? what : "a scheduler configuration must be given");
+        return;
+    }
+    c->scheduler_config.config = args->config;
+    ((struct updated_reply *)call->reply)->warnings = warnings_of(args->config);
+    if (args->config->preemption)
+        args->config->preemption->system = false;
+    c->scheduler_config.replaced_index = args->cas ? args->config->modify_index : UINT64_MAX;
+    server_write(impl, call, c, config_set);
+}
+
+static int read_autopilot(struct server *s, struct rpc_call *call, const struct snap *snap,
+                          struct state_key *ret_key)
+{
+    *ret_key = state_key_table(TABLE_AUTOPILOT_CONFIG);
+    ((struct autopilot_config_reply *)call->reply)->config =
+        (struct autopilot_config *)state_autopilot_config(snap);
+    return 0;
+}
+
+static void handle_get_autopilot(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_autopilot);
+}
+
+static void autopilot_set(struct server *s, struct rpc_call *call, const struct fsm_result *res)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    ((struct updated_reply *)call->reply)->updated =
+        state_autopilot_config(snap)->modify_index == res->index;
+}
+
+static void handle_set_autopilot(void *impl, struct rpc_call *call)
+{
+    const struct autopilot_config_args *args = call->args;
+    struct command *c = server_command(impl, call, CMD_AUTOPILOT_CONFIG);
+    if (!c)
+        return;
+    if (!args->config || args->config->last_contact_threshold <= 0 ||
+        args->config->server_stabilization_time < 0) {
+        rpc_fail(call, 400,
+                 "LastContactThreshold must be more than 0, ServerStabilizationTime not "
+                 "less");
+        return;
+    }
+    c->autopilot_config.config = args->config;
+    c->autopilot_config.replaced_index = args->cas ? args->config->modify_index : UINT64_MAX;
+    server_write(impl, call, c, autopilot_set);
+}
+
+const struct rpc_method operator_methods[] = {
+    {"Operator.SchedulerGetConfiguration", &empty_args_schema, &scheduler_config_reply_schema,
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_OPERATOR_READ, handle_get_config, NULL},
+    {"Operator.SchedulerSetConfiguration", &scheduler_config_args_schema, &updated_reply_schema,
+     RPC_WRITE, CAP_OPERATOR_WRITE, handle_set_config, NULL},
+    {"Operator.AutopilotGetConfiguration", &empty_args_schema, &autopilot_config_reply_schema,
+     RPC_ANY_THREAD | RPC_BARE, CAP_OPERATOR_READ, handle_get_autopilot, NULL},
+    {"Operator.AutopilotSetConfiguration", &autopilot_config_args_schema, &updated_reply_schema,
+     RPC_WRITE | RPC_BARE, CAP_OPERATOR_WRITE, handle_set_autopilot, NULL},
+};
+const size_t n_operator_methods = ARRAY_LEN(operator_methods);

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Node.UpdateAlloc: what client agents report about their allocations. Thousands report within one
+ * moment after a large job was placed, so the reports of a moment are one entry of the log. */
+#include <errno.h>
+
+#include "model/deployment.h"
+#include "server/server_parts.h"
+
+enum { ALLOCS_MAX = 1000 }; /* of one entry */
+#define MOMENT (50 * NSEC_MSEC)
+
+struct report {
+    struct list link;
+    struct rpc_call *call;
+};
+
+/* Reports on their way through the log together. */
+struct batch {
+    struct list reports;
+    struct arena *arena;
+    struct command *command;
+    struct map jobs; /* job -> struct seen_job */
+};
+
+/* What looking at all of a job's allocations told, once for all reports about it. */
+struct seen_job {
+    const struct job *job;
+    bool rolls;
+};
+
+/* --- what follows from a report --- */
+
+static bool has_older_allocs(const struct snap *snap, const struct job *j)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    while ((a = state_next(&it)))
+        if (!alloc_terminal(a) &&
+            (a->job_version != j->version || a->job_create_index != j->create_index))
+            return true;
+    return false;
+}
+
+/* A job whose rolling update may go on: the new version of it started to run here. */
+static bool rolls_on(struct batch *b, const struct snap *snap, const struct allocation *a)
+{
+    const struct job *j = state_get_job(snap, a->ns, a->job_id);
+    if (!j || j->stop || a->job_version != j->version || a->job_create_index != j->create_index)
+        return false;
+    struct seen_job *seen = map_get(&b->jobs, str_n((const char *)&j, sizeof(j)));
+    if (seen)
+        return seen->rolls;
+    bool rolls = has_older_allocs(snap, j);
+    if ((seen = arena_new_of(b->arena, struct seen_job))) {
+        *seen = (struct seen_job){j, rolls};
+        (void)map_put(&b->jobs, str_n((const char *)&seen->job, sizeof(j)), seen, NULL);
+    }
+    return rolls;
+}
+
+static bool is_healthy_since(const struct allocation *old, const struct allocation *u)
+{
+    return deployment_health_of(u) == 1 && deployment_health_of(old) != 1;
+}
+
+/* Its checks pass since this report, and the update of its group has waited for that. */
+static bool got_well(const struct allocation *old, const struct allocation *u)
+{
+    const struct task_group *g = job_find_group(old->job, old->task_group);
+    return uuid_is_zero(&old->deployment_id) && is_healthy_since(old, u) && g &&
+           old->job->type == JOB_SERVICE && group_rolls_by_checks(g);
+}
+
+/* It is healthy since this report, and so its deployment may take its next step. When there is none
+ * left, a duty of the leader sees to its end (server/duties/deployments.h). */
+static bool moves_deployment(struct batch *b, const struct snap *snap, const struct allocation *old,
+                             const struct allocation *u)
+{
+    return is_healthy_since(old, u) &&
+           deployment_runs(state_get_deployment(snap, &old->deployment_id)) &&
+           rolls_on(b, snap, old);
+}
+
+static const char *eval_trigger(struct batch *b, const struct snap *snap,
+                                const struct allocation *old, const struct allocation *u)
+{
+    if (old->desired_status != ALLOC_RUN)
+        return NULL;
+    if (moves_deployment(b, snap, old, u))
+        return TRIGGER_DEPLOYMENT;
+    if (old->client_status == u->client_status)
+        return got_well(old, u) && rolls_on(b, snap, old) ? TRIGGER_ROLLING_UPDATE : NULL;
+    /* What runs for good ends well only when it is told to: a restore has undone that. */
+    if (u->client_status == ALLOC_COMPLETE &&
+        (old->job->type == JOB_SERVICE || old->job->type == JOB_SYSTEM))
+        return TRIGGER_ALLOC_STOP;
+    if (job_runs_everywhere(old->job))
+        return NULL;
+    if (u->client_status == ALLOC_FAILED)
+        return TRIGGER_ALLOC_FAILURE;
+    if (old->client_status == ALLOC_UNKNOWN)
+        return TRIGGER_RECONNECT;
+    if (u->client_status == ALLOC_RUNNING && uuid_is_zero(&old->deployment_id) &&
+        rolls_on(b, snap, old))
+        return TRIGGER_ROLLING_UPDATE;
+    return NULL;
+}
+
+static bool was_killed(const struct task_state *t)
+{
+    OBJS_FOR (const struct task_event, e, t->events)
+        if (streq(e->type, "Killed"))
+            return true;
+    return false;
+}
+
+/* Batch work that its client was told to end counts as done. A restored state wants it to run, and
+ * this report was on its way then: the client begins it anew. One of Nomad's would not. */
+static bool is_of_a_lost_state(const struct snap *snap, const struct allocation *old,
+                               const struct allocation *u)
+{
+    const struct node *n = state_get_node(snap, &old->node_id);
+    const struct task_group *g = job_find_group(old->job, old->task_group);
+    bool batch = old->job->type == JOB_BATCH || old->job->type == JOB_SYSBATCH;
+    if (!batch || !g || old->desired_status != ALLOC_RUN || u->client_status != ALLOC_COMPLETE ||
+        !n || !smap_get(&n->attributes, "nomad.release"))
+        return false;
+    OBJS_FOR (const struct task, t, g->tasks) {
+        const struct task_state *state = omap_get(&u->task_states, t->name);
+        if (!t->lifecycle && (!state || !was_killed(state)))
+            return false;
+    }
+    return true;
+}
+
+static int add_eval(struct server *s, struct batch *b, const struct allocation *old,
+                    const char *trigger)
+{
+    OBJS_FOR (struct evaluation, e, b->command->evals)
+        if (streq(e->job_id, old->job_id) && streq(e->ns, old->ns))
+            return 0;
+    const struct job *j = old->job;
+    struct evaluation *e =
+        server_new_eval(s, b->arena, arena_strdup(b->arena, old->ns),
+                        arena_strdup(b->arena, old->job_id), j->type, j->priority, trigger);
+    return e ? objs_add(b->arena, &b->command->evals, e) : -ENOMEM;
+}
+
+/* --- the log --- */
+
+static void batch_free(struct batch *b)
+{
+    map_free(&b->jobs);
+    arena_free(b->arena);
+    free(b);
+}
+
+static void answer(struct batch *b, int r, const struct fsm_result *res)
+{
+    list_for_each_safe (it, &b->reports) {
+        struct rpc_call *call = list_item(it, struct report, link)->call;
+        if (r < 0) {
+            server_refuse(call, r);
+            continue;
+        }
+        rpc_meta_of(call)->index = res->index;
+        rpc_finish(call);
+    }
+}
+
+static void on_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    struct batch *b = ctx;
+    answer(b, r, res);
+    batch_free(b);
+}
+
+static int propose(struct server *s, struct batch *b)
+{
+    cleanup_buf struct buf bytes = {0};
+    command_encode(b->command, s->env->command_version, &bytes);
+    return bytes.failed ? -ENOMEM : s->env->propose(s->env, bytes.p, bytes.n, on_applied, b);
+}
+
+static int add(struct server *s, struct batch *b, const struct snap *snap,
+               const struct alloc_update_args *args)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < args->allocs.n; i++) {
+        struct allocation *u = args->allocs.items[i];
+        const struct allocation *old = state_get_alloc(snap, &u->id);
+        if (old && is_of_a_lost_state(snap, old, u))
+            continue;
+        const char *trigger = old ? eval_trigger(b, snap, old, u) : NULL;
+        r = objs_add(b->arena, &b->command->alloc_client.allocs, u);
+        if (r == 0 && trigger)
+            r = add_eval(s, b, old, trigger);
+    }
+    return r;
+}
+
+/* Back to the head of those that wait. */
+static void take_back(struct server *s, struct batch *b)
+{
+    while (!list_empty(&b->reports)) {
+        struct list *last = b->reports.prev;
+        list_del(last);
+        list_add_head(&s->reports, last);
+    }
+    batch_free(b);
+}
+
+/* Of the waiting reports as many as one entry takes, at least one. False: the log does not take
+ * what several of them say; they wait again. */
+static bool send_some(struct server *s, size_t most, size_t *ret_n)
+{
+    struct batch *b = calloc(1, sizeof(*b));
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    size_t n = 0;
+    if (!b || !(b->arena = arena_new(0)) || !(b->command = command_new(b->arena, CMD_ALLOC_CLIENT)))
+        abort(); /* what is reported must not be lost, nor can it be refused to each caller */
+    list_init(&b->reports);
+    b->command->now = server_stamp(s);
+    int r = 0;
+    do {
+        struct report *x = list_item(s->reports.next, struct report, link);
+        list_del(&x->link);
+        list_add_tail(&b->reports, &x->link);
+        r = add(s, b, snap, x->call->args);
+    } while (++n < most && r == 0 && !list_empty(&s->reports) &&
+             b->command->alloc_client.allocs.n < ALLOCS_MAX);
+    if (r == 0)
+        r = propose(s, b);
+    *ret_n = n;
+    if ((r == -EBADMSG || r == -E2BIG) && n > 1) {
+        take_back(s, b);
+        return false;
+    }
+    if (r < 0) {
+        answer(b, r, NULL);
+        batch_free(b);
+    }
+    return true;
+}
+
+static void on_moment(void *ctx)
+{
+    struct server *s = ctx;
+    size_t n, one;
+    s->report_timer = NULL;
+    if (!send_some(s, SIZE_MAX, &n))
+        while (n-- > 0) /* only who sent it is refused */
+            send_some(s, 1, &one);
+    if (!list_empty(&s->reports))
+        s->report_timer = s->env->timer(s->env, 0, on_moment, s);
+}
+
+void server_end_reports(struct server *s)
+{
+    if (s->report_timer)
+        s->env->cancel(s->env, take_ptr(s->report_timer));
+    while (!list_empty(&s->reports)) {
+        struct report *x = list_item(s->reports.next, struct report, link);
+        list_del(&x->link);
+        rpc_fail(x->call, 503, "agent is shutting down");
+    }
+}
+
+/* --- the call --- */
+
+/* The caller is the node of all of them. */
+static bool may_report(struct server *s, struct rpc_call *call)
+{
+    const struct alloc_update_args *args = call->args;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *node = NULL;
+    OBJS_FOR (const struct allocation, u, args->allocs)
+        if (!server_has_alloc(s, call, snap, &u->id, &node))
+            return false;
+    return true;
+}
+
+void server_take_report(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct report *x = arena_new_of(call->arena, struct report);
+    if (!rpc_reply(call) || !x) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    if (!may_report(s, call)) {
+        rpc_fail(call, 403, "Permission denied");
+        return;
+    }
+    x->call = call;
+    list_add_tail(&s->reports, &x->link);
+    if (!s->report_timer)
+        s->report_timer = s->env->timer(s->env, MOMENT, on_moment, s);
+}

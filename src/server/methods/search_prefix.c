@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Search.PrefixSearch: what begins with these letters. */
+#include <errno.h>
+
+#include "server/methods/search.h"
+
+enum search_by { BY_UUID, BY_JOB, BY_NAME, BY_NOTHING };
+
+/* All that clients ask for; of the last ones there are none. */
+static const struct context {
+    const char *name;
+    enum state_table table;
+    enum search_by by;
+    size_t ns; /* where the object says its namespace; 0: it has none */
+    enum capability need;
+} contexts[] = {
+    {"allocs", TABLE_ALLOCS, BY_UUID, offsetof(struct allocation, ns), CAP_READ_JOB},
+    {"deployment", TABLE_DEPLOYMENTS, BY_UUID, offsetof(struct deployment, ns), CAP_READ_JOB},
+    {"evals", TABLE_EVALS, BY_UUID, offsetof(struct evaluation, ns), CAP_READ_JOB},
+    {"host_volumes", TABLE_VOLUMES, BY_UUID, offsetof(struct volume, ns), CAP_HOST_VOLUME_READ},
+    {"jobs", TABLE_JOBS, BY_JOB, offsetof(struct job, ns), CAP_READ_JOB},
+    {"namespaces", TABLE_NAMESPACES, BY_NAME, 0, CAP_ANY_IN_NAMESPACE},
+    {"node_pools", TABLE_NODE_POOLS, BY_NAME, 0, CAP_READ_NODE_POOL},
+    {"nodes", TABLE_NODES, BY_UUID, 0, CAP_NODE_READ},
+    {"plugins", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
+    {"scaling_policy", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
+    {"vars", TABLE_VARIABLES, BY_JOB, offsetof(struct variable, ns), CAP_LIST_VARIABLE},
+    {"volumes", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
+};
+_Static_assert(offsetof(struct allocation, id) == 0 && offsetof(struct deployment, id) == 0 &&
+                   offsetof(struct evaluation, id) == 0 && offsetof(struct node, id) == 0 &&
+                   offsetof(struct volume, id) == 0,
+               "what has a UUID begins with it");
+_Static_assert(offsetof(struct job, id) == 0 && offsetof(struct namespace, name) == 0 &&
+                   offsetof(struct node_pool, name) == 0 && offsetof(struct variable, path) == 0,
+               "what has a name begins with it");
+
+/* Its prefix fits, but for jobs of all namespaces. -ENOMEM */
+static int take(struct matches *m, const struct context *c, const void *o)
+{
+    const char *ns = c->ns ? *(char *const *)((const char *)o + c->ns) : m->ns;
+    const char *name = c->by == BY_UUID ? "" : *(char *const *)o;
+    const char *of = c->table == TABLE_NAMESPACES ? name : ns;
+    if ((!streq(m->ns, "*") && !streq(m->ns, ns)) ||
+        (c->by == BY_JOB && !has_prefix(name, m->prefix)) ||
+        !caller_may(m->call, c->need, of, name))
+        return 0;
+    const char *id =
+        arena_strdup(m->arena, c->by == BY_UUID ? UUID_Z((const struct uuid *)o) : name);
+    if (!id)
+        return -ENOMEM;
+    m->items[m->n++] = val_str(str_of(id));
+    return 0;
+}
+
+static int search(struct matches *m, const struct snap *snap, const struct context *c)
+{
+    struct state_iter it;
+    struct objs named = {0};
+    const void *o;
+    int r = 0;
+    if (!(m->items = arena_array(m->arena, struct val, MATCHES_MAX + 1)))
+        return -ENOMEM;
+    switch (c->by) {
+    case BY_NOTHING:
+        return 0;
+    case BY_NAME:
+        r = server_named(m->arena, snap, c->table, m->prefix, &named);
+        for (size_t i = 0; r == 0 && i < named.n && m->n <= MATCHES_MAX; i++)
+            r = take(m, c, named.items[i]);
+        return r;
+    case BY_UUID:
+        (void)state_iter_uuid_prefix(&it, snap, c->table, m->prefix);
+        break;
+    case BY_JOB:
+        if (streq(m->ns, "*"))
+            state_iter_all(&it, snap, c->table);
+        else
+            state_iter_id_prefix(&it, snap, c->table, m->ns, m->prefix);
+    }
+    while (r == 0 && m->n <= MATCHES_MAX && (o = state_next(&it)))
+        r = take(m, c, o);
+    return r;
+}
+
+int search_prefix(struct matches *m, const struct snap *snap, const char *context)
+{
+    for (size_t i = 0; i < ARRAY_LEN(contexts); i++)
+        if (streq(contexts[i].name, context))
+            return search(m, snap, &contexts[i]);
+    return -ENOENT;
+}
+
+static int read_search(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       struct state_key *ret_key)
+{
+    struct search_args *args = call->args;
+    struct search_reply *reply = call->reply;
+    struct val_entry *found = arena_array(call->arena, struct val_entry, ARRAY_LEN(contexts));
+    struct val_entry *cut = arena_array(call->arena, struct val_entry, ARRAY_LEN(contexts));
+    bool all = isempty(args->context) || streq(args->context, "all");
+    size_t n = 0;
+    *ret_key = state_key_table(TABLE_JOBS);
+    if (!found || !cut)
+        return read_error(call, 503, "out of memory");
+    for (size_t k = 0; k < ARRAY_LEN(contexts); k++) {
+        struct matches m = {.call = call,
+                            .arena = call->arena,
+                            .ns = nonull(args->c.ns),
+                            .prefix = nonull(args->c.prefix)};
+        if (!all && !streq(args->context, contexts[k].name))
+            continue;
+        if (search(&m, snap, &contexts[k]) < 0)
+            return read_error(call, 503, "out of memory");
+        found[n].key = cut[n].key = str_of(contexts[k].name);
+        found[n].value = (struct val){.type = VAL_LIST};
+        found[n].value.list.items = m.items;
+        found[n].value.list.n = MIN(m.n, (size_t)MATCHES_MAX);
+        cut[n++].value = val_bool(m.n > MATCHES_MAX);
+    }
+    if (n == 0)
+        return read_error(call, 400, "there is no search context \"%s\"", args->context);
+    reply->matches = val_map_of(found, n);
+    reply->truncations = val_map_of(cut, n);
+    return 0;
+}
+
+void search_begins(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_search);
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/node_proof.h"
+
+#include <openssl/evp.h>
+
+#include "rpc/gate.h"
+#include "server/signing.h"
+
+const struct enum_def introduction_texts = {(const char *const[]){"none", "warn", "strict"}, 3};
+
+/* The identity that a node has shown last: a signature is checked once. */
+struct proof {
+    struct uuid node_id, key_id; /* key_id: while the region has that root key */
+    uint8_t digest[32];          /* of the token */
+    nsec_t end;
+};
+
+static const char *token_of(const struct rpc_call *call)
+{
+    return nonull(((const struct rpc_common *)call->args)->auth_token);
+}
+
+bool node_shows_identity(const struct rpc_call *call)
+{
+    return strlen(token_of(call)) > UUID_TEXT_LEN;
+}
+
+/* Fills in the rest of what was kept of that node and token. */
+static bool was_seen(struct access_cache *c, struct proof *p)
+{
+    pthread_mutex_lock(&c->lock);
+    const struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
+    bool same = k && memcmp(k->digest, p->digest, sizeof(p->digest)) == 0;
+    if (same)
+        *p = *k;
+    pthread_mutex_unlock(&c->lock);
+    return same;
+}
+
+static void keep(struct access_cache *c, const struct proof *p)
+{
+    pthread_mutex_lock(&c->lock);
+    struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
+    if (k) {
+        *k = *p;
+    } else if ((k = malloc(sizeof(*k)))) {
+        *k = *p;
+        if (map_put(&c->proofs, uuid_key(&k->node_id), k, NULL) < 0)
+            free(k);
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
+/* *ret_end: when it is over. */
+static bool has_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
+                         const struct node *n, nsec_t *ret_end)
+{
+    struct str token = str_of(token_of(call));
+    struct proof p = {.node_id = n->id};
+    struct node_claims c;
+    struct err err;
+    if (EVP_Digest(token.p, token.n, p.digest, NULL, EVP_sha256(), NULL) != 1)
+        return false;
+    if (!was_seen(&s->access, &p)) {
+        const char *key = jwt_names_key(call->arena, token);
+        if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 || c.introduces ||
+            !uuid_eq(&c.node_id, &n->id) || !key || uuid_parse(str_of(key), &p.key_id) < 0)
+            return false;
+        p.end = c.end;
+        keep(&s->access, &p);
+    }
+    *ret_end = p.end;
+    return p.end > s->env->now(s->env) && state_get_root_key(snap, &p.key_id);
+}
+
+bool server_is_node(struct server *s, struct rpc_call *call, const struct node *n)
+{
+    const char *token = token_of(call), *secret = UUID_Z(&n->secret_id);
+    unsigned differs = 0;
+    nsec_t end;
+    if (isempty(token))
+        return s->o.legacy_clients;
+    if (node_shows_identity(call)) {
+        cleanup_snap struct snap *snap = state_pin(s->state);
+        return has_identity(s, call, snap, n, &end);
+    }
+    if (strlen(token) != UUID_TEXT_LEN)
+        return false;
+    for (size_t i = 0; i < UUID_TEXT_LEN; i++) /* as long for a near miss as for a far one */
+        differs |= (unsigned)(token[i] ^ secret[i]);
+    return differs == 0;
+}
+
+bool server_has_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
+                      const struct uuid *alloc, const struct node **node)
+{
+    const struct allocation *a = state_get_alloc(snap, alloc);
+    if (!a || (*node && uuid_eq(&(*node)->id, &a->node_id)))
+        return true;
+    *node = state_get_node(snap, &a->node_id);
+    return *node && server_is_node(s, call, *node);
+}
+
+bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct snap *snap,
+                          const struct node *n)
+{
+    int32_t rule = s->o.introduction.enforcement;
+    struct node_claims claims;
+    struct err why = {{0}};
+    if (rule == INTRODUCTION_NONE)
+        return true;
+    if (!node_shows_identity(call))
+        err_set(&why, 0, "it shows no introduction token");
+    else if (server_find_node_claims(s, snap, call->arena, str_of(token_of(call)), &claims, &why) ==
+                 0 &&
+             node_claims_welcome(&claims, n, &why))
+        return true;
+    bool refused = rule == INTRODUCTION_STRICT;
+    log_warn("server", "node \"%s\" (%s) of pool \"%s\" is new and %s: %s", n->name, UUID_Z(&n->id),
+             nonull(n->node_pool), refused ? "was refused" : "was let in all the same", why.text);
+    if (refused)
+        rpc_fail(call, 403,
+                 "Permission denied: this node is new to the servers, and %s. Make a token with "
+                 "`nomad node intro create` and start the agent with -client-intro-token",
+                 why.text);
+    return !refused;
+}
+
+/* What it shows says of it what is true and will for a while. */
+static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct snap *snap,
+                          const struct node *n)
+{
+    const struct node *old = state_get_node(snap, &n->id);
+    nsec_t end;
+    return has_identity(s, call, snap, n, &end) && old && streq(old->node_pool, n->node_pool) &&
+           streq(old->node_class, n->node_class) && streq(old->datacenter, n->datacenter) &&
+           end - s->env->now(s->env) > NODE_IDENTITY_TTL / 3;
+}
+
+/* Without keys, and beside older servers, a node goes on with its secret. */
+const char *server_node_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
+                                 const struct node *n, bool anyway)
+{
+    const char *jwt;
+    struct err err;
+    if (s->env->command_version >= 5) {
+        if (!anyway && node_shows_identity(call) && is_up_to_date(s, call, snap, n))
+            return NULL;
+        if (server_sign_node(s, snap, call->arena, n, NODE_IDENTITY_TTL, &jwt, &err) == 0)
+            return jwt;
+    }
+    return node_shows_identity(call) ? arena_strdup(call->arena, UUID_Z(&n->secret_id)) : NULL;
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "systemd/resolved.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <systemd/sd-bus.h>
+
+#include "base/macros.h"
+#include "base/str.h"
+
+#define TIMEOUT_USEC (5ULL * 1000 * 1000)
+
+static int begin(sd_bus *bus, const char *method, sd_bus_message **ret)
+{
+    return sd_bus_message_new_method_call(bus, ret, "org.freedesktop.resolve1",
+                                          "/org/freedesktop/resolve1",
+                                          "org.freedesktop.resolve1.Manager", method);
+}
+
+/* Takes the message. */
+static int call(sd_bus *bus, sd_bus_message *m, struct err *err)
+{
+    sd_bus_error e = SD_BUS_ERROR_NULL;
+    int r = sd_bus_call(bus, m, TIMEOUT_USEC, &e, NULL);
+    if (sd_bus_error_has_name(&e, SD_BUS_ERROR_SERVICE_UNKNOWN) ||
+        sd_bus_error_has_name(&e, SD_BUS_ERROR_NAME_HAS_NO_OWNER) ||
+        sd_bus_error_has_name(&e, "org.freedesktop.systemd1.NoSuchUnit"))
+        r = -ENOENT;
+    if (r < 0)
+        err_set(err, r, "systemd-resolved: %s", e.message ? e.message : strerror(-r));
+    sd_bus_error_free(&e);
+    sd_bus_message_unref(m);
+    return MIN(r, 0);
+}
+
+static int set_server(sd_bus *bus, int link, const char *server, struct err *err)
+{
+    sd_bus_message *m = NULL;
+    struct in6_addr at;
+    bool v4 = inet_pton(AF_INET, server, &at) == 1;
+    int r = v4 || inet_pton(AF_INET6, server, &at) == 1 ? begin(bus, "SetLinkDNS", &m) : -EINVAL;
+    if (r >= 0)
+        r = sd_bus_message_append(m, "i", link);
+    if (r >= 0)
+        r = sd_bus_message_open_container(m, 'a', "(iay)");
+    if (r >= 0)
+        r = sd_bus_message_open_container(m, 'r', "iay");
+    if (r >= 0)
+        r = sd_bus_message_append(m, "i", v4 ? AF_INET : AF_INET6);
+    if (r >= 0)
+        r = sd_bus_message_append_array(m, 'y', &at, v4 ? 4 : 16);
+    if (r >= 0)
+        r = sd_bus_message_close_container(m);
+    if (r >= 0)
+        r = sd_bus_message_close_container(m);
+    if (r >= 0)
+        return call(bus, m, err);
+    sd_bus_message_unref(m);
+    return err_errno(err, r, "name server %s", server);
+}
+
+static int call_with(sd_bus *bus, struct err *err, const char *method, const char *format, ...)
+{
+    sd_bus_message *m = NULL;
+    va_list ap;
+    int r = begin(bus, method, &m);
+    va_start(ap, format);
+    if (r >= 0)
+        r = sd_bus_message_appendv(m, format, ap);
+    va_end(ap);
+    if (r >= 0)
+        return call(bus, m, err);
+    sd_bus_message_unref(m);
+    return err_errno(err, r, "%s", method);
+}
+
+/* It is not started for the question. */
+bool resolved_is_there(void)
+{
+    sd_bus *bus = NULL;
+    int there = 0;
+    sd_bus_message *m = NULL;
+    if (sd_bus_open_system(&bus) >= 0 &&
+        sd_bus_call_method(bus, "org.freedesktop.DBus", "/org/freedesktop/DBus",
+                           "org.freedesktop.DBus", "NameHasOwner", NULL, &m, "s",
+                           "org.freedesktop.resolve1") >= 0)
+        (void)sd_bus_message_read(m, "b", &there);
+    sd_bus_message_unref(m);
+    sd_bus_flush_close_unref(bus);
+    return there;
+}
+
+int resolved_route(int link, const char *server, const char *domain, struct err *err)
+{
+    sd_bus *bus = NULL;
+    int r = sd_bus_open_system(&bus);
+    if (r < 0)
+        return err_errno(err, r, "cannot reach the system bus");
+    r = set_server(bus, link, server, err);
+    if (r == 0)
+        r = call_with(bus, err, "SetLinkDomains", "ia(sb)", link, 1, domain, true);
+    if (r == 0)
+        r = call_with(bus, err, "SetLinkDefaultRoute", "ib", link, false);
+    sd_bus_flush_close_unref(bus);
+    return r;
+}
+
+int resolved_forget(int link, struct err *err)
+{
+    sd_bus *bus = NULL;
+    int r = sd_bus_open_system(&bus);
+    if (r < 0)
+        return err_errno(err, r, "cannot reach the system bus");
+    r = call_with(bus, err, "RevertLink", "i", link);
+    sd_bus_flush_close_unref(bus);
+    return r;
+}

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The shape of JSON: fields with the types of their values."""
+
+import functools
+import json
+from collections.abc import Iterator
+from typing import Any
+
+# Objects whose keys are data and not fields.
+MAPS = {"Attributes", "Drivers", "Labels", "Links", "Meta", "Pids", "Tags"}
+
+
+def merged(one: Any, other: Any) -> Any:
+    """The shape of both."""
+    if one == "null" or one == other:
+        return other
+    if other == "null":
+        return one
+    if isinstance(one, list) and isinstance(other, list):
+        return [merged(a, b) for a, b in zip(one, other)] or one or other
+    if isinstance(one, dict) and isinstance(other, dict):
+        return {key: merged(one.get(key, "null"), other.get(key, "null")) for key in one | other}
+    return "any"
+
+
+def shape(value: Any, name: str = "") -> Any:
+    """Its fields with their JSON types, without those that are null; of a list or map, that of all
+    its items in one."""
+    if isinstance(value, dict) and name not in MAPS:
+        return {key: shape(item, key) for key, item in value.items() if item is not None}
+    if isinstance(value, dict):
+        return {"*": shape(list(value.values()))[0]} if value else {}
+    if isinstance(value, list):
+        return [functools.reduce(merged, map(shape, value))] if value else []
+    if value is None:
+        return "null"
+    return {bool: "bool", str: "string"}.get(type(value), "number")
+
+
+def missing(theirs: Any, ours: Any, where: str = "") -> Iterator[str]:
+    """What a program that reads the one shape does not find in the other."""
+    if isinstance(theirs, dict) and isinstance(ours, dict):
+        for key, kind in theirs.items():
+            if key in ours:
+                yield from missing(kind, ours[key], f"{where}.{key}")
+            elif key != "*":
+                yield f"{where}.{key} is missing"
+    elif isinstance(theirs, list) and isinstance(ours, list):
+        if theirs and not ours and not where:
+            yield " is empty"
+        for kind, mine in zip(theirs, ours):
+            yield from missing(kind, mine, f"{where}[]")
+    elif theirs not in (ours, "null", "any"):
+        yield f"{where} is {word(ours)}, not {word(theirs)}"
+
+
+def word(kind: Any) -> str:
+    return "object" if isinstance(kind, dict) else "list" if isinstance(kind, list) else kind
+
+
+def packed(kind: Any, objects: dict[str, str]) -> Any:
+    """A shape where each larger object is the name under which `objects` has it, once."""
+    if isinstance(kind, list):
+        return [packed(item, objects) for item in kind]
+    if not isinstance(kind, dict):
+        return kind
+    fields = {key: packed(item, objects) for key, item in sorted(kind.items())}
+    text = json.dumps(fields, separators=(",", ":"))
+    return objects.setdefault(text, f"#{len(objects)}") if len(text) > 50 else json.loads(text)
+
+
+def unpacked(kind: Any, objects: dict[str, Any]) -> Any:
+    if isinstance(kind, list):
+        return [unpacked(item, objects) for item in kind]
+    if isinstance(kind, str) and kind.startswith("#"):
+        kind = objects[kind]
+    if isinstance(kind, dict):
+        return {key: unpacked(item, objects) for key, item in kind.items()}
+    return kind

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An agent that is told to stop, or that cannot start, waits for nobody. What tasks need outlives
+them."""
+
+import os
+import shutil
+
+import cluster
+import pytest
+from cluster import wait_until
+from conftest import boot, drop, need_binary
+from dockerd import IMAGE, SOCKET, api, run
+from jobs import CONFIG, ready
+
+THREADS_LEFT = f"{cluster.ROOT}/build-san/tests/cluster/threads_left.so"
+# It is there, and its answers never end.
+DOCKERD = """
+import socketserver, time
+
+class Handler(socketserver.BaseRequestHandler):
+    def handle(self):
+        head = b"HTTP/1.1 200 OK\\r\\nApi-Version: 1.41\\r\\n"
+        if b"/_ping" in self.request.recv(4096):
+            return self.request.sendall(head + b"Content-Length: 2\\r\\n\\r\\nOK")
+        self.request.sendall(head + b"\\r\\n")
+        open("/run/asked", "w").close()
+        while True:
+            self.request.sendall(b" ")
+            time.sleep(0.5)
+
+class Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
+    daemon_threads = True
+
+Server("/run/endless.sock", Handler).serve_forever()
+"""
+ENDLESS = """
+plugin "docker" {
+  config {
+    endpoint = "unix:///run/endless.sock"
+  }
+}
+"""
+# Nothing but the tasks says in which order these end. The first to go looks for tasks.
+CONTAINERD = """
+[Service]
+ExecStart=containerd --log-level error
+ExecStop=/bin/sh -c 'systemctl list-units --plain --no-legend "nomad-*-*.service" >/run/left'
+Delegate=yes
+KillMode=process
+"""
+DOCKER = f"""
+[Service]
+ExecStart=dockerd --host unix://{SOCKET} --containerd /run/containerd/containerd.sock \\
+    --log-level error --data-root /var/lib/docker-test --storage-driver vfs --bridge none \\
+    --iptables=false --ip6tables=false
+Delegate=yes
+"""
+
+
+@pytest.fixture(scope="module")
+def endless(host):
+    need_binary()
+    host.start_unit("endless", "python3", "-c", DOCKERD)
+    wait_until(lambda: host.run("test", "-S", "/run/endless.sock", check=False).returncode == 0)
+    return host
+
+
+def asked(host):
+    return host.run("test", "-e", "/run/asked", check=False).returncode == 0
+
+
+def test_an_agent_stops_while_dockerd_answers(endless):
+    agent = cluster.Agent(endless, args=[], config=CONFIG + ENDLESS).start()
+    wait_until(lambda: asked(endless), what="the agent's question")
+    agent.stop()
+    assert endless.unit(agent.unit, "Result")["Result"] == "success"
+
+
+def test_no_thread_outlives_the_agent(host):
+    """One that runs while the libraries clean up can crash, or keep the process."""
+    need_binary()
+    if not os.access(THREADS_LEFT, os.R_OK):
+        pytest.skip("threads_left.so is not built")
+    agent = cluster.Agent(host, args=[], config=CONFIG)
+    agent.properties += [f"Environment=LD_PRELOAD={THREADS_LEFT}"]
+    ready(agent.start()).stop()
+    assert "threads left: 1\n" in host.journal(agent.unit)
+
+
+def test_an_agent_that_cannot_start_ends(endless):
+    """Its client has asked dockerd already when the port turns out to be taken."""
+    endless.start_unit("port", "python3", "-m", "http.server", "--bind", "127.0.0.1", "4646")
+    wait_until(lambda: endless.http("GET", "/")[0] == 200, what="the other server")
+    agent = cluster.Agent(endless, args=[], config=CONFIG + ENDLESS).start()
+    wait_until(lambda: not agent.alive(), what="its end")
+    ended = endless.unit(agent.unit, "Result", "ExecMainStatus")
+    assert ended == {"Result": "exit-code", "ExecMainStatus": "1"}
+
+
+def test_containers_end_before_what_runs_them():
+    """All is stopped at once, as when the machine goes down."""
+    need_binary()
+    if not shutil.which("dockerd") or not shutil.which("containerd"):
+        pytest.skip("dockerd is not installed (dist/deps test)")
+    host = boot("docker", containers=True)
+    host.write("/run/systemd/system/containerd.service", CONTAINERD)
+    host.write("/run/systemd/system/docker.service", DOCKER)
+    host.run("systemctl", "daemon-reload")
+    host.run("systemctl", "start", "containerd", "docker")
+    wait_until(lambda: api(host, "/version"), what="dockerd")
+    host.run("sh", "-c", IMAGE % SOCKET)
+    agent = ready(cluster.Agent(host, args=[], config=CONFIG).start())
+    run(agent, "box", "trap 'sleep 1; exit 0' TERM; sleep 100000 & wait")
+    host.run("systemctl", "stop", agent.unit, "nomad.slice", "docker", "containerd")
+    assert host.read("/run/left") == ""
+    drop(host)

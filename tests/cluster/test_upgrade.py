@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An agent of the release before is replaced: its data directory opens whole, its tasks go on.
+
+NOMAD_TEST_PREVIOUS names the binary of that release; without it the same one begins and goes on.
+"""
+
+import os
+
+import cluster
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import CONFIG, job, main_pid, ready
+
+PREVIOUS = os.environ.get("NOMAD_TEST_PREVIOUS")
+
+
+@pytest.fixture
+def agent(host):
+    """One of the release before."""
+    need_binary()
+    one = cluster.Agent(host, args=[], config=CONFIG)
+    one.binary = PREVIOUS or one.binary
+    return ready(one.start())
+
+
+def test_an_upgraded_agent_goes_on_with_everything(agent):
+    """Services keep their processes, batch work is not repeated, logs and states are there."""
+    agent.run_job(job("stays", "echo begun; exec sleep 100000", count=2))
+    agent.run_job(job("once", "echo ran >>/tmp/ran; echo said", kind="batch"))
+    stays = agent.wait_allocs("stays", count=2)
+    (once,) = agent.wait_allocs("once", status="complete")
+    pids = [main_pid(agent, a) for a in stays]
+    assert all(pids)
+    agent.kill()
+    agent.binary = cluster.NOMAD
+    agent.start()
+    ready(agent)
+    agent.run_job(job("after"))
+    agent.wait_allocs("after")
+    assert [main_pid(agent, a) for a in stays] == pids
+    assert {a["ID"] for a in agent.allocs("stays")} == {a["ID"] for a in stays}
+    assert agent.host.read("/tmp/ran") == "ran\n"
+    assert agent.cli("alloc", "logs", once["ID"]).stdout == "said\n"
+    for alloc in stays:
+        assert agent.cli("alloc", "logs", alloc["ID"]).stdout == "begun\n"
+    for name in ("stays", "once", "after"):
+        agent.cli("job", "stop", "-purge", name)
+    wait_until(lambda: not any(main_pid(agent, a) for a in stays), 60, "their end")

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Any bytes as data from another node, into a directory that has something: nothing may appear or
+ * change outside of it. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include "client/fetch/parts.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static char outer[64];
+
+static int target(void)
+{
+    char cmd[160];
+    if (!*outer) {
+        snprintf(outer, sizeof(outer), "/tmp/nomad-fuzz-XXXXXX");
+        if (!mkdtemp(outer))
+            abort();
+    }
+    snprintf(cmd, sizeof(cmd), "chmod -R u+rwx %s; rm -rf %s/t; mkdir %s/t", outer, outer, outer);
+    if (system(cmd) != 0)
+        abort();
+    snprintf(cmd, sizeof(cmd), "%s/t", outer);
+    return open(cmd, O_RDONLY | O_DIRECTORY);
+}
+
+static void unpack(const uint8_t *data, size_t size, int dir)
+{
+    const char *all = ".";
+    const struct fetch_spec s = {.moved = {&all, 1}, .uid = 4321, .gid = 4321};
+    struct err err;
+    cleanup_fd int fd = memfd_create("archive", MFD_CLOEXEC);
+    if (write(fd, data, size) == (ssize_t)size && lseek(fd, 0, SEEK_SET) == 0)
+        (void)fetch_move_from(&s, fd, dir, &err);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const size_t first = size ? (size_t)data[0] * 512 : 0;
+    struct stat st, beside;
+    char path[80];
+    if (size < 1 + first)
+        return 0;
+    cleanup_fd int dir = target();
+    snprintf(path, sizeof(path), "%s/beside", outer);
+    cleanup_fd int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+    if (fchmod(file, 0640) < 0) /* target() has changed it */
+        abort();
+    unpack(data + 1, first, dir);
+    unpack(data + 1 + first, size - 1 - first, dir);
+    if (stat(outer, &st) < 0 || st.st_nlink != 3 || fstat(file, &beside) < 0 || beside.st_size ||
+        beside.st_nlink != 1 || (beside.st_mode & 07777) != 0640)
+        abort();
+    return 0;
+}

@@ -1,0 +1,358 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Health checks: what follows from their results, and single runs against a server in this process.
+ */
+#include "tests/unit/cmocka_all.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <microhttpd.h>
+#include <stdio.h>
+
+#include "client/check/checks_impl.h"
+#include "client/check/grpc_health.h"
+#include "client/check/probe.h"
+#include "model/json.h"
+#include "tests/support/net/rig.h"
+
+/* ---- rules ---- */
+
+static enum check_status after(const struct service_check *c, const char *results)
+{
+    struct check_state s = check_state_begin(c);
+    for (; *results; results++)
+        check_state_add(&s, c,
+                        *results == '+'   ? CHECK_PASSING
+                        : *results == 'w' ? CHECK_WARNING
+                                          : CHECK_CRITICAL);
+    return s.status;
+}
+
+static void a_check_is_what_its_last_results_say(void **state)
+{
+    const struct service_check plain = {0},
+                               slow = {.success_before_passing = 3, .failures_before_critical = 2},
+                               warns = {.failures_before_warning = 1,
+                                        .failures_before_critical = 3},
+                               starts = {.initial_status = "passing",
+                                         .failures_before_critical = 2};
+    assert_int_equal(after(&plain, ""), CHECK_PENDING);
+    assert_int_equal(after(&plain, "+"), CHECK_PASSING);
+    assert_int_equal(after(&plain, "+-"), CHECK_CRITICAL);
+    assert_int_equal(after(&plain, "-w"), CHECK_WARNING);
+    assert_int_equal(after(&slow, "++"), CHECK_PENDING);
+    assert_int_equal(after(&slow, "++-+"), CHECK_PENDING);
+    assert_int_equal(after(&slow, "+w+"), CHECK_PASSING);
+    assert_int_equal(after(&slow, "+++-"), CHECK_PASSING);
+    assert_int_equal(after(&slow, "+++--"), CHECK_CRITICAL);
+    assert_int_equal(after(&slow, "+++--++"), CHECK_CRITICAL);
+    assert_int_equal(after(&warns, "+-"), CHECK_WARNING);
+    assert_int_equal(after(&warns, "+---"), CHECK_CRITICAL);
+    assert_int_equal(after(&starts, ""), CHECK_PASSING);
+    assert_int_equal(after(&starts, "-"), CHECK_PASSING);
+    assert_int_equal(after(&starts, "--"), CHECK_CRITICAL);
+}
+
+static void checks_that_begin_together_run_spread_out(void **state)
+{
+    const nsec_t interval = 10 * NSEC_SEC, start = 1000 * NSEC_SEC;
+    size_t each[5] = {0};
+    for (uint64_t i = 0; i < 1000; i++) {
+        nsec_t due = check_first_due(start, interval, i * UINT64_C(0x9e3779b97f4a7c15));
+        assert_in_range(due - start, interval / 4, interval * 3 / 4 - 1);
+        each[(due - start - interval / 4) / NSEC_SEC]++;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(each); i++)
+        assert_in_range(each[i], 150, 250);
+}
+
+static void a_check_keeps_its_beat_however_long_a_run_takes(void **state)
+{
+    assert_int_equal(check_next_due(100, 10, 101), 110);
+    assert_int_equal(check_next_due(100, 10, 109), 110);
+    assert_int_equal(check_next_due(100, 10, 110), 120);
+    assert_int_equal(check_next_due(100, 10, 125), 130);
+    assert_int_equal(check_next_due(100, 10, 1000000), 1000010);
+}
+
+static void a_task_restarts_after_so_many_bad_results_in_a_row(void **state)
+{
+    struct check_restart p = {.limit = 2, .grace = 100};
+    const struct service_check c = {.check_restart = &p}, none = {0};
+    struct check_restarts r = check_restarts_begin(&c, 1000);
+    assert_false(check_restarts_due(&r, &c, CHECK_CRITICAL, 1050));
+    assert_false(check_restarts_due(&r, &c, CHECK_CRITICAL, 1099));
+    assert_false(check_restarts_due(&r, &c, CHECK_CRITICAL, 1100));
+    assert_false(check_restarts_due(&r, &c, CHECK_PASSING, 1110));
+    assert_false(check_restarts_due(&r, &c, CHECK_WARNING, 1120));
+    assert_false(check_restarts_due(&r, &c, CHECK_PENDING, 1120));
+    assert_true(check_restarts_due(&r, &c, CHECK_CRITICAL, 1130));
+    p.ignore_warnings = true;
+    r = check_restarts_begin(&c, 0);
+    for (int i = 0; i < 5; i++)
+        assert_false(check_restarts_due(&r, &c, CHECK_WARNING, 1000 + i));
+    p.limit = 0;
+    assert_false(check_restarts_due(&r, &c, CHECK_CRITICAL, 2000));
+    assert_false(check_restarts_due(&r, &none, CHECK_CRITICAL, 2000));
+}
+
+static void on_update_says_what_a_deployment_overlooks(void **state)
+{
+    const struct service_check strict = {.on_update = "require_healthy"},
+                               lax = {.on_update = "ignore_warnings"},
+                               blind = {.on_update = "ignore"};
+    const struct service_check *const all[] = {&strict, &lax, &blind};
+    static const char *const want[CHECK_STATUS_MAX] = {[CHECK_PENDING] = "000",
+                                                       [CHECK_CRITICAL] = "001",
+                                                       [CHECK_WARNING] = "011",
+                                                       [CHECK_PASSING] = "111"};
+    for (int s = 0; s < CHECK_STATUS_MAX; s++)
+        for (size_t i = 0; i < ARRAY_LEN(all); i++)
+            assert_int_equal(check_lets_pass(all[i], (enum check_status)s), want[s][i] == '1');
+    assert_int_equal(check_worse(CHECK_PASSING, CHECK_PENDING), CHECK_CRITICAL);
+    assert_int_equal(check_worse(CHECK_PASSING, CHECK_WARNING), CHECK_WARNING);
+}
+
+static void a_record_says_how_checks_stood(void **state)
+{
+    static const char record[] = "aa passing\nab critical\nac what\n";
+    assert_int_equal(checks_recall(record, "aa"), CHECK_PASSING);
+    assert_int_equal(checks_recall(record, "ab"), CHECK_CRITICAL);
+    assert_int_equal(checks_recall(record, "ac"), CHECK_PENDING);
+    assert_int_equal(checks_recall(record, "a"), CHECK_PENDING);
+    assert_int_equal(checks_recall("aa", "aa"), CHECK_PENDING);
+    assert_int_equal(checks_recall(NULL, "aa"), CHECK_PENDING);
+}
+
+/* ---- gRPC's messages ---- */
+
+#define GRPC(bytes) grpc_health_answer(str_n(bytes, sizeof(bytes) - 1))
+
+static void health_messages_of_grpc_are_written_and_read(void **state)
+{
+    cleanup_buf struct buf b = {0};
+    grpc_health_request(&b, "");
+    assert_true(str_eq(buf_str(&b), str_n("\0\0\0\0\0", 5)));
+    buf_reset(&b);
+    grpc_health_request(&b, "app");
+    assert_true(str_eq(buf_str(&b), str_n("\0\0\0\0\5\n\3app", 10)));
+    assert_int_equal(GRPC("\0\0\0\0\2\10\1"), GRPC_SERVING);
+    assert_int_equal(GRPC("\0\0\0\0\2\10\2"), GRPC_NOT_SERVING);
+    assert_int_equal(GRPC("\0\0\0\0\0"), GRPC_UNKNOWN);
+    /* Fields of later versions. */
+    assert_int_equal(GRPC("\0\0\0\0\7\22\3abc\10\1"), GRPC_SERVING);
+    assert_int_equal(GRPC("\0\0\0\0\7\22\11abc\10\1"), -EBADMSG);
+    assert_int_equal(GRPC("\0\0\0\0\11\10\1"), -EBADMSG);
+    assert_int_equal(GRPC("\1\0\0\0\2\10\1"), -EBADMSG);
+    assert_int_equal(GRPC(""), -EBADMSG);
+}
+
+/* ---- runs ---- */
+
+struct world {
+    struct rig rig;
+    struct curl_loop *curl;
+    struct MHD_Daemon *server;
+    int64_t port;
+    bool found;
+    enum check_status status;
+    int http_status;
+    char text[4096], heard[256];
+};
+
+static enum MHD_Result note_header(void *user, enum MHD_ValueKind kind, const char *key,
+                                   const char *value)
+{
+    struct world *w = user;
+    size_t n = strlen(w->heard);
+    if (streq(key, "X-Two") || streq(key, "Host"))
+        snprintf(w->heard + n, sizeof(w->heard) - n, " %s=%s", key, value);
+    return MHD_YES;
+}
+
+static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *url,
+                              const char *method, const char *version, const char *upload,
+                              size_t *n_upload, void **con)
+{
+    static int seen;
+    struct world *w = user;
+    if (!*con) { /* the head alone */
+        *con = &seen;
+        snprintf(w->heard, sizeof(w->heard), "%s %s", method, url);
+        MHD_get_connection_values(c, MHD_HEADER_KIND, note_header, w);
+        return MHD_YES;
+    }
+    if (*n_upload) {
+        size_t n = strlen(w->heard);
+        snprintf(w->heard + n, sizeof(w->heard) - n, " <%.*s>", (int)*n_upload, upload);
+        *n_upload = 0;
+        return MHD_YES;
+    }
+    bool moved = streq(url, "/moved");
+    unsigned status = moved ? 302 : streq(url, "/busy") ? 503 : streq(url, "/none") ? 204 : 200;
+    static char large[100000];
+    memset(large, 'x', sizeof(large));
+    struct MHD_Response *r = MHD_create_response_from_buffer(
+        streq(url, "/none") ? 0 : sizeof(large), large, MHD_RESPMEM_PERSISTENT);
+    if (moved)
+        MHD_add_response_header(r, "Location", "/busy");
+    enum MHD_Result ok = MHD_queue_response(c, status, r);
+    MHD_destroy_response(r);
+    return ok;
+}
+
+static int set_up(void **state)
+{
+    struct world *w = calloc(1, sizeof(*w));
+    rig_start(&w->rig);
+    w->curl = curl_loop_new(&w->rig.loop);
+    struct sockaddr_in here = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    w->server = MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, answer, w,
+                                 MHD_OPTION_SOCK_ADDR, &here, MHD_OPTION_END);
+    w->port = w->server ? MHD_get_daemon_info(w->server, MHD_DAEMON_INFO_BIND_PORT)->port : 0;
+    *state = w;
+    return !w->curl || !w->port;
+}
+
+static int tear_down(void **state)
+{
+    struct world *w = *state;
+    curl_loop_free(w->curl);
+    rig_stop(&w->rig);
+    MHD_stop_daemon(w->server);
+    free(w);
+    return 0;
+}
+
+static void on_found(void *user, const struct check_finding *f)
+{
+    struct world *w = user;
+    w->found = true;
+    w->status = f->status;
+    w->http_status = f->http_status;
+    snprintf(w->text, sizeof(w->text), "%s", f->text);
+}
+
+static enum check_status run(struct world *w, const struct service_check *c)
+{
+    struct check_probe *p;
+    w->found = false;
+    assert_int_equal(check_probe_start(w->curl, c, "127.0.0.1", w->port, on_found, w, &p), 0);
+    rig_wait(&w->rig, w->found);
+    return w->status;
+}
+
+static struct service_check http_check(const char *path)
+{
+    return (struct service_check){.type = "http", .path = path, .timeout = 10 * NSEC_SEC};
+}
+
+static void an_answer_below_400_is_a_success(void **state)
+{
+    struct world *w = *state;
+    struct service_check c = http_check("/fine?a=b");
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_string_equal(w->text, "nomad: http ok");
+    assert_int_equal(w->http_status, 200);
+    c.path = "none"; /* without its slash */
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_int_equal(w->http_status, 204);
+    c.path = "/moved";
+    assert_int_equal(run(w, &c), CHECK_CRITICAL);
+    assert_int_equal(w->http_status, 503);
+    assert_int_equal(strlen(w->text), 3 * 1024);
+}
+
+static void a_request_is_as_the_job_says(void **state)
+{
+    struct world *w = *state;
+    struct service_check c = http_check("/fine");
+    cleanup_arena struct arena *a = arena_new(0);
+    struct err err;
+    char want[256];
+    c.method = "PUT";
+    c.body = "hello";
+    assert_int_equal(val_from_json(a,
+                                   str_of("{\"X-Two\":[\"1\",\"2\"],\"Host\":[\"app\"],"
+                                          "\"X-Bad\":[\"a\\r\\nX-Two: 3\"]}"),
+                                   &c.headers, &err),
+                     0);
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_true(strstr(w->heard, "PUT /fine") && strstr(w->heard, " X-Two=1 X-Two=2"));
+    assert_true(strstr(w->heard, " Host=app") && strstr(w->heard, " <hello>"));
+    assert_null(strstr(w->heard, "X-Two=3"));
+    c = http_check("/fine");
+    c.method = "HEAD";
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    snprintf(want, sizeof(want), "HEAD /fine Host=127.0.0.1:%lld", (long long)w->port);
+    assert_string_equal(w->heard, want);
+}
+
+static void a_connection_is_enough_for_tcp(void **state)
+{
+    struct world *w = *state;
+    const struct service_check c = {.type = "tcp", .timeout = 10 * NSEC_SEC};
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_string_equal(w->text, "nomad: tcp ok");
+    MHD_stop_daemon(w->server);
+    w->server = NULL;
+    assert_int_equal(run(w, &c), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "connect"));
+}
+
+/* Takes connections and never says a word. */
+static int listen_mutely(int64_t *ret_port)
+{
+    struct sockaddr_in here = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t n = sizeof(here);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_true(fd >= 0 && bind(fd, (struct sockaddr *)&here, n) == 0 && listen(fd, 16) == 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&here, &n), 0);
+    *ret_port = ntohs(here.sin_port);
+    return fd;
+}
+
+static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
+{
+    struct world *w = *state, other = {0};
+    int64_t port;
+    int fd = listen_mutely(&port);
+    struct service_check hangs = http_check("/"), fine = http_check("/fine");
+    struct check_probe *p;
+    hangs.timeout = 300 * NSEC_MSEC;
+    assert_int_equal(check_probe_start(w->curl, &hangs, "127.0.0.1", port, on_found, &other, &p),
+                     0);
+    for (int i = 0; i < 5; i++)
+        assert_int_equal(run(w, &fine), CHECK_PASSING);
+    assert_false(other.found);
+    rig_wait(&w->rig, other.found);
+    assert_int_equal(other.status, CHECK_CRITICAL);
+    assert_non_null(strstr(other.text, "timed out"));
+    hangs.type = "grpc";
+    assert_int_equal(check_probe_start(w->curl, &hangs, "127.0.0.1", port, on_found, &other, &p),
+                     0);
+    uv_run(&w->rig.loop, UV_RUN_ONCE);
+    check_probe_cancel(p);
+    assert_int_equal(check_probe_start(w->curl, &(struct service_check){.type = "script"}, "", 1,
+                                       on_found, w, &p),
+                     -EINVAL);
+    close(fd);
+}
+
+int main(void)
+{
+#define RUN(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_check_is_what_its_last_results_say),
+        cmocka_unit_test(checks_that_begin_together_run_spread_out),
+        cmocka_unit_test(a_check_keeps_its_beat_however_long_a_run_takes),
+        cmocka_unit_test(a_task_restarts_after_so_many_bad_results_in_a_row),
+        cmocka_unit_test(on_update_says_what_a_deployment_overlooks),
+        cmocka_unit_test(a_record_says_how_checks_stood),
+        cmocka_unit_test(health_messages_of_grpc_are_written_and_read),
+        RUN(an_answer_below_400_is_a_success),
+        RUN(a_request_is_as_the_job_says),
+        RUN(a_connection_is_enough_for_tcp),
+        RUN(a_run_that_hangs_ends_in_time_and_holds_no_other_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Data of an allocation that goes to another node: from a server in this process, over connections
+ * that break. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <microhttpd.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "client/fetch/pack.h"
+#include "client/fetch/parts.h"
+#include "tests/unit/cmocka_all.h"
+
+static char base[64];
+static int from = -1, to = -1;
+
+/* ---- the other node ---- */
+
+static struct {
+    size_t breaks_after; /* bytes of each answer; 0: never */
+
+    int answers;
+} source;
+static struct buf packed; /* all of it */
+
+static ssize_t give(void *cls, uint64_t at, char *p, size_t max)
+{
+    size_t offset = (size_t)(uintptr_t)cls + at;
+    if (offset >= packed.n)
+        return MHD_CONTENT_READER_END_OF_STREAM;
+    if (source.breaks_after && at >= source.breaks_after)
+        return MHD_CONTENT_READER_END_WITH_ERROR;
+    size_t n = MIN(max, packed.n - offset);
+    if (source.breaks_after)
+        n = MIN(n, source.breaks_after - at);
+    memcpy(p, packed.p + offset, n);
+    return (ssize_t)n;
+}
+
+static enum MHD_Result answer(void *cls, struct MHD_Connection *c, const char *url,
+                              const char *method, const char *version, const char *data,
+                              size_t *size, void **ctx)
+{
+    const char *offset = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "offset");
+    struct MHD_Response *r = MHD_create_response_from_callback(
+        MHD_SIZE_UNKNOWN, 4096, give, (void *)(uintptr_t)strtoull(offset ? offset : "0", NULL, 10),
+        NULL);
+    source.answers++;
+    enum MHD_Result ok = MHD_queue_response(c, 200, r);
+    MHD_destroy_response(r);
+    return ok;
+}
+
+/* ---- what moves ---- */
+
+static const char *const roots[] = {"web/local", "alloc/data"};
+static const struct strs moved = {(const char **)roots, 2};
+static const struct pack_owner here = {1234, 1234}, there = {4321, 4321};
+
+static void write_file(const char *path, const char *text, mode_t mode, const struct pack_owner *u)
+{
+    int fd = openat(from, path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    assert_true(fd >= 0);
+    assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+    assert_int_equal(fchown(fd, u->uid, u->gid), 0);
+    assert_int_equal(fchmod(fd, mode), 0);
+    close(fd);
+}
+
+static void make_source(void)
+{
+    static const char *const dirs[] = {"alloc", "alloc/data", "alloc/data/deep", "alloc/logs",
+                                       "web",   "web/local",  "web/secrets",     "alloc/data/no"};
+    static const struct pack_owner other = {999, 998};
+    struct timespec old[2] = {{1000000000, 123456789}, {1000000000, 123456789}};
+    for (size_t i = 0; i < ARRAY_LEN(dirs); i++)
+        assert_int_equal(mkdirat(from, dirs[i], 0755), 0);
+    write_file("alloc/data/a", "one", 0640, &here);
+    write_file("alloc/data/deep/b", "two", 0755, &other);
+    write_file("alloc/data/no/read", "three", 0, &here);
+    write_file("alloc/logs/web.stdout.0", "log", 0644, &here);
+    write_file("web/secrets/token", "secret", 0600, &here);
+    write_file("web/local/big", "x", 0644, &here);
+    int big = openat(from, "web/local/big", O_WRONLY);
+    assert_int_equal(ftruncate(big, 3 << 20), 0); /* a hole */
+    assert_int_equal(pwrite(big, "end", 3, (3 << 20) - 3), 3);
+    close(big);
+    assert_int_equal(linkat(from, "alloc/data/a", from, "alloc/data/again", 0), 0);
+    assert_int_equal(symlinkat("/etc/passwd", from, "alloc/data/out"), 0);
+    assert_int_equal(utimensat(from, "alloc/data/a", old, 0), 0);
+    assert_int_equal(utimensat(from, "alloc/data/deep", old, 0), 0);
+}
+
+static void pack_all(const struct strs *roots_of_it)
+{
+    struct err err = {0};
+    struct pack *p = pack_new(from, roots_of_it, &here, 0);
+    int r = 1;
+    buf_reset(&packed);
+    while (r == 1)
+        r = pack_read(p, &packed, &err);
+    if (r < 0)
+        fail_msg("%s", err.text);
+    assert_int_equal(pack_position(p), packed.n);
+    pack_free(p);
+}
+
+static int set_up(void **state)
+{
+    snprintf(base, sizeof(base), "/tmp/nomad-move-XXXXXX");
+    char path[80];
+    if (!mkdtemp(base))
+        return -1;
+    snprintf(path, sizeof(path), "%s/from", base);
+    mkdir(path, 0700);
+    from = open(path, O_RDONLY | O_DIRECTORY);
+    snprintf(path, sizeof(path), "%s/to", base);
+    mkdir(path, 0700);
+    to = open(path, O_RDONLY | O_DIRECTORY);
+    memset(&source, 0, sizeof(source));
+    make_source();
+    pack_all(&moved);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    char cmd[128];
+    close(from);
+    close(to);
+    buf_free(&packed);
+    snprintf(cmd, sizeof(cmd), "cd / && rm -rf %s", base);
+    return system(cmd);
+}
+
+static int move(const struct strs *what, struct err *err)
+{
+    struct sockaddr_in any = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct MHD_Daemon *d = MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, answer,
+                                            NULL, MHD_OPTION_SOCK_ADDR, &any, MHD_OPTION_END);
+    assert_non_null(d);
+    char url[64];
+    snprintf(url, sizeof(url), "http://127.0.0.1:%u/x",
+             MHD_get_daemon_info(d, MHD_DAEMON_INFO_BIND_PORT)->port);
+    const struct fetch_spec s = {
+        .url = url, .tries = 3, .moved = *what, .uid = there.uid, .gid = there.gid};
+    int r = fetch_move(&s, to, NULL, NULL, err);
+    MHD_stop_daemon(d);
+    return r;
+}
+
+static struct stat look(const char *path)
+{
+    struct stat st;
+    if (fstatat(to, path, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        fail_msg("%s: %s", path, strerror(errno));
+    return st;
+}
+
+static void all_arrives_as_it_was_over_connections_that_break(void **state)
+{
+    struct err err = {0};
+    source.breaks_after = 1000001;
+    if (move(&moved, &err) < 0)
+        fail_msg("%s", err.text);
+    assert_true(source.answers >= 4);
+
+    struct stat a = look("alloc/data/a"), again = look("alloc/data/again"),
+                b = look("alloc/data/deep/b"), big = look("web/local/big");
+    assert_int_equal(a.st_uid, there.uid); /* the user of tasks has another number */
+    assert_int_equal(a.st_gid, there.gid);
+    assert_int_equal(a.st_mode & 07777, 0640);
+    assert_int_equal(a.st_mtim.tv_sec, 1000000000);
+    assert_int_equal(a.st_mtim.tv_nsec, 123456789);
+    assert_int_equal(a.st_ino, again.st_ino);
+    assert_int_equal(b.st_uid, 999); /* others have not */
+    assert_int_equal(b.st_gid, 998);
+    assert_int_equal(look("alloc/data/deep").st_mtim.tv_sec, 1000000000);
+    assert_int_equal(look("alloc/data/no/read").st_size, 5);
+    assert_int_equal(big.st_size, 3 << 20);
+    assert_true(big.st_blocks * 512 < 1 << 20); /* holes stay holes */
+    assert_true(S_ISLNK(look("alloc/data/out").st_mode));
+    assert_int_equal(faccessat(to, "alloc/logs", F_OK, 0), -1);
+    assert_int_equal(faccessat(to, "web/secrets", F_OK, 0), -1);
+}
+
+/* Of a volume all that is in it, and its own owner; an earlier try has left a part. */
+static void a_whole_directory_arrives_where_a_part_is(void **state)
+{
+    struct err err = {0};
+    const char *const all[] = {"."};
+    const struct strs whole = {(const char **)all, 1};
+    assert_int_equal(fchmod(from, 0750), 0);
+    assert_int_equal(fchown(from, 999, 998), 0);
+    pack_all(&whole);
+    assert_int_equal(mkdirat(to, "alloc", 0700), 0);
+    assert_int_equal(mkdirat(to, "alloc/data", 0700), 0);
+    int part = openat(to, "alloc/data/a", O_WRONLY | O_CREAT, 0600);
+    assert_int_equal(write(part, "another, longer one", 19), 19);
+    close(part);
+    if (move(&whole, &err) < 0)
+        fail_msg("%s", err.text);
+    assert_int_equal(look(".").st_mode & 07777, 0750);
+    assert_int_equal(look(".").st_uid, 999);
+    assert_int_equal(look("alloc/data/a").st_size, 3);
+    assert_int_equal(look("alloc/logs/web.stdout.0").st_size, 3);
+}
+
+/* As after a snapshot of what it was. */
+static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
+{
+    struct err err = {0};
+    const char *const all[] = {"."};
+    const struct strs whole = {(const char **)all, 1};
+    pack_all(&whole);
+    if (move(&whole, &err) < 0)
+        fail_msg("%s", err.text);
+    const struct stat big = look("web/local/big"), linked = look("alloc/data/a");
+
+    int f = openat(from, "web/local/big", O_WRONLY);
+    assert_int_equal(pwrite(f, "middle", 6, 1 << 20), 6);
+    assert_int_equal(ftruncate(f, 2 << 20), 0);
+    close(f);
+    assert_int_equal(unlinkat(from, "alloc/data/again", 0), 0); /* a link, and now another file */
+    write_file("alloc/data/again", "another", 0600, &here);
+    assert_int_equal(unlinkat(from, "alloc/data/out", 0), 0); /* a link, and now a directory */
+    assert_int_equal(mkdirat(from, "alloc/data/out", 0700), 0);
+    write_file("alloc/data/out/x", "x", 0600, &here);
+    assert_int_equal(unlinkat(from, "alloc/data/no/read", 0), 0); /* the other way round */
+    assert_int_equal(unlinkat(from, "alloc/data/no", AT_REMOVEDIR), 0);
+    write_file("alloc/data/no", "no", 0600, &here);
+    assert_int_equal(unlinkat(from, "alloc/logs/web.stdout.0", 0), 0);
+    pack_all(&whole);
+    source.breaks_after = 1000001;
+    if (move(&whole, &err) < 0) /* by digest */
+        fail_msg("%s", err.text);
+    assert_int_equal(look("web/local/big").st_ino, big.st_ino);
+    assert_int_equal(look("web/local/big").st_size, 2 << 20);
+    assert_int_equal(look("alloc/data/a").st_size, linked.st_size);
+    assert_int_equal(look("alloc/data/again").st_size, 7);
+    assert_int_equal(faccessat(to, "alloc/logs/web.stdout.0", F_OK, 0), -1);
+}
+
+static void a_copy_that_differs_is_refused(void **state)
+{
+    struct err err = {0};
+    char *one = memmem(packed.p, packed.n, "one", 3);
+    assert_non_null(one);
+    *one = 'O';
+    assert_int_equal(move(&moved, &err), -EBADMSG);
+    assert_non_null(strstr(err.text, "digest"));
+}
+
+static void what_does_not_come_is_an_error(void **state)
+{
+    struct err err = {0};
+    packed.n = 5000;
+    assert_true(move(&moved, &err) < 0);
+    assert_true(err.text[0]);
+}
+
+static void a_foreign_archive_has_no_digest(void **state)
+{
+    struct err err = {0};
+    packed.n -= PACK_DIGEST_LEN;
+    if (move(&moved, &err) < 0)
+        fail_msg("%s", err.text);
+}
+
+static void packing_goes_on_at_any_byte(void **state)
+{
+    struct err err = {0};
+    for (int64_t skip = 1; skip < (int64_t)packed.n + 1; skip += 399989) {
+        cleanup_buf struct buf rest = {0};
+        struct pack *p = pack_new(from, &moved, &here, skip);
+        int r = 1;
+        while (r == 1)
+            r = pack_read(p, &rest, &err);
+        assert_int_equal(r, 0);
+        assert_int_equal(rest.n, packed.n - (size_t)skip);
+        assert_memory_equal(rest.p, packed.p + skip, rest.n);
+        pack_free(p);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(all_arrives_as_it_was_over_connections_that_break, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_whole_directory_arrives_where_a_part_is, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(what_a_directory_has_already_stays_and_the_rest_goes,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(packing_goes_on_at_any_byte, set_up, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What templates ask the servers for, and what they are told. */
+#include <errno.h>
+
+#include "client/template/nomad_query.h"
+#include "rpc/messages.h"
+#include "tests/unit/cmocka_all.h"
+
+static int read_query(struct arena *a, const char *const *w, struct nomad_query *q, struct err *err)
+{
+    struct strs words = {0};
+    for (size_t i = 0; i < 4 && w[i]; i++)
+        strs_add(a, &words, w[i]);
+    return nomad_query_read(a, &words, "own", q, err);
+}
+
+static void a_key_is_a_question(void **state)
+{
+    static const struct {
+        const char *words[4], *field, *name, *ns, *region, *more;
+    } all[] = {
+        {{"nomadVar", "nomad/jobs/api"}, "Path", "nomad/jobs/api", "own"},
+        {{"nomadVar", " /a.b/c/ "}, "Path", "a.b/c", "own"},
+        {{"nomadVar", "a/b@team"}, "Path", "a/b", "team"},
+        {{"nomadVar", "a/b@team.eu"}, "Path", "a/b", "team", "eu"},
+        {{"nomadVarList"}, "Prefix", "", "own"},
+        {{"nomadVarList", "//"}, "Prefix", "", "own"},
+        {{"nomadVarList", "/a/@*.eu"}, "Prefix", "a/", "*", "eu"},
+        {{"nomadService", "web"}, "ServiceName", "web", "own"},
+        {{"nomadService", "v=1.2.web@eu"}, "ServiceName", "web", "own", "eu", "v=1.2"},
+        {{"nomadService", "2", "a key", "web"}, "ServiceName", "web", "own", NULL, "2|a key"},
+        {{"nomadServices"}, "Prefix", "", "own"},
+        {{"nomadServices", "@eu"}, "Prefix", "", "own", "eu"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct nomad_query q;
+        struct err err = {0};
+        if (read_query(a, all[i].words, &q, &err) < 0)
+            fail_msg("%s", err.text);
+        assert_string_equal(q.key.field, all[i].field);
+        assert_string_equal(q.key.name, all[i].name);
+        assert_string_equal(q.key.ns, all[i].ns);
+        assert_string_equal(nonull(q.key.region), nonull(all[i].region));
+        assert_string_equal(nonull(q.key.choose ? q.key.choose : q.tag), nonull(all[i].more));
+        assert_int_equal(q.variables, has_prefix(all[i].words[0], "nomadVar"));
+    }
+}
+
+static void what_is_no_question_is_named(void **state)
+{
+    static const char *const all[][4] = {
+        {"nomadVar", ""},         {"nomadVar", "a@"},          {"nomadVar", "a@*"},
+        {"nomadVar", "a@b.c.d"},  {"nomadVarList", "a@bad*"},  {"nomadService", ""},
+        {"nomadService", "a b"},  {"nomadService", "web."},    {"nomadService", ".web"},
+        {"nomadService", "web@"}, {"nomadService", "a", "b"},  {"nomadService", "x", "y", "web"},
+        {"nomadServices", "eu"},  {"nomadVar", "a", "b", "c"}, {"service", "web"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct nomad_query q;
+        struct err err = {0};
+        if (read_query(a, all[i], &q, &err) != -EINVAL)
+            fail_msg("%s %s", all[i][0], all[i][1]);
+        assert_string_not_equal(err.text, "");
+    }
+}
+
+static void check_answer(const char *function, const char *arg, const void *reply, const char *want)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf b = {0};
+    struct nomad_query q;
+    struct err err = {0};
+    assert_int_equal(read_query(a, (const char *const[4]){function, arg}, &q, &err), 0);
+    assert_int_equal(nomad_query_answer(&q, reply, &b), 0);
+    if (!strstr(b.p, want))
+        fail_msg("%s", b.p);
+}
+
+static void answers_are_those_of_the_http_api(void **state)
+{
+    struct skv item = {"user", "öl"};
+    struct variable v = {.path = "a/b", .ns = "own", .items = {&item, 1}};
+    void *variables[] = {&v};
+    const char *tags[] = {"a"};
+    struct service_registration one = {.id = "1", .name = "web", .tags = {tags, 1}},
+                                two = {.id = "2", .name = "web"};
+    void *services[] = {&one, &two};
+    const struct variable_reply found = {.data = &v}, none = {0};
+    const struct variables_reply list = {.data = {variables, 1}}, empty = {0};
+    const struct services_reply all = {.services = {services, 2}};
+    check_answer("nomadVar", "a/b", &found, "\"Items\":{\"user\":\"öl\"}");
+    check_answer("nomadVar", "a/b", &none, "null");
+    check_answer("nomadVarList", "a", &list, "[{\"Namespace\":\"own\",\"Path\":\"a/b\"");
+    check_answer("nomadVarList", "a", &empty, "[]");
+    check_answer("nomadService", "a.web", &all, "\"ID\":\"1\"");
+    check_answer("nomadService", "web", &all, "\"ID\":\"2\"");
+    check_answer("nomadService", "b.web", &all, "[]");
+    check_answer("nomadServices", NULL, &(struct services_reply){0}, "[]");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_key_is_a_question),
+        cmocka_unit_test(what_is_no_question_is_named),
+        cmocka_unit_test(answers_are_those_of_the_http_api),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One question however many want the answer, and news only when there are some. */
+#include "client/watch/watch.h"
+#include "rpc/messages.h"
+#include "tests/unit/cmocka_all.h"
+
+static const struct rpc_method methods[] = {
+    {.name = "Test.Get", .args = &job_args_schema, .reply = &submission_reply_schema},
+};
+static const struct watch_key web = {"Test.Get", "JobID", "default", "web"};
+static const struct watch_key other = {"Test.Get", "JobID", "default", "other"};
+
+/* Servers that answer when the test says so. */
+struct client {
+    uv_loop_t loop;
+    struct client_env env;
+    struct rpc_table *rpc;
+    struct watches *all;
+    struct rpc_call *call; /* under way */
+    client_call_cb cb;
+    void *user;
+    size_t asked;
+};
+
+static struct rpc_call *begin(struct client *x, const char *method)
+{
+    return rpc_call_new(x->rpc, method);
+}
+
+static bool sent(struct client *x, struct rpc_call *call, client_call_cb cb, void *user)
+{
+    assert_null(x->call);
+    x->call = call;
+    x->cb = cb;
+    x->user = user;
+    x->asked++;
+    return true;
+}
+
+static void drop(struct rpc_call *call)
+{
+    struct client *x = call->impl;
+    assert_ptr_equal(call, x->call);
+    x->call = rpc_call_free(call);
+}
+
+static const struct client_calls calls = {begin, sent, drop};
+
+static int setup(void **state)
+{
+    struct client *x = calloc(1, sizeof(*x));
+    uv_loop_init(&x->loop);
+    x->env.loop = &x->loop;
+    x->rpc = rpc_table_new(&x->loop);
+    rpc_register(x->rpc, methods, ARRAY_LEN(methods), x);
+    x->all = watches_new(&x->env, &calls, x);
+    *state = x;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    struct client *x = *state;
+    assert_null(x->call);
+    watches_free(x->all);
+    rpc_table_free(x->rpc);
+    uv_run(&x->loop, UV_RUN_DEFAULT);
+    assert_int_equal(uv_loop_close(&x->loop), 0);
+    free(x);
+    return 0;
+}
+
+/* Waits for the question. */
+static const struct job_args *question(struct client *x)
+{
+    while (!x->call)
+        uv_run(&x->loop, UV_RUN_ONCE);
+    return x->call->args;
+}
+
+static void answer(struct client *x, uint64_t index, const char *source, int code)
+{
+    (void)question(x);
+    struct rpc_call *call = take_ptr(x->call);
+    struct submission_reply *reply = model_new(call->method->reply, call->arena);
+    call->reply = reply;
+    call->code = code;
+    err_set(&call->err, 0, "no leader");
+    reply->m.index = index;
+    reply->submission = model_new(&job_submission_schema, call->arena);
+    reply->submission->source = source;
+    x->cb(x, call, x->user);
+    rpc_call_free(call);
+}
+
+struct user {
+    struct watcher w;
+    size_t told;
+    struct watcher *ends; /* who is ended once this one is told */
+};
+
+static void on_news(struct watcher *w)
+{
+    struct user *u = container_of(w, struct user, w);
+    u->told++;
+    if (u->ends)
+        watch_end(u->ends);
+}
+
+static const char *text_of(const struct user *u)
+{
+    const struct submission_reply *reply = watch_answer(&u->w);
+    return reply ? reply->submission->source : NULL;
+}
+
+static void who_wants_the_same_shares_one_question(void **state)
+{
+    struct client *x = *state;
+    struct user a = {.w.news = on_news}, b = {.w.news = on_news}, late = {.w.news = on_news};
+    assert_int_equal(watch_begin(x->all, &web, &a.w), 0);
+    assert_int_equal(watch_begin(x->all, &web, &b.w), 0);
+    assert_string_equal(question(x)->job_id, "web");
+    assert_string_equal(question(x)->c.ns, "default");
+    assert_int_equal(question(x)->c.min_query_index, 0);
+    assert_null(text_of(&a));
+    answer(x, 7, "one", 0);
+    assert_string_equal(text_of(&a), "one");
+    assert_int_equal(a.told + b.told, 2);
+    assert_int_equal(question(x)->c.min_query_index, 7);
+    watch_begin(x->all, &web, &late.w);
+    assert_string_equal(text_of(&late), "one");
+    assert_int_equal(x->asked, 2);
+    watch_end(&a.w);
+    watch_end(&a.w);
+    watch_end(&b.w);
+    assert_non_null(x->call);
+    watch_end(&late.w);
+    assert_null(x->call); /* nobody is left to tell */
+}
+
+static void only_changes_are_news(void **state)
+{
+    struct client *x = *state;
+    struct user a = {.w.news = on_news};
+    watch_begin(x->all, &web, &a.w);
+    answer(x, 7, "one", 0);
+    answer(x, 8, "one", 0); /* something else has changed */
+    assert_int_equal(a.told, 1);
+    answer(x, 0, NULL, 500);
+    assert_string_equal(text_of(&a), "one"); /* without a leader, too */
+    assert_string_equal(watch_trouble(&a.w), "no leader");
+    answer(x, 9, "two", 0);
+    assert_string_equal(text_of(&a), "two");
+    assert_string_equal(watch_trouble(&a.w), "");
+    assert_int_equal(a.told, 2);
+    answer(x, 3, "restored", 0); /* an older state, which is read from its beginning */
+    assert_int_equal(question(x)->c.min_query_index, 0);
+    assert_string_equal(text_of(&a), "restored");
+    watch_end(&a.w);
+}
+
+static void whoever_is_told_may_end_anyone(void **state)
+{
+    struct client *x = *state;
+    struct user a = {.w.news = on_news}, b = {.w.news = on_news}, c = {.w.news = on_news};
+    a.ends = &b.w;
+    c.ends = &c.w;
+    watch_begin(x->all, &other, &a.w);
+    watch_begin(x->all, &other, &b.w);
+    watch_begin(x->all, &other, &c.w);
+    answer(x, 7, "one", 0);
+    assert_int_equal(a.told, 1);
+    assert_int_equal(b.told, 0);
+    assert_int_equal(c.told, 1);
+    a.ends = &a.w;
+    answer(x, 8, "two", 0);
+    assert_int_equal(a.told, 2);
+}
+
+static const char *token_of(struct watcher *w unused_arg)
+{
+    return "eyJ.of.task";
+}
+
+static size_t troubles;
+
+static void on_trouble(struct watcher *w unused_arg)
+{
+    troubles++;
+}
+
+static void each_asks_with_its_own_rights(void **state)
+{
+    struct client *x = *state;
+    struct watch_key mine = web, theirs = web;
+    struct user a = {.w = {.news = on_news, .token = token_of, .trouble = on_trouble}},
+                b = {.w = {.news = on_news}};
+    mine.as = "default/api";
+    mine.region = "eu";
+    theirs.as = "default/db";
+    watch_begin(x->all, &mine, &a.w);
+    assert_string_equal(question(x)->c.auth_token, "eyJ.of.task");
+    assert_string_equal(question(x)->c.region, "eu");
+    answer(x, 7, "one", 0);
+    answer(x, 0, NULL, 403);
+    assert_int_equal(troubles, 1);
+    assert_string_equal(watch_trouble(&a.w), "no leader");
+    answer(x, 8, "one", 0);
+    assert_int_equal(troubles, 2);
+    assert_string_equal(watch_trouble(&a.w), "");
+    watch_end(&a.w);
+    watch_begin(x->all, &theirs, &b.w);
+    assert_null(text_of(&b));
+    assert_string_equal(nonull(question(x)->c.auth_token), "");
+    watch_end(&b.w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(who_wants_the_same_shares_one_question, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_changes_are_news, setup, teardown),
+        cmocka_unit_test_setup_teardown(whoever_is_told_may_end_anyone, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_asks_with_its_own_rights, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

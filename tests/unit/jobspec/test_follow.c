@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "jobspec/follow.h"
+#include "jobspec/jobspec.h"
+#include "tests/unit/cmocka_all.h"
+
+struct world {
+    struct arena *a;
+    struct smap values;
+    uint64_t changed, index; /* of all values; of the state */
+};
+
+static int begin(void **state)
+{
+    static struct world w;
+    w = (struct world){.a = arena_new(0), .changed = 5, .index = 10};
+    *state = &w;
+    return smap_set(w.a, &w.values, "app/version", "1.2") |
+           smap_set(w.a, &w.values, "app/name", "web");
+}
+
+static int end(void **state)
+{
+    arena_free(((struct world *)*state)->a);
+    return 0;
+}
+
+static const char *find(void *ctx, struct arena *a unused_arg, const char *path,
+                        uint64_t *ret_index, const char **ret_why unused_arg)
+{
+    const struct world *w = ctx;
+    *ret_index = w->changed;
+    return smap_get(&w->values, path);
+}
+
+static struct follow_values values(struct world *w)
+{
+    return (struct follow_values){find, w, w->index};
+}
+
+static struct job *job_of(struct world *w, const char *image, const char *source)
+{
+    const char *text =
+        arena_printf(w->a,
+                     "job \"j\" {\ngroup \"g\" {\ntask \"t\" {\ndriver = \"docker\"\n"
+                     "config { image = \"%s\" }\n"
+                     "env { X = \"{{ app/version }}\" }\n"
+                     "artifact { source = \"%s\" }\n}\n}\n}",
+                     image, source);
+    const struct hcl_options o = {0};
+    struct job *j;
+    struct err err;
+    assert_int_equal(jobspec_parse_hcl(w->a, "j.hcl", str_of(text), &o, &j, &err), 0);
+    return j;
+}
+
+static struct task *task_of(const struct job *j)
+{
+    return ((struct task_group *)j->task_groups.items[0])->tasks.items[0];
+}
+
+static const char *image_of(const struct job *j)
+{
+    return val_get(task_of(j)->config, str_of("image"))->s.p;
+}
+
+static const char *source_of(const struct job *j)
+{
+    return ((struct artifact *)task_of(j)->artifacts.items[0])->source;
+}
+
+static struct job *settled(struct world *w, const char *image, const char *source)
+{
+    struct job *j = job_of(w, image, source);
+    const struct follow_values v = values(w);
+    struct strs errors = {0};
+    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 0);
+    return j;
+}
+
+static struct job *looked_at(struct world *w, const struct job *j)
+{
+    const struct follow_values v = values(w);
+    struct job *fresh;
+    assert_int_equal(follow_look(w->a, j, &v, &fresh), 0);
+    return fresh;
+}
+
+static void change(struct world *w, const char *version)
+{
+    smap_set(w->a, &w->values, "app/version", version);
+    w->changed = w->index + 1;
+    w->index += 2;
+}
+
+static void a_registered_job_has_the_values(void **state)
+{
+    struct world *w = *state;
+    struct job *j = settled(w, "{{app/name}}:{{ app/version }}", "http://h/{{ app/version }}/x");
+    assert_string_equal(image_of(j), "web:1.2");
+    assert_string_equal(source_of(j), "http://h/1.2/x");
+    assert_string_equal(smap_get(&task_of(j)->env, "X"), "{{ app/version }}");
+    assert_int_equal(j->follows.n, 2);
+    assert_int_equal(j->follows_index, 10);
+}
+
+static void a_missing_value_is_named(void **state)
+{
+    struct world *w = *state;
+    struct job *j = job_of(w, "web:{{ app/versoin }}", "http://h/x");
+    const struct follow_values v = values(w);
+    struct strs errors = {0};
+    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 1);
+    assert_string_equal(errors.items[0],
+                        "task \"g/t\": image: there is no variable \"app/versoin\"");
+}
+
+static void a_change_makes_a_new_version_once(void **state)
+{
+    struct world *w = *state;
+    struct job *j = settled(w, "web:{{ app/version }}", "http://h/x");
+    assert_null(looked_at(w, j));
+    change(w, "1.3");
+    struct job *fresh = looked_at(w, j);
+    assert_non_null(fresh);
+    assert_string_equal(image_of(fresh), "web:1.3");
+    assert_string_equal(image_of(j), "web:1.2");
+    assert_null(looked_at(w, fresh));
+}
+
+static void a_value_that_has_gone_stays(void **state)
+{
+    struct world *w = *state;
+    struct job *j = settled(w, "web:{{ app/version }}", "http://h/x");
+    w->values = (struct smap){0};
+    w->changed = 11;
+    assert_null(looked_at(w, j));
+}
+
+/* `job revert`, until the next change; and a job that somebody has given another image. */
+static void an_older_version_stays_and_a_plain_text_follows_nothing(void **state)
+{
+    struct world *w = *state;
+    struct job *j = settled(w, "web:{{ app/version }}", "http://h/x");
+    struct strs errors = {0};
+    change(w, "1.3");
+    struct follow_values v = values(w);
+    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0); /* reverted to */
+    assert_string_equal(image_of(j), "web:1.2");
+    assert_null(looked_at(w, j));
+    change(w, "1.4");
+    assert_string_equal(image_of(looked_at(w, j)), "web:1.4");
+
+    struct job *other = job_of(w, "api:1.2", "http://h/x");
+    other->follows = j->follows;
+    assert_int_equal(follow_settle(w->a, other, &v, &errors), 0);
+    assert_int_equal(other->follows.n, 0);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(a_registered_job_has_the_values),
+        T(a_missing_value_is_named),
+        T(a_change_makes_a_new_version_once),
+        T(a_value_that_has_gone_stays),
+        T(an_older_version_stays_and_a_plain_text_follows_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Who on the agent's own machine may change things while there is no access control. */
+#include "tests/unit/cmocka_all.h"
+
+#include <errno.h>
+
+#include "base/str.h"
+#include "rpc/neighbour.h"
+
+enum { ROOT = 0, AGENT = 900, MEMBER = 1000, STRANGER = 1001 };
+
+static bool is_member(const char *group, struct net_owner *o)
+{
+    assert_string_equal(group, "nomad");
+    return o->uid == MEMBER;
+}
+
+#define HERE(UID, CGROUP)                                                                          \
+    {                                                                                              \
+        .place = OWNER_HERE, .uid = (UID), .cgroup = (CGROUP)                                      \
+    }
+#define BESIDE(LINK)                                                                               \
+    {                                                                                              \
+        .place = OWNER_BESIDE, .link = (LINK)                                                      \
+    }
+
+/* What is found is why it is refused; "" if it is not. */
+static const struct {
+    const char *what;
+    struct net_owner owner;
+    const char *group, *dev; /* with local_operators = "nomad" and "*" */
+} cases[] = {
+    {"root", HERE(ROOT, "/user.slice/user-0.slice/session-1.scope"), "", ""},
+    {"root, whose control group is outside", HERE(ROOT, "/"), "", ""},
+    {"the agent itself", HERE(AGENT, "/system.slice/nomad.service"), "", ""},
+    {"a member of the group", HERE(MEMBER, "/user.slice"), "", ""},
+    {"another user", HERE(STRANGER, "/user.slice"),
+     "user 1001 may not change anything here while there is no access control: run it as root or "
+     "join the "
+     "group \"nomad\"",
+     ""},
+    {"a task that is root", HERE(ROOT, "/nomad.slice/nomad-1.slice/nomad-1-web-2.service"),
+     "a task may not", "a task may not"},
+    {"a task whose user is a member", HERE(MEMBER, "/nomad.slice/nomad-1.slice/x"),
+     "a task may not", "a task may not"},
+    {"a task as the agent's user", HERE(AGENT, "/nomad.slice"), "a task may not", "a task may not"},
+    {"a slice with a longer name", HERE(ROOT, "/nomad.slicer/x"), "", ""},
+    {"a slice of that name elsewhere", HERE(ROOT, "/user.slice/nomad.slice/x"), "", ""},
+    {"an allocation with a network of its own", BESIDE("nomad"), "a container of this machine",
+     "a container of this machine"},
+    {"another container", BESIDE("docker0"), "a container of this machine", ""},
+    {"who has hung up", {.place = OWNER_GONE}, "who has hung up", "who has hung up"},
+    {"whom the kernel does not name", {.place = OWNER_HIDDEN}, "does not name", ""},
+    {"another machine", {.place = OWNER_REMOTE}, "", ""},
+};
+
+static void judge(size_t i, const char *group, const char *expected)
+{
+    const struct neighbour_rule rule = {.group = group,
+                                        .tasks = "/nomad.slice",
+                                        .bridge = "nomad",
+                                        .agent = AGENT,
+                                        .is_member = is_member};
+    struct err err = {{0}};
+    struct net_owner owner = cases[i].owner;
+    int r = neighbour_judge(&rule, &owner, &err);
+    if (r != (*expected ? -EPERM : 0) || !strstr(err.text, expected) ||
+        (r && !has_prefix(err.text, "Permission denied: ")))
+        fail_msg("%s, \"%s\": %d %s", cases[i].what, nonull(group), r, err.text);
+}
+
+static void test_only_root_and_members_change_things_and_no_task(void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        judge(i, "nomad", cases[i].group);
+}
+
+static void test_a_development_agent_refuses_tasks_alone(void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        judge(i, "*", cases[i].dev);
+}
+
+static void test_without_the_setting_everybody_may(void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        judge(i, NULL, "");
+        judge(i, "", "");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_only_root_and_members_change_things_and_no_task),
+        cmocka_unit_test(test_a_development_agent_refuses_tasks_alone),
+        cmocka_unit_test(test_without_the_setting_everybody_may),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/server/served.h"
+
+#include "tests/unit/cmocka_all.h"
+
+struct srv *srv_open(void)
+{
+    struct srv *x = calloc(1, sizeof(*x));
+    void *f;
+    fx_setup(&f);
+    x->f = f;
+    uv_loop_init(&x->loop);
+    x->rpc = rpc_table_new(&x->loop);
+    venv_init(&x->v, 1, NOW, x->f->st, 0);
+    x->s = (struct server){.env = &x->v.env, .state = x->f->st, .rpc = x->rpc, .leader = true};
+    list_init(&x->s.waiting);
+    list_init(&x->s.reports);
+    return x;
+}
+
+int srv_close(void **state)
+{
+    struct srv *x = *state;
+    void *f = x->f;
+    server_end_waiting(&x->s);
+    assert_int_equal(x->v.heap.n, 0); /* no timer is left */
+    venv_free(&x->v);
+    rpc_table_free(x->rpc);
+    uv_run(&x->loop, UV_RUN_DEFAULT);
+    uv_loop_close(&x->loop);
+    fx_teardown(&f);
+    free(x);
+    return 0;
+}
