@@ -132,7 +132,7 @@ static int await_replacement(struct cli *c, const struct restarting *r,
         if (q || !a)
             return q ? q : err_set(&c->err, -ENOENT, "the allocation is gone");
         index = c->last_index;
-        if (!uuid_is_zero(&a->next_allocation)) {
+        if (alloc_is_replaced(a)) {
             say("    %s: Allocation \"%s\" replaced by \"%s\"", time_text(c, now_wall()),
                 id_short(c, &id), id_short(c, &a->next_allocation));
             id = a->next_allocation;

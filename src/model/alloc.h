@@ -158,6 +158,13 @@ static inline bool alloc_terminal(const struct allocation *a)
 {
     return a->desired_status != ALLOC_RUN || alloc_client_terminal(a);
 }
+/* Another has its place. One that came back with its node names the replacement that it had
+ * meanwhile, also where that is the one to go. */
+static inline bool alloc_is_replaced(const struct allocation *a)
+{
+    return !uuid_is_zero(&a->next_allocation) &&
+           (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN);
+}
 /* Holds its node's resources: until the client says it ended, stopping ones too. */
 static inline bool alloc_holds_resources(const struct allocation *a)
 {

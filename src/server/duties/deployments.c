@@ -44,7 +44,7 @@ static struct counted count(const struct look *l, const struct task_group *g,
     state_allocs_by_job(&it, l->snap, l->d->ns, l->d->job_id);
     while ((x = state_next(&it))) {
         const int8_t health = deployment_health_of(x);
-        bool stays = x->desired_status == ALLOC_RUN && uuid_is_zero(&x->next_allocation);
+        bool stays = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
         bool ours = uuid_eq(&x->deployment_id, &l->d->id);
         if (!stays || !streq(x->task_group, g->name))
             continue;

@@ -71,7 +71,7 @@ struct look {
 static bool is_to_be_replaced(const struct allocation *x)
 {
     bool told = x->desired_transition && x->desired_transition->migrate == 1;
-    return uuid_is_zero(&x->next_allocation) &&
+    return !alloc_is_replaced(x) &&
            (told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
 }
 

@@ -27,7 +27,7 @@ static bool waits(const struct allocation *x)
 static bool has_turn(const struct allocation *x, nsec_t now)
 {
     return x->turn && x->turn->until > now && x->desired_status == ALLOC_RUN &&
-           x->client_status != ALLOC_COMPLETE && uuid_is_zero(&x->next_allocation);
+           x->client_status != ALLOC_COMPLETE && !alloc_is_replaced(x);
 }
 
 /* Until when it counts as one that is about to get well; 0: it does not. */

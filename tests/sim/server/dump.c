@@ -2,6 +2,7 @@
 /* What the state looks like where the first failure is, for whoever has to explain it. */
 #include <stdio.h>
 
+#include "model/deployment.h"
 #include "tests/sim/server/world.h"
 
 static size_t host_number(const struct world *w, const struct uuid *node_id)
@@ -16,13 +17,14 @@ static void dump_alloc(const struct world *w, const struct allocation *a)
 {
     printf(
         "alloc %.8s %s job %llu v%llu host %zu %s %s eval %.8s prev %.8s next %.8s followup %.8s, "
-        "entries %llu..%llu\n",
+        "deployment %.8s health %d, entries %llu..%llu\n",
         UUID_Z(&a->id), a->name, (unsigned long long)a->job_create_index,
         (unsigned long long)a->job_version, host_number(w, &a->node_id),
         enum_text(&alloc_desired_texts, a->desired_status),
         enum_text(&alloc_client_texts, a->client_status), UUID_Z(&a->eval_id),
         UUID_Z(&a->previous_allocation), UUID_Z(&a->next_allocation), UUID_Z(&a->followup_eval_id),
-        (unsigned long long)a->create_index, (unsigned long long)a->modify_index);
+        UUID_Z(&a->deployment_id), deployment_health_of(a), (unsigned long long)a->create_index,
+        (unsigned long long)a->modify_index);
 }
 
 static void dump_eval(const struct evaluation *e)
@@ -43,6 +45,11 @@ static void dump_job(const struct snap *snap, const struct job *j)
                (unsigned long long)d->job_version, enum_text(&deployment_status_texts, d->status),
                nonull(d->status_description), (unsigned long long)d->create_index,
                (unsigned long long)d->modify_index);
+    for (size_t i = 0; d && i < d->task_groups.n; i++) {
+        const struct deployment_state *s = d->task_groups.items[i].value;
+        printf("; %s: %lld of %lld healthy", d->task_groups.items[i].key, (long long)s->healthy,
+               (long long)s->desired_total);
+    }
     printf("\n");
 }
 

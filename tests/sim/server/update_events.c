@@ -109,6 +109,11 @@ static void add_group(const struct setting *set, struct arena *a, struct job *j)
     g->reschedule->delay_function = "constant";
     g->reschedule->unlimited = set->patient;
     g->reschedule->attempts = 0;
+    if (set->returns) {
+        g->disconnect = model_new(&disconnect_schema, a);
+        g->disconnect->lost_after = NSEC_HOUR;
+        g->disconnect->reconcile = "keep_original";
+    }
     objs_add(a, &j->task_groups, g);
 }
 
@@ -366,7 +371,27 @@ static bool canary_is_lost(struct moment *m)
     return node_is_lost(m, any_living(m->snap, true, true));
 }
 
+static bool new_one_is_lost(struct moment *m)
+{
+    return node_is_lost(m, any_living(m->snap, false, true));
+}
+
+static bool node_returns(struct moment *m)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    beat(m->w);
+    update_settle(m->w);
+    state_allocs_by_job(&it, m->snap, "default", "web");
+    while ((a = state_next(&it)))
+        if (a->client_status == ALLOC_UNKNOWN)
+            report(m->w, a, ALLOC_RUNNING, deployment_health_of(a));
+    return true;
+}
+
 const struct update_event update_rare_events[] = {
+    {"a new one's node is lost", new_one_is_lost},
+    {"the node returns", node_returns},
     {"the count rises", count_rises},
     {"a third version is run", third_version_is_run},
     {"the job is stopped", job_is_stopped},
@@ -404,7 +429,7 @@ const char *update_state(struct arena *arena, const struct snap *snap)
     const struct allocation *a;
     state_allocs_by_job(&it, snap, "default", "web");
     while ((a = state_next(&it)))
-        if (a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next_allocation))
+        if (a->desired_status == ALLOC_RUN && !alloc_is_replaced(a))
             strs_add(arena, &lines, alloc_text(arena, snap, a));
     if (lines.n > 1)
         qsort(lines.items, lines.n, sizeof(*lines.items), by_text);

@@ -33,6 +33,10 @@ struct story {
     {                                                                                              \
         .count = 2, .parallel = 1, .canary = 1, .patient = true                                    \
     }
+#define RETURNS                                                                                    \
+    {                                                                                              \
+        .count = 2, .parallel = 1, .patient = true, .returns = true                                \
+    }
 
 static const struct story stories[] = {
     {ROLLS, {NULL}, "running 0:0? 1:1+"},
@@ -59,6 +63,10 @@ static const struct story stories[] = {
     {ROLLS, {"a third version is run"}, "running 0:0? 1:2+"},
     {ROLLS, {"the job is reverted"}, "running 0:0? 1:0?"},
     {ROLLS, {"the job is stopped"}, "cancelled"},
+    {RETURNS, {"a new one's node is lost"}, "running 0:0? 1:1+"},
+    {RETURNS,
+     {"a new one's node is lost", "the node returns", "another gets well", "another gets well"},
+     "successful 0:0+ 1:0+"},
     {CANARY, {NULL}, "running 0*:0? 0:1+ 1:1+"},
     {CANARY, {"a canary gets well"}, "running 0*:0+ 0:1+ 1:1+"},
     {CANARY, {"promoted"}, "running 0*:0? 0:1+ 1:1+"},

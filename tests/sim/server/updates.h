@@ -12,6 +12,7 @@ struct setting {
     bool patient; /* what fails is replaced, until the deadline; else the first
                      failure counts */
     bool reverts, promotes;
+    bool returns; /* what was away with its node has its place again, not its replacement */
 };
 
 /* How often somebody may still do what would never end. */
