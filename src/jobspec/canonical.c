@@ -46,7 +46,7 @@ static void fill_reschedule(struct reschedule_policy *p, int32_t type)
 
 static void fill_update(struct update_strategy *u)
 {
-    FILL(u->stagger, 30 * NSEC_SEC);
+    FILL(u->stagger, UPDATE_STAGGER);
     FILL(u->max_parallel, 1);
     FILL_TEXT(u->health_check, "checks");
     FILL(u->min_healthy_time, 10 * NSEC_SEC);

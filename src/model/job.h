@@ -25,6 +25,7 @@ struct spread {
     int64_t weight;
     struct objs targets; /* spread_target */
 };
+#define UPDATE_STAGGER (30 * NSEC_SEC) /* where a job says none */
 struct update_strategy {
     nsec_t stagger;
     int64_t max_parallel;

@@ -55,6 +55,7 @@ struct reconciler {
     bool doubles; /* some were replaced while they were away: names may live twice */
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     bool holds_back;                     /* the group's update may not go on */
+    bool steps_on; /* of a system job: its update is looked at again after a pause */
     bool all_done; /* nothing is left to do for the deployment, as far as seen */
     /* memo of update_class(): one answer per (old job, group) */
     const struct job *memo_job;
@@ -116,6 +117,20 @@ size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
 int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
                 size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out);
 int rollout_finish(struct reconciler *r); /* requests are one list */
+static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
+{
+    return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);
+}
+
+/* rollout_system.c: what is different for a system job. May the group's update be a deployment? */
+bool system_deploys(const struct reconciler *r, const struct group_sets *s);
+int64_t system_canaries(const struct update_strategy *u, size_t n_replaced);
+/* For a node that lacks the group, unless that has to wait. */
+int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
+                 struct reconcile_group *out);
+/* The next step, after system_place(). */
+int system_step(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                struct alloc_list *replaced, const struct rollout *ro, struct reconcile_group *out);
 
 /* reconcile_group.c: all of one living group; and the steps that system jobs share. */
 int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,

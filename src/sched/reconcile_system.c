@@ -2,6 +2,7 @@
 /* System jobs: `count` allocations of each group on every node the job may run on, no more and
  * nowhere else. A sysbatch job is done with a node when its work there has ended; that of a node
  * which died is done again. */
+#include "model/deployment.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
@@ -63,6 +64,8 @@ struct everywhere {
     size_t count;
     struct group_sets sets;
     struct alloc_list destructive;
+    struct place_request *missing; /* a deployment has its say before they are asked for */
+    size_t n_missing, cap_missing;
     struct reconcile_group *out;
     size_t elsewhere; /* nodes the group may not run on */
     size_t failed;    /* allocations of this version, not replaced yet: they hold up an update */
@@ -76,6 +79,12 @@ static const struct allocation *find_named(const struct host *h, const char *nam
     return NULL;
 }
 
+static bool is_newest(const struct everywhere *e, const struct allocation *x)
+{
+    const struct job *j = e->r->in->job;
+    return x->job_version == j->version && x->job_create_index == j->create_index;
+}
+
 static int place_here(struct everywhere *e, const struct host *h, const char *name,
                       const struct allocation *previous, const char *stop)
 {
@@ -84,7 +93,7 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
                               .node = h->node,
                               .previous = previous,
                               .stop_description = stop};
-    return add_place(e->r, p, e->out);
+    return arena_push(e->r->a, e->missing, e->n_missing, e->cap_missing, p);
 }
 
 static int stop_here(struct everywhere *e, const struct allocation *x, const char *why,
@@ -127,7 +136,7 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
         return migrate(e, h, x);
     if (!node_is_ready(h->node)) { /* it stays as it is until the node may be used again */
         e->out->updates.ignore++;
-        return 0;
+        return rollout_has(e->r, x) ? alloc_list_add(e->r->a, &e->sets.keep, x) : 0;
     }
     return job_targets(e->r->in->job, h->node) ? update_living(e, h, x)
                                                : stop_here(e, x, STOP_NOT_NEEDED, -1);
@@ -150,10 +159,12 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
         e->elsewhere++;
         return 0;
     }
-    e->failed += last && last->client_status == ALLOC_FAILED &&
-                 last->job_version == e->r->in->job->version &&
-                 last->job_create_index == e->r->in->job->create_index;
-    e->out->updates.place++;
+    bool failed = last && last->client_status == ALLOC_FAILED && is_newest(e, last);
+    if (failed && rollout_has(e->r, last) && deployment_runs(e->r->deployment)) {
+        e->out->updates.ignore++; /* the deployment is to fail by it */
+        return alloc_list_add(e->r->a, &e->sets.keep, last);
+    }
+    e->failed += failed;
     return place_here(e, h, name, last, NULL);
 }
 
@@ -162,6 +173,7 @@ static int see_host(struct everywhere *e, const struct host *h)
     int r = 0;
     for (size_t i = 0; r == 0 && i < e->count; i++) {
         const struct allocation *x = find_named(h, e->names[i]);
+        e->sets.ran |= x && is_newest(e, x);
         r = x && !alloc_terminal(x) ? see_living(e, h, x) : see_missing(e, h, e->names[i], x);
     }
     for (size_t i = 0; r == 0 && i < h->n; i++) {
@@ -181,9 +193,32 @@ static int ask_anywhere(struct everywhere *e)
 {
     const struct desired_updates *u = &e->out->updates;
     struct place_request p = {.name = e->names[0], .group = e->g};
-    if (!e->elsewhere || u->place + u->ignore + u->in_place + u->destructive + u->migrate)
+    if (!e->elsewhere || e->n_missing || u->ignore + u->in_place + u->destructive + u->migrate)
         return 0;
     return arena_push(e->r->a, e->r->out->place, e->r->out->n_place, e->r->cap_place, p);
+}
+
+/* Without a deployment: all at once, or a few after each pause. */
+static int roll(struct everywhere *e)
+{
+    size_t limit = e->destructive.n;
+    if (e->g->update && e->g->update->max_parallel > 0) {
+        limit = rolling_limit(e->r, e->g, &e->sets, e->destructive.n);
+        limit -= MIN(limit, e->failed);
+    }
+    e->r->steps_on |= limit < e->destructive.n;
+    return place_destructive(e->r, e->g, &e->destructive, limit, e->out);
+}
+
+static int place_all(struct everywhere *e)
+{
+    struct rollout ro;
+    int q = rollout_begin(e->r, e->g, &e->sets, &e->destructive, NULL, &ro, e->out);
+    for (size_t i = 0; q == 0 && i < e->n_missing; i++)
+        q = system_place(e->r, e->missing[i], &ro, e->out);
+    if (q == 0)
+        q = ro.on ? system_step(e->r, e->g, &e->sets, &e->destructive, &ro, e->out) : roll(e);
+    return q < 0 ? q : rollout_end(e->r, e->g, &e->sets, e->destructive.n, &ro, e->out);
 }
 
 static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct task_group *g,
@@ -200,12 +235,7 @@ static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct
     for (size_t i = 0; i < hosts->n; i++)
         if (see_host(&e, &hosts->items[i]) < 0)
             return -ENOMEM;
-    size_t limit = e.destructive.n;
-    if (g->update && g->update->max_parallel > 0) {
-        limit = rolling_limit(r, g, &e.sets, e.destructive.n);
-        limit -= MIN(limit, e.failed);
-    }
-    if (place_destructive(r, g, &e.destructive, limit, out) < 0)
+    if (place_all(&e) < 0)
         return -ENOMEM;
     return e.count ? ask_anywhere(&e) : 0;
 }
@@ -213,7 +243,7 @@ static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct
 /* The next step of a rolling update comes after a pause, whatever became of this one. */
 static int plan_next_step(struct reconciler *r)
 {
-    nsec_t pause = 0;
+    nsec_t pause = r->deployment ? NSEC_SEC : 0;
     OBJS_FOR (const struct task_group, g, r->in->job->task_groups)
         pause = MAX(pause, g->update ? g->update->stagger : 0);
     struct evaluation *e =
@@ -234,5 +264,5 @@ int reconcile_everywhere(struct reconciler *r)
             return -ENOMEM;
         r->out->rolling_left += out->rolling_left;
     }
-    return r->out->rolling_left ? plan_next_step(r) : 0;
+    return r->steps_on ? plan_next_step(r) : 0;
 }

@@ -7,11 +7,6 @@
 
 #define RESCHEDULE_WINDOW NSEC_SEC
 
-static bool is_of(const struct deployment *d, const struct allocation *x)
-{
-    return d && uuid_eq(&d->id, &x->deployment_id);
-}
-
 void rollout_init(struct reconciler *r)
 {
     const struct deployment *d = r->in->deployment;
@@ -24,7 +19,7 @@ void rollout_init(struct reconciler *r)
 
 bool rollout_keeps(const struct reconciler *r, const struct allocation *x)
 {
-    if (!is_of(r->deployment, x))
+    if (!rollout_has(r, x))
         return false;
     const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
     return r->deployment->status == DEPLOYMENT_FAILED || (s && s->progress_deadline == 0);
@@ -74,7 +69,7 @@ static int see_absent_canary(struct reconciler *r, struct group_sets *s, const s
 
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    bool current = is_of(r->deployment, x) && r->deployment->status != DEPLOYMENT_FAILED;
+    bool current = rollout_has(r, x) && r->deployment->status != DEPLOYMENT_FAILED;
     if (alloc_terminal(x))
         return current ? see_dead_canary(r, s, x) : 0;
     if (!current)
@@ -143,24 +138,40 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
 
 /* --- the group's step --- */
 
+static bool deploys(const struct reconciler *r, const struct update_strategy *u,
+                    const struct group_sets *s)
+{
+    if (!u || u->max_parallel <= 0)
+        return false;
+    return r->deployment ||
+           (r->in->deploys && (r->in->job->type == JOB_SERVICE || system_deploys(r, s)));
+}
+
+static int64_t canaries_wanted(const struct reconciler *r, const struct update_strategy *u,
+                               const struct deployment_state *known, size_t n_replaced)
+{
+    if (known)
+        return deployment_waits_for_promotion(known) ? known->desired_canaries : 0;
+    if (!n_replaced || r->deployment)
+        return 0;
+    return r->everywhere ? system_canaries(u, n_replaced) : u->canary;
+}
+
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
                   struct alloc_list *replaced, struct name_index *names, struct rollout *ro,
                   struct reconcile_group *out)
 {
     const struct deployment *d = r->deployment;
     const struct update_strategy *u = g->update;
-    *ro = (struct rollout){.on = r->in->job->type == JOB_SERVICE && u && u->max_parallel > 0 &&
-                                 (d || r->in->deploys)};
+    *ro = (struct rollout){.on = deploys(r, u, s)};
     if (!ro->on)
         return 0;
     ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
-    ro->canaries = ro->known           ? (deployment_waits_for_promotion(ro->known) ? u->canary : 0)
-                   : replaced->n && !d ? u->canary
-                                       : 0;
+    ro->canaries = canaries_wanted(r, u, ro->known, replaced->n);
     bool held = d && !deployment_runs(d);
     ro->waits = held || ro->canaries > 0;
     r->holds_back = ro->waits;
-    if (held || !ro->canaries)
+    if (held || !ro->canaries || r->everywhere)
         return 0;
     if (replaced->n > 1)
         alloc_list_sort(replaced);
@@ -173,7 +184,7 @@ size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
     int64_t limit = ro->waits ? 0 : g->update->max_parallel;
     for (size_t i = 0; limit > 0 && i < s->keep.n; i++) {
         const struct allocation *x = s->keep.items[i];
-        if (!is_of(r->deployment, x))
+        if (!rollout_has(r, x))
             continue;
         limit = deployment_health_of(x) == 0 ? 0 : limit - (deployment_health_of(x) != 1);
     }
@@ -190,7 +201,7 @@ static bool is_done(const struct reconciler *r, const struct group_sets *s,
         s->n_later || out->queued)
         return false;
     for (size_t i = 0; i < s->keep.n; i++)
-        if (is_of(r->deployment, s->keep.items[i]) && deployment_health_of(s->keep.items[i]) != 1)
+        if (rollout_has(r, s->keep.items[i]) && deployment_health_of(s->keep.items[i]) != 1)
             return false;
     return true;
 }

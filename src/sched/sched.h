@@ -48,7 +48,7 @@ struct reconcile_input {
     bool (*planned_cb)(void *ctx, nsec_t at);
     void *ctx;
     const struct deployment *deployment; /* the job's latest; or NULL */
-    bool deploys;     /* service jobs get new ones: all servers can read them in the log */
+    bool deploys;     /* jobs get new ones: all servers can read them in the log */
     nsec_t now;       /* wall clock */
     uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
 };
@@ -108,6 +108,7 @@ struct reconcile_result {
     struct deployment *begun;  /* a new one, to be stored before what is placed; or NULL */
     struct uuid deployment_id; /* the one under way, `begun` too; zero: there is none */
     bool deployed;             /* ... and nothing is left to do for it */
+    struct omap resized;       /* deployment_state by group: what it wants, as nodes came or went */
 };
 
 /* Everything returned lives in `a` or is borrowed from the input. -ENOMEM. */

@@ -169,10 +169,11 @@ struct command {
             struct objs placed; /* allocation, without job */
             struct uuids inplace, unknown;
             struct objs marks;        /* mark_record */
-            struct deployment *begun; /* since version 5, as the next two */
+            struct deployment *begun; /* since version 5, as what follows */
             struct uuid
-                deployment_id; /* the one under way: what is updated in place belongs to it */
-            bool deployed;     /* ... and it has come to a good end */
+                deployment_id;   /* the one under way: what is updated in place belongs to it */
+            bool deployed;       /* ... and it has come to a good end */
+            struct omap resized; /* deployment_state by group: how many it wants */
         } plan;
         struct { /* what did not change since seen_index */
             uint64_t seen_index;

@@ -49,6 +49,41 @@ void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job
                            stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
 }
 
+/* --- what plans say --- */
+
+static void begin(struct fsm_apply *f, struct deployment *d)
+{
+    if (state_get_deployment(f->snap, &d->id))
+        return;
+    d->create_time = d->modify_time = f->cmd->now;
+    state_upsert_deployment(f->st, d);
+}
+
+static void resize(struct fsm_apply *f, const struct omap *groups)
+{
+    const struct deployment *d = state_get_deployment(f->snap, &f->cmd->plan.deployment_id);
+    if (!d || deployment_terminal(d))
+        return;
+    struct deployment *own = copy_of(f, d);
+    for (size_t i = 0; i < groups->n; i++) {
+        const struct deployment_state *wanted = groups->items[i].value;
+        struct deployment_state *s = omap_get(&own->task_groups, groups->items[i].key);
+        if (!s)
+            continue;
+        s->desired_total = wanted->desired_total;
+        s->desired_canaries = wanted->desired_canaries;
+    }
+    state_upsert_deployment(f->st, own);
+}
+
+void fsm_plan_deployment(struct fsm_apply *f)
+{
+    if (f->cmd->plan.begun)
+        begin(f, f->cmd->plan.begun);
+    if (f->cmd->plan.resized.n)
+        resize(f, &f->cmd->plan.resized);
+}
+
 /* --- failure --- */
 
 static const struct job *stable_version(struct fsm_apply *f, const struct deployment *d)
@@ -178,6 +213,12 @@ static void end_replaced(struct fsm_apply *f, const struct deployment *d, const 
     }
 }
 
+/* Those of a system job have taken their places already, however they are. */
+static bool is_promoted(const struct allocation *x)
+{
+    return job_runs_everywhere(x->job) ? alloc_is_canary(x) : is_good_canary(x);
+}
+
 static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
 {
     struct state_iter it;
@@ -186,11 +227,11 @@ static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
     struct map names = {0};
     state_allocs_by_deployment(&it, f->snap, &d->id);
     while ((x = state_next(&it)))
-        if (is_asked_for(f, x->task_group) && is_good_canary(x) &&
+        if (is_asked_for(f, x->task_group) && is_promoted(x) &&
             objs_add(f->arena, &good, own_alloc(f, x)) < 0)
             abort();
     OBJS_FOR (struct allocation, own, good)
-        if (map_put(&names, str_of(own->name), own, NULL) < 0)
+        if (!job_runs_everywhere(own->job) && map_put(&names, str_of(own->name), own, NULL) < 0)
             abort();
     end_replaced(f, d, &names);
     OBJS_FOR (struct allocation, own, good) {

@@ -51,6 +51,8 @@ void fsm_node_tell(struct fsm_apply *f, const struct node *n);
  * more: nothing changes. */
 void fsm_end_deployment(struct fsm_apply *f, const struct deployment *d, int32_t event,
                         const char *description);
+/* What a plan says of its deployment, before anything is placed. */
+void fsm_plan_deployment(struct fsm_apply *f);
 /* After a change of the job: ends the deployment of what it was. */
 void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job_id);
 

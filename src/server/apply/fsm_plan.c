@@ -95,6 +95,8 @@ static void apply_inplace(struct fsm_apply *f, const struct job *j)
         a->job_version = j->version;
         a->job_create_index = j->create_index;
         a->eval_id = f->cmd->plan.eval_id;
+        if (alloc_is_canary(a)) /* of a system job's earlier deployment */
+            a->deployment_status->canary = false;
         join_deployment(f, a);
         state_upsert_alloc(f->st, a);
     }
@@ -204,6 +206,14 @@ static bool keeps_version(struct fsm_apply *f, const struct allocation *a)
            old->job_create_index == a->job_create_index;
 }
 
+/* While the plan was made. */
+static bool was_promoted(struct fsm_apply *f, const struct allocation *a)
+{
+    const struct deployment *d = state_get_deployment(f->snap, &a->deployment_id);
+    const struct deployment_state *s = d ? omap_get(&d->task_groups, a->task_group) : NULL;
+    return s && s->promoted;
+}
+
 static bool place(struct fsm_apply *f, const struct job *j, struct map *names, struct allocation *a,
                   const struct stop_record *with)
 {
@@ -219,6 +229,8 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         return false;
     }
     a->create_time = a->modify_time = f->cmd->now;
+    if (job_runs_everywhere(j) && alloc_is_canary(a) && was_promoted(f, a))
+        a->deployment_status->canary = false;
     if (!keeps_version(f, a))
         a->job_version = f->cmd->plan.job_version;
     if (state_upsert_alloc(f->st, a) < 0)
@@ -243,15 +255,6 @@ static void apply_placed(struct fsm_apply *f, const struct job *j, const struct 
     map_free(&names);
 }
 
-static void apply_begun(struct fsm_apply *f)
-{
-    struct deployment *d = f->cmd->plan.begun;
-    if (!d || state_get_deployment(f->snap, &d->id))
-        return;
-    d->create_time = d->modify_time = f->cmd->now;
-    state_upsert_deployment(f->st, d);
-}
-
 void fsm_plan(struct fsm_apply *f)
 {
     const struct evaluation *e = state_get_eval(f->snap, &f->cmd->plan.eval_id);
@@ -262,7 +265,7 @@ void fsm_plan(struct fsm_apply *f)
     }
     const struct job *j = planned_job(f);
     if (j)
-        apply_begun(f);
+        fsm_plan_deployment(f);
     const struct stop_record **with = apply_stops(f);
     apply_unknown(f);
     if (j) {

@@ -167,6 +167,7 @@ static void add_deployment(struct eval_run *r, struct command *c)
     c->plan.deployment_id = r->todo->deployment_id;
     c->plan.begun = r->todo->begun;
     r->todo->begun = NULL;
+    c->plan.resized = r->todo->resized;
     c->plan.deployed = r->last && r->todo->deployed;
 }
 

@@ -132,7 +132,8 @@ static bool name_lives(const struct snap *snap, const struct command *c,
         OBJS_FOR (const struct stop_record, s, c->plan.stops)
             stopped |= uuid_eq(&s->id, &a->id);
         if (!stopped && streq(a->name, placed->name) &&
-            alloc_is_canary(a) == alloc_is_canary(placed) && !streq(a->node_name, ROGUE) &&
+            (everywhere || alloc_is_canary(a) == alloc_is_canary(placed)) &&
+            !streq(a->node_name, ROGUE) &&
             (!everywhere || uuid_eq(&a->node_id, &placed->node_id)) && !promoted_since(snap, c, a))
             return true;
     }
@@ -191,8 +192,9 @@ void check_before(void *ctx, const struct command *c)
 static struct str name_key(struct arena *a, const struct allocation *x)
 {
     struct uuid_text node;
-    return str_of(arena_printf(a, "%s/%s/%s/%s%s", x->ns, x->job_id, x->name, place_of(x, &node),
-                               alloc_is_canary(x) ? " canary" : ""));
+    return str_of(
+        arena_printf(a, "%s/%s/%s/%s%s", x->ns, x->job_id, x->name, place_of(x, &node),
+                     alloc_is_canary(x) && !job_runs_everywhere(x->job) ? " canary" : ""));
 }
 
 /* A drain ends batch work for good; who asks for it by hand gets it again. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What must hold once nothing happens any more. */
+#include "model/deployment.h"
 #include "sched/feasible.h"
 #include "server/duties/scheduling_parts.h"
 #include "tests/sim/server/world.h"
@@ -200,11 +201,15 @@ static bool is_served(const struct snap *snap, const struct job *j, const struct
            (j->type == JOB_SYSBATCH && (last->client_status == ALLOC_COMPLETE || was_told(last)));
 }
 
-/* The new version failed somewhere, and has not found room to try again: the others wait. */
+/* The new version failed somewhere, and has not found room to try again or has ended its
+ * deployment: the others wait. */
 static bool is_held_up(const struct snap *snap, const struct job *j)
 {
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
     struct state_iter it;
     const struct allocation *a;
+    if (d && deployment_is_of(d, j) && d->status == DEPLOYMENT_FAILED)
+        return true;
     state_allocs_by_job(&it, snap, j->ns, j->id);
     while ((a = state_next(&it)))
         if (a->job_create_index == j->create_index && a->job_version == j->version &&
@@ -244,6 +249,8 @@ static void rest_everywhere(struct world *w, const struct snap *snap, const stru
     state_iter_all(&it, snap, TABLE_NODES);
     while ((n = state_next(&it)))
         rest_on_node(w, snap, j, g, n);
+    if (!is_blocked(snap, j))
+        rest_deployment(w, snap, j);
 }
 
 /* For what does not fit, a rolling system job and a failed allocation try again and again. */

@@ -55,7 +55,7 @@ static void update_some(struct world *w)
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_JOBS);
     const struct job *j = any_of(w, it);
-    if (j && j->type == JOB_SERVICE && !j->stop)
+    if (j && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM) && !j->stop)
         update(w, j, false);
     state_unpin(snap);
 }

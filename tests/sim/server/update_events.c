@@ -32,6 +32,13 @@ static void beat(struct world *w)
     }
 }
 
+static void join(struct world *w, const struct host *h)
+{
+    struct rpc_call *call = world_call("Node.Register");
+    ((struct node_register_args *)call->args)->node = host_describe(call->arena, h);
+    tell(w, call);
+}
+
 static void pass(struct world *w, nsec_t t)
 {
     for (; t > 0; t -= 5 * NSEC_SEC) {
@@ -114,6 +121,13 @@ static void add_group(const struct setting *set, struct arena *a, struct job *j)
         g->disconnect->lost_after = NSEC_HOUR;
         g->disconnect->reconcile = "keep_original";
     }
+    if (set->stagger)
+        g->update->stagger = set->stagger;
+    if (set->system) {
+        g->count = 1;
+        g->update->canary = 100 * set->canary / set->count;
+        g->reschedule = NULL;
+    }
     objs_add(a, &j->task_groups, g);
 }
 
@@ -123,7 +137,7 @@ static void run_version(struct world *w, const struct setting *set, const char *
     struct job *j = model_new(&job_schema, call->arena);
     j->id = j->name = "web";
     j->ns = "default";
-    j->type = JOB_SERVICE;
+    j->type = set->system ? JOB_SYSTEM : JOB_SERVICE;
     j->priority = 50;
     j->node_pool = "all";
     strs_add(call->arena, &j->datacenters, "dc1");
@@ -389,7 +403,16 @@ static bool node_returns(struct moment *m)
     return true;
 }
 
+static bool node_joins(struct moment *m)
+{
+    join(m->w, &m->w->hosts[NODES - 1]);
+    update_settle(m->w);
+    beat(m->w);
+    return true;
+}
+
 const struct update_event update_rare_events[] = {
+    {"a node joins", node_joins},
     {"a new one's node is lost", new_one_is_lost},
     {"the node returns", node_returns},
     {"the count rises", count_rises},
@@ -452,14 +475,14 @@ void update_lead(struct world *w, nsec_t now, struct state *st, uint64_t index)
 
 void update_begin(struct world *w, const struct setting *set)
 {
-    const struct setting plain = {
-        .count = set->count, .parallel = set->parallel, .patient = set->patient, .wide = set->wide};
+    const struct setting plain = {.count = set->count,
+                                  .parallel = set->parallel,
+                                  .patient = set->patient,
+                                  .wide = set->wide,
+                                  .system = set->system};
     update_lead(w, START, NULL, 0);
-    for (size_t i = 0; i < NODES; i++) {
-        struct rpc_call *call = world_call("Node.Register");
-        ((struct node_register_args *)call->args)->node = host_describe(call->arena, &w->hosts[i]);
-        tell(w, call);
-    }
+    for (int64_t i = 0; i < (set->system ? set->count : NODES); i++)
+        join(w, &w->hosts[i]);
     update_settle(w);
     beat(w);
     run_version(w, &plain, "1");
@@ -474,6 +497,7 @@ void update_begin(struct world *w, const struct setting *set)
     }
     if (set->wide)
         return;
+    beat(w);
     run_version(w, set, "2");
     update_settle(w);
 }

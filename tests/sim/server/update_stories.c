@@ -37,6 +37,11 @@ struct story {
     {                                                                                              \
         .count = 2, .parallel = 1, .patient = true, .returns = true                                \
     }
+/* On three nodes, one at a time. */
+#define SYSTEM(...)                                                                                \
+    {                                                                                              \
+        .count = 3, .parallel = 1, .patient = true, .system = true, __VA_ARGS__                    \
+    }
 
 static const struct story stories[] = {
     {ROLLS, {NULL}, "running 0:0? 1:1+"},
@@ -84,6 +89,38 @@ static const struct story stories[] = {
     {CANARY, {"the count rises"}, "running 0*:0? 0:2+ 1:2+"},
     {CANARY, {"a canary gets well", "a third version is run"}, "running 0*:0? 0:2+ 1:2+"},
     {CANARY, {"the job is reverted"}, "running 0:0? 1:0?"},
+    {SYSTEM(), {NULL}, "running 0:0? 0:1+ 0:1+"},
+    {SYSTEM(), {"half a minute passes"}, "running 0:0? 0:1+ 0:1+"},
+    {SYSTEM(), {"another gets well"}, "running 0:0+ 0:0? 0:1+"},
+    {SYSTEM(),
+     {"another gets well", "another gets well", "another gets well"},
+     "successful 0:0+ 0:0+ 0:0+"},
+    {SYSTEM(.stagger = 20 * NSEC_SEC), {"another gets well"}, "running 0:0+ 0:1+ 0:1+"},
+    {SYSTEM(.stagger = 20 * NSEC_SEC),
+     {"another gets well", "half a minute passes"},
+     "running 0:0+ 0:0? 0:1+"},
+    {SYSTEM(), {"a new one fails"}, "failed 0:0? 0:1+ 0:1+"},
+    {SYSTEM(), {"a new one fails", "a node joins"}, "failed 0:0? 0:0? 0:1+ 0:1+"},
+    {SYSTEM(.reverts = true), {"a new one fails"}, "running 0:0? 0:0? 0:0?"},
+    {SYSTEM(), {"the deadline passes"}, "failed 0:0? 0:1+ 0:1+"},
+    {SYSTEM(), {"a node joins"}, "running 0:0? 0:0? 0:1+ 0:1+"},
+    {SYSTEM(), {"paused", "a node joins", "another gets well"}, "paused 0:0+ 0:1+ 0:1+"},
+    {SYSTEM(),
+     {"an old one's node is lost", "another gets well", "another gets well"},
+     "successful 0:0+ 0:0+"},
+    {SYSTEM(), {"a new one's node is drained"}, "running 0:0? 0:1+"},
+    {SYSTEM(.canary = 1), {"a canary gets well"}, "running 0*:0+ 0:1+ 0:1+"},
+    {SYSTEM(.canary = 3), {NULL}, "running 0*:0? 0:1+ 0:1+"},
+    {SYSTEM(.canary = 1), {"a canary gets well", "promoted"}, "running 0:0+ 0:0? 0:1+"},
+    {SYSTEM(.canary = 1, .promotes = true), {"a canary gets well"}, "running 0:0+ 0:0? 0:1+"},
+    {SYSTEM(.canary = 1), {"a canary's node is lost"}, "running 0*:0? 0:1+"},
+    {SYSTEM(.canary = 1),
+     {"an old one's node is lost", "the node returns"},
+     "running 0*:0? 0:1+ 0:1?"},
+    {SYSTEM(.canary = 1),
+     {"a canary gets well", "a node joins", "promoted"},
+     "running 0:0+ 0:0? 0:1+ 0:1+"},
+    {SYSTEM(.canary = 1), {"failed by a person"}, "failed 0*:0? 0:1+ 0:1+"},
 };
 
 static const struct update_event *event_named(const char *what)

@@ -56,8 +56,9 @@ static void wrong(struct search *s, const struct world *w, const char *fmt, ...)
     va_end(ap);
     if (!s->failure[0])
         snprintf(s->failure, sizeof(s->failure),
-                 "count %lld, canary %lld, max_parallel %lld%s%s%s, %s: %s%s\n%s",
-                 (long long)s->set.count, (long long)s->set.canary, (long long)s->set.parallel,
+                 "%s %lld, canary %lld, max_parallel %lld%s%s%s, %s: %s%s\n%s",
+                 s->set.system ? "system, nodes" : "count", (long long)s->set.count,
+                 (long long)s->set.canary, (long long)s->set.parallel,
                  s->set.patient ? ", patient" : "", s->set.reverts ? ", auto_revert" : "",
                  s->set.promotes ? ", auto_promote" : "", s->what, text, w ? w->failure : "",
                  s->places.n ? s->places.items[s->at].key : "");
@@ -81,7 +82,7 @@ static void check(struct search *s, const struct world *w, const struct snap *sn
         healthy += health == 1 || (health == TRI_UNSET && a->create_index < d->create_index);
     }
     int64_t excused = full.failures - left->failures + full.drains - left->drains;
-    if (living - canaries > s->set.count || canaries > s->set.canary)
+    if (living - (s->set.system ? 0 : canaries) > s->set.count || canaries > s->set.canary)
         wrong(s, w, "%lld run and %lld canaries", (long long)(living - canaries),
               (long long)canaries);
     if (healthy < s->set.count - s->set.parallel - excused)
@@ -256,10 +257,15 @@ int main(int argc, char **argv)
                               .parallel = 1 + i / 4 / (canary + 1) % parallel,
                               .count = 1 + i / 4 / (canary + 1) / parallel};
         set.promotes = set.canary && set.reverts;
-        size_t n = set.parallel > set.count ? 1 : try_setting(&set);
-        settings += set.parallel <= set.count;
-        states += n;
-        bad += n == 0;
+        /* A system job's failures count at once, patient or not; one node outlasts a drain. */
+        for (int kind = 0; kind <= set.patient && set.parallel <= set.count; kind++) {
+            set.system = kind;
+            set.count += kind && set.count == 1;
+            size_t n = try_setting(&set);
+            settings++;
+            states += n;
+            bad += n == 0;
+        }
     }
     printf("%zu states of %zu settings\n", states, settings);
     const char *name = "every_way_of_an_update_keeps_its_promises_and_has_an_end";

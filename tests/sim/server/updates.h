@@ -12,7 +12,9 @@ struct setting {
     bool patient; /* what fails is replaced, until the deadline; else the first
                      failure counts */
     bool reverts, promotes;
-    bool returns; /* what was away with its node has its place again, not its replacement */
+    bool system;    /* on `count` nodes; `canary` is how many the percentage comes to */
+    nsec_t stagger; /* 0: the job says none */
+    bool returns;   /* what was away with its node has its place again, not its replacement */
 };
 
 /* How often somebody may still do what would never end. */

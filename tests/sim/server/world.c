@@ -167,7 +167,7 @@ struct allocation *host_report(struct arena *a, const struct uuid *id, int32_t j
     t->failed = status == ALLOC_FAILED;
     t->finished_at = t->state == TASK_DEAD ? now : 0;
     omap_set(a, &x->task_states, "main", t);
-    if (job_type == JOB_SERVICE) {
+    if (job_type == JOB_SERVICE || job_type == JOB_SYSTEM) {
         x->deployment_status = model_new(&alloc_deployment_status_schema, a);
         x->deployment_status->healthy = status == ALLOC_RUNNING;
     }

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Deployments of system jobs. A node has one allocation of a group, so a canary takes the old one's
+ * place at once, and `canary` is a percentage of the nodes. What the deployment wants follows the
+ * nodes that come and go. */
+#include "model/deployment.h"
+#include "model/version.h"
+#include "sched/feasible.h"
+#include "sched/reconcile_impl.h"
+
+/* Nomad's clients tell the health of system jobs since 1.11; ours name their release. */
+static bool tells_health(const struct node *n)
+{
+    const char *version = smap_get(&n->attributes, "nomad.version");
+    return !version || smap_get(&n->attributes, "nomad.release") ||
+           !version_matches(str_of(version), str_of("< 1.11.0"), true);
+}
+
+/* One for each version: a node that missed it catches up without canaries. */
+bool system_deploys(const struct reconciler *r, const struct group_sets *s)
+{
+    const struct reconcile_input *in = r->in;
+    const struct deployment *last = in->deployment;
+    if (in->job->type != JOB_SYSTEM || s->ran ||
+        (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
+        return false;
+    for (size_t i = 0; i < in->n_nodes; i++) {
+        const struct node *n = in->nodes[i];
+        if (node_is_ready(n) && job_targets(in->job, n) && !tells_health(n))
+            return false;
+    }
+    return true;
+}
+
+int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
+{
+    int64_t percent = MIN(u->canary, (int64_t)100);
+    return MIN((percent * (int64_t)n_replaced + 99) / 100, u->max_parallel);
+}
+
+/* A node that never had the group gets the newest version, also after a failure: else one bad node
+ * would keep a monitoring agent from all that join. */
+int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
+                 struct reconcile_group *out)
+{
+    const struct deployment *d = r->deployment;
+    bool failed = d && d->status == DEPLOYMENT_FAILED;
+    if (ro->on && d && d->status == DEPLOYMENT_PAUSED && !p.previous)
+        return 0;
+    p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
+    out->updates.canary += p.canary;
+    out->updates.place += !p.stop_description;
+    return add_place(r, p, out);
+}
+
+struct members {
+    int64_t all, canaries;
+    size_t resting; /* healthy, and placed less than `stagger` ago */
+};
+
+static struct members count_members(const struct reconciler *r, const struct task_group *g,
+                                    const struct group_sets *s)
+{
+    nsec_t pause = g->update->stagger == UPDATE_STAGGER ? 0 : g->update->stagger;
+    struct members m = {0};
+    for (size_t i = 0; i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        if (!rollout_has(r, x))
+            continue;
+        m.all++;
+        m.canaries += alloc_is_canary(x);
+        m.resting += pause && deployment_health_of(x) == 1 && r->in->now - x->create_time < pause;
+    }
+    return m;
+}
+
+/* Nothing goes on without a promotion, though no node may be left for a canary. */
+static int resize(struct reconciler *r, const struct task_group *g, const struct rollout *ro,
+                  int64_t total)
+{
+    if (!ro->known || !deployment_runs(r->deployment) || total == ro->known->desired_total)
+        return 0;
+    struct deployment_state *s = model_new(&deployment_state_schema, r->a);
+    if (!s)
+        return -ENOMEM;
+    s->desired_total = total;
+    s->desired_canaries = MIN(ro->known->desired_canaries, MAX(total, (int64_t)1));
+    return omap_set(r->a, &r->out->resized, g->name, s);
+}
+
+int system_step(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                struct alloc_list *replaced, const struct rollout *ro, struct reconcile_group *out)
+{
+    const struct members m = count_members(r, g, s);
+    int64_t total = m.all + (int64_t)replaced->n + out->updates.in_place + out->queued;
+    size_t limit = rollout_limit(r, g, s, ro), first = r->n_destructive;
+    limit -= MIN(limit, m.resting);
+    if (ro->canaries > m.canaries && (!r->deployment || deployment_runs(r->deployment)))
+        limit = (size_t)(ro->canaries - m.canaries);
+    if (place_destructive(r, g, replaced, limit, out) < 0)
+        return -ENOMEM;
+    for (size_t i = first; ro->canaries && i < r->n_destructive; i++) {
+        r->destructive[i].canary = true;
+        out->updates.canary++;
+    }
+    /* The nodes that were chosen may have no room: others are tried then. */
+    r->steps_on |= out->rolling_left && (!ro->waits || limit);
+    return resize(r, g, ro, total);
+}
