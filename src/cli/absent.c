@@ -12,7 +12,6 @@ static const struct {
     {"-autocomplete-uninstall", "complete -r nomad"},
     {"action", NULL},
     {"alloc pause", ENTERPRISE},
-    {"deployment unblock", "there are no jobs of several regions"},
     {"job action", NULL},
     {"job dispatch", NULL},
     {"job periodic", NULL},

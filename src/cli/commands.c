@@ -47,6 +47,7 @@ const struct cli_command *const commands[] = {
     &cmd_deployment_promote,
     &cmd_deployment_resume,
     &cmd_deployment_status,
+    &cmd_deployment_unblock,
     &cmd_eval_delete,
     &cmd_eval_list,
     &cmd_eval_status,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/deployment.h"
 
+#include "model/multiregion.h"
+
 #define LAST_LINES 5
 #define TROUBLES_MAX 5
 
@@ -149,14 +151,59 @@ static const char *troubles_text(struct cli *c, const struct deployment *d)
     return text;
 }
 
+/* --- other regions --- */
+
+size_t deployment_regions(struct cli *c, const struct deployment *d, struct region_standing **ret)
+{
+    const char *home = c->region, *id = url_escape(c, d->job_id), *ns = url_escape(c, d->ns);
+    struct job *j;
+    size_t n = 0;
+    if (!d->multiregion ||
+        api_get(c, &job_schema, arena_printf(c->arena, "/v1/job/%s?namespace=%s", id, ns),
+                (void **)&j) ||
+        !j || !j->multiregion)
+        return 0;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/deployments?namespace=%s", id, ns);
+    *ret = arena_array(c->arena, struct region_standing, j->multiregion->regions.n);
+    OBJS_FOR (const struct job_region, r, j->multiregion->regions) {
+        struct region_standing *s = &(*ret)[n++];
+        struct objs theirs;
+        *s = (struct region_standing){r->name, NULL, "lacks this version"};
+        c->region = r->name;
+        if (api_get_list(c, &deployment_schema, path, &theirs))
+            s->why = arena_strdup(c->arena, c->err.text);
+        else
+            s->d = multiregion_peer(&theirs, d);
+    }
+    c->region = home;
+    return n;
+}
+
+static const char *regions_text(struct cli *c, const struct deployment *d)
+{
+    struct region_standing *s;
+    struct table t = {{0}};
+    size_t n = deployment_regions(c, d, &s);
+    if (!n)
+        return "";
+    table_head(&t, "Region|ID|Status");
+    for (size_t i = 0; i < n; i++)
+        table_row(&t, s[i].region, s[i].d ? id_short(c, &s[i].d->id) : NULL,
+                  s[i].d ? enum_text(&deployment_status_texts, s[i].d->status) : s[i].why);
+    return arena_printf(c->arena, "%s\n%s\n\n", colorize(c, "[bold]Multiregion Deployment[reset]"),
+                        table_format(c->arena, &t));
+}
+
+/* --- all of it --- */
+
 const char *deployment_detail(struct cli *c, const struct deployment *d)
 {
     bool went_well = deployment_terminal(d) && d->status != DEPLOYMENT_FAILED;
     const char *troubles = went_well ? "" : troubles_text(c, d);
-    return arena_printf(c->arena, "%s\n%s%s%s%s", colorize(c, "[bold]Deployed[reset]"),
-                        groups_text(c, d), *troubles ? "\n\n" : "",
-                        *troubles ? colorize(c, "[bold]Unhealthy Allocations[reset]") : "",
-                        troubles);
+    return arena_printf(
+        c->arena, "%s%s\n%s%s%s%s", regions_text(c, d), colorize(c, "[bold]Deployed[reset]"),
+        groups_text(c, d), *troubles ? "\n\n" : "",
+        *troubles ? colorize(c, "[bold]Unhealthy Allocations[reset]") : "", troubles);
 }
 
 const char *deployment_text(struct cli *c, const struct deployment *d)

@@ -54,10 +54,15 @@ static const char *line_text(struct cli *c, const struct deployment *d)
         if (s->unhealthy)
             buf_printf(&b, ", %lld unhealthy", (long long)s->unhealthy);
     }
-    const char *text =
-        arena_printf(c->arena, "%s: %s", nonull(d->status_description), b.n ? b.p : "");
+    const char *text = arena_printf(c->arena, "%s%s%s", nonull(d->status_description),
+                                    b.n ? ": " : "", b.n ? b.p : "");
     buf_free(&b);
     return text;
+}
+
+static const char *path_of(struct cli *c, const struct uuid *id)
+{
+    return arena_printf(c->arena, "/v1/deployment/%s", UUID_Z(id));
 }
 
 static int read_next(struct cli *c, const char *path, uint64_t *index, struct deployment **ret)
@@ -85,8 +90,7 @@ static struct deployment *find_revert(struct cli *c, const struct deployment *fa
 static int follow(struct cli *c, const struct uuid *id, struct deployment **ret)
 {
     struct screen s = {.live = isatty(1), .shown = ""};
-    const char *path =
-        arena_printf(c->arena, "/v1/deployment/%s", arena_strdup(c->arena, UUID_Z(id)));
+    const char *path = path_of(c, id);
     uint64_t index = 0;
     do {
         int r = read_next(c, path, &index, ret);
@@ -94,7 +98,7 @@ static int follow(struct cli *c, const struct uuid *id, struct deployment **ret)
             return r;
         show(&s, s.live ? deployment_text(c, *ret)
                         : arena_printf(c->arena, "    %s", line_text(c, *ret)));
-    } while (!deployment_terminal(*ret));
+    } while (!deployment_terminal(*ret) && (*ret)->status != DEPLOYMENT_BLOCKED);
     if (!s.live)
         say("\n%s", deployment_text(c, *ret));
     return 0;
@@ -105,7 +109,7 @@ int deployment_follow(struct cli *c, const struct uuid *id)
     struct deployment *d;
     say("==> Monitoring deployment \"%s\"", id_short(c, id));
     int r = follow(c, id, &d);
-    if (r || d->status == DEPLOYMENT_SUCCESSFUL)
+    if (r || d->status == DEPLOYMENT_SUCCESSFUL || d->status == DEPLOYMENT_BLOCKED)
         return r;
     bool reverts = strstr(nonull(d->status_description), " - rolling back to job version ");
     struct deployment *next = reverts ? find_revert(c, d) : NULL;
@@ -114,4 +118,45 @@ int deployment_follow(struct cli *c, const struct uuid *id)
         follow(c, &next->id, &next);
     }
     return 1;
+}
+
+/* --- several regions --- */
+
+static int follow_region(struct cli *c, const struct region_standing *s)
+{
+    say("\n==> Region \"%s\"", s->region);
+    return s->d ? deployment_follow(c, &s->d->id) : fail(c, "    %s", s->why);
+}
+
+/* All have done their part, and this one is about to see that. */
+static int await_region(struct cli *c, const struct region_standing *s)
+{
+    struct deployment *d;
+    uint64_t index = 0;
+    do {
+        if (read_next(c, path_of(c, &s->d->id), &index, &d))
+            return 1;
+    } while (!deployment_terminal(d));
+    say("==> Region \"%s\": %s", s->region, nonull(d->status_description));
+    return d->status != DEPLOYMENT_SUCCESSFUL;
+}
+
+int deployment_follow_all(struct cli *c, const struct uuid *id)
+{
+    const char *home = c->region;
+    struct region_standing *s;
+    struct deployment *d;
+    uint64_t index = 0;
+    int r = read_next(c, path_of(c, id), &index, &d);
+    if (r)
+        return r;
+    size_t n = deployment_regions(c, d, &s);
+    if (!n)
+        return deployment_follow(c, id);
+    for (size_t i = 0; r == 0 && i < 2 * n; i++) {
+        c->region = s[i % n].region;
+        r = (i < n ? follow_region : await_region)(c, &s[i % n]);
+    }
+    c->region = home;
+    return r;
 }

@@ -231,6 +231,27 @@ const struct cli_command cmd_deployment_resume = {
     "deployment resume", "<deployment>", "Resume a paused deployment", NULL, detach_flags, 1, 1,
     run_resume};
 
+static int run_unblock(struct cli *c)
+{
+    struct deployment *d;
+    struct deployment_change_reply *reply;
+    int r = find_and_change(c, "unblock", "{}", &d, &reply);
+    if (r)
+        return r;
+    say("Deployment \"%s\" unblocked", UUID_Z(&d->id));
+    return follow_change(c, NULL, reply);
+}
+
+const struct cli_command cmd_deployment_unblock = {
+    "deployment unblock",
+    "<deployment>",
+    "End a deployment that only waits for other regions",
+    "It is successful in this region, whatever becomes of the others.",
+    detach_flags,
+    1,
+    1,
+    run_unblock};
+
 /* --- of a job --- */
 
 static int latest(struct cli *c, const char *prefix, struct deployment **ret)

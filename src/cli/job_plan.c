@@ -2,6 +2,7 @@
 /* job plan: what a registration would do. Exit 0 nothing, 1 allocations change, 255 error. */
 #include "cli/verbs.h"
 #include "model/diff.h"
+#include "model/multiregion.h"
 
 enum { PLAN_ERROR = 255 };
 
@@ -60,16 +61,11 @@ static const char *same_flags(struct cli *c)
     return all;
 }
 
-static int run_plan(struct cli *c)
+static int plan(struct cli *c, const struct job *j)
 {
-    struct job *j;
     struct job_plan_reply *p;
     const char *diff_flag = flag_text(c, "diff");
     bool diff = !diff_flag || flag_on(c, "diff");
-    if (read_job(c, c->args[0], &j) < 0) {
-        fail(c, "Error getting job struct: %s", c->err.text);
-        return PLAN_ERROR;
-    }
     const char *path = arena_printf(c->arena, "/v1/job/%s/plan", url_escape(c, j->id));
     if (api_send(c, "PUT", path, job_body(c, j, ",\"Diff\":true"), &job_plan_reply_schema,
                  (void **)&p) ||
@@ -86,6 +82,8 @@ static int run_plan(struct cli *c)
     say("%s", colorize(c, "[bold]Scheduler dry-run:[reset]"));
     say("%s\n", colorize(c, dry_run_text(c, p)));
     say_warnings(c, p->warnings);
+    if (job_spans_regions(j)) /* each has an index of its own */
+        return exit_code(p);
     say("%s", colorize(c, arena_printf(c->arena, "[reset][bold]Job Modify Index: %llu[reset]",
                                        (unsigned long long)p->job_modify_index)));
     say("To submit the job with version verification run:\n\nnomad job run -check-index %llu "
@@ -97,6 +95,25 @@ static int run_plan(struct cli *c)
         "changed, another user has modified the job and the plan's results are\n"
         "potentially invalid.");
     return exit_code(p);
+}
+
+static int run_plan(struct cli *c)
+{
+    struct job *j;
+    int code = 0;
+    if (read_job(c, c->args[0], &j) < 0) {
+        fail(c, "Error getting job struct: %s", c->err.text);
+        return PLAN_ERROR;
+    }
+    if (!job_spans_regions(j))
+        return plan(c, j);
+    OBJS_FOR (const struct job_region, r, j->multiregion->regions) {
+        c->region = r->name;
+        if (!flag_on(c, "json-output"))
+            say("Region: \"%s\"", r->name);
+        code |= plan(c, j);
+    }
+    return code;
 }
 
 static const struct flag_def plan_flags[] = {

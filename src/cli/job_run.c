@@ -204,6 +204,11 @@ static int stop_job(struct cli *c, const char *name, int64_t priority)
         arena_printf(c->arena, "/v1/job/%s?purge=%s%s", url_escape(c, j->id),
                      flag_on(c, "purge") ? "true" : "false",
                      flag_on(c, "no-shutdown-delay") ? "&no_shutdown_delay=true" : "");
+    if (flag_on(c, "global"))
+        path = arena_printf(c->arena, "%s&global=true", path);
+    else if (j->multiregion)
+        fprintf(stderr, "Job \"%s\" is stopped in region \"%s\" only; -global stops it in all.\n",
+                j->id, j->region);
     if (priority)
         path = arena_printf(c->arena, "%s&eval_priority=%lld", path, (long long)priority);
     if (api_send(c, "DELETE", path, NULL, &job_register_reply_schema, (void **)&reply) || !reply)
@@ -239,7 +244,7 @@ static const struct flag_def stop_flags[] = {
     {"no-shutdown-delay", FLAG_BOOL, NULL, "Ignore shutdown_delay of groups and tasks"},
     {"eval-priority", FLAG_TEXT, "<n>", "Priority of the evaluation"},
     {"yes", FLAG_BOOL, NULL, "Do not ask"},
-    {"global", FLAG_BOOL, NULL, "Accepted for compatibility"},
+    {"global", FLAG_BOOL, NULL, "A job of several regions: in all of them"},
     {"verbose", FLAG_BOOL, NULL, "Full IDs"},
     {NULL},
 };

@@ -11,6 +11,12 @@ static int read_versions(struct cli *c, const struct job *j, bool diffs,
     const char *path =
         arena_printf(c->arena, "/v1/job/%s/versions?namespace=%s%s", url_escape(c, j->id),
                      url_escape(c, j->ns), diffs ? "&diffs=true" : "");
+    if (diffs && flag_text(c, "diff-tag"))
+        path =
+            arena_printf(c->arena, "%s&diff_tag=%s", path, url_escape(c, flag_text(c, "diff-tag")));
+    if (diffs && flag_text(c, "diff-version"))
+        path = arena_printf(c->arena, "%s&diff_version=%s", path,
+                            url_escape(c, flag_text(c, "diff-version")));
     return api_get(c, &job_versions_reply_schema, path, (void **)ret) || !*ret;
 }
 
@@ -44,7 +50,7 @@ static void print_version(struct cli *c, const struct job_versions_reply *all, s
         if (!isempty(j->tag->description))
             say("Description = %s", j->tag->description);
     }
-    if (i < all->diffs.n)
+    if (i < all->diffs.n && ((const struct job_diff *)all->diffs.items[i])->type != DIFF_NONE)
         say("Diff        = \n%s",
             colorize(c, plan_diff_text(c->arena, all->diffs.items[i], false)));
     if (full)
@@ -67,6 +73,10 @@ static int run_history(struct cli *c)
     int only = -1, r;
     if (json && (diff || full))
         return fail(c, "-json and -t are exclusive with -p and -full");
+    if (flag_text(c, "diff-tag") && flag_text(c, "diff-version"))
+        return fail(c, "-diff-tag and -diff-version are mutually exclusive");
+    if (!diff && (flag_text(c, "diff-tag") || flag_text(c, "diff-version")))
+        return fail(c, "-diff-tag and -diff-version can only be used with -p");
     if ((r = find_job(c, c->args[0], &j)))
         return r;
     if (read_versions(c, j, diff, &all))
@@ -87,6 +97,8 @@ static int run_history(struct cli *c)
 
 static const struct flag_def history_flags[] = {
     {"p", FLAG_BOOL, NULL, "Show the difference of each version to the one before"},
+    {"diff-tag", FLAG_TEXT, "<tag>", "With -p: the difference to the version with this tag"},
+    {"diff-version", FLAG_TEXT, "<n>", "With -p: the difference to this version"},
     {"full", FLAG_BOOL, NULL, "Show each version's whole job as JSON"},
     {"version", FLAG_TEXT, "<n>", "Only this version"},
     {"json", FLAG_BOOL, NULL, "As JSON"},

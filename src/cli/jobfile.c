@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "cli/internal.h"
 #include "jobspec/jobspec.h"
+#include "model/multiregion.h"
 
 extern char **environ;
 
@@ -139,6 +140,8 @@ static void follow_job(struct cli *c, const struct job *j)
 {
     if (!isempty(j->region))
         c->region = streq(j->region, "global") ? "" : j->region;
+    if (job_spans_regions(j))
+        c->region = multiregion_home(j->multiregion, c->region);
     if (!isempty(j->ns))
         c->ns = j->ns;
 }

@@ -237,6 +237,6 @@ int monitor_change(struct cli *c, const struct uuid *eval_id)
         !e)
         return fail(c, "==> No evaluation with id \"%s\" found: %s", UUID_Z(eval_id), c->err.text);
     if (!uuid_is_zero(&e->deployment_id))
-        return deployment_follow(c, &e->deployment_id);
+        return deployment_follow_all(c, &e->deployment_id);
     return isempty(e->job_id) ? 0 : watch_rollout(c, e);
 }

@@ -42,8 +42,8 @@ int say_token(struct cli *c, const struct acl_token *t); /* 0 */
 const char *moment_text(struct cli *c, nsec_t t);        /* as Nomad shows it there, in UTC */
 /* deployment_verbs.c */
 extern const struct cli_command cmd_deployment_fail, cmd_deployment_list, cmd_deployment_pause,
-    cmd_deployment_promote, cmd_deployment_resume, cmd_deployment_status, cmd_job_deployments,
-    cmd_job_promote;
+    cmd_deployment_promote, cmd_deployment_resume, cmd_deployment_status, cmd_deployment_unblock,
+    cmd_job_deployments, cmd_job_promote;
 /* job_versions.c */
 extern const struct cli_command cmd_job_tag_apply, cmd_job_tag_unset;
 /* gossip_verbs.c */

@@ -4,7 +4,7 @@
 
 #include "http/endpoints.h"
 #include "jobspec/jobspec.h"
-#include "model/job.h"
+#include "model/multiregion.h"
 #include "rpc/messages.h"
 
 /* Else the servers have one for it. */
@@ -31,6 +31,8 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
         region = j->region;
     if (isempty(region))
         region = req->api->region;
+    if (job_spans_regions(j))
+        region = multiregion_home(j->multiregion, region);
     c->region = j->region = region;
     if (isempty(ns))
         ns = !isempty(j->ns) && !streq(j->ns, "default") ? j->ns : nonull(c->ns);
@@ -199,7 +201,8 @@ const struct http_route http_job_routes[] = {
     {HTTP_GET, "/v1/job/*/evaluations", "Job.Evaluations", .id = "JobID", .show = "Evaluations"},
     {HTTP_GET, "/v1/job/*/summary", "Job.Summary", .id = "JobID", .show = "JobSummary",
      .missing = "job not found"},
-    {HTTP_GET, "/v1/job/*/versions", "Job.GetJobVersions", .id = "JobID", .params = "diffs=Diffs"},
+    {HTTP_GET, "/v1/job/*/versions", "Job.GetJobVersions", .id = "JobID",
+     .params = "diffs=Diffs diff_tag=DiffTagName diff_version=DiffVersion"},
     {HTTP_GET, "/v1/job/*/deployments", "Job.Deployments", .id = "JobID", .params = "all=All",
      .show = "Deployments"},
     {HTTP_GET, "/v1/job/*/deployment", "Job.LatestDeployment", .id = "JobID", .show = "Deployment"},

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "jobspec/validate.h"
+#include "model/multiregion.h"
 
 #define FILL(field, value)                                                                         \
     do {                                                                                           \
@@ -189,6 +190,9 @@ int job_canonicalize(struct arena *a, struct job *j)
     j->update = NULL;
     j->reschedule = NULL;
     j->migrate = NULL;
+    if (j->multiregion && !j->multiregion->strategy &&
+        !(j->multiregion->strategy = model_new(&multiregion_strategy_schema, a)))
+        return -ENOMEM;
     if (j->periodic && isempty(j->periodic->time_zone))
         j->periodic->time_zone = "UTC";
     return 0;

@@ -16,7 +16,6 @@ static const struct {
     const struct schema *where;
     const char *name, *why, *json; /* json: refused by the API too */
 } refused[] = {
-    {&job_schema, "multiregion", "multiregion deployments (Enterprise)"},
     {&task_schema, "csi_plugin", "CSI plugins"},
     {&task_schema, "schedule", "task schedules (Enterprise)"},
     {&service_schema, "connect", "Consul Connect"},

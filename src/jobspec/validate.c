@@ -5,6 +5,8 @@
 
 #include <errno.h>
 
+#include "model/multiregion.h"
+
 static void validate_identity(struct findings *f, const struct job *j)
 {
     if (isempty(j->id))
@@ -41,6 +43,24 @@ static void validate_type(struct findings *f, const struct job *j)
         find(f, "not supported yet: parameterized jobs");
 }
 
+static void validate_regions(struct findings *f, const struct multiregion *m)
+{
+    cleanup_map struct map seen = {0};
+    const char *on_failure = m->strategy ? m->strategy->on_failure : NULL;
+    if (!m->regions.n)
+        find(f, "multiregion needs a region block");
+    if (!isempty(on_failure) && !streq(on_failure, "fail_all") && !streq(on_failure, "fail_local"))
+        find(f, "multiregion: on_failure is \"fail_all\", \"fail_local\" or empty, not \"%s\"",
+             on_failure);
+    for (size_t i = 0; i < m->regions.n; i++) {
+        const char *name = multiregion_name(m, i);
+        if (isempty(name))
+            find(f, "multiregion: region %zu has no name", i + 1);
+        else if (first_named(f, &seen, name, i) != i)
+            find(f, "multiregion: region \"%s\" is listed twice", name);
+    }
+}
+
 int job_check_priority(struct arena *a, const struct job *j, int64_t max, struct strs *ret_errors)
 {
     if (j->priority >= 1 && j->priority <= max)
@@ -56,6 +76,8 @@ int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors)
     cleanup_map struct map seen = {0};
     validate_identity(&f, j);
     validate_type(&f, j);
+    if (j->multiregion)
+        validate_regions(&f, j->multiregion);
     if (j->task_groups.n == 0)
         find(&f, "Missing job task groups");
     validate_constraints(&f, &j->constraints, false);

@@ -4,6 +4,7 @@
  * the scheduler with the plan that finds the work done, and a change of the job, which outdates the
  * deployment in the same entry. Pure. */
 #pragma once
+#include "base/err.h"
 #include "model/eval.h"
 
 /* Numbers are part of the log. */
@@ -15,12 +16,20 @@ enum deployment_event {
     DEPLOYMENT_FAIL,
     DEPLOYMENT_SUCCEED,
     DEPLOYMENT_CANCEL,
+    DEPLOYMENT_START,   /* of several regions: this one's turn has come, */
+    DEPLOYMENT_BLOCK,   /* its part is done, */
+    DEPLOYMENT_UNBLOCK, /* and it waits for the others no more */
     DEPLOYMENT_EVENT_MAX
 };
 
 /* The status after it; -1: it cannot happen to a deployment of that status. */
 int deployment_move(int32_t status, enum deployment_event e);
-const char *deployment_event_text(enum deployment_event e); /* "pause" */
+/* Why not, for a person; -EINVAL. */
+int deployment_refuse(const struct deployment *d, enum deployment_event e, struct err *err);
+/* Of that version, running, without ID and groups. Borrows from it. NULL: memory. */
+struct deployment *deployment_new(struct arena *a, const struct job *j);
+/* Does the job go back when that group fails? NULL: any group. */
+bool job_auto_reverts(const struct job *j, const char *group);
 
 /* Placements go on and health counts: neither over nor held up. */
 static inline bool deployment_runs(const struct deployment *d)
@@ -52,3 +61,6 @@ const char *deployment_running_text(const struct deployment *d);
 #define DEPLOYMENT_BAD_ALLOCS "Failed due to unhealthy allocations"
 #define DEPLOYMENT_TOO_LATE "Failed due to progress deadline"
 #define DEPLOYMENT_FAILED_BY_USER "Deployment marked as failed"
+#define DEPLOYMENT_FAILED_BY_PEER "Failed because of an error in peer region"
+#define DEPLOYMENT_IS_PENDING "Deployment is pending, waiting for peer region"
+#define DEPLOYMENT_IS_BLOCKED "Deployment is complete but waiting for peer region"

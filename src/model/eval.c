@@ -116,6 +116,7 @@ static const struct field deployment_fields[] = {
     F(14, create_time, "CreateTime", NULL, FT_INT, B),
     F(15, modify_time, "ModifyTime", NULL, FT_INT, B),
     F(16, paused_at, "PausedAt", NULL, FT_TIME, B, .flags = FF_LOCAL),
+    F(17, multiregion, "IsMultiregion", NULL, FT_BOOL, B),
 };
 SCHEMA(deployment_schema, "Deployment", deployment_fields);
 #undef S

@@ -58,6 +58,7 @@ struct deployment {
     uint64_t create_index, modify_index;
     int64_t create_time, modify_time;
     nsec_t paused_at; /* 0: it is not paused; deadlines stand still since then */
+    bool multiregion; /* it has no groups until its turn has come: model/multiregion.h */
 };
 
 struct group_summary {

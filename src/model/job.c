@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "model/job_services.h"
+#include "model/multiregion.h"
 #include "model/table.h"
 
 #define D CHG_DESTROY
@@ -159,6 +160,8 @@ static const struct field job_fields[] = {
     F(31, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(32, job_modify_index, "JobModifyIndex", NULL, FT_UINT, B),
     F(33, tag, "VersionTag", NULL, FT_OBJ, B, .sub = &version_tag_schema),
+    F(34, multiregion, "Multiregion", "multiregion", FT_OBJ, I, .flags = FF_BLOCK,
+      .sub = &multiregion_schema),
     F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_OMIT),
     F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The job: what the user asks for. Field names, defaults and meaning are Nomad's (job
- * specification of 1.0.18 and 2.0.5) without Connect, CSI plugins and Enterprise. Durations
+ * specification of 1.0.18 and 2.0.5) without Connect and CSI plugins. Durations
  * are nanoseconds, sizes MB, cpu MHz, as there. A job object is one arena; it is shared by
  * reference between the state's tables and all its allocations and never changes. */
 #pragma once
@@ -298,6 +298,7 @@ struct job {
     struct periodic_config *periodic;
     struct parameterized_config *parameterized;
     struct ui_config *ui;
+    struct multiregion *multiregion; /* model/multiregion.h */
     bool dispatched;
     struct str payload;
     struct smap meta;

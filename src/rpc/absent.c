@@ -31,7 +31,7 @@ static const struct {
     {"CSIVolume.", "volumes"},
     {"CSIPlugin.", "volumes"},
     {"ClientHostVolume.", "volumes"},
-    {"Deployment.", "jobs of several regions"},
+    {"Deployment.", "deployments together with regions of Nomad Enterprise"},
     {"Job.BatchDeregister", "stopping several jobs at once"},
     {"Job.Dispatch", "parameterized jobs"},
     {"Periodic.Force", "periodic jobs"},

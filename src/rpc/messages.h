@@ -20,6 +20,7 @@ struct job_stub {
     int32_t type, status;
     int64_t priority, submit_time;
     bool periodic, parameterized, stop;
+    const struct multiregion *multiregion;
     const struct job_summary *summary;
     struct smap meta; /* only when asked for */
     uint64_t create_index, modify_index, job_modify_index;
@@ -88,6 +89,7 @@ struct job_register_args {
     struct job *job;
     struct job_submission *submission; /* what it was made from; or NULL */
     bool enforce_index, preserve_counts, preserve_resources, policy_override;
+    bool this_region, joint; /* from the server that registers it in all: only here; and as news */
     uint64_t job_modify_index;
     int64_t eval_priority;
 };
@@ -107,6 +109,8 @@ struct job_args { /* GetJob, Allocations, Evaluations, Summary, GetJobVersions *
     struct rpc_common c;
     const char *job_id;
     bool all, diffs;
+    const char *diff_tag; /* diffs are to this version, */
+    int64_t diff_version; /* or this; INT_UNSET: each to the one before */
 };
 struct eval_options {
     bool force_reschedule;

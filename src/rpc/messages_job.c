@@ -46,6 +46,8 @@ static const struct field job_register_args_fields[] = {
     F(6, eval_priority, "EvalPriority", NULL, FT_INT, CHG_NONE),
     F(7, preserve_resources, "PreserveResources", NULL, FT_BOOL, CHG_NONE),
     F(8, submission, "Submission", NULL, FT_OBJ, CHG_NONE, .sub = &job_submission_schema),
+    F(9, this_region, "ThisRegion", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
+    F(10, joint, "Joint", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(job_register_args_schema, "JobRegisterRequest", job_register_args_fields);
 #undef S
@@ -79,6 +81,8 @@ static const struct field job_args_fields[] = {
     F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
     F(2, all, "All", NULL, FT_BOOL, CHG_NONE),
     F(3, diffs, "Diffs", NULL, FT_BOOL, CHG_NONE),
+    F(4, diff_tag, "DiffTagName", NULL, FT_STR, CHG_NONE),
+    F(5, diff_version, "DiffVersion", NULL, FT_INT, CHG_NONE, .flags = FF_OPT),
 };
 SCHEMA(job_args_schema, "JobSpecificRequest", job_args_fields);
 #undef S

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Field tables: Stubs: what lists show */
+#include "model/multiregion.h"
 #include "rpc/messages_table.h"
 
 #define S struct job_stub
@@ -23,6 +24,7 @@ static const struct field job_stub_fields[] = {
     F(17, job_modify_index, "JobModifyIndex", NULL, FT_UINT, CHG_NONE),
     F(18, submit_time, "SubmitTime", NULL, FT_INT, CHG_NONE),
     F(19, meta, "Meta", NULL, FT_SMAP, CHG_NONE, .flags = FF_OMIT),
+    F(20, multiregion, "Multiregion", NULL, FT_OBJ, CHG_NONE, .sub = &multiregion_schema),
 };
 SCHEMA(job_stub_schema, "JobListStub", job_stub_fields);
 #undef S

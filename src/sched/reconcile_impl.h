@@ -54,9 +54,11 @@ struct reconciler {
     bool living_known;
     bool doubles; /* some were replaced while they were away: names may live twice */
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
-    bool holds_back;                     /* the group's update may not go on */
-    bool steps_on; /* of a system job: its update is looked at again after a pause */
-    bool all_done; /* nothing is left to do for the deployment, as far as seen */
+    const struct deployment *joint; /* of several regions: it has just begun here, or is done */
+    bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
+    bool holds_back; /* the group's update may not go on */
+    bool steps_on;   /* of a system job: its update is looked at again after a pause */
+    bool all_done;   /* nothing is left to do for the deployment, as far as seen */
     /* memo of update_class(): one answer per (old job, group) */
     const struct job *memo_job;
     const struct task_group *memo_group;

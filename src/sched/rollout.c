@@ -13,8 +13,16 @@ void rollout_init(struct reconciler *r)
     const struct job *j = r->in->job;
     bool counts = d && j && !j->stop && deployment_is_of(d, j) &&
                   (!deployment_terminal(d) || d->status == DEPLOYMENT_FAILED);
-    r->deployment = counts ? d : NULL;
-    r->all_done = r->deployment;
+    if (!counts)
+        return;
+    bool unplanned = d->multiregion && !d->task_groups.n;
+    if (d->status == DEPLOYMENT_BLOCKED || (unplanned && deployment_runs(d))) {
+        r->joint = d;
+        return;
+    }
+    r->deployment = d;
+    r->frozen = unplanned;
+    r->all_done = true;
 }
 
 bool rollout_keeps(const struct reconciler *r, const struct allocation *x)
@@ -141,7 +149,9 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
 static bool deploys(const struct reconciler *r, const struct update_strategy *u,
                     const struct group_sets *s)
 {
-    if (!u || u->max_parallel <= 0)
+    if (r->frozen)
+        return true;
+    if (!u || u->max_parallel <= 0 || (r->joint && !deployment_runs(r->joint)))
         return false;
     return r->deployment ||
            (r->in->deploys && (r->in->job->type == JOB_SERVICE || system_deploys(r, s)));
@@ -208,18 +218,13 @@ static bool is_done(const struct reconciler *r, const struct group_sets *s,
 
 static struct deployment *new_deployment(struct reconciler *r)
 {
-    const struct job *j = r->in->job;
-    struct deployment *d = model_new(&deployment_schema, r->a);
+    struct deployment *d = deployment_new(r->a, r->in->job);
     if (!d)
         return NULL;
-    uuid_from_seed(r->seed, &d->id);
-    d->ns = j->ns;
-    d->job_id = j->id;
-    d->job_version = j->version;
-    d->job_modify_index = j->modify_index;
-    d->job_spec_modify_index = j->job_modify_index;
-    d->job_create_index = j->create_index;
-    d->status = DEPLOYMENT_RUNNING;
+    if (r->joint)
+        d->id = r->joint->id;
+    else
+        uuid_from_seed(r->seed, &d->id);
     d->eval_priority = r->in->eval->priority;
     return d;
 }
@@ -254,7 +259,7 @@ int rollout_end(struct reconciler *r, struct task_group *g, const struct group_s
 int rollout_finish(struct reconciler *r)
 {
     struct reconcile_result *out = r->out;
-    const struct deployment *d = r->deployment;
+    const struct deployment *d = r->joint ? r->joint : r->deployment;
     if (out->begun) {
         if (map_sort(r->a, &out->begun->task_groups) < 0)
             return -ENOMEM;
@@ -264,7 +269,7 @@ int rollout_finish(struct reconciler *r)
     if (!d || deployment_terminal(d))
         return 0;
     out->deployment_id = d->id;
-    out->deployed = r->all_done && deployment_runs(r->deployment);
+    out->deployed = !out->begun && deployment_runs(d) && (r->all_done || r->joint);
     for (size_t i = 0; i < out->n_place; i++) {
         struct place_request *p = &out->place[i];
         p->joins = !p->job && omap_get(&d->task_groups, p->group->name);

@@ -44,7 +44,8 @@ int system_place(struct reconciler *r, struct place_request p, const struct roll
 {
     const struct deployment *d = r->deployment;
     bool failed = d && d->status == DEPLOYMENT_FAILED;
-    if (ro->on && d && d->status == DEPLOYMENT_PAUSED && !p.previous)
+    bool waits = r->frozen || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
+    if (waits && (!p.previous || streq(p.previous->desired_description, STOP_NOT_NEEDED)))
         return 0;
     p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
     out->updates.canary += p.canary;
@@ -90,6 +91,8 @@ static int resize(struct reconciler *r, const struct task_group *g, const struct
 int system_step(struct reconciler *r, struct task_group *g, const struct group_sets *s,
                 struct alloc_list *replaced, const struct rollout *ro, struct reconcile_group *out)
 {
+    if (r->frozen)
+        return 0;
     const struct members m = count_members(r, g, s);
     int64_t total = m.all + (int64_t)replaced->n + out->updates.in_place + out->queued;
     size_t limit = rollout_limit(r, g, s, ro), first = r->n_destructive;

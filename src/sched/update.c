@@ -59,8 +59,9 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
                          const struct allocation *x)
 {
     const struct job *j = r->in->job;
-    if (x->job == j || (x->job && x->job->job_modify_index == j->job_modify_index &&
-                        x->job_create_index == j->create_index))
+    if (r->frozen || x->job == j ||
+        (x->job && x->job->job_modify_index == j->job_modify_index &&
+         x->job_create_index == j->create_index))
         return 0;
     if (!x->job)
         return CHG_DESTROY;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "sched/sched.h"
+#include "server/region_watch.h"
 #include "server/volume_work.h"
 
 /* --- nodes that fall silent --- */
@@ -273,12 +274,14 @@ void server_start_duties(struct server *s)
     cleanup_snap struct snap *snap = state_pin(s->state);
     for (size_t i = 0; i < ARRAY_LEN(duties); i++)
         duties[i].start(s, snap);
+    s->region_watch = region_watch_start(s);
 }
 
 void server_stop_duties(struct server *s)
 {
     for (size_t i = 0; i < ARRAY_LEN(duties); i++)
         duties[i].stop(s);
+    s->region_watch = region_watch_stop(s->region_watch);
 }
 
 static void free_next(void *ctx)

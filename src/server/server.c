@@ -11,6 +11,7 @@
 #include "server/login.h"
 #include "server/node_path.h"
 #include "server/outer_keys.h"
+#include "server/region_round.h"
 #include "server/regions.h"
 #include "server/replicate.h"
 #include "server/server_parts.h"
@@ -244,6 +245,7 @@ void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
     server_end_waiting(s);
     server_end_reports(s);
     server_end_volumes(s);
+    rounds_end(s);
     login_end_all(s);
     regions_stop(s);
     server_end_sharing(s);
@@ -307,6 +309,7 @@ int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_optio
     list_init(&s->reports);
     list_init(&s->searches);
     list_init(&s->volume_works);
+    list_init(&s->rounds);
     pthread_mutex_init(&s->figures_lock, NULL);
     access_cache_init(&s->access);
     s->loop = loop;

@@ -46,9 +46,11 @@ struct server {
     struct state *state;
     struct restoring restoring;
     struct access_cache access;
-    struct replication *replication; /* NULL: this server copies nothing */
-    struct logins *logins;           /* login.h; NULL: nobody has signed in here */
-    uint64_t state_index;            /* of the last change; ahead of the log's after a restore */
+    struct replication *replication;   /* NULL: this server copies nothing */
+    struct region_watch *region_watch; /* NULL: it does not lead */
+    struct list rounds;                /* region_round.c */
+    struct logins *logins;             /* login.h; NULL: nobody has signed in here */
+    uint64_t state_index;              /* of the last change; ahead of the log's after a restore */
     struct scheduling *scheduling;
     struct heartbeat *heartbeat;
     struct collector *collector;
@@ -141,6 +143,7 @@ struct registration {
     int64_t eval_priority;     /* 0: the job's */
     const char *trigger;
     bool derived;                      /* server_write_derived() */
+    bool joint;                        /* a new version, deployed together with other regions */
     struct job_submission *submission; /* what the job was made from; NULL: not known */
     struct scaling_event *event;       /* its evaluation is filled in */
     const char *warning;               /* one more for the answer; or NULL */

@@ -205,3 +205,22 @@ def test_who_asks_all_the_time_notices_no_update(agent):
     host.run("systemctl", "stop", "visitor", "balancer")
     assert set(answers(agent)) == {"1.3", "1.4", "1.4.1"}
     purge(agent, "api")
+
+
+def test_a_system_job_has_a_canary_and_goes_back(agent):
+    def system(script, update):
+        return run(agent, "sys", script, update, 1, kind="system")
+
+    wait_status(agent, "sys", system(good("one"), ""), "successful")
+    system(good("two"), "canary = 10")
+    wait_until(lambda: wait_status(agent, "sys", 1, "running")["TaskGroups"]["g"]["HealthyAllocs"])
+    assert running(agent, "sys") == ["0:1*"]
+    agent.cli("job", "promote", "sys")
+    slow = SLOW % "auto_revert = true"
+    agent.run_job(job("sys", "exit 1", kind="system", in_group=slow), "sys")
+    wait_status(agent, "sys", 3, "successful")
+    agent.cli("job", "tag", "apply", "-name", "two", "-version", "1", "sys")
+    history = agent.cli("job", "history", "-p", "-diff-tag", "two", "sys").stdout
+    assert ["Diff" in part for part in history.split("Version  ")[1:]] == [False, True, False, True]
+    missing = agent.cli("job", "history", "-p", "-diff-version", "9", "sys", check=False)
+    assert "version 9 not found" in missing.stderr

@@ -57,7 +57,8 @@ RECORD(job_register, F(6, job_register.job, "Job", NULL, FT_OBJ, B, .sub = &job_
        F(19, job_register.job_modify_index, "JobModifyIndex", NULL, FT_UINT, B),
        F(63, job_register.submission, "Submission", NULL, FT_OBJ, B, .sub = &job_submission_schema),
        F(64, job_register.event, "ScalingEvent", NULL, FT_OBJ, B, .sub = &scaling_event_schema),
-       F(65, job_register.versions_kept, "VersionsKept", NULL, FT_UINT, B));
+       F(65, job_register.versions_kept, "VersionsKept", NULL, FT_UINT, B),
+       F(111, job_register.joint, "DeploymentID", NULL, FT_UUID, B));
 RECORD(scaling_event, F(3, scaling_event.ns, "Namespace", NULL, FT_STR, B),
        F(4, scaling_event.job_id, "JobID", NULL, FT_STR, B), EVALS,
        F(64, scaling_event.event, "ScalingEvent", NULL, FT_OBJ, B, .sub = &scaling_event_schema));

@@ -104,6 +104,9 @@ struct command {
             struct job_submission *submission; /* since version 3 */
             struct scaling_event *event;       /* likewise */
             uint64_t versions_kept;            /* 0: as many as before version 3 */
+            /* Since version 5: a new version whatever it says, with a deployment of this ID that
+             * waits for other regions. */
+            struct uuid joint;
         } job_register;
         struct {
             const char *ns, *job_id;

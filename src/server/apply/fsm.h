@@ -35,3 +35,5 @@ bool fsm_service_is_news(const struct snap *snap, const struct service_registrat
 int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err);
 /* Where jobs of the namespace run that name no node pool. */
 const char *fsm_preset_pool(const struct snap *snap, const char *ns);
+/* Is the job that is there (0: none) of that modify index? UINT64_MAX: any is. -ESTALE. */
+int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err);

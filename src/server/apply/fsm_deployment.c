@@ -27,10 +27,11 @@ static struct allocation *own_alloc(struct fsm_apply *f, const struct allocation
     return own;
 }
 
-void fsm_end_deployment(struct fsm_apply *f, const struct deployment *d, int32_t event,
-                        const char *description)
+/* Unless that cannot happen to it any more. */
+static void end(struct fsm_apply *f, const struct deployment *d, enum deployment_event e,
+                const char *description)
 {
-    int status = d ? deployment_move(d->status, (enum deployment_event)event) : -1;
+    int status = deployment_move(d->status, e);
     if (status < 0)
         return;
     struct deployment *own = copy_of(f, d);
@@ -45,18 +46,34 @@ void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job
     const struct job *j = state_get_job(f->snap, ns, job_id);
     bool stops = !j || j->stop;
     if (d && (stops || !deployment_is_of(d, j)))
-        fsm_end_deployment(f, d, DEPLOYMENT_CANCEL,
-                           stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
+        end(f, d, DEPLOYMENT_CANCEL, stops ? DEPLOYMENT_JOB_STOPPED : DEPLOYMENT_JOB_CHANGED);
 }
 
-/* --- what plans say --- */
+/* --- its beginning, and what plans say --- */
 
 static void begin(struct fsm_apply *f, struct deployment *d)
 {
-    if (state_get_deployment(f->snap, &d->id))
+    const struct deployment *waiting = state_get_deployment(f->snap, &d->id);
+    if (waiting && waiting->task_groups.n)
         return;
     d->create_time = d->modify_time = f->cmd->now;
-    state_upsert_deployment(f->st, d);
+    struct deployment *own = waiting ? copy_of(f, waiting) : d;
+    own->task_groups = d->task_groups;
+    if (deployment_runs(own))
+        own->status_description = d->status_description;
+    state_upsert_deployment(f->st, own);
+}
+
+void fsm_await_regions(struct fsm_apply *f, const struct job *j)
+{
+    struct deployment *d = deployment_new(f->arena, j);
+    if (!d)
+        abort();
+    d->id = f->cmd->job_register.joint;
+    d->multiregion = true;
+    d->status = DEPLOYMENT_PENDING;
+    d->status_description = DEPLOYMENT_IS_PENDING;
+    begin(f, d);
 }
 
 static void resize(struct fsm_apply *f, const struct omap *groups)
@@ -82,6 +99,15 @@ void fsm_plan_deployment(struct fsm_apply *f)
         begin(f, f->cmd->plan.begun);
     if (f->cmd->plan.resized.n)
         resize(f, &f->cmd->plan.resized);
+}
+
+void fsm_plan_deployed(struct fsm_apply *f)
+{
+    const struct deployment *d = state_get_deployment(f->snap, &f->cmd->plan.deployment_id);
+    if (d && d->multiregion)
+        end(f, d, DEPLOYMENT_BLOCK, DEPLOYMENT_IS_BLOCKED);
+    else if (d)
+        end(f, d, DEPLOYMENT_SUCCEED, DEPLOYMENT_IS_DONE);
 }
 
 /* --- failure --- */
@@ -312,6 +338,10 @@ static void change(struct fsm_apply *f, struct deployment *d, enum deployment_ev
         d->paused_at = d->paused_at ? d->paused_at : f->cmd->now;
         d->status_description = DEPLOYMENT_IS_PAUSED;
         break;
+    case DEPLOYMENT_UNBLOCK:
+        d->status_description = DEPLOYMENT_IS_DONE;
+        break;
+    case DEPLOYMENT_START:
     case DEPLOYMENT_RESUME:
         go_on(d, f->cmd->now);
         break;
@@ -337,7 +367,8 @@ void fsm_deployment(struct fsm_apply *f)
         return;
     }
     if (status < 0) {
-        fsm_refuse(f, 400, "can't %s terminal deployment", deployment_event_text(e));
+        deployment_refuse(d, e, &f->result->err);
+        f->result->code = 400;
         return;
     }
     if (!may_happen(f, d))

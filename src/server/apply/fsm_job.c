@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <errno.h>
+
 #include "server/apply/fsm_parts.h"
 
 /* Of the version that has just been made. */
@@ -14,25 +16,28 @@ static void keep_source(struct fsm_apply *f)
     state_upsert_job_submission(f->st, s);
 }
 
+int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err)
+{
+    if (wanted == UINT64_MAX || wanted == found)
+        return 0;
+    if (!wanted || !found)
+        return err_set(err, -ESTALE, "Enforcing job modify index %llu: job %s",
+                       (unsigned long long)wanted, found ? "already exists" : "does not exist");
+    return err_set(
+        err, -ESTALE,
+        "Enforcing job modify index %llu: job exists with conflicting job modify index: %llu",
+        (unsigned long long)wanted, (unsigned long long)found);
+}
+
 void fsm_job_register(struct fsm_apply *f)
 {
     const struct command *c = f->cmd;
     struct job *j = c->job_register.job;
     const struct job *old = state_get_job(f->snap, j->ns, j->id);
     /* The check-index promise is kept here, where nothing can come between. */
-    if (c->job_register.job_modify_index != UINT64_MAX &&
-        c->job_register.job_modify_index != (old ? old->job_modify_index : 0)) {
-        if (c->job_register.job_modify_index == 0)
-            fsm_refuse(f, 500, "Enforcing job modify index 0: job already exists");
-        else if (!old)
-            fsm_refuse(f, 500, "Enforcing job modify index %llu: job does not exist",
-                       (unsigned long long)c->job_register.job_modify_index);
-        else
-            fsm_refuse(f, 500,
-                       "Enforcing job modify index %llu: job exists with conflicting job modify "
-                       "index: %llu",
-                       (unsigned long long)c->job_register.job_modify_index,
-                       (unsigned long long)old->job_modify_index);
+    if (fsm_check_job_index(c->job_register.job_modify_index, old ? old->job_modify_index : 0,
+                            &f->result->err) < 0) {
+        f->result->code = 500;
         f->result->outdated = true;
         return;
     }
@@ -42,7 +47,8 @@ void fsm_job_register(struct fsm_apply *f)
         return;
     }
     /* The same job again is not a new version; its evaluation runs all the same. */
-    if (!old || !model_equal(&job_schema, old, j, false)) {
+    bool joint = !uuid_is_zero(&c->job_register.joint);
+    if (!old || joint || !model_equal(&job_schema, old, j, false)) {
         state_keep_versions(f->st, c->version >= 3 ? c->job_register.versions_kept : 0);
         if (state_upsert_job(f->st, j, JOB_NEW_VERSION) < 0) {
             fsm_refuse(f, 400, "job ID is too long");
@@ -52,6 +58,8 @@ void fsm_job_register(struct fsm_apply *f)
         fsm_outdate_deployment(f, j->ns, j->id);
     }
     const struct job *now = state_get_job(f->snap, j->ns, j->id);
+    if (joint)
+        fsm_await_regions(f, now);
     if (c->job_register.event)
         state_add_scaling_event(f->st, j->ns, j->id, c->job_register.event);
     OBJS_FOR (struct evaluation, e, c->evals)

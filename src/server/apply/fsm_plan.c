@@ -95,7 +95,7 @@ static void apply_inplace(struct fsm_apply *f, const struct job *j)
         a->job_version = j->version;
         a->job_create_index = j->create_index;
         a->eval_id = f->cmd->plan.eval_id;
-        if (alloc_is_canary(a)) /* of a system job's earlier deployment */
+        if (job_runs_everywhere(j) && alloc_is_canary(a)) /* of an earlier deployment */
             a->deployment_status->canary = false;
         join_deployment(f, a);
         state_upsert_alloc(f->st, a);
@@ -275,9 +275,8 @@ void fsm_plan(struct fsm_apply *f)
         f->result->dropped = f->cmd->plan.placed.n;
     }
     if (f->result->dropped == 0) {
-        if (j && f->cmd->plan.deployed) /* unless somebody has paused or ended it meanwhile */
-            fsm_end_deployment(f, state_get_deployment(f->snap, &f->cmd->plan.deployment_id),
-                               DEPLOYMENT_SUCCEED, DEPLOYMENT_IS_DONE);
+        if (j && f->cmd->plan.deployed)
+            fsm_plan_deployed(f);
         apply_marks(f); /* they name evaluations of this entry */
         fsm_put_evals(f);
     }

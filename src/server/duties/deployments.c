@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "model/deployment.h"
 #include "sched/sched.h"
 
 struct look {
@@ -71,26 +70,36 @@ static bool has_enough(const struct deployment_state *s, struct counted c)
 
 /* --- what follows --- */
 
-static struct evaluation *new_eval(struct look *l)
+static struct command *with_eval(struct arena *a, uint64_t seed[2], enum command_type type,
+                                 const struct deployment *d, const struct job *j)
 {
-    struct evaluation *v = duty_eval(l->a, l->seed, l->job, TRIGGER_DEPLOYMENT);
-    if (v && l->d->eval_priority)
-        v->priority = l->d->eval_priority;
-    if (v)
-        v->deployment_id = l->d->id;
-    return v;
+    struct command *c = command_new(a, type);
+    struct evaluation *v = duty_eval(a, seed, j, TRIGGER_DEPLOYMENT);
+    if (!c || !v || objs_add(a, &c->evals, v) < 0)
+        return NULL;
+    if (d->eval_priority)
+        v->priority = d->eval_priority;
+    v->deployment_id = d->id;
+    return c;
+}
+
+struct command *deployment_command(struct arena *a, uint64_t seed[2],
+                                   const struct deployment_options *o, const struct deployment *d,
+                                   const struct job *j, enum deployment_event e)
+{
+    struct command *c = with_eval(a, seed, CMD_DEPLOYMENT, d, j);
+    if (!c)
+        return NULL;
+    c->deployment.id = d->id;
+    c->deployment.event = e;
+    c->deployment.versions_kept = o->versions_kept;
+    return c;
 }
 
 static struct command *change(struct look *l, enum deployment_event e)
 {
-    struct command *c = command_new(l->a, CMD_DEPLOYMENT);
-    struct evaluation *v = new_eval(l);
-    if (!c || !v || objs_add(l->a, &c->evals, v) < 0 || objs_add(l->a, &l->out->commands, c) < 0)
-        return NULL;
-    c->deployment.id = l->d->id;
-    c->deployment.event = e;
-    c->deployment.versions_kept = l->o->versions_kept;
-    return c;
+    struct command *c = deployment_command(l->a, l->seed, l->o, l->d, l->job, e);
+    return c && objs_add(l->a, &l->out->commands, c) == 0 ? c : NULL;
 }
 
 static int fail(struct look *l, const char *why, bool revert)
@@ -112,11 +121,8 @@ static void look_again(struct duty_result *out, nsec_t at)
 /* All are healthy: the scheduler ends it, unless it finds more to do. */
 static int look_for_end(struct look *l)
 {
-    struct command *c = command_new(l->a, CMD_EVAL_UPDATE);
-    struct evaluation *v = new_eval(l);
-    return c && v && objs_add(l->a, &c->evals, v) == 0 && objs_add(l->a, &l->out->commands, c) == 0
-               ? 0
-               : -ENOMEM;
+    struct command *c = with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
+    return c ? objs_add(l->a, &l->out->commands, c) : -ENOMEM;
 }
 
 static int look_at(struct look *l)

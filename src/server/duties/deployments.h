@@ -8,9 +8,15 @@
  * Deadlines are in the state: another leader knows them, and while a deployment is paused they
  * stand still, as does everything here. */
 #pragma once
+#include "model/deployment.h"
 #include "server/duties/duty.h"
 
 struct deployment_options {
     uint64_t versions_kept; /* of a job that goes back */
 };
 extern const struct duty_rules deployment_rules; /* ctx: struct deployment_options */
+
+/* A move of the leader's, with an evaluation of the job. Borrows from it. NULL: memory. */
+struct command *deployment_command(struct arena *a, uint64_t seed[2],
+                                   const struct deployment_options *o, const struct deployment *d,
+                                   const struct job *j, enum deployment_event e);

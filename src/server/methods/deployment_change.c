@@ -34,15 +34,6 @@ static int add_eval(struct server *s, struct rpc_call *call, const struct snap *
     return objs_add(call->arena, &c->evals, e);
 }
 
-static bool reverts(const struct deployment *d, const char *group)
-{
-    for (size_t i = 0; i < d->task_groups.n; i++)
-        if ((!group || streq(d->task_groups.items[i].key, group)) &&
-            ((const struct deployment_state *)d->task_groups.items[i].value)->auto_revert)
-            return true;
-    return false;
-}
-
 /* The caller is told what it got wrong about the call; the rest is the log's. */
 static struct command *begin(struct server *s, struct rpc_call *call, enum deployment_event event)
 {
@@ -50,14 +41,15 @@ static struct command *begin(struct server *s, struct rpc_call *call, enum deplo
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct deployment *d = state_get_deployment(snap, &args->deployment_id);
     struct command *c = NULL;
+    struct err err;
     if (uuid_is_zero(&args->deployment_id))
         rpc_fail(call, 400, "missing deployment ID");
     else if (!d)
         rpc_fail(call, 404, "deployment not found");
     else if (s->env->command_version < 5)
         rpc_fail(call, 501, "deployments need all servers to be upgraded");
-    else if (deployment_move(d->status, event) < 0)
-        rpc_fail(call, 400, "can't %s terminal deployment", deployment_event_text(event));
+    else if (deployment_move(d->status, event) < 0 && deployment_refuse(d, event, &err))
+        rpc_fail(call, 400, "%s", err.text);
     else if ((c = server_command(s, call, CMD_DEPLOYMENT)) && event != DEPLOYMENT_PAUSE &&
              add_eval(s, call, snap, d, c) < 0) {
         rpc_fail(call, 503, "out of memory");
@@ -68,7 +60,8 @@ static struct command *begin(struct server *s, struct rpc_call *call, enum deplo
     c->deployment.id = args->deployment_id;
     c->deployment.event = event;
     c->deployment.versions_kept = (uint64_t)s->o.job_tracked_versions;
-    c->deployment.revert = event == DEPLOYMENT_FAIL && reverts(d, NULL);
+    c->deployment.revert =
+        event == DEPLOYMENT_FAIL && job_auto_reverts(state_get_job(snap, d->ns, d->job_id), NULL);
     return c;
 }
 
@@ -95,6 +88,13 @@ static void handle_pause(void *impl, struct rpc_call *call)
         server_write(impl, call, c, applied);
 }
 
+static void handle_unblock(void *impl, struct rpc_call *call)
+{
+    struct command *c = begin(impl, call, DEPLOYMENT_UNBLOCK);
+    if (c)
+        server_write(impl, call, c, applied);
+}
+
 static void handle_fail(void *impl, struct rpc_call *call)
 {
     struct command *c = begin(impl, call, DEPLOYMENT_FAIL);
@@ -107,10 +107,9 @@ static void handle_fail(void *impl, struct rpc_call *call)
 static bool reverts_for(struct server *s, const struct deployment_change_args *args)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct deployment *d = state_get_deployment(snap, &args->deployment_id);
-    for (size_t i = 0; d && i < args->unhealthy.n; i++) {
+    for (size_t i = 0; i < args->unhealthy.n; i++) {
         const struct allocation *x = state_get_alloc(snap, &args->unhealthy.items[i]);
-        if (x && reverts(d, x->task_group))
+        if (x && job_auto_reverts(x->job, x->task_group))
             return true;
     }
     return false;
@@ -145,6 +144,8 @@ const struct rpc_method deployment_change_methods[] = {
      CAP_PAUSE_DEPLOYMENT, handle_pause, NULL},
     {"Deployment.Fail", &deployment_change_args_schema, &deployment_change_reply_schema, RPC_WRITE,
      CAP_FAIL_DEPLOYMENT, handle_fail, NULL},
+    {"Deployment.Unblock", &deployment_change_args_schema, &deployment_change_reply_schema,
+     RPC_WRITE, CAP_UNBLOCK_DEPLOYMENT, handle_unblock, NULL},
     {"Deployment.SetAllocHealth", &deployment_change_args_schema, &deployment_change_reply_schema,
      RPC_WRITE, CAP_SET_ALLOC_HEALTH, handle_health, NULL},
 };

@@ -4,6 +4,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
+#include "server/methods/job_regions.h"
 #include "server/methods/job_volumes.h"
 #include "server/methods/plan_endpoint.h"
 #include "rpc/gate.h"
@@ -24,6 +25,18 @@ static int check_type(struct server *s, struct arena *a, const struct job *j, st
         a, "cannot update job from type \"%s\" to \"%s\" (job stop -purge makes room for it)",
         enum_text(&job_type_texts, before), enum_text(&job_type_texts, j->type));
     return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
+static int check_regions(const struct server *s, struct arena *a, const struct job *j,
+                         struct strs *errors)
+{
+    if (j->multiregion && s->env->command_version < 5)
+        return strs_add(a, errors, "multiregion needs all servers to be upgraded");
+    if (job_spans_regions(j) && s->o.acl && isempty(s->o.replication_token))
+        return strs_add(a, errors,
+                        "multiregion needs acl.replication_token on the servers of each region: "
+                        "they read each other's deployments with it");
+    return 0;
 }
 
 static int choose_pool(struct server *s, struct arena *a, struct job *j)
@@ -49,6 +62,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         job_warnings(a, j, ret_warnings) < 0 || server_settle_services(s, a, j, ret_warnings) < 0 ||
         server_settle_consul(s, a, j) < 0 || server_settle_vault(s, a, j, ret_errors) < 0 ||
         server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
+        check_regions(s, a, j, ret_errors) < 0 ||
         (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
@@ -133,6 +147,9 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     c->job_register.job = j;
     c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
     c->job_register.job_modify_index = how->job_modify_index;
+    if (how->joint && j->multiregion && !j->stop &&
+        (j->type == JOB_SERVICE || j->type == JOB_SYSTEM))
+        env_uuid(s->env, &c->job_register.joint);
     if (s->env->command_version >= 3) { /* older servers cannot read it */
         c->job_register.submission = how->submission;
         c->job_register.event = how->event;
@@ -196,18 +213,25 @@ static void drop_large_source(struct server *s, struct rpc_call *call, struct re
 
 static void handle_register(void *impl, struct rpc_call *call)
 {
+    struct server *s = impl;
     struct job_register_args *args = call->args;
     if (!check_eval_priority(call, args->eval_priority))
         return;
+    if (job_spans_regions(args->job) && !args->this_region) {
+        register_in_regions(s, call);
+        return;
+    }
     struct registration how = {
         .job_modify_index = args->enforce_index ? args->job_modify_index : UINT64_MAX,
         .eval_priority = args->eval_priority,
         .trigger = TRIGGER_JOB_REGISTER,
         .submission = args->submission,
+        .joint = args->joint,
     };
     drop_large_source(impl, call, &how);
-    if ((args->preserve_counts || args->preserve_resources) && args->job &&
-        preserve(impl, call, &how) < 0)
+    if (job_settle_region(call->arena, args->job, s->o.region) < 0 ||
+        ((args->preserve_counts || args->preserve_resources) && args->job &&
+         preserve(impl, call, &how) < 0))
         rpc_fail(call, 503, "out of memory");
     else
         server_register_job(impl, call, args->job, &how);
@@ -233,6 +257,11 @@ static void handle_deregister(void *impl, struct rpc_call *call)
     struct command *c = command_new(call->arena, CMD_JOB_DEREGISTER);
     struct snap *snap = state_pin(s->state);
     const struct job *j = state_get_job(snap, rpc_common_of(call)->ns, args->job_id);
+    if (j && j->multiregion && args->global) {
+        stop_in_regions(s, call, j->multiregion);
+        state_unpin(snap);
+        return;
+    }
     struct evaluation *e =
         j && reply && c
             ? server_new_eval(s, call->arena, rpc_common_of(call)->ns, args->job_id, j->type,
@@ -269,7 +298,8 @@ static void handle_validate(void *impl, struct rpc_call *call)
         rpc_fail(call, reply ? 400 : 503, reply ? "Job must be specified" : "out of memory");
         return;
     }
-    if (server_check_job(impl, call, args->job, &reply->validation_errors, &warnings) < 0) {
+    if (job_settle_region(call->arena, args->job, args->c.region) < 0 ||
+        server_check_job(impl, call, args->job, &reply->validation_errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
@@ -302,6 +332,7 @@ static struct job_stub *stub_of(struct arena *a, const struct job *j, const stru
         .periodic = j->periodic,
         .parameterized = j->parameterized,
         .stop = j->stop,
+        .multiregion = j->multiregion,
         .summary = state_get_job_summary(snap, j->ns, j->id),
         .create_index = j->create_index,
         .modify_index = j->modify_index,
@@ -395,14 +426,29 @@ static int read_summary(struct server *s, struct rpc_call *call, const struct sn
     return 0;
 }
 
-/* Each version's difference to the one before it. */
-static int add_diffs(struct rpc_call *call, struct job_versions_reply *reply)
+static const struct job *find_base(const struct job_args *args, const struct objs *versions)
 {
-    for (size_t i = 0; i + 1 < reply->versions.n; i++) {
-        struct job_diff *d =
-            job_diff(call->arena, reply->versions.items[i + 1], reply->versions.items[i], true);
+    OBJS_FOR (const struct job, v, *versions)
+        if (isempty(args->diff_tag) ? (int64_t)v->version == args->diff_version
+                                    : v->tag && streq(v->tag->name, args->diff_tag))
+            return v;
+    return NULL;
+}
+
+/* Each version's difference to the one that is asked for, else to the one before it. */
+static int read_diffs(struct rpc_call *call, struct job_versions_reply *reply)
+{
+    const struct job_args *args = call->args;
+    const struct job *base = find_base(args, &reply->versions);
+    if (!base && !isempty(args->diff_tag))
+        return read_error(call, 404, "tag \"%s\" not found", args->diff_tag);
+    if (!base && args->diff_version != INT_UNSET)
+        return read_error(call, 404, "version %lld not found", (long long)args->diff_version);
+    for (size_t i = 0; i + !base < reply->versions.n; i++) {
+        struct job_diff *d = job_diff(call->arena, base ? base : reply->versions.items[i + 1],
+                                      reply->versions.items[i], true);
         if (!d || objs_add(call->arena, &reply->diffs, d) < 0)
-            return -ENOMEM;
+            return read_error(call, 503, "out of memory");
     }
     return 0;
 }
@@ -433,7 +479,7 @@ static int read_versions(struct server *s, struct rpc_call *call, const struct s
     if (r == 0 && reply->versions.n == 0)
         return read_error(call, 404, "job versions not found");
     if (r == 0 && args->diffs)
-        r = add_diffs(call, reply);
+        return read_diffs(call, reply);
     return r < 0 ? read_error(call, 503, "out of memory") : 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
+#include "model/multiregion.h"
 #include "server/server_parts.h"
 
 static void planned(void *ctx, const struct plan_answer *answer)
@@ -45,7 +46,8 @@ void handle_plan(void *impl, struct rpc_call *call)
         rpc_fail(call, reply ? 400 : 503, reply ? "Job must be specified" : "out of memory");
         return;
     }
-    if (server_check_job(s, call, j, &errors, &warnings) < 0) {
+    if (job_settle_region(call->arena, j, s->o.region) < 0 ||
+        server_check_job(s, call, j, &errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
     }

@@ -101,6 +101,7 @@ void world_server_init(struct server *s, struct venv *v)
     access_cache_init(&s->access);
     list_init(&s->waiting);
     list_init(&s->reports);
+    list_init(&s->rounds);
     list_init(&s->volume_works);
     if (server_new_duties(s) < 0)
         abort();

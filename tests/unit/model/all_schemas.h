@@ -8,6 +8,7 @@
 #include "model/diff.h"
 #include "model/host_stats.h"
 #include "model/login.h"
+#include "model/multiregion.h"
 #include "model/registration.h"
 #include "model/variable.h"
 #include "model/volume.h"
@@ -32,6 +33,9 @@ static const struct schema *const all_schemas[] = {
     &periodic_schema,
     &parameterized_schema,
     &dns_schema,
+    &multiregion_schema,
+    &multiregion_strategy_schema,
+    &job_region_schema,
     &cni_schema,
     &requested_device_schema,
     &check_restart_schema,

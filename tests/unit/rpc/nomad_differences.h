@@ -21,7 +21,8 @@ static const struct difference ours_alone[] = {
     {"Node", "ReschedulingHeld IneligibleUntilStart"},
     {"DrainStrategy", "UntilStart"},
     {"FsLogsRequest", "Lines"},
-    {"JobSpecificRequest", "Diffs"},
+    {"JobSpecificRequest", "Diffs DiffTagName DiffVersion"},
+    {"JobRegisterRequest", "ThisRegion Joint"},
     {"NodeListStub", "Release"},
     {"ServerHealth", "Release"},
     {"ServiceRegistration", "Meta Status TaggedAddresses"},
@@ -36,7 +37,7 @@ static const struct difference ours_alone[] = {
  * rest: Node.Drain is written by http/legacy.c, JobUILink has Url for both spellings, and answers
  * add the allocations of a HostVolume (HostVolumeView). */
 static const struct difference absent[] = {
-    {"Job", "ConsulNamespace DispatchIdempotencyToken Multiregion NomadTokenID "
+    {"Job", "ConsulNamespace DispatchIdempotencyToken NomadTokenID "
             "VaultNamespace"},
     {"ScalingPolicy", "CreateIndex ID ModifyIndex Namespace Target"},
     {"Task", "CSIPluginConfig Schedule"},
@@ -58,7 +59,6 @@ static const struct difference absent[] = {
     {"TaskEvent", "DiskSize"},
     {"RescheduleTracker", "LastReschedule"},
     {"Evaluation", "LeaderACL MissingNonNodeResources PlanAnnotations"},
-    {"Deployment", "IsMultiregion"},
     {"DesiredUpdates", "Disconnect Reconnect RescheduleLater RescheduleNow"},
     {"PlanAnnotations", "PreemptedAllocs"},
     {"SchedulerConfiguration", "NodeLimitForFeasibilityChecks"},
@@ -67,7 +67,6 @@ static const struct difference absent[] = {
     {"AllocsGetResponse", "SignedIdentities"},
     {"AllocExecRequest", "Action JobID"},
     {"JobDeregisterRequest", "Eval SubmitTime"},
-    {"JobListStub", "Multiregion"},
     {"JobRegisterRequest", "Deployment Eval"},
     {"NodeRegisterRequest", "CreateNodePool NodeEvent"},
     {"AllocUpdateRequest", "Evals"},

@@ -232,6 +232,10 @@ static const struct {
      "LogIncludeLocation bool, LogJSON bool, LogLevel text, NodeID text, PlainText "
      "bool, ServerID text"},
     {"NUMA", "Affinity text, Devices []text"},
+    {"Multiregion", "Regions []object, Strategy object"},
+    {"MultiregionRegion",
+     "Count number, Datacenters []text, Meta {}text, Name text, NodePool text"},
+    {"MultiregionStrategy", "MaxParallel number, OnFailure text"},
     {"Namespace", "Capabilities object, ConsulConfiguration object, CreateIndex number, "
                   "Description text, Hash bytes, Meta {}text, ModifyIndex number, Name text, "
                   "NodePoolConfiguration object, OptionalExtraClaims {}text, Quota text, "

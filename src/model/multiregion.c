@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "model/multiregion.h"
+
+#include <errno.h>
+
+#include "model/table.h"
+
+#define I CHG_INPLACE
+
+#define S struct multiregion_strategy
+static const struct field strategy_fields[] = {
+    F(1, max_parallel, "MaxParallel", "max_parallel", FT_INT, I),
+    F(2, on_failure, "OnFailure", "on_failure", FT_STR, I),
+};
+SCHEMA(multiregion_strategy_schema, "MultiregionStrategy", strategy_fields);
+#undef S
+
+#define S struct job_region
+static const struct field region_fields[] = {
+    F(1, name, "Name", NULL, FT_STR, I, .flags = FF_KEY | FF_LABEL),
+    F(2, count, "Count", "count", FT_INT, I, .def = "1"),
+    F(3, datacenters, "Datacenters", "datacenters", FT_STRS, I),
+    F(4, node_pool, "NodePool", "node_pool", FT_STR, I),
+    F(5, meta, "Meta", "meta", FT_SMAP, I, .flags = FF_BLOCK),
+};
+SCHEMA(job_region_schema, "MultiregionRegion", region_fields);
+#undef S
+
+#define S struct multiregion
+static const struct field multiregion_fields[] = {
+    F(1, strategy, "Strategy", "strategy", FT_OBJ, I, .flags = FF_BLOCK,
+      .sub = &multiregion_strategy_schema),
+    F(2, regions, "Regions", "region", FT_OBJS, I, .flags = FF_BLOCK, .sub = &job_region_schema),
+};
+SCHEMA(multiregion_schema, "Multiregion", multiregion_fields);
+#undef S
+
+int multiregion_find(const struct multiregion *m, const char *region)
+{
+    for (size_t i = 0; i < m->regions.n; i++)
+        if (streq(multiregion_name(m, i), region))
+            return (int)i;
+    return -1;
+}
+
+const char *multiregion_home(const struct multiregion *m, const char *region)
+{
+    return multiregion_find(m, region) >= 0 ? region : multiregion_name(m, 0);
+}
+
+int job_settle_region(struct arena *a, struct job *j, const char *region)
+{
+    if (!job_spans_regions(j))
+        return 0;
+    int turn = multiregion_find(j->multiregion, region);
+    const struct job_region *r = j->multiregion->regions.items[MAX(turn, 0)];
+    j->region = r->name;
+    if (r->datacenters.n)
+        j->datacenters = r->datacenters;
+    if (!isempty(r->node_pool))
+        j->node_pool = r->node_pool;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        if (g->count == 0)
+            g->count = r->count;
+    for (size_t i = 0; i < r->meta.n; i++)
+        if (smap_set(a, &j->meta, r->meta.items[i].key, r->meta.items[i].value) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+const struct deployment *multiregion_peer(const struct objs *theirs, const struct deployment *ours)
+{
+    OBJS_FOR (const struct deployment, d, *theirs)
+        if (d->multiregion && d->job_version == ours->job_version)
+            return d;
+    return NULL;
+}
+
+/* One that was cancelled keeps its turn: who stops a bad version there does not set it free. */
+int multiregion_next(const struct multiregion *m, const int32_t *statuses, size_t own)
+{
+    const struct multiregion_strategy how =
+        m->strategy ? *m->strategy : (struct multiregion_strategy){0};
+    bool all_known = true, all_done = true;
+    int64_t ahead = 0;
+    if (deployment_move(statuses[own], DEPLOYMENT_FAIL) < 0)
+        return -1;
+    for (size_t i = 0; i < m->regions.n; i++) {
+        bool failed = statuses[i] == DEPLOYMENT_FAILED,
+             done = statuses[i] == DEPLOYMENT_BLOCKED || statuses[i] == DEPLOYMENT_SUCCESSFUL;
+        if (failed && (isempty(how.on_failure) ? i < own : streq(how.on_failure, "fail_all")))
+            return DEPLOYMENT_FAIL;
+        all_known &= statuses[i] != REGION_UNKNOWN;
+        all_done &= done;
+        ahead += i < own && !done && !failed;
+    }
+    if (statuses[own] == DEPLOYMENT_PENDING)
+        return all_known && (!how.max_parallel || ahead < how.max_parallel) ? DEPLOYMENT_START : -1;
+    return all_done ? DEPLOYMENT_UNBLOCK : -1;
+}

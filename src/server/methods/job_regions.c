@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A registration has three rounds: which version each region has, what each says of the job, and
+ * the job itself, with a version that is new to all. */
+#include "server/methods/job_regions.h"
+
+#include "model/diff.h"
+
+#define PATIENCE (30 * NSEC_SEC)
+#define UNCHANGED "No region was changed"
+
+struct registering { /* in the call's arena */
+    struct rpc_call *call;
+    const struct job_register_args *args;
+    uint64_t version;
+    uint64_t *indexes; /* of the job that each region has; 0: none */
+    bool unfinished;   /* its last deployment did not succeed everywhere: it is tried again */
+};
+
+static struct region_round *new_round(struct server *s, struct rpc_call *call,
+                                      const struct multiregion *m, const char *method,
+                                      const char *ns)
+{
+    struct region_round *r = round_new(s, m, method, ns, rpc_common_of(call)->auth_token);
+    if (!r)
+        rpc_fail(call, 503, "out of memory");
+    return r;
+}
+
+static struct region_round *next_round(struct server *s, struct registering *g, const char *method)
+{
+    const struct job *j = g->args->job;
+    return new_round(s, g->call, j->multiregion, method, isempty(j->ns) ? "default" : j->ns);
+}
+
+/* Then the call has, too. */
+static bool has_failed(struct rpc_call *call, struct region_round *r, const char *outcome)
+{
+    for (size_t i = 0; i < r->n; i++)
+        if (r->calls[i]->code) {
+            rpc_fail(call, r->calls[i]->code, "%s. Region \"%s\": %s", outcome,
+                     rpc_common_of(r->calls[i])->region, r->calls[i]->err.text);
+            return true;
+        }
+    return false;
+}
+
+static size_t home_of(const struct region_round *r)
+{
+    size_t i = r->n - 1;
+    while (i && !streq(rpc_common_of(r->calls[i])->region, r->s->o.region))
+        i--;
+    return i;
+}
+
+static void on_written(void *ctx, struct region_round *r)
+{
+    struct rpc_call *call = ctx;
+    if (has_failed(call, r, "Not all regions were changed, so try again"))
+        return;
+    if ((call->reply = model_copy(call->method->reply, call->arena, r->calls[home_of(r)]->reply)))
+        rpc_finish(call);
+    else
+        rpc_fail(call, 503, "out of memory");
+}
+
+static bool is_news(const struct region_round *plans)
+{
+    for (size_t i = 0; i < plans->n; i++) {
+        const struct job_plan_reply *p = plans->calls[i]->reply;
+        if (!p->diff || p->diff->type != DIFF_NONE)
+            return true;
+    }
+    return false;
+}
+
+static void on_plans(void *ctx, struct region_round *plans)
+{
+    struct registering *g = ctx;
+    struct region_round *r =
+        has_failed(g->call, plans, UNCHANGED) ? NULL : next_round(plans->s, g, "Job.Register");
+    if (!r)
+        return;
+    g->args->job->version = g->version;
+    for (size_t i = 0; i < r->n; i++) {
+        struct job_register_args *args = r->calls[i]->args;
+        const struct rpc_common c = args->c;
+        *args = *g->args;
+        args->c = c;
+        args->job = model_copy(&job_schema, r->calls[i]->arena, g->args->job);
+        args->enforce_index = args->this_region = true;
+        args->job_modify_index = g->indexes[i];
+        args->joint = g->unfinished || is_news(plans);
+    }
+    round_ask(r, PATIENCE, on_written, g->call);
+}
+
+static void on_jobs(void *ctx, struct region_round *jobs)
+{
+    struct registering *g = ctx;
+    if (has_failed(g->call, jobs, UNCHANGED))
+        return;
+    for (size_t i = 0; i < jobs->n; i++) {
+        const struct job *old = ((const struct job_reply *)jobs->calls[i]->reply)->job;
+        g->indexes[i] = old ? old->job_modify_index : 0;
+        g->unfinished |= old && !old->stable;
+        g->version = MAX(g->version, old ? old->version + 1 : 0);
+    }
+    struct err err;
+    if (g->args->enforce_index &&
+        fsm_check_job_index(g->args->job_modify_index, g->indexes[home_of(jobs)], &err) < 0) {
+        rpc_fail(g->call, 500, "%s", err.text);
+        return;
+    }
+    struct region_round *r = next_round(jobs->s, g, "Job.Plan");
+    if (!r)
+        return;
+    for (size_t i = 0; i < r->n; i++) {
+        struct job_plan_args *args = r->calls[i]->args;
+        args->job = model_copy(&job_schema, r->calls[i]->arena, g->args->job);
+        args->diff = true;
+    }
+    round_ask(r, PATIENCE, on_plans, g);
+}
+
+void register_in_regions(struct server *s, struct rpc_call *call)
+{
+    const struct job_register_args *args = call->args;
+    struct registering *g = arena_new_of(call->arena, struct registering);
+    uint64_t *indexes = arena_array(call->arena, uint64_t, args->job->multiregion->regions.n);
+    if (!g || !indexes) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    *g = (struct registering){.call = call, .args = args, .indexes = indexes};
+    struct region_round *r = next_round(s, g, "Job.GetJob");
+    if (!r)
+        return;
+    for (size_t i = 0; i < r->n; i++)
+        ((struct job_args *)r->calls[i]->args)->job_id = args->job->id;
+    round_ask(r, PATIENCE, on_jobs, g);
+}
+
+void stop_in_regions(struct server *s, struct rpc_call *call, const struct multiregion *m)
+{
+    const struct job_deregister_args *given = call->args;
+    struct region_round *r = new_round(s, call, m, "Job.Deregister", given->c.ns);
+    if (!r)
+        return;
+    for (size_t i = 0; i < r->n; i++) {
+        struct job_deregister_args *args = r->calls[i]->args;
+        const struct rpc_common c = args->c;
+        *args = *given;
+        args->c = c;
+        args->global = false;
+    }
+    round_ask(r, PATIENCE, on_written, call);
+}
