@@ -2,11 +2,9 @@
 #include "template/zone.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 #include <time.h>
+
+#include "calendar/tz.h"
 
 static int look(struct arena *a, struct any_time *t)
 {
@@ -28,27 +26,16 @@ const char *zone_local(void)
     return localtime_r(&s, &tm) && (tm.tm_gmtoff || !streq(tm.tm_zone, "UTC")) ? "Local" : "UTC";
 }
 
-static int find_zone(const char *zone)
-{
-    char path[PATH_MAX];
-    struct stat st;
-    if (*zone == '/' || strstr(zone, ".."))
-        return -ENOENT;
-    snprintf(path, sizeof(path), "/usr/share/zoneinfo/%s", zone);
-    return stat(path, &st) < 0 ? -errno : S_ISREG(st.st_mode) ? 0 : -ENOENT;
-}
-
 int zone_at(struct arena *a, const char *zone, struct any_time *t)
 {
+    const struct tz *z;
     if (streq(zone, "Local"))
         return look(a, t);
-    const char *own = getenv("TZ"), *before = own ? arena_strdup(a, own) : NULL,
-               *name = arena_printf(a, ":%s", zone);
-    int r = find_zone(zone);
-    if (r < 0 || !name || (own && !before) || setenv("TZ", name, 1) < 0)
-        return r < 0 ? r : -ENOMEM;
-    r = look(a, t);
-    (void)(before ? setenv("TZ", before, 1) : unsetenv("TZ"));
-    tzset();
-    return r;
+    int r = tz_load(a, zone, &z);
+    if (r < 0)
+        return r;
+    struct tz_span s = tz_at(z, t->s);
+    t->offset = s.offset;
+    t->zone = arena_str(a, s.name);
+    return t->zone ? 0 : -ENOMEM;
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Time zones, by the C library. It knows one at a time, so other threads must not use its local
- * time meanwhile. */
+/* Times in a zone: this process's own by the C library, which reads TZ, others by calendar/tz.h. */
 #pragma once
 #include "template/value.h"
 

@@ -5,6 +5,7 @@
 fuzzers = {
   'archive': [fetch],
   'artifact': [fetch],
+  'calendar': [calendar],
   'clock': [base],
   'constraint': [model],
   'cni': [helper],
