@@ -9,6 +9,7 @@
 
 #include "base/write.h"
 #include "cli/verbs.h"
+#include "rpc/messages_launch.h"
 #include "cli/websocket.h"
 
 #define HEARTBEAT_MS 10000
@@ -210,10 +211,9 @@ static const char *command_json(struct cli *c, const char **words, int n)
     return r;
 }
 
-static int run_exec(struct cli *c)
+static int session_of_flags(struct cli *c, struct session *ret)
 {
-    struct allocation *a;
-    const char *task, *escape = flag_text(c, "e");
+    const char *escape = flag_text(c, "e");
     bool input = !flag_text(c, "i") || flag_on(c, "i") || flag_on(c, "it") || flag_on(c, "ti");
     bool tty = flag_text(c, "t") ? flag_on(c, "t")
                                  : flag_on(c, "it") || flag_on(c, "ti") || (isatty(0) && isatty(1));
@@ -221,19 +221,29 @@ static int run_exec(struct cli *c)
         return fail(c, "-i must be enabled if running with tty");
     if (escape && !streq(escape, "none") && strlen(escape) != 1)
         return fail(c, "-e requires 'none' or a single character");
+    *ret = (struct session){.c = c,
+                            .tty = tty,
+                            .input_open = input,
+                            .at_line_start = true,
+                            .escape = !tty || streq(escape, "none") ? '\0'
+                                      : escape                      ? *escape
+                                                                    : '~'};
+    return 0;
+}
+
+static int run_exec(struct cli *c)
+{
+    struct allocation *a;
+    struct session s = {0};
+    const char *task;
+    if (session_of_flags(c, &s))
+        return 1;
     int r = flag_on(c, "job") ? alloc_of_job(c, c->args[0], &a) : find_alloc(c, c->args[0], &a);
     if (r || (r = pick_task(c, a, flag_text(c, "task"), &task)))
         return r;
-    struct session s = {.c = c,
-                        .tty = tty,
-                        .input_open = input,
-                        .at_line_start = true,
-                        .escape = !tty || streq(escape, "none") ? '\0'
-                                  : escape                      ? *escape
-                                                                : '~'};
     return run_session(
         &s, arena_printf(c->arena, "/v1/client/allocation/%s/exec?task=%s&tty=%s&command=%s",
-                         UUID_Z(&a->id), url_escape(c, task), tty ? "true" : "false",
+                         UUID_Z(&a->id), url_escape(c, task), s.tty ? "true" : "false",
                          url_escape(c, command_json(c, c->args + 1, c->n_args - 1))));
 }
 
@@ -261,3 +271,80 @@ const struct cli_command cmd_alloc_exec = {
     -1,
     run_exec,
     .flags_first = true};
+
+/* --- actions: commands that the job names --- */
+
+static bool is_meant(const struct cli *c, const char *flag, const char *name)
+{
+    return !flag_text(c, flag) || streq(flag_text(c, flag), name);
+}
+
+/* The only one of that name, of the allocation's group if there is one. NULL after saying why. */
+static const struct job_action *find_action(struct cli *c, const char *job_id,
+                                            const struct allocation *a)
+{
+    const struct job_action *found = NULL;
+    struct table t = {{0}};
+    struct objs all;
+    size_t n = 0;
+    if (api_get_list(c, &job_action_schema,
+                     arena_printf(c->arena, "/v1/job/%s/actions", url_escape(c, job_id)), &all)) {
+        fail_api(c, "querying actions");
+        return NULL;
+    }
+    table_head(&t, "Action|Group|Task");
+    OBJS_FOR (const struct job_action, x, all) {
+        table_row(&t, x->action.name, x->group, x->task);
+        if (streq(x->action.name, c->args[0]) && is_meant(c, "task", x->task) &&
+            is_meant(c, "group", x->group) && (!a || streq(a->task_group, x->group))) {
+            found = x;
+            n++;
+        }
+    }
+    const char *list = table_format(c->arena, &t);
+    if (n != 1)
+        fail(c, "%s the action \"%s\"%s\n\n%s", n ? "Several tasks have" : "No task has",
+             c->args[0], n ? ": choose by -group and -task" : "", list);
+    return n == 1 ? found : NULL;
+}
+
+static int run_action(struct cli *c)
+{
+    struct allocation *a = NULL;
+    const struct job_stub *job;
+    struct session s = {0};
+    if (!flag_text(c, "job"))
+        return fail(c, "A job ID is required: -job");
+    if (session_of_flags(c, &s) || find_job_stub(c, flag_text(c, "job"), &job))
+        return 1;
+    c->ns = job->ns;
+    if (flag_text(c, "alloc") && find_alloc(c, flag_text(c, "alloc"), &a))
+        return 1;
+    const struct job_action *x = find_action(c, job->id, a);
+    if (!x || (!a && alloc_of_group(c, job->id, x->group, &a)))
+        return 1;
+    return run_session(
+        &s, arena_printf(c->arena, "/v1/job/%s/action?allocID=%s&task=%s&action=%s&tty=%s",
+                         url_escape(c, a->job_id), UUID_Z(&a->id), url_escape(c, x->task),
+                         url_escape(c, c->args[0]), s.tty ? "true" : "false"));
+}
+
+static const struct flag_def action_flags[] = {
+    {"job", FLAG_TEXT, "<job>", "The job that has the action"},
+    {"alloc", FLAG_TEXT, "<allocation>", "In this allocation instead of any that runs"},
+    GROUP_FLAG,
+    {"task", FLAG_TEXT, "<task>", "Name of the task, if several have the action"},
+    {"i", FLAG_BOOL, NULL, "Pass standard input to the command (default true)"},
+    {"t", FLAG_BOOL, NULL, "Allocate a terminal (default: true if there is one here)"},
+    {"e", FLAG_TEXT, "<char>", "Escape character, as of alloc exec"},
+    {NULL},
+};
+const struct cli_command cmd_job_action = {
+    "job action",
+    "<action>",
+    "Run a command that a task's action block names",
+    "As `nomad alloc exec` does, and exits with its exit code.",
+    action_flags,
+    1,
+    1,
+    run_action};

@@ -2,7 +2,9 @@
 /* alloc logs, stop, restart, signal. */
 #include <errno.h>
 
+#include "cli/job_children.h"
 #include "cli/verbs.h"
+#include "rpc/messages_launch.h"
 
 bool to_stdout(void *ctx, const char *p, size_t n)
 {
@@ -42,7 +44,22 @@ static int allocs_of(struct cli *c, const char *job_id, struct objs *ret)
     return api_get_list(c, &alloc_stub_schema, path, ret) ? fail_api(c, "fetching allocations") : 0;
 }
 
+static int allocs_of_last_run(struct cli *c, const char *job_id, struct objs *ret)
+{
+    struct objs children;
+    int r = children_of(c, job_id, &children);
+    for (size_t i = 0; r == 0 && i < children.n && !ret->n; i++)
+        r = allocs_of(c, ((const struct job_stub *)children.items[i])->id, ret);
+    newest_first(ret, struct alloc_stub);
+    return r;
+}
+
 int alloc_of_job(struct cli *c, const char *job_id, struct allocation **ret)
+{
+    return alloc_of_group(c, job_id, flag_text(c, "group"), ret);
+}
+
+int alloc_of_group(struct cli *c, const char *job_id, const char *group, struct allocation **ret)
 {
     struct objs l = {0};
     const struct job_stub *job = NULL;
@@ -52,11 +69,10 @@ int alloc_of_job(struct cli *c, const char *job_id, struct allocation **ret)
         r = match_job(c, job_id, &job);
     if (r == 0 && job) {
         c->ns = job->ns;
-        r = allocs_of(c, job->id, &l);
+        r = (job->periodic || job->parameterized ? allocs_of_last_run : allocs_of)(c, job->id, &l);
     }
     if (r)
         return r;
-    const char *group = flag_text(c, "group");
     OBJS_FOR (struct alloc_stub, a, l)
         if (group && !streq(a->task_group, group))
             continue;
@@ -233,6 +249,44 @@ const struct cli_command cmd_alloc_restart = {"alloc restart",
                                               1,
                                               2,
                                               run_restart};
+
+static int run_pause(struct cli *c)
+{
+    struct allocation *a;
+    struct pause_reply *reply;
+    const char *task, *state = flag_text(c, "state");
+    int r = find_target(c, &a, &task);
+    if (r || (r = pick_task(c, a, task, &task)))
+        return r;
+    if (!flag_on(c, "status")) {
+        const char *body = arena_printf(c->arena, "{\"ScheduleState\":%s,\"Task\":%s}",
+                                        json_text(c, state ? state : "pause"), json_text(c, task));
+        return send_action(c, a, "pause", body, "Error setting task pause state: ");
+    }
+    const char *path = arena_printf(c->arena, "/v1/client/allocation/%s/pause?task=%s",
+                                    UUID_Z(&a->id), url_escape(c, task));
+    if (api_get(c, &pause_reply_schema, path, (void **)&reply) || !reply)
+        return fail_api(c, "getting task pause state");
+    say("%s", reply->state == PAUSE_NONE ? "run" : enum_text(&task_pause_texts, reply->state));
+    return 0;
+}
+
+static const struct flag_def pause_flags[] = {
+    {"state", FLAG_TEXT, "<state>",
+     "One of pause (default), run, or scheduled: as its schedule block says"},
+    {"status", FLAG_BOOL, NULL, "Only show the state"},
+    {"task", FLAG_TEXT, "<task>", "Name of the task, if there are several"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_alloc_pause = {"alloc pause",
+                                            "<allocation> [<task>]",
+                                            "Stop a task for a while, or let it run again",
+                                            "A paused task keeps its place and its files.",
+                                            pause_flags,
+                                            1,
+                                            2,
+                                            run_pause};
 
 static int run_signal(struct cli *c)
 {

@@ -218,9 +218,10 @@ bool namespace_is_missing(struct cli *c); /* the one that is asked for */
 /* One object by prefix. 0; else the exit code, after saying why. */
 int find_job(struct cli *c, const char *prefix, struct job **ret);
 int find_job_stub(struct cli *c, const char *prefix, const struct job_stub **ret);
-/* -job: any allocation of it, or of its -group, a running one first. c->ns becomes the job's
- * namespace. */
+/* -job: any allocation of it, or of its -group, a running one first; of a job that launches others,
+ * of its last run. c->ns becomes the job's namespace. */
 int alloc_of_job(struct cli *c, const char *job_id, struct allocation **ret);
+int alloc_of_group(struct cli *c, const char *job_id, const char *group, struct allocation **ret);
 /* The named task, or the only one. */
 int pick_task(struct cli *c, const struct allocation *a, const char *name, const char **ret);
 int find_alloc(struct cli *c, const char *prefix, struct allocation **ret);
@@ -234,7 +235,8 @@ int monitor(struct cli *c, const struct uuid *eval_id);
  * are healthy. 1 if they do not become so, or if the job is changed again meanwhile. */
 int monitor_change(struct cli *c, const struct uuid *eval_id);
 /* All of a file, "-" for standard input. -errno with c->err. */
-int read_text(struct cli *c, const char *path, struct str *ret);
+int read_bytes(struct cli *c, const char *path, struct str *ret);
+int read_text(struct cli *c, const char *path, struct str *ret); /* and it is text */
 /* The object of a file, "-" for standard input, in HCL or JSON, which need not be said. HCL has its
  * settings at the top, or in a block of the given name. 0 or negative errno with c->err. */
 int read_spec(struct cli *c, const char *path, const struct schema *s, const char *block,

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "cli/internal.h"
+#include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "job-check/job_check.h"
 #include "jobspec/jobspec.h"
@@ -103,6 +103,8 @@ static int run_run(struct cli *c)
     web_page(c, "View this job", "/jobs/", j->id, isempty(c->ns) ? "default" : c->ns);
     if (uuid_is_zero(&reply->eval_id)) {
         say("Job registration successful");
+        if (j->periodic && !job_awaits_dispatch(j))
+            say("Approximate next launch time: %s", next_launch_text(c, j));
         return 0;
     }
     if (flag_on(c, "detach")) {

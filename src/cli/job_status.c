@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* job status. */
 #include "cli/deployment.h"
+#include "cli/job_children.h"
 #include "cli/verbs.h"
 
 /* What `-json` tells of a job besides its stub. */
@@ -82,7 +83,11 @@ static void print_basic(struct cli *c, const struct job *j)
     table_row(&t, "Node Pool", j->node_pool);
     table_row(&t, "Status", job_status_text(c, j->status, j->stop));
     table_row(&t, "Periodic", j->periodic ? "true" : "false");
-    table_row(&t, "Parameterized", j->parameterized ? "true" : "false");
+    table_row(&t, "Parameterized", job_awaits_dispatch(j) ? "true" : "false");
+    if (!isempty(j->idempotency_token))
+        table_row(&t, "Idempotency Token", j->idempotency_token);
+    if (j->periodic && !job_awaits_dispatch(j))
+        table_row(&t, "Next Periodic Launch", next_launch_text(c, j));
     say("%s", kv_format(c->arena, &t));
 }
 
@@ -186,6 +191,22 @@ static int print_deployment(struct cli *c, const char *job_path)
     return 0;
 }
 
+/* Of an array, those that are done would hide the others. */
+static void print_allocs(struct cli *c, const struct job *j, struct objs *allocs)
+{
+    bool folds = j->dispatched && allocs->n > 20 && !flag_on(c, "verbose");
+    struct objs shown = {allocs->items, 0};
+    OBJS_FOR (struct alloc_stub, a, *allocs)
+        if (!folds || a->client_status != ALLOC_COMPLETE ||
+            outcome_of(a->desired_status, a->client_status, a->client_description) != RUN_COMPLETE)
+            shown.items[shown.n++] = a;
+    say("%s", colorize(c, "\n[bold]Allocations[reset]"));
+    if (shown.n || !folds)
+        say("%s", alloc_table(c, &shown));
+    if (shown.n < allocs->n)
+        say("%zu are complete, which -verbose shows", allocs->n - shown.n);
+}
+
 static int job_detail_json(struct cli *c, const char *prefix)
 {
     const struct job_stub *only;
@@ -210,6 +231,8 @@ int job_detail(struct cli *c, const char *prefix)
     print_basic(c, j);
     if (flag_on(c, "short"))
         return 0;
+    if (job_is_template(j))
+        return say_children(c, j);
     const char *path = arena_printf(c->arena, "/v1/job/%s", url_escape(c, j->id));
     if ((r = print_summary(c, path)))
         return r;
@@ -227,8 +250,7 @@ int job_detail(struct cli *c, const char *prefix)
     if ((r = print_deployment(c, path)))
         return r;
     say_job_services(c, j);
-    say("%s", colorize(c, "\n[bold]Allocations[reset]"));
-    say("%s", alloc_table(c, &allocs));
+    print_allocs(c, j, &allocs);
     return 0;
 }
 

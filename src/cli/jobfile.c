@@ -12,7 +12,7 @@
 
 extern char **environ;
 
-int read_text(struct cli *c, const char *path, struct str *ret)
+int read_bytes(struct cli *c, const char *path, struct str *ret)
 {
     bool std = streq(path, "-");
     int fd = std ? 0 : open(path, O_RDONLY | O_CLOEXEC);
@@ -38,9 +38,15 @@ int read_text(struct cli *c, const char *path, struct str *ret)
     }
     if (!std)
         close(fd);
-    *ret = str_n(arena_strndup(c->arena, nonull(b.p), b.n), b.n);
+    *ret = str_n(arena_str(c->arena, str_n(nonull(b.p), b.n)), b.n);
     buf_free(&b);
-    return text_file_check(std ? "<stdin>" : path, ret, &c->err);
+    return 0;
+}
+
+int read_text(struct cli *c, const char *path, struct str *ret)
+{
+    int r = read_bytes(c, path, ret);
+    return r < 0 ? r : text_file_check(streq(path, "-") ? "<stdin>" : path, ret, &c->err);
 }
 
 static int read_var_files(struct cli *c, struct hcl_options *o)

@@ -66,8 +66,11 @@ const char *job_table(struct cli *c, const struct objs *stubs)
         table_cells(&t, j->id);
         if (all)
             table_cells(&t, j->ns);
-        table_row(&t, enum_text(&job_type_texts, j->type), number(c, j->priority),
-                  job_status_text(c, j->status, j->stop), time_text(c, j->submit_time));
+        const char *type =
+            arena_printf(c->arena, "%s%s%s", enum_text(&job_type_texts, j->type),
+                         j->periodic ? "/periodic" : "", j->parameterized ? "/parameterized" : "");
+        table_row(&t, type, number(c, j->priority), job_status_text(c, j->status, j->stop),
+                  time_text(c, j->submit_time));
     }
     return table_format(c->arena, &t);
 }

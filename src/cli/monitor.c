@@ -229,6 +229,8 @@ static int watch_rollout(struct cli *c, const struct evaluation *e)
 int monitor_change(struct cli *c, const struct uuid *eval_id)
 {
     struct evaluation *e;
+    if (uuid_is_zero(eval_id)) /* it only launches others */
+        return 0;
     int code = monitor(c, eval_id);
     if (code)
         return code;

@@ -4,13 +4,13 @@
 #include "cli/internal.h"
 #include "model/kinds.h"
 
-extern const struct cli_command cmd_agent_info, cmd_monitor, cmd_alloc_checks, cmd_alloc_exec,
-    cmd_alloc_fs, cmd_alloc_logs, cmd_alloc_restart, cmd_alloc_signal, cmd_alloc_status,
-    cmd_alloc_stop, cmd_check, cmd_config_reference, cmd_config_validate, cmd_eval_delete,
-    cmd_eval_list, cmd_eval_status, cmd_fmt, cmd_job_allocs, cmd_job_eval, cmd_job_history,
-    cmd_job_init, cmd_job_inspect, cmd_job_plan, cmd_job_revert, cmd_job_run, cmd_job_scale,
-    cmd_job_status, cmd_job_stop, cmd_job_validate, cmd_node_config, cmd_node_drain,
-    cmd_node_eligibility, cmd_node_status, cmd_operator_api, cmd_operator_metrics,
+extern const struct cli_command cmd_agent_info, cmd_monitor, cmd_alloc_checks, cmd_job_action,
+    cmd_alloc_exec, cmd_alloc_fs, cmd_alloc_logs, cmd_alloc_restart, cmd_alloc_pause,
+    cmd_alloc_signal, cmd_alloc_status, cmd_alloc_stop, cmd_check, cmd_config_reference,
+    cmd_config_validate, cmd_eval_delete, cmd_eval_list, cmd_eval_status, cmd_fmt, cmd_job_allocs,
+    cmd_job_eval, cmd_job_history, cmd_job_init, cmd_job_inspect, cmd_job_plan, cmd_job_revert,
+    cmd_job_run, cmd_job_scale, cmd_job_status, cmd_job_stop, cmd_job_validate, cmd_node_config,
+    cmd_node_drain, cmd_node_eligibility, cmd_node_status, cmd_operator_api, cmd_operator_metrics,
     cmd_operator_scheduler_get, cmd_job_restart, cmd_job_scaling_events, cmd_job_start,
     cmd_operator_scheduler_set, cmd_status, cmd_ui, cmd_version, cmd_node_meta_apply,
     cmd_node_meta_read, cmd_operator_debug, cmd_node_identity_get, cmd_node_identity_renew,
@@ -40,6 +40,9 @@ bool browser_open(const char *url); /* false: there is no program for it */
 struct acl_token;
 int say_token(struct cli *c, const struct acl_token *t); /* 0 */
 const char *moment_text(struct cli *c, nsec_t t);        /* as Nomad shows it there, in UTC */
+/* job_launch.c, scaling_verbs.c */
+extern const struct cli_command cmd_job_dispatch, cmd_job_periodic_force, cmd_scaling_policy_info,
+    cmd_scaling_policy_list;
 /* deployment_verbs.c */
 extern const struct cli_command cmd_deployment_fail, cmd_deployment_list, cmd_deployment_pause,
     cmd_deployment_promote, cmd_deployment_resume, cmd_deployment_status, cmd_deployment_unblock,

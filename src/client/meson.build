@@ -13,7 +13,7 @@ client_lib = static_library(
   'task/task_logs.c', 'task/task_metrics.c', 'task/task_path.c',
   'task/task_prepare.c', 'task/task_runner.c', 'task/task_start.c',
   'task/task_secrets.c', 'task/task_unit.c', 'task/task_user.c', 'task/token_files.c', 'task/tokens.c',
-  'alloc/alloc_data.c', 'alloc/alloc_fsm.c', 'alloc/alloc_health.c', 'alloc/alloc_holder.c', 'alloc/alloc_job.c', 'alloc/alloc_move.c', 'alloc/alloc_network.c', 'task/task_volumes.c',
+  'alloc/alloc_clock.c', 'alloc/alloc_data.c', 'alloc/alloc_fsm.c', 'alloc/alloc_health.c', 'alloc/alloc_holder.c', 'alloc/alloc_job.c', 'alloc/alloc_move.c', 'alloc/alloc_network.c', 'task/task_volumes.c',
   'alloc/alloc_runner.c', 'alloc/alloc_secrets.c', 'alloc/alloc_steps.c', 'alloc/allocs.c',
   'service/address.c', 'service/alloc_services.c', 'service/instance.c',
   'check/check_consul.c', 'check/check_id.c', 'check/check_record.c', 'check/check_rules.c', 'check/check_run.c', 'check/checks.c', 'check/grpc_health.c', 'check/probe.c', 'check/script.c',

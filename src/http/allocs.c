@@ -4,11 +4,26 @@
 
 #include "http/endpoints.h"
 #include "rpc/messages.h"
+#include "rpc/messages_launch.h"
 
 static int prepare_signal(struct http_request *req, void *args, struct http_response *resp)
 {
     struct alloc_signal_args *a = args;
     return isempty(a->signal) ? http_error(resp, 400, "Signal must be specified") : 0;
+}
+
+/* People's words for it are not those of the wire. */
+static int prepare_pause(struct http_request *req, void *args, struct http_response *resp)
+{
+    static const char *const words[] = {
+        [PAUSE_FORCED] = "pause", [PAUSE_FORBIDDEN] = "run", [PAUSE_BY_SCHEDULE] = "scheduled"};
+    struct pause_args *a = args;
+    for (int32_t i = PAUSE_FORCED; i <= PAUSE_BY_SCHEDULE; i++)
+        if (streq(a->state, words[i])) {
+            a->state = enum_text(&task_pause_texts, i);
+            return 0;
+        }
+    return http_error(resp, 400, "Not a valid task schedule state: pause, run or scheduled");
 }
 
 /* ?command=["sh","-c","ls"] */
@@ -42,6 +57,10 @@ const struct http_route http_alloc_routes[] = {
      .id = "AllocID", .flags = ROUTE_NO_ANSWER},
     {HTTP_GET, "/v1/client/allocation/*/exec", "Allocations.Exec", .id = "AllocID",
      .params = "task=Task tty=Tty", .flags = ROUTE_WEBSOCKET, .prepare = prepare_exec},
+    {HTTP_GET, "/v1/client/allocation/*/pause", "Allocations.GetPauseState", .id = "AllocID",
+     .params = "task=Task"},
+    {HTTP_WRITE, "/v1/client/allocation/*/pause", "Allocations.SetPauseState", .id = "AllocID",
+     .flags = ROUTE_BODY, .prepare = prepare_pause},
     {HTTP_GET, "/v1/allocation/*/checks", "Allocations.Checks", .id = "AllocID", .show = "Results"},
     {HTTP_GET, "/v1/client/allocation/*/checks", "Allocations.Checks", .id = "AllocID",
      .show = "Results"},

@@ -6,6 +6,7 @@
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
 #include "rpc/messages.h"
+#include "rpc/messages_launch.h"
 
 /* Else the servers have one for it. */
 static bool has_priority(const struct http_request *req)
@@ -168,6 +169,17 @@ static int prepare_scale(struct http_request *req, void *args, struct http_respo
     return 0;
 }
 
+static int prepare_dispatch(struct http_request *req, void *args, struct http_response *resp)
+{
+    return check_job_id(req, ((struct dispatch_args *)args)->job_id, resp);
+}
+
+static int prepare_payload(struct http_request *req, void *args, struct http_response *resp)
+{
+    ((struct dispatch_args *)args)->with.payload = req->body;
+    return 0;
+}
+
 static int prepare_submission(struct http_request *req, void *args, struct http_response *resp)
 {
     return isempty(uri_param(&req->uri, "version"))
@@ -219,6 +231,15 @@ const struct http_route http_job_routes[] = {
      .missing = "job not found"},
     {HTTP_WRITE, "/v1/job/*/scale", "Job.Scale", .id = "JobID", .flags = ROUTE_BODY,
      .prepare = prepare_scale},
+    {HTTP_WRITE, "/v1/job/*/periodic/force", "Periodic.Force", .id = "JobID"},
+    {HTTP_WRITE, "/v1/job/*/dispatch", "Job.Dispatch", .id = "JobID",
+     .params = "idempotency_token=IdempotencyToken", .flags = ROUTE_BODY | ROUTE_OPTIONAL,
+     .prepare = prepare_dispatch},
+    {HTTP_WRITE, "/v1/job/*/dispatch/payload", "Job.Dispatch", .id = "JobID",
+     .params = "idempotency_token=IdempotencyToken", .prepare = prepare_payload},
+    {HTTP_GET, "/v1/job/*/actions", "Job.GetActions", .id = "JobID", .show = "Actions"},
+    {HTTP_GET, "/v1/job/*/action", "Allocations.Exec", .id = "JobID",
+     .params = "allocID=AllocID task=Task action=Action tty=Tty", .flags = ROUTE_WEBSOCKET},
     {HTTP_WRITE, "/v1/job/*/plan", "Job.Plan", .flags = ROUTE_BODY, .prepare = prepare_plan},
     {HTTP_GET, "/v1/job/*/submission", "Job.GetJobSubmission", .id = "JobID",
      .params = "version=Version", .show = "Submission", .missing = "job source not found",

@@ -193,6 +193,8 @@ int job_canonicalize(struct arena *a, struct job *j)
     if (j->multiregion && !j->multiregion->strategy &&
         !(j->multiregion->strategy = model_new(&multiregion_strategy_schema, a)))
         return -ENOMEM;
+    if (j->parameterized)
+        FILL_TEXT(j->parameterized->payload, "optional");
     if (j->periodic && isempty(j->periodic->time_zone))
         j->periodic->time_zone = "UTC";
     return 0;

@@ -17,7 +17,6 @@ static const struct {
     const char *name, *why, *json; /* json: refused by the API too */
 } refused[] = {
     {&task_schema, "csi_plugin", "CSI plugins"},
-    {&task_schema, "schedule", "task schedules (Enterprise)"},
     {&service_schema, "connect", "Consul Connect"},
     {&node_pool_schema, "scheduler_config", "a node pool's own scheduler settings (Enterprise)",
      "SchedulerConfiguration"},

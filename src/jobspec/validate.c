@@ -32,17 +32,6 @@ static void validate_identity(struct findings *f, const struct job *j)
         find(f, "Invalid job type: \"_core\"");
 }
 
-static void validate_type(struct findings *f, const struct job *j)
-{
-    if (j->type != JOB_BATCH && j->type != JOB_SYSBATCH && (j->periodic || j->parameterized))
-        find(f, "%s can only be used with \"batch\" or \"sysbatch\" scheduler",
-             j->periodic ? "Periodic" : "Parameterized job");
-    if (j->periodic && j->periodic->enabled)
-        find(f, "not supported yet: periodic jobs");
-    if (j->parameterized && !j->dispatched)
-        find(f, "not supported yet: parameterized jobs");
-}
-
 static void validate_regions(struct findings *f, const struct multiregion *m)
 {
     cleanup_map struct map seen = {0};
@@ -75,7 +64,7 @@ int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors)
     struct findings f = {.arena = a};
     cleanup_map struct map seen = {0};
     validate_identity(&f, j);
-    validate_type(&f, j);
+    validate_launches(&f, j);
     if (j->multiregion)
         validate_regions(&f, j->multiregion);
     if (j->task_groups.n == 0)
@@ -139,8 +128,7 @@ static void warn_task(struct findings *f, const struct task *t)
 {
     warn_identities(f, t);
     warn_vault(f, t);
-    if (t->actions.n)
-        find(f, "action blocks of task \"%s\" are not acted upon yet", nonull(t->name));
+    warn_actions(f, t);
     if (t->resources && t->resources->networks.n)
         find(f,
              "network in the resources of task \"%s\" is the form of before Nomad 0.12: write it "
@@ -148,11 +136,11 @@ static void warn_task(struct findings *f, const struct task *t)
              nonull(t->name));
 }
 
-static void warn_group(struct findings *f, const struct task_group *g)
+static void warn_group(struct findings *f, const struct job *j, const struct task_group *g)
 {
     warn_services(f, g, NULL);
-    if (g->max_run_duration != INT_UNSET)
-        find(f, "max_run_duration is not acted upon yet");
+    if (g->max_run_duration != INT_UNSET && !group_max_run(j, g))
+        find(f, "max_run_duration has an effect only in batch and sysbatch jobs, and above zero");
     OBJS_FOR (struct network_resource, n, g->networks)
         if (n->cni && !has_prefix(n->mode, "cni/"))
             find(f, "the cni block of a network has an effect only with mode \"cni/<name>\"");
@@ -169,7 +157,7 @@ int job_warnings(struct arena *a, const struct job *j, struct strs *ret_warnings
         find(&f, "all_at_once is not acted upon yet: what fits is placed");
     OBJS_FOR (struct task_group, g, j->task_groups) {
         f.where = arena_printf(a, "Group \"%s\"", nonull(g->name));
-        warn_group(&f, g);
+        warn_group(&f, j, g);
     }
     if (f.no_memory)
         return -ENOMEM;

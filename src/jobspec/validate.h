@@ -50,6 +50,10 @@ int canonical_vault(struct arena *a, struct vault_access *v);
 void validate_vault(struct findings *f, const struct task *t);
 void warn_vault(struct findings *f, const struct task *t);
 void validate_secrets(struct findings *f, const struct task *t); /* secrets.c */
+/* launches.c */
+void validate_launches(struct findings *f, const struct job *j);
+void validate_schedule(struct findings *f, const struct task *t);
+void warn_actions(struct findings *f, const struct task *t);
 void validate_volumes(struct findings *f, const struct job *j, const struct task_group *g);
 void validate_volume_mounts(struct findings *f, const struct task_group *g, const struct task *t);
 void validate_restart(struct findings *f, const struct restart_policy *p);

@@ -119,8 +119,11 @@ void validate_task(struct findings *f, const struct job *j, const struct task_gr
         if (!*t->env.items[i].key || strchr(t->env.items[i].key, '='))
             find(f, "env: no variable can have the name \"%s\"", t->env.items[i].key);
     validate_volume_mounts(f, g, t);
-    if (t->dispatch_payload)
-        find(f, "not supported yet: dispatch_payload");
+    const char *payload =
+        t->dispatch_payload ? arena_printf(f->arena, "local/%s", nonull(t->dispatch_payload->file))
+                            : NULL;
+    if (payload && path_escapes(payload))
+        find(f, "dispatch_payload: destination escapes allocation directory");
     OBJS_FOR (const struct service, s, t->services)
         validate_service(f, g, t, s);
     validate_constraints(f, &t->constraints, true);
@@ -131,5 +134,6 @@ void validate_task(struct findings *f, const struct job *j, const struct task_gr
     validate_consul(f, g->consul, t->consul);
     validate_vault(f, t);
     validate_secrets(f, t);
+    validate_schedule(f, t);
     validate_lifecycle(f, t);
 }

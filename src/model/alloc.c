@@ -100,6 +100,13 @@ static const struct field task_event_fields[] = {
 SCHEMA(task_event_schema, "TaskEvent", task_event_fields);
 #undef S
 
+static const char *const pause_texts[] = {[PAUSE_NONE] = "",
+                                          [PAUSE_SCHEDULED] = "scheduled_pause",
+                                          [PAUSE_FORCED] = "force_pause",
+                                          [PAUSE_FORBIDDEN] = "force_run",
+                                          [PAUSE_BY_SCHEDULE] = "schedule_resume"};
+const struct enum_def task_pause_texts = {pause_texts, ARRAY_LEN(pause_texts)};
+
 #define S struct task_state
 static const struct field task_state_fields[] = {
     F(1, state, "State", NULL, FT_ENUM, B, .texts = &task_run_state_texts),
@@ -109,6 +116,7 @@ static const struct field task_state_fields[] = {
     F(5, started_at, "StartedAt", NULL, FT_TIME, B),
     F(6, finished_at, "FinishedAt", NULL, FT_TIME, B),
     F(7, events, "Events", NULL, FT_OBJS, B, .sub = &task_event_schema),
+    F(8, paused, "Paused", NULL, FT_ENUM, B, .texts = &task_pause_texts),
 };
 SCHEMA(task_state_schema, "TaskState", task_state_fields);
 #undef S

@@ -54,13 +54,22 @@ struct task_event {
         *task_signal, *generic_source, *vault_error;
     int64_t exit_code, signal, disk_limit, kill_timeout, start_delay;
 };
+/* By its `schedule` block, or by a person, whose word holds until PAUSE_BY_SCHEDULE is asked for.
+ */
+enum task_pause { PAUSE_NONE, PAUSE_SCHEDULED, PAUSE_FORCED, PAUSE_FORBIDDEN, PAUSE_BY_SCHEDULE };
+extern const struct enum_def task_pause_texts;
 struct task_state {
     int32_t state; /* enum task_run_state */
     bool failed;
     int64_t restarts;
     nsec_t last_restart, started_at, finished_at;
     struct objs events; /* task_event */
+    int32_t paused;     /* enum task_pause */
 };
+static inline bool task_is_paused(const struct task_state *s)
+{
+    return s->paused == PAUSE_SCHEDULED || s->paused == PAUSE_FORCED;
+}
 struct node_score {
     struct uuid node_id;
     struct nmap scores;

@@ -57,7 +57,7 @@ struct node_pool {
 };
 struct periodic_launch {
     const char *ns, *id;
-    nsec_t launch; /* wall clock of the last start */
+    nsec_t launch; /* wall clock: its times until then are dealt with */
     uint64_t create_index, modify_index;
 };
 

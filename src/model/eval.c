@@ -140,6 +140,26 @@ static const struct field children_fields[] = {
 SCHEMA(children_summary_schema, "JobChildrenSummary", children_fields);
 #undef S
 
+static const char *const outcome_texts[] = {[RUN_OPEN] = "",
+                                            [RUN_COMPLETE] = "complete",
+                                            [RUN_STOPPED] = "stopped",
+                                            [RUN_TIMED_OUT] = "timed out",
+                                            [RUN_FAILED] = "failed"};
+const struct enum_def run_outcome_texts = {outcome_texts, ARRAY_LEN(outcome_texts)};
+
+#define S struct run_record
+static const struct field run_record_fields[] = {
+    F(1, succeeded, "Succeeded", NULL, FT_INT, B),
+    F(2, failed, "Failed", NULL, FT_INT, B),
+    F(3, skipped, "Skipped", NULL, FT_INT, B),
+    F(4, missed, "Missed", NULL, FT_INT, B),
+    F(5, last_success, "LastSuccess", NULL, FT_TIME, B),
+    F(6, last_failure, "LastFailure", NULL, FT_TIME, B),
+    F(7, last_skipped, "LastSkipped", NULL, FT_TIME, B),
+};
+SCHEMA(run_record_schema, "JobRuns", run_record_fields);
+#undef S
+
 #define S struct job_summary
 static const struct field job_summary_fields[] = {
     F(1, job_id, "JobID", NULL, FT_STR, B),
@@ -148,6 +168,8 @@ static const struct field job_summary_fields[] = {
     F(4, children, "Children", NULL, FT_OBJ, B, .sub = &children_summary_schema),
     F(5, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(6, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(7, runs, "Runs", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &run_record_schema),
+    F(8, outcome, "Outcome", NULL, FT_ENUM, B, .flags = FF_OMIT, .texts = &run_outcome_texts),
 };
 SCHEMA(job_summary_schema, "JobSummary", job_summary_fields);
 #undef S

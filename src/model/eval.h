@@ -67,10 +67,20 @@ struct group_summary {
 struct children_summary {
     int64_t pending, running, dead;
 };
+/* How a job ended that another one has launched. Of several allocations the highest counts. */
+enum run_outcome { RUN_OPEN, RUN_COMPLETE, RUN_STOPPED, RUN_TIMED_OUT, RUN_FAILED };
+/* Of a periodic or parameterized job; it outlasts the jobs that it launched. */
+struct run_record {
+    int64_t succeeded, failed;
+    int64_t skipped, missed; /* launches: the run before went on; no server led */
+    nsec_t last_success, last_failure, last_skipped; /* when they were launched, or were to be */
+};
 struct job_summary {
     const char *job_id, *ns;
     struct omap summary; /* group_summary by group */
     struct children_summary *children;
+    struct run_record *runs; /* NULL: there was none */
+    int32_t outcome;         /* enum run_outcome */
     uint64_t create_index, modify_index;
 };
 
@@ -82,10 +92,10 @@ struct plan_annotations {
     struct omap desired_tg_updates; /* desired_updates by group */
 };
 
-extern const struct enum_def eval_status_texts, deployment_status_texts;
+extern const struct enum_def eval_status_texts, deployment_status_texts, run_outcome_texts;
 extern const struct schema evaluation_schema, related_eval_schema, deployment_schema,
     deployment_state_schema, job_summary_schema, group_summary_schema, children_summary_schema,
-    desired_updates_schema, plan_annotations_schema;
+    desired_updates_schema, plan_annotations_schema, run_record_schema;
 
 /* Values of evaluation.triggered_by. */
 #define TRIGGER_JOB_REGISTER "job-register"
@@ -100,6 +110,7 @@ extern const struct schema evaluation_schema, related_eval_schema, deployment_sc
 #define TRIGGER_FAILED_FOLLOW_UP "failed-follow-up"
 #define TRIGGER_DISCONNECT_TIMEOUT "max-disconnect-timeout"
 #define TRIGGER_RECONNECT "reconnect"
+#define TRIGGER_PERIODIC "periodic-job"
 #define TRIGGER_SCALING "job-scaling"
 #define TRIGGER_DEPLOYMENT "deployment-watcher"
 

@@ -64,6 +64,8 @@ static const struct field task_fields[] = {
     F(27, vault, "Vault", "vault", FT_OBJ, N, .flags = FF_BLOCK, .sub = &vault_schema),
     F(28, consul, "Consul", "consul", FT_OBJ, N, .flags = FF_BLOCK, .sub = &consul_schema),
     F(29, secrets, "Secrets", "secret", FT_OBJS, D, .flags = FF_BLOCK, .sub = &secret_schema),
+    F(30, schedule, "Schedule", "schedule", FT_OBJ, I, .flags = FF_BLOCK,
+      .sub = &task_schedule_schema),
 };
 SCHEMA(task_schema, "Task", task_fields);
 #undef S
@@ -148,7 +150,7 @@ static const struct field job_fields[] = {
     F(20, parameterized, "ParameterizedJob", "parameterized", FT_OBJ, N, .flags = FF_BLOCK,
       .sub = &parameterized_schema),
     F(21, dispatched, "Dispatched", NULL, FT_BOOL, I),
-    F(22, payload, "Payload", NULL, FT_BYTES, D),
+    F(22, payload, "Payload", NULL, FT_BYTES, D, .flags = FF_SNAPPY),
     F(23, meta, "Meta", "meta", FT_SMAP, D, .flags = FF_BLOCK),
     F(24, ui, "UI", "ui", FT_OBJ, N, .flags = FF_BLOCK, .sub = &ui_schema),
     F(25, status, "Status", NULL, FT_ENUM, B, .texts = &job_status_texts),
@@ -162,6 +164,7 @@ static const struct field job_fields[] = {
     F(33, tag, "VersionTag", NULL, FT_OBJ, B, .sub = &version_tag_schema),
     F(34, multiregion, "Multiregion", "multiregion", FT_OBJ, I, .flags = FF_BLOCK,
       .sub = &multiregion_schema),
+    F(35, idempotency_token, "DispatchIdempotencyToken", NULL, FT_STR, I),
     F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_OMIT),
     F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
 };

@@ -227,6 +227,13 @@ struct action {
     const char *name, *command;
     struct strs args;
 };
+/* When a task runs: from each time of `start` to the next one of `end`, "minute hour". */
+struct schedule_cron {
+    const char *start, *end, *time_zone;
+};
+struct task_schedule {
+    struct schedule_cron *cron;
+};
 struct ui_link {
     const char *label, *url;
 };
@@ -253,6 +260,7 @@ struct task {
     const char *kill_signal;
     bool leader;
     struct consul_access *consul; /* NULL: its group's */
+    struct task_schedule *schedule;
 };
 
 struct task_group {
@@ -301,6 +309,7 @@ struct job {
     struct multiregion *multiregion; /* model/multiregion.h */
     bool dispatched;
     struct str payload;
+    const char *idempotency_token; /* of its dispatch */
     struct smap meta;
     bool stop, stable;
     uint64_t version;
@@ -324,7 +333,8 @@ extern const struct schema job_schema, task_group_schema, task_schema, resources
     volume_request_schema, mount_options_schema, volume_mount_schema, scaling_policy_schema,
     template_schema, change_script_schema, wait_schema, artifact_schema, log_config_schema,
     dispatch_payload_schema, lifecycle_schema, identity_schema, consul_schema, vault_schema,
-    secret_schema, action_schema, ui_schema, ui_link_schema, version_tag_schema;
+    secret_schema, action_schema, ui_schema, ui_link_schema, version_tag_schema,
+    task_schedule_schema, schedule_cron_schema;
 
 /* System and sysbatch jobs: on every node they may run on. */
 static inline bool job_runs_everywhere(const struct job *j)
@@ -355,4 +365,10 @@ static inline nsec_t group_stop_after(const struct task_group *g)
     return MAX(g->disconnect ? g->disconnect->stop_on_client_after
                              : g->stop_after_client_disconnect,
                (nsec_t)0);
+}
+/* After which time an allocation of the group is ended; 0: never. */
+static inline nsec_t group_max_run(const struct job *j, const struct task_group *g)
+{
+    return j->type == JOB_BATCH || j->type == JOB_SYSBATCH ? MAX(g->max_run_duration, (nsec_t)0)
+                                                           : 0;
 }

@@ -124,6 +124,22 @@ static const struct field periodic_fields[] = {
 SCHEMA(periodic_schema, "PeriodicConfig", periodic_fields);
 #undef S
 
+#define S struct schedule_cron
+static const struct field schedule_cron_fields[] = {
+    F(1, start, "Start", "start", FT_STR, I),
+    F(2, end, "End", "end", FT_STR, I),
+    F(3, time_zone, "Timezone", "timezone", FT_STR, I),
+};
+SCHEMA(schedule_cron_schema, "TaskScheduleCron", schedule_cron_fields);
+#undef S
+
+#define S struct task_schedule
+static const struct field task_schedule_fields[] = {
+    F(1, cron, "Cron", "cron", FT_OBJ, I, .flags = FF_BLOCK, .sub = &schedule_cron_schema),
+};
+SCHEMA(task_schedule_schema, "TaskSchedule", task_schedule_fields);
+#undef S
+
 #define S struct parameterized_config
 static const struct field parameterized_fields[] = {
     F(1, payload, "Payload", "payload", FT_STR, I, .def = "optional"),

@@ -42,4 +42,4 @@
 /* clang-format on */
 
 /* The lowest numbers that are free for a kind; `number` is 30 for those to come. */
-enum { NEXT_TABLE = 30, NEXT_ENTRY = 44 };
+enum { NEXT_TABLE = 30, NEXT_ENTRY = 46 };

@@ -2,6 +2,7 @@
 /* msgpack to objects, from the field tables. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <snappy-c.h>
 #include <stdio.h>
 
 #include "model/entry.h"
@@ -391,6 +392,21 @@ static int read_tri(struct in *in, const struct mp_head *h, int8_t *ret)
     return e;
 }
 
+/* Agents of 0.1.0 send the bytes as they are. */
+static int read_snappy(struct in *in, const struct mp_head *h, struct str *ret)
+{
+    size_t n;
+    int e = read_bytes(in, h, ret);
+    if (e < 0 || snappy_uncompressed_length(ret->p, ret->n, &n) != SNAPPY_OK || n > 4 << 20 ||
+        snappy_validate_compressed_buffer(ret->p, ret->n) != SNAPPY_OK)
+        return e;
+    char *plain = arena_alloc(in->a, n + 1);
+    if (!plain || snappy_uncompress(ret->p, ret->n, plain, &n) != SNAPPY_OK)
+        return -ENOMEM;
+    *ret = str_n(plain, n);
+    return 0;
+}
+
 static int read_field(struct in *in, const struct field *f, const struct mp_head *h, void *obj)
 {
     void *p = field_ptr(f, obj);
@@ -415,7 +431,7 @@ static int read_field(struct in *in, const struct field *f, const struct mp_head
     case FT_UUID:
         return uuid(in, h, p);
     case FT_BYTES:
-        return read_bytes(in, h, p);
+        return (f->flags & FF_SNAPPY ? read_snappy : read_bytes)(in, h, p);
     case FT_STRS:
     case FT_INTS:
     case FT_UUIDS:

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Objects to msgpack, from the field tables. */
+#include <snappy-c.h>
+
 #include "model/msgpack.h"
 
 #include <arpa/inet.h>
@@ -241,6 +243,16 @@ static void add_address(struct buf *b, const char *z)
         msgpack_nil(b);
 }
 
+static void write_snappy(struct buf *b, struct str bytes)
+{
+    size_t n = snappy_max_compressed_length(bytes.n);
+    cleanup_free char *packed = malloc(n);
+    if (packed && snappy_compress(bytes.p, bytes.n, packed, &n) == SNAPPY_OK)
+        msgpack_raw(b, str_n(packed, n));
+    else
+        b->failed = true;
+}
+
 static void add_field(struct buf *b, const struct field *f, const void *p, msgpack_shared_cb shared)
 {
     switch ((enum ftype)f->type) {
@@ -282,7 +294,9 @@ static void add_field(struct buf *b, const struct field *f, const void *p, msgpa
         msgpack_text(b, UUID_Z((const struct uuid *)p));
         break;
     case FT_BYTES:
-        if (((const struct str *)p)->n)
+        if (((const struct str *)p)->n && f->flags & FF_SNAPPY)
+            write_snappy(b, *(const struct str *)p);
+        else if (((const struct str *)p)->n)
             msgpack_raw(b, *(const struct str *)p);
         else
             msgpack_nil(b);

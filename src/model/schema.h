@@ -113,8 +113,9 @@ enum field_flags {
     FF_THERE =
         1
         << 10, /* FT_OBJ, maps, lists: in JSON an object of defaults, or [], where there is none */
-    FF_MB = 1 << 11,    /* FT_INT: MB; HCL: or a size with its unit, as text */
-    FF_BYTES = 1 << 12, /* likewise, of bytes */
+    FF_MB = 1 << 11,     /* FT_INT: MB; HCL: or a size with its unit, as text */
+    FF_BYTES = 1 << 12,  /* likewise, of bytes */
+    FF_SNAPPY = 1 << 13, /* FT_BYTES: compressed in msgpack */
 };
 
 struct enum_def {

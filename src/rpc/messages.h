@@ -796,6 +796,7 @@ struct alloc_exec_args {
     struct uuid alloc_id;
     const char *task;
     struct strs cmd;
+    const char *job_id, *action; /* the command is that of this action of the task */
     bool tty;
 };
 /* What goes over an exec session's stream as JSON, one a message, in either direction: input and

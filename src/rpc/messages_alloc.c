@@ -212,6 +212,8 @@ static const struct field alloc_exec_args_fields[] = {
     F(2, task, "Task", NULL, FT_STR, CHG_NONE),
     F(3, tty, "Tty", NULL, FT_BOOL, CHG_NONE),
     F(4, cmd, "Cmd", NULL, FT_STRS, CHG_NONE),
+    F(5, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+    F(6, action, "Action", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(alloc_exec_args_schema, "AllocExecRequest", alloc_exec_args_fields);
 #undef S

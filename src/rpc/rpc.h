@@ -138,7 +138,7 @@ struct rpc_table *rpc_table_free(struct rpc_table *t);
  * (rpc/route.h). */
 void rpc_register(struct rpc_table *t, const struct rpc_method *methods, size_t n, void *impl);
 
-/* Why a method of Nomad's, which nobody here answers, is missing: "parameterized jobs". NULL: it is
+/* Why a method of Nomad's, which nobody here answers, is missing: "volumes". NULL: it is
  * not one of those. */
 const char *rpc_absent(const char *method);
 const struct rpc_method *rpc_find(const struct rpc_table *t, const char *method); /* or NULL */

@@ -322,7 +322,8 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     assert(in->eval && in->node_cb && in->open_cb && in->planned_cb);
     assert(in->allocs || !in->n_allocs);
     const struct job *j = in->job;
-    bool living = j && !j->stop;
+    /* Of a job that launches others, `job plan` shows what a launch would do. */
+    bool living = j && !j->stop && (!job_is_template(j) || in->eval->annotate_plan);
     struct reconciler r = {
         .a = a,
         .in = in,

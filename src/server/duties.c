@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "sched/sched.h"
+#include "server/duties/periodic.h"
 #include "server/region_watch.h"
 #include "server/volume_work.h"
 
@@ -169,6 +170,7 @@ STATE_DUTY(follower)
 STATE_DUTY(volume_keeper)
 STATE_DUTY(turns)
 STATE_DUTY(deployments)
+STATE_DUTY(launcher)
 
 static int make_drainer(struct server *s)
 {
@@ -178,6 +180,11 @@ static int make_drainer(struct server *s)
 static int make_turns(struct server *s)
 {
     return (s->turns = duty_new(s->env, s->state, &turn_rules, NULL)) ? 0 : -ENOMEM;
+}
+
+static int make_launcher(struct server *s)
+{
+    return (s->launcher = duty_new(s->env, s->state, &periodic_rules, NULL)) ? 0 : -ENOMEM;
 }
 
 static int make_deployments(struct server *s)
@@ -254,6 +261,7 @@ static const struct {
     {make_drainer, start_drainer, stop_drainer, free_drainer},
     {make_turns, start_turns, stop_turns, free_turns},
     {make_deployments, start_deployments, stop_deployments, free_deployments},
+    {make_launcher, start_launcher, stop_launcher, free_launcher},
     {make_locks, start_locks, stop_locks, free_locks},
     {make_key_keeper, start_key_keeper, stop_key_keeper, free_key_keeper},
     {make_follower, start_follower, stop_follower, free_follower},

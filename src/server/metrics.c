@@ -45,16 +45,28 @@ static void loop_figures(struct server *s, const struct out *o)
     gauge(o, "nomad.raft.lastSnapshotIndex", (double)f.raft.last_snapshot_index);
 }
 
+struct figure {
+    const char *name;
+    int64_t value;
+};
+
+static void labelled(const struct out *o, const struct figure *all, size_t n,
+                     const struct metric_label *labels, size_t n_labels)
+{
+    for (size_t k = 0; k < n; k++)
+        o->cb(o->ctx, &(struct metric){.name = all[k].name,
+                                       .value = (double)all[k].value,
+                                       .labels = labels,
+                                       .n_labels = n_labels});
+}
+
 static void group_figures(const struct job_summary *sum, const struct okv *group,
                           const struct out *o)
 {
     const struct group_summary *g = group->value;
     const struct metric_label labels[] = {
         {"job", sum->job_id}, {"namespace", sum->ns}, {"task_group", group->key}};
-    const struct {
-        const char *name;
-        int64_t value;
-    } all[] = {
+    const struct figure all[] = {
         {"nomad.nomad.job_summary.queued", g->queued},
         {"nomad.nomad.job_summary.starting", g->starting},
         {"nomad.nomad.job_summary.running", g->running},
@@ -62,11 +74,22 @@ static void group_figures(const struct job_summary *sum, const struct okv *group
         {"nomad.nomad.job_summary.complete", g->complete},
         {"nomad.nomad.job_summary.lost", g->lost},
     };
-    for (size_t k = 0; k < ARRAY_LEN(all); k++)
-        o->cb(o->ctx, &(struct metric){.name = all[k].name,
-                                       .value = (double)all[k].value,
-                                       .labels = labels,
-                                       .n_labels = ARRAY_LEN(labels)});
+    labelled(o, all, ARRAY_LEN(all), labels, ARRAY_LEN(labels));
+}
+
+/* From the registration on, so that a job that never succeeds is noticed. */
+static void run_figures(const struct job_summary *sum, const struct out *o)
+{
+    const struct run_record r = sum->runs ? *sum->runs : (struct run_record){0};
+    const struct metric_label labels[] = {{"job", sum->job_id}, {"namespace", sum->ns}};
+    const struct figure all[] = {
+        {"nomad.nomad.job_runs.succeeded", r.succeeded},
+        {"nomad.nomad.job_runs.failed", r.failed},
+        {"nomad.nomad.job_runs.skipped", r.skipped},
+        {"nomad.nomad.job_runs.missed", r.missed},
+        {"nomad.nomad.job_runs.last_success", r.last_success / NSEC_SEC},
+    };
+    labelled(o, all, ARRAY_LEN(all), labels, ARRAY_LEN(labels));
 }
 
 static void job_figures(const struct snap *snap, bool children, const struct out *o)
@@ -87,8 +110,10 @@ static void job_figures(const struct snap *snap, bool children, const struct out
         gauge(o, names[i], count[i]);
     state_iter_all(&it, snap, TABLE_JOB_SUMMARIES);
     while ((sum = state_next(&it))) {
-        const struct job *of = children ? NULL : state_get_job(snap, sum->ns, sum->job_id);
-        for (size_t i = 0; i < sum->summary.n && (!of || isempty(of->parent_id)); i++)
+        const struct job *of = state_get_job(snap, sum->ns, sum->job_id);
+        if (of && job_is_template(of) && !of->stop)
+            run_figures(sum, o);
+        for (size_t i = 0; i < sum->summary.n && (children || !of || isempty(of->parent_id)); i++)
             group_figures(sum, &sum->summary.items[i], o);
     }
 }

@@ -162,6 +162,7 @@ static void register_methods(struct rpc_table *rpc, struct server *s)
 {
     rpc_register(rpc, job_methods, n_job_methods, s);
     rpc_register(rpc, job_change_methods, n_job_change_methods, s);
+    rpc_register(rpc, launch_methods, n_launch_methods, s);
     rpc_register(rpc, operator_methods, n_operator_methods, s);
     rpc_register(rpc, eval_methods, n_eval_methods, s);
     rpc_register(rpc, alloc_methods, n_alloc_methods, s);

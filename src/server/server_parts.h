@@ -54,7 +54,7 @@ struct server {
     struct scheduling *scheduling;
     struct heartbeat *heartbeat;
     struct collector *collector;
-    struct duty *drainer, *key_keeper, *follower, *volume_keeper, *turns, *deployments;
+    struct duty *drainer, *key_keeper, *follower, *volume_keeper, *turns, *deployments, *launcher;
     struct deployment_options deployment_options;
     size_t duties_made, duties_freed; /* of those, until now */
     void (*duties_freed_cb)(void *ctx);
@@ -150,6 +150,8 @@ struct registration {
 };
 void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
                          const struct registration *how);
+/* The scheduler configuration allows new work; else the call has failed. */
+bool server_takes_jobs(struct server *s, struct rpc_call *call);
 /* Same without a call: the server's own duties. Negative errno: the log refused it, try again. */
 int server_write_own(struct server *s, const struct command *c);
 
@@ -253,11 +255,11 @@ extern const struct rpc_method gossip_methods[], job_methods[], eval_methods[], 
     access_methods[], role_methods[], auth_methods[], binding_methods[], deployment_methods[],
     told_methods[], keyring_methods[], scaling_methods[], service_methods[], variable_methods[],
     deployment_change_methods[], quota_methods[], one_time_methods[], volume_methods[],
-    volume_claim_methods[];
+    volume_claim_methods[], launch_methods[];
 extern const size_t n_gossip_methods, n_job_methods, n_eval_methods, n_alloc_methods,
     n_node_methods, n_status_methods, n_members_methods, n_raft_methods, n_snapshot_methods,
     n_system_methods, n_named_methods, n_job_change_methods, n_operator_methods, n_search_methods,
     n_access_methods, n_role_methods, n_auth_methods, n_binding_methods, n_deployment_methods,
     n_told_methods, n_keyring_methods, n_scaling_methods, n_service_methods, n_variable_methods,
     n_deployment_change_methods, n_quota_methods, n_one_time_methods, n_volume_methods,
-    n_volume_claim_methods;
+    n_volume_claim_methods, n_launch_methods;

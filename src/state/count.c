@@ -4,6 +4,7 @@
  * allocations stay counted when they are deleted. */
 #include <errno.h>
 
+#include "model/launch.h"
 #include "state/state_impl.h"
 
 static struct node_usage usage_of(const struct allocation *a)
@@ -157,6 +158,57 @@ void summarise_child(struct state *st, const struct job *child, int from, int to
         --*minus;
     if (plus)
         ++*plus;
+}
+
+struct run_record *state_change_runs(struct state *st, const char *ns, const char *id)
+{
+    struct record *r;
+    struct job_summary *s = own_summary(st, ns, id, &r);
+    if (s && !s->runs && !(s->runs = arena_new_of(r->arena, struct run_record)))
+        must(-ENOMEM, "extending a job summary");
+    return s ? s->runs : NULL;
+}
+
+/* A lost allocation whose replacement had to wait for room does not name it: so what counts for a
+ * batch job is whether enough have ended well. */
+static enum run_outcome outcome_of_run(const struct state *st, const struct job *j)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    enum run_outcome worst = RUN_OPEN;
+    int64_t lacking = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        lacking += g->count;
+    state_allocs_by_job(&it, state_txn(st), j->ns, j->id);
+    while ((x = state_next(&it))) {
+        enum run_outcome o = outcome_of(x->desired_status, x->client_status, x->client_description);
+        lacking -= o == RUN_COMPLETE;
+        if (!alloc_is_replaced(x) && o > worst)
+            worst = o;
+    }
+    if (j->type == JOB_BATCH ? lacking <= 0 : worst == RUN_COMPLETE)
+        return RUN_COMPLETE;
+    return worst > RUN_COMPLETE ? worst : j->stop ? RUN_STOPPED : RUN_FAILED;
+}
+
+void summarise_run(struct state *st, const struct job *child)
+{
+    const struct job_summary *old = state_get_job_summary(state_txn(st), child->ns, child->id);
+    if (!old || isempty(child->parent_id) || job_is_template(child) || old->outcome == RUN_COMPLETE)
+        return;
+    enum run_outcome o = outcome_of_run(st, child);
+    if (old->outcome != RUN_OPEN &&
+        o != RUN_COMPLETE) /* a look at a dead job is no second failure */
+        return;
+    own_summary(st, child->ns, child->id, NULL)->outcome = (int32_t)o;
+    struct run_record *runs = state_change_runs(st, child->ns, child->parent_id);
+    if (runs && o == RUN_COMPLETE) {
+        runs->succeeded++;
+        runs->last_success = MAX(runs->last_success, child->submit_time);
+    } else if (runs) {
+        runs->failed++;
+        runs->last_failure = MAX(runs->last_failure, child->submit_time);
+    }
 }
 
 static int64_t *client_counter(struct group_summary *g, int32_t status)

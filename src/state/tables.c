@@ -117,7 +117,9 @@ NAMED_KINDS(KIND)
 static size_t job_everywhere(const struct obj *o, char *out)
 {
     const struct job *j = DATA(o, job);
-    bool wanted = job_runs_everywhere(j) && !j->stop && !job_is_template(j);
+    /* What was launched is for the nodes of its time. */
+    bool launched = j->type == JOB_SYSBATCH && !isempty(j->parent_id);
+    bool wanted = job_runs_everywhere(j) && !j->stop && !job_is_template(j) && !launched;
     return wanted ? job_by_id(o, out) : STORE_NO_KEY;
 }
 

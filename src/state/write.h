@@ -68,6 +68,8 @@ int state_upsert_named(struct state *st, enum state_table table, const void *obj
 int state_delete_named(struct state *st, enum state_table table, const char *name);
 int state_set_scheduler_config(struct state *st, const struct scheduler_config *c);
 int state_set_autopilot_config(struct state *st, const struct autopilot_config *c);
+/* In the job's summary, to be changed during this transaction; NULL: there is no such job. */
+struct run_record *state_change_runs(struct state *st, const char *ns, const char *id);
 int state_upsert_launch(struct state *st, const struct periodic_launch *l);
 /* Of an allocation that lives. They go when it ends. */
 int state_upsert_service(struct state *st, const struct service_registration *r);

@@ -10,6 +10,7 @@ enum {
     VERSIONS_KEPT = 6,
     /* Entries since this version keep the status of a job's newest version up to date. */
     VERSIONS_SETTLE = 3,
+    RUNS_COUNT = 5, /* ... and note how launched jobs have ended */
 };
 
 static struct job_stats stats_of(const struct state *st, const struct job *j)
@@ -75,6 +76,8 @@ void settle_jobs(struct state *st)
         if (snap_entry_version(state_txn(st)) >= VERSIONS_SETTLE)
             must(put_version(st, r), "storing a job version");
         summarise_child(st, own, (int)old, (int)now);
+        if (now == JOB_DEAD && snap_entry_version(state_txn(st)) >= RUNS_COUNT)
+            summarise_run(st, own);
     }
     forget_dirty(st);
 }
@@ -182,6 +185,7 @@ int state_delete_job(struct state *st, const char *ns, const char *id)
     forget_claims(st, j->ns, j->id);
     delete_plain(st, TABLE_JOB_SUMMARIES, &k);
     delete_plain(st, TABLE_JOB_SCALING, &k);
+    delete_plain(st, TABLE_PERIODIC_LAUNCHES, &k);
     int q = delete_plain(st, TABLE_JOBS, &k);
     state_unref(j);
     return q;

@@ -13,7 +13,7 @@ from jobs import start_agent
 # Fields that are missing on purpose.
 FIELDS = {
     "of features that are missing: always empty": "ConsulNamespace VaultNamespace NomadTokenID"
-    " DispatchIdempotencyToken VolumeEvalID VolumeEvalIndex NextToken Paused SecretsMB"
+    " VolumeEvalID VolumeEvalIndex NextToken SecretsMB"
     " CSIControllerPlugins CSINodePlugins PrecisionGauges",
     "no workload identity is signed": "Identity SigningKeyID IdentitySigningKeyID NodeIdentityTTL",
     "settings that are missing": "NodeLimitForFeasibilityChecks EnableRedundancyZones"
@@ -38,7 +38,6 @@ ANSWERS = {
     "a mistake of the caller is none of the server": [r" status: 40[04], not 500$"],
     "an error has its text": [r"^GET /v1/nope type: "],
     "a file that is not there is an error": [r"\?path=/alloc/nope status: 404"],
-    "periodic jobs are missing": [r"/periodic/force status: 501"],
     "an error has no index": [r"^GET /v1/job/nope/versions headers: \[\]"],
 }
 

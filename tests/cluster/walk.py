@@ -192,6 +192,27 @@ def revert(walk):
 
 
 @step(2)
+def launch(walk):
+    """A run by hand, which may be too slow. The clock's own time never comes."""
+    group = {"Name": "g", "Tasks": [task("t", walk.dice.choice(["true", "sleep 5"]))]}
+    name, how, verb = walk.dice.choice(
+        [
+            ("walk-nightly", {"Periodic": {"Spec": "0 0 1 1 * 2099"}}, "/periodic/force"),
+            ("walk-asked", {"ParameterizedJob": {}}, "/dispatch"),
+        ]
+    )
+    job = {"ID": name, "Type": "batch", "TaskGroups": [group | {"MaxRunDuration": 10**9}]}
+    walk.ask("PUT", "/v1/jobs", {"Job": job | how})
+    walk.ask("PUT", walk.job(name, verb), {"Count": 2, "Payload": "eA=="})
+
+
+@step(2)
+def pause(walk):
+    state = walk.dice.choice(["pause", "run", "scheduled"])
+    walk.ask("PUT", f"/v1/client/allocation/{walk.alloc()}/pause", {"ScheduleState": state})
+
+
+@step(2)
 def evaluate(walk):
     name = walk.name()
     options = {"ForceReschedule": walk.dice.random() < 0.5}

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One executable a directory under test; each has its own folder and meson.build here.
 subdir('base')
+subdir('calendar')
 subdir('jwt')
 subdir('hcl')
 subdir('raft')

@@ -46,7 +46,7 @@ static void decide_begin(struct alloc_fsm_task *tasks, size_t n, bool stopping)
             continue;
         if (t->role == ROLE_POSTSTOP)
             t->begin = others_dead;
-        else if (!stopping && !t->kill && !ends_to_rerun)
+        else if (!stopping && !t->kill && !ends_to_rerun && !task_is_paused(t->state))
             t->begin = t->role == ROLE_MAIN ? prestart
                        : t->role == ROLE_POSTSTART || t->role == ROLE_POSTSTART_SIDECAR
                            ? prestart && main_started

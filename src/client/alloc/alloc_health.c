@@ -9,7 +9,7 @@ static nsec_t all_running_since(const struct alloc_fsm_task *tasks, size_t n)
     nsec_t since = 1;
     for (size_t i = 0; i < n; i++) {
         const struct task_state *s = tasks[i].state;
-        if (tasks[i].role == ROLE_POSTSTOP)
+        if (tasks[i].role == ROLE_POSTSTOP || (task_is_paused(s) && !s->failed))
             continue;
         bool may_end = tasks[i].role == ROLE_PRESTART || tasks[i].role == ROLE_POSTSTART;
         if (s->failed || (s->state == TASK_DEAD && !may_end))
@@ -56,21 +56,6 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
 
 /* ---- the shell ---- */
 
-static void on_timer(void *user)
-{
-    struct alloc_runner *ar = user;
-    allocs_soon(ar->allocs, ar);
-}
-
-static void wait_until(struct alloc_runner *ar, nsec_t at)
-{
-    if (!ar->health_timer)
-        ar->health_timer = env_timer_new(ar->home.env, ar);
-    if (ar->health_timer)
-        env_timer_start(ar->health_timer, on_timer,
-                        (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1);
-}
-
 static void tell(struct alloc_runner *ar, bool healthy)
 {
     ar->health = healthy;
@@ -97,7 +82,7 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     enum alloc_health h = alloc_health_decide(t, ar->home.n_tasks, times, ar->received_at,
                                               ar->allocs->ops->passing_since(ar), now_wall(), &at);
     if (h == HEALTH_WAIT)
-        wait_until(ar, at);
+        alloc_runner_look_at(ar, &ar->health_timer, at);
     else
         tell(ar, h == HEALTH_GOOD);
 }

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
+#include "model/launch.h"
 #include "model/moving.h"
 #include "systemd/relay_unit.h"
 
@@ -14,7 +15,7 @@
 
 static bool is_stopping(const struct alloc_runner *ar)
 {
-    return ar->removed || ar->home.alloc->desired_status != ALLOC_RUN;
+    return ar->removed || ar->timed_out || ar->home.alloc->desired_status != ALLOC_RUN;
 }
 
 /* ---- the ones before it ---- */
@@ -85,6 +86,8 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
     int32_t status = alloc_fsm_status(t, ar->home.n_tasks, ret_text);
     if (status == ALLOC_PENDING && alloc_runner_moves_data(ar))
         *ret_text = ALLOC_TAKES_DATA;
+    if (status == ALLOC_COMPLETE && ar->timed_out)
+        *ret_text = ALLOC_TIMED_OUT;
     return status;
 }
 
@@ -97,7 +100,7 @@ static bool must_outlive_power(const struct alloc_runner *ar)
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
         must |= tr->fsm.killed || tr->stop_requested || tr->fsm.state > TFS_RUNNING ||
-                tr->fsm.restart.count > 0;
+                tr->fsm.restart.count > 0 || tr->status.head.paused != PAUSE_NONE;
     }
     return must;
 }
@@ -110,6 +113,7 @@ int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
                                .job = ar->home.alloc->job,
                                .received_at = ar->received_at,
                                .removed = ar->removed,
+                               .timed_out = ar->timed_out,
                                .checks = ar->checks_record};
     struct alloc_deployment_status health = {.healthy = (int8_t)ar->health,
                                              .timestamp = ar->health_at};
@@ -345,6 +349,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->found = true;
         ar->received_at = rec->received_at;
         ar->removed = rec->removed;
+        ar->timed_out = rec->timed_out;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
     }
     if (rec && rec->network)
@@ -387,6 +392,7 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
             task_runner_free(&ar->home.tasks[i]);
     steps_leave(&ar->steps);
     env_timer_free(ar->health_timer);
+    env_timer_free(ar->clock_timer);
     units_cancel(ar->home.env->units, ar);
     record_store_cancel(ar->home.env->store, ar);
     if (map_get(&ar->allocs->by_id, uuid_key(&ar->home.id)) == ar)
@@ -573,8 +579,8 @@ static void log_end(const struct alloc_runner *ar)
         }
     log_at(why.n ? LOGL_WARN : LOGL_INFO, "client",
            "allocation %s of job \"%s\", group \"%s\" ended: %s%s", UUID_Z(&ar->home.id),
-           ar->home.alloc->job_id, ar->home.alloc->task_group, ar->client_description,
-           nonull(why.p));
+           ar->home.alloc->job_id, ar->home.alloc->task_group,
+           ar->timed_out ? ALLOC_TIMED_OUT : ar->client_description, nonull(why.p));
 }
 
 static void became_done(struct alloc_runner *ar)
@@ -614,6 +620,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         return;
     go_on_tasks(ar);
     restart_sidecars(ar);
+    if (!is_stopping(ar))
+        alloc_runner_check_clock(ar);
     cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
     if (!t)
         return;

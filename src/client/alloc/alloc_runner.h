@@ -94,7 +94,8 @@ struct alloc_runner {
     bool gone;         /* nothing of it is left running */
     int health;        /* TRI: deployment health as reported */
     nsec_t received_at, health_at;
-    struct client_timer *health_timer;
+    struct client_timer *health_timer, *clock_timer;
+    bool timed_out;              /* by max_run_duration: its tasks are ended */
     struct alloc_checks *checks; /* client/check; NULL: there was none yet */
     char *checks_record;         /* alloc_record.checks; allocated */
     int32_t client_status;       /* as last computed */
@@ -121,6 +122,11 @@ bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allo
 void alloc_runner_evaluate(struct alloc_runner *ar);
 void alloc_runner_remove(struct alloc_runner *ar); /* end its tasks, then destroy and free it */
 void alloc_runner_changed(struct alloc_runner *ar);
+/* alloc_clock.c */
+void alloc_runner_check_clock(struct alloc_runner *ar);
+void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
+/* It is evaluated at that time of the wall clock, by one of its timers. */
+void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);
 /* Its record: record_store_save(). */
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
 /* It wants the disk of the one that it replaces. */

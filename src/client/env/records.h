@@ -49,7 +49,8 @@ struct alloc_record {
     struct alloc_deployment_status *health;
     struct alloc_network_status *network; /* NULL: the host's */
     nsec_t received_at;
-    bool removed;       /* the servers forgot it: only clean-up is left */
+    bool removed; /* the servers forgot it: only clean-up is left */
+    bool timed_out;
     const char *checks; /* how they stand, in the words of client/check; NULL: there are none */
 };
 

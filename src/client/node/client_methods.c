@@ -8,14 +8,16 @@
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "base/signals.h"
+#include "rpc/messages_launch.h"
 #include "rpc/messages_volume.h"
 
-/* ---- Allocations.Restart, Allocations.Signal ---- */
+/* ---- Allocations.Restart, Allocations.Signal, pauses ---- */
 
 struct verb {
     void (*run)(struct alloc_runner *ar, struct task_runner *tr, const struct verb *v);
     bool to_all; /* not only to those that run */
     int sig;
+    enum task_pause pause;
 };
 
 static void restart_one(struct alloc_runner *ar unused_arg, struct task_runner *tr,
@@ -79,6 +81,41 @@ void client_alloc_restart(void *impl, struct rpc_call *call)
         return;
     }
     apply_verb(impl, call, &args->alloc_id, args->task_name, &v);
+}
+
+static void pause_task(struct alloc_runner *ar unused_arg, struct task_runner *tr,
+                       const struct verb *v)
+{
+    if (tr->fsm.state != TFS_DEAD)
+        alloc_runner_pause(tr, v->pause);
+}
+
+static void set_pause(void *impl, struct rpc_call *call)
+{
+    const struct pause_args *args = call->args;
+    struct verb v = {.run = pause_task, .to_all = true};
+    for (v.pause = PAUSE_FORCED; v.pause <= PAUSE_BY_SCHEDULE; v.pause++)
+        if (streq(args->state, task_pause_texts.texts[v.pause])) {
+            apply_verb(impl, call, &args->alloc_id, args->task, &v);
+            return;
+        }
+    rpc_fail(call, 400, "Not a valid task schedule state");
+}
+
+static void get_pause(void *impl, struct rpc_call *call)
+{
+    const struct pause_args *args = call->args;
+    const struct alloc_runner *ar = client_find(impl, &args->alloc_id);
+    const struct task_runner *tr = ar ? task_home_find(&ar->home, nonull(args->task)) : NULL;
+    struct pause_reply *reply = rpc_reply(call);
+    if (!tr) {
+        rpc_fail(call, 404, "Could not find task runner for task: %s", nonull(args->task));
+    } else if (!reply) {
+        rpc_fail(call, 503, "out of memory");
+    } else {
+        reply->state = tr->status.head.paused;
+        rpc_finish(call);
+    }
 }
 
 void client_alloc_signal(void *impl, struct rpc_call *call)
@@ -166,6 +203,20 @@ static const struct rpc_method methods[] = {
      .flags = RPC_CLIENT,
      .capability = CAP_ALLOC_LIFECYCLE,
      .handle = client_alloc_restart},
+    {.name = "Allocations.SetPauseState",
+     .server_name = "ClientAllocations.SetPauseState",
+     .args = &pause_args_schema,
+     .reply = &index_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_PAUSE_ALLOC,
+     .handle = set_pause},
+    {.name = "Allocations.GetPauseState",
+     .server_name = "ClientAllocations.GetPauseState",
+     .args = &pause_args_schema,
+     .reply = &pause_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_READ_JOB,
+     .handle = get_pause},
     {.name = "Allocations.Signal",
      .server_name = "ClientAllocations.Signal",
      .args = &alloc_signal_args_schema,

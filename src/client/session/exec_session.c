@@ -290,9 +290,12 @@ static struct task_runner *find_task(const struct allocs *all, struct rpc_call *
         rpc_fail(call, 403, "Permission denied");
     else if (!ar)
         rpc_fail(call, 404, "Unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
+    else if (!isempty(args->job_id) && !streq(args->job_id, ar->home.alloc->job_id))
+        rpc_fail(call, 400, "job %s does not have allocation %s", args->job_id,
+                 UUID_Z(&args->alloc_id));
     else if (isempty(args->task))
         rpc_fail(call, 400, "must provide task name");
-    else if (args->cmd.n == 0)
+    else if (args->cmd.n == 0 && isempty(args->action))
         rpc_fail(call, 400, "command is not present");
     else if (!tr)
         rpc_fail(call, 400, "unknown task name \"%s\"", args->task);
@@ -305,11 +308,30 @@ static struct task_runner *find_task(const struct allocs *all, struct rpc_call *
     return NULL;
 }
 
+/* Its command becomes the call's. False: the call has failed. */
+static bool take_action(struct rpc_call *call, const struct task *t)
+{
+    struct alloc_exec_args *args = call->args;
+    OBJS_FOR (const struct action, x, t->actions) {
+        if (!streq(x->name, args->action) || isempty(x->command))
+            continue;
+        args->cmd = (struct strs){0};
+        int r = strs_add(call->arena, &args->cmd, x->command);
+        for (size_t i = 0; r == 0 && i < x->args.n; i++)
+            r = strs_add(call->arena, &args->cmd, x->args.items[i]);
+        if (r < 0)
+            rpc_fail(call, 500, "out of memory");
+        return r == 0;
+    }
+    rpc_fail(call, 400, "action %s not found in task %s", args->action, t->name);
+    return false;
+}
+
 void exec_session_open(const struct allocs *all, struct rpc_call *call, struct rpc_stream *stream)
 {
     const struct alloc_exec_args *args = call->args;
     struct task_runner *tr = find_task(all, call);
-    if (!tr)
+    if (!tr || (!isempty(args->action) && !take_action(call, tr->task)))
         return;
     struct exec_session *s = session_new(tr, &args->cmd, args->tty, stream);
     if (!s) {

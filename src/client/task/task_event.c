@@ -45,6 +45,9 @@ static const struct note_kind kinds[NOTE_MAX] = {
     [NOTE_NOT_DELAYING] = {"Skipping shutdown delay", "message", "", 0},
     [NOTE_TEMPLATE] = {"Template", "message", "", 0},
     [NOTE_HOOK_MESSAGE] = {"Task hook message", "message", "", 0},
+    [NOTE_PAUSING] = {"Pausing", "message", "", 0},
+    [NOTE_RUNNING] = {"Running", "message", "", 0},
+    [NOTE_TIMED_OUT] = {"Timed Out", "message", "", 0},
 };
 
 const char *task_note_type_name(enum task_note_type type)

@@ -35,6 +35,9 @@ enum task_note_type {
     NOTE_NOT_DELAYING,
     NOTE_TEMPLATE,
     NOTE_HOOK_MESSAGE,
+    NOTE_PAUSING,
+    NOTE_RUNNING,
+    NOTE_TIMED_OUT,
     NOTE_MAX
 };
 

@@ -77,6 +77,17 @@ RECORD(job_tag, F(3, job_tag.ns, "Namespace", NULL, FT_STR, B),
        F(120, job_tag.tag, "Tag", NULL, FT_OBJ, B, .sub = &version_tag_schema),
        F(121, job_tag.name, "Name", NULL, FT_STR, B),
        F(122, job_tag.latest, "Latest", NULL, FT_BOOL, B));
+#define LAUNCH                                                                                     \
+    F(3, launch.ns, "Namespace", NULL, FT_STR, B), F(4, launch.job_id, "JobID", NULL, FT_STR, B),  \
+        EVALS, F(19, launch.job_modify_index, "JobModifyIndex", NULL, FT_UINT, B)
+RECORD(periodic, LAUNCH, F(20, launch.after, "After", NULL, FT_TIME, B),
+       F(21, launch.until, "Until", NULL, FT_TIME, B),
+       F(22, launch.missed, "Missed", NULL, FT_INT, B));
+RECORD(dispatch, LAUNCH, F(20, launch.with.payload, "Payload", NULL, FT_BYTES, B),
+       F(21, launch.with.meta, "Meta", NULL, FT_SMAP, B),
+       F(22, launch.with.token, "Token", NULL, FT_STR, B),
+       F(23, launch.with.priority, "Priority", NULL, FT_INT, B),
+       F(24, launch.with.count, "Count", NULL, FT_INT, B));
 RECORD(node_register, EVALS,
        F(8, node_register.node, "Node", NULL, FT_OBJ, B, .sub = &node_schema));
 RECORD(node_status, EVALS, F(9, node_status.id, "NodeID", NULL, FT_UUID, B),
@@ -216,6 +227,8 @@ const struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_VOLUME] = {"volume", &volume, fsm_volume, 5},
     [CMD_VOLUME_CLAIM] = {"volume-claim", &volume_claim, fsm_volume_claim, 5},
     [CMD_JOB_TAG] = {"job-tag", &job_tag, fsm_job_tag, 5},
+    [CMD_PERIODIC] = {"periodic", &periodic, fsm_periodic, 5},
+    [CMD_DISPATCH] = {"dispatch", &dispatch, fsm_dispatch, 5},
     [CMD_DEPLOYMENT] = {"deployment", &deployment_change, fsm_deployment, 5},
     [CMD_ACCESS] = {"access", &access_change, fsm_access, 5},
     [CMD_ONE_TIME_TOKEN] = {"one-time-token", &one_time_token, fsm_one_time_token, 5},

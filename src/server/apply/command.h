@@ -10,13 +10,14 @@
  * events, and say how many of their versions are kept; each version keeps the status that it ended
  * with; nodes are purged, and may limit how many allocations they get. 4, instances of services,
  * and a client's word that comes after a later one is not heard. 5, access control, variables,
- * keys, quotas, volumes that nodes make, and deployments. */
+ * keys, quotas, volumes that nodes make, deployments, and jobs that launch others. */
 #pragma once
 #include "model/access.h"
 #include "model/cluster.h"
 #include "model/eval.h"
 #include "model/job_history.h"
 #include "model/kinds.h"
+#include "model/launch.h"
 #include "server/apply/entry.h"
 
 enum { COMMAND_VERSION = 5 };
@@ -51,8 +52,10 @@ enum command_type {
     CMD_ROOT_KEYS,
     CMD_VOLUME = 40, /* this and the next: since version 5 */
     CMD_VOLUME_CLAIM,
-    CMD_DEPLOYMENT, /* this and the next: since version 5 */
+    CMD_DEPLOYMENT, /* this and the next three: since version 5 */
     CMD_JOB_TAG,
+    CMD_PERIODIC,
+    CMD_DISPATCH,
 #define KIND(type, ID, text, table, entry, ...) CMD_##ID = (entry),
     NAMED_KINDS(KIND) /* objects to store, names of others to delete */
 #undef KIND
@@ -125,6 +128,13 @@ struct command {
             struct version_tag *tag; /* NULL: what has that name loses it */
             const char *name;
         } job_tag;
+        struct { /* the child is made from the stored job, and named by the evaluation */
+            const char *ns, *job_id;
+            uint64_t job_modify_index;
+            nsec_t after, until; /* periodic_launch.launch as it is, and will be; 0: by a person */
+            int64_t missed;      /* times between the two */
+            struct dispatch with;
+        } launch;
         struct {
             const char *ns, *job_id;
             struct scaling_event *event;

@@ -18,6 +18,7 @@ struct fsm_result {
     } variable;
     uint64_t create_index; /* of the variable that was stored */
     int64_t create_time, modify_time;
+    uint64_t job_modify_index; /* of the job that was registered */
     uint64_t dropped; /* placements of a plan that were refused; its evaluation is tried again */
     bool reverted;    /* the job of a deployment that failed, to what became this version: */
     uint64_t reverted_version;
@@ -37,3 +38,6 @@ int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err
 const char *fsm_preset_pool(const struct snap *snap, const char *ns);
 /* Is the job that is there (0: none) of that modify index? UINT64_MAX: any is. -ESTALE. */
 int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err);
+/* The job that was dispatched from that one with the token; NULL: none, or there is no token. */
+const struct job *fsm_dispatched_with(struct arena *a, const struct snap *snap, const char *ns,
+                                      const char *id, const char *token);

@@ -47,6 +47,9 @@ void fsm_job_register(struct fsm_apply *f)
         return;
     }
     /* The same job again is not a new version; its evaluation runs all the same. */
+    /* A launch that is just due is not lost to an update that leaves the times as they are. */
+    bool same_times = job_follows_clock(old) && j->periodic &&
+                      model_equal(&periodic_schema, old->periodic, j->periodic, false);
     bool joint = !uuid_is_zero(&c->job_register.joint);
     if (!old || joint || !model_equal(&job_schema, old, j, false)) {
         state_keep_versions(f->st, c->version >= 3 ? c->job_register.versions_kept : 0);
@@ -58,10 +61,16 @@ void fsm_job_register(struct fsm_apply *f)
         fsm_outdate_deployment(f, j->ns, j->id);
     }
     const struct job *now = state_get_job(f->snap, j->ns, j->id);
+    f->result->job_modify_index = now->job_modify_index;
     if (joint)
         fsm_await_regions(f, now);
     if (c->job_register.event)
         state_add_scaling_event(f->st, j->ns, j->id, c->job_register.event);
+    if (c->version >= 5 && job_is_template(now)) {
+        if (!same_times)
+            fsm_start_clock(f, now);
+        return;
+    }
     OBJS_FOR (struct evaluation, e, c->evals)
         e->job_modify_index = now->job_modify_index;
     fsm_put_evals(f);

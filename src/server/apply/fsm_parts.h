@@ -16,6 +16,8 @@ void fsm_job_deregister(struct fsm_apply *f);
 void fsm_job_stable(struct fsm_apply *f);
 void fsm_scaling_event(struct fsm_apply *f);
 void fsm_job_tag(struct fsm_apply *f);
+void fsm_periodic(struct fsm_apply *f);
+void fsm_dispatch(struct fsm_apply *f);
 void fsm_node_register(struct fsm_apply *f);
 void fsm_node_status(struct fsm_apply *f);
 void fsm_node_eligibility(struct fsm_apply *f);
@@ -55,6 +57,9 @@ void fsm_plan_deployed(struct fsm_apply *f);
 void fsm_plan_deployment(struct fsm_apply *f);
 /* After a change of the job: ends the deployment of what it was. */
 void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job_id);
+
+/* fsm_launch.c. The times of a periodic job count from this entry on. */
+void fsm_start_clock(struct fsm_apply *f, const struct job *j);
 
 /* fsm_variable.c. False: the root key went after the entry was made, which then changes nothing. */
 bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_id);

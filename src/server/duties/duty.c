@@ -112,11 +112,11 @@ static void decide(void *ctx)
 static void decided(void *ctx)
 {
     struct duty_run *run = ctx;
-    state_unpin(run->snap);
     run->proposed = 1; /* ourselves */
     if (run->r == 0 && run->d->leading)
         OBJS_FOR (struct command, c, run->result.commands)
             propose(run, c);
+    state_unpin(run->snap); /* the commands borrow from it */
     on_applied(run, 0, NULL);
 }
 

@@ -329,10 +329,12 @@ static void handle_evaluate(void *impl, struct rpc_call *call)
         return;
     struct snap *snap = state_pin(s->state);
     const struct job *j = state_get_job(snap, args->c.ns, args->job_id);
-    int r = j ? fill_evaluate(s, call, snap, j, c) : -ENOENT;
+    int r = !j ? -ENOENT : job_is_template(j) ? -EINVAL : fill_evaluate(s, call, snap, j, c);
     state_unpin(snap);
     if (r == -ENOENT)
         rpc_fail(call, 404, "job not found");
+    else if (r == -EINVAL)
+        rpc_fail(call, 400, "can't evaluate periodic or parameterized job");
     else if (r < 0)
         no_memory(call);
     else

@@ -27,6 +27,22 @@ static int check_type(struct server *s, struct arena *a, const struct job *j, st
     return text ? strs_add(a, errors, text) : -ENOMEM;
 }
 
+/* Nobody would look after the allocations of a job that only launches others. */
+static int check_launches(struct server *s, struct arena *a, const struct job *j,
+                          struct strs *errors)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct job *old = j->id ? state_get_job(snap, j->ns, j->id) : NULL;
+    if ((job_follows_clock(j) || job_awaits_dispatch(j)) && s->env->command_version < 5)
+        return strs_add(a, errors,
+                        "periodic and parameterized jobs need all servers to be upgraded");
+    if (old && job_is_template(j) && !job_is_template(old))
+        return strs_add(a, errors,
+                        "cannot update a plain job to being periodic or parameterized (job stop "
+                        "-purge makes room for it)");
+    return 0;
+}
+
 static int check_regions(const struct server *s, struct arena *a, const struct job *j,
                          struct strs *errors)
 {
@@ -62,7 +78,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         job_warnings(a, j, ret_warnings) < 0 || server_settle_services(s, a, j, ret_warnings) < 0 ||
         server_settle_consul(s, a, j) < 0 || server_settle_vault(s, a, j, ret_errors) < 0 ||
         server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
-        check_regions(s, a, j, ret_errors) < 0 ||
+        check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
         (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
@@ -102,19 +118,18 @@ static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
 static void registered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
 {
     struct job_register_reply *reply = call->reply;
-    struct snap *snap = state_pin(s->state);
-    const struct evaluation *e = state_get_eval(snap, &reply->eval_id);
-    reply->job_modify_index = e ? e->job_modify_index : res->index;
-    reply->eval_create_index = res->index;
-    state_unpin(snap);
+    reply->job_modify_index = res->job_modify_index;
+    reply->eval_create_index = uuid_is_zero(&reply->eval_id) ? 0 : res->index;
 }
 
-static bool registration_disabled(struct server *s)
+bool server_takes_jobs(struct server *s, struct rpc_call *call)
 {
-    struct snap *snap = state_pin(s->state);
-    bool disabled = state_scheduler_config(snap)->reject_job_registration;
-    state_unpin(snap);
-    return disabled;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (!state_scheduler_config(snap)->reject_job_registration)
+        return true;
+    rpc_fail(call, 403,
+             "Job registration, dispatch, and scale are disabled by the scheduler configuration");
+    return false;
 }
 
 void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
@@ -127,22 +142,19 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (registration_disabled(s)) {
-        rpc_fail(call, 403,
-                 "Job registration, dispatch, and scale are disabled by the scheduler "
-                 "configuration");
-        return;
-    }
-    if (!prepare(s, call, j, &warnings) || (!how->event && !job_may_mount(call, j)))
+    if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
+        (!how->event && !job_may_mount(call, j)))
         return;
     j->submit_time = server_stamp(s);
     struct evaluation *e =
         server_new_eval(s, call->arena, j->ns, j->id, j->type,
                         how->eval_priority ? how->eval_priority : j->priority, how->trigger);
-    if (!e || objs_add(call->arena, &c->evals, e) < 0) {
+    if (!e || (!job_is_template(j) && objs_add(call->arena, &c->evals, e) < 0)) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
+    if (c->evals.n)
+        reply->eval_id = e->id;
     c->now = j->submit_time;
     c->job_register.job = j;
     c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
@@ -154,9 +166,8 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
         c->job_register.submission = how->submission;
         c->job_register.event = how->event;
         if (how->event)
-            how->event->eval_id = e->id;
+            how->event->eval_id = reply->eval_id;
     }
-    reply->eval_id = e->id;
     reply->warnings =
         how->warning ? job_warnings_add(call->arena, warnings, how->warning) : warnings;
     (how->derived ? server_write_derived : server_write)(s, call, c, registered);
@@ -330,7 +341,7 @@ static struct job_stub *stub_of(struct arena *a, const struct job *j, const stru
         .priority = j->priority,
         .submit_time = j->submit_time,
         .periodic = j->periodic,
-        .parameterized = j->parameterized,
+        .parameterized = job_awaits_dispatch(j),
         .stop = j->stop,
         .multiregion = j->multiregion,
         .summary = state_get_job_summary(snap, j->ns, j->id),

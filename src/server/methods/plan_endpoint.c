@@ -66,6 +66,7 @@ void handle_plan(void *impl, struct rpc_call *call)
     const struct job *old = state_get_job(snap, j->ns, j->id);
     as_registered(j, old, snap_index(snap));
     reply->job_modify_index = old ? old->job_modify_index : 0;
+    reply->next_periodic_launch = job_next_launch(call->arena, j, s->env->now(s->env));
     reply->m.index = snap_index(snap);
     reply->m.known_leader = s->leader;
     if (args->diff)

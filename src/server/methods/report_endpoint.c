@@ -124,7 +124,8 @@ static bool is_of_a_lost_state(const struct snap *snap, const struct allocation 
     const struct task_group *g = job_find_group(old->job, old->task_group);
     bool batch = old->job->type == JOB_BATCH || old->job->type == JOB_SYSBATCH;
     if (!batch || !g || old->desired_status != ALLOC_RUN || u->client_status != ALLOC_COMPLETE ||
-        !n || !smap_get(&n->attributes, "nomad.release"))
+        streq(u->client_description, ALLOC_TIMED_OUT) || !n ||
+        !smap_get(&n->attributes, "nomad.release"))
         return false;
     OBJS_FOR (const struct task, t, g->tasks) {
         const struct task_state *state = omap_get(&u->task_states, t->name);

@@ -251,11 +251,11 @@ static const struct {
     const struct rpc_method *items;
     const size_t *n;
 } tables[] = {
-    {job_methods, &n_job_methods},       {job_change_methods, &n_job_change_methods},
-    {eval_methods, &n_eval_methods},     {alloc_methods, &n_alloc_methods},
-    {node_methods, &n_node_methods},     {operator_methods, &n_operator_methods},
-    {named_methods, &n_named_methods},   {search_methods, &n_search_methods},
-    {system_methods, &n_system_methods},
+    {job_methods, &n_job_methods},           {job_change_methods, &n_job_change_methods},
+    {launch_methods, &n_launch_methods},     {eval_methods, &n_eval_methods},
+    {alloc_methods, &n_alloc_methods},       {node_methods, &n_node_methods},
+    {operator_methods, &n_operator_methods}, {named_methods, &n_named_methods},
+    {search_methods, &n_search_methods},     {system_methods, &n_system_methods},
 };
 
 struct tried {
@@ -472,6 +472,14 @@ static void live(uint64_t seed, struct http_api *api)
     w.quiet = true;
     hosts_start(&w, 7);
     world_lead(&w);
+    if (seed % 3 == 2) { /* the job that most calls are about launches others */
+        const struct periodic_config often = {.enabled = true, .spec = "* * * * *"};
+        world_send(&w, launcher_call("web", seed % 2 ? &often : NULL, 1));
+        for (int i = 0; i < 300; i++) {
+            world_run(&w, 50 * NSEC_MSEC);
+            call_method(&w, find_tried(seed % 2 ? "Periodic.Force" : "Job.Dispatch"));
+        }
+    }
     for (int i = 0; i < 900 && !w.failure[0]; i++) {
         struct tried *t = &all.items[venv_roll(&w.v, all.n)];
         if (!venv_roll(&w.v, 3))

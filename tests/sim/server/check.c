@@ -361,10 +361,10 @@ static void check_job(struct world *w, const struct snap *snap, const struct job
     state_evals_by_job(&it, snap, j->ns, j->id);
     for (const struct evaluation *e; (e = state_next(&it)); n.evals++)
         n.live_evals += !eval_terminal(e);
-    int status = j->type == JOB_SYSTEM ? (j->stop ? JOB_DEAD : JOB_RUNNING)
-                 : n.live              ? JOB_RUNNING
-                 : n.live_evals        ? JOB_PENDING
-                                       : JOB_DEAD;
+    int status = j->type == JOB_SYSTEM || job_is_template(j) ? (j->stop ? JOB_DEAD : JOB_RUNNING)
+                 : n.live                                    ? JOB_RUNNING
+                 : n.live_evals                              ? JOB_PENDING
+                                                             : JOB_DEAD;
     if ((n.allocs || n.evals) && j->status != status)
         world_fail(w, "job %s is %s, should be %s", j->id, enum_text(&job_status_texts, j->status),
                    enum_text(&job_status_texts, status));

@@ -344,7 +344,7 @@ void check_rest(struct world *w)
     rest_allocs(w, snap);
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {
-        if (j->stop)
+        if (j->stop || job_is_template(j))
             continue;
         void (*rest)(struct world *, const struct snap *, const struct job *,
                      const struct task_group *) =

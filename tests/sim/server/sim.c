@@ -77,6 +77,7 @@ static void rest(struct world *w)
     people_end_volumes(w);
     world_run(w, 5 * NSEC_SEC); /* what was to fail has failed */
     people_end_deployments(w);
+    people_end_launches(w);
     if (venv_roll(&w->v, 2))
         cut_off(w);
     world_run(w, REST);
@@ -114,6 +115,8 @@ static void live(struct world *w, size_t acts)
             people_keep_volumes(w);
         if (!venv_roll(&w->v, 3))
             people_keep_deployments(w);
+        if (!venv_roll(&w->v, 20))
+            people_launch(w);
         world_run(w, (nsec_t)venv_roll(&w->v, venv_roll(&w->v, 3) ? 300 : 5000) * NSEC_MSEC);
         if (!venv_roll(&w->v, 25)) {
             world_depose(w);

@@ -36,6 +36,7 @@ struct rpc_table *world_table(void)
     uv_prepare_start(&awake, nothing); /* else the loop sees nothing to do */
     rpc_register(the_table, job_methods, n_job_methods, NULL);
     rpc_register(the_table, job_change_methods, n_job_change_methods, NULL);
+    rpc_register(the_table, launch_methods, n_launch_methods, NULL);
     rpc_register(the_table, deployment_change_methods, n_deployment_change_methods, NULL);
     rpc_register(the_table, operator_methods, n_operator_methods, NULL);
     rpc_register(the_table, eval_methods, n_eval_methods, NULL);

@@ -113,6 +113,10 @@ void people_end_volumes(struct world *w);
 void people_keep_deployments(struct world *w);
 void people_end_deployments(struct world *w);
 void rest_deployment(struct world *w, const struct snap *snap, const struct job *j);
+/* launches.c: likewise. The call registers a batch job that is periodic; p NULL: parameterized. */
+struct rpc_call *launcher_call(const char *id, const struct periodic_config *p, int64_t count);
+void people_launch(struct world *w);
+void people_end_launches(struct world *w);
 /* What they have stopped goes on. */
 void people_rest(struct world *w);
 /* The env's `propose`: somebody's change gets into the log just before a plan it makes impossible.

@@ -73,8 +73,8 @@ static void it_is_one_line_whatever_follows(void **state)
         {"plugin", "nomad plugin: not supported yet; there are no storage plugins"},
         {"plugin -help", "nomad plugin: not supported yet; there are no storage plugins"},
         {"help plugin", "nomad plugin: not supported yet; there are no storage plugins"},
-        {"scaling policy list -type=x", "nomad scaling: not supported yet;"},
-        {"job dispatch -meta a=b web", "nomad job dispatch: not supported yet\n"},
+        {"plugin status -type=x", "nomad plugin: not supported yet;"},
+        {"operator snapshot redact -x a", "nomad operator snapshot redact: not supported yet\n"},
         {"monitor export -logs-since 1h", "nomad monitor export: not supported yet; `journalctl"},
         {"volume detach x", "nomad volume detach: not supported yet; it is of CSI volumes"},
     };

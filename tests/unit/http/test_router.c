@@ -437,15 +437,10 @@ static void what_nomad_has_and_we_have_not_says_so(void **state)
 static void no_last_word_of_a_path_becomes_part_of_an_id(void **state)
 {
     struct fixture *f = *state;
-    static const char *const paths[] = {
-        "/v1/job/x/actions",
-        "/v1/job/x/dispatch/payload",
-    };
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        char text[100];
-        snprintf(text, sizeof(text), "not supported yet: %s", paths[i]);
-        refused(f, HTTP_GET, paths[i], NULL, 501, text);
-    }
+    refused(f, HTTP_GET, "/v1/job/x/actions", NULL, 501,
+            "not supported by this agent: Job.GetActions");
+    refused(f, HTTP_WRITE, "/v1/job/x/dispatch/payload", NULL, 501,
+            "not supported by this agent: Job.Dispatch");
 }
 
 static void a_list_takes_a_filter_and_a_page(void **state)

@@ -10,6 +10,8 @@ struct difference {
 static const struct difference ours_alone[] = {
     {"Job", "Follows FollowsIndex"},
     {"Template", "Rolling"},
+    {"JobSummary", "Runs Outcome"},
+    {"JobDispatchRequest", "Count"},
     {"Allocation", "Turn"},
     {"HostStats", "Timestamp"},
     {"JobApplyTagRequest", "Description"},
@@ -37,10 +39,10 @@ static const struct difference ours_alone[] = {
  * rest: Node.Drain is written by http/legacy.c, JobUILink has Url for both spellings, and answers
  * add the allocations of a HostVolume (HostVolumeView). */
 static const struct difference absent[] = {
-    {"Job", "ConsulNamespace DispatchIdempotencyToken NomadTokenID "
+    {"Job", "ConsulNamespace NomadTokenID "
             "VaultNamespace"},
     {"ScalingPolicy", "CreateIndex ID ModifyIndex Namespace Target"},
-    {"Task", "CSIPluginConfig Schedule"},
+    {"Task", "CSIPluginConfig"},
     {"Service", "Connect"},
     {"Template", "VaultGrace"},
     {"LogConfig", "Enabled"},
@@ -55,7 +57,6 @@ static const struct difference absent[] = {
     {"AllocatedTaskResources", "Devices"},
     {"AllocatedPortMapping", "IgnoreCollision"},
     {"AllocMetric", "NodePool Scores"},
-    {"TaskState", "Paused"},
     {"TaskEvent", "DiskSize"},
     {"RescheduleTracker", "LastReschedule"},
     {"Evaluation", "LeaderACL MissingNonNodeResources PlanAnnotations"},
@@ -65,7 +66,6 @@ static const struct difference absent[] = {
     {"Namespace", "ConsulConfiguration Hash VaultConfiguration"},
     {"NodePool", "Hash NodeIdentityTTL SchedulerConfiguration"},
     {"AllocsGetResponse", "SignedIdentities"},
-    {"AllocExecRequest", "Action JobID"},
     {"JobDeregisterRequest", "Eval SubmitTime"},
     {"JobRegisterRequest", "Deployment Eval"},
     {"NodeRegisterRequest", "CreateNodePool NodeEvent"},

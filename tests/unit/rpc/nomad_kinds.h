@@ -171,6 +171,10 @@ static const struct {
      "Eval object, EvalPriority number, Global bool, JobID text, NoShutdownDelay "
      "bool, Purge bool, SubmitTime number"},
     {"JobDiff", "Fields []object, ID text, Objects []object, TaskGroups []object, Type text"},
+    {"JobDispatchRequest", "IdPrefixTemplate text, IdempotencyToken text, JobID text, Meta {}text, "
+                           "Payload bytes, Priority number"},
+    {"JobDispatchResponse",
+     "DispatchedJobID text, EvalCreateIndex number, EvalID text, JobCreateIndex number"},
     {"JobEvaluateRequest", "EvalOptions object!, JobID text"},
     {"JobListRequest", "Fields object"},
     {"JobListResponse", "Jobs []object"},

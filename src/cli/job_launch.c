@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+/* job dispatch, job periodic force. */
+#include "cli/job_children.h"
+#include "cli/verbs.h"
+#include "rpc/messages_launch.h"
+
+enum { EXIT_TIMED_OUT = 124 }; /* as timeout(1) */
+
+/* A prefix also matches all that the job has launched. */
+static int find_parent(struct cli *c, const char *name, const char **ret)
+{
+    struct job *j = NULL;
+    struct objs all, parents = {0};
+    if (!streq(c->ns, "*") && *name) {
+        int r = api_get(c, &job_schema, arena_printf(c->arena, "/v1/job/%s", url_escape(c, name)),
+                        (void **)&j);
+        *ret = name;
+        if (r != 404) /* who may dispatch it need not be allowed to read it */
+            return 0;
+    }
+    if (api_get_list(c, &job_stub_schema,
+                     arena_printf(c->arena, "/v1/jobs?prefix=%s", url_escape(c, name)), &all))
+        return fail_api(c, "querying job");
+    OBJS_FOR (struct job_stub, s, all)
+        if (*name && (s->periodic || s->parameterized))
+            objs_add(c->arena, &parents, s);
+    if (!parents.n)
+        return fail(c, "No periodic or parameterized job with prefix or ID \"%s\" found", name);
+    if (parents.n > 1)
+        return fail(c, "Prefix matched multiple jobs\n\n%s", job_table(c, &parents));
+    const struct job_stub *only = parents.items[0];
+    c->ns = only->ns;
+    *ret = only->id;
+    return 0;
+}
+
+/* --- waiting for the end --- */
+
+/* As a shell would have it, of the task that failed; 1 if that never ran. */
+static int exit_code_of(const struct alloc_stub *a)
+{
+    int64_t code = 0;
+    for (size_t i = 0; i < a->task_states.n; i++) {
+        const struct task_state *s = a->task_states.items[i].value;
+        OBJS_FOR (const struct task_event, e, s->events)
+            if (s->failed && streq(e->type, "Terminated"))
+                code = e->signal ? 128 + e->signal : e->exit_code;
+    }
+    return code > 0 && code < 256 ? (int)code : 1;
+}
+
+/* Nomad's servers do not say how it ended: `outcome` is open then. */
+static int tell_end(struct cli *c, const char *id, enum run_outcome outcome,
+                    const struct objs *allocs)
+{
+    const struct alloc_stub *blamed = NULL;
+    enum run_outcome worst = RUN_COMPLETE;
+    OBJS_FOR (const struct alloc_stub, a, *allocs) {
+        enum run_outcome o = outcome_of(a->desired_status, a->client_status, a->client_description);
+        if (uuid_is_zero(&a->next) && o > worst) {
+            worst = o;
+            blamed = a;
+        }
+    }
+    outcome = outcome == RUN_OPEN ? worst : outcome;
+    say("==> Job \"%s\" has ended: %s", id, run_outcome_texts.texts[outcome]);
+    if (!blamed)
+        return outcome != RUN_COMPLETE;
+    say("    What %s wrote: nomad alloc logs -stderr %s", nonull(blamed->name),
+        id_short(c, &blamed->id));
+    return worst == RUN_TIMED_OUT ? EXIT_TIMED_OUT : exit_code_of(blamed);
+}
+
+static int wait_for_end(struct cli *c, const char *id)
+{
+    const char *path = arena_printf(c->arena, "/v1/job/%s", url_escape(c, id));
+    struct job *j;
+    struct job_summary *s;
+    struct objs allocs = {0};
+    fflush(stdout);
+    for (uint64_t index = 0;; index = c->last_index) {
+        if (api_get(
+                c, &job_schema,
+                arena_printf(c->arena, "%s?index=%llu&wait=30s", path, (unsigned long long)index),
+                (void **)&j) ||
+            !j)
+            return fail_api(c, "waiting for the job");
+        if (job_is_template(j))
+            return fail(c, "Job \"%s\" is periodic: it has no end to wait for", id);
+        if (j->status == JOB_DEAD)
+            break;
+    }
+    if (api_get(c, &job_summary_schema, arena_printf(c->arena, "%s/summary", path), (void **)&s) ||
+        !s ||
+        (s->outcome != RUN_COMPLETE &&
+         api_get_list(c, &alloc_stub_schema, arena_printf(c->arena, "%s/allocations", path),
+                      &allocs)))
+        return fail_api(c, "reading how the job ended");
+    return tell_end(c, id, (enum run_outcome)s->outcome, &allocs);
+}
+
+/* --- dispatch --- */
+
+static int positive_flag(struct cli *c, const char *name, int64_t least, int64_t *ret)
+{
+    const char *text = flag_text(c, name);
+    if (text && (parse_i64(str_of(text), ret) < 0 || *ret < least))
+        return fail(c, "-%s wants a number above zero, not \"%s\"", name, text);
+    return 0;
+}
+
+static int read_request(struct cli *c, struct dispatch *d)
+{
+    if (positive_flag(c, "priority", 0, &d->priority) || positive_flag(c, "count", 1, &d->count))
+        return 1;
+    for (const char **m = flag_list(c, "meta"); *m; m++) {
+        const char *equals = strchr(*m, '=');
+        if (!equals)
+            return fail(c, "Error parsing meta value \"%s\": it is not key=value", *m);
+        smap_set(c->arena, &d->meta, arena_strndup(c->arena, *m, (size_t)(equals - *m)),
+                 equals + 1);
+    }
+    if (c->n_args > 1 && read_bytes(c, c->args[1], &d->payload) < 0)
+        return fail(c, "Error reading input data: %s", c->err.text);
+    return 0;
+}
+
+static int run_dispatch(struct cli *c)
+{
+    struct dispatch_args args = {.id_prefix = flag_text(c, "id-prefix-template")};
+    struct launch_reply *reply;
+    struct table t = {{0}};
+    cleanup_buf struct buf body = {0};
+    if (flag_on(c, "wait") && flag_on(c, "detach"))
+        return fail(c, "-wait and -detach exclude each other");
+    if (read_request(c, &args.with) || find_parent(c, c->args[0], &args.job_id))
+        return 1;
+    model_json(&dispatch_args_schema, &args, &body, 0);
+    const char *path = arena_printf(c->arena, "/v1/job/%s/dispatch?idempotency_token=%s",
+                                    url_escape(c, args.job_id),
+                                    url_escape(c, nonull(flag_text(c, "idempotency-token"))));
+    if (api_send(c, "PUT", path, body.p, &dispatch_reply_schema, (void **)&reply) || !reply)
+        return fail(c, "Failed to dispatch job: %s", c->err.text);
+    bool starts = !uuid_is_zero(&reply->eval_id);
+    table_row(&t, "Dispatched Job ID", reply->job_id);
+    if (starts)
+        table_row(&t, "Evaluation ID", id_short(c, &reply->eval_id));
+    say("%s", kv_format(c->arena, &t));
+    web_page(c, "View this job", "/jobs/", reply->job_id, isempty(c->ns) ? "default" : c->ns);
+    /* That an array has to wait for room is no news. */
+    int code =
+        starts && !flag_on(c, "detach") && !args.with.count ? monitor(c, &reply->eval_id) : 0;
+    return flag_on(c, "wait") && code != 1 ? wait_for_end(c, nonull(reply->job_id)) : code;
+}
+
+static const struct flag_def dispatch_flags[] = {
+    {"meta", FLAG_LIST, "<key=value>", "Metadata that the job allows; may be repeated"},
+    {"count", FLAG_TEXT, "<n>", "An array: so many of each group, told apart by NOMAD_ALLOC_INDEX"},
+    {"wait", FLAG_BOOL, NULL, "Wait for the end of the run, and exit with its code"},
+    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
+    {"idempotency-token", FLAG_TEXT, "<token>", "Start nothing if a job with this token is known"},
+    {"id-prefix-template", FLAG_TEXT, "<text>", "Becomes part of the new job's ID"},
+    {"priority", FLAG_TEXT, "<n>", "Instead of the job's"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    WEB_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_job_dispatch = {
+    "job dispatch",
+    "<job> [<payload file>]",
+    "Dispatch an instance of a parameterized job",
+    "The payload has at most 16 KiB; - reads it from standard input.",
+    dispatch_flags,
+    1,
+    2,
+    run_dispatch};
+
+/* --- force --- */
+
+static int run_force(struct cli *c)
+{
+    const char *id = NULL;
+    struct launch_reply *reply;
+    if (find_parent(c, c->args[0], &id))
+        return 1;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/periodic/force", url_escape(c, id));
+    if (api_send(c, "PUT", path, "{}", &force_reply_schema, (void **)&reply) || !reply)
+        return fail(c, "Error forcing periodic job \"%s\": %s", id, c->err.text);
+    if (!flag_on(c, "detach"))
+        return monitor(c, &reply->eval_id);
+    say("Force periodic successful\nEvaluation ID: %s", UUID_Z(&reply->eval_id));
+    return 0;
+}
+
+static const struct flag_def force_flags[] = {
+    {"detach", FLAG_BOOL, NULL, "Return at once instead of following the evaluation"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    {NULL},
+};
+const struct cli_command cmd_job_periodic_force = {
+    "job periodic force",
+    "<job>",
+    "Launch a periodic job at once",
+    "Also while its last run goes on, whatever prohibit_overlap says.",
+    force_flags,
+    1,
+    1,
+    run_force};

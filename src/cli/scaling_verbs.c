@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+/* scaling policy list, info. */
+#include "cli/verbs.h"
+
+static const char *target_text(struct cli *c, const struct smap *target)
+{
+    static const char *const keys[] = {"Namespace", "Job", "Group", "Task"};
+    struct strs parts = {0};
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        if (smap_get(target, keys[i]))
+            strs_add(c->arena, &parts,
+                     arena_printf(c->arena, "%s:%s", keys[i], smap_get(target, keys[i])));
+    return strs_text(c, &parts, ",");
+}
+
+static const char *policy_table(struct cli *c, const struct objs *policies)
+{
+    struct table t = {{0}};
+    if (!policies->n)
+        return "No policies found";
+    table_head(&t, "ID|Enabled|Type|Target");
+    OBJS_FOR (const struct scaling_view, p, *policies)
+        table_row(&t, id_short(c, &p->id), p->enabled ? "true" : "false", p->type,
+                  target_text(c, &p->target));
+    return table_format(c->arena, &t);
+}
+
+static int run_list(struct cli *c)
+{
+    struct objs all;
+    const char *path = arena_printf(c->arena, "/v1/scaling/policies?job=%s&type=%s",
+                                    url_escape(c, nonull(flag_text(c, "job"))),
+                                    url_escape(c, nonull(flag_text(c, "type"))));
+    if (api_get_list(c, &scaling_stub_schema, path, &all))
+        return fail_api(c, "listing scaling policies");
+    say("%s", flag_on(c, "json") ? print_json_list(c, &scaling_stub_schema, &all)
+                                 : policy_table(c, &all));
+    return 0;
+}
+
+static const struct flag_def list_flags[] = {
+    {"job", FLAG_TEXT, "<job>", "Only those of this job"},
+    {"type", FLAG_TEXT, "<type>", "Only those of this type"},
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_scaling_policy_list = {"scaling policy list",
+                                                    "",
+                                                    "List the scaling policies of jobs",
+                                                    NULL,
+                                                    list_flags,
+                                                    0,
+                                                    0,
+                                                    run_list};
+
+static void say_policy(struct cli *c, const struct scaling_view *p)
+{
+    struct table t = {{0}};
+    table_row(&t, "ID", id_short(c, &p->id));
+    table_row(&t, "Enabled", p->enabled ? "true" : "false");
+    table_row(&t, "Target", target_text(c, &p->target));
+    table_row(&t, "Min", number(c, p->min));
+    table_row(&t, "Max", number(c, p->max));
+    say("%s\n\nPolicy:\n%s", kv_format(c->arena, &t),
+        p->policy.type == VAL_NULL ? "<empty>" : print_val(c, p->policy));
+}
+
+static int run_info(struct cli *c)
+{
+    struct objs all;
+    if (!c->n_args)
+        return run_list(c);
+    if (api_get_list(
+            c, &scaling_stub_schema,
+            arena_printf(c->arena, "/v1/scaling/policies?prefix=%s", url_escape(c, c->args[0])),
+            &all))
+        return fail_api(c, "querying scaling policy");
+    if (!all.n)
+        return fail(c, "No scaling policies with prefix or id \"%s\" found", c->args[0]);
+    if (all.n > 1)
+        return fail(c, "Prefix matched multiple scaling policies\n\n%s", policy_table(c, &all));
+    struct scaling_view *p = all.items[0];
+    if (api_get(c, &scaling_view_schema,
+                arena_printf(c->arena, "/v1/scaling/policy/%s", UUID_Z(&p->id)), (void **)&p) ||
+        !p)
+        return fail_api(c, "querying scaling policy");
+    if (flag_on(c, "json"))
+        say("%s", print_json(c, &scaling_view_schema, p));
+    else
+        say_policy(c, p);
+    return 0;
+}
+
+static const struct flag_def info_flags[] = {
+    {"json", FLAG_BOOL, NULL, "As JSON"},
+    {"verbose", FLAG_BOOL, NULL, "Full IDs"},
+    TEMPLATE_FLAG,
+    {NULL},
+};
+const struct cli_command cmd_scaling_policy_info = {"scaling policy info",
+                                                    "[<policy>]",
+                                                    "Display a scaling policy",
+                                                    NULL,
+                                                    info_flags,
+                                                    0,
+                                                    1,
+                                                    run_info};

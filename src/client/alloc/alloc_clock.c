@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What the clock does to an allocation: max_run_duration ends it, and a task's schedule pauses it.
+ * A paused task has ended and waits to begin again; its place and its files stay. */
+#include "client/alloc/alloc_fsm.h"
+#include "client/alloc/alloc_runner.h"
+#include "model/launch.h"
+
+#define LOOK_AGAIN (30 * NSEC_SEC) /* timers do not see the clock being set */
+
+static void set_pause(struct task_runner *tr, enum task_pause to)
+{
+    static const char *const texts[] = {[PAUSE_NONE] = "Running due to schedule",
+                                        [PAUSE_SCHEDULED] = "Pausing due to schedule",
+                                        [PAUSE_FORCED] = "Pausing due to override",
+                                        [PAUSE_FORBIDDEN] = "Running due to override"};
+    if (tr->status.head.paused == (int32_t)to)
+        return;
+    tr->status.head.paused = (int32_t)to;
+    bool pauses = task_is_paused(&tr->status.head);
+    task_runner_note(
+        tr, &(struct task_note){.type = pauses ? NOTE_PAUSING : NOTE_RUNNING, .text = texts[to]});
+    task_changed(tr);
+}
+
+/* Returns when that may change. */
+static nsec_t follow_schedule(struct task_runner *tr)
+{
+    const struct task_schedule *s = tr->task->schedule;
+    cleanup_arena struct arena *a = s ? arena_new(0) : NULL;
+    struct err err = {"out of memory"};
+    nsec_t until = INT64_MAX;
+    int open = !s ? 1 : a ? schedule_is_open(a, s, now_wall(), &until, &err) : -1;
+    if (open >= 0)
+        set_pause(tr, open ? PAUSE_NONE : PAUSE_SCHEDULED);
+    else if (tr->fsm.state == TFS_WAIT)
+        task_runner_fail(tr, TFE_FAIL, NOTE_SETUP_FAILURE, true, err.text);
+    return until;
+}
+
+void alloc_runner_pause(struct task_runner *tr, enum task_pause to)
+{
+    if (to == PAUSE_BY_SCHEDULE)
+        follow_schedule(tr);
+    else
+        set_pause(tr, to);
+}
+
+static nsec_t check_task(struct alloc_runner *ar, struct task_runner *tr)
+{
+    const struct task_state *s = &tr->status.head;
+    if (tr->fsm.state == TFS_DEAD || tr->fsm.killed || alloc_task_role(tr->task) == ROLE_POSTSTOP)
+        return INT64_MAX;
+    nsec_t until = s->paused <= PAUSE_SCHEDULED ? follow_schedule(tr) : INT64_MAX;
+    if (task_is_paused(s) && tr->fsm.state != TFS_WAIT && tr->fsm.state != TFS_DEAD &&
+        !tr->fsm.rerun)
+        task_runner_event(
+            tr, &(struct task_fsm_event){.type = TFE_RERUN,
+                                         .delay = MAX(ar->home.group->shutdown_delay, (nsec_t)0)});
+    return until;
+}
+
+/* Side-cars and poststop tasks do not make work late that is done. */
+static bool is_at_work(const struct task_runner *tr)
+{
+    enum alloc_task_role role = alloc_task_role(tr->task);
+    return tr->fsm.state != TFS_DEAD && role != ROLE_POSTSTOP && !alloc_task_is_sidecar(role);
+}
+
+static nsec_t check_limit(struct alloc_runner *ar)
+{
+    nsec_t limit = group_max_run(ar->job->job, ar->home.group), end;
+    if (!limit || __builtin_add_overflow(ar->received_at, limit, &end))
+        return INT64_MAX;
+    if (now_wall() < end)
+        return end;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (is_at_work(&ar->home.tasks[i])) {
+            ar->timed_out = true;
+            task_runner_note(&ar->home.tasks[i],
+                             &(struct task_note){.type = NOTE_TIMED_OUT, .text = ALLOC_TIMED_OUT});
+        }
+    return INT64_MAX;
+}
+
+void alloc_runner_check_clock(struct alloc_runner *ar)
+{
+    if (!ar->home.group || ar->done)
+        return;
+    nsec_t at = check_limit(ar);
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        at = MIN(at, check_task(ar, &ar->home.tasks[i]));
+    if (at != INT64_MAX)
+        alloc_runner_look_at(ar, &ar->clock_timer, MIN(at, now_wall() + LOOK_AGAIN));
+}
+
+static void on_timer(void *user)
+{
+    struct alloc_runner *ar = user;
+    allocs_soon(ar->allocs, ar);
+}
+
+void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at)
+{
+    if (!*timer)
+        *timer = env_timer_new(ar->home.env, ar);
+    if (*timer)
+        env_timer_start(*timer, on_timer, (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1);
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The rules of periodic, parameterized, schedule and action blocks. */
+#include "jobspec/validate.h"
+#include "model/launch.h"
+
+static void validate_parameters(struct findings *f, const struct parameterized_config *p)
+{
+    if (!streq(p->payload, "optional") && !streq(p->payload, "required") &&
+        !streq(p->payload, "forbidden"))
+        find(f, "Unknown payload requirement: \"%s\" (optional, required or forbidden)",
+             nonull(p->payload));
+    for (size_t i = 0; i < p->meta_required.n; i++)
+        if (strs_has(&p->meta_optional, p->meta_required.items[i]))
+            find(f, "Required and optional meta keys should be disjoint: \"%s\" is in both",
+                 p->meta_required.items[i]);
+}
+
+void validate_launches(struct findings *f, const struct job *j)
+{
+    struct timetable t;
+    struct err err;
+    if (j->type != JOB_BATCH && j->type != JOB_SYSBATCH && (j->periodic || j->parameterized))
+        find(f, "%s can only be used with \"batch\" or \"sysbatch\" scheduler",
+             j->periodic ? "Periodic" : "Parameterized job");
+    if (j->periodic && j->periodic->enabled &&
+        periodic_timetable(f->arena, j->periodic, &t, &err) < 0)
+        find(f, "periodic: %s", err.text);
+    if (j->parameterized)
+        validate_parameters(f, j->parameterized);
+}
+
+void validate_schedule(struct findings *f, const struct task *t)
+{
+    struct err err;
+    nsec_t until;
+    if (t->schedule && schedule_is_open(f->arena, t->schedule, 0, &until, &err) < 0)
+        find(f, "schedule: %s", err.text);
+}
+
+/* Not errors: 0.1.0 took such jobs. */
+void warn_actions(struct findings *f, const struct task *t)
+{
+    cleanup_map struct map seen = {0};
+    for (size_t i = 0; i < t->actions.n; i++) {
+        const struct action *x = t->actions.items[i];
+        if (isempty(x->command) || first_named(f, &seen, x->name, i) != i)
+            find(f, "action \"%s\" of task \"%s\" cannot be run: %s", nonull(x->name),
+                 nonull(t->name),
+                 isempty(x->command) ? "it has no command" : "another has its name");
+    }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Jobs that another one launches. Whether a time has been dealt with, whether the run before goes
+ * on and whether a token was used is decided here, where nothing can come between. */
+#include "server/apply/fsm_parts.h"
+
+static void set_clock(struct fsm_apply *f, const struct job *j, nsec_t at)
+{
+    state_upsert_launch(f->st, &(struct periodic_launch){.ns = j->ns, .id = j->id, .launch = at});
+}
+
+void fsm_start_clock(struct fsm_apply *f, const struct job *j)
+{
+    if (job_follows_clock(j))
+        set_clock(f, j, f->cmd->now);
+}
+
+static void iter_children(struct state_iter *it, struct arena *a, const struct snap *snap,
+                          const char *ns, const char *id)
+{
+    const char *prefix = arena_printf(a, "%s/", id);
+    if (!prefix)
+        abort();
+    state_iter_id_prefix(it, snap, TABLE_JOBS, ns, prefix);
+}
+
+/* NULL after refusing. */
+static const struct job *parent_of(struct fsm_apply *f)
+{
+    const struct job *j = state_get_job(f->snap, f->cmd->launch.ns, f->cmd->launch.job_id);
+    if (j && j->job_modify_index == f->cmd->launch.job_modify_index)
+        return j;
+    fsm_refuse(f, 409, "the job has changed meanwhile");
+    f->result->outdated = true;
+    return NULL;
+}
+
+/* A child of that name may be there: two launches by hand within a second are one. */
+static void launch(struct fsm_apply *f, const struct job *parent, const struct dispatch *d)
+{
+    struct evaluation *e = f->cmd->evals.items[0];
+    struct job *child = job_child(f->arena, parent, e->job_id, d);
+    if (!child)
+        abort();
+    child->submit_time = f->cmd->now;
+    if (!state_get_job(f->snap, child->ns, child->id) &&
+        state_upsert_job(f->st, child, JOB_NEW_VERSION) < 0) {
+        fsm_refuse(f, 400, "job ID is too long");
+        return;
+    }
+    e->job_modify_index = state_get_job(f->snap, child->ns, child->id)->job_modify_index;
+    if (job_is_template(child))
+        fsm_start_clock(f, child);
+    else
+        fsm_put_evals(f);
+}
+
+/* --- by the clock --- */
+
+/* A job counts as dead while tasks that were told to stop are still ending. */
+static bool goes_on(const struct snap *snap, const struct job *child)
+{
+    const struct job_summary *s = state_get_job_summary(snap, child->ns, child->id);
+    bool alive = child->status != JOB_DEAD;
+    for (size_t i = 0; s && i < s->summary.n; i++) {
+        const struct group_summary *g = s->summary.items[i].value;
+        alive |= g->starting || g->running;
+    }
+    return alive;
+}
+
+static bool would_overlap(struct fsm_apply *f, const struct job *parent)
+{
+    struct state_iter it;
+    const struct job *j;
+    if (!parent->periodic->prohibit_overlap)
+        return false;
+    iter_children(&it, f->arena, f->snap, parent->ns, parent->id);
+    while ((j = state_next(&it)) && !(streq(j->parent_id, parent->id) && goes_on(f->snap, j)))
+        ;
+    return j;
+}
+
+void fsm_periodic(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    const struct job *j = parent_of(f);
+    const struct periodic_launch *last = j ? state_get_launch(f->snap, j->ns, j->id) : NULL;
+    bool by_clock = c->launch.until != 0;
+    if (!j || !j->periodic || (by_clock && (!last || last->launch != c->launch.after)))
+        return;
+    if (by_clock)
+        set_clock(f, j, c->launch.until);
+    if (c->launch.missed)
+        state_change_runs(f->st, j->ns, j->id)->missed += c->launch.missed;
+    if (!c->evals.n)
+        return;
+    if (by_clock && would_overlap(f, j)) {
+        struct run_record *runs = state_change_runs(f->st, j->ns, j->id);
+        runs->skipped++;
+        runs->last_skipped = c->launch.until;
+        return;
+    }
+    launch(f, j, NULL);
+}
+
+/* --- on demand --- */
+
+const struct job *fsm_dispatched_with(struct arena *a, const struct snap *snap, const char *ns,
+                                      const char *id, const char *token)
+{
+    struct state_iter it;
+    const struct job *j;
+    if (isempty(token))
+        return NULL;
+    iter_children(&it, a, snap, ns, id);
+    while ((j = state_next(&it)) &&
+           !(streq(j->idempotency_token, token) && streq(j->parent_id, id)))
+        ;
+    return j;
+}
+
+void fsm_dispatch(struct fsm_apply *f)
+{
+    const struct dispatch *d = &f->cmd->launch.with;
+    const struct job *j = parent_of(f);
+    if (j && f->cmd->evals.n && !fsm_dispatched_with(f->arena, f->snap, j->ns, j->id, d->token))
+        launch(f, j, d);
+}
