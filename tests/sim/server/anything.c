@@ -462,6 +462,16 @@ static void change_state(struct world *w)
     arena_free(a);
 }
 
+/* Chance does not write these requests: a version whose job file was kept or that has a tag, and
+ * evaluations that left no allocations. Their methods are answered; tests/cluster asks their
+ * routes. */
+static bool wants_more(const struct tried *t)
+{
+    return t->route &&
+           (streq(t->method->name, "Job.GetJobSubmission") ||
+            streq(t->method->name, "Job.TagVersion") || streq(t->method->name, "Eval.Delete"));
+}
+
 static void live(uint64_t seed, struct http_api *api)
 {
     static struct world w;
@@ -482,6 +492,8 @@ static void live(uint64_t seed, struct http_api *api)
     }
     for (int i = 0; i < 900 && !w.failure[0]; i++) {
         struct tried *t = &all.items[venv_roll(&w.v, all.n)];
+        for (int k = 0; k < 20 && (t->done || wants_more(t)); k++) /* rather what never worked */
+            t = &all.items[venv_roll(&w.v, all.n)];
         if (!venv_roll(&w.v, 3))
             t = find_tried(venv_roll(&w.v, 4) ? "Job.Register" : "Node.Register");
         if (!venv_roll(&w.v, 8))
@@ -496,16 +508,6 @@ static void live(uint64_t seed, struct http_api *api)
     }
     server_end_waiting(world_server());
     world_free(&w);
-}
-
-/* Chance does not write these requests: a version whose job file was kept or that has a tag, and
- * evaluations that left no allocations. Their methods are answered; tests/cluster asks their
- * routes. */
-static bool wants_more(const struct tried *t)
-{
-    return t->route &&
-           (streq(t->method->name, "Job.GetJobSubmission") ||
-            streq(t->method->name, "Job.TagVersion") || streq(t->method->name, "Eval.Delete"));
 }
 
 static bool all_answered(bool tell)
