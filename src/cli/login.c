@@ -36,9 +36,14 @@ static int send_args(struct cli *c, const char *path, const struct schema *s,
     return api_send(c, "PUT", path, b.p, reply, ret);
 }
 
-static void say_url(struct cli *c, const char *url)
+/* xdg-open also starts where there is no screen, so the address is always told. */
+static void open_url(struct cli *c, const char *url)
 {
     FILE *to = flag_on(c, "json") ? stderr : stdout;
+    if (browser_open(url)) {
+        fprintf(stderr, "If no browser opens, visit:\n\n%s\n\n", url);
+        return;
+    }
     fprintf(to,
             "Automatic opening of the OIDC provider for login has failed. To complete the\n"
             "authentication, please visit your provider using the URL below:\n\n%s\n\n",
@@ -58,8 +63,7 @@ static int with_browser(struct cli *c, struct login_args *args, struct acl_token
     int r = send_args(c, "/v1/acl/oidc/auth-url", &auth_url_args_schema, args,
                       &auth_url_reply_schema, (void **)&where);
     if (r == 0 && where) {
-        if (!browser_open(where->url))
-            say_url(c, where->url);
+        open_url(c, where->url);
         r = callback_wait(c, cb, args);
     }
     callback_close(cb);
