@@ -69,12 +69,25 @@ def python_findings(names: list[str]) -> list[str]:
     return output(argv + sources)[1].splitlines()
 
 
+def page_findings() -> list[str]:
+    """Of the web interface: types, linter and format."""
+    found = []
+    for tool, *args in (
+        ["tsc", "-p", "tests/ui"],
+        ["eslint", "-c", "tests/ui/eslint.config.js", "src/ui", "tests/ui"],
+        ["prettier", "--print-width=100", "--no-editorconfig", "--check", "src/ui", "tests/ui"],
+    ):
+        code, text = output([f"tests/ui/node_modules/.bin/{tool}", *args])
+        found += [f"{tool} ended with {code}", *text.splitlines()] if code else []
+    return found
+
+
 def main() -> int:
     names = added_files()
     if names is None:
         print(f"commit {FIRST_RELEASE} is not in this clone")
         return 1
-    found = c_findings(names) + python_findings(names)
+    found = c_findings(names) + python_findings(names) + page_findings()
     print("\n".join(found + [f"{len(names)} files, {len(found)} findings"]))
     return 1 if found else 0
 

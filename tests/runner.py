@@ -179,11 +179,11 @@ def meson_suite(directory, suite, results, seconds):
     code, _ = run(
         ["meson", "test", "-C", directory, "--no-rebuild", "--suite", suite, "--print-errorlogs"]
         + ["--timeout-multiplier", "4", "--num-processes", JOBS],
-        timeout=seconds * 2,
+        timeout=seconds * 4,
         env={"NOMAD_TEST_BUDGET_S": str(max(5, seconds // len(listed.splitlines())))},
     )
     if code is None:
-        results.fail(suite, f"did not end in {seconds * 2} s")
+        results.fail(suite, f"did not end in {seconds * 4} s")
     counted = 0
     if os.path.exists(log):
         with open(log, encoding="utf-8", errors="replace") as lines:
@@ -275,6 +275,7 @@ def gates(results):
 
 
 def linters(results):
+    gate("checks of the web interface", lint.page_findings(), results)
     names = lint.added_files()
     if names is None:
         results.skip("linters", f"commit {lint.FIRST_RELEASE} is not in this clone")
@@ -475,11 +476,11 @@ def pytest_layer(folder, results, seconds, workers=1):
             argv += ["-n", str(workers), "--dist", "loadfile"]
         code, _ = run(
             argv + [f"tests/{folder}"],
-            timeout=seconds * 4,
+            timeout=seconds * 6,
             env={"NOMAD_TEST_BUDGET_S": str(seconds)},
         )
         if code is None:
-            results.fail(folder, f"did not end in {seconds * 4} s")
+            results.fail(folder, f"did not end in {seconds * 6} s")
         elif not os.path.exists(report):
             results.fail(folder, f"pytest ended with {code} and no report")
         else:

@@ -374,6 +374,8 @@ static int start_server(struct agent *a, struct err *err)
             isempty(c->server.authoritative_region) ? c->region : c->server.authoritative_region,
         .version = NOMAD_COMPATIBLE,
         .release = NOMAD_RELEASE,
+        .events = c->server.enable_event_broker,
+        .event_buffer_size = c->server.event_buffer_size,
         .legacy_clients = c->server.legacy_clients,
         .services_without_consul = c->server.services_without_consul,
         .consul_identity = agent_consul_identity(a->arena, c),
@@ -443,6 +445,7 @@ static int start_http(struct agent *a, struct err *err)
         .api = {.rpc = a->rpc,
                 .region = c->region,
                 .routes = http_routes,
+                .ui = c->ui.enabled,
                 .strange_servers = !a->server},
     };
     a->http = http_server_start(a->loop, &hc, err);

@@ -58,7 +58,8 @@ struct agent_config {
         const char *ca_file, *cert_file, *key_file, *tls_min_version, *tls_cipher_suites;
     } tls;
     struct {
-        bool enabled, legacy_clients, services_without_consul;
+        bool enabled, legacy_clients, services_without_consul, enable_event_broker;
+        int64_t event_buffer_size;
         const char *data_dir, *encrypt, *authoritative_region;
         int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect 0: not given */
         nsec_t heartbeat_grace, min_heartbeat_ttl, failover_heartbeat_ttl, mass_loss_window;
@@ -168,6 +169,9 @@ struct agent_config {
             filter_default, include_alloc_metadata_in_metrics,
             disable_dispatched_job_summary_metrics;
     } telemetry;
+    struct {
+        bool enabled;
+    } ui;
     struct {
         bool enabled;
         struct omap sink, filter; /* agent/audit.h, by name */

@@ -39,9 +39,9 @@ static const char retry_interval[] =
     "See `retry_max`. Servers are asked more often than that, at least every 15 seconds";
 static const char by_size[] = "the size of the log decides when a snapshot is taken";
 static const char one_placer[] = "one placer makes all plans, so they never conflict";
+static const char no_links[] = "the page has no label and no links to other products yet";
 static const char no_service_identities[] =
     "services are registered with the token of `consul.token`";
-static const char no_events[] = "no event stream yet";
 static const char enterprise[] = "Nomad Enterprise";
 static const char monitor_export[] =
     "there is no `monitor export`; `journalctl -u nomad` has the log";
@@ -293,8 +293,10 @@ static const struct setting own[] = {
     SETTING(server.root_key_gc_threshold, "Server.RootKeyGCThreshold", FT_DUR, "1h", USE_START,
             "How long beyond that a key is kept that nothing needs any more", .min = SECONDS(1)),
     KNOWN("server.root_key_gc_interval", USE_MOOT, "keys are looked at when they are due"),
-    KNOWN("server.enable_event_broker", USE_LATER, no_events),
-    KNOWN("server.event_buffer_size", USE_LATER, no_events),
+    SETTING(server.enable_event_broker, "Server.EnableEventBroker", FT_BOOL, "true", USE_START,
+            "Serve the event stream, which also keeps the web interface up to date"),
+    SETTING(server.event_buffer_size, "Server.EventBufferSize", FT_INT, "100", USE_START,
+            "How many changes of the state a reader of the event stream can go back"),
     KNOWN("server.search", USE_LATER, "the limits of a search are fixed"),
     KNOWN("server.deploy_query_rate_limit", USE_MOOT, "deployments are looked at when they change"),
     SETTING(server.job_default_priority, "Server.JobDefaultPriority", FT_INT, "50", USE_START,
@@ -627,7 +629,13 @@ static const struct setting own[] = {
     KNOWN("autopilot.enable_custom_upgrades", USE_NEVER, enterprise),
     KNOWN("keyring", USE_LATER,
           "no key services: the servers share a key, which systemd-creds keeps"),
-    KNOWN("ui", USE_LATER, "no web interface yet"),
+    SETTING(ui.enabled, "UI.Enabled", FT_BOOL, "true", USE_START,
+            "Serve the web interface at `/ui`"),
+    KNOWN("ui.content_security_policy", USE_MOOT, "the page allows nothing but its own agent"),
+    KNOWN("ui.show_cli_hints", USE_MOOT, "commands name the page only with `-ui`"),
+    KNOWN("ui.label", USE_LATER, no_links),
+    KNOWN("ui.consul", USE_LATER, no_links),
+    KNOWN("ui.vault", USE_LATER, no_links),
     KNOWN("log_include_location", USE_MOOT, "each line names its part of the program",
           FLAG("log-include-location", NULL)),
     SETTING(leave_on_interrupt, "LeaveOnInt", FT_BOOL, NULL, USE_START,

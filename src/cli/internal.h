@@ -47,6 +47,11 @@ extern const struct flag_def global_flags[];       /* of every command, ended by
         "t", FLAG_TEMPLATE, "<template>", "Format what -json shows with a Go template"             \
     }
 
+#define WATCH_FLAG                                                                                 \
+    {                                                                                              \
+        "watch", FLAG_BOOL, NULL, "Show it again whenever it changes, until Ctrl-C"                \
+    }
+
 #define WEB_FLAG                                                                                   \
     {                                                                                              \
         "ui", FLAG_BOOL, NULL, "Open its page of the web interface, too, and print the address"    \
@@ -272,6 +277,9 @@ struct strs drain_moves(struct cli *c, const char *node_id);
 struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed);
 int node_self(struct cli *c, const char **ret); /* the ID of the agent that answers */
 const char *job_body(struct cli *c, const struct job *j, const char *more);
+
+/* watch.c: calls `show` now and after events, until it fails. query: "topic=Node". */
+int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c));
 
 /* web.c: what people do at the page of what the command shows, and its path: that below /ui, an ID
  * (or NULL), and its namespace (or NULL). With -ui it is opened and named once the command has

@@ -254,12 +254,31 @@ int job_detail(struct cli *c, const char *prefix)
     return 0;
 }
 
-static int run_status(struct cli *c)
+static int show_status(struct cli *c)
 {
     return c->n_args ? job_detail(c, c->args[0]) : job_list(c);
 }
 
+static int run_status(struct cli *c)
+{
+    struct job *j = NULL;
+    if (!flag_on(c, "watch"))
+        return show_status(c);
+    if (!c->n_args)
+        return watch_events(c, "topic=Job", show_status);
+    if (find_job(c, c->args[0], &j))
+        return 1;
+    const char *id = url_escape(c, j->id);
+    return watch_events(
+        c,
+        arena_printf(c->arena,
+                     "topic=Job:%s&topic=Allocation:%s&topic=Deployment:%s&topic=Evaluation:%s", id,
+                     id, id, id),
+        show_status);
+}
+
 static const struct flag_def status_flags[] = {
+    WATCH_FLAG,
     {"short", FLAG_BOOL, NULL, "Only the basic information"},
     {"evals", FLAG_BOOL, NULL, "The job's evaluations too"},
     {"all-allocs", FLAG_BOOL, NULL, "Also those of a purged job of the same name"},

@@ -439,7 +439,7 @@ int node_detail(struct cli *c, const char *prefix)
     return 0;
 }
 
-static int run_status(struct cli *c)
+static int show_status(struct cli *c)
 {
     const char *prefix = c->n_args ? c->args[0] : NULL;
     int r = flag_on(c, "self") ? node_self(c, &prefix) : 0;
@@ -448,7 +448,17 @@ static int run_status(struct cli *c)
     return prefix ? node_detail(c, prefix) : node_list(c);
 }
 
+static int run_status(struct cli *c)
+{
+    bool allocs = c->n_args || flag_on(c, "self") || flag_on(c, "allocs");
+    if (!flag_on(c, "watch"))
+        return show_status(c);
+    return watch_events(c, allocs ? "topic=Node&topic=Allocation&namespace=*" : "topic=Node",
+                        show_status);
+}
+
 static const struct flag_def status_flags[] = {
+    WATCH_FLAG,
     {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
     {"allocs", FLAG_BOOL, NULL, "In the list: how many allocations run on each"},
     {"os", FLAG_BOOL, NULL, "In the list: the operating systems"},

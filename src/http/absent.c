@@ -38,7 +38,6 @@ const struct http_route http_absent_routes[] = {
     NOT_YET(ANY, "/v1/volumes/snapshot"),
     NOT_YET(ANY, "/v1/volume/csi/*"),
     NOT_YET(HTTP_GET, "/v1/plugin/*"),
-    NOT_YET(HTTP_GET, "/v1/event/stream"),
     NOT_YET(ANY, "/v1/operator/*"),
     ENTERPRISE("/v1/operator/license"),
     ENTERPRISE("/v1/operator/utilization"),

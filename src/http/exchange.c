@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "http/caller.h"
+#include "http/cross_site.h"
 #include "http/exchange.h"
 #include "rpc/entrance.h"
 
@@ -175,6 +176,8 @@ static enum MHD_Result respond(struct http_exchange *x)
         MHD_add_response_header(m, "Content-Encoding", "gzip");
     MHD_add_response_header(m, "Vary", "Accept-Encoding");
     exchange_add_headers(x, m);
+    for (const struct skv *h = r->headers; h && h->key; h++)
+        MHD_add_response_header(m, h->key, h->value);
     if (r->has_index) {
         snprintf(z, sizeof(z), "%llu", (unsigned long long)r->index);
         MHD_add_response_header(m, "X-Nomad-Index", z);
@@ -250,6 +253,29 @@ static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cg
     return http_caller_owner(info ? info->socket_context : NULL, cgroups);
 }
 
+static const char *header(const struct http_exchange *x, const char *name)
+{
+    return MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, name);
+}
+
+static bool is_forged(const struct http_exchange *x)
+{
+    if (x->route->methods == HTTP_GET || !rpc_changes(x->call->method))
+        return false;
+    const struct request_source r = {
+        header(x, "Origin"),          header(x, "Host"),
+        header(x, "Sec-Fetch-Site"),  header(x, "User-Agent"),
+        header(x, "Accept-Language"), header(x, "X-Nomad-Token") || header(x, "X-Requested-With")};
+    const char *allowed = NULL;
+    pthread_mutex_lock(&x->server->lock);
+    for (size_t i = 0; i < x->server->headers.n; i++)
+        if (strcasecmp(x->server->headers.items[i].key, "Access-Control-Allow-Origin") == 0)
+            allowed = x->server->headers.items[i].value;
+    bool forged = may_be_forged(&r, allowed);
+    pthread_mutex_unlock(&x->server->lock);
+    return forged;
+}
+
 /* The call, if the request may become one. */
 static bool let_in(struct http_exchange *x)
 {
@@ -263,6 +289,12 @@ static bool let_in(struct http_exchange *x)
         x->call = rpc_call_free(x->call);
         http_error(&x->resp, 500, "the audit log cannot be written, so nothing was done");
         return false;
+    }
+    if (x->call && is_forged(x)) {
+        x->call = rpc_call_free(x->call);
+        http_error(&x->resp, 403,
+                   "Permission denied: a page of another site may have sent this. Add the header "
+                   "X-Requested-With");
     }
     if (!x->call || rpc_enter(x->server->api.rpc, x->call, &v))
         return x->call || x->route->local;

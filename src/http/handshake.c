@@ -4,6 +4,7 @@
 #include <openssl/sha.h>
 
 #include "base/base64.h"
+#include "http/cross_site.h"
 
 #define GUID "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
@@ -21,12 +22,6 @@ static bool has_token(const char *list, const char *token)
     return false;
 }
 
-static bool same_host(const char *origin, const char *host)
-{
-    const char *at = strstr(origin, "://");
-    return at && strcasecmp(at + 3, nonull(host)) == 0;
-}
-
 int ws_check(const struct ws_headers *h, struct err *err)
 {
     struct str key;
@@ -37,7 +32,7 @@ int ws_check(const struct ws_headers *h, struct err *err)
         err_set(err, 0, "only version 13 of WebSocket is spoken here");
     else if (!a || isempty(h->key) || base64_decode(a, str_of(h->key), &key) < 0 || key.n != 16)
         err_set(err, 0, "Sec-WebSocket-Key must be 16 bytes in base64");
-    else if (!isempty(h->origin) && !same_host(h->origin, h->host))
+    else if (!isempty(h->origin) && !origin_is_host(h->origin, h->host))
         return (void)err_set(err, 0, "a page of %s may not open this", h->origin), 403;
     else
         return 0;

@@ -31,8 +31,9 @@ struct http_response {
     uint64_t index;
     nsec_t last_contact;
     bool known_leader;
-    const char *next_token;   /* X-Nomad-NextToken; NULL: none */
-    bool has_index, has_meta; /* X-Nomad-Index alone, or all three */
+    const char *next_token;    /* X-Nomad-NextToken; NULL: none */
+    const struct skv *headers; /* more, ended by a NULL key; or NULL */
+    bool has_index, has_meta;  /* X-Nomad-Index alone, or all three */
 };
 
 enum http_route_flags {
@@ -73,6 +74,7 @@ struct http_route {
 struct http_api {
     struct rpc_table *rpc;
     const char *region;
+    bool ui;              /* the web interface is served */
     bool strange_servers; /* this agent has none: those that it asks may be Nomad's own */
     const struct http_route *const *routes; /* tables, each ended by a row without pattern */
 };

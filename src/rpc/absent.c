@@ -30,7 +30,6 @@ static const struct {
     {"Deployment.", "deployments together with regions of Nomad Enterprise"},
     {"Job.BatchDeregister", "stopping several jobs at once"},
     {"Node.BatchDeregister", "purging several nodes at once"},
-    {"Event.Stream", "the event stream"},
     {"Agent.Profile", "profiles of the agent"},
     {"Agent.Host", "the host of another agent"},
     {"Agent.MonitorExport", "the journal of another agent"},

@@ -19,7 +19,8 @@ struct stream_answer {
     size_t untaken;        /* input the method has no room for yet */
     struct net_soon later; /* what must not happen within a call of the method */
     bool open, paused, started, reading;
-    bool noted; /* the call is, by who sent it */
+    bool events; /* RPC_EVENTS */
+    bool noted;  /* the call is, by who sent it */
 };
 
 static void free_if_done(struct stream_answer *a)
@@ -68,7 +69,10 @@ static int on_write(struct rpc_stream *stream, const void *p, size_t n)
     struct stream_answer *a = stream->ctx;
     if (!a->s)
         return 0; /* `cancel` follows */
-    say(a, &rpc_stream_message_schema, &(struct rpc_stream_message){.payload = str_n(p, n)});
+    struct rpc_stream_event event = {str_n(p, n - 1)};
+    say(a, &rpc_stream_message_schema,
+        a->events ? &(struct rpc_stream_message){.event = &event}
+                  : &(struct rpc_stream_message){.payload = str_n(p, n)});
     a->paused = a->s->unsent >= NET_HIGH;
     return !a->paused;
 }
@@ -90,7 +94,7 @@ static void on_done(struct rpc_call *call)
     a->open = call->code == 0;
     if (a->open)
         net_soon(a->base.w->o.net, &a->later);
-    if (a->open && a->s) { /* all is well, though there may be no output for long */
+    if (a->open && a->s && !a->events) { /* all is well, though there may be no output for long */
         struct rpc_stream_message m = {.payload = str_of(a->input ? "{}" : "")};
         say(a, &rpc_stream_message_schema, &m);
     }
@@ -118,6 +122,7 @@ static int acknowledge(struct stream_answer *a, struct reader *r)
     a->noted = h->noted;
     const struct rpc_method *found = rpc_find(a->table, nonull(h->method));
     bool known = found && found->flags & RPC_STREAM;
+    a->events = known && found->flags & RPC_EVENTS;
     const char *absent = known ? NULL : rpc_absent(nonull(h->method));
     if (absent)
         snprintf(text, sizeof(text), "not supported yet: %s (%s)", absent, h->method);

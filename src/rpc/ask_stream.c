@@ -110,6 +110,17 @@ static void acknowledged(struct stream_ask *a, const struct rpc_stream_ack *ack)
     a->asked_at = now_mono();
 }
 
+static void pass_line(struct stream_ask *a, struct str text)
+{
+    cleanup_buf struct buf line = {0};
+    buf_add(&line, text.p, text.n);
+    buf_addc(&line, '\n');
+    if (line.failed)
+        end(a, &(struct err){"out of memory"});
+    else
+        a->paused = a->out->write(a->out, line.p, line.n) == 0;
+}
+
 static void message(struct stream_ask *a, const struct rpc_stream_message *m)
 {
     struct err why;
@@ -125,6 +136,8 @@ static void message(struct stream_ask *a, const struct rpc_stream_message *m)
             answered(a, 0);
         if (!a->gone && m->payload.n)
             a->paused = a->out->write(a->out, m->payload.p, m->payload.n) == 0;
+        if (!a->gone && m->event)
+            pass_line(a, m->event->line);
     }
 }
 

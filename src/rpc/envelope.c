@@ -47,10 +47,18 @@ static const struct field rpc_stream_error_fields[] = {
 static SCHEMA(rpc_stream_error_schema, "RpcError", rpc_stream_error_fields);
 #undef S
 
+#define S struct rpc_stream_event
+static const struct field rpc_stream_event_fields[] = {
+    F(1, line, "Data", NULL, FT_BYTES, CHG_NONE),
+};
+static SCHEMA(rpc_stream_event_schema, "EventJson", rpc_stream_event_fields);
+#undef S
+
 #define S struct rpc_stream_message
 static const struct field rpc_stream_message_fields[] = {
     F(1, error, "Error", NULL, FT_OBJ, CHG_NONE, .sub = &rpc_stream_error_schema),
     F(2, payload, "Payload", NULL, FT_BYTES, CHG_NONE),
+    F(3, event, "Event", NULL, FT_OBJ, CHG_NONE, .flags = FF_OMIT, .sub = &rpc_stream_event_schema),
 };
 SCHEMA(rpc_stream_message_schema, "StreamErrWrapper", rpc_stream_message_fields);
 #undef S

@@ -30,9 +30,13 @@ struct rpc_stream_error {
     const char *message;
     int64_t code; /* an HTTP status; INT_UNSET: none */
 };
+struct rpc_stream_event {
+    struct str line; /* without its end */
+};
 struct rpc_stream_message {
     struct rpc_stream_error *error; /* NULL: there is a payload */
     struct str payload;
+    struct rpc_stream_event *event; /* RPC_EVENTS: instead */
 };
 extern const struct schema rpc_request_head_schema, rpc_answer_head_schema, rpc_stream_head_schema,
     rpc_stream_ack_schema, rpc_stream_message_schema;

@@ -43,6 +43,7 @@ struct node_stub {
     struct uuid id;
     const char *address, *datacenter, *name, *node_class, *node_pool, *status_description;
     const char *version, *release; /* of Nomad, and ours */
+    const char *rack;
     bool drain;
     int32_t eligibility, status;
     struct omap drivers, host_volumes;
@@ -251,18 +252,32 @@ struct alloc_overview {
     int32_t client_status;
     const struct alloc_deployment_status *deployment_status;
     uint64_t job_version;
-    bool has_paused_task; /* of Nomad Enterprise */
+    bool has_paused_task;
+};
+struct deployment_overview {
+    struct uuid id;
+    uint64_t job_version;
+    int32_t status;
+    const char *status_description;
+    bool active, auto_promotes, requires_promotion;
 };
 struct job_overview {
     const char *id, *ns, *parent_id, *name, *node_pool;
     struct strs datacenters, child_statuses;
     int32_t type, status;
-    int64_t priority, submit_time, count; /* of all groups */
-    struct objs allocs;                   /* alloc_overview */
-    void *deployment;                     /* none yet */
+    int64_t priority, submit_time, count;   /* of all groups */
+    struct objs allocs;                     /* alloc_overview */
+    struct deployment_overview *deployment; /* or NULL */
+    const struct run_record *runs;          /* NULL: it launches no others */
     bool stop, is_pack;
     uint64_t version, modify_index;
 };
+struct event_stream_args {
+    struct rpc_common c;
+    struct val topics; /* lists of keys by topic */
+    uint64_t index;
+};
+extern const struct schema event_stream_args_schema;
 struct job_statuses_reply {
     struct rpc_meta m;
     struct objs jobs; /* job_overview */

@@ -42,6 +42,20 @@ static const struct field alloc_overview_fields[] = {
 static SCHEMA(alloc_overview_schema, "JobStatusesAlloc", alloc_overview_fields);
 #undef S
 
+#define S struct deployment_overview
+static const struct field deployment_overview_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, CHG_NONE),
+    F(2, active, "IsActive", NULL, FT_BOOL, CHG_NONE),
+    F(3, job_version, "JobVersion", NULL, FT_UINT, CHG_NONE),
+    F(4, status, "Status", NULL, FT_ENUM, CHG_NONE, .texts = &deployment_status_texts),
+    F(5, status_description, "StatusDescription", NULL, FT_STR, CHG_NONE),
+    F(6, auto_promotes, "AllAutoPromote", NULL, FT_BOOL, CHG_NONE),
+    F(7, requires_promotion, "RequiresPromotion", NULL, FT_BOOL, CHG_NONE),
+};
+static SCHEMA(deployment_overview_schema, "JobStatusesLatestDeployment",
+              deployment_overview_fields);
+#undef S
+
 #define S struct job_overview
 static const struct field job_overview_fields[] = {
     F(1, id, "ID", NULL, FT_STR, CHG_NONE),
@@ -58,10 +72,12 @@ static const struct field job_overview_fields[] = {
     F(12, count, "GroupCountSum", NULL, FT_INT, CHG_NONE),
     F(13, child_statuses, "ChildStatuses", NULL, FT_STRS, CHG_NONE),
     F(14, parent_id, "ParentID", NULL, FT_STR, CHG_NONE),
-    F(15, deployment, "LatestDeployment", NULL, FT_OBJ, CHG_NONE, .sub = &empty_reply_schema),
+    F(15, deployment, "LatestDeployment", NULL, FT_OBJ, CHG_NONE,
+      .sub = &deployment_overview_schema),
     F(16, stop, "Stop", NULL, FT_BOOL, CHG_NONE),
     F(17, is_pack, "IsPack", NULL, FT_BOOL, CHG_NONE),
     F(18, status, "Status", NULL, FT_ENUM, CHG_NONE, .texts = &job_status_texts),
+    F(19, runs, "Runs", NULL, FT_OBJ, CHG_NONE, .flags = FF_OMIT, .sub = &run_record_schema),
 };
 static SCHEMA(job_overview_schema, "JobStatusesJob", job_overview_fields);
 #undef S
@@ -72,4 +88,13 @@ static const struct field job_statuses_reply_fields[] = {
     F(1, jobs, "Jobs", NULL, FT_OBJS, CHG_NONE, .sub = &job_overview_schema),
 };
 SCHEMA(job_statuses_reply_schema, "JobStatusesResponse", job_statuses_reply_fields);
+#undef S
+
+#define S struct event_stream_args
+static const struct field event_stream_args_fields[] = {
+    RPC_COMMON_FIELDS,
+    F(1, topics, "Topics", NULL, FT_VAL, CHG_NONE),
+    F(2, index, "Index", NULL, FT_UINT, CHG_NONE),
+};
+SCHEMA(event_stream_args_schema, "EventStreamRequest", event_stream_args_fields);
 #undef S

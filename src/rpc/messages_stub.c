@@ -93,6 +93,7 @@ static const struct field node_stub_fields[] = {
     F(18, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),
     F(19, release, "Release", NULL, FT_STR, CHG_NONE),
     F(20, last_drain, "LastDrain", NULL, FT_OBJ, CHG_NONE, .sub = &drain_metadata_schema),
+    F(21, rack, "Rack", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(node_stub_schema, "NodeListStub", node_stub_fields);
 #undef S

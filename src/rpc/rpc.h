@@ -32,6 +32,7 @@ enum rpc_flags {
     RPC_SELF = 1 << 8,     /* any server answers it for itself, whoever leads */
     RPC_GLOBAL = 1 << 9,   /* a change for all regions: made in the authoritative one */
     RPC_NODE_TOO = 1 << 10, /* client agents may ask, too; the method looks what they may see */
+    RPC_EVENTS = 1 << 11,   /* RPC_STREAM: each write is a line, and an `Event` on the wire */
 };
 
 /* Messages to a handler that streams: JSON within a process, msgpack between agents, where the same

@@ -21,6 +21,7 @@ server_lib = static_library(
   'metrics.c', 'node_claims.c', 'node_path.c', 'node_proof.c', 'page.c', 'query.c', 'regions.c', 'replicate.c', 'route.c', 'server.c', 'subject.c', 'uv_env.c',
   'write.c', 'region_round.c', 'region_watch.c', 'methods/job_regions.c',
   'apply/fsm_launch.c', 'duties/periodic.c', 'methods/launch_endpoint.c',
+  'event_feed.c', 'event_kinds.c', 'methods/event_endpoint.c',
   'methods/variable_endpoint.c', 'methods/variable_sent.c', 'outer_keys.c', 'seal.c', 'variable_rules.c',
   'signing.c', 'apply/volume_rules.c', 'volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
   include_directories: root_inc,

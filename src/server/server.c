@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "sched/sched.h"
+#include "server/event_feed.h"
 #include "server/login.h"
 #include "server/node_path.h"
 #include "server/outer_keys.h"
@@ -163,6 +164,7 @@ static void register_methods(struct rpc_table *rpc, struct server *s)
     rpc_register(rpc, job_methods, n_job_methods, s);
     rpc_register(rpc, job_change_methods, n_job_change_methods, s);
     rpc_register(rpc, launch_methods, n_launch_methods, s);
+    rpc_register(rpc, event_methods, n_event_methods, s);
     rpc_register(rpc, operator_methods, n_operator_methods, s);
     rpc_register(rpc, eval_methods, n_eval_methods, s);
     rpc_register(rpc, alloc_methods, n_alloc_methods, s);
@@ -247,6 +249,7 @@ void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
     server_end_reports(s);
     server_end_volumes(s);
     rounds_end(s);
+    s->events = event_feed_free(s->events);
     login_end_all(s);
     regions_stop(s);
     server_end_sharing(s);
@@ -288,7 +291,9 @@ static int make_parts(struct server *s, struct err *err)
     int r = open_keys(s, err);
     if (r < 0)
         return r;
-    return server_new_duties(s) < 0 ? err_set(err, -ENOMEM, "out of memory") : open_raft(s, err);
+    return (server_new_duties(s) < 0 || server_new_events(s) < 0)
+               ? err_set(err, -ENOMEM, "out of memory")
+               : open_raft(s, err);
 }
 
 static void nobody_waits(void *ctx unused_arg)

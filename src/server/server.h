@@ -67,6 +67,8 @@ struct server_options {
     } introduction;
     const struct identity *consul_identity; /* of tasks with a consul block; NULL: none is given */
     struct objs vault_identities; /* identity: "vault_<cluster>" of each Vault that jobs may use */
+    bool events;                  /* there is an event stream, */
+    int64_t event_buffer_size;    /* with so many changes for who comes later */
     bool legacy_clients; /* client agents that do not send their secret (Nomad before 1.6) may stay
                           */
 };

@@ -45,6 +45,7 @@ struct server {
     struct regions *regions; /* NULL: no gossip */
     struct state *state;
     struct restoring restoring;
+    struct event_feed *events; /* NULL: there is no event stream */
     struct access_cache access;
     struct replication *replication;   /* NULL: this server copies nothing */
     struct region_watch *region_watch; /* NULL: it does not lead */
@@ -184,6 +185,7 @@ struct evaluation *server_new_eval(struct server *s, struct arena *a, const char
 /* Node.UpdateAlloc; at the end, what was not sent yet fails with 503. */
 void server_take_report(void *impl, struct rpc_call *call);
 void server_end_reports(struct server *s);
+int server_new_events(struct server *s);                     /* -ENOMEM */
 void server_delete_evals(void *impl, struct rpc_call *call); /* Eval.Delete */
 void server_job_statuses(void *impl, struct rpc_call *call); /* Job.Statuses */
 /* variable_sent.c: variables travel sealed to the leader and back; see rpc_router. */
@@ -255,11 +257,11 @@ extern const struct rpc_method gossip_methods[], job_methods[], eval_methods[], 
     access_methods[], role_methods[], auth_methods[], binding_methods[], deployment_methods[],
     told_methods[], keyring_methods[], scaling_methods[], service_methods[], variable_methods[],
     deployment_change_methods[], quota_methods[], one_time_methods[], volume_methods[],
-    volume_claim_methods[], launch_methods[];
+    volume_claim_methods[], launch_methods[], event_methods[];
 extern const size_t n_gossip_methods, n_job_methods, n_eval_methods, n_alloc_methods,
     n_node_methods, n_status_methods, n_members_methods, n_raft_methods, n_snapshot_methods,
     n_system_methods, n_named_methods, n_job_change_methods, n_operator_methods, n_search_methods,
     n_access_methods, n_role_methods, n_auth_methods, n_binding_methods, n_deployment_methods,
     n_told_methods, n_keyring_methods, n_scaling_methods, n_service_methods, n_variable_methods,
     n_deployment_change_methods, n_quota_methods, n_one_time_methods, n_volume_methods,
-    n_volume_claim_methods, n_launch_methods;
+    n_volume_claim_methods, n_launch_methods, n_event_methods;

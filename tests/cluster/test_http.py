@@ -373,7 +373,7 @@ def test_the_key_set_has_a_key(agent):
     assert [len(key["x"]) for key in keys if key["kty"] == "OKP"] == [43]
 
 
-@pytest.mark.parametrize("path", ["/v1/volume/csi/x", "/v1/event/stream", "/v1/plugin/csi/x"])
+@pytest.mark.parametrize("path", ["/v1/volume/csi/x", "/v1/plugin/csi/x"])
 def test_what_is_missing_is_refused_by_name(agent, path):
     status, _, body = agent.host.http("GET", path)
     assert (status, body) == (501, "not supported yet: " + path)

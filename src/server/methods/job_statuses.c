@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Job.Statuses: what a page of Nomad's web UI shows of its jobs, in one answer. */
+#include "model/deployment.h"
 #include "server/server_parts.h"
 
 static struct alloc_overview *overview_of_alloc(struct arena *a, const struct allocation *x)
@@ -15,7 +16,44 @@ static struct alloc_overview *overview_of_alloc(struct arena *a, const struct al
             .deployment_status = x->deployment_status,
             .job_version = x->job_version,
         };
+    for (size_t i = 0; o && i < x->task_states.n; i++)
+        o->has_paused_task |= task_is_paused(x->task_states.items[i].value);
     return o;
+}
+
+static struct deployment_overview *overview_of_deployment(struct arena *a,
+                                                          const struct deployment *d)
+{
+    struct deployment_overview *o = arena_new_of(a, struct deployment_overview);
+    if (!o)
+        return NULL;
+    *o = (struct deployment_overview){d->id,
+                                      d->job_version,
+                                      d->status,
+                                      d->status_description,
+                                      !deployment_terminal(d),
+                                      deployment_runs(d)};
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        const struct deployment_state *s = d->task_groups.items[i].value;
+        o->auto_promotes &= !s->desired_canaries || s->auto_promote;
+        o->requires_promotion |= deployment_runs(d) && deployment_waits_for_promotion(s);
+    }
+    return o;
+}
+
+static bool add_children(struct arena *a, const struct snap *snap, struct job_overview *o)
+{
+    static const struct run_record none;
+    const struct job_summary *s = state_get_job_summary(snap, o->ns, o->id);
+    struct state_iter it;
+    const struct job *j;
+    o->runs = s && s->runs ? s->runs : &none;
+    state_iter_id_prefix(&it, snap, TABLE_JOBS, o->ns, o->id);
+    while ((j = state_next(&it)))
+        if (streq(j->parent_id, o->id) &&
+            strs_add(a, &o->child_statuses, enum_text(&job_status_texts, j->status)) < 0)
+            return false;
+    return true;
 }
 
 static struct job_overview *overview_of(struct arena *a, const struct job *j,
@@ -44,6 +82,11 @@ static struct job_overview *overview_of(struct arena *a, const struct job *j,
     };
     OBJS_FOR (const struct task_group, g, j->task_groups)
         o->count += g->count;
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    if ((d && d->job_create_index == j->create_index &&
+         !(o->deployment = overview_of_deployment(a, d))) ||
+        (job_is_template(j) && !add_children(a, snap, o)))
+        return NULL;
     state_allocs_by_job(&it, snap, j->ns, j->id);
     while ((x = state_next(&it))) {
         struct alloc_overview *one = overview_of_alloc(a, x);

@@ -10,7 +10,7 @@ foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'found
     suite: 'unit',
   )
 endforeach
-foreach t : ['named', 'page', 'query', 'sealed', 'volumes']
+foreach t : ['events', 'named', 'page', 'query', 'sealed', 'volumes']
   test(
     'server-' + t,
     executable(

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+/* -watch: a command's output again whenever the event stream tells of a change. */
+#include <curl/curl.h>
+#include <errno.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "cli/internal.h"
+
+struct watching {
+    struct cli *c;
+    int (*show)(struct cli *c);
+    struct buf shown;
+    bool listening;
+    int code;
+};
+
+/* What it prints, into `to`. */
+static int capture(struct watching *w, struct buf *to)
+{
+    struct cli c = *w->c; /* the stream's call is under way with the other one */
+    cleanup_fd int file = memfd_create("output", MFD_CLOEXEC), out = dup(1);
+    if (file < 0 || out < 0 || dup2(file, 1) < 0)
+        return fail(w->c, "-watch: %s", strerror(errno));
+    int code = w->show(&c);
+    fflush(stdout);
+    dup2(out, 1);
+    size_t size = (size_t)MAX(lseek(file, 0, SEEK_END), (off_t)0);
+    char *p = buf_reserve(to, size);
+    to->n = p && pread(file, p, size, 0) == (ssize_t)size ? size : 0;
+    return code;
+}
+
+static void show_if_changed(struct watching *w)
+{
+    struct buf text = {0};
+    w->code = capture(w, &text);
+    if (text.n && !str_eq(buf_str(&text), buf_str(&w->shown)))
+        printf("%s%.*s", isatty(1) ? "\033[H\033[J" : w->shown.n ? "\n" : "", (int)text.n, text.p);
+    fflush(stdout);
+    buf_free(&w->shown);
+    w->shown = text;
+}
+
+/* It is shown once the stream is open, so no change goes unseen. The first one ends the stream:
+ * thousands may follow, and none of them is needed. */
+static bool on_bytes(void *ctx, const char *p, size_t n)
+{
+    struct watching *w = ctx;
+    if (!w->listening)
+        show_if_changed(w);
+    w->listening = true;
+    return w->code == 0 && !memchr(p, '"', n);
+}
+
+int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c))
+{
+    const char *path =
+        arena_printf(c->arena, "/v1/event/stream?index=%lld&%s", (long long)INT64_MAX, query);
+    struct watching w = {.show = show};
+    bool away = false;
+    while (w.code == 0) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct cli round = *c;
+        round.arena = a ? a : c->arena;
+        round.connect_to = NULL;
+        w.c = &round;
+        w.listening = false;
+        int r = api_stream(&round, path, on_bytes, &w);
+        w.c = NULL;
+        curl_slist_free_all(round.connect_to);
+        if (!w.listening && (!w.shown.n || r == 403))
+            w.code = fail_api(&round, "following events");
+        else if (!w.listening && !away)
+            fprintf(stderr, "No connection, trying again: %s\n", round.err.text);
+        away = !w.listening;
+        if (away)
+            w.shown.n = MIN(w.shown.n, (size_t)1); /* it is shown again, to say that all is well */
+        usleep(away && !w.code ? 1000000 : 200000);
+    }
+    buf_free(&w.shown);
+    return w.code;
+}

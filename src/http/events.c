@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/* /v1/event/stream */
+#include <errno.h>
+
+#include "http/endpoints.h"
+#include "rpc/messages.h"
+
+/* "Job:web"; "Job" is "Job:*". `topics` has room for as many as `most`, and so has each one. */
+static int add_topic(struct arena *a, struct val_entry *topics, size_t *n, size_t most,
+                     const char *text)
+{
+    struct str name = str_n(text, strcspn(text, ":"));
+    size_t i = 0;
+    while (i < *n && !str_eq(topics[i].key, name))
+        i++;
+    if (i == *n)
+        topics[(*n)++] = (struct val_entry){
+            name, {.type = VAL_LIST, .list = {arena_array(a, struct val, most), 0}}};
+    struct val *keys = &topics[i].value;
+    if (!keys->list.items)
+        return -ENOMEM;
+    keys->list.items[keys->list.n++] = val_str(str_of(text[name.n] ? text + name.n + 1 : "*"));
+    return 0;
+}
+
+static int prepare_stream(struct http_request *req, void *args, struct http_response *resp)
+{
+    enum { TOPICS_MAX = 32 };
+    struct event_stream_args *a = args;
+    struct val_entry *topics = arena_array(req->arena, struct val_entry, TOPICS_MAX);
+    size_t n = 0, most = req->uri.n_params + 1;
+    int r = topics ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < req->uri.n_params; i++) {
+        if (n == TOPICS_MAX)
+            return http_error(resp, 400, "Invalid topic query: there are not so many topics");
+        if (streq(req->uri.params[i].key, "topic"))
+            r = add_topic(req->arena, topics, &n, most, req->uri.params[i].value);
+    }
+    if (r < 0 || (!n && add_topic(req->arena, topics, &n, most, "*") < 0))
+        return http_error(resp, 503, "out of memory");
+    a->topics = val_map_of(topics, n);
+    a->index = MIN(a->c.min_query_index, (uint64_t)INT64_MAX); /* signed for Nomad */
+    a->c.min_query_index = 0;
+    return 0;
+}
+
+const struct http_route http_event_routes[] = {
+    {HTTP_GET, "/v1/event/stream", "Event.Stream", .prepare = prepare_stream},
+    {0},
+};

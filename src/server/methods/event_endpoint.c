@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Event.Stream. Every server has the events of what it applies. */
+#include <errno.h>
+
+#include "server/event_feed.h"
+#include "server/server_parts.h"
+
+#define METHOD "Event.Stream"
+
+static struct acl *rights_of(void *ctx, const char *token)
+{
+    struct server *s = ctx;
+    struct rpc_call *call = rpc_call_new(s->rpc, METHOD);
+    if (!call)
+        return NULL;
+    rpc_common_of(call)->auth_token = token;
+    struct acl *acl = server_admit(s, call) == 0 ? take_ptr(call->acl) : NULL;
+    rpc_call_free(call);
+    return acl;
+}
+
+int server_new_events(struct server *s)
+{
+    if (s->o.events && !(s->events = event_feed_new(s->env, s->state,
+                                                    (size_t)s->o.event_buffer_size, rights_of, s)))
+        return -ENOMEM;
+    return 0;
+}
+
+static void open_stream(void *impl, struct rpc_call *call, struct rpc_stream *stream)
+{
+    struct server *s = impl;
+    cleanup_arena struct arena *a = arena_new(512);
+    const struct event_stream_args *args = a ? model_copy(call->method->args, a, call->args) : NULL;
+    if (!args) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    const struct event_filter f = {args->topics, isempty(args->c.ns) ? "default" : args->c.ns,
+                                   call->acl};
+    enum capability lacks = event_filter_lacks(&f);
+    if (!s->events) {
+        rpc_fail(call, 500, "EventBroker not configured: server.enable_event_broker is false");
+    } else if (lacks != CAP_NONE) {
+        rpc_fail(call, 403, "Permission denied: it needs %s%s", cap_kind(lacks), cap_name(lacks));
+    } else if (event_feed_read(s->events, a, &f, args->c.auth_token, args->index, stream) < 0) {
+        rpc_fail(call, 503, "out of memory");
+    } else {
+        a = NULL;
+        call->acl = NULL;
+        rpc_finish(call);
+    }
+}
+
+const struct rpc_method event_methods[] = {
+    {METHOD, &event_stream_args_schema, NULL, RPC_STREAM | RPC_SELF | RPC_EVENTS, CAP_FILTERED,
+     NULL, open_stream},
+};
+const size_t n_event_methods = ARRAY_LEN(event_methods);

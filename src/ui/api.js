@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// The agent's HTTP API, with the visitor's token and region.
+
+export class ApiError extends Error {
+  /** @param {number} status @param {string} text */
+  constructor(status, text) {
+    super(text);
+    this.status = status;
+  }
+}
+
+export const session = {
+  get token() {
+    return localStorage.getItem("nomadTokenSecret") ?? "";
+  },
+  set token(secret) {
+    localStorage.setItem("nomadTokenSecret", secret);
+  },
+  get region() {
+    return sessionStorage.getItem("region") ?? "";
+  },
+  set region(name) {
+    sessionStorage.setItem("region", name);
+  },
+};
+
+/**
+ * A template whose values are escaped.
+ * @param {TemplateStringsArray} texts @param {(string | number)[]} values
+ */
+export const url = (texts, ...values) => String.raw(texts, ...values.map(encodeURIComponent));
+
+/** @param {Named} job @param {string} rest */
+export const jobApi = (job, rest = "") =>
+  url`/v1/job/${job.ID}` + rest + url`?namespace=${job.Namespace}`;
+
+/** @param {string} path */
+export function located(path) {
+  const address = new URL(path, location.origin);
+  if (session.region) address.searchParams.set("region", session.region);
+  return address;
+}
+
+/** @param {string} path @param {RequestInit} options */
+export async function request(path, options = {}, token = session.token) {
+  const headers = { "X-Requested-With": "nomad", ...(token && { "X-Nomad-Token": token }) };
+  const answer = await fetch(located(path), { ...options, headers, cache: "no-store" });
+  if (!answer.ok) throw new ApiError(answer.status, await answer.text());
+  return answer;
+}
+
+/** @param {string} path @param {AbortSignal} [signal] */
+export const get = async (path, signal) => (await request(path, { signal })).json();
+
+/** @param {string} path @param {object} body */
+export async function send(path, body = {}, method = "PUT") {
+  const text = await (await request(path, { method, body: JSON.stringify(body) })).text();
+  return text ? JSON.parse(text) : null;
+}
+
+/** @param {string} path @param {AbortSignal} signal */
+export async function* pieces(path, signal) {
+  const reader = (await request(path, { signal })).body
+    ?.pipeThrough(new TextDecoderStream())
+    .getReader();
+  for (let piece; (piece = await reader?.read()) && !piece.done; ) yield piece.value;
+}
+
+/**
+ * The events of each change from now on; none for a heartbeat, which comes first.
+ * @param {string[]} topics @param {string} namespace @param {AbortSignal} signal
+ * @returns {AsyncGenerator<StreamEvent[]>}
+ */
+export async function* changes(topics, namespace, signal) {
+  const path = url`/v1/event/stream?index=${Number.MAX_SAFE_INTEGER}&namespace=${namespace}`;
+  let rest = "";
+  for await (const piece of pieces(path + topics.map((t) => url`&topic=${t}`).join(""), signal)) {
+    const lines = piece.split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    for (const line of lines) yield JSON.parse(line).Events ?? [];
+  }
+}
+
+/** @param {number} ms */
+export const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+
+/** @param {string} text */
+export const base64 = (text) =>
+  btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// The frame of all pages: menu, region, and links that load no new document.
+import { get, session } from "./api.js";
+import { finishSignIn } from "./pages/sign_in.js";
+import { route } from "./routes.js";
+import { Component, h, render } from "./vendor/preact.js";
+import { go, problem, tabs, valueOf } from "./widgets.js";
+
+const MENU = {
+  Jobs: "/ui/jobs",
+  Nodes: "/ui/clients",
+  Services: "/ui/services",
+  Variables: "/ui/variables",
+  Volumes: "/ui/storage",
+  Evaluations: "/ui/evaluations",
+  Servers: "/ui/servers",
+  Account: "/ui/settings/tokens",
+};
+
+/** @param {MouseEvent} event */
+function followLink(event) {
+  const to = /** @type {Element} */ (event.target).closest("a");
+  if (!to || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  event.preventDefault();
+  go(to.href);
+  scrollTo(0, 0);
+}
+
+/** @param {string[]} regions */
+function regionChoice(regions) {
+  const onChange = (/** @type {Event} */ event) => {
+    session.region = valueOf(event);
+    go("/ui/jobs");
+  };
+  const options = ["", ...regions].map((value) =>
+    h("option", { value, selected: value === session.region }, value || "this agent's region"),
+  );
+  return (
+    (regions.length > 1 || session.region) &&
+    h("select", { "aria-label": "Region", onChange }, options)
+  );
+}
+
+/** @extends {Component<{refusal: unknown}, {visit?: number, regions?: string[]}>} */
+class App extends Component {
+  async componentDidMount() {
+    addEventListener("popstate", () => {
+      this.setState({ visit: (this.state.visit ?? 0) + 1 });
+      this.base.querySelector("main")?.focus({ preventScroll: true });
+    });
+    this.setState({ regions: await get("/v1/regions").catch(() => []) });
+  }
+
+  render() {
+    const { visit = 0, regions = [] } = this.state;
+    const [place, view] = route(location.pathname);
+    return h(
+      "div",
+      { onClick: followLink },
+      h(
+        "header",
+        null,
+        h("strong", null, "nomad"),
+        tabs("Menu", MENU, place),
+        regionChoice(regions),
+      ),
+      h(
+        "main",
+        { tabindex: -1 },
+        h(
+          "div",
+          { key: visit },
+          !visit && Boolean(this.props.refusal) && problem(this.props.refusal),
+          view,
+        ),
+      ),
+    );
+  }
+}
+
+session.region = new URLSearchParams(location.search).get("region") ?? session.region;
+render(h(App, { refusal: await finishSignIn().catch((error) => error) }), document.body);

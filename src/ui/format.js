@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Values in people's words, and the addresses of pages.
+import { url } from "./api.js";
+
+/** @type {[Intl.RelativeTimeFormatUnit, number][]} */
+const UNITS = [
+  ["day", 86400],
+  ["hour", 3600],
+  ["minute", 60],
+  ["second", 1],
+];
+const relative = new Intl.RelativeTimeFormat("en");
+
+/** @param {number | string} time nanoseconds since 1970, or a date */
+export const dateOf = (time) => new Date(typeof time === "number" ? time / 1e6 : time);
+
+/** @param {Date} date */
+export function ago(date) {
+  const seconds = (date.getTime() - Date.now()) / 1000;
+  const found = UNITS.find(([, size]) => Math.abs(seconds) >= size);
+  return found ? relative.format(Math.trunc(seconds / found[1]), found[0]) : "now";
+}
+
+/** @param {number} n */
+export function bytes(n) {
+  const step = Math.min(Math.floor(Math.log2(Math.max(n, 1)) / 10), 4);
+  return `${+(n / 1024 ** step).toFixed(1)} ${["B", "KiB", "MiB", "GiB", "TiB"][step]}`;
+}
+
+/** @param {number} n */
+export const megabytes = (n) => bytes(n * 2 ** 20);
+/** @param {number} n */
+export const megahertz = (n) => `${Math.round(n)} MHz`;
+/** @param {string} id */
+export const short = (id) => id.slice(0, 8);
+/** @param {number} n @param {string} thing */
+export const some = (n, thing) => `${n} ${thing}${n === 1 ? "" : "s"}`;
+/** @template T @param {Dict<T> | undefined} dict */
+export const entries = (dict) => Object.entries(dict ?? {});
+
+/** @template T @param {T[]} list @param {(one: T) => string} key */
+export function groupBy(list, key) {
+  /** @type {Map<string, T[]>} */
+  const groups = new Map();
+  for (const one of list) {
+    const members = groups.get(key(one));
+    if (members) members.push(one);
+    else groups.set(key(one), [one]);
+  }
+  return groups;
+}
+
+/** @param {string} id @param {string} namespace */
+export const jobPage = (id, namespace) => url`/ui/jobs/${id}@${namespace}`;
+/** @param {string} id */
+export const allocPage = (id) => url`/ui/allocations/${id}`;
+/** @param {string} id */
+export const nodePage = (id) => url`/ui/clients/${id}`;
+/** @param {string} path its slashes stay */
+export const escapePath = (path) => path.split("/").map(encodeURIComponent).join("/");
+
+/** @param {string} text "web@default" @returns {Named} */
+export function named(text) {
+  const at = text.lastIndexOf("@");
+  if (at >= 0) return { ID: text.slice(0, at), Namespace: text.slice(at + 1) };
+  return {
+    ID: text,
+    Namespace: new URLSearchParams(location.search).get("namespace") ?? "default",
+  };
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// How jobs and allocations are, and why. Pure.
+import { entries, some } from "./format.js";
+
+/** @param {{ClientStatus: string}} a */
+export const isAlive = (a) => ["pending", "running", "unknown"].includes(a.ClientStatus);
+
+/** @param {Runs} runs */
+export const lastRunFailed = (runs) =>
+  new Date(runs.LastFailure ?? 0) > new Date(runs.LastSuccess ?? 0);
+
+/** @param {JobStatus} job */
+export function countsOf(job) {
+  const all = job.Allocs ?? [];
+  const current = all.filter((a) => isAlive(a) || a.JobVersion === job.Version);
+  /** @param {string} status */
+  const count = (status) =>
+    current.filter((a) => (a.HasPausedTask && isAlive(a) ? "running" : a.ClientStatus) === status)
+      .length;
+  const good = count("running") + (job.Type.endsWith("batch") ? count("complete") : 0);
+  // A system job does not say on how many nodes it is to run.
+  const places = new Set(
+    current.filter((a) => isAlive(a) || a.ClientStatus === "failed").map((a) => a.NodeID + a.Group),
+  );
+  const wanted = job.Type.startsWith("sys") ? Math.max(places.size, good, 1) : job.GroupCountSum;
+  const busy = count("pending");
+  return {
+    good,
+    busy,
+    wanted,
+    bad: Math.min(count("failed") + count("unknown"), Math.max(wanted - good - busy, 0)),
+  };
+}
+
+/** @param {JobStatus} job @returns {[Tone, string]} */
+export function verdictOf(job) {
+  const { good, busy, bad, wanted } = countsOf(job);
+  const deployment = job.LatestDeployment?.JobVersion === job.Version ? job.LatestDeployment : null;
+  if (job.Stop) return ["idle", "stopped"];
+  if (job.Runs) return lastRunFailed(job.Runs) ? ["bad", "last run failed"] : ["good", "ready"];
+  if (bad) return ["bad", "failing"];
+  if (deployment?.Status === "failed") return ["bad", "update failed"];
+  if (job.Status === "dead") return ["idle", "ended"];
+  if (deployment?.RequiresPromotion && !deployment.AllAutoPromote) return ["busy", "to promote"];
+  if (good + busy < wanted) return [good ? "busy" : "bad", "not placed"];
+  if (deployment?.IsActive) return ["busy", "updating"];
+  return busy ? ["busy", "starting"] : ["good", "healthy"];
+}
+
+/** @param {Alloc} a */
+const isUnhealthy = (a) => a.DeploymentStatus?.Healthy === false;
+
+/**
+ * The task that is in trouble, and what its events say; undefined: all is well.
+ * @param {Alloc} a
+ */
+export function troubleOf(a) {
+  const tasks = entries(a.TaskStates);
+  const late = a.ClientDescription.includes("max_run_duration");
+  const found =
+    tasks.find(([, t]) => t.Failed) ??
+    tasks.find(([, t]) => t.State === "pending" && t.Restarts && !t.Paused) ??
+    (isUnhealthy(a) || late ? tasks[0] : undefined);
+  if (!found) return undefined;
+  const [task, state] = found;
+  const words = (state.Events ?? [])
+    .filter((e) => e.Type !== "Alloc Unhealthy")
+    .slice(-2)
+    .map((e) => e.DisplayMessage)
+    .join(". ");
+  const why = late
+    ? a.ClientDescription
+    : state.State === "running"
+      ? "It runs, but did not become healthy in time"
+      : words;
+  return { task, why, restarts: state.Restarts };
+}
+
+/** @param {Metric} m */
+export const reasonsOf = (m) => [
+  ...(m.NodesEvaluated
+    ? []
+    : [
+        "No node is ready in the job's datacenters and node pool. Start one, or make one eligible.",
+      ]),
+  ...entries(m.ConstraintFiltered).map(
+    ([what, n]) =>
+      `${some(n, "node")} ruled out by: ${what}. Change the job, or add a node that fits.`,
+  ),
+  ...entries(m.DimensionExhausted).map(
+    ([what, n]) =>
+      `Not enough ${what} on ${some(n, "node")}. Ask for less, stop other work, or add a node.`,
+  ),
+  ...(m.QuotaExhausted ?? []).map((what) => `The namespace's quota is used up: ${what}.`),
+];

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// A job file: edited, planned, and run only as it was planned.
+import { jobApi, send, url } from "../api.js";
+import { diff } from "../diff.js";
+import { entries, jobPage } from "../format.js";
+import { live } from "../live.js";
+import { Component, h } from "../vendor/preact.js";
+import { action, code, field, go, note, page, section } from "../widgets.js";
+import { whyNot } from "./evaluations.js";
+
+const EXAMPLE = `job "hello" {
+  group "hello" {
+    task "hello" {
+      driver = "exec"
+
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "while :; do date; sleep 5; done"]
+      }
+    }
+  }
+}
+`;
+
+/** @param {Submission} file @param {string} namespace @returns {Promise<Job>} */
+async function parse({ Source, Format, Variables }, namespace) {
+  const read =
+    Format === "json"
+      ? JSON.parse(Source)
+      : await send(url`/v1/jobs/parse?namespace=${namespace}`, { JobHCL: Source, Variables });
+  const job = read.Job ?? read;
+  return { ...job, Namespace: job.Namespace || namespace };
+}
+
+/** @extends {Component<{text: string, variables: string, namespace: string}, {planned?: {job: Job, file: Submission, plan: Plan}}>} */
+class Editor extends Component {
+  /** @param {Record<string, string>} values */
+  plan = async ({ Source, Variables }) => {
+    const file = {
+      Source,
+      Variables,
+      VariableFlags: null,
+      Format: Source.trimStart().startsWith("{") ? "json" : "hcl2",
+    };
+    const job = await parse(file, this.props.namespace);
+    this.setState({
+      planned: { job, file, plan: await send(jobApi(job, "/plan"), { Job: job, Diff: true }) },
+    });
+  };
+
+  outcome() {
+    if (!this.state.planned) return null;
+    const { job, file, plan } = this.state.planned;
+    const run = async () => {
+      await send(jobApi(job), {
+        Job: job,
+        Submission: file,
+        EnforceIndex: true,
+        JobModifyIndex: plan.JobModifyIndex,
+      });
+      go(jobPage(job.ID, job.Namespace));
+    };
+    return section(
+      "What would happen",
+      diff(plan.Diff),
+      whyNot(plan.FailedTGAllocs),
+      plan.Warnings && note("busy", code(plan.Warnings)),
+      action("Run", run),
+    );
+  }
+
+  render() {
+    const onInput = () => this.setState({ planned: undefined });
+    const fields = [
+      field(
+        "Job file, HCL or JSON",
+        { name: "Source", rows: 20, defaultValue: this.props.text, onInput },
+        "textarea",
+      ),
+      field(
+        'Its variables, as name = "value"',
+        { name: "Variables", rows: 2, defaultValue: this.props.variables, onInput },
+        "textarea",
+      ),
+    ];
+    return h("div", null, action("Plan", this.plan, { fields }), this.outcome());
+  }
+}
+
+/** The values of -var as lines of a variables file; lists and maps are expressions already. @param {Submission} file */
+const variablesOf = (file) =>
+  [
+    file.Variables,
+    ...entries(file.VariableFlags).map(
+      ([name, value]) => `${name} = ${/^[[{]/.test(value) ? value : JSON.stringify(value)}`,
+    ),
+  ]
+    .join("\n")
+    .trim();
+
+/** The file that was run; after scaling, or without one, the job as JSON. @param {{job: Job}} data */
+function source({ job }) {
+  const path = jobApi(job, "/submission") + url`&version=${job.Version}`;
+  return live(
+    job.Namespace,
+    { file: { path, topics: [], instead: null } },
+    (/** @type {{file: Submission | null}} */ { file }) =>
+      h(Editor, {
+        namespace: job.Namespace,
+        text: file?.Source || JSON.stringify(job, null, 2),
+        variables: file ? variablesOf(file) : "",
+      }),
+  );
+}
+
+/** @param {Named} name */
+export const definition = (name) =>
+  live(name.Namespace, { job: { path: jobApi(name), topics: [] } }, source);
+
+export const newJob = () =>
+  page("Run a job", h(Editor, { text: EXAMPLE, variables: "", namespace: "default" }));

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// The directory of an allocation.
+import { get, request, url } from "../api.js";
+import { bytes, escapePath } from "../format.js";
+import { table } from "../table.js";
+import { Component, h } from "../vendor/preact.js";
+import { code, link, problem, row, when } from "../widgets.js";
+
+const SHOWN = 256 * 1024;
+
+/** @param {string} id @param {string} path @param {string} here this page @returns {Promise<View>} */
+async function read(id, path, here) {
+  /** @param {string} verb */
+  const api = (verb) => url`/v1/client/fs/${verb}/${id}?path=${path}`;
+  /** @type {FileInfo} */
+  const { IsDir, Size } = await get(api("stat"));
+  if (IsDir)
+    return table({
+      label: "Files",
+      rows: /** @type {FileInfo[]} */ (await get(api("ls"))),
+      empty: "The directory is empty.",
+      words: (f) => f.Name,
+      columns: {
+        Name: (f) => link(here + url`/${f.Name}`, f.Name + (f.IsDir ? "/" : "")),
+        Size: (f) => !f.IsDir && bytes(f.Size),
+        Changed: (f) => when(f.ModTime),
+      },
+    });
+  const text = await (await request(api("readat") + url`&offset=0&limit=${SHOWN}`)).text();
+  const whole = `"nomad alloc fs" prints all ${bytes(Size)}.`;
+  if (text.includes("\0")) return `This is no text. ${whole}`;
+  return [
+    Size > SHOWN && h("p", null, `This is its beginning. ${whole}`),
+    code(text || "The file is empty."),
+  ];
+}
+
+/** @extends {Component<{load: () => Promise<View>}, {view?: View}>} */
+class Loaded extends Component {
+  async componentDidMount() {
+    this.setState({ view: await this.props.load().catch(problem) });
+  }
+
+  render() {
+    return h("div", null, this.state.view ?? h("p", { class: "loading" }, "Loading…"));
+  }
+}
+
+/** @param {string} id @param {string} task or "" @param {string} path below it @param {string} home the page of its top */
+export function files(id, task, path, home) {
+  const steps = path.split("/").filter(Boolean);
+  /** @param {number} n */
+  const pageOf = (n) => (n ? `${home}/${escapePath(steps.slice(0, n).join("/"))}` : home);
+  return [
+    row(
+      link(home, task || "top"),
+      steps.map((step, i) => ["/", link(pageOf(i + 1), step)]),
+    ),
+    h(Loaded, {
+      key: "files",
+      load: () => read(id, `/${[task, ...steps].filter(Boolean).join("/")}`, pageOf(steps.length)),
+    }),
+  ];
+}

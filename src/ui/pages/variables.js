@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Variables. Values are hidden until they are asked for, and nobody else's change is overwritten.
+import { ApiError, send, url } from "../api.js";
+import { entries, escapePath } from "../format.js";
+import { live } from "../live.js";
+import { table } from "../table.js";
+import { Component, h } from "../vendor/preact.js";
+import { action, facts, field, go, link, page, row, when } from "../widgets.js";
+
+/** @param {Variable} v */
+const pageOf = (v) => `/ui/variables/var/${escapePath(v.Path)}` + url`@${v.Namespace}`;
+
+/** @param {Variable} v @param {string} method */
+async function write(v, method) {
+  try {
+    await send(url`/v1/var/${v.Path}?namespace=${v.Namespace}&cas=${v.ModifyIndex}`, v, method);
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === 409)) throw error;
+    throw new Error(
+      "Somebody else has written or locked this variable. Open it again to see what it has.",
+    );
+  }
+  go(method === "PUT" ? pageOf(v) : "/ui/variables");
+}
+
+/** @extends {Component<{v: Variable}, {edited?: Variable, more?: number}>} */
+class Items extends Component {
+  /** @param {Variable} v as it was when the form was opened */
+  form(v) {
+    const more = this.state.more ?? 1;
+    const items = [...entries(v.Items), ...Array(more).fill(["", ""])];
+    const fields = [
+      !v.Path &&
+        row(
+          field("Path", { name: "Path", required: true }),
+          field("Namespace", { name: "Namespace", defaultValue: v.Namespace }),
+        ),
+      items.map(([key, value], i) =>
+        row(
+          field(`Key ${i + 1}`, { name: `key${i}`, defaultValue: key }),
+          field(`Value ${i + 1}`, { name: `value${i}`, rows: 1, defaultValue: value }, "textarea"),
+        ),
+      ),
+      row(
+        h(
+          "button",
+          { type: "button", onClick: () => this.setState({ more: more + 1 }) },
+          "Another item",
+        ),
+        "An item without a key is removed.",
+      ),
+    ];
+    /** @param {Record<string, string>} values */
+    const save = ({ Path = v.Path, Namespace = v.Namespace, ...values }) => {
+      // A text area changes line ends: what was not edited stays as it is.
+      const given = items.map(([, old], i) => [
+        values[`key${i}`],
+        old.replace(/\r\n?/g, "\n") === values[`value${i}`] ? old : values[`value${i}`],
+      ]);
+      return write(
+        { ...v, Path, Namespace, Items: Object.fromEntries(given.filter(([key]) => key)) },
+        "PUT",
+      );
+    };
+    return action("Save", save, { fields });
+  }
+
+  render() {
+    const { v } = this.props;
+    if (this.state.edited || !v.Path) return h("div", null, this.form(this.state.edited ?? v));
+    return h(
+      "div",
+      null,
+      facts({
+        Namespace: v.Namespace,
+        Changed: when(v.ModifyTime),
+        Keys: Object.keys(v.Items ?? {}).join(", "),
+      }),
+      row(
+        h("button", { onClick: () => this.setState({ edited: v }) }, "Show and edit"),
+        action("Delete", () => write(v, "DELETE"), { question: `Delete ${v.Path}?` }),
+      ),
+    );
+  }
+}
+
+/** @param {{rows: Variable[]}} data */
+const list = ({ rows }) =>
+  table({
+    label: "Variables",
+    rows,
+    words: (v) => v.Path,
+    empty:
+      "There is none that you may see. A job's tasks may read those below nomad/jobs/ and its name.",
+    columns: {
+      Path: (v) => link(pageOf(v), v.Path),
+      Namespace: (v) => v.Namespace,
+      Changed: (v) => when(v.ModifyTime),
+    },
+  });
+
+/** @param {string} prefix @param {string} namespace */
+export const variableList = (prefix, namespace) =>
+  live(
+    namespace,
+    { rows: { path: url`/v1/vars?namespace=${namespace}&prefix=${prefix}`, topics: ["Variable"] } },
+    list,
+  );
+
+/** @param {string} prefix */
+export const variables = (prefix) =>
+  page("Variables", row(link("/ui/variables/new", "New variable")), variableList(prefix, "*"));
+
+/** @param {Named} name */
+export const variable = ({ ID, Namespace }) =>
+  page(
+    ID,
+    live(
+      Namespace,
+      { v: { path: url`/v1/var/${ID}?namespace=${Namespace}`, topics: [`Variable:${ID}`] } },
+      (/** @type {{v: Variable}} */ data) => h(Items, data),
+    ),
+  );
+
+export const newVariable = () =>
+  page(
+    "New variable",
+    h(Items, { v: { Path: "", Namespace: "default", ModifyIndex: 0, ModifyTime: 0 } }),
+  );

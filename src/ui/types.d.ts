@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the page uses of the API's objects and of the libraries, for the type checker.
+type List<T> = T[] | null;
+type Dict<T> = Record<string, T> | null;
+type Tone = "good" | "busy" | "bad" | "idle";
+interface VNode {
+  nodeName: unknown;
+}
+type View = VNode | string | number | boolean | null | undefined | View[];
+
+interface Named {
+  ID: string;
+  Namespace: string;
+}
+interface Runs {
+  Succeeded: number;
+  Failed: number;
+  Skipped: number;
+  Missed: number;
+  LastSuccess: string | null;
+  LastFailure: string | null;
+}
+interface Summary {
+  Runs?: Runs;
+  Outcome?: string;
+}
+interface JobStub extends Named {
+  ParentID: string;
+  Status: string;
+  SubmitTime: number;
+  JobSummary: Summary;
+}
+interface JobStatus extends Named {
+  Type: string;
+  Status: string;
+  Stop: boolean;
+  Version: number;
+  SubmitTime: number;
+  GroupCountSum: number;
+  Runs?: Runs;
+  Allocs: List<{
+    ClientStatus: string;
+    JobVersion: number;
+    NodeID: string;
+    Group: string;
+    HasPausedTask: boolean;
+  }>;
+  LatestDeployment: {
+    Status: string;
+    JobVersion: number;
+    IsActive: boolean;
+    RequiresPromotion: boolean;
+    AllAutoPromote: boolean;
+  } | null;
+}
+interface Task {
+  Name: string;
+  Driver: string;
+  Resources: { CPU: number; MemoryMB: number };
+}
+interface Job extends Named {
+  ParentID: string;
+  Type: string;
+  Status: string;
+  Stop: boolean;
+  Stable: boolean;
+  Dispatched: boolean;
+  Version: number;
+  SubmitTime: number;
+  JobModifyIndex: number;
+  Datacenters: string[];
+  NodePool: string;
+  VersionTag: { Name: string } | null;
+  TaskGroups: { Name: string; Count: number; Tasks: Task[] }[];
+  Periodic: { Spec: string; Specs: List<string>; TimeZone: string } | null;
+  ParameterizedJob: {
+    Payload: string;
+    MetaRequired: List<string>;
+    MetaOptional: List<string>;
+  } | null;
+}
+interface Submission {
+  Source: string;
+  Format: string;
+  Variables: string;
+  VariableFlags: Dict<string>;
+}
+interface Diff {
+  Type: string;
+  Name?: string;
+  Old?: string;
+  New?: string;
+  Fields?: List<Diff>;
+  Objects?: List<Diff>;
+  TaskGroups?: List<Diff>;
+  Tasks?: List<Diff>;
+  Updates?: Dict<number>;
+}
+interface Plan {
+  Diff: Diff;
+  FailedTGAllocs: Dict<Metric>;
+  Warnings: string;
+  JobModifyIndex: number;
+}
+interface TaskEvent {
+  Type: string;
+  Time: number;
+  DisplayMessage: string;
+}
+interface TaskState {
+  State: string;
+  Failed: boolean;
+  Restarts: number;
+  Paused: string;
+  Events: List<TaskEvent>;
+}
+interface Capacity {
+  Cpu: { CpuShares: number };
+  Memory: { MemoryMB: number };
+}
+interface Alloc extends Named {
+  Name: string;
+  JobID: string;
+  JobVersion: number;
+  TaskGroup: string;
+  NodeID: string;
+  NodeName: string;
+  ClientStatus: string;
+  ClientDescription: string;
+  DesiredStatus: string;
+  NextAllocation: string;
+  CreateIndex: number;
+  CreateTime: number;
+  ModifyIndex: number;
+  ModifyTime: number;
+  Job?: Job | null;
+  TaskStates: Dict<TaskState>;
+  DeploymentStatus: { Healthy: boolean | null; Canary: boolean } | null;
+  DesiredTransition: { Migrate: boolean | null } | null;
+  AllocatedResources: {
+    Tasks: Dict<Capacity>;
+    Shared: { Ports: List<{ Label: string; HostIP: string; Value: number }> };
+  } | null;
+}
+interface Usage {
+  ResourceUsage: { CpuStats: { TotalTicks: number }; MemoryStats: { RSS: number; Usage: number } };
+}
+interface Metric {
+  NodesEvaluated: number;
+  CoalescedFailures: number;
+  NodesAvailable: Dict<number>;
+  ConstraintFiltered: Dict<number>;
+  DimensionExhausted: Dict<number>;
+  QuotaExhausted: List<string>;
+}
+interface Evaluation extends Named {
+  JobID: string;
+  Status: string;
+  StatusDescription: string;
+  TriggeredBy: string;
+  CreateTime: number;
+  ModifyIndex: number;
+  FailedTGAllocs: Dict<Metric>;
+}
+interface Deployment extends Named {
+  JobVersion: number;
+  Status: string;
+  StatusDescription: string;
+  CreateIndex: number;
+  TaskGroups: Dict<{
+    DesiredTotal: number;
+    DesiredCanaries: number;
+    Promoted: boolean;
+    PlacedAllocs: number;
+    HealthyAllocs: number;
+    UnhealthyAllocs: number;
+  }>;
+}
+interface Machine {
+  ID: string;
+  Name: string;
+  Datacenter: string;
+  NodePool: string;
+  Status: string;
+  SchedulingEligibility: string;
+  Drain: boolean;
+  Rack?: string;
+  NodeResources: Capacity | null;
+  ReservedResources: Capacity | null;
+  HTTPAddr?: string;
+  Attributes?: Dict<string>;
+  Meta?: Dict<string>;
+  DrainStrategy?: { StartedAt: string; ForceDeadline: string | null } | null;
+  Events?: List<{ Timestamp: string; Message: string }>;
+}
+interface Service extends Named {
+  ServiceName: string;
+  JobID: string;
+  AllocID: string;
+  Address: string;
+  Port: number;
+  Status?: string;
+  Tags: List<string>;
+}
+interface Variable {
+  Path: string;
+  Namespace: string;
+  ModifyIndex: number;
+  ModifyTime: number;
+  Items?: Dict<string>;
+}
+interface Volume extends Named {
+  Name: string;
+  NodeID: string;
+  State: string;
+  PluginID: string;
+  CapacityBytes: number;
+  HostPath?: string;
+  Allocations?: List<Alloc>;
+}
+interface Member {
+  Name: string;
+  Addr: string;
+  Status: string;
+  Tags: Record<string, string>;
+}
+interface FileInfo {
+  Name: string;
+  IsDir: boolean;
+  Size: number;
+  ModTime: string;
+}
+interface Token {
+  Name: string;
+  SecretID: string;
+  Type: string;
+  Policies: List<string>;
+  ExpirationTime: string | null;
+}
+interface StreamEvent {
+  Topic: string;
+  Payload: { Allocation?: Alloc; JobVersion?: number };
+}
+
+declare module "preact" {
+  export abstract class Component<P, S> {
+    constructor(props: P);
+    props: P;
+    state: S;
+    base: HTMLElement;
+    setState(state: Partial<S>): void;
+  }
+  export function h<P>(
+    kind: new (props: P) => unknown,
+    props: NoInfer<P> & { key?: string },
+  ): VNode;
+  export function h(
+    tag: string,
+    attributes?: Record<string, unknown> | null,
+    ...children: View[]
+  ): VNode;
+  export function render(view: VNode, parent: Element): void;
+}
+declare module "d3-shape/src/index.js" {
+  export function line(): (points: number[][]) => string | null;
+}
+declare module "xterm" {
+  export class Terminal {
+    constructor(options: { cols: number; rows: number; fontSize: number; fontFamily: string });
+    open(parent: Element): void;
+    on(what: "data", listener: (text: string) => void): void;
+    write(text: string): void;
+    focus(): void;
+    dispose(): void;
+  }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The feed of events with readers that come late, and that are slow. */
+#include "server/event_feed.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/served.h"
+
+enum { KEPT = 3 };
+
+struct listener {
+    struct rpc_stream stream;
+    bool slow;
+    size_t beats, lines;
+    unsigned long long first, last; /* indexes */
+    struct err end;
+};
+
+static int on_write(struct rpc_stream *s, const void *p, size_t n)
+{
+    struct listener *l = s->ctx;
+    if (str_eqz(str_n(p, n), "{}\n")) {
+        l->beats++;
+    } else {
+        l->last = strtoull((const char *)p + strlen("{\"Index\":"), NULL, 10);
+        l->first = l->lines++ ? l->first : l->last;
+    }
+    return !l->slow;
+}
+
+static void on_end(struct rpc_stream *s, const struct err *err)
+{
+    ((struct listener *)s->ctx)->end = *err;
+}
+
+static void listen_from(struct srv *x, struct listener *l, const char *topic, uint64_t index)
+{
+    struct arena *a = arena_new(0);
+    const struct val any = val_str(str_of("*"));
+    const struct val_entry keys = {
+        str_of(topic), {.type = VAL_LIST, .list = {arena_memdup(a, &any, sizeof(any)), 1}}};
+    const struct event_filter f = {val_map_of(arena_memdup(a, &keys, sizeof(keys)), 1), "*", NULL};
+    l->stream = (struct rpc_stream){.write = on_write, .end = on_end, .ctx = l};
+    assert_int_equal(event_feed_read(x->s.events, a, &f, NULL, index, &l->stream), 0);
+    venv_settle(&x->v);
+}
+
+/* An event each. */
+static void change(struct srv *x, unsigned times)
+{
+    struct node *n = fx_node(x->f, 1);
+    for (unsigned i = 0; i < times; i++) {
+        n->node_class = x->f->index % 2 ? "odd" : "even";
+        fx_add_node(x->f, n);
+        venv_settle(&x->v);
+    }
+}
+
+static int open_srv(void **state)
+{
+    struct srv *x = *state = srv_open();
+    x->s.events = event_feed_new(&x->v.env, x->f->st, KEPT, NULL, NULL);
+    return 0;
+}
+
+static void who_comes_late_gets_what_is_kept(void **state)
+{
+    struct srv *x = *state;
+    struct listener all = {0}, last = {0}, next = {0};
+    change(x, 10);
+    listen_from(x, &all, "*", 1);
+    listen_from(x, &last, "Node", x->f->index);
+    listen_from(x, &next, "Node", INT64_MAX);
+    change(x, 1);
+    assert_int_equal(all.first, x->f->index - KEPT);
+    assert_int_equal(last.lines, 2);
+    assert_int_equal(next.first, x->f->index);
+    venv_run(&x->v, x->v.now + 25 * NSEC_SEC);
+    assert_int_equal(next.beats, 3);
+    event_feed_free(take_ptr(x->s.events));
+    assert_string_equal(all.end.text, "agent is shutting down");
+}
+
+static void a_slow_reader_misses_nothing_or_is_told(void **state)
+{
+    struct srv *x = *state;
+    struct listener slow = {.slow = true}, stuck = {.slow = true}, quick = {0}, other = {0};
+    listen_from(x, &slow, "Node", 0);
+    listen_from(x, &stuck, "Node", 0);
+    listen_from(x, &quick, "Node", 0);
+    listen_from(x, &other, "Job", 0);
+    change(x, 50);
+    assert_int_equal(quick.lines, 50);
+    assert_int_equal(slow.lines, 0);
+    slow.slow = false;
+    slow.stream.resume(&slow.stream);
+    venv_settle(&x->v);
+    assert_int_equal(slow.lines, 50);
+
+    slow.stream.cancel(&slow.stream);
+    quick.stream.cancel(&quick.stream);
+    change(x, EVENTS_BEHIND_MAX + KEPT - 50);
+    assert_string_equal(stuck.end.text, "");
+    change(x, 1);
+    assert_non_null(strstr(stuck.end.text, "too slow"));
+    assert_string_equal(other.end.text, "");
+    assert_int_equal(other.lines, 0);
+    event_feed_free(take_ptr(x->s.events));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(who_comes_late_gets_what_is_kept, open_srv, srv_close),
+        cmocka_unit_test_setup_teardown(a_slow_reader_misses_nothing_or_is_told, open_srv,
+                                        srv_close),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
