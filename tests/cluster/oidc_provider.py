@@ -127,7 +127,8 @@ def configure(work, url):
             "client_id": client, "name": client, "enabled": True, "confidential": True,
             "password": SECRET, "client_secret": SECRET, "scope": [],
             "authorization_type": ["code"],
-            "redirect_uri": ["http://127.0.0.1:4649/oidc/callback"],
+            "redirect_uri": ["http://127.0.0.1:4649/oidc/callback",
+                             "http://127.0.0.1:4646/ui/settings/tokens"],
             "token_endpoint_auth_method": methods})
     admin.must("POST", "/user/", {
         "username": "ann", "name": "Ann", "email": "ann@example.org", "enabled": True,

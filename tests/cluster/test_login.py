@@ -7,6 +7,7 @@ import time
 
 import cluster
 import pytest
+from browser import Browser
 from cluster import NOMAD, Agent, wait_until
 from conftest import need_binary
 from oidc_provider import PROGRAM, SECRET
@@ -148,3 +149,31 @@ def test_tokens_end_and_are_forgotten(agent):
     assert token["AccessorID"] in nomad(agent, "acl", "token", "list").stdout
     nomad(agent, "system", "gc")
     assert token["AccessorID"] not in nomad(agent, "acl", "token", "list").stdout
+
+
+def test_the_web_interface_signs_in_by_token_link_and_provider(agent):
+    back = {"AllowedRedirectURIs": ["http://127.0.0.1:4646/ui/settings/tokens"]}
+    add_method(agent, "web", "oidc", {**CLIENT, **back, "OIDCClientID": "nomad"}, OPS)
+    with Browser(agent) as page:
+        page.open("/ui/jobs")
+        page.follow("Sign in")
+        page.fill("Secret ID", "00000000-1111-2222-3333-444444444444")
+        page.press("Sign in")
+        page.see("with a token that allows it")
+        assert page.barriers() == []
+        page.fill("Secret ID", agent.token)
+        page.press("Sign in")
+        page.see("There is no job yet")
+
+        page.fresh()
+        page.open(re.search(r"http://\S+", agent.cli("ui", "-authenticate", "-show-url").stdout)[0])
+        page.follow("Account")
+        page.see("Bootstrap Token")
+        page.press("Sign out")
+
+        page.serve(f"{URL}/auth*", "at the provider")
+        page.press("Sign in with web")
+        page.see("at the provider")
+        page.open(provider(agent, "sign-in", PORT, page.evaluate("location.href")))
+        page.see("web:ann@example.org")
+        assert page.evaluate("location.search") == "" and page.complaints() == []

@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The web interface in a real browser. NOMAD_PICTURES=FOLDER keeps a picture of each page."""
+
+import os
+import subprocess
+from urllib.parse import quote
+
+import pytest
+from browser import Browser
+from cluster import ROOT, Agent, wait_until
+from conftest import need_binary
+from jobs import job, purge, quoted, ready
+
+HOSTILE = "<img src=x onerror=alert(1)>'\"&%#?@"
+CONFIG = f"""
+name = {quoted("node " + HOSTILE)}
+client {{
+  meta {{ rack = {quoted(HOSTILE)} }}
+}}
+server {{ heartbeat_grace = "10m" }}
+limits {{ rpc_max_conns_per_client = 0 }}
+"""
+QUICK = """
+update { min_healthy_time = "0s" }
+restart { attempts = 0 }
+reschedule {
+  attempts  = 0
+  unlimited = false
+}
+"""
+FLEET = f"{ROOT}/build-san/tests/bench/fleet"
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return ready(Agent(host, ["-dev"], CONFIG).start())
+
+
+@pytest.fixture(scope="module")
+def browser(agent):
+    with Browser(agent) as one:
+        yield one
+
+
+@pytest.fixture
+def page(browser):
+    browser.fresh()
+    yield browser
+    assert browser.complaints() == []
+
+
+def deploy(agent, text):
+    agent.cli("job", "run", "-", stdin=text)
+
+
+def look(page, name):
+    """On a desk and on a phone."""
+    for width, scheme in ((1200, "light"), (400, "dark")):
+        page.screen(width, scheme)
+        if "NOMAD_PICTURES" in os.environ:
+            page.picture(f"{os.environ['NOMAD_PICTURES']}/{width}-{name}.png")
+        assert page.barriers() == [], name
+        assert page.evaluate("document.documentElement.scrollWidth") <= width, name
+
+
+def test_the_first_view_is_small_and_all_from_the_agent(agent, page):
+    page.open("/")
+    page.see("There is no job yet")
+    assert all(address.startswith(page.origin + "/") for address in page.sent())
+    sizes = page.evaluate("performance.getEntries().map((e) => e.decodedBodySize ?? 0)")
+    assert 10_000 < sum(sizes) < 300_000
+    policy = agent.http("GET", "/ui/jobs")[1]["Content-Security-Policy"]
+    assert "default-src 'self'" in policy and "unsafe" not in policy
+
+
+def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
+    page.screen(400, "dark")
+    deploy(agent, job("shop", in_group=QUICK))
+    page.open("/ui/")
+    page.see("healthy")
+    slow = QUICK.replace('"0s"', '"2m"')
+    agent.run_job(job("shop", "echo cannot reach the database >&2; exit 3", in_group=slow))
+    page.see("failing")
+    page.follow("shop")
+    page.see("cannot reach the database")
+    page.see("Exit Code: 3")
+    wait_until(lambda: agent.get("/v1/job/shop/deployment")["TaskGroups"]["g"]["UnhealthyAllocs"])
+    look(page, "failing")
+    page.press("Revert to version 0")
+    page.miss("What is wrong")
+    page.follow("Jobs")
+    page.see("healthy")
+    assert agent.get("/v1/job/shop")["Version"] == 2
+    purge(agent, "shop")
+
+
+def test_a_file_is_edited_planned_run_and_promoted(agent, page):
+    text = job("site", "sleep 1000", in_group='update {\n canary = 1\n min_healthy_time = "0s"\n}')
+    page.open("/ui/jobs/run")
+    page.fill("Job file", text.replace("driver", "drivr"))
+    page.press("Plan")
+    page.see('"drivr"')
+    page.fill("Job file", text)
+    page.press("Plan")
+    page.press("Run")
+    wait_until(lambda: agent.get("/v1/job/site")["Stable"])
+    page.follow("Definition")
+    assert page.value("Job file") == text
+    page.fill("Job file", text.replace("sleep 1000", "sleep 2000"))
+    page.press("Plan")
+    page.see('"sleep 1000" → "sleep 2000"')
+    page.press("Run")
+    page.see("Deployment of version 1")
+    wait_until(lambda: agent.get("/v1/job/site/deployment")["TaskGroups"]["g"]["HealthyAllocs"])
+    page.press("Promote canaries")
+    wait_until(lambda: agent.get("/v1/job/site/deployment")["Status"] == "successful")
+    page.fill("Count of g", "2")
+    page.press("Scale")
+    page.see("2/2")
+    page.press("Stop job")
+    agent.wait_allocs("site", count=0)
+    page.press("Start job")
+    wait_until(lambda: not agent.get("/v1/job/site")["Stop"])
+    purge(agent, "site")
+
+
+def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page):
+    script = "echo waiting; until [ -e /tmp/said ]; do sleep 0.1; done; echo heard; sleep 1000"
+    deploy(agent, job("talk", script, in_group=QUICK))
+    page.open("/ui/jobs")
+    for name in ("talk", "talk.g[0]", "Log"):
+        wait_until(lambda: page.key("Tab") or
+                   page.evaluate("document.activeElement.textContent") == name, what=name)
+        page.key("Enter")
+    page.see("waiting")
+    agent.host.run("touch", "/tmp/said")
+    page.see("heard")
+    page.follow("Terminal")
+    page.press("Connect")
+    page.see("Connected")
+    page.type("echo $NOMAD_JOB_NAME | tee /tmp/typed; exit 4\n")
+    page.see("exit code 4")
+    assert agent.host.read("/tmp/typed") == "talk\n"
+    look(page, "terminal")
+    purge(agent, "talk")
+
+
+def test_a_node_is_drained(agent, page):
+    deploy(agent, job("slow", "until [ -e /tmp/go ]; do sleep 0.1; done",
+                      in_group=QUICK, in_task='shutdown_delay = "10m"'))
+    page.open("/ui/clients")
+    page.follow("node " + HOSTILE)
+    page.press("Drain")
+    page.see("have left")
+    agent.host.run("touch", "/tmp/go")
+    page.see("The node is empty")
+    page.open("/ui/jobs/slow")
+    page.see("No node is ready")
+    purge(agent, "slow")
+    page.open(f"/ui/clients/{agent.get('/v1/nodes')[0]['ID']}")
+    page.press("Take work again")
+    wait_until(lambda: agent.get("/v1/nodes")[0]["SchedulingEligibility"] == "eligible")
+
+
+def test_a_variable_is_written_but_not_over_anothers_change(agent, page):
+    page.open("/ui/variables/new")
+    for label, text in (("Path", "app/db"), ("Key 1", HOSTILE), ("Value 1", "one\ntwo")):
+        page.fill(label, text)
+    page.press("Save")
+    page.press("Show and edit")
+    assert agent.get("/v1/var/app/db")["Items"] == {HOSTILE: "one\ntwo"}
+    agent.put("/v1/var/app/db", {"Items": {HOSTILE: "theirs"}})
+    page.press("Save")
+    page.see("Somebody else has written")
+    assert agent.get("/v1/var/app/db")["Items"] == {HOSTILE: "theirs"}
+
+
+def test_every_page_shows_hostile_names_as_text_and_has_no_barriers(agent, page):
+    name = HOSTILE.replace(" ", "/")
+    service = f'service {{\n provider = "nomad"\n name = "web"\n tags = [{quoted(HOSTILE)}]\n}}'
+    script = 'echo "$NOMAD_META_x" | tee "local/$NOMAD_META_x"; sleep 1000'
+    for value in ("plain", HOSTILE):
+        text = job(name, script, in_job=f"meta {{ x = {quoted(value)} }}", in_group=QUICK + service)
+        deploy(agent, text.replace('group "g"', f"group {quoted(HOSTILE)}"))
+    agent.run_job(job("nowhere", in_job=f'constraint {{\n attribute = "${{meta.x}}"\n'
+                                        f' value = {quoted(HOSTILE)}\n}}'))
+    agent.put("/v1/var/shown", {"Items": {HOSTILE: HOSTILE}})
+    agent.cli("volume", "create", "-", stdin='type = "host"\nname = "data"\nplugin_id = "mkdir"')
+    (alloc,) = agent.wait_allocs(quote(name, safe=""))
+    home, task = f"jobs/{quote(name, safe='')}@default", f"allocations/{alloc['ID']}/t"
+    pages = {
+        "jobs": name, home: HOSTILE, f"{home}/versions": HOSTILE, f"{home}/deployments": HOSTILE,
+        f"{home}/definition": "Job file", "jobs/nowhere": HOSTILE, task: "MHz",
+        f"{task}/logs": HOSTILE, f"{task}/fs/local": HOSTILE,
+        f"{task}/fs/local/{quote(HOSTILE, safe='')}": HOSTILE, "clients": "Rack " + HOSTILE,
+        f"clients/{alloc['NodeID']}": "meta.rack", "services": HOSTILE, "services/web": name,
+        "variables": "shown", "variables/var/shown@default": HOSTILE, "storage": "data",
+        "evaluations": name, "servers": HOSTILE, "settings/tokens": "no access control",
+    }
+    for number, (address, text) in enumerate(pages.items()):
+        page.screen(1200, "light")
+        page.open(f"/ui/{address}")
+        page.see(text)
+        page.miss("Loading…")
+        assert not page.evaluate("document.querySelector('img, [role=alert]')?.outerHTML"), address
+        look(page, f"{number:02}")
+
+
+def test_another_site_cannot_act_through_the_browser(agent, page):
+    agent.host.start_unit("other", "busybox", "httpd", "-f", "-p", "127.0.0.2:80", "-h", "/srv")
+    agent.host.write("/srv/index.html", "another site")
+    wait_until(lambda: page.open("http://127.0.0.2/") is None)
+    post = f"""fetch("{page.origin}/v1/var/forged", {{method: "POST", mode: "no-cors",
+               body: '{{"Items": {{"a": "b"}}}}'}}).then((answer) => answer.type)"""
+    assert page.evaluate(post) == "opaque"
+    assert agent.http("GET", "/v1/var/forged")[0] == 404
+    page.open("/ui/")
+    page.evaluate(post)
+    assert agent.http("GET", "/v1/var/forged")[0] == 200
+
+
+def test_ten_thousand_allocations_come_by_events_and_few_are_drawn(agent, page):
+    others = 'constraint {\n attribute = "${meta.rack}"\n operator = "!="\n value = %s\n}'
+    text = job("many", count=10000, cpu=1, memory=10, in_job=others % quoted(HOSTILE),
+               in_group="update { max_parallel = 0 }\nephemeral_disk { size = 101 }")
+    agent.run_job(text.replace("raw_exec", "exec"))
+    page.open("/ui/jobs/many/allocations")
+    page.see("Nothing is placed here")
+    argv = ["nsenter", f"--net=/proc/{agent.host.leader}/ns/net", FLEET, "127.0.0.1:4647", "100"]
+    with subprocess.Popen(argv, stdin=subprocess.PIPE) as nodes:
+        try:
+            page.see("Search allocations (10000)")
+            page.evaluate("document.querySelector('.table').scrollTo(0, 1e6)")
+            last = "document.querySelector('tbody').lastElementChild.ariaRowIndex"
+            wait_until(lambda: page.evaluate(last) == "10001")
+            assert page.evaluate("document.querySelectorAll('tr').length") < 100
+            page.fill("Search allocations", "[9999]")
+            page.see("many.g[9999]")
+        finally:
+            nodes.kill()
+    assert sum("/v1/job/many/allocations" in address for address in page.sent()) == 1

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Chromium for tests/cluster/browser.py: a line of JSON names a step, and one answers.
+import axe from "axe-core";
+import { createInterface } from "node:readline";
+import { chromium } from "playwright-core";
+
+const browser = await chromium.launch({ executablePath: "/usr/bin/chromium" });
+const baseURL = process.argv[2];
+let page, complaints, sent;
+
+const steps = {
+  async fresh() {
+    await page?.context().close();
+    page = await (await browser.newContext({ baseURL })).newPage();
+    page.setDefaultTimeout(90000);
+    [complaints, sent] = [[], []];
+    page.on("pageerror", (error) => complaints.push(error.stack));
+    page.on("console", (m) => /Content Security/.test(m.text()) && complaints.push(m.text()));
+    page.on("request", (request) => sent.push(request.url()));
+    page.on("dialog", (dialog) => dialog.accept());
+  },
+  async screen(width, colorScheme) {
+    await page.setViewportSize({ width, height: 800 });
+    await page.emulateMedia({ colorScheme });
+  },
+  open: async (address) => void (await page.goto(address)),
+  follow: (name) => page.getByRole("link", { name, exact: true }).first().click(),
+  press: (name) => page.getByRole("button", { name, exact: true }).first().click(),
+  fill: (label, text) => page.getByLabel(label).first().fill(text),
+  value: (label) => page.getByLabel(label).first().inputValue(),
+  type: (text) => page.keyboard.type(text),
+  key: (name) => page.keyboard.press(name),
+  see: (text) => page.getByText(text).filter({ visible: true }).first().waitFor(),
+  miss: (text) => page.getByText(text).first().waitFor({ state: "detached" }),
+  evaluate: (expression) => page.evaluate(expression),
+  // What the browser asks for there is answered here.
+  serve: (pattern, body) =>
+    page.route(pattern, (r) => r.fulfill({ contentType: "text/html", body })),
+  picture: async (path) => void (await page.screenshot({ path })),
+  complaints: () => complaints,
+  sent: () => sent,
+  async barriers() {
+    if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
+    const { violations } = await page.evaluate("axe.run({resultTypes: ['violations']})");
+    return violations.map((v) => `${v.id}: ${v.nodes[0].html}: ${v.nodes[0].failureSummary}`);
+  },
+};
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [step, ...args] = JSON.parse(line);
+  try {
+    console.log(JSON.stringify({ result: await steps[step](...args) }));
+  } catch (error) {
+    const text = await page?.evaluate("document.body.innerText").catch(() => "");
+    console.log(JSON.stringify({ error: `${error.message}\n${complaints}\nThe page:\n${text}` }));
+  }
+}
+await browser.close();
