@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Servers under load: real agents with their data on the disk, made-up nodes and callers.
 
-  tests/bench/bench_servers.py [--build DIR] [--dir DIR] [beats]...
+  tests/bench/bench_servers.py [--build DIR] [--dir DIR] [--peer NOMAD] [beats]...
 
 Each figure is compared with one from the same moments wherever there is one to compare with. A
 figure never fails the run.
@@ -34,6 +34,12 @@ KILLS = 20
 ELECTION = 1.0  # seconds; without raft_multiplier
 OPTIONS = argparse.Namespace()
 PROCESSES = []  # whatever was started
+# Nomad's own server, alone and asking nobody.
+PEER = {
+    "disable_update_check": True,
+    "server": {"bootstrap_expect": 1},
+    "consul": {"server_auto_join": False, "auto_advertise": False},
+}
 
 
 def spawn(*argv, **how):
@@ -56,6 +62,10 @@ def row(name, value, note=""):
     say(f"  {name:<58} {value:>14}  {note}")
 
 
+def beside(ours, peers):
+    return f"Nomad: {peers:.5g}, {peers / ours:.1f} times that" if peers else ""
+
+
 def load():
     return " ".join(open("/proc/loadavg", encoding="ascii").read().split()[:3])
 
@@ -63,7 +73,8 @@ def load():
 class Server:
     """An agent that is a server only, on an address of its own."""
 
-    def __init__(self, number, settings=None):
+    def __init__(self, number, settings=None, peer=False):
+        self.program = OPTIONS.peer if peer else f"{OPTIONS.build}/nomad"
         self.address = f"127.77.0.{number}"
         self.dir = f"{OPTIONS.dir}/server-{number}"
         self.process, self.tls = None, None
@@ -75,7 +86,7 @@ class Server:
             "server": {"enabled": True},
             "limits": {"http_max_conns_per_client": 0, "rpc_max_conns_per_client": 0},
         }
-        for block, values in (settings or {}).items():
+        for block, values in [*(PEER.items() if peer else ()), *(settings or {}).items()]:
             if isinstance(values, dict):
                 config.setdefault(block, {}).update(values)
             else:
@@ -86,9 +97,7 @@ class Server:
 
     def start(self):
         log = open(f"{self.dir}.log", "a", encoding="ascii")
-        self.process = spawn(
-            f"{OPTIONS.build}/nomad", "agent", "-config", self.config, stdout=log, stderr=log
-        )
+        self.process = spawn(self.program, "agent", "-config", self.config, stdout=log, stderr=log)
         return self
 
     def http(self, method, path, body=None, timeout=120, token=""):
@@ -122,7 +131,7 @@ class Server:
         def leader():
             try:
                 return self.get("/v1/status/leader")
-            except OSError:
+            except (OSError, RuntimeError):
                 return None
 
         return wait_until(leader, timeout, "a leader")
@@ -232,14 +241,12 @@ def beats():
         )
 
 
-def updates():
-    """10,000 allocations get a new version, 500 at a time, each step when the last is healthy."""
-    server = Server(1).start()
+def update_on(server):
+    """Milliseconds a step, and microseconds of CPU an allocation."""
     server.wait_leader()
     fleet = Load("fleet", f"{server.address}:4647", 1000)
     fleet.wait("ready", 1000)
     strategy = {"MaxParallel": 500, "MinHealthyTime": 0, "HealthCheck": "task_states"}
-    say(f"a rolling update of 10,000 allocations in 20 steps; load {load()}")
 
     def deploy(version):
         body = job("rolls", 10000, str(version))
@@ -256,8 +263,48 @@ def updates():
 
     deploy(0)
     times, cpus = zip(*(deploy(version) for version in range(1, OPTIONS.rounds + 1)))
-    row("time of a step", f"{statistics.median(times) / 20 * 1000:.0f} ms")
-    row("server's CPU time an allocation", f"{statistics.median(cpus) / 10000 * 1e6:.0f} µs")
+    fleet.stop()
+    server.kill()
+    return statistics.median(times) / 20 * 1000, statistics.median(cpus) / 10000 * 1e6
+
+
+def updates():
+    """10,000 allocations get a new version, 500 at a time, each step when the last is healthy."""
+    say(f"a rolling update of 10,000 allocations in 20 steps; load {load()}")
+    ours = update_on(Server(1).start())
+    peers = update_on(Server(2, peer=True).start()) if OPTIONS.peer else (None, None)
+    row("time of a step", f"{ours[0]:.0f} ms", beside(ours[0], peers[0]))
+    row("server's CPU time an allocation", f"{ours[1]:.0f} µs", beside(ours[1], peers[1]))
+
+
+def streams_on(server, count, changes):
+    """KB a stream, and microseconds of CPU a change and stream."""
+    server.wait_leader()
+    server.http("POST", "/v1/jobs", job("watched", 0))
+    memory, readers = server.memory(), []
+    for _ in range(count):
+        connection = http.client.HTTPConnection(server.address, 4646, timeout=60)
+        connection.request("GET", "/v1/event/stream?topic=Job&topic=Allocation&topic=Deployment")
+        readers.append(connection.getresponse())
+    cpu = server.cpu()
+    for number in range(changes):
+        server.http("POST", "/v1/jobs", job("watched", 0, f"change-{number}"))
+        for reader in readers:
+            while b'"change-%d"' % number not in reader.readline():
+                pass
+    figures = (server.memory() - memory) / count, (server.cpu() - cpu) / count / changes * 1e6
+    server.kill()
+    return figures
+
+
+def streams():
+    """What as many open pages of jobs listen to."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    say(f"1000 event streams, 50 changes of a job; load {load()}")
+    ours = streams_on(Server(1).start(), 1000, 50)
+    peers = streams_on(Server(2, peer=True).start(), 1000, 50) if OPTIONS.peer else (None, None)
+    row("memory a stream", f"{ours[0]:.0f} KB", beside(ours[0], peers[0]))
+    row("CPU time a change and stream", f"{ours[1]:.0f} µs", beside(ours[1], peers[1]))
 
 
 def idle_cpu(server, seconds=30):
@@ -586,6 +633,7 @@ SCENES = {
     "kills": kills,
     "install": install,
     "services": services,
+    "streams": streams,
     "updates": updates,
     "variables": variables,
 }
@@ -595,6 +643,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--build", default=f"{ROOT}/build-bench")
     parser.add_argument("--dir", default="/var/tmp", help="on the disk to be used")
+    parser.add_argument("--peer", help="a binary of Nomad, for scenes that compare with it")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("scenes", nargs="*", metavar="|".join(SCENES))
     parser.parse_args(namespace=OPTIONS)

@@ -33,8 +33,13 @@ struct node *load_node(struct arena *a, size_t i)
     n->resources->memory = model_new(&node_memory_schema, a);
     n->resources->disk = model_new(&node_disk_schema, a);
     n->resources->cpu->shares = 100000;
+    n->resources->cpu->total_cores = 1; /* Nomad counts MHz by cores */
+    n->resources->cpu->reservable_cores = (struct ints){arena_array(a, int64_t, 1), 1};
     n->resources->memory->mb = 1000000;
     n->resources->disk->mb = 10000000;
+    struct network_resource *network = model_new(&network_resource_schema, a);
+    network->mode = "host"; /* Nomad places nothing without */
+    objs_add(a, &n->resources->networks, network);
     return n;
 }
 
