@@ -26,7 +26,7 @@ ALLOWED = {
     "src/raft": 7,
     "src/raft-io": 5,
     "src/rpc": 5,
-    "src/sched": 5,
+    "src/sched": 4,
     "src/server": 7,
     "src/server/duties": 2,
     "src/server/methods": 2,

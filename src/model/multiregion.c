@@ -3,38 +3,6 @@
 
 #include <errno.h>
 
-#include "model/table.h"
-
-#define I CHG_INPLACE
-
-#define S struct multiregion_strategy
-static const struct field strategy_fields[] = {
-    F(1, max_parallel, "MaxParallel", "max_parallel", FT_INT, I),
-    F(2, on_failure, "OnFailure", "on_failure", FT_STR, I),
-};
-SCHEMA(multiregion_strategy_schema, "MultiregionStrategy", strategy_fields);
-#undef S
-
-#define S struct job_region
-static const struct field region_fields[] = {
-    F(1, name, "Name", NULL, FT_STR, I, .flags = FF_KEY | FF_LABEL),
-    F(2, count, "Count", "count", FT_INT, I, .def = "1"),
-    F(3, datacenters, "Datacenters", "datacenters", FT_STRS, I),
-    F(4, node_pool, "NodePool", "node_pool", FT_STR, I),
-    F(5, meta, "Meta", "meta", FT_SMAP, I, .flags = FF_BLOCK),
-};
-SCHEMA(job_region_schema, "MultiregionRegion", region_fields);
-#undef S
-
-#define S struct multiregion
-static const struct field multiregion_fields[] = {
-    F(1, strategy, "Strategy", "strategy", FT_OBJ, I, .flags = FF_BLOCK,
-      .sub = &multiregion_strategy_schema),
-    F(2, regions, "Regions", "region", FT_OBJS, I, .flags = FF_BLOCK, .sub = &job_region_schema),
-};
-SCHEMA(multiregion_schema, "Multiregion", multiregion_fields);
-#undef S
-
 int multiregion_find(const struct multiregion *m, const char *region)
 {
     for (size_t i = 0; i < m->regions.n; i++)

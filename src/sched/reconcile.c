@@ -13,21 +13,10 @@ static bool ran_successfully(const struct allocation *x)
     return x->task_states.n > 0;
 }
 
-static bool older(const struct job *j, const struct allocation *x)
-{
-    return x->job_version < j->version || x->job_create_index < j->create_index;
-}
-
 static bool work_is_done(const struct job *j, const struct allocation *x)
 {
     return j && j->type == JOB_BATCH && !older(j, x) && x->desired_status == ALLOC_RUN &&
            x->client_status == ALLOC_COMPLETE;
-}
-
-bool is_dropped(const struct job *j, const struct allocation *x)
-{
-    return j && j->type == JOB_BATCH && !older(j, x) && x->desired_transition &&
-           x->desired_transition->migrate_disable_placement == 1;
 }
 
 /* By one that was replaced while its node was away. */

@@ -79,8 +79,17 @@ static inline bool alloc_is_forced(const struct allocation *x)
 {
     return x->desired_transition && x->desired_transition->force_reschedule == 1;
 }
+static inline bool older(const struct job *j, const struct allocation *x)
+{
+    return x->job_version < j->version || x->job_create_index < j->create_index;
+}
+
 /* Batch work of a node that was drained ends for good, unless the job changes. */
-bool is_dropped(const struct job *j, const struct allocation *x);
+static inline bool is_dropped(const struct job *j, const struct allocation *x)
+{
+    return j && j->type == JOB_BATCH && !older(j, x) && x->desired_transition &&
+           x->desired_transition->migrate_disable_placement == 1;
+}
 
 /* absent.c. What to do about a living allocation on a node that is lost. */
 enum absent {
@@ -124,10 +133,7 @@ static inline bool rollout_has(const struct reconciler *r, const struct allocati
     return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);
 }
 
-/* rollout_system.c: what is different for a system job. May the group's update be a deployment? */
-bool system_deploys(const struct reconciler *r, const struct group_sets *s);
-int64_t system_canaries(const struct update_strategy *u, size_t n_replaced);
-/* For a node that lacks the group, unless that has to wait. */
+/* rollout_system.c. For a node that lacks the group, unless that has to wait. */
 int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
                  struct reconcile_group *out);
 /* The next step, after system_place(). */

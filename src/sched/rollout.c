@@ -3,9 +3,42 @@
  * before are healthy; and nothing but replacements while it is paused, has failed or waits for its
  * promotion. A replacement is of the version of what it replaces then, so that nothing spreads. */
 #include "model/deployment.h"
+#include "model/version.h"
+#include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
 #define RESCHEDULE_WINDOW NSEC_SEC
+
+/* Nomad's clients tell the health of system jobs since 1.11; ours name their release. */
+static bool tells_health(const struct node *n)
+{
+    const char *version = smap_get(&n->attributes, "nomad.version");
+    return !version || smap_get(&n->attributes, "nomad.release") ||
+           !version_matches(str_of(version), str_of("< 1.11.0"), true);
+}
+
+/* A system job has one deployment for each version: a node that missed it catches up without
+ * canaries. */
+static bool system_deploys(const struct reconciler *r, const struct group_sets *s)
+{
+    const struct reconcile_input *in = r->in;
+    const struct deployment *last = in->deployment;
+    if (in->job->type != JOB_SYSTEM || s->ran ||
+        (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
+        return false;
+    for (size_t i = 0; i < in->n_nodes; i++) {
+        const struct node *n = in->nodes[i];
+        if (node_is_ready(n) && job_targets(in->job, n) && !tells_health(n))
+            return false;
+    }
+    return true;
+}
+
+static int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
+{
+    int64_t percent = MIN(u->canary, (int64_t)100);
+    return MIN((percent * (int64_t)n_replaced + 99) / 100, u->max_parallel);
+}
 
 void rollout_init(struct reconciler *r)
 {

@@ -3,39 +3,7 @@
  * place at once, and `canary` is a percentage of the nodes. What the deployment wants follows the
  * nodes that come and go. */
 #include "model/deployment.h"
-#include "model/version.h"
-#include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
-
-/* Nomad's clients tell the health of system jobs since 1.11; ours name their release. */
-static bool tells_health(const struct node *n)
-{
-    const char *version = smap_get(&n->attributes, "nomad.version");
-    return !version || smap_get(&n->attributes, "nomad.release") ||
-           !version_matches(str_of(version), str_of("< 1.11.0"), true);
-}
-
-/* One for each version: a node that missed it catches up without canaries. */
-bool system_deploys(const struct reconciler *r, const struct group_sets *s)
-{
-    const struct reconcile_input *in = r->in;
-    const struct deployment *last = in->deployment;
-    if (in->job->type != JOB_SYSTEM || s->ran ||
-        (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
-        return false;
-    for (size_t i = 0; i < in->n_nodes; i++) {
-        const struct node *n = in->nodes[i];
-        if (node_is_ready(n) && job_targets(in->job, n) && !tells_health(n))
-            return false;
-    }
-    return true;
-}
-
-int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
-{
-    int64_t percent = MIN(u->canary, (int64_t)100);
-    return MIN((percent * (int64_t)n_replaced + 99) / 100, u->max_parallel);
-}
 
 /* A node that never had the group gets the newest version, also after a failure: else one bad node
  * would keep a monitoring agent from all that join. */

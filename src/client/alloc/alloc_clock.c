@@ -82,27 +82,12 @@ static nsec_t check_limit(struct alloc_runner *ar)
     return INT64_MAX;
 }
 
-void alloc_runner_check_clock(struct alloc_runner *ar)
+nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
 {
     if (!ar->home.group || ar->done)
-        return;
+        return 0;
     nsec_t at = check_limit(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         at = MIN(at, check_task(ar, &ar->home.tasks[i]));
-    if (at != INT64_MAX)
-        alloc_runner_look_at(ar, &ar->clock_timer, MIN(at, now_wall() + LOOK_AGAIN));
-}
-
-static void on_timer(void *user)
-{
-    struct alloc_runner *ar = user;
-    allocs_soon(ar->allocs, ar);
-}
-
-void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at)
-{
-    if (!*timer)
-        *timer = env_timer_new(ar->home.env, ar);
-    if (*timer)
-        env_timer_start(*timer, on_timer, (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1);
+    return at == INT64_MAX ? 0 : MIN(at, now_wall() + LOOK_AGAIN);
 }

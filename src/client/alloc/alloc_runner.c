@@ -620,8 +620,9 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         return;
     go_on_tasks(ar);
     restart_sidecars(ar);
-    if (!is_stopping(ar))
-        alloc_runner_check_clock(ar);
+    nsec_t again = is_stopping(ar) ? 0 : alloc_runner_check_clock(ar);
+    if (again)
+        alloc_runner_look_at(ar, &ar->clock_timer, again);
     cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
     if (!t)
         return;

@@ -123,9 +123,9 @@ void alloc_runner_evaluate(struct alloc_runner *ar);
 void alloc_runner_remove(struct alloc_runner *ar); /* end its tasks, then destroy and free it */
 void alloc_runner_changed(struct alloc_runner *ar);
 /* alloc_clock.c */
-void alloc_runner_check_clock(struct alloc_runner *ar);
+nsec_t alloc_runner_check_clock(struct alloc_runner *ar); /* when to look again; 0: never */
 void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
-/* It is evaluated at that time of the wall clock, by one of its timers. */
+/* allocs.c. It is evaluated at that time of the wall clock, by one of its timers. */
 void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);
 /* Its record: record_store_save(). */
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);

@@ -22,6 +22,20 @@ void allocs_soon(struct allocs *all, struct alloc_runner *ar)
         env_timer_start(all->soon, on_soon, 0);
 }
 
+static void on_timer(void *user)
+{
+    struct alloc_runner *ar = user;
+    allocs_soon(ar->allocs, ar);
+}
+
+void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at)
+{
+    if (!*timer)
+        *timer = env_timer_new(ar->home.env, ar);
+    if (*timer)
+        env_timer_start(*timer, on_timer, (uint64_t)(MAX(at - now_wall(), 0) / NSEC_MSEC) + 1);
+}
+
 int allocs_init(struct allocs *all, struct client_env *env, const struct allocs_ops *ops)
 {
     *all = (struct allocs){.env = env, .ops = ops};

@@ -258,7 +258,7 @@ int main(int argc, char **argv)
                               .count = 1 + i / 4 / (canary + 1) / parallel};
         set.promotes = set.canary && set.reverts;
         /* A system job's failures count at once, patient or not; one node outlasts a drain. */
-        for (int kind = 0; kind <= set.patient && set.parallel <= set.count; kind++) {
+        for (int kind = 0; kind < (set.patient ? 2 : 1) && set.parallel <= set.count; kind++) {
             set.system = kind;
             set.count += kind && set.count == 1;
             size_t n = try_setting(&set);
