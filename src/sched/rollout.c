@@ -36,7 +36,7 @@ static bool system_deploys(const struct reconciler *r, const struct group_sets *
 
 static int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
 {
-    int64_t percent = MIN(u->canary, (int64_t)100);
+    int64_t percent = u->canary > 0 ? MIN(u->canary, (int64_t)100) : 0;
     return MIN((percent * (int64_t)n_replaced + 99) / 100, u->max_parallel);
 }
 
