@@ -108,18 +108,15 @@ static void apply_exceptions(struct run *r, struct exceptions *x)
 {
     struct score_arrays *s = &r->x->s;
     r->penalized = x->n_penalty > 0;
-    if (x->own != SLOT_NONE) {
-        score_slot(r->l, run_ask(r, x->own), s, x->own, &x->credit);
-        score_block(s, x->own);
-    }
+    if (x->own != SLOT_NONE)
+        run_rescore_with(r, x->own, &x->credit);
     for (size_t i = 0; i < x->n_penalty; i++) {
         uint32_t slot = x->penalty[i];
         x->extra[i] = s->extra[slot];
         x->inv_k[i] = s->inv_k[slot];
         s->extra[slot] -= 1;
         s->inv_k[slot] /= 1 + s->inv_k[slot];
-        score_slot(r->l, run_ask(r, slot), s, slot, slot == x->own ? &x->credit : NULL);
-        score_block(s, slot);
+        run_rescore_with(r, slot, slot == x->own ? &x->credit : NULL);
     }
 }
 

@@ -184,7 +184,8 @@ static int spread_index(const struct run *r, struct spread_state *s)
     size_t n = s->v.counts.n;
     s->slots = arena_array(r->f->arena, uint32_t, r->l->n + 1);
     s->first = arena_array(r->f->arena, uint32_t, n + 2);
-    if (!s->slots || !s->first)
+    s->best = arena_array(r->f->arena, struct value_best, n + 1);
+    if (!s->slots || !s->first || !s->best)
         return -ENOMEM;
     for (uint32_t i = 0; i < r->l->n; i++)
         if (s->v.of[i] != UINT32_MAX)
@@ -516,10 +517,17 @@ void run_look_again(struct run *r, uint32_t slot)
     scan_special(r, slot);
 }
 
+void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *credit)
+{
+    score_slot(r->l, run_ask(r, slot), &r->x->s, slot, credit);
+    score_block(&r->x->s, slot);
+    if (r->n_spreads && r->spreads[0].v.of[slot] != UINT32_MAX)
+        r->spreads[0].best[r->spreads[0].v.of[slot]].known = false;
+}
+
 void run_rescore(struct run *r, uint32_t slot)
 {
-    score_slot(r->l, run_ask(r, slot), &r->x->s, slot, NULL);
-    score_block(&r->x->s, slot);
+    run_rescore_with(r, slot, NULL);
 }
 
 void run_exclude(struct run *r, uint32_t slot, uint16_t why)
@@ -584,24 +592,39 @@ static uint32_t best_of_all(const struct run *r)
     return best;
 }
 
-/* The same where one spread is all that is wished for: only the values that are due are looked at.
- * SLOT_NONE: they have no room, or nothing is due. */
-static uint32_t best_of_due(const struct run *r, const struct spread_state *one)
+static struct value_best best_of_value(const struct run *r, const struct spread_state *one,
+                                       size_t v)
 {
     const struct score_arrays *s = &r->x->s;
+    struct value_best b = {true, SLOT_NONE, (float)one->boost[v], SCORE_NONE / 10};
+    if (one->best[v].known && one->best[v].boost == b.boost)
+        return one->best[v];
+    for (uint32_t k = one->first[v]; k < one->first[v + 1]; k++) {
+        uint32_t i = one->slots[k];
+        float key = spread_key(s, i, b.boost);
+        if ((s->rest[i] > SCORE_NONE / 10) & (key > b.key)) {
+            b.key = key;
+            b.slot = i;
+        }
+    }
+    return one->best[v] = b;
+}
+
+/* As best_of_all() where one spread is all that is wished for: only the values that are due are
+ * looked at. SLOT_NONE: they have no room, or nothing is due. */
+static uint32_t best_of_due(const struct run *r, const struct spread_state *one)
+{
     uint32_t best = SLOT_NONE;
     float due = MISSING_BOOST + WISH_SAME, top = SCORE_NONE / 10;
     for (size_t v = 0; v < one->v.counts.n; v++)
         due = MAX(due, (float)one->boost[v] - WISH_SAME);
     for (size_t v = 0; v < one->v.counts.n; v++) {
-        float boost = (float)one->boost[v];
-        for (uint32_t k = one->first[v]; boost >= due && k < one->first[v + 1]; k++) {
-            uint32_t i = one->slots[k];
-            float key = spread_key(s, i, boost);
-            if ((s->rest[i] > SCORE_NONE / 10) & (key > top)) {
-                top = key;
-                best = i;
-            }
+        if ((float)one->boost[v] < due)
+            continue;
+        struct value_best b = best_of_value(r, one, v);
+        if (b.key > top) {
+            top = b.key;
+            best = b.slot;
         }
     }
     return best;

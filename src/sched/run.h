@@ -27,6 +27,13 @@ struct value_counts {
     struct map numbers; /* text -> number + 1 */
 };
 
+/* The best slot of a value, until one of its slots is scored again or its boost is another. */
+struct value_best {
+    bool known;
+    uint32_t slot;
+    float boost, key;
+};
+
 struct spread_state {
     struct value_counts v;
     const struct spread *spread;
@@ -35,6 +42,7 @@ struct spread_state {
     double want_rest; /* by the values no target names, together; below 0: none of them may */
     uint32_t *slots, *first; /* the slots by value; where a value's begin, and the last one's end */
     double *boost;           /* by value number; filled by spread_refresh() */
+    struct value_best *best; /* likewise; filled when it is due */
 };
 
 struct static_port {
@@ -107,6 +115,7 @@ void run_end(struct run *r);
 int run_member(struct run *r, uint32_t slot, const char *group, int delta);
 /* The slot's room changed: score it again. */
 void run_rescore(struct run *r, uint32_t slot);
+void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *credit); /* as free */
 /* Takes a slot out for the rest of the run. */
 void run_exclude(struct run *r, uint32_t slot, uint16_t why);
 /* SLOT_NONE when nothing fits. */
