@@ -58,11 +58,6 @@ void buf_addz(struct buf *b, const char *z)
         buf_add(b, z, strlen(z));
 }
 
-void buf_addc(struct buf *b, char c)
-{
-    buf_add(b, &c, 1);
-}
-
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap)
 {
     va_list again;

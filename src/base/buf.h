@@ -24,7 +24,20 @@ static inline void buf_add_str(struct buf *b, struct str s)
 {
     buf_add(b, s.p, s.n);
 }
-void buf_addc(struct buf *b, char c);
+static inline void buf_addc(struct buf *b, char c)
+{
+    if ((b->failed || b->n + 2 > b->cap) && !buf_reserve(b, 1))
+        return;
+    char *p = b->p + b->n++;
+    p[0] = c;
+    p[1] = '\0';
+}
+static inline void buf_swap(struct buf *a, struct buf *b)
+{
+    struct buf old = *a;
+    *a = *b;
+    *b = old;
+}
 void buf_printf(struct buf *b, const char *fmt, ...) printf_like(2, 3);
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap) printf_like(2, 0);
 /* Drop the first n bytes. */

@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/date.h"
+#include "base/digits.h"
+
 static const struct unit {
     const char *name;
     nsec_t ns;
@@ -116,23 +119,25 @@ void duration_format(struct buf *b, nsec_t d)
 
 void time_format_rfc3339(struct buf *b, nsec_t t)
 {
-    time_t sec = (time_t)(t / NSEC_SEC);
-    nsec_t frac = t % NSEC_SEC;
-    if (frac < 0)
-        frac += NSEC_SEC, sec--;
-    struct tm tm;
-    gmtime_r(&sec, &tm);
-    char z[40];
-    strftime(z, sizeof(z), "%Y-%m-%dT%H:%M:%S", &tm);
-    buf_addz(b, z);
-    if (frac) {
-        snprintf(z, sizeof(z), "%09lld", (long long)frac);
-        size_t n = 9;
-        while (z[n - 1] == '0')
-            z[--n] = '\0';
-        buf_printf(b, ".%s", z);
-    }
-    buf_addc(b, 'Z');
+    const nsec_t a_day = DAY_SECONDS * NSEC_SEC;
+    nsec_t of_day = t % a_day + (t % a_day < 0 ? a_day : 0);
+    int64_t day = t / a_day - (t % a_day < 0), year = year_of(day);
+    int month = (int)((day - month_start(year, 1)) / 31) + 1;
+    month += day >= month_start(year, month + 1);
+    uint32_t second = (uint32_t)(of_day / NSEC_SEC);
+    char z[] = "yyyy-mm-ddThh:mm:ss.nnnnnnnnnZ";
+    put_digits(z, (uint32_t)year, 4);
+    put_digits(z + 5, (uint32_t)month, 2);
+    put_digits(z + 8, (uint32_t)(day - month_start(year, month) + 1), 2);
+    put_digits(z + 11, second / 3600, 2);
+    put_digits(z + 14, second / 60 % 60, 2);
+    put_digits(z + 17, second % 60, 2);
+    char *end = put_digits(z + 20, (uint32_t)(of_day % NSEC_SEC), 9);
+    while (end[-1] == '0')
+        end--;
+    end -= end[-1] == '.';
+    *end++ = 'Z';
+    buf_add(b, z, (size_t)(end - z));
 }
 
 int time_parse_rfc3339(struct str s, nsec_t *ret)

@@ -40,19 +40,26 @@ int uuid_parse(struct str s, struct uuid *ret)
     return 0;
 }
 
+char *put_uuid(char *p, const struct uuid *u)
+{
+#define ROW(d)                                                                                     \
+    d "0" d "1" d "2" d "3" d "4" d "5" d "6" d "7" d "8" d "9" d "a" d "b" d "c" d "d" d "e" d "f"
+    static const char pairs[] = ROW("0") ROW("1") ROW("2") ROW("3") ROW("4") ROW("5") ROW("6")
+        ROW("7") ROW("8") ROW("9") ROW("a") ROW("b") ROW("c") ROW("d") ROW("e") ROW("f");
+#undef ROW
+    for (size_t i = 0; i < 16; i++, p += 2) {
+        if (i == 4 || i == 6 || i == 8 || i == 10)
+            *p++ = '-';
+        memcpy(p, pairs + 2 * (size_t)u->b[i], 2);
+    }
+    return p;
+}
+
 struct uuid_text uuid_text(const struct uuid *u)
 {
-    static const char hex[] = "0123456789abcdef";
     struct uuid_text t = {{0}};
-    if (uuid_is_zero(u))
-        return t;
-    char *o = t.z;
-    for (size_t i = 0; i < 16; i++) {
-        if (i == 4 || i == 6 || i == 8 || i == 10)
-            *o++ = '-';
-        *o++ = hex[u->b[i] >> 4];
-        *o++ = hex[u->b[i] & 15];
-    }
+    if (!uuid_is_zero(u))
+        put_uuid(t.z, u);
     return t;
 }
 

@@ -40,3 +40,5 @@ struct uuid_text uuid_text(const struct uuid *u);
 void uuid_random(struct uuid *ret);
 /* Deterministic: for pure code that gets its seed with the event. Advances *seed. */
 void uuid_from_seed(uint64_t seed[2], struct uuid *ret);
+/* 36 characters and no NUL; returns their end. */
+char *put_uuid(char *p, const struct uuid *u);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "calendar/cron.h"
 
-#include "calendar/date.h"
+#include "base/date.h"
 
 enum { SUNDAY = 0, MONDAY = 1, FRIDAY = 5, SATURDAY = 6 };
 

@@ -3,7 +3,7 @@
 
 #include <ctype.h>
 
-#include "calendar/date.h"
+#include "base/date.h"
 
 #define FAR (INT64_C(1) << 40) /* seconds: beyond any year that has a name */
 

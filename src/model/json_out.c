@@ -2,6 +2,7 @@
 /* Objects to JSON, from the field tables. */
 #include "base/base64.h"
 #include "model/json.h"
+#include "model/json_plain.h"
 
 static void write_uuid(struct json_writer *w, const struct uuid *u)
 {
@@ -183,8 +184,12 @@ static void write_secret(struct json_writer *w, const struct field *f)
 
 static void write_object(struct json_writer *w, const struct schema *s, const void *obj)
 {
-    cleanup_arena struct arena *a = obj ? NULL : arena_new(s->size);
-    jw_obj(w, s, obj ? obj : a ? model_new(s, a) : NULL);
+    if (obj) {
+        jw_obj(w, s, obj);
+        return;
+    }
+    cleanup_arena struct arena *a = arena_new(s->size);
+    jw_obj(w, s, a ? model_new(s, a) : NULL);
 }
 
 void jw_field(struct json_writer *w, const struct field *f, const void *obj)
@@ -221,6 +226,44 @@ void jw_field(struct json_writer *w, const struct field *f, const void *obj)
     }
 }
 
+static bool is_left_out(const struct json_writer *w, const struct field *f, const void *obj)
+{
+    return f->flags & (FF_LOCAL | FF_OMIT) &&
+           ((f->flags & FF_LOCAL && !(w->flags & JSONF_LOCAL)) ||
+            (f->flags & FF_OMIT && !f->def && field_is_empty(f, obj)));
+}
+
+/* Writes members from `f` on for as long as they are plain, and returns the first that is not.
+ * w->keyed tells whether its key is written. */
+static const struct field *write_plain_members(struct json_writer *w, const struct field *f,
+                                               const struct field *end, const void *obj)
+{
+    enum { MEMBER_MAX = UINT8_MAX + FIELD_NAME_STEP + PLAIN_MAX };
+    struct buf *b = w->out;
+    char *p = w->flags & JSONF_PRETTY ? NULL : buf_reserve(b, MEMBER_MAX);
+    if (!p)
+        return f;
+    const char *last = b->p + b->cap - MEMBER_MAX;
+    bool filled = w->filled;
+    for (; f < end && p < last && f->name_n; f++) {
+        if (is_left_out(w, f, obj))
+            continue;
+        *p = ',';
+        p = put_key(p + filled, f);
+        filled = true;
+        char *behind = put_plain(p, f, field_ptr(f, obj));
+        if (!behind) {
+            w->keyed = true;
+            break;
+        }
+        p = behind;
+    }
+    *p = '\0';
+    b->n = (size_t)(p - b->p);
+    w->filled = filled;
+    return f;
+}
+
 void jw_obj(struct json_writer *w, const struct schema *s, const void *obj)
 {
     if (!obj) {
@@ -229,11 +272,12 @@ void jw_obj(struct json_writer *w, const struct schema *s, const void *obj)
     }
     jw_obj_begin(w);
     for (size_t i = 0; i < s->n_fields; i++) {
-        const struct field *f = &s->fields[i];
-        if ((f->flags & FF_LOCAL && !(w->flags & JSONF_LOCAL)) ||
-            (f->flags & FF_OMIT && !f->def && field_is_empty(f, obj)))
+        const struct field *f = write_plain_members(w, s->fields + i, s->fields + s->n_fields, obj);
+        i = (size_t)(f - s->fields);
+        if (i == s->n_fields || is_left_out(w, f, obj))
             continue;
-        jw_key(w, f->name);
+        if (!w->keyed)
+            jw_key(w, f->name);
         jw_field(w, f, obj);
     }
     jw_obj_end(w);

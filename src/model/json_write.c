@@ -5,6 +5,7 @@
 
 #include "base/base64.h"
 #include "model/json.h"
+#include "model/json_plain.h"
 
 struct json_writer json_writer(struct buf *out, unsigned flags)
 {
@@ -116,10 +117,14 @@ static void add_text(struct buf *b, struct str s)
     size_t plain = 0;
     buf_addc(b, '"');
     for (size_t i = 0; i < s.n;) {
+        if (is_plain(p[i])) {
+            i++;
+            continue;
+        }
         size_t n = utf8_len(p + i, s.n - i);
         /* U+2028 and U+2029 end a line in JavaScript; Go's encoders escape them. */
         bool line_end = n == 3 && p[i] == 0xe2 && p[i + 1] == 0x80 && (p[i + 2] & 0xfe) == 0xa8;
-        if (n && !line_end && p[i] >= 0x20 && p[i] != '"' && p[i] != '\\') {
+        if (n > 1 && !line_end) {
             i += n;
             continue;
         }
@@ -141,7 +146,9 @@ void jw_key(struct json_writer *w, const char *key)
 {
     separate(w);
     add_text(w->out, str_of(key));
-    buf_addz(w->out, w->flags & JSONF_PRETTY ? ": " : ":");
+    buf_addc(w->out, ':');
+    if (w->flags & JSONF_PRETTY)
+        buf_addc(w->out, ' ');
     w->keyed = true;
 }
 
@@ -169,12 +176,9 @@ void jw_int(struct json_writer *w, int64_t i)
 
 void jw_uint(struct json_writer *w, uint64_t u)
 {
-    char z[24], *p = z + sizeof(z);
-    do
-        *--p = (char)('0' + u % 10);
-    while (u /= 10);
+    char z[20];
     separate(w);
-    buf_add(w->out, p, (size_t)(z + sizeof(z) - p));
+    buf_add(w->out, z, (size_t)(put_decimal(z, u) - z));
 }
 
 void jw_num(struct json_writer *w, double d)

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "calendar/date.h"
+#include "base/date.h"
 
 int periodic_timetable(struct arena *a, const struct periodic_config *p, struct timetable *ret,
                        struct err *err)

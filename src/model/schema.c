@@ -107,8 +107,11 @@ void field_set_default(const struct field *f, void *obj)
 void *model_new(const struct schema *s, struct arena *a)
 {
     void *obj = arena_alloc(a, s->size);
-    for (size_t i = 0; obj && i < s->n_fields; i++)
-        field_set_default(&s->fields[i], obj);
+    for (size_t i = 0; obj && i < s->n_fields; i++) {
+        const struct field *f = &s->fields[i];
+        if (f->def || f->flags & FF_OPT || f->type == FT_TRI) /* all others are zero */
+            field_set_default(f, obj);
+    }
     return obj;
 }
 

@@ -141,7 +141,12 @@ struct field {
        servers of both versions must make the same of an entry. To other agents it is nil when
        false, which both take. */
     uint16_t text_num;
+    uint8_t name_n; /* 0, or the name's length: then FIELD_NAME_STEP bytes may be read there */
 };
+enum { FIELD_NAME_STEP = 24 };
+#define FIELD_NAME(literal)                                                                        \
+    .name = (literal "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"),                            \
+    .name_n = sizeof(literal) - 1
 
 struct schema {
     const char *name; /* Go type name */

@@ -7,7 +7,7 @@
 
 #define F(NUM, MEMBER, NAME, HCL, TYPE, CHANGE, ...)                                               \
     {                                                                                              \
-        .num = (NUM), .name = (NAME), .hcl = (HCL), .type = (TYPE), .change = (CHANGE),            \
+        .num = (NUM), FIELD_NAME(NAME), .hcl = (HCL), .type = (TYPE), .change = (CHANGE),          \
         .offset = offsetof(S, MEMBER), .size = sizeof(((S *)0)->MEMBER), __VA_ARGS__               \
     }
 #define SCHEMA(VAR, NAME, TABLE)                                                                   \

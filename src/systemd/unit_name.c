@@ -23,7 +23,7 @@ static int hex_value(char c)
     return p ? (int)(p - hex_digits) : -EINVAL;
 }
 
-static void put_uuid(char *p, const struct uuid *u)
+static void put_hex_id(char *p, const struct uuid *u)
 {
     for (size_t i = 0; i < sizeof(u->b); i++) {
         *p++ = hex_digits[u->b[i] >> 4];
@@ -31,7 +31,7 @@ static void put_uuid(char *p, const struct uuid *u)
     }
 }
 
-static int get_uuid(const char *p, struct uuid *ret)
+static int get_hex_id(const char *p, struct uuid *ret)
 {
     struct uuid u;
     for (size_t i = 0; i < sizeof(u.b); i++) {
@@ -54,7 +54,7 @@ struct unit_name unit_name_slice(const struct uuid *alloc)
 {
     char hex[HEX_LEN + 1] = {0};
     struct unit_name n;
-    put_uuid(hex, alloc);
+    put_hex_id(hex, alloc);
     snprintf(n.z, sizeof(n.z), PREFIX "%s.slice", hex);
     return n;
 }
@@ -96,7 +96,7 @@ static struct unit_name service(const struct uuid *alloc, struct str task, uint3
 {
     char hex[HEX_LEN + 1] = {0}, escaped[TASK_MAX + 1];
     struct unit_name n;
-    put_uuid(hex, alloc);
+    put_hex_id(hex, alloc);
     escape_task(task, max, escaped);
     snprintf(n.z, sizeof(n.z), PREFIX "%s-%s-%08x.service", hex, escaped, nonce);
     return n;
@@ -159,7 +159,7 @@ int unit_name_parse(struct str name, struct unit_name_parts *ret)
     size_t head = sizeof(PREFIX) - 1, tail = strlen(slice ? ".slice" : ".service");
     if (name.n > UNIT_NAME_MAX || name.n < head + HEX_LEN + tail)
         return -EINVAL;
-    int r = get_uuid(name.p + head, &p.alloc);
+    int r = get_hex_id(name.p + head, &p.alloc);
     if (r < 0)
         return r;
     struct str rest = str_n(name.p + head + HEX_LEN, name.n - head - HEX_LEN - tail);

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "base/log.h"
-#include "calendar/date.h"
+#include "base/date.h"
 #include "tests/sim/server/world.h"
 
 #define START INT64_C(1672531200) /* 2023-01-01 */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "calendar/date.h"
+#include "base/date.h"
 #include "model/launch.h"
 
 static const char *facts;

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "base/base64.h"
 #include "model/access.h"
@@ -50,6 +51,68 @@ static const char *printed(struct arena *a, const struct schema *s, const void *
     char *z = arena_strdup(a, b.p);
     buf_free(&b);
     return z;
+}
+
+static void without_spaces(char *z)
+{
+    for (char *to = z; (*to = *z); z++)
+        to += *z != ' ' && *z != '\n';
+}
+
+static void make_awkward(const struct field *f, void *obj)
+{
+    static const char *const texts[] = {NULL,   "",  "a\"b", "\\",    "\t",
+                                        "\x7f", "é", "\xff", "\u2028"};
+    static const int64_t numbers[] = {0, -1, 9, 10, 100000000, INT64_MAX, INT_UNSET};
+    static char long_text[280];
+    static size_t turn;
+    memset(long_text, 'x', sizeof(long_text) - 1);
+    turn++;
+    if (f->type == FT_STR)
+        *(const char **)field_ptr(f, obj) =
+            turn % 4 ? texts[turn % ARRAY_LEN(texts)] : long_text + turn % 41;
+    if (f->type == FT_INT || f->type == FT_UINT)
+        *(int64_t *)field_ptr(f, obj) = numbers[turn % ARRAY_LEN(numbers)];
+}
+
+/* Indented JSON takes the general way for every value. */
+static void the_quick_way_prints_what_the_general_one_prints(void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(all_schemas); i++) {
+        const struct schema *s = all_schemas[i];
+        cleanup_arena struct arena *a = arena_new(0);
+        void *objects[] = {model_new(s, a), arena_alloc(a, s->size), filled(s, a, 0, 0),
+                           filled(s, a, 0, 1)};
+        each_field(s, objects[3], make_awkward);
+        for (size_t k = 0; k < ARRAY_LEN(objects); k++)
+            for (unsigned flags = 0; flags < 2 * JSONF_AGENT; flags += 2 * JSONF_PRETTY) {
+                char *quick = (char *)printed(a, s, objects[k], flags),
+                     *general = (char *)printed(a, s, objects[k], flags | JSONF_PRETTY);
+                without_spaces(quick);
+                without_spaces(general);
+                assert_string_equal(quick, general);
+            }
+    }
+}
+
+static void numbers_and_dates_are_those_of_the_c_library(void **state)
+{
+    cleanup_buf struct buf b = {0};
+    char z[40];
+    for (uint64_t i = 0, ten = 1; i < 60; ten *= ++i % 3 ? 1 : 10) {
+        struct json_writer w = json_writer(&b, 0);
+        uint64_t n = i == 59 ? UINT64_MAX : ten + i % 3 - 1;
+        buf_reset(&b);
+        jw_uint(&w, n);
+        snprintf(z, sizeof(z), "%llu", (unsigned long long)n);
+        assert_string_equal(b.p, z);
+    }
+    for (time_t t = INT64_MIN / NSEC_SEC; t < INT64_MAX / NSEC_SEC; t += 86399) {
+        buf_reset(&b);
+        time_format_rfc3339(&b, t * NSEC_SEC + (t % 2 ? 50 * NSEC_MSEC : 0));
+        strftime(z, sizeof(z), t % 2 ? "%FT%T.05Z" : "%FT%TZ", gmtime(&t));
+        assert_string_equal(b.p, z);
+    }
 }
 
 static void objects_print_as_gos_encoder_prints_them(void **state)
@@ -296,6 +359,8 @@ int main(void)
         cmocka_unit_test(only_the_first_unknown_fields_are_explained),
         cmocka_unit_test(fields_that_are_not_known_are_noted_unless_they_say_nothing),
         cmocka_unit_test(every_field_survives_json),
+        cmocka_unit_test(the_quick_way_prints_what_the_general_one_prints),
+        cmocka_unit_test(numbers_and_dates_are_those_of_the_c_library),
         cmocka_unit_test(objects_print_as_gos_encoder_prints_them),
         cmocka_unit_test(maps_that_nomad_never_leaves_out_are_empty_objects),
         cmocka_unit_test(secrets_are_never_printed),
