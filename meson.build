@@ -75,6 +75,8 @@ endif
 microhttpd = dependency('libmicrohttpd')
 jansson = dependency('jansson')
 zlib = dependency('zlib')
+libdeflate = dependency('libdeflate')
+zstd = dependency('libzstd')
 wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h')
 pcre2 = dependency('libpcre2-8')
 libyaml = dependency('yaml-0.1')

@@ -44,7 +44,7 @@ static int prepare_exec(struct http_request *req, void *args, struct http_respon
 
 const struct http_route http_alloc_routes[] = {
     {HTTP_GET, "/v1/allocations", "Alloc.List", .show = "Allocations",
-     .params = "resources=Fields.Resources task_states=Fields.TaskStates"},
+     .params = "resources=Fields.Resources task_states=Fields.TaskStates", .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/allocation/*", "Alloc.GetAlloc", .id = "AllocID", .show = "Alloc",
      .missing = "alloc not found", .more = http_legacy_alloc},
     {HTTP_WRITE, "/v1/allocation/*/stop", "Alloc.Stop", .id = "AllocID",

@@ -3,7 +3,7 @@
 #include "http/endpoints.h"
 
 const struct http_route http_deployment_routes[] = {
-    {HTTP_GET, "/v1/deployments", "Deployment.List", .show = "Deployments"},
+    {HTTP_GET, "/v1/deployments", "Deployment.List", .show = "Deployments", .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/deployment/*", "Deployment.GetDeployment", .id = "DeploymentID",
      .show = "Deployment", .missing = "deployment not found"},
     {HTTP_GET, "/v1/deployment/allocations/*", "Deployment.Allocations", .id = "DeploymentID",

@@ -4,7 +4,7 @@
 
 const struct http_route http_eval_routes[] = {
     {HTTP_GET, "/v1/evaluations", "Eval.List", .params = "job=FilterJobID status=FilterEvalStatus",
-     .show = "Evaluations"},
+     .show = "Evaluations", .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/evaluation/*", "Eval.GetEval", .id = "EvalID",
      .params = "related=IncludeRelated", .show = "Eval", .missing = "eval not found"},
     {HTTP_GET, "/v1/evaluation/*/allocations", "Eval.Allocations", .id = "EvalID",

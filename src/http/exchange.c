@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "base/digits.h"
 #include "base/log.h"
 #include "http/caller.h"
 #include "http/cross_site.h"
@@ -47,6 +48,8 @@ void exchange_unref(struct http_exchange *x)
     buf_free(&x->body);
     upload_free(&x->upload);
     buf_free(&x->data);
+    answer_unref(x->known);
+    answer_unref(x->kept);
     buf_free(&x->resp.body);
     arena_free(x->req.arena);
     server_unref(x->server);
@@ -58,7 +61,7 @@ bool exchange_suspend(struct http_exchange *x)
     if (x->server->stopping)
         return false;
     MHD_suspend_connection(x->conn);
-    x->suspended = true;
+    x->suspended = x->waited = true;
     list_add_tail(&x->server->waiting, &x->link);
     return true;
 }
@@ -92,7 +95,7 @@ static void on_done(struct rpc_call *call)
     bool streams = x->is_stream && call->code == 0;
     pthread_mutex_lock(&x->server->lock);
     x->finished = true;
-    bool gone = x->gone;
+    bool gone = x->gone, waited = x->waited;
     exchange_resume(x);
     pthread_mutex_unlock(&x->server->lock);
     if (streams) { /* its end or cancel gives the reference back */
@@ -102,7 +105,7 @@ static void on_done(struct rpc_call *call)
     }
     if (rpc_on_loop(x->server->api.rpc))
         exchange_unwatch(x);
-    else
+    else if (waited)
         exchange_post(x, unwatch_posted);
     exchange_unref(x);
 }
@@ -156,36 +159,50 @@ static const char *error_in(const struct http_response *r)
     return r->status >= 400 && has_prefix(nonull(r->content_type), "text/plain") ? r->body.p : NULL;
 }
 
+/* Takes the body. */
+static struct MHD_Response *response_of(struct http_exchange *x)
+{
+    cleanup_buf struct buf fresh = {0};
+    struct buf *plain = x->kept ? &x->kept->plain : &x->resp.body,
+               *packed = x->kept ? &x->kept->packed : &fresh;
+    if (!x->kept)
+        coding_pack(x->coding, buf_str(plain), packed);
+    struct buf *sent = packed->n ? packed : plain;
+    struct MHD_Response *m = MHD_create_response_from_buffer_with_free_callback_cls(
+        sent->failed ? 0 : sent->n, sent->p, x->kept ? answer_unref : free,
+        x->kept ? (void *)x->kept : sent->p);
+    if (!m)
+        return NULL;
+    if (sent == packed)
+        MHD_add_response_header(m, "Content-Encoding", coding_name(x->coding));
+    if (!take_ptr(x->kept))
+        *sent = (struct buf){0};
+    buf_free(&x->resp.body);
+    return m;
+}
+
 static enum MHD_Result respond(struct http_exchange *x)
 {
     struct http_response *r = &x->resp;
     char z[32];
     exchange_note_end(x, r->status, error_in(r));
-    bool packed = x->gzip && http_gzip(&r->body);
-    size_t n = r->body.n;
-    char *body = n ? buf_steal(&r->body) : NULL;
-    struct MHD_Response *m = MHD_create_response_from_buffer(
-        body ? n : 0, body ? body : "", body ? MHD_RESPMEM_MUST_FREE : MHD_RESPMEM_PERSISTENT);
-    if (!m) {
-        free(body);
+    struct MHD_Response *m = response_of(x);
+    if (!m)
         return MHD_NO;
-    }
     if (r->content_type)
         MHD_add_response_header(m, "Content-Type", r->content_type);
-    if (packed)
-        MHD_add_response_header(m, "Content-Encoding", "gzip");
     MHD_add_response_header(m, "Vary", "Accept-Encoding");
     exchange_add_headers(x, m);
     for (const struct skv *h = r->headers; h && h->key; h++)
         MHD_add_response_header(m, h->key, h->value);
     if (r->has_index) {
-        snprintf(z, sizeof(z), "%llu", (unsigned long long)r->index);
+        *put_decimal(z, r->index) = '\0';
         MHD_add_response_header(m, "X-Nomad-Index", z);
     }
     if (!isempty(r->next_token))
         MHD_add_response_header(m, "X-Nomad-NextToken", r->next_token);
     if (r->has_meta) {
-        snprintf(z, sizeof(z), "%lld", (long long)(r->last_contact / NSEC_MSEC));
+        *put_decimal(z, (uint64_t)MAX(r->last_contact / NSEC_MSEC, 0)) = '\0';
         MHD_add_response_header(m, "X-Nomad-LastContact", z);
         MHD_add_response_header(m, "X-Nomad-KnownLeader", r->known_leader ? "true" : "false");
     }
@@ -208,7 +225,7 @@ static enum MHD_Result answer(struct http_exchange *x)
         exchange_note_end(x, 200, NULL);
         return x->route->flags & ROUTE_DIGEST ? digest_answer(x) : stream_answer(x);
     }
-    http_answer(x->route, &x->req, x->call, &x->resp);
+    share_answer(x);
     return respond(x);
 }
 
@@ -336,6 +353,7 @@ static enum MHD_Result dispatch(struct http_exchange *x)
         return websocket_answer(x);
     x->call->done = on_done;
     x->call->ctx = x;
+    share_prepare(x);
     x->deadline = deadline_of(x);
     if (x->call->method->flags & RPC_STREAM) {
         stream_prepare(x);

@@ -6,6 +6,7 @@
 #include <microhttpd.h>
 
 #include "base/list.h"
+#include "http/answers.h"
 #include "http/server.h"
 #include "http/upload.h"
 
@@ -36,6 +37,7 @@ struct http_server {
     struct arena *headers_arena;
     struct smap headers; /* (lock) of every answer */
     pthread_cond_t ended;
+    struct answers answers; /* until the next sweep */
 };
 
 struct http_listener {
@@ -64,18 +66,22 @@ struct http_exchange {
     const char *operation;    /* kept for an auditor, as is the event */
     struct http_event *event; /* NULL: there is none */
     size_t max_body;
-    bool seen, too_large, head_too_large, gzip; /* gzip: the client reads it */
-    bool is_task;                               /* it came by http_server_take() */
+    bool seen, too_large, head_too_large;
+    enum http_coding coding; /* that the client reads */
+    bool is_task;            /* it came by http_server_take() */
     struct buf body;
     struct http_upload upload; /* instead of `body` */
     int upload_error;
     struct http_request req;
     struct http_response resp;
+    struct kept_answer *kept; /* instead of its body; or NULL */
     const struct http_route *route;
     struct rpc_call *call;
+    struct kept_answer *known; /* instead of its reply, and the handler's until it is finished */
 
     struct list link; /* (lock) in server->waiting */
     bool suspended;   /* (lock) */
+    bool waited;      /* (lock) it has been, so the loop may watch it */
     bool finished;    /* (lock) the call has its result */
     bool gone;        /* (lock) nobody reads the answer any more */
     bool ending;      /* (lock) counted in server->ending */
@@ -105,8 +111,10 @@ bool exchange_suspend(struct http_exchange *x);
 void exchange_resume(struct http_exchange *x);
 /* http_api_response_headers into an answer. */
 void exchange_add_headers(struct http_exchange *x, struct MHD_Response *m);
-/* Packs a body where that pays; false: left as it is. */
-bool http_gzip(struct buf *body);
+
+/* Before the call is invoked, and in the place of http_answer(). */
+void share_prepare(struct http_exchange *x);
+void share_answer(struct http_exchange *x);
 
 /* For the auditor, if there is one (http/audit.h). Begin: false, the request may not go on. End:
  * what comes first counts. */

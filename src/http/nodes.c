@@ -27,11 +27,11 @@ static int prepare_drain(struct http_request *req, void *args, struct http_respo
 
 const struct http_route http_node_routes[] = {
     {HTTP_GET, "/v1/nodes", "Node.List", .show = "Nodes",
-     .params = "resources=Fields.Resources os=Fields.OS"},
+     .params = "resources=Fields.Resources os=Fields.OS", .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/node/*", "Node.GetNode", .id = "NodeID", .show = "Node",
      .missing = "node not found", .more = http_legacy_node},
     {HTTP_GET, "/v1/node/*/allocations", "Node.GetAllocs", .id = "NodeID", .show = "Allocs",
-     .more = http_legacy_alloc},
+     .more = http_legacy_alloc, .flags = ROUTE_SHARED},
     {HTTP_WRITE, "/v1/node/*/purge", "Node.Deregister", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/evaluate", "Node.Evaluate", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/eligibility", "Node.UpdateEligibility", .id = "NodeID",

@@ -20,17 +20,17 @@ int http_error(struct http_response *resp, int status, const char *fmt, ...)
 /* Length of the literal text when the pattern matches, -1 otherwise. */
 static int match(const char *pattern, struct str path, struct str *ret_id)
 {
-    const char *star = strchr(pattern, '*');
-    struct str before = {pattern, star ? (size_t)(star - pattern) : strlen(pattern)};
-    struct str after = str_of(star ? star + 1 : "");
+    size_t before = 0;
+    while (pattern[before] == path.p[before] && pattern[before] && pattern[before] != '*')
+        before++;
     *ret_id = str_n("", 0);
-    if (!star)
-        return str_eq(path, before) ? (int)before.n + 1 : -1;
-    if (path.n <= before.n + after.n || memcmp(path.p, before.p, before.n) != 0 ||
-        memcmp(path.p + path.n - after.n, after.p, after.n) != 0)
+    if (pattern[before] != '*')
+        return !pattern[before] && before == path.n ? (int)before + 1 : -1;
+    struct str after = str_of(pattern + before + 1);
+    if (path.n <= before + after.n || memcmp(path.p + path.n - after.n, after.p, after.n) != 0)
         return -1;
-    *ret_id = str_n(path.p + before.n, path.n - before.n - after.n);
-    return (int)(before.n + after.n);
+    *ret_id = str_n(path.p + before, path.n - before - after.n);
+    return (int)(before + after.n);
 }
 
 static bool is_when(const struct uri *u, const char *when)
@@ -350,13 +350,8 @@ static void add_unknown(const struct http_request *req, const struct rpc_call *c
     *warnings = job_warnings_add(call->arena, *warnings, text);
 }
 
-void http_answer(const struct http_route *route, const struct http_request *req,
-                 const struct rpc_call *call, struct http_response *resp)
+void http_answer_head(const struct rpc_call *call, struct http_response *resp)
 {
-    if (call->code) {
-        http_error(resp, call->code, "%s", call->err.text);
-        return;
-    }
     const struct rpc_meta *m = call->reply;
     resp->index = m->index;
     resp->last_contact = m->last_contact;
@@ -365,6 +360,16 @@ void http_answer(const struct http_route *route, const struct http_request *req,
     /* What comes from no table has none. */
     resp->has_index = m->index > 0 || call->method->flags & RPC_BLOCKING;
     resp->has_meta = resp->has_index && !(call->method->flags & RPC_WRITE);
+}
+
+void http_answer(const struct http_route *route, const struct http_request *req,
+                 const struct rpc_call *call, struct http_response *resp)
+{
+    if (call->code) {
+        http_error(resp, call->code, "%s", call->err.text);
+        return;
+    }
+    http_answer_head(call, resp);
     if (route->flags & ROUTE_NO_ANSWER)
         resp->status = 200;
     else if (route->flags & ROUTE_TEXT && show_text(call, resp))

@@ -46,6 +46,7 @@ enum http_route_flags {
     ROUTE_HEALTH = 1 << 6,    /* 429 when the reply's field Healthy is false */
     ROUTE_UPLOAD = 1 << 7,    /* the body may be of any size */
     ROUTE_DIGEST = 1 << 8,    /* a stream with its checksum in the header Digest */
+    ROUTE_SHARED = 1 << 9,    /* JSON that follows from address, rights and state alone */
 };
 
 struct http_route {
@@ -90,6 +91,7 @@ struct rpc_call *http_prepare(const struct http_route *route, struct http_reques
 /* The answer of a finished call, or its error. */
 void http_answer(const struct http_route *route, const struct http_request *req,
                  const struct rpc_call *call, struct http_response *resp);
+void http_answer_head(const struct rpc_call *call, struct http_response *resp); /* its X-Nomad-* */
 /* Answers with JSON as the request wants it (`?pretty`). */
 void http_json(const struct http_request *req, struct http_response *resp, const struct schema *s,
                const void *obj);

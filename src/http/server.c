@@ -25,6 +25,7 @@
 struct http_server *server_unref(struct http_server *s)
 {
     if (__atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) == 0) {
+        answers_clear(&s->answers);
         arena_free(s->headers_arena);
         pthread_cond_destroy(&s->ended);
         pthread_mutex_destroy(&s->lock);
@@ -121,7 +122,7 @@ static enum MHD_Result on_headers(struct http_exchange *x, const char *method)
     x->req.token = token_of(x);
     x->max_body = x->req.method == HTTP_WRITE ? max_body(x) : x->server->max_body;
     const char *coding = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Accept-Encoding");
-    x->gzip = coding && strstr(coding, "gzip");
+    x->coding = coding_accepted(coding);
     if (!z || parse_u64(str_of(z), &n) < 0 || n <= x->max_body)
         return MHD_YES;
     x->too_large = true;
@@ -202,6 +203,7 @@ static void on_sweep(uv_timer_t *t)
 {
     struct http_server *s = t->data;
     nsec_t now = now_mono();
+    answers_clear(&s->answers);
     pthread_mutex_lock(&s->lock);
     list_for_each_safe (it, &s->waiting) {
         struct http_exchange *x = list_item(it, struct http_exchange, link);
@@ -350,6 +352,7 @@ struct http_server *http_server_start(uv_loop_t *loop, const struct http_config 
     s->idle_s = (unsigned)((config->idle_timeout ? config->idle_timeout : DEFAULT_IDLE) / NSEC_SEC);
     s->max_per_ip = config->max_per_ip;
     s->refs = 1;
+    s->answers = ANSWERS_NONE;
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->ended, NULL);
     list_init(&s->waiting);

@@ -21,7 +21,8 @@ static int prepare_delete(struct http_request *req, void *args, struct http_resp
 }
 
 const struct http_route http_service_routes[] = {
-    {HTTP_GET, "/v1/services", "ServiceRegistration.List", .show = "Services"},
+    {HTTP_GET, "/v1/services", "ServiceRegistration.List", .show = "Services",
+     .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/service/*", "ServiceRegistration.GetService", .id = "ServiceName",
      .params = "choose=Choose", .show = "Services", .prepare = prepare_get},
     {HTTP_DELETE, "/v1/service/*", "ServiceRegistration.DeleteByID", .flags = ROUTE_NO_ANSWER,

@@ -170,10 +170,14 @@ void rpc_invoke(struct rpc_table *t, struct rpc_call *call)
         rpc_run(t, call);
         return;
     }
-    if (on_loop) {
+    if (on_loop)
         rpc_forward(t, call);
-        return;
-    }
+    else
+        rpc_invoke_later(t, call);
+}
+
+void rpc_invoke_later(struct rpc_table *t, struct rpc_call *call)
+{
     struct on_loop *o = malloc(sizeof(*o));
     if (o)
         *o = (struct on_loop){t, call};

@@ -94,6 +94,10 @@ struct rpc_call {
     void *pin;
     /* Wire form of what the objects in the reply share (model/msgpack.h); NULL: encode it. */
     struct str (*shared)(const struct schema *s, const void *shared_object);
+    uint64_t version; /* index of the state that a read here has looked at; else 0 */
+    /* The index of the answer to that version if the caller has it already, and then only the
+     * reply's rpc_meta is filled; else 0. May be NULL. */
+    uint64_t (*known)(struct rpc_call *call);
     struct rpc_stream *stream; /* RPC_STREAM: given by the caller before invoking */
     struct rpc_peer *from;     /* where it came from (rpc/wire.h), until it is finished; NULL: this
                                   process */
@@ -148,6 +152,7 @@ struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method);
 struct rpc_call *rpc_call_free(struct rpc_call *call);
 /* Any thread. */
 void rpc_invoke(struct rpc_table *t, struct rpc_call *call);
+void rpc_invoke_later(struct rpc_table *t, struct rpc_call *call); /* on the loop's thread */
 /* The caller does not want the answer any more; `done` still follows, mostly before this returns.
  * On the loop's thread, while the call is not finished. */
 void rpc_cancel(struct rpc_call *call);

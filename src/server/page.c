@@ -76,8 +76,11 @@ static int by_creation(const void *pa, const void *pb, void *ctx)
     const struct pages *p = ctx;
     const void *a = *(void *const *)pa, *b = *(void *const *)pb;
     uint64_t ia = created(p, a), ib = created(p, b);
-    struct uuid_text ta, tb;
-    return ia != ib ? (ia < ib ? -1 : 1) : strcmp(id_of(p, a, &ta), id_of(p, b, &tb));
+    if (ia != ib)
+        return ia < ib ? -1 : 1;
+    if (p->id->type != FT_STR)
+        return uuid_cmp(field_ptr(p->id, a), field_ptr(p->id, b));
+    return strcmp(id_of(p, a, NULL), id_of(p, b, NULL));
 }
 
 static void put_in_order(struct pages *p, struct objs *l)

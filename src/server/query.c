@@ -75,7 +75,9 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         return true;
     }
     call->shared = state_msgpack;
-    int code = read(s, call, snap, ret_key);
+    call->version = state_index(snap);
+    uint64_t known = call->known ? call->known(call) : 0;
+    int code = known ? 0 : read(s, call, snap, ret_key);
     if (code) {
         state_unpin(snap);
         call->code = code;
@@ -83,9 +85,10 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         return true;
     }
     struct rpc_meta *meta = rpc_meta_of(call);
-    meta->index = index_of(call, snap, ret_key);
+    meta->index = known ? known : index_of(call, snap, ret_key);
     fill_contact(s, meta);
     if (may_wait && min && meta->index <= min) {
+        call->version = 0;
         state_unpin(snap);
         return false;
     }

@@ -13,11 +13,17 @@ static void handle_ping(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
 }
 
+/* Any thread can tell that this server leads; who else does, only the loop. */
 static void handle_leader(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
+    bool leads = __atomic_load_n(&s->leader, __ATOMIC_ACQUIRE);
+    if (!leads && !rpc_on_loop(s->rpc)) {
+        rpc_invoke_later(s->rpc, call);
+        return;
+    }
     struct text_reply *reply = rpc_reply(call);
-    const char *leader = cluster_leader(s);
+    const char *leader = leads ? s->o.rpc_addr : cluster_leader(s);
     if (!reply || !(reply->text = arena_strdup(call->arena, nonull(leader))))
         rpc_fail(call, 503, "out of memory");
     else
@@ -56,8 +62,8 @@ static void handle_regions(void *impl, struct rpc_call *call)
 
 const struct rpc_method status_methods[] = {
     {"Status.Ping", &empty_args_schema, &empty_reply_schema, RPC_SELF, CAP_NONE, handle_ping, NULL},
-    {"Status.Leader", &empty_args_schema, &text_reply_schema, RPC_BARE | RPC_SELF, CAP_NONE,
-     handle_leader, NULL},
+    {"Status.Leader", &empty_args_schema, &text_reply_schema, RPC_BARE | RPC_SELF | RPC_ANY_THREAD,
+     CAP_NONE, handle_leader, NULL},
     {"Status.Peers", &empty_args_schema, &texts_reply_schema, RPC_BARE | RPC_SELF, CAP_NONE,
      handle_peers, NULL},
     {"Status.HasNodeConn", &node_args_schema, &node_conn_reply_schema, RPC_SELF, CAP_NONE,
