@@ -244,6 +244,7 @@ static void drive(void *ctx unused_arg)
     }
     printf("%zu allocations of %zu jobs on %d nodes, registered and placed in %.1f s\n",
            jobs * PER_JOB, jobs, NODES, (double)(now_mono() - began) / 1e9);
+    compare("the leader", "/v1/status/leader?%zu");
     compare("a job", "/v1/job/service-%zu");
     compare("a job's summary", "/v1/job/service-%zu/summary");
     compare("a job's allocations (500)", "/v1/job/service-%zu/allocations");

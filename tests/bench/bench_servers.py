@@ -29,7 +29,6 @@ import urllib.error
 import urllib.request
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-TICK = os.sysconf("SC_CLK_TCK")
 KILLS = 20
 ELECTION = 1.0  # seconds; without raft_multiplier
 OPTIONS = argparse.Namespace()
@@ -64,6 +63,10 @@ def row(name, value, note=""):
 
 def beside(ours, peers):
     return f"Nomad: {peers:.5g}, {peers / ours:.1f} times that" if peers else ""
+
+
+def cpu_of(pid):
+    return time.clock_gettime(~pid << 3 | 2)  # what clock_getcpuclockid() gives
 
 
 def load():
@@ -145,9 +148,7 @@ class Server:
 
     def cpu(self):
         """Seconds of CPU so far."""
-        with open(f"/proc/{self.process.pid}/stat", encoding="ascii") as f:
-            fields = f.read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / TICK
+        return cpu_of(self.process.pid)
 
     def memory(self, name="VmRSS"):
         """KB."""
@@ -299,12 +300,78 @@ def streams_on(server, count, changes):
 
 def streams():
     """What as many open pages of jobs listen to."""
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     say(f"1000 event streams, 50 changes of a job; load {load()}")
     ours = streams_on(Server(1).start(), 1000, 50)
     peers = streams_on(Server(2, peer=True).start(), 1000, 50) if OPTIONS.peer else (None, None)
     row("memory a stream", f"{ours[0]:.0f} KB", beside(ours[0], peers[0]))
     row("CPU time a change and stream", f"{ours[1]:.0f} µs", beside(ours[1], peers[1]))
+
+
+def cost_of(server, path, count, coding="identity", fresh=False):
+    """Milliseconds of CPU a request, and bytes. fresh: the state changes before each."""
+    connection, spent = http.client.HTTPConnection(server.address, 4646), []
+    for number in range(count):
+        if fresh:
+            server.http("PUT", "/v1/var/bench", {"Items": {"n": str(number)}})
+            time.sleep(0.005)
+        cpu = server.cpu()
+        connection.request("GET", path, headers={"Accept-Encoding": coding})
+        size = len(connection.getresponse().read())
+        time.sleep(0.001)  # a thread's time is counted when it rests
+        spent.append(server.cpu() - cpu)
+    return statistics.mean(spent) * 1000, size
+
+
+def cost_of_waking(server, path):
+    change(server)
+    time.sleep(1)
+    path += f"&index={server.header(path, 'X-Nomad-Index')}"
+    callers = [http.client.HTTPConnection(server.address, 4646) for _ in range(1000)]
+    for caller in callers:
+        caller.request("GET", path)
+    time.sleep(3)
+    cpu = server.cpu()
+    change(server)
+    for caller in callers:
+        caller.getresponse().read()
+    return (server.cpu() - cpu) * 1000
+
+
+def answers_of(server):
+    server.wait_leader()
+    fleet, figures = Load("fleet", f"{server.address}:4647", 100), {}
+    fleet.wait("ready", 100)
+    for number in range(1, 1001):
+        server.http("POST", "/v1/jobs", job(f"job-{number}", 10))
+    fleet.wait("running", 10000)
+    time.sleep(5)
+    for path, count in (("/v1/jobs", 60), ("/v1/allocations", 15)):
+        figures[f"{path}, after a change"] = cost_of(server, path, count, fresh=True)[0]
+        figures[f"{path}, again"] = cost_of(server, path, count)[0]
+        for coding in ("gzip", "zstd, gzip"):
+            cpu, size = cost_of(server, path, count, coding, fresh=True)
+            figures[f"{path}, after a change, {coding}"] = cpu
+            figures[f"{path}, {coding}: KB"] = size / 1000
+    for path in ("/v1/status/leader", "/v1/job/job-1"):
+        figures[path] = cost_of(server, path, 1000)[0]
+    for path in ("/v1/job/job-0", "/v1/jobs"):
+        figures[f"1000 who wait for {path}"] = cost_of_waking(server, f"{path}?wait=5m")
+    fleet.stop()
+    server.kill()
+    server.start().wait_leader()
+    server.http("PUT", "/v1/namespace", {"Name": "started"})
+    figures["start after kill -9, until a write is done"] = server.cpu() * 1000
+    server.kill()
+    return figures
+
+
+def answers():
+    """What reads cost a server."""
+    say(f"1000 jobs with 10,000 allocations: the server's CPU time in ms; load {load()}")
+    ours = answers_of(Server(1).start())
+    peers = answers_of(Server(2, peer=True).start()) if OPTIONS.peer else {}
+    for name, value in ours.items():
+        row(name, f"{value:.4g}", beside(value, peers.get(name)))
 
 
 def idle_cpu(server, seconds=30):
@@ -415,8 +482,6 @@ def wait_together(server, most):
 
 def waits():
     """Thousands of blocking queries that one change wakes."""
-    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     server = Server(1).start()
     server.wait_leader()
     wait_together(server, 10000)
@@ -627,6 +692,7 @@ def access():
 
 SCENES = {
     "access": access,
+    "answers": answers,
     "beats": beats,
     "nodes": nodes,
     "waits": waits,
@@ -647,6 +713,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("scenes", nargs="*", metavar="|".join(SCENES))
     parser.parse_args(namespace=OPTIONS)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     parent = OPTIONS.dir
     for scene in OPTIONS.scenes or SCENES:
         OPTIONS.dir = tempfile.mkdtemp(prefix="bench-servers-", dir=parent)

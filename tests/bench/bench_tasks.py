@@ -20,7 +20,7 @@ import tempfile
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, f"{ROOT}/tests/cluster")
+sys.path[:0] = [f"{ROOT}/tests/cluster", f"{ROOT}/tests/support"]
 os.environ.setdefault("NOMAD_BINARY", f"{ROOT}/build-bench/nomad")
 import cluster  # noqa: E402
 from jar import jar_file  # noqa: E402

@@ -12,6 +12,7 @@ executable(
   link_with: bench_load,
   dependencies: [http, server, microhttpd],
 )
+executable('bench-json', 'bench_json.c', dependencies: [server])
 # A part of bench_templates.py.
 executable(
   'render-templates',
