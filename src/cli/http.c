@@ -173,6 +173,7 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
     if (a.status >= 300)
         api_unexpected(c, a.status, a.strange, a.body.p);
     c->last_index = a.index;
+    c->unavailable = !a.status || a.status >= 500;
     return a;
 }
 

@@ -104,6 +104,7 @@ struct cli {
     struct str source;             /* what read_job() has read last, for job_source() */
     const char *page, *page_about; /* web_page() */
     uint64_t last_index;           /* X-Nomad-Index of the last answer; 0: none */
+    bool unavailable;              /* the last call got no answer, or a 5xx */
     struct err err;
 };
 /* Address, region, namespace, token and certificates, from flags or the environment. */

@@ -25,6 +25,11 @@ static int capture(struct watching *w, struct buf *to)
     int code = w->show(&c);
     fflush(stdout);
     dup2(out, 1);
+    if (code && c.unavailable && w->shown.n) { /* as during an election */
+        w->listening = false;
+        w->c->err = c.err;
+        return 0;
+    }
     size_t size = (size_t)MAX(lseek(file, 0, SEEK_END), (off_t)0);
     char *p = buf_reserve(to, size);
     to->n = p && pread(file, p, size, 0) == (ssize_t)size ? size : 0;
@@ -35,6 +40,8 @@ static void show_if_changed(struct watching *w)
 {
     struct buf text = {0};
     w->code = capture(w, &text);
+    if (!w->listening)
+        return;
     if (text.n && !str_eq(buf_str(&text), buf_str(&w->shown)))
         printf("%s%.*s", isatty(1) ? "\033[H\033[J" : w->shown.n ? "\n" : "", (int)text.n, text.p);
     fflush(stdout);
@@ -47,10 +54,11 @@ static void show_if_changed(struct watching *w)
 static bool on_bytes(void *ctx, const char *p, size_t n)
 {
     struct watching *w = ctx;
-    if (!w->listening)
+    if (!w->listening) {
+        w->listening = true;
         show_if_changed(w);
-    w->listening = true;
-    return w->code == 0 && !memchr(p, '"', n);
+    }
+    return w->listening && w->code == 0 && !memchr(p, '"', n);
 }
 
 int watch_events(struct cli *c, const char *query, int (*show)(struct cli *c))
