@@ -252,7 +252,7 @@ struct alloc_overview {
     int32_t client_status;
     const struct alloc_deployment_status *deployment_status;
     uint64_t job_version;
-    bool has_paused_task;
+    bool has_paused_task, restarting;
 };
 struct deployment_overview {
     struct uuid id;

@@ -38,6 +38,7 @@ static const struct field alloc_overview_fields[] = {
     F(6, job_version, "JobVersion", NULL, FT_UINT, CHG_NONE),
     F(7, followup_eval_id, "FollowupEvalID", NULL, FT_UUID, CHG_NONE),
     F(8, has_paused_task, "HasPausedTask", NULL, FT_BOOL, CHG_NONE),
+    F(9, restarting, "Restarting", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
 };
 static SCHEMA(alloc_overview_schema, "JobStatusesAlloc", alloc_overview_fields);
 #undef S

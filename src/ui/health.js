@@ -38,7 +38,7 @@ export function verdictOf(job) {
   const deployment = job.LatestDeployment?.JobVersion === job.Version ? job.LatestDeployment : null;
   if (job.Stop) return ["idle", "stopped"];
   if (job.Runs) return lastRunFailed(job.Runs) ? ["bad", "last run failed"] : ["good", "ready"];
-  if (bad) return ["bad", "failing"];
+  if (bad || job.Allocs?.some((a) => a.Restarting && isAlive(a))) return ["bad", "failing"];
   if (deployment?.Status === "failed") return ["bad", "update failed"];
   if (job.Status === "dead") return ["idle", "ended"];
   if (deployment?.RequiresPromotion && !deployment.AllAutoPromote) return ["busy", "to promote"];

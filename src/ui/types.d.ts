@@ -44,6 +44,7 @@ interface JobStatus extends Named {
     NodeID: string;
     Group: string;
     HasPausedTask: boolean;
+    Restarting?: boolean;
   }>;
   LatestDeployment: {
     Status: string;

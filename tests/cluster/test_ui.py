@@ -95,6 +95,15 @@ def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
     purge(agent, "shop")
 
 
+def test_a_task_that_waits_for_its_restart_is_failing(agent, page):
+    agent.run_job(job("loop", "exit 7", in_group='restart { delay = "10m" }'))
+    page.open("/ui/jobs")
+    page.see("failing")
+    page.follow("loop")
+    page.see("Exit Code: 7")
+    purge(agent, "loop")
+
+
 def test_a_file_is_edited_planned_run_and_promoted(agent, page):
     text = job("site", "sleep 1000", in_group='update {\n canary = 1\n min_healthy_time = "0s"\n}')
     page.open("/ui/jobs/run")
@@ -115,6 +124,7 @@ def test_a_file_is_edited_planned_run_and_promoted(agent, page):
     wait_until(lambda: agent.get("/v1/job/site/deployment")["TaskGroups"]["g"]["HealthyAllocs"])
     page.press("Promote canaries")
     wait_until(lambda: agent.get("/v1/job/site/deployment")["Status"] == "successful")
+    page.miss("Deployment of version 1")
     page.fill("Count of g", "2")
     page.press("Scale")
     page.see("2/2")
@@ -130,6 +140,7 @@ def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page):
     deploy(agent, job("talk", script, in_group=QUICK))
     page.open("/ui/jobs")
     for name in ("talk", "talk.g[0]", "Log"):
+        page.see(name)
         wait_until(lambda: page.key("Tab") or
                    page.evaluate("document.activeElement.textContent") == name, what=name)
         page.key("Enter")
@@ -153,6 +164,7 @@ def test_a_node_is_drained(agent, page):
     page.follow("node " + HOSTILE)
     page.press("Drain")
     page.see("have left")
+    wait_until(lambda: agent.allocs("slow")[0]["DesiredStatus"] == "stop")
     agent.host.run("touch", "/tmp/go")
     page.see("The node is empty")
     page.open("/ui/jobs/slow")

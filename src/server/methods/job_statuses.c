@@ -16,8 +16,11 @@ static struct alloc_overview *overview_of_alloc(struct arena *a, const struct al
             .deployment_status = x->deployment_status,
             .job_version = x->job_version,
         };
-    for (size_t i = 0; o && i < x->task_states.n; i++)
-        o->has_paused_task |= task_is_paused(x->task_states.items[i].value);
+    for (size_t i = 0; o && i < x->task_states.n; i++) {
+        const struct task_state *t = x->task_states.items[i].value;
+        o->has_paused_task |= task_is_paused(t);
+        o->restarting |= t->state == TASK_PENDING && t->restarts && !task_is_paused(t);
+    }
     return o;
 }
 

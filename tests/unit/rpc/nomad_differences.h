@@ -27,6 +27,7 @@ static const struct difference ours_alone[] = {
     {"JobRegisterRequest", "ThisRegion Joint"},
     {"NodeListStub", "Release Rack"},
     {"JobStatusesJob", "Runs"},
+    {"JobStatusesAlloc", "Restarting"},
     {"ServerHealth", "Release"},
     {"ServiceRegistration", "Meta Status TaggedAddresses"},
     {"SchedulerSetConfigurationResponse", "Warnings"},
