@@ -80,7 +80,8 @@ static int by_creation(const void *pa, const void *pb, void *ctx)
         return ia < ib ? -1 : 1;
     if (p->id->type != FT_STR)
         return uuid_cmp(field_ptr(p->id, a), field_ptr(p->id, b));
-    return strcmp(id_of(p, a, NULL), id_of(p, b, NULL));
+    struct uuid_text ta, tb;
+    return strcmp(id_of(p, a, &ta), id_of(p, b, &tb));
 }
 
 static void put_in_order(struct pages *p, struct objs *l)
