@@ -161,17 +161,19 @@ static const struct allocation *next_of(struct state_iter *it, const struct depl
     return NULL;
 }
 
+/* The first by name: the order of IDs is chance. */
 static const struct allocation *any_living(const struct snap *snap, bool canary, bool newest)
 {
     struct state_iter it;
     const struct job *j = state_get_job(snap, "default", "web");
-    const struct allocation *a;
+    const struct allocation *a, *first = NULL;
     state_allocs_by_job(&it, snap, "default", "web");
     while ((a = state_next(&it)))
         if (!alloc_terminal(a) && alloc_is_canary(a) == canary &&
-            (a->job_version == j->version) == newest)
-            return a;
-    return NULL;
+            (a->job_version == j->version) == newest &&
+            (!first || strcmp(a->name, first->name) < 0))
+            first = a;
+    return first;
 }
 
 static bool get_well(struct moment *m, bool canary)
