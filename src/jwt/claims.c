@@ -31,7 +31,7 @@ static int check_times(const json_t *claims, const struct jwt_rules *rules, stru
     }
     if (exp && rules->now >= exp + rules->leeway)
         return err_set(err, -EKEYEXPIRED, "the token has expired");
-    if (MAX(nbf, iat) > rules->now + rules->leeway)
+    if (!rules->begun && MAX(nbf, iat) > rules->now + rules->leeway)
         return err_set(err, -EACCES, "the token is not valid yet; compare the clocks");
     return 0;
 }

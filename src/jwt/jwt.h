@@ -86,6 +86,7 @@ struct jwt_rules {
     size_t n_algorithms;
     nsec_t life; /* of a token without an end, from "nbf" or "iat", of which it needs one then; 0:
                     without an end */
+    bool begun;  /* its signer dates none ahead: "nbf" and "iat" only tell of that one's clock */
 };
 
 /* Checks signature and claims. *ret_claims: a new reference, for json_decref(). -EBADMSG: no token;

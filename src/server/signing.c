@@ -102,6 +102,7 @@ static int check_token(struct server *s, const struct snap *snap, struct arena *
     static const char *const audience[] = {IDENTITY_AUDIENCE};
     const struct jwt_rules rules = {.now = s->env->now(s->env),
                                     .leeway = NSEC_MIN, /* another server may have signed it */
+                                    .begun = true,
                                     .audiences = audience,
                                     .n_audiences = 1};
     cleanup_ring_key struct ring_key *ring = NULL;

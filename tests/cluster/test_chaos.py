@@ -68,7 +68,8 @@ def at_rest(agent):
     """Every evaluation and every job that ends has ended."""
     evals = [e for e in agent.get("/v1/evaluations") if e["Status"] == "pending"]
     jobs = [j for j in agent.get("/v1/jobs") if j["Type"] == "batch" and j["Status"] != "dead"]
-    return not evals and not jobs
+    assert not evals + jobs, str((evals + jobs)[:3])
+    return True
 
 
 def lasting(look):

@@ -19,6 +19,7 @@ static void poll_in(struct client *c, uint64_t ms)
 static void call_failed(struct client *c, const struct rpc_call *call, const char *what)
 {
     log_warn("client", "%s: %s", what, call->err.text);
+    c->refused |= call->code == 403;
     poll_in(c, client_retry_ms(c));
 }
 
@@ -189,7 +190,7 @@ static void pull(struct client *c, const struct listing *l, uint64_t index)
         poll_in(c, client_retry_ms(c));
         return;
     }
-    args->c.allow_stale = !l->other_state;
+    args->c.allow_stale = !l->other_state && !c->refused;
     args->c.min_query_index = l->min_index;
     c->polling = call;
     client_call_send(c, call, on_allocs, (void *)(uintptr_t)index);
@@ -258,7 +259,7 @@ static void send_poll(struct client *c)
     args->secret_id = c->secret_id;
     args->c.min_query_index = c->asks_at_once ? 0 : c->allocs_index;
     args->c.max_query_time = patience(c);
-    args->c.allow_stale = c->allocs_index > 0 && !c->doubts;
+    args->c.allow_stale = c->allocs_index > 0 && !c->doubts && !c->refused;
     args->c.consistent = c->doubts;
     c->polling = call;
     client_call_send(c, call, on_list, c->doubts ? c : NULL);

@@ -80,6 +80,7 @@ struct client {
     uint64_t allocs_index;    /* of the last list it went by */
     bool asks_at_once;        /* the next one is not waited for */
     bool doubts;              /* ... and is one that the leader vouches for */
+    bool refused;             /* a server has, with this identity: the leader is asked */
     nsec_t orphans_until;     /* the servers have begun anew; 0: they have not */
     nsec_t last_heartbeat;    /* 0: none yet */
     nsec_t heartbeat_ttl;     /* as the servers said last; 0: they have not taken this agent yet */

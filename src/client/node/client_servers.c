@@ -33,8 +33,10 @@ static bool says_unknown_node(const struct rpc_call *call)
 
 static void learn_identity(struct client *c, const struct node_update_reply *reply)
 {
-    if (credentials_renew(&c->credentials, reply->signed_identity))
-        client_keep_identity(c);
+    if (!credentials_renew(&c->credentials, reply->signed_identity))
+        return;
+    c->refused = false;
+    client_keep_identity(c);
 }
 
 /* Servers that do not know the node, or not by what it has shown. */

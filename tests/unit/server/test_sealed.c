@@ -7,6 +7,7 @@
 #include "rpc/messages_login.h"
 #include "server/key_care.h"
 #include "server/login_secrets.h"
+#include "server/signing.h"
 #include "tests/unit/server/served.h"
 
 static const uint8_t outer[KEY_SIZE] = {1, 2, 3};
@@ -326,6 +327,24 @@ static void a_full_rotation_seals_secrets_anew(void **state)
     assert_true(gone);
 }
 
+static void an_identity_counts_where_the_clock_is_behind_its_signers(void **state)
+{
+    struct srv *x = *state;
+    const char *token;
+    struct node_claims c;
+    struct err err;
+    x->s.o.region = "global";
+    add_root(x, 1, false);
+    const struct snap *snap = fx_snap(x->f);
+    assert_int_equal(
+        server_sign_node(&x->s, snap, x->f->a, fx_node(x->f, 1), NSEC_HOUR, &token, &err), 0);
+    x->v.ahead = -2 * NSEC_HOUR;
+    assert_int_equal(server_find_node_claims(&x->s, snap, x->f->a, str_of(token), &c, &err), 0);
+    x->v.ahead = 2 * NSEC_HOUR;
+    assert_int_equal(server_find_node_claims(&x->s, snap, x->f->a, str_of(token), &c, &err),
+                     -EACCES);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, open_srv, close_srv)
@@ -339,6 +358,7 @@ int main(void)
         T(a_key_that_seals_secrets_stays),
         T(secrets_whose_key_is_lost_are_not_taken_for_others),
         T(an_entry_whose_key_is_gone_changes_nothing),
+        T(an_identity_counts_where_the_clock_is_behind_its_signers),
         T(a_full_rotation_seals_secrets_anew),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
