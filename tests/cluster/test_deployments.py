@@ -202,7 +202,8 @@ def test_who_asks_all_the_time_notices_no_update(agent):
     assert "| no database" in bad.stdout, bad.stdout
     asked = sum(answers(agent).values())
     wait_until(lambda: sum(answers(agent).values()) > asked + 100, 60, "more answers")
-    host.run("systemctl", "stop", "visitor", "balancer")
+    host.run("systemctl", "stop", "visitor")  # first, or it would see the balancer go
+    host.run("systemctl", "stop", "balancer")
     assert set(answers(agent)) == {"1.3", "1.4", "1.4.1"}
     purge(agent, "api")
 
