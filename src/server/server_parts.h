@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/pace.h"
 #include "raft-io/raft_net.h"
 #include "rpc/messages.h"
 #include "rpc/route.h"
@@ -67,6 +68,7 @@ struct server {
     struct list waiting;                /* blocking reads */
     struct list reports; /* report_endpoint.c: of client agents, for the next entry */
     struct env_timer *report_timer;
+    struct pace report_pace;
     struct list searches;     /* node_path.c */
     struct list volume_works; /* volume_work.c */
     struct rpc_router router;

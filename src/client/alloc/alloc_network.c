@@ -48,7 +48,7 @@ static int take(struct alloc_runner *ar, const struct helper_answer *x, struct e
         return r;
     tell_obstacles(ar, &x->obstacles);
     ar->version++;
-    ar->allocs->ops->news(ar->allocs);
+    ar->allocs->ops->news(ar);
     return 0;
 }
 

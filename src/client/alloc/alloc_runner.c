@@ -139,7 +139,7 @@ void alloc_runner_changed(struct alloc_runner *ar)
     if (r < 0)
         log_error("client", "cannot record allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
     allocs_soon(ar->allocs, ar);
-    ar->allocs->ops->news(ar->allocs);
+    ar->allocs->ops->news(ar);
 }
 
 /* ---- for its tasks ---- */
@@ -187,7 +187,7 @@ static void is_gone(struct alloc_runner *ar)
         return;
     ar->gone = true;
     ar->allocs->ops->share(ar);
-    ar->allocs->ops->news(ar->allocs);
+    ar->allocs->ops->news(ar);
     list_for_each (it, &ar->allocs->all) { /* the ones that waited for it */
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         if (!other->ready && comes_after(other, ar))
@@ -642,7 +642,7 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         ar->client_status = answer.client_status;
         ar->client_description = answer.description;
         ar->version++;
-        ar->allocs->ops->news(ar->allocs);
+        ar->allocs->ops->news(ar);
     }
     ar->allocs->ops->looked(ar);
     alloc_runner_check_health(ar);

@@ -13,8 +13,8 @@ struct allocs;
 struct service_book;
 
 struct allocs_ops {
-    void (*passed)(struct allocs *all); /* the deferred pass is over */
-    void (*news)(struct allocs *all);   /* of one that the servers should hear */
+    void (*passed)(struct allocs *all);    /* the deferred pass is over */
+    void (*news)(struct alloc_runner *ar); /* that the servers should hear */
     void (*take_limits)(struct alloc_runner *ar, struct unit_limits *ret); /* of its new slice */
     /* It has a slice, or nothing of it runs any more: the others may use less, or more. */
     void (*share)(struct alloc_runner *ar);
@@ -99,6 +99,7 @@ struct alloc_runner {
     struct alloc_checks *checks; /* client/check; NULL: there was none yet */
     char *checks_record;         /* alloc_record.checks; allocated */
     int32_t client_status;       /* as last computed */
+    int32_t sent_status;         /* in the last report */
     const char *client_description;
     uint64_t version, sent_version; /* of what the servers should know */
     struct own_turn turn;

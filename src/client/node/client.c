@@ -273,11 +273,6 @@ static void on_no_relay(struct client_env *env)
     client_ask_relay(above(env));
 }
 
-static void on_news(struct allocs *all)
-{
-    client_update_soon(container_of(all, struct client, allocs));
-}
-
 static const struct env_ops env_ops = {
     .ended = on_work_ended, .freed = on_files_freed, .ask_relay = on_no_relay};
 static void on_looked(struct alloc_runner *ar)
@@ -296,7 +291,7 @@ static void on_forget(struct alloc_runner *ar)
 }
 
 static const struct allocs_ops allocs_ops = {.passed = on_passed,
-                                             .news = on_news,
+                                             .news = client_update_news,
                                              .take_limits = client_take_limits,
                                              .share = client_share_cores,
                                              .looked = on_looked,

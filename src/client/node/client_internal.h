@@ -2,6 +2,7 @@
 /* The node as a whole, shared by the files of this room: what it is, what the servers say and hear,
  * and what becomes of all its allocations. */
 #pragma once
+#include "base/pace.h"
 #include "client/check/checks.h"
 #include "drivers/cores.h"
 #include "client/node/client_gc.h"
@@ -72,7 +73,9 @@ struct client {
     bool drivers_known;   /* nothing goes on or starts before */
     nsec_t drivers_asked; /* the last time fully */
     bool started, records_loaded, listing, restored, registered, ready, relay_asking, relay_asked,
-        relay_stopping, update_in_flight, update_retry;
+        relay_stopping, update_in_flight;
+    bool update_awaited; /* the next report has a new status of an allocation */
+    struct pace update_pace;
     struct server_list servers; /* of an agent without a server */
     struct rpc_router router;
     unsigned failures;        /* calls to the servers since one went well */
@@ -188,7 +191,7 @@ int client_route(struct client *c, struct err *err);
 void client_learn_servers(struct client *c, const struct node_update_reply *reply);
 
 /* client_update.c */
-void client_update_soon(struct client *c);
+void client_update_news(struct alloc_runner *ar);
 void client_on_update_timer(void *user);
 /* The servers thought this node was gone: they hear the state of everything again. */
 void client_update_all(struct client *c);

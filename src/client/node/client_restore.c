@@ -122,7 +122,7 @@ static void resume(struct alloc_runner *ar, const struct unit_item *items, size_
     for (size_t i = 0; i < ar->home.n_tasks && !ar->held; i++)
         task_runner_resume(&ar->home.tasks[i], find_unit(&ar->home.tasks[i], items, n));
     client_soon(client_of(ar), ar);
-    client_update_soon(client_of(ar));
+    client_update_news(ar);
 }
 
 void client_let_go(struct client *c)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Telling the servers: every allocation whose state they do not know yet, in one call each 200 ms.
- */
+/* Telling the servers: every allocation whose state they do not know yet, in one call. People wait
+ * for an allocation to run or to end, so that goes at once, or after a short pause if a report has
+ * just left (base/pace.h). Other news wait 200 ms for more. */
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "client/template/turn.h"
@@ -14,17 +15,25 @@ struct sent {
     uint64_t version;
 };
 
-void client_update_soon(struct client *c)
+static void start_timer(struct client *c)
+{
+    uint64_t ms = BATCH_MS;
+    if (c->update_awaited)
+        ms = (uint64_t)(pace_wait(&c->update_pace, now_mono()) / NSEC_MSEC);
+    env_timer_start(c->update, client_on_update_timer, ms);
+}
+
+static void update_soon(struct client *c)
 {
     if (!env_timer_is_set(c->update) && !c->update_in_flight)
-        env_timer_start(c->update, client_on_update_timer, BATCH_MS);
+        start_timer(c);
 }
 
 void client_update_all(struct client *c)
 {
     list_for_each (it, &c->allocs.all)
         list_item(it, struct alloc_runner, node)->version++;
-    client_update_soon(c);
+    update_soon(c);
 }
 
 static int add_states(struct arena *a, struct alloc_runner *ar, struct allocation *to)
@@ -68,6 +77,16 @@ static bool has_news(struct alloc_runner *ar)
     return ar->gone || !alloc_client_terminal(&now);
 }
 
+void client_update_news(struct alloc_runner *ar)
+{
+    struct client *c = client_of(ar);
+    if (!c->update_awaited && ar->client_status != ar->sent_status && has_news(ar)) {
+        c->update_awaited = true;
+        env_timer_stop(c->update);
+    }
+    update_soon(c);
+}
+
 static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
 {
     struct allocation *to = model_new(&allocation_schema, a);
@@ -103,8 +122,10 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         more |= !ar->removed && ar->sent_version < ar->version;
     }
-    if (more)
-        env_timer_start(c->update, client_on_update_timer, call->code ? RETRY_MS : BATCH_MS);
+    if (more && call->code)
+        env_timer_start(c->update, client_on_update_timer, RETRY_MS);
+    else if (more)
+        start_timer(c);
     client_gc(c); /* what has ended may go now */
 }
 
@@ -118,6 +139,7 @@ static void send_update(struct client *c)
         return;
     }
     struct alloc_update_args *args = call->args;
+    c->update_awaited = false;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (args->allocs.n >= BATCH_MAX || !has_news(ar))
@@ -126,12 +148,14 @@ static void send_update(struct client *c)
         if (!view || objs_add(call->arena, &args->allocs, view) < 0)
             break;
         sent[args->allocs.n - 1] = (struct sent){ar->home.id, ar->version};
+        ar->sent_status = view->client_status;
     }
     if (args->allocs.n == 0) {
         rpc_call_free(call);
         return;
     }
     c->update_in_flight = true;
+    pace_done(&c->update_pace, now_mono(), BATCH_MS * NSEC_MSEC);
     client_call_send(c, call, on_updated, sent);
 }
 

@@ -109,7 +109,7 @@ void turn_look(struct alloc_runner *ar)
         ar->turn.asked = 0;
     if (step == TURN_ASKS || step == TURN_ENDS) {
         ar->version++;
-        ar->allocs->ops->news(ar->allocs);
+        ar->allocs->ops->news(ar);
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Node.UpdateAlloc: what client agents report about their allocations. Thousands report within one
- * moment after a large job was placed, so the reports of a moment are one entry of the log. */
+ * moment after a large job was placed, so the reports of a moment are one entry of the log. The
+ * first after a quiet time does not wait for others. */
 #include <errno.h>
 
 #include "model/deployment.h"
@@ -250,6 +251,7 @@ static void on_moment(void *ctx)
     struct server *s = ctx;
     size_t n, one;
     s->report_timer = NULL;
+    pace_done(&s->report_pace, s->env->mono(s->env), MOMENT);
     if (!send_some(s, SIZE_MAX, &n))
         while (n-- > 0) /* only who sent it is refused */
             send_some(s, 1, &one);
@@ -297,5 +299,6 @@ void server_take_report(void *impl, struct rpc_call *call)
     x->call = call;
     list_add_tail(&s->reports, &x->link);
     if (!s->report_timer)
-        s->report_timer = s->env->timer(s->env, MOMENT, on_moment, s);
+        s->report_timer =
+            s->env->timer(s->env, pace_wait(&s->report_pace, s->env->mono(s->env)), on_moment, s);
 }

@@ -17,6 +17,7 @@ foreach name : [
   'stream',
   'templates',
   'tokens',
+  'update',
   'volume_mounts', 'volumes',
   'watch',
 ]

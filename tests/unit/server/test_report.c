@@ -72,11 +72,31 @@ static void a_report_that_cannot_be_read_back_is_refused_alone(void **state)
     }
 }
 
+static void the_first_report_goes_at_once_and_those_behind_it_together(void **state)
+{
+    struct world *w = *state;
+    struct rpc_call *calls[3] = {report(w, "a", "b")};
+    venv_settle(&w->v);
+    assert_int_equal(w->answered, 1);
+    for (size_t i = 1; i < ARRAY_LEN(calls); i++) {
+        calls[i] = report(w, "a", "b");
+        venv_run(&w->v, w->v.now + NSEC_MSEC);
+    }
+    assert_int_equal(w->answered, 1);
+    venv_run(&w->v, NSEC_HOUR + 50 * NSEC_MSEC);
+    assert_int_equal(w->answered, ARRAY_LEN(calls));
+    assert_int_equal(w->v.log.n, 2);
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++)
+        rpc_call_free(calls[i]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_report_that_cannot_be_read_back_is_refused_alone, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(the_first_report_goes_at_once_and_those_behind_it_together,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

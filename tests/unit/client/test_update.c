@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+/* When a client reports: client_update.c with the clock, the timer and the servers of this file. */
+#include "client/node/client_internal.h"
+#include "client/template/turn.h"
+#include "tests/unit/cmocka_all.h"
+
+static struct world {
+    struct client c;
+    struct alloc_runner ar;
+    struct allocation alloc;
+    nsec_t now, due; /* due: of the timer; 0: it is not set */
+    struct rpc_call call;
+    client_call_cb answered;
+    void *user;
+} w;
+
+nsec_t now_mono(void)
+{
+    return w.now;
+}
+
+nsec_t now_wall(void)
+{
+    return w.now;
+}
+
+void uuid_random(struct uuid *ret)
+{
+    fail();
+}
+
+void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
+{
+    w.due = w.now + (nsec_t)ms * NSEC_MSEC;
+}
+
+void env_timer_stop(struct client_timer *t)
+{
+    w.due = 0;
+}
+
+bool env_timer_is_set(const struct client_timer *t)
+{
+    return w.due;
+}
+
+struct rpc_call *client_call_new(struct client *c, const char *method)
+{
+    w.call.args = model_new(&alloc_update_args_schema, w.call.arena);
+    return &w.call;
+}
+
+bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+{
+    w.answered = cb;
+    w.user = user;
+    return true;
+}
+
+void client_gc(struct client *c)
+{
+}
+
+int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
+{
+    *ret_text = "";
+    return ar->client_status;
+}
+
+int turn_report(struct arena *a, const struct alloc_runner *ar, struct alloc_turn **ret)
+{
+    return 0;
+}
+
+static int set_up(void **state)
+{
+    w = (struct world){.c.registered = true, .now = NSEC_HOUR, .call.arena = arena_new(0)};
+    w.alloc.ns = "default";
+    w.ar =
+        (struct alloc_runner){.home.alloc = &w.alloc, .allocs = &w.c.allocs, .health = TRI_UNSET};
+    list_init(&w.c.allocs.all);
+    list_add_tail(&w.c.allocs.all, &w.ar.node);
+    return map_put(&w.c.allocs.by_id, uuid_key(&w.ar.home.id), &w.ar, NULL);
+}
+
+static int tear_down(void **state)
+{
+    map_free(&w.c.allocs.by_id);
+    arena_free(w.call.arena);
+    return 0;
+}
+
+static void news(int32_t status)
+{
+    w.ar.client_status = status;
+    w.ar.version++;
+    client_update_news(&w.ar);
+}
+
+/* Milliseconds until the report leaves. */
+static nsec_t send_report(void)
+{
+    assert_true(w.due);
+    nsec_t waited = w.due - w.now;
+    w.now = w.due;
+    w.due = 0;
+    client_on_update_timer(&w.c);
+    assert_true(w.c.update_in_flight);
+    return waited / NSEC_MSEC;
+}
+
+static void answer(int code)
+{
+    w.call.code = code;
+    w.answered(&w.c, &w.call, w.user);
+}
+
+static void a_new_status_goes_at_once_and_events_wait_for_more(void **state)
+{
+    news(ALLOC_PENDING);
+    assert_int_equal(w.due - w.now, 200 * NSEC_MSEC);
+    news(ALLOC_RUNNING);
+    assert_int_equal(send_report(), 0);
+    answer(0);
+    assert_false(w.due);
+    news(ALLOC_RUNNING);
+    assert_int_equal(send_report(), 200);
+}
+
+static void an_end_goes_at_once_when_nothing_is_left(void **state)
+{
+    news(ALLOC_COMPLETE);
+    assert_int_equal(w.due - w.now, 200 * NSEC_MSEC);
+    w.ar.gone = true;
+    client_update_news(&w.ar);
+    assert_int_equal(send_report(), 0);
+}
+
+static void reports_in_a_row_get_further_apart(void **state)
+{
+    static const nsec_t pauses[] = {0, 12, 25, 50, 100, 200, 200};
+    news(ALLOC_RUNNING);
+    for (size_t i = 0; i < ARRAY_LEN(pauses); i++) {
+        assert_int_equal(send_report(), pauses[i]);
+        news(i % 2 ? ALLOC_RUNNING : ALLOC_PENDING);
+        assert_false(w.due); /* one at a time */
+        answer(0);
+    }
+    send_report();
+    answer(0);
+    w.now += NSEC_SEC;
+    news(ALLOC_RUNNING);
+    assert_int_equal(send_report(), 0);
+}
+
+static void a_refused_report_is_sent_again_after_a_second(void **state)
+{
+    news(ALLOC_RUNNING);
+    send_report();
+    answer(500);
+    assert_int_equal(send_report(), 1000);
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(a_new_status_goes_at_once_and_events_wait_for_more),
+        TEST(an_end_goes_at_once_when_nothing_is_left),
+        TEST(reports_in_a_row_get_further_apart),
+        TEST(a_refused_report_is_sent_again_after_a_second),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
