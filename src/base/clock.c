@@ -117,7 +117,7 @@ void duration_format(struct buf *b, nsec_t d)
     }
 }
 
-void time_format_rfc3339(struct buf *b, nsec_t t)
+char *put_rfc3339(char *z, nsec_t t)
 {
     const nsec_t a_day = DAY_SECONDS * NSEC_SEC;
     nsec_t of_day = t % a_day + (t % a_day < 0 ? a_day : 0);
@@ -125,7 +125,7 @@ void time_format_rfc3339(struct buf *b, nsec_t t)
     int month = (int)((day - month_start(year, 1)) / 31) + 1;
     month += day >= month_start(year, month + 1);
     uint32_t second = (uint32_t)(of_day / NSEC_SEC);
-    char z[] = "yyyy-mm-ddThh:mm:ss.nnnnnnnnnZ";
+    memcpy(z, "yyyy-mm-ddThh:mm:ss.", sizeof("yyyy-mm-ddThh:mm:ss."));
     put_digits(z, (uint32_t)year, 4);
     put_digits(z + 5, (uint32_t)month, 2);
     put_digits(z + 8, (uint32_t)(day - month_start(year, month) + 1), 2);
@@ -137,7 +137,13 @@ void time_format_rfc3339(struct buf *b, nsec_t t)
         end--;
     end -= end[-1] == '.';
     *end++ = 'Z';
-    buf_add(b, z, (size_t)(end - z));
+    return end;
+}
+
+void time_format_rfc3339(struct buf *b, nsec_t t)
+{
+    char z[30];
+    buf_add(b, z, (size_t)(put_rfc3339(z, t) - z));
 }
 
 int time_parse_rfc3339(struct str s, nsec_t *ret)

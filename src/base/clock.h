@@ -21,6 +21,7 @@ int duration_parse(struct str s, nsec_t *ret);
 void duration_format(struct buf *b, nsec_t d);
 /* RFC 3339 in UTC with up to nine fractional digits, trailing zeros dropped, "Z". */
 void time_format_rfc3339(struct buf *b, nsec_t t);
+char *put_rfc3339(char *p, nsec_t t); /* the same: 30 characters at most; returns their end */
 int time_parse_rfc3339(struct str s, nsec_t *ret);
 /* "2026-11-20T12:25:00Z" in the local zone with numeric offset, seconds only (CLI tables). */
 void time_format_local(struct buf *b, nsec_t t);

@@ -74,6 +74,10 @@ void jw_str(struct json_writer *w, const char *z);
 void jw_strn(struct json_writer *w, struct str s);
 void jw_time(struct json_writer *w, nsec_t t);
 void jw_val(struct json_writer *w, struct val v);
+/* One value that the caller writes without white space, into the buffer that begin returns and end
+ * takes. `scratch` is empty before and after. */
+struct buf *jw_compact_begin(struct json_writer *w, struct buf *scratch);
+void jw_compact_end(struct json_writer *w, struct buf *text);
 void jw_obj(struct json_writer *w, const struct schema *s, const void *obj);
 void jw_objs(struct json_writer *w, const struct schema *s, const struct objs *l); /* [] if none */
 void jw_field(struct json_writer *w, const struct field *f, const void *obj);      /* its value */

@@ -1,286 +1,310 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Objects to JSON, from the field tables. */
+/* Objects to JSON, from the field tables. Text is written through a bare pointer, which each
+ * function takes and returns, and without white space: the writer indents it where that is wanted.
+ * Rare values go by the writer's own functions. */
 #include "base/base64.h"
 #include "model/json.h"
 #include "model/json_plain.h"
 
-static void write_uuid(struct json_writer *w, const struct uuid *u)
-{
-    jw_str(w, UUID_Z(u));
-}
+/* A key, a value that is no list or object, and punctuation. */
+enum { ROOM = UINT8_MAX + FIELD_NAME_STEP + PLAIN_MAX };
 
-static void write_bytes(struct json_writer *w, struct str s)
-{
-    struct buf b = {0};
-    base64_encode(&b, s);
-    w->out->failed |= b.failed;
-    jw_strn(w, buf_str(&b));
-    buf_free(&b);
-}
+struct out {
+    struct json_writer rare;
+    const char *limit; /* a pointer below it has ROOM */
+    char lost[ROOM];   /* written to once memory is short */
+};
 
-void jw_objs(struct json_writer *w, const struct schema *s, const struct objs *l)
+/* The buffer gets what was written up to p, and may be used until take_over(). */
+static struct json_writer *hand_back(struct out *o, char *p)
 {
-    jw_arr_begin(w);
-    for (size_t i = 0; i < l->n; i++)
-        jw_obj(w, s, l->items[i]);
-    jw_arr_end(w);
-}
-
-static void write_list(struct json_writer *w, const struct field *f, const void *p)
-{
-    const struct strs *l = p;
-    jw_arr_begin(w);
-    for (size_t i = 0; i < l->n; i++)
-        switch ((enum ftype)f->type) {
-        case FT_STRS:
-            jw_str(w, l->items[i]);
-            break;
-        case FT_INTS:
-            jw_int(w, ((const struct ints *)p)->items[i]);
-            break;
-        case FT_UUIDS:
-            write_uuid(w, &((const struct uuids *)p)->items[i]);
-            break;
-        default:
-            jw_obj(w, f->sub, ((const struct objs *)p)->items[i]);
-        }
-    jw_arr_end(w);
-}
-
-/* Every map item starts with its key. */
-static const char *key_at(const struct field *f, const void *p, size_t i)
-{
-    switch ((enum ftype)f->type) {
-    case FT_SMAP:
-        return ((const struct smap *)p)->items[i].key;
-    case FT_NMAP:
-        return ((const struct nmap *)p)->items[i].key;
-    case FT_IMAP:
-    case FT_BMAP:
-        return ((const struct imap *)p)->items[i].key;
-    default:
-        return ((const struct omap *)p)->items[i].key;
+    struct buf *b = o->rare.out;
+    if (!b->failed) {
+        *p = '\0';
+        b->n = (size_t)(p - b->p);
     }
+    o->rare.filled = false;
+    return &o->rare;
 }
 
-static void write_map(struct json_writer *w, const struct field *f, const void *p)
+static char *take_over(struct out *o)
 {
-    jw_obj_begin(w);
-    for (size_t i = 0; i < ((const struct smap *)p)->n; i++) {
-        jw_key(w, nonull(key_at(f, p, i)));
-        switch ((enum ftype)f->type) {
-        case FT_SMAP:
-            jw_str(w, ((const struct smap *)p)->items[i].value);
-            break;
-        case FT_IMAP:
-            jw_int(w, ((const struct imap *)p)->items[i].value);
-            break;
-        case FT_BMAP:
-            jw_bool(w, ((const struct imap *)p)->items[i].value);
-            break;
-        case FT_NMAP:
-            jw_num(w, ((const struct nmap *)p)->items[i].value);
-            break;
-        case FT_OLMAP:
-            jw_objs(w, f->sub, ((const struct omap *)p)->items[i].value);
-            break;
-        default:
-            jw_obj(w, f->sub, ((const struct omap *)p)->items[i].value);
-        }
-    }
-    jw_obj_end(w);
+    struct buf *b = o->rare.out;
+    char *p = buf_reserve(b, ROOM);
+    o->limit = p ? b->p + b->cap - ROOM : o->lost;
+    return p ?: o->lost;
 }
 
-/* null where Go has a nil: pointers that are unset, lists, maps and bytes that are empty. */
-static bool prints_null(const struct json_writer *w, const struct field *f, const void *obj)
+static inline char *room(struct out *o, char *p)
 {
-    switch ((enum ftype)f->type) {
-    case FT_INT:
-    case FT_DUR:
-    case FT_STR:
-        return f->flags & FF_OPT && field_is_empty(f, obj);
-    case FT_TRI:
-    case FT_BYTES:
-        return field_is_empty(f, obj);
-    case FT_STRS:
-    case FT_INTS:
-    case FT_UUIDS:
-    case FT_OBJS:
-    case FT_SMAP:
-    case FT_IMAP:
-    case FT_BMAP:
-    case FT_NMAP:
-    case FT_OMAP:
-    case FT_OLMAP:
-    case FT_OBJ:
-        return field_is_empty(f, obj) && !(f->flags & FF_THERE && w->flags & JSONF_AGENT);
-    case FT_VAL:
-        return ((const struct val *)field_ptr(f, obj))->type == VAL_NULL;
-    default:
-        return false;
-    }
+    if (__builtin_expect(p < o->limit, true))
+        return p;
+    hand_back(o, p);
+    return take_over(o);
 }
 
-static void write_duration(struct json_writer *w, const struct field *f, nsec_t d)
+/* Every item is followed by a comma, and the last one's makes way for this. */
+static inline char *close_with(struct out *o, char *p, char c)
 {
+    p -= p[-1] == ',';
+    *p = c;
+    return room(o, p + 1);
+}
+
+static inline char *put_str(struct out *o, char *p, const char *z)
+{
+    char *end = put_text(p, nonull(z));
+    if (__builtin_expect(end != NULL, true))
+        return end;
+    jw_str(hand_back(o, p), z);
+    return take_over(o);
+}
+
+static inline char *put_int(char *p, int64_t i)
+{
+    *p = '-';
+    return i < 0 ? put_decimal(p + 1, -(uint64_t)i) : put_decimal(p, (uint64_t)i);
+}
+
+static inline char *put_bool(char *p, bool b)
+{
+    return b ? PUT(p, "true") : PUT(p, "false");
+}
+
+static char *put_num(struct out *o, char *p, double d)
+{
+    jw_num(hand_back(o, p), d);
+    return take_over(o);
+}
+
+static char *put_rare(struct out *o, char *p, const struct field *f, const void *v)
+{
+    struct json_writer *w = hand_back(o, p);
     cleanup_buf struct buf text = {0};
-    if (!(f->flags & FF_TEXT)) {
-        jw_int(w, d);
-        return;
+    if (f->type == FT_VAL) {
+        jw_val(w, *(const struct val *)v);
+        return take_over(o);
     }
-    duration_format(&text, d);
-    buf_addc(&text, '\0');
-    jw_str(w, text.failed ? "" : text.p);
+    if (f->type == FT_DUR)
+        duration_format(&text, *(const nsec_t *)v);
+    else
+        base64_encode(&text, *(const struct str *)v);
+    w->out->failed |= text.failed;
+    jw_strn(w, buf_str(&text));
+    return take_over(o);
 }
 
-static void write_scalar(struct json_writer *w, const struct field *f, const void *p)
+static char *put_obj(struct out *o, char *p, const struct schema *s, const void *obj);
+
+/* What the rows of a long list point to is scattered, and waiting for it would take longer than
+ * writing them. */
+static void fetch_ahead(const struct schema *s, const void *obj)
+{
+    for (const struct field *f = s->fields; obj && f < s->fields + s->n_fields; f++)
+        if (f->type == FT_STR || f->type >= FT_OBJ)
+            __builtin_prefetch(*(void *const *)field_ptr(f, obj));
+}
+
+static char *put_objs(struct out *o, char *p, const struct schema *s, const struct objs *l)
+{
+    enum { AHEAD = 3 };
+    *p++ = '[';
+    for (size_t i = 0; i < l->n; i++) {
+        if (i + AHEAD < l->n)
+            fetch_ahead(s, l->items[i + AHEAD]);
+        p = put_obj(o, room(o, p), s, l->items[i]);
+        *p++ = ',';
+    }
+    return close_with(o, p, ']');
+}
+
+static char *put_list(struct out *o, char *p, const struct field *f, const void *v)
+{
+    *p++ = '[';
+    for (size_t i = 0; i < ((const struct strs *)v)->n; i++) {
+        p = room(o, p);
+        if (f->type == FT_STRS)
+            p = put_str(o, p, ((const struct strs *)v)->items[i]);
+        else if (f->type == FT_INTS)
+            p = put_int(p, ((const struct ints *)v)->items[i]);
+        else
+            p = put_id(p, &((const struct uuids *)v)->items[i]);
+        *p++ = ',';
+    }
+    return close_with(o, p, ']');
+}
+
+/* Items of all maps begin with their key. */
+static char *put_map(struct out *o, char *p, const struct field *f, const void *v)
+{
+    const struct omap *m = v;
+    *p++ = '{';
+    for (size_t i = 0; i < m->n; i++) {
+        const void *item = f->type == FT_IMAP || f->type == FT_BMAP
+                               ? (const void *)&((const struct imap *)v)->items[i]
+                           : f->type == FT_NMAP ? (const void *)&((const struct nmap *)v)->items[i]
+                                                : &m->items[i];
+        p = room(o, PUT(put_str(o, room(o, p), *(const char *const *)item), ":"));
+        if (f->type == FT_SMAP)
+            p = put_str(o, p, ((const struct skv *)item)->value);
+        else if (f->type == FT_OMAP)
+            p = put_obj(o, p, f->sub, ((const struct okv *)item)->value);
+        else if (f->type == FT_OLMAP)
+            p = put_objs(o, p, f->sub, ((const struct okv *)item)->value);
+        else if (f->type == FT_IMAP)
+            p = put_int(p, ((const struct ikv *)item)->value);
+        else if (f->type == FT_BMAP)
+            p = put_bool(p, ((const struct ikv *)item)->value);
+        else
+            p = put_num(o, p, ((const struct nkv *)item)->value);
+        *p++ = ',';
+    }
+    return close_with(o, p, '}');
+}
+
+static char *put_defaults(struct out *o, char *p, const struct schema *s)
+{
+    _Alignas(max_align_t) char small[256];
+    cleanup_free void *large = s->size > sizeof(small) ? malloc(s->size) : NULL;
+    void *obj = s->size > sizeof(small) ? large : small;
+    if (obj)
+        model_init(s, memset(obj, 0, s->size));
+    else
+        hand_back(o, p)->out->failed = true;
+    return put_obj(o, obj ? p : take_over(o), s, obj);
+}
+
+/* Go's nil, which is null: what is unset, and lists, maps and bytes that are empty. */
+static inline bool is_nil(const struct out *o, const struct field *f, bool empty)
+{
+    return empty && !(f->flags & FF_THERE && o->rare.flags & JSONF_AGENT);
+}
+
+static inline __attribute__((always_inline)) char *put_value(struct out *o, char *p,
+                                                             const struct field *f, const void *v)
 {
     switch ((enum ftype)f->type) {
     case FT_BOOL:
-        jw_bool(w, *(const bool *)p);
-        break;
+        return put_bool(p, *(const bool *)v);
     case FT_TRI:
-        jw_bool(w, *(const int8_t *)p == 1);
-        break;
-    case FT_DUR:
-        write_duration(w, f, *(const nsec_t *)p);
-        break;
+        if (*(const int8_t *)v == TRI_UNSET)
+            break;
+        return put_bool(p, *(const int8_t *)v == 1);
     case FT_INT:
-        jw_int(w, *(const int64_t *)p);
-        break;
+    case FT_DUR:
+        if (*(const int64_t *)v == INT_UNSET && f->flags & FF_OPT)
+            break;
+        if (f->flags & FF_TEXT && f->type == FT_DUR)
+            return put_rare(o, p, f, v);
+        return put_int(p, *(const int64_t *)v);
     case FT_UINT:
-        jw_uint(w, *(const uint64_t *)p);
-        break;
+        return put_decimal(p, *(const uint64_t *)v);
     case FT_NUM:
-        jw_num(w, *(const double *)p);
-        break;
+        return put_num(o, p, *(const double *)v);
     case FT_TIME:
-        jw_time(w, *(const nsec_t *)p);
-        break;
+        return put_time(p, *(const nsec_t *)v, o->rare.flags & JSONF_AGENT);
     case FT_STR:
-        jw_str(w, *(const char *const *)p);
-        break;
+        if (!isempty(*(const char *const *)v))
+            return put_str(o, p, *(const char *const *)v);
+        if (f->flags & FF_OPT)
+            break;
+        return PUT(p, "\"\"");
     case FT_ENUM:
-        jw_str(w, enum_text(f->texts, *(const int32_t *)p));
-        break;
+        return put_str(o, p, enum_text(f->texts, *(const int32_t *)v));
     case FT_UUID:
-        write_uuid(w, p);
-        break;
+        return put_id(p, v);
     case FT_BYTES:
-        write_bytes(w, *(const struct str *)p);
-        break;
-    default:
-        jw_val(w, *(const struct val *)p);
-    }
-}
-
-static void write_secret(struct json_writer *w, const struct field *f)
-{
-    if (f->type == FT_STR || f->type == FT_UUID)
-        jw_str(w, "");
-    else
-        jw_null(w);
-}
-
-static void write_object(struct json_writer *w, const struct schema *s, const void *obj)
-{
-    if (obj) {
-        jw_obj(w, s, obj);
-        return;
-    }
-    cleanup_arena struct arena *a = arena_new(s->size);
-    jw_obj(w, s, a ? model_new(s, a) : NULL);
-}
-
-void jw_field(struct json_writer *w, const struct field *f, const void *obj)
-{
-    const void *p = field_ptr(f, obj);
-    if (f->flags & FF_SECRET && !(w->flags & JSONF_SECRETS)) {
-        write_secret(w, f);
-        return;
-    }
-    if (prints_null(w, f, obj)) {
-        jw_null(w);
-        return;
-    }
-    switch ((enum ftype)f->type) {
+        if (!((const struct str *)v)->n)
+            break;
+        return put_rare(o, p, f, v);
+    case FT_VAL:
+        return put_rare(o, p, f, v);
+    case FT_OBJ:
+        if (is_nil(o, f, !*(void *const *)v))
+            break;
+        return *(void *const *)v ? put_obj(o, p, f->sub, *(void *const *)v)
+                                 : put_defaults(o, p, f->sub);
+    case FT_OBJS:
+        if (is_nil(o, f, !((const struct objs *)v)->n))
+            break;
+        return put_objs(o, p, f->sub, v);
     case FT_STRS:
     case FT_INTS:
     case FT_UUIDS:
-    case FT_OBJS:
-        write_list(w, f, p);
-        break;
-    case FT_SMAP:
-    case FT_IMAP:
-    case FT_BMAP:
-    case FT_NMAP:
-    case FT_OMAP:
-    case FT_OLMAP:
-        write_map(w, f, p);
-        break;
-    case FT_OBJ:
-        write_object(w, f->sub, *(void *const *)p);
-        break;
-    default:
-        write_scalar(w, f, p);
-    }
-}
-
-static bool is_left_out(const struct json_writer *w, const struct field *f, const void *obj)
-{
-    return f->flags & (FF_LOCAL | FF_OMIT) &&
-           ((f->flags & FF_LOCAL && !(w->flags & JSONF_LOCAL)) ||
-            (f->flags & FF_OMIT && !f->def && field_is_empty(f, obj)));
-}
-
-/* Writes members from `f` on for as long as they are plain, and returns the first that is not.
- * w->keyed tells whether its key is written. */
-static const struct field *write_plain_members(struct json_writer *w, const struct field *f,
-                                               const struct field *end, const void *obj)
-{
-    enum { MEMBER_MAX = UINT8_MAX + FIELD_NAME_STEP + PLAIN_MAX };
-    struct buf *b = w->out;
-    char *p = w->flags & JSONF_PRETTY ? NULL : buf_reserve(b, MEMBER_MAX);
-    if (!p)
-        return f;
-    const char *last = b->p + b->cap - MEMBER_MAX;
-    bool filled = w->filled;
-    for (; f < end && p < last && f->name_n; f++) {
-        if (is_left_out(w, f, obj))
-            continue;
-        *p = ',';
-        p = put_key(p + filled, f);
-        filled = true;
-        char *behind = put_plain(p, f, field_ptr(f, obj));
-        if (!behind) {
-            w->keyed = true;
+        if (is_nil(o, f, !((const struct strs *)v)->n))
             break;
-        }
-        p = behind;
+        return put_list(o, p, f, v);
+    default:
+        if (is_nil(o, f, !((const struct omap *)v)->n))
+            break;
+        return put_map(o, p, f, v);
     }
-    *p = '\0';
-    b->n = (size_t)(p - b->p);
-    w->filled = filled;
-    return f;
+    return PUT(p, "null");
+}
+
+static char *put_field(struct out *o, char *p, const struct field *f, const void *obj)
+{
+    if (!(f->flags & FF_SECRET) || o->rare.flags & JSONF_SECRETS)
+        return put_value(o, p, f, field_ptr(f, obj));
+    return f->type == FT_STR || f->type == FT_UUID ? PUT(p, "\"\"") : PUT(p, "null");
+}
+
+/* One that may be left out, is secret, or has a name of unknown length. */
+static char *put_odd_member(struct out *o, char *p, const struct field *f, const void *obj)
+{
+    if ((f->flags & FF_LOCAL && !(o->rare.flags & JSONF_LOCAL)) ||
+        (f->flags & FF_OMIT && !f->def && field_is_empty(f, obj)))
+        return p;
+    p = PUT(put_str(o, room(o, p), f->name), ":");
+    return PUT(put_field(o, room(o, p), f, obj), ",");
+}
+
+static char *put_obj(struct out *o, char *p, const struct schema *s, const void *obj)
+{
+    if (!obj)
+        return PUT(p, "null");
+    *p++ = '{';
+    for (const struct field *f = s->fields, *end = f + s->n_fields; f < end; f++) {
+        if (__builtin_expect(f->flags & (FF_LOCAL | FF_OMIT | FF_SECRET) || !f->name_n, false)) {
+            p = put_odd_member(o, p, f, obj);
+            continue;
+        }
+        p = put_value(o, put_key(room(o, p), f), f, field_ptr(f, obj));
+        *p++ = ',';
+    }
+    return close_with(o, p, '}');
+}
+
+static char *begin(struct out *o, struct json_writer *w, struct buf *scratch)
+{
+    o->rare = json_writer(jw_compact_begin(w, scratch), w->flags & ~(unsigned)JSONF_PRETTY);
+    return take_over(o);
+}
+
+static void end(struct out *o, char *p, struct json_writer *w)
+{
+    jw_compact_end(w, hand_back(o, p)->out);
 }
 
 void jw_obj(struct json_writer *w, const struct schema *s, const void *obj)
 {
-    if (!obj) {
-        jw_null(w);
-        return;
-    }
-    jw_obj_begin(w);
-    for (size_t i = 0; i < s->n_fields; i++) {
-        const struct field *f = write_plain_members(w, s->fields + i, s->fields + s->n_fields, obj);
-        i = (size_t)(f - s->fields);
-        if (i == s->n_fields || is_left_out(w, f, obj))
-            continue;
-        if (!w->keyed)
-            jw_key(w, f->name);
-        jw_field(w, f, obj);
-    }
-    jw_obj_end(w);
+    struct buf scratch = {0};
+    struct out o;
+    end(&o, put_obj(&o, begin(&o, w, &scratch), s, obj), w);
+}
+
+void jw_objs(struct json_writer *w, const struct schema *s, const struct objs *l)
+{
+    struct buf scratch = {0};
+    struct out o;
+    end(&o, put_objs(&o, begin(&o, w, &scratch), s, l), w);
+}
+
+void jw_field(struct json_writer *w, const struct field *f, const void *obj)
+{
+    struct buf scratch = {0};
+    struct out o;
+    end(&o, put_field(&o, begin(&o, w, &scratch), f, obj), w);
 }
 
 void model_json(const struct schema *s, const void *obj, struct buf *out, unsigned flags)

@@ -210,17 +210,59 @@ void jw_str(struct json_writer *w, const char *z)
 
 void jw_time(struct json_writer *w, nsec_t t)
 {
-    if (t == 0 && w->flags & JSONF_AGENT) {
-        jw_null(w);
-        return;
-    }
+    char z[PLAIN_MAX];
     separate(w);
-    buf_addc(w->out, '"');
-    if (t == 0)
-        buf_addz(w->out, "0001-01-01T00:00:00Z");
-    else
-        time_format_rfc3339(w->out, t);
-    buf_addc(w->out, '"');
+    buf_add(w->out, z, (size_t)(put_time(z, t, w->flags & JSONF_AGENT) - z));
+}
+
+struct buf *jw_compact_begin(struct json_writer *w, struct buf *scratch)
+{
+    if (w->flags & JSONF_PRETTY)
+        return scratch;
+    separate(w);
+    return w->out;
+}
+
+static size_t token_len(const char *z)
+{
+    size_t n = 1;
+    if (*z != '"')
+        return strcspn(z, ",]}");
+    while (z[n] != '"')
+        n += z[n] == '\\' ? 2 : 1;
+    return n + 1;
+}
+
+/* Of JSON without white space. */
+static void add_indented(struct json_writer *w, const char *z)
+{
+    for (size_t n; *z; z += n) {
+        n = 1;
+        if (*z == '{' || *z == '[') {
+            open_with(w, *z);
+        } else if (*z == '}' || *z == ']') {
+            close_with(w, *z);
+        } else if (*z == ':') {
+            buf_addz(w->out, ": ");
+            w->keyed = true;
+        } else if (*z != ',') {
+            separate(w);
+            buf_add(w->out, z, n = token_len(z));
+        }
+    }
+}
+
+void jw_compact_end(struct json_writer *w, struct buf *text)
+{
+    if (text == w->out)
+        return;
+    if (text->failed) {
+        w->out->failed = true;
+        separate(w);
+    } else {
+        add_indented(w, text->p);
+    }
+    buf_free(text);
 }
 
 void jw_val(struct json_writer *w, struct val v)

@@ -4,11 +4,6 @@
 
 #include <errno.h>
 
-const char *enum_text(const struct enum_def *d, int32_t v)
-{
-    return v >= 0 && (size_t)v < d->n ? d->texts[v] : "";
-}
-
 int enum_parse(const struct enum_def *d, struct str s, int32_t *ret)
 {
     for (size_t i = 0; i < d->n; i++)
@@ -104,14 +99,20 @@ void field_set_default(const struct field *f, void *obj)
     }
 }
 
-void *model_new(const struct schema *s, struct arena *a)
+void model_init(const struct schema *s, void *obj)
 {
-    void *obj = arena_alloc(a, s->size);
-    for (size_t i = 0; obj && i < s->n_fields; i++) {
+    for (size_t i = 0; i < s->n_fields; i++) {
         const struct field *f = &s->fields[i];
         if (f->def || f->flags & FF_OPT || f->type == FT_TRI) /* all others are zero */
             field_set_default(f, obj);
     }
+}
+
+void *model_new(const struct schema *s, struct arena *a)
+{
+    void *obj = arena_alloc(a, s->size);
+    if (obj)
+        model_init(s, obj);
     return obj;
 }
 

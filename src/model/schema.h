@@ -157,6 +157,7 @@ struct schema {
 
 /* A new object with every default set. NULL when memory is short. */
 void *model_new(const struct schema *s, struct arena *a);
+void model_init(const struct schema *s, void *obj); /* the same, of memory that is all zero */
 /* Deep copy (FF_REF fields keep pointing to the same object). NULL when memory is short. */
 void *model_copy(const struct schema *s, struct arena *a, const void *obj);
 /* Copy into an object that exists already. -ENOMEM. */
@@ -186,7 +187,11 @@ bool field_is_empty(const struct field *f, const void *obj);
 /* Sets the field to its default. */
 void field_set_default(const struct field *f, void *obj);
 
-const char *enum_text(const struct enum_def *d, int32_t v);           /* "" when out of range */
+/* "" when out of range. */
+static inline const char *enum_text(const struct enum_def *d, int32_t v)
+{
+    return v >= 0 && (size_t)v < d->n ? d->texts[v] : "";
+}
 int enum_parse(const struct enum_def *d, struct str s, int32_t *ret); /* -EINVAL */
 
 /* Look-ups in the sorted maps; NULL / false when absent. */
@@ -209,6 +214,15 @@ int omap_push(struct arena *a, struct omap *m, const char *key, void *value);
 int map_sort(struct arena *a, void *map);
 int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u);
 int objs_add(struct arena *a, struct objs *l, void *obj);
+
+/* For a loop over a long list of scattered objects, which would wait for memory most of the time:
+ * at item i, that part of a later one is brought into the processor's cache. */
+static inline void objs_fetch_ahead(const struct objs *l, size_t i, size_t offset, size_t size)
+{
+    enum { AHEAD = 8, LINE = 64 };
+    for (size_t k = 0; i + AHEAD < l->n && k < size + LINE - 1; k += LINE)
+        __builtin_prefetch((const char *)l->items[i + AHEAD] + offset + MIN(k, size - 1));
+}
 
 #define OBJS_FOR(type, it, list)                                                                   \
     for (size_t it##_i = 0; it##_i < (list).n; it##_i++)                                           \

@@ -8,6 +8,7 @@
 #include "base/base64.h"
 #include "model/access.h"
 #include "model/json.h"
+#include "tests/unit/model/slow_json.h"
 
 /* jansson, like most readers, keeps integers in 64 signed bits. */
 static void clip_unsigned(const struct field *f, void *obj)
@@ -53,16 +54,10 @@ static const char *printed(struct arena *a, const struct schema *s, const void *
     return z;
 }
 
-static void without_spaces(char *z)
-{
-    for (char *to = z; (*to = *z); z++)
-        to += *z != ' ' && *z != '\n';
-}
-
 static void make_awkward(const struct field *f, void *obj)
 {
-    static const char *const texts[] = {NULL,   "",  "a\"b", "\\",    "\t",
-                                        "\x7f", "é", "\xff", "\u2028"};
+    static const char *const texts[] = {NULL,   "",  "a\"b", "\\",     "\t",
+                                        "\x7f", "é", "\xff", "\u2028", "{[,: \\\"]}"};
     static const int64_t numbers[] = {0, -1, 9, 10, 100000000, INT64_MAX, INT_UNSET};
     static char long_text[280];
     static size_t turn;
@@ -75,7 +70,6 @@ static void make_awkward(const struct field *f, void *obj)
         *(int64_t *)field_ptr(f, obj) = numbers[turn % ARRAY_LEN(numbers)];
 }
 
-/* Indented JSON takes the general way for every value. */
 static void the_quick_way_prints_what_the_general_one_prints(void **state)
 {
     for (size_t i = 0; i < ARRAY_LEN(all_schemas); i++) {
@@ -85,13 +79,22 @@ static void the_quick_way_prints_what_the_general_one_prints(void **state)
                            filled(s, a, 0, 1)};
         each_field(s, objects[3], make_awkward);
         for (size_t k = 0; k < ARRAY_LEN(objects); k++)
-            for (unsigned flags = 0; flags < 2 * JSONF_AGENT; flags += 2 * JSONF_PRETTY) {
-                char *quick = (char *)printed(a, s, objects[k], flags),
-                     *general = (char *)printed(a, s, objects[k], flags | JSONF_PRETTY);
-                without_spaces(quick);
-                without_spaces(general);
-                assert_string_equal(quick, general);
+            for (unsigned flags = 0; flags < 2 * JSONF_AGENT; flags++) {
+                cleanup_buf struct buf slow = {0};
+                struct json_writer w = json_writer(&slow, flags);
+                slow_obj(&w, s, objects[k]);
+                assert_string_equal(printed(a, s, objects[k], flags), slow.p);
             }
+    }
+}
+
+static void an_object_goes_nowhere_once_memory_is_short(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    for (unsigned pretty = 0; pretty <= JSONF_PRETTY; pretty += JSONF_PRETTY) {
+        cleanup_buf struct buf b = {.failed = true};
+        model_json(&job_schema, filled(&job_schema, a, 0, 0), &b, pretty);
+        assert_true(b.failed && b.n == 0);
     }
 }
 
@@ -360,6 +363,7 @@ int main(void)
         cmocka_unit_test(fields_that_are_not_known_are_noted_unless_they_say_nothing),
         cmocka_unit_test(every_field_survives_json),
         cmocka_unit_test(the_quick_way_prints_what_the_general_one_prints),
+        cmocka_unit_test(an_object_goes_nowhere_once_memory_is_short),
         cmocka_unit_test(numbers_and_dates_are_those_of_the_c_library),
         cmocka_unit_test(objects_print_as_gos_encoder_prints_them),
         cmocka_unit_test(maps_that_nomad_never_leaves_out_are_empty_objects),
