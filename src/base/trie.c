@@ -142,7 +142,10 @@ struct obj *trie_next(struct trie_iter *it)
         }
         const struct trie_branch *b = it->stack[it->depth - 1].node;
         unsigned i = it->stack[it->depth - 1].next;
-        if (i + 1 < bits(b->map))
+        unsigned n = bits(b->map);
+        for (unsigned k = 1; i == 0 && k < n; k++) /* else each is waited for in its turn */
+            __builtin_prefetch(b->kids[k]);
+        if (i + 1 < n)
             it->stack[it->depth - 1].next++;
         else
             it->depth--;

@@ -35,7 +35,11 @@ static inline unsigned key_slot(struct str key, uint32_t off)
 }
 static inline unsigned bits(uint32_t map)
 {
-    return (unsigned)__builtin_popcount(map);
+    /* Compilers know this for the instruction, where there is one; __builtin_popcount() is a call
+     * where there may be none. */
+    map -= map >> 1 & 0x55555555;
+    map = (map & 0x33333333) + (map >> 2 & 0x33333333);
+    return ((map + (map >> 4)) & 0x0f0f0f0f) * 0x01010101 >> 24;
 }
 static inline bool branch_has(const struct trie_branch *b, unsigned slot)
 {

@@ -106,6 +106,7 @@ struct rpc_call {
     bool own;                  /* this agent's own call, for nobody else */
     nsec_t began;              /* to be answered here, monotonic; 0: elsewhere */
     bool cancelled;            /* the caller is gone; a waiting handler may give up early */
+    bool may_wait;             /* a blocking query, at its first look */
     bool other_name;           /* it leaves under the method's server_name or client_name */
     /* Set by a handler while it waits: gives up and finishes the call. On the loop's thread. */
     void (*cancel)(struct rpc_call *call);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What a call wants of a list: those that its filter means, in order, a page at a time. */
+#include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -71,28 +72,61 @@ static void set_start(struct pages *p, const char *token)
         p->from_id = dot + 1;
 }
 
+/* What decides about the order, close together: the objects are all over the memory. */
+struct rank {
+    uint64_t created, id_head; /* id_head: its first bytes; 0 for a text */
+    void *o;
+};
+
+static struct rank rank_of(const struct pages *p, void *o)
+{
+    uint64_t head = 0;
+    if (p->id->type != FT_STR)
+        memcpy(&head, field_ptr(p->id, o), sizeof(head));
+    return (struct rank){created(p, o), be64toh(head), o};
+}
+
 static int by_creation(const void *pa, const void *pb, void *ctx)
 {
     const struct pages *p = ctx;
-    const void *a = *(void *const *)pa, *b = *(void *const *)pb;
-    uint64_t ia = created(p, a), ib = created(p, b);
-    if (ia != ib)
-        return ia < ib ? -1 : 1;
+    const struct rank *a = *(void *const *)pa, *b = *(void *const *)pb;
+    if (a->created != b->created)
+        return a->created < b->created ? -1 : 1;
+    if (a->id_head != b->id_head)
+        return a->id_head < b->id_head ? -1 : 1;
     if (p->id->type != FT_STR)
-        return uuid_cmp(field_ptr(p->id, a), field_ptr(p->id, b));
+        return uuid_cmp(field_ptr(p->id, a->o), field_ptr(p->id, b->o));
     struct uuid_text ta, tb;
-    return strcmp(id_of(p, a, &ta), id_of(p, b, &tb));
+    return strcmp(id_of(p, a->o, &ta), id_of(p, b->o, &tb));
 }
 
-static void put_in_order(struct pages *p, struct objs *l)
+static int sort_by_creation(struct pages *p, struct objs *l)
 {
-    if (p->created && l->n > 1)
-        qsort_r(l->items, l->n, sizeof(*l->items), by_creation, p);
+    cleanup_free struct rank *ranks = malloc(l->n * sizeof(*ranks));
+    if (!ranks)
+        return -ENOMEM;
+    for (size_t i = 0; i < l->n; i++) {
+        objs_fetch_ahead(l, i, p->id->offset, 1);
+        objs_fetch_ahead(l, i, p->created->offset, 1);
+        ranks[i] = rank_of(p, l->items[i]);
+        l->items[i] = &ranks[i];
+    }
+    qsort_r(l->items, l->n, sizeof(*l->items), by_creation, p);
+    for (size_t i = 0; i < l->n; i++)
+        l->items[i] = ((struct rank *)l->items[i])->o;
+    return 0;
+}
+
+static int put_in_order(struct pages *p, struct objs *l)
+{
+    if (p->created && l->n > 1 && sort_by_creation(p, l) < 0)
+        return -ENOMEM;
     for (size_t i = 0; p->reverse && i < l->n / 2; i++) {
         void *o = l->items[i];
         l->items[i] = l->items[l->n - 1 - i];
         l->items[l->n - 1 - i] = o;
     }
+    return 0;
 }
 
 /* Keeps the page's; the first one behind it names the next page. */
@@ -153,11 +187,12 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
     }
     if (order == PAGE_BY_NAMESPACE)
         p.ns = schema_field(s, str_of("Namespace"));
+    if (put_in_order(&p, l) < 0)
+        return read_error(call, 503, "out of memory");
     int code = read_filter(call, s, &f);
     if (code)
         return code;
     set_start(&p, c->next_token);
-    put_in_order(&p, l);
     const char *next = cut(call, &p, f, c->per_page > 0 ? (size_t)c->per_page : 0, l);
     filter_free(f);
     if (next && !(rpc_meta_of(call)->next_token = arena_strdup(call->arena, next)))

@@ -63,12 +63,32 @@ static uint64_t index_of(struct rpc_call *call, const struct snap *snap,
     return !index && (waits || from_one || state_key_index(snap, &table)) ? 1 : index;
 }
 
+static bool has_to_wait(struct rpc_call *call, uint64_t index)
+{
+    uint64_t min = rpc_common_of(call)->min_query_index;
+    return call->may_wait && min && index <= min;
+}
+
+void read_skip_old(struct rpc_call *call, const struct snap *snap, const struct state_key *key,
+                   struct state_iter *it)
+{
+    if (has_to_wait(call, index_of(call, snap, key)))
+        state_iter_none(it);
+}
+
+struct state_key read_newer_table(const struct snap *snap, enum state_table one,
+                                  enum state_table other)
+{
+    struct state_key a = state_key_table(one), b = state_key_table(other);
+    return state_key_index(snap, &b) > state_key_index(snap, &a) ? b : a;
+}
+
 /* One look at the state. Finishes the call unless it asks to wait and there is nothing new. */
 static bool answer(struct server *s, struct rpc_call *call, server_read_cb read, bool may_wait,
                    struct state_key *ret_key)
 {
     struct snap *snap = state_pin(s->state);
-    uint64_t min = rpc_common_of(call)->min_query_index;
+    call->may_wait = may_wait;
     if (!rpc_reply(call)) {
         state_unpin(snap);
         rpc_fail(call, 503, "out of memory");
@@ -87,7 +107,7 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
     struct rpc_meta *meta = rpc_meta_of(call);
     meta->index = known ? known : index_of(call, snap, ret_key);
     fill_contact(s, meta);
-    if (may_wait && min && meta->index <= min) {
+    if (has_to_wait(call, meta->index)) {
         call->version = 0;
         state_unpin(snap);
         return false;

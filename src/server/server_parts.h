@@ -205,6 +205,13 @@ void server_forget_nodes(struct server *s);
  * with call->err set. Must not touch anything but snapshot and call. */
 typedef int (*server_read_cb)(struct server *s, struct rpc_call *call, const struct snap *snap,
                               struct state_key *ret_key);
+/* For a server_read_cb, before it makes a long list: if the call is going to wait for news of the
+ * key, the list would be for nobody, and `it` yields nothing. */
+void read_skip_old(struct rpc_call *call, const struct snap *snap, const struct state_key *key,
+                   struct state_iter *it);
+/* The key of the one that has changed last. */
+struct state_key read_newer_table(const struct snap *snap, enum state_table one,
+                                  enum state_table other);
 /* For a server_read_cb: of the stored objects in `l`, those of the page and the filter that the
  * call asks for, in order. */
 enum page_order {

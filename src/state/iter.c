@@ -8,7 +8,7 @@ const void *state_next(struct state_iter *it)
     return state_data(trie_next(&it->it));
 }
 
-static void iter_none(struct state_iter *it)
+void state_iter_none(struct state_iter *it)
 {
     static const struct trie empty;
     trie_iter_init(&it->it, &empty, str_of(""));
@@ -18,7 +18,7 @@ static void iter_key(struct state_iter *it, const struct snap *v, enum state_tab
                      enum state_index index, const struct key *k)
 {
     if (k->n > STORE_KEY_MAX)
-        iter_none(it);
+        state_iter_none(it);
     else
         snap_iter_index(&it->it, v, t, index, key_str(k));
 }
@@ -56,7 +56,7 @@ int state_iter_uuid_prefix(struct state_iter *it, const struct snap *v, enum sta
     uint8_t b[16];
     size_t nibbles;
     if (uuid_prefix(nonull(prefix), b, &nibbles) < 0) {
-        iter_none(it);
+        state_iter_none(it);
         return -EINVAL;
     }
     snap_iter_nibbles(&it->it, v, table, b, nibbles);

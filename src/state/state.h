@@ -192,6 +192,7 @@ struct state_iter {
 };
 const void *state_next(struct state_iter *it);
 /* Whole tables in key order (UUIDs; namespace and id; name). */
+void state_iter_none(struct state_iter *it);
 void state_iter_all(struct state_iter *it, const struct snap *v, enum state_table table);
 /* Tables keyed by UUID: text of 0 to 36 characters, dashes where they belong. -EINVAL: no prefix of
  * a UUID (then the iteration is empty). */

@@ -42,17 +42,32 @@ struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x
     return b;
 }
 
+static void keep_wanted(struct objs *list, struct alloc_listing l)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < list->n; i++) {
+        const struct allocation *a = list->items[i];
+        /* Its namespace's name is the first thing behind a stored object. */
+        objs_fetch_ahead(list, i, offsetof(struct allocation, ns), 1);
+        objs_fetch_ahead(list, i, sizeof(*a), 1);
+        if ((!l.ns || streq(l.ns, a->ns)) &&
+            (!l.job_create_index || l.job_create_index == a->job_create_index))
+            list->items[kept++] = list->items[i];
+    }
+    list->n = kept;
+}
+
 int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_listing l)
 {
     struct objs *list = &((struct allocs_reply *)call->reply)->allocations;
     const struct allocation *a;
     while ((a = state_next(it)))
-        if ((!l.ns || streq(l.ns, a->ns)) &&
-            (!l.job_create_index || l.job_create_index == a->job_create_index) &&
-            objs_add(call->arena, list, (void *)a) < 0)
+        if (objs_add(call->arena, list, (void *)a) < 0)
             return read_error(call, 503, "out of memory");
+    keep_wanted(list, l);
     int code = read_page(call, &allocation_schema, l.order, list);
     for (size_t i = 0; code == 0 && i < list->n; i++) {
+        objs_fetch_ahead(list, i, 0, sizeof(*a));
         struct alloc_stub *b = server_alloc_stub(call->arena, a = list->items[i]);
         if (!b)
             return read_error(call, 503, "out of memory");
@@ -73,6 +88,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_ALLOCS);
     if (state_iter_uuid_prefix(&it, snap, TABLE_ALLOCS, nonull(args->c.prefix)) < 0)
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
+    read_skip_old(call, snap, ret_key, &it);
     return read_alloc_stubs(call, &it,
                             (struct alloc_listing){
                                 .ns = streq(args->c.ns, "*") ? NULL : nonull(args->c.ns),

@@ -41,6 +41,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     *ret_key = state_key_table(TABLE_DEPLOYMENTS);
     if (state_iter_uuid_prefix(&it, snap, TABLE_DEPLOYMENTS, nonull(c->prefix)) < 0)
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", c->prefix);
+    read_skip_old(call, snap, ret_key, &it);
     int code = add_all(call, &it, c->ns);
     struct objs *list = &((struct deployments_reply *)call->reply)->deployments;
     return code ? code : read_page(call, &deployment_schema, PAGE_BY_CREATION, list);
@@ -63,6 +64,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     struct state_iter it;
     *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_DEPLOYMENT, &args->deployment_id);
     state_allocs_by_deployment(&it, snap, &args->deployment_id);
+    read_skip_old(call, snap, ret_key, &it);
     return read_alloc_stubs(call, &it, (struct alloc_listing){0});
 }
 

@@ -369,6 +369,9 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         state_iter_all(&it, snap, TABLE_JOBS);
     else
         state_iter_id_prefix(&it, snap, TABLE_JOBS, c->ns, c->prefix);
+    /* A list shows the summaries too, which change with every allocation. */
+    *ret_key = read_newer_table(snap, TABLE_JOB_SUMMARIES, TABLE_JOBS);
+    read_skip_old(call, snap, ret_key, &it);
     while ((j = state_next(&it))) {
         if ((streq(c->ns, "*") && !has_prefix(j->id, nonull(c->prefix))) ||
             (!isempty(pool) && !streq(j->node_pool, pool)))
@@ -377,15 +380,12 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
             return read_error(call, 503, "out of memory");
     }
     int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, &reply->jobs);
-    for (size_t i = 0; code == 0 && i < reply->jobs.n; i++)
+    for (size_t i = 0; code == 0 && i < reply->jobs.n; i++) {
+        objs_fetch_ahead(&reply->jobs, i, 0, sizeof(*j) + 64); /* with its names */
         if (!(reply->jobs.items[i] =
                   stub_of(call->arena, reply->jobs.items[i], snap, args->fields)))
             return read_error(call, 503, "out of memory");
-    /* A list shows the summaries too, which change with every allocation. */
-    *ret_key = state_key_table(TABLE_JOB_SUMMARIES);
-    struct state_key jobs = state_key_table(TABLE_JOBS);
-    if (state_key_index(snap, &jobs) > state_key_index(snap, ret_key))
-        *ret_key = jobs;
+    }
     return code;
 }
 
@@ -407,6 +407,7 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     struct state_iter it;
     *ret_key = state_key_text(TABLE_ALLOCS, ALLOCS_BY_JOB, args->c.ns, args->job_id);
     state_allocs_by_job(&it, snap, args->c.ns, args->job_id);
+    read_skip_old(call, snap, ret_key, &it);
     /* Those of a purged job of the same name are only shown when asked for. */
     uint64_t only = j && !args->all ? j->create_index : 0;
     return read_alloc_stubs(call, &it, (struct alloc_listing){.job_create_index = only});

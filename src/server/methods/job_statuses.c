@@ -115,10 +115,11 @@ static int read_statuses(struct server *s, struct rpc_call *call, const struct s
 {
     const struct job_statuses_args *args = call->args;
     struct objs *jobs = &((struct job_statuses_reply *)call->reply)->jobs;
-    struct state_key own = state_key_table(TABLE_JOBS);
     struct state_iter it;
     const struct job *j;
     state_iter_all(&it, snap, TABLE_JOBS);
+    *ret_key = read_newer_table(snap, TABLE_ALLOCS, TABLE_JOBS);
+    read_skip_old(call, snap, ret_key, &it);
     while ((j = state_next(&it)))
         if (is_wanted(args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
             return read_error(call, 503, "out of memory");
@@ -126,9 +127,6 @@ static int read_statuses(struct server *s, struct rpc_call *call, const struct s
     for (size_t i = 0; code == 0 && i < jobs->n; i++)
         if (!(jobs->items[i] = overview_of(call->arena, jobs->items[i], snap)))
             return read_error(call, 503, "out of memory");
-    *ret_key = state_key_table(TABLE_ALLOCS);
-    if (state_key_index(snap, &own) > state_key_index(snap, ret_key))
-        *ret_key = own;
     return code;
 }
 

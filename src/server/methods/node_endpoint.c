@@ -303,6 +303,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         return read_error(call, 400, "\"%s\" is not the beginning of an ID", args->c.prefix);
     if (!isempty(args->node_pool) && !state_get_node_pool(snap, args->node_pool))
         return read_error(call, 404, "node pool not found");
+    read_skip_old(call, snap, ret_key, &it);
     while ((n = state_next(&it))) {
         if (!isempty(args->node_pool) && !node_in_pool(n, args->node_pool))
             continue;

@@ -249,6 +249,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         state_iter_all(&it, snap, TABLE_VARIABLES);
     else
         state_iter_id_prefix(&it, snap, TABLE_VARIABLES, c->ns, c->prefix);
+    read_skip_old(call, snap, ret_key, &it);
     while ((v = state_next(&it))) {
         if (!has_prefix(v->path, nonull(c->prefix)))
             continue;

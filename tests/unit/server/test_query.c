@@ -671,6 +671,25 @@ static void lists_show_the_allocations_asked_for(void **state)
     assert_int_equal(listed(x, "other"), 0);
 }
 
+static void who_waits_for_a_list_holds_none_meanwhile(void **state)
+{
+    struct srv *x = *state;
+    size_t n = 99, held[2];
+    fx_add_node(x->f, fx_node(x->f, 1));
+    for (unsigned i = 0; i < ARRAY_LEN(held); i++) {
+        fx_add_job(x->f, fx_job(x->f, "web", 2), i + 1);
+        cleanup_snap struct snap *snap = state_pin(x->s.state);
+        struct rpc_call *call = list_call(x, "Alloc.List", "default", &n);
+        rpc_common_of(call)->min_query_index = state_index(snap);
+        rpc_invoke(x->rpc, call);
+        held[i] = arena_used(call->arena);
+        place_web(x->f, i + 1);
+        turn(x);
+        assert_int_equal(n, i + 1);
+    }
+    assert_int_equal(held[0], held[1]);
+}
+
 static int to_buf(void *arg, const void *p, size_t n)
 {
     buf_add(arg, p, n);
@@ -793,6 +812,7 @@ int main(void)
         T(a_deploy_keeps_what_it_is_to_preserve),
         T(scaling_at_the_time_of_a_deploy_is_preserved_too),
         T(lists_show_the_allocations_asked_for),
+        T(who_waits_for_a_list_holds_none_meanwhile),
         T(a_client_that_was_with_servers_of_nomad_is_to_register_again),
         T(a_node_of_a_restored_state_is_to_register_again),
         T(a_node_hears_that_a_restored_state_has_nothing_for_it),
