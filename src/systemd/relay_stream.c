@@ -164,13 +164,13 @@ static bool is_stream_of(int dir_fd, const char *fifo, const char *target_dir, c
     struct descriptor d;
     if (fifo[0] == '.' || !has_suffix(fifo, ".fifo"))
         return false;
-    if (!prefix)
+    if (!target_dir)
         return true;
     cleanup_fd int fd =
         openat(dir_fd, names_of(fifo, "stream").shown, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof(text));
     return n > 0 && descriptor_parse(str_n(text, (size_t)n), &d, NULL) == 0 &&
-           streq(d.dir, target_dir) && streq(d.prefix, prefix);
+           streq(d.dir, target_dir) && (!prefix || streq(d.prefix, prefix));
 }
 
 bool relay_is_writing(const char *dir, const char *target_dir, const char *prefix)

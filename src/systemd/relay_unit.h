@@ -36,6 +36,7 @@ struct relay_stream {
 int relay_stream_register(const struct relay_stream_spec *s, struct err *err,
                           struct relay_stream *ret);
 /* True while output of that prefix is still on its way to its files, or may yet come: some FIFO has
- * a writer or something in it. prefix NULL: of anybody. */
+ * a writer or something in it. prefix NULL: of any in that directory; target_dir NULL, too: of
+ * anybody. */
 bool relay_is_writing(const char *dir, const char *target_dir, const char *prefix);
 uint64_t relay_stream_dropped(const char *dir, const char *id);

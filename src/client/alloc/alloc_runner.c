@@ -437,16 +437,10 @@ bool alloc_runner_moves_data(const struct alloc_runner *ar)
 
 static bool output_is_on_its_way(const struct alloc_runner *ar)
 {
-    char fifo[4200], dir[4200], prefix[300];
+    char fifo[4200], dir[4200];
     snprintf(fifo, sizeof(fifo), "%s/fifo", ar->home.env->config.run_dir);
     snprintf(dir, sizeof(dir), "%s/alloc/logs", ar->home.dir.path);
-    for (size_t i = 0; i < 2 * ar->home.n_tasks; i++) {
-        snprintf(prefix, sizeof(prefix), "%s.%s", ar->home.tasks[i / 2].task->name,
-                 i % 2 ? "stderr" : "stdout");
-        if (relay_is_writing(fifo, dir, prefix))
-            return true;
-    }
-    return false;
+    return relay_is_writing(fifo, dir, NULL);
 }
 
 /* An allocation that replaces one on this node waits until that one has ended: they may share a
