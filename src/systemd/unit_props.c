@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "relay/format.h"
+#include "systemd/unit_name.h"
 
 static void add(struct unit_props *p, const char *name, struct unit_prop v)
 {
@@ -115,6 +116,17 @@ static void add_fd(struct unit_props *p, const char *stream, int fd)
         add_str(p, name, "null");
     else
         add(p, name, (struct unit_prop){.type = PROP_FD, .i = fd});
+}
+
+static void add_streams(struct unit_props *p, const struct unit_spec *s)
+{
+    add_fd(p, "Input", s->stdin_fd);
+    add_fd(p, "Output", s->stdout_fd);
+    add_fd(p, "Error", s->stderr_fd);
+    /* Descriptors come before this setting, whose default ties the unit to the journal's socket.
+     * Not without one for errors: where both settings are "null", systemd joins the streams. */
+    if (s->stdout_fd >= 0 && s->stderr_fd >= 0)
+        add_str(p, "StandardOutput", "null");
 }
 
 static void add_identity(struct unit_props *p, const struct unit_spec *s)
@@ -230,13 +242,24 @@ static void add_sandbox(struct unit_props *p, const struct unit_sandbox *x)
 }
 
 /* What a task may need to end in good order is stopped after it when the host goes down. Slices say
- * so, too: containers are in scopes of dockerd's. units/nomad.slice has the same list. */
-static void add_host(struct unit_props *p)
+ * so, too: containers are in scopes of dockerd's. units/nomad.slice has the same list.
+ * A service ends with its allocation's slice, and before it, so it need not repeat all that: PID 1
+ * sends a signal for every unit that a new one names, and walks all that sysinit.target wants. */
+static void add_host(struct unit_props *p, const struct unit_spec *s)
 {
-    static const char *const needed[] = {"network.target",    "remote-fs.target",
-                                         "nss-lookup.target", "nss-user-lookup.target",
-                                         "dbus.service",      NULL};
-    add_strings(p, "After", needed);
+    static const char *const needed[] = {"network.target",
+                                         "remote-fs.target",
+                                         "nss-lookup.target",
+                                         "nss-user-lookup.target",
+                                         "dbus.service",
+                                         "basic.target",
+                                         NULL};
+    static const char *const network[] = {"network.target", NULL};
+    struct unit_name_parts slice;
+    bool is_inside = unit_name_parse(str_of(nonull(s->slice)), &slice) == 0;
+    if (is_inside)
+        add_bool(p, "DefaultDependencies", false);
+    add_strings(p, "After", is_inside ? network : needed);
 }
 
 int unit_props_of_spec(const struct unit_spec *s, struct unit_props *ret)
@@ -244,14 +267,12 @@ int unit_props_of_spec(const struct unit_spec *s, struct unit_props *ret)
     static const char *const relay[] = {RELAY_UNIT, NULL};
     *ret = (struct unit_props){.failed = false};
     add_str(ret, "Description", s->description);
-    add_host(ret);
+    add_host(ret, s);
     if (has_suffix(s->name, ".service")) {
         add_str(ret, "Slice", s->slice);
         add_lifecycle(ret, s);
         add_identity(ret, s);
-        add_fd(ret, "Input", s->stdin_fd);
-        add_fd(ret, "Output", s->stdout_fd);
-        add_fd(ret, "Error", s->stderr_fd);
+        add_streams(ret, s);
         add_rlimits(ret, s);
         add_files(ret, s);
         add_sandbox(ret, &s->sandbox);

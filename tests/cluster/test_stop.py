@@ -10,7 +10,7 @@ import pytest
 from cluster import wait_until
 from conftest import boot, drop, need_binary
 from dockerd import IMAGE, SOCKET, api, run
-from jobs import CONFIG, ready
+from jobs import CONFIG, job, ready
 
 THREADS_LEFT = f"{cluster.ROOT}/build-san/tests/cluster/threads_left.so"
 # It is there, and its answers never end.
@@ -54,6 +54,19 @@ ExecStart=dockerd --host unix://{SOCKET} --containerd /run/containerd/containerd
     --log-level error --data-root /var/lib/docker-test --storage-driver vfs --bridge none \\
     --iptables=false --ip6tables=false
 Delegate=yes
+"""
+# A part of the machine that brings up a target, and ends when the machine goes down.
+PART = """
+[Unit]
+DefaultDependencies=no
+Wants={0}.target
+Before={0}.target shutdown.target
+Conflicts=shutdown.target
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStop=/bin/sh -c 'echo {0} >>/var/lib/ended'
 """
 
 
@@ -113,4 +126,21 @@ def test_containers_end_before_what_runs_them():
     run(agent, "box", "trap 'sleep 1; exit 0' TERM; sleep 100000 & wait")
     host.run("systemctl", "stop", agent.unit, "nomad.slice", "docker", "containerd")
     assert host.read("/run/left") == ""
+    drop(host)
+
+
+def test_tasks_end_before_what_they_need_when_the_machine_goes_down():
+    need_binary()
+    host, parts = boot("down"), ["network", "nss-lookup", "sysinit"]
+    for name in parts:
+        host.write(f"/run/systemd/system/part-{name}.service", PART.format(name))
+    host.run("systemctl", "daemon-reload")
+    host.run("systemctl", "start", *(f"part-{name}" for name in parts))
+    agent = ready(cluster.Agent(host, args=[], config=CONFIG).start())
+    last_words = "trap 'sleep 1; echo task >>/var/lib/ended; exit' INT"
+    agent.run_job(job("slow", f"{last_words}; touch /run/up; sleep 100000 & wait"), "slow")
+    wait_until(lambda: host.run("test", "-e", "/run/up"), what="the task")
+    host.restart()
+    ended = host.read("/var/lib/ended").split()
+    assert (ended[0], sorted(ended[1:])) == ("task", parts)
     drop(host)

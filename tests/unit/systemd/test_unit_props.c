@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 
+#include "systemd/unit_name.h"
 #include "systemd/unit_props.h"
 
 static struct unit_spec minimal(void)
@@ -111,6 +112,41 @@ static void tasks_end_before_the_network_does(void **state)
         assert_true(found);
         unit_props_free(&p);
     }
+}
+
+static void a_task_leaves_the_order_of_shutdown_to_its_allocations_slice(void **state)
+{
+    const struct unit_name name = unit_name_slice(&(struct uuid){{1}});
+    struct unit_spec slice = UNIT_SPEC_INIT, task = minimal(), alone = minimal();
+    slice.name = task.slice = name.z;
+    alone.slice = UNIT_ROOT_SLICE;
+    const struct unit_spec *all[] = {&slice, &alone, &task};
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        struct unit_props p;
+        bool network = false, basic = false;
+        assert_int_equal(unit_props_of_spec(all[i], &p), 0);
+        for (const char *const *u = want(&p, "After", PROP_STRINGS)->strings; *u; u++) {
+            network |= streq(*u, "network.target");
+            basic |= streq(*u, "basic.target");
+        }
+        assert_true(network);
+        assert_int_equal(basic, all[i] != &task);
+        assert_int_equal(!unit_props_find(&p, "DefaultDependencies"), all[i] != &task);
+        unit_props_free(&p);
+    }
+}
+
+static void a_task_with_both_streams_needs_no_journal(void **state)
+{
+    struct unit_spec s = minimal();
+    struct unit_props p;
+    s.stdout_fd = 5;
+    s.stderr_fd = 6;
+    assert_int_equal(unit_props_of_spec(&s, &p), 0);
+    assert_string_equal(want(&p, "StandardOutput", PROP_STRING)->s, "null");
+    assert_int_equal(want(&p, "StandardOutputFileDescriptor", PROP_FD)->i, 5);
+    assert_null(unit_props_find(&p, "StandardError"));
+    unit_props_free(&p);
 }
 
 static void a_slice_carries_limits_only(void **state)
@@ -229,6 +265,8 @@ int main(void)
         cmocka_unit_test(a_unit_may_say_itself_when_it_has_started_and_clean_up),
         cmocka_unit_test(limits_keep_unset_none_and_zero_apart),
         cmocka_unit_test(tasks_end_before_the_network_does),
+        cmocka_unit_test(a_task_leaves_the_order_of_shutdown_to_its_allocations_slice),
+        cmocka_unit_test(a_task_with_both_streams_needs_no_journal),
         cmocka_unit_test(a_slice_carries_limits_only),
         cmocka_unit_test(sandbox_fields_become_their_properties),
         cmocka_unit_test(bad_specs_are_refused_with_the_fields_name),
