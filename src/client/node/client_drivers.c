@@ -2,6 +2,7 @@
 /* What the drivers say of themselves. Some ask a daemon, which may hang, so they are asked on the
  * thread pool, every few seconds; the servers hear of it when an answer has changed. */
 #include <errno.h>
+#include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -28,6 +29,40 @@ static struct driver_info *withhold(const struct driver_look *l)
     return info;
 }
 
+/* The first answers are waited for, and some take a program's start: each has a thread. */
+struct early {
+    const struct driver *d;
+    struct driver_host host;
+    struct arena *a;
+    struct driver_info *info;
+    pthread_t thread;
+    bool asked;
+};
+
+static void *run_early(void *user)
+{
+    struct early *e = user;
+    e->d->fingerprint(&e->host, e->a, e->info);
+    return NULL;
+}
+
+static void ask_early(struct early *e, const struct driver_look *l, const struct driver *d)
+{
+    *e = (struct early){.d = d, .host = driver_host_of(&l->host, d), .a = arena_new(0)};
+    e->info = e->a ? model_new(&driver_info_schema, e->a) : NULL;
+    e->asked = e->info && pthread_create(&e->thread, NULL, run_early, e) == 0;
+    if (!e->asked)
+        arena_free(e->a);
+}
+
+static struct driver_info *take_early(struct early *e, const struct driver_look *l)
+{
+    pthread_join(e->thread, NULL);
+    struct driver_info *info = model_copy(&driver_info_schema, l->a, e->info);
+    arena_free(e->a);
+    return info;
+}
+
 /* What it said before, if that was good and still is, else what it says now. */
 static struct driver_info *ask(const struct driver_look *l, const struct driver *d,
                                const struct driver_host *h)
@@ -46,9 +81,15 @@ static void run_look(struct env_work *w)
     struct driver_look *l = container_of(w, struct driver_look, work);
     size_t n;
     const struct driver *const *all = driver_all(&n);
+    cleanup_free struct early *early = l->before.n ? NULL : calloc(n, sizeof(*early));
+    for (size_t i = 0; early && i < n; i++)
+        if (l->offered >> i & 1)
+            ask_early(&early[i], l, all[i]);
     for (size_t i = 0; i < n; i++) {
         const struct driver_host h = driver_host_of(&l->host, all[i]);
-        struct driver_info *info = l->offered >> i & 1 ? ask(l, all[i], &h) : withhold(l);
+        struct driver_info *info = early && early[i].asked ? take_early(&early[i], l)
+                                   : l->offered >> i & 1   ? ask(l, all[i], &h)
+                                                           : withhold(l);
         if (!info || isempty(info->health_description))
             continue;
         omap_set(l->a, &l->found, all[i]->name, info);
