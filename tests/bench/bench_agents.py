@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A development agent beside Nomad's: its start, one task, 50 tasks, tasks that log.
+"""A development agent beside Nomad's: its start, one task, 200 tasks, tasks that log.
 
   tests/bench/bench_agents.py [--build DIR] [--peer NOMAD]
 
@@ -52,7 +52,7 @@ def measure(host, binary, pause):
     agent, figures = cluster.Agent(host, ["-dev"], NODE + ALONE), {}
     agent.binary = binary
     agent.properties += ["TasksMax=infinity", "LimitNOFILE=65536"]
-    Starts(host)
+    starts = Starts(host)
 
     def run(name, count, lines=None):
         began = time.monotonic()
@@ -74,9 +74,11 @@ def measure(host, binary, pause):
     agent.http("DELETE", "/v1/job/logs")
     agent.wait_allocs("logs", "complete", 20)
     time.sleep(2)
+    starts.wait(25)  # those above
     before = cpu(host)
-    run("many", 50)  # in such a host Nomad does not get 200 to run
-    figures["50 tasks started, CPU seconds"] = cpu(host) - before
+    agent.put("/v1/jobs", job(200, pause, None, "many"))
+    starts.wait(200, timeout=300)  # Nomad's API says so a minute later
+    figures["200 tasks started, CPU seconds"] = cpu(host) - before
     return figures
 
 

@@ -323,18 +323,22 @@ def cost_of(server, path, count, coding="identity", fresh=False):
 
 
 def cost_of_waking(server, path):
-    change(server)
-    time.sleep(1)
-    path += f"&index={server.header(path, 'X-Nomad-Index')}"
+    """Milliseconds of CPU for the first wait on new connections, and for a later one."""
     callers = [http.client.HTTPConnection(server.address, 4646) for _ in range(1000)]
-    for caller in callers:
-        caller.request("GET", path)
-    time.sleep(3)
-    cpu = server.cpu()
+    spent = []
     change(server)
-    for caller in callers:
-        caller.getresponse().read()
-    return (server.cpu() - cpu) * 1000
+    for _ in range(2):
+        time.sleep(1)
+        index = server.header(path, "X-Nomad-Index")
+        for caller in callers:
+            caller.request("GET", f"{path}&index={index}")
+        time.sleep(3)
+        cpu = server.cpu()
+        change(server)
+        for caller in callers:
+            caller.getresponse().read()
+        spent.append((server.cpu() - cpu) * 1000)
+    return spent
 
 
 def answers_of(server):
@@ -355,7 +359,9 @@ def answers_of(server):
     for path in ("/v1/status/leader", "/v1/job/job-1"):
         figures[path] = cost_of(server, path, 1000)[0]
     for path in ("/v1/job/job-0", "/v1/jobs"):
-        figures[f"1000 who wait for {path}"] = cost_of_waking(server, f"{path}?wait=5m")
+        first, later = cost_of_waking(server, f"{path}?wait=5m")
+        figures[f"1000 who wait for {path}"] = first
+        figures[f"1000 who wait for {path}, again"] = later
     fleet.stop()
     server.kill()
     server.start().wait_leader()
