@@ -117,7 +117,7 @@ import socket
 server = socket.create_server(("127.0.0.1", 7070))
 while True:
     connection, _ = server.accept()
-    early = "snapshot=%6D" in connection.recv(4096).decode()
+    early = "snapshot=monday" in connection.recv(4096).decode()
     with open("/tmp/early.tar" if early else "/tmp/late.tar", "rb") as file:
         connection.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n" + file.read())
     connection.close()

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "base/percent.h"
 #include "client/env/fetch_unit.h"
 #include "client/env/move_order.h"
 #include "client/env/user.h"
@@ -92,8 +93,7 @@ const char *volume_fill_snapshot(const struct client_env *env, struct arena *a,
 static const char *escape(struct arena *a, const char *z)
 {
     cleanup_buf struct buf b = {0};
-    for (; *z; z++)
-        buf_printf(&b, "%%%02X", (unsigned char)*z);
+    percent_encode(&b, str_of(z));
     return b.failed ? NULL : arena_strndup(a, nonull(b.p), b.n);
 }
 
