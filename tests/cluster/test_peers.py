@@ -145,6 +145,7 @@ def cost(agent):
 
 def work(agent, name):
     """A job comes, runs and goes."""
+    name += "-tls" * bool(agent.tls)  # the agent without has left its state here
     agent.put("/v1/jobs", {"Job": spec(name)})
     agent.wait_allocs(name)
     assert agent.host.http("DELETE", f"/v1/job/{name}", tls=agent.tls)[0] == 200
