@@ -194,6 +194,7 @@ def test_a_job_is_stopped_without_its_shutdown_delay(agent):
     purge(agent, "hasty")
 
 
+LISTENS = "echo >>$NOMAD_ALLOC_DIR/data/traps; while :; do sleep 0.1; done"
 SHIPPER = """
     task "shipper" {
       driver = "raw_exec"
@@ -203,14 +204,20 @@ SHIPPER = """
       }
       config {
         command = "/bin/sh"
-        args    = ["-c", "trap 'echo shipper >>$NOMAD_ALLOC_DIR/data/ends; exit' INT; while :; do sleep 0.1; done"]
+        args    = ["-c", "trap 'echo shipper >>$NOMAD_ALLOC_DIR/data/ends; exit' INT; %s"]
       }
     }
-"""
+""" % LISTENS
+
+
+def wait_listening(agent, alloc, starts):
+    """That many starts of its tasks have come as far as their trap."""
+    path = alloc_path(agent, alloc, "alloc/data/traps")
+    wait_until(lambda: agent.host.read(path).count("\n") == starts, 60, f"{starts} traps")
 
 
 def test_a_restart_ends_sidecars_after_those_they_serve(agent):
-    main = "trap 'sleep 0.5; echo main >>$NOMAD_ALLOC_DIR/data/ends; exit' INT; while :; do sleep 0.1; done"
+    main = "trap 'sleep 0.5; echo main >>$NOMAD_ALLOC_DIR/data/ends; exit' INT; " + LISTENS
     agent.run_job(job("served", main, in_group=SHIPPER))
     (found,) = agent.wait_allocs("served")
 
@@ -219,6 +226,7 @@ def test_a_restart_ends_sidecars_after_those_they_serve(agent):
         return {name: s["State"] for name, s in states.items()} == {"t": "running", "shipper": "running"}
 
     for n, flags in enumerate([[], ["-all-tasks"]], 1):
+        wait_listening(agent, found, 2 * n)
         wait_until(settled, 60, "both tasks")
         agent.cli("alloc", "restart", *flags, found["ID"])
         wait_until(lambda n=n: len(ends(agent, found)) == 2 * n, 60, "both ends")
@@ -231,11 +239,12 @@ def restarting(agent):
     """Its main task was told to restart, and ends once there is a file `go`."""
     main = (
         "cd $NOMAD_ALLOC_DIR/data; trap '>asked; until [ -e go ]; do sleep 0.05; done; echo main >>ends; exit' INT;"
-        " while :; do sleep 0.1; done"
+        f" {LISTENS}"
     )
     agent.run_job(job("served", main, in_group=SHIPPER, in_task='kill_timeout = "30s"'))
     (found,) = agent.wait_allocs("served")
     asked = alloc_path(agent, found, "alloc/data/asked")
+    wait_listening(agent, found, 2)
     wait_until(lambda: task_state(agent, found)["State"] == "running", 60, "both tasks")
     agent.cli("alloc", "restart", found["ID"])
     wait_until(lambda: agent.host.run("test", "-e", asked, check=False).returncode == 0)

@@ -126,6 +126,7 @@ def test_a_service_goes_before_its_shutdown_delay(agent):
     (alloc,) = agent.wait_allocs("slow")
     wait_instances(agent, "slow")
     wait_instances(agent, "slow-admin")
+    wait_until(lambda: agent.host.http("GET", "/", port=8083), what="the task's server")
     agent.cli("job", "stop", "-detach", "slow")
     wait_instances(agent, "slow", 0)
     wait_instances(agent, "slow-admin", 0)
