@@ -314,6 +314,13 @@ static void on_alloc(struct client *c unused_arg, struct rpc_call *call, void *u
     } else if (alloc_client_terminal(before)) {
         const struct uuid node = before->node_id;
         ask_for_node(m, &node);
+    } else if (before->desired_status == ALLOC_RUN && !uuid_is_zero(&before->next_allocation)) {
+        /* It is back with its node, and one of the two is to go. If that is this one, its poststop
+         * tasks would wait for ever. */
+        if (alloc_runner_is_stopping(m->ar))
+            end(m, "it runs on");
+        else
+            again(m, "it is back with its node");
     } else {
         say(m, "Waits until the allocation that it replaces has ended");
         m->index = MAX(reply->m.index, before->modify_index);

@@ -13,11 +13,6 @@
 #define OUTPUT_MAX_TIME (5 * NSEC_SEC)
 #define AGAIN_MS 50
 
-static bool is_stopping(const struct alloc_runner *ar)
-{
-    return ar->removed || ar->timed_out || ar->home.alloc->desired_status != ALLOC_RUN;
-}
-
 /* ---- the ones before it ---- */
 
 static bool has_begun(const struct alloc_runner *ar)
@@ -181,6 +176,15 @@ static void fail_all(struct alloc_runner *ar, const char *text)
         task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true, text);
 }
 
+static void wake_followers(const struct alloc_runner *ar)
+{
+    list_for_each (it, &ar->allocs->all) {
+        struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        if (!other->ready && comes_after(other, ar))
+            allocs_soon(ar->allocs, other);
+    }
+}
+
 static void is_gone(struct alloc_runner *ar)
 {
     if (ar->gone)
@@ -188,11 +192,7 @@ static void is_gone(struct alloc_runner *ar)
     ar->gone = true;
     ar->allocs->ops->share(ar);
     ar->allocs->ops->news(ar);
-    list_for_each (it, &ar->allocs->all) { /* the ones that waited for it */
-        struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready && comes_after(other, ar))
-            allocs_soon(ar->allocs, other);
-    }
+    wake_followers(ar);
 }
 
 static void on_ready(void *of)
@@ -222,6 +222,7 @@ static void on_undone(void *of, bool all, bool broken)
     if (broken)
         log_error("client", "allocation %s is not removed: the next start of the agent tries again",
                   UUID_Z(&ar->home.id));
+    wake_followers(ar); /* who came while it went may wait for one that only it leads to */
     alloc_runner_free(ar);
     env->ops->freed(env);
 }
@@ -514,7 +515,7 @@ static void restart_sidecars(struct alloc_runner *ar)
         struct task_runner *tr = &ar->home.tasks[i];
         int due = tr->restart_due;
         tr->restart_due = RESTART_NONE;
-        if (due && !is_stopping(ar))
+        if (due && !alloc_runner_is_stopping(ar))
             task_runner_restart(tr, due == RESTART_FROM_HOOK, 0);
     }
 }
@@ -598,7 +599,7 @@ static bool nothing_began(const struct alloc_runner *ar)
 /* Their units went down with the host. Who is to stop needs nothing any more. */
 static void go_on_tasks(struct alloc_runner *ar)
 {
-    if (!ar->returns || !(ar->ready || is_stopping(ar)))
+    if (!ar->returns || !(ar->ready || alloc_runner_is_stopping(ar)))
         return;
     ar->returns = false;
     for (size_t i = 0; i < ar->home.n_tasks; i++)
@@ -614,17 +615,17 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         return;
     go_on_tasks(ar);
     restart_sidecars(ar);
-    nsec_t again = is_stopping(ar) ? 0 : alloc_runner_check_clock(ar);
+    nsec_t again = alloc_runner_is_stopping(ar) ? 0 : alloc_runner_check_clock(ar);
     if (again)
         alloc_runner_look_at(ar, &ar->clock_timer, again);
     cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
     if (!t)
         return;
-    alloc_fsm_decide(t, ar->home.n_tasks, is_stopping(ar), &answer);
+    alloc_fsm_decide(t, ar->home.n_tasks, alloc_runner_is_stopping(ar), &answer);
     ar->end_recorded &= answer.done;
     ar->gone &= answer.done;
     kill_tasks(ar, t, &answer); /* first: what went down with its host must not start meanwhile */
-    if (!ar->ready && !answer.done && !(is_stopping(ar) && nothing_began(ar))) {
+    if (!ar->ready && !answer.done && !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
         set_up(ar);
         if (!ar->ready)
             return;

@@ -112,6 +112,11 @@ struct alloc_runner {
     unsigned confining;     /* changes of it under way */
 };
 
+static inline bool alloc_runner_is_stopping(const struct alloc_runner *ar)
+{
+    return ar->removed || ar->timed_out || ar->home.alloc->desired_status != ALLOC_RUN;
+}
+
 int alloc_runner_new(struct allocs *all, const struct allocation *alloc, struct alloc_runner **ret);
 int alloc_runner_from_record(struct allocs *all, const struct alloc_record *rec,
                              struct alloc_runner **ret);
