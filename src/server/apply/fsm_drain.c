@@ -56,6 +56,8 @@ void fsm_node_drain(struct fsm_apply *f)
     if (f->cmd->node_drain.meta.n && n->last_drain)
         n->last_drain->meta = f->cmd->node_drain.meta;
     state_upsert_node(f->st, n);
+    if (released)
+        state_delete_services_of_node(f->st, &n->id);
     if (released || (!was_ready && node_is_ready(n)))
         fsm_node_tell(f, n);
 }

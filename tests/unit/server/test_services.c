@@ -138,6 +138,22 @@ static void a_lost_node_has_no_instances_unless_its_work_is_held(void **state)
     assert_int_equal(count(w), 0);
 }
 
+static void a_drain_lets_go_of_the_instances_of_a_held_node(void **state)
+{
+    struct world *w = *state;
+    put_all(w);
+    struct command *c = fx_command(w->f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', 1);
+    c->node_status.status = NODE_DOWN;
+    c->node_status.held = true;
+    fx_apply(w->f, c);
+    c = fx_command(w->f, CMD_NODE_DRAIN);
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = model_new(&drain_strategy_schema, w->f->a);
+    assert_int_equal(fx_apply(w->f, c)->code, 0);
+    assert_int_equal(count(w), 1);
+}
+
 static void an_instance_says_of_its_allocation_what_that_is(void **state)
 {
     struct world *w = *state;
@@ -333,6 +349,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_instance_goes_in_the_entry_that_ends_its_allocation),
         TEST(a_lost_node_has_no_instances_unless_its_work_is_held),
+        TEST(a_drain_lets_go_of_the_instances_of_a_held_node),
         TEST(an_instance_says_of_its_allocation_what_that_is),
         TEST(instances_are_found_by_name_job_and_allocation),
         TEST(a_choice_is_the_same_as_long_as_its_instances_are_there),
