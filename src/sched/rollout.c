@@ -283,6 +283,8 @@ int rollout_end(struct reconciler *r, struct task_group *g, const struct group_s
 {
     const struct desired_updates *u = &out->updates;
     int64_t total = (int64_t)n_replaced + u->in_place + u->place;
+    if (!r->everywhere) /* one that is away and its stand-in are one in the end */
+        total = MIN(total, g->count);
     r->holds_back = false;
     r->all_done &= is_done(r, s, out, ro, n_replaced);
     bool news = !s->ran || n_replaced || u->in_place;
