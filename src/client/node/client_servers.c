@@ -84,7 +84,9 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
     c->ready = true;
     if (((const struct node_status_args *)call->args)->renew_identity)
         c->renew_identity = false;
-    if (((const struct node_update_reply *)call->reply)->node_modify_index)
+    /* The answer that said so may have been lost. */
+    bool was_silent = c->trouble[0] && now_mono() - c->last_heartbeat > c->heartbeat_ttl;
+    if (((const struct node_update_reply *)call->reply)->node_modify_index || was_silent)
         tell_again(c);
     follow_ttl(c, call->reply);
 }
