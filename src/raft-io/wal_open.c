@@ -92,6 +92,25 @@ static int replay_record(void *arg, const struct wal_record *rec, struct err *er
     }
 }
 
+/* Most of the last segment is zeros, and memory that is never written costs next to nothing. */
+static int read_sparsely(struct wal *w, int fd, size_t want, struct buf *b)
+{
+    enum { PIECE = 256 * 1024 };
+    cleanup_free uint8_t *piece = malloc(PIECE);
+    *b = (struct buf){.p = calloc(1, want + 1), .cap = want + 1};
+    if (!piece || !b->p)
+        return -ENOMEM;
+    while (b->n < want) {
+        ssize_t n = w->fs->pread(w->fs->ctx, fd, piece, MIN(want - b->n, (size_t)PIECE), b->n);
+        if (n <= 0)
+            return (int)n;
+        if (!wal_all_zero(piece, (size_t)n))
+            memcpy(b->p + b->n, piece, (size_t)n);
+        b->n += (size_t)n;
+    }
+    return 0;
+}
+
 static int read_segment(struct wal *w, int fd, const struct manifest_segment *s, struct buf *b,
                         struct err *err)
 {
@@ -102,12 +121,9 @@ static int read_segment(struct wal *w, int fd, const struct manifest_segment *s,
         return err_set(err, -EBADMSG, "offset %" PRId64 ": file ends before offset %" PRIu64, size,
                        s->end);
     size_t want = s->end ? (size_t)s->end : (size_t)size;
-    if (!buf_reserve(b, want))
-        return err_errno(err, -ENOMEM, "%zu bytes", want);
-    ssize_t n = w->fs->pread(w->fs->ctx, fd, b->p, want, 0);
-    if (n < 0)
-        return err_errno(err, (int)n, "read");
-    b->n = (size_t)n;
+    int r = read_sparsely(w, fd, want, b);
+    if (r < 0)
+        return err_errno(err, r, "read");
     w->size = (uint64_t)size;
     return 0;
 }
