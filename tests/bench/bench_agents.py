@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A development agent beside Nomad's: its start, one task, 200 tasks, tasks that log.
+"""A development agent beside Nomad's: its start, one task, many tasks, tasks that log.
 
-  tests/bench/bench_agents.py [--build DIR] [--peer NOMAD]
+  tests/bench/bench_agents.py [--build DIR] [--peer NOMAD] [--tasks N]
 
 Processor time is that of all processes of the host but the tasks: systemd and its bus count.
 """
@@ -48,7 +48,7 @@ def cpu(host):
     return seconds
 
 
-def measure(host, binary, pause):
+def measure(host, binary, pause, tasks):
     agent, figures = cluster.Agent(host, ["-dev"], NODE + ALONE), {}
     agent.binary = binary
     agent.properties += ["TasksMax=infinity", "LimitNOFILE=65536"]
@@ -76,9 +76,9 @@ def measure(host, binary, pause):
     time.sleep(2)
     starts.wait(25)  # those above
     before = cpu(host)
-    agent.put("/v1/jobs", job(200, pause, None, "many"))
-    starts.wait(200, timeout=300)  # Nomad's API says so a minute later
-    figures["200 tasks started, CPU seconds"] = cpu(host) - before
+    agent.put("/v1/jobs", job(tasks, pause, None, "many"))
+    starts.wait(tasks, timeout=300)  # Nomad's API may say so much later
+    figures[f"{tasks} tasks started, CPU seconds"] = cpu(host) - before
     return figures
 
 
@@ -86,11 +86,13 @@ def main():
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--build", default=f"{ROOT}/build-bench")
     parser.add_argument("--peer", help="a binary of Nomad")
+    parser.add_argument("--tasks", type=int, default=50, help="Nomad may stall with 200")
     options, sides = parser.parse_args(), []
     for binary in filter(None, (f"{options.build}/nomad", options.peer)):
         host = cluster.Host("agents")
         try:
-            sides.append(measure(host.up(), binary, f"{options.build}/tests/bench/pause"))
+            pause = f"{options.build}/tests/bench/pause"
+            sides.append(measure(host.up(), binary, pause, options.tasks))
         except TimeoutError:
             sys.exit(f"{binary} takes too long:\n{host.journal(lines=10)}")
         finally:
