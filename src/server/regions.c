@@ -153,6 +153,16 @@ static void remember_members(const struct regions *r)
         log_warn("server", "%s", err.text);
 }
 
+/* A server of this region is to be asked who it is. */
+static void hint(struct server *s, const struct gossip_member *m)
+{
+    char address[GOSSIP_ADDR_TEXT];
+    server_address(m, address);
+    if (s->cluster.peers && !s->cluster.leaving && m->status == MEMBER_ALIVE &&
+        streq(tag(m, "region"), s->o.region))
+        peers_hint(s->cluster.peers, address);
+}
+
 static void on_member(void *ctx, const struct gossip_member *m)
 {
     struct regions *r = ctx;
@@ -162,6 +172,7 @@ static void on_member(void *ctx, const struct gossip_member *m)
     server_address(m, address);
     log_info("server", "%s at %s: %s", m->name, address, member_status_text(m->status));
     remember_members(r);
+    hint(r->s, m);
 }
 
 static void on_keys(void *ctx, const struct keyring *k)
@@ -213,13 +224,8 @@ static void look(void *ctx)
     r->timer = s->env->timer(s->env, LOOK, look, r);
     if (s->cluster.leaving)
         return;
-    for (size_t i = 0; i < pool_size(p); i++) {
-        const struct gossip_member *m = pool_member(p, i);
-        char address[GOSSIP_ADDR_TEXT];
-        server_address(m, address);
-        if (m->status == MEMBER_ALIVE && streq(tag(m, "region"), s->o.region))
-            peers_hint(s->cluster.peers, address);
-    }
+    for (size_t i = 0; i < pool_size(p); i++)
+        hint(s, pool_member(p, i));
     for (size_t i = 0; i < n; i++)
         if (!isempty(seen[i].said->gossip_addr) && !seen[i].said->leaving &&
             !is_member(r, seen[i].said))
