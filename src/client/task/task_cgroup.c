@@ -61,18 +61,27 @@ static void on_weighed(void *user unused_arg, int r, const struct err *err)
         log_warn("client", "weight of a task: %s", err->text);
 }
 
-/* systemd writes all limits of a unit when one changes, and runc has told it nothing of swap. */
-static void keep_swap(const char *cgroup, struct unit_limits *l)
+/* How many numbers that file begins with, of two at most. */
+static int read_numbers(const char *cgroup, const char *file, unsigned long long ret[2])
 {
     cleanup_buf struct buf path = {0}, text = {0};
-    unsigned long long n;
-    buf_printf(&path, "%s/memory.swap.max", cgroup);
+    buf_printf(&path, "%s/%s", cgroup, file);
     if (!path.failed)
         proc_read(path.p, &text);
-    if (sscanf(nonull(text.p), "%llu", &n) != 1)
-        return;
-    l->no_swap = n == 0;
-    l->memory_swap_max = n;
+    return sscanf(nonull(text.p), "%llu %llu", &ret[0], &ret[1]);
+}
+
+/* systemd writes all limits of a unit when one changes. runc has told it nothing of swap, and has
+ * rounded the quota up to a whole percent of a core. */
+static void keep_limits(const char *cgroup, struct unit_limits *l)
+{
+    unsigned long long n[2];
+    if (read_numbers(cgroup, "memory.swap.max", n) == 1) {
+        l->no_swap = n[0] == 0;
+        l->memory_swap_max = n[0];
+    }
+    if (read_numbers(cgroup, "cpu.max", n) == 2 && n[1])
+        l->cpu_quota_usec = n[0] * 1000000 / n[1];
 }
 
 /* A step, for what somebody else has given a weight: runc, by a rule that has changed, or an
@@ -91,7 +100,7 @@ static void weigh(void *of)
     if ((!has_suffix(unit, ".service") && !has_suffix(unit, ".scope")) ||
         cgroup_has_limits(path.p, &l))
         return;
-    keep_swap(path.p, &l);
+    keep_limits(path.p, &l);
     (void)units_set_limits(env->units, unit, slice.z, &l, true, on_weighed, env);
 }
 
