@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 void buf_reset(struct buf *b)
 {
@@ -39,6 +41,16 @@ char *buf_reserve(struct buf *b, size_t n)
         b->cap = cap;
     }
     return b->p + b->n;
+}
+
+void buf_expect(struct buf *b, size_t n)
+{
+    enum { WORTH_IT = 4 << 20 };
+    size_t had = b->cap;
+    if (!buf_reserve(b, n) || b->cap == had || b->cap < WORTH_IT)
+        return;
+    size_t before = (uintptr_t)b->p % (size_t)getpagesize();
+    (void)madvise((void *)((uintptr_t)b->p - before), before + b->cap, MADV_HUGEPAGE);
 }
 
 void buf_add(struct buf *b, const void *p, size_t n)

@@ -18,6 +18,9 @@ void buf_free(struct buf *b);  /* accepts a zeroed or NULL buffer; leaves it zer
 #define cleanup_buf __attribute__((cleanup(buf_free)))
 /* Room for n more bytes (+ NUL), or NULL. Advance with b->n += used. */
 char *buf_reserve(struct buf *b, size_t n);
+/* The same for megabytes that will be written soon: in large pages where the system has them, since
+ * getting small ones takes longer than filling them. */
+void buf_expect(struct buf *b, size_t n);
 void buf_add(struct buf *b, const void *p, size_t n);
 void buf_addz(struct buf *b, const char *z);
 static inline void buf_add_str(struct buf *b, struct str s)

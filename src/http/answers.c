@@ -12,6 +12,7 @@ void answer_unref(void *answer)
     acl_unref(a->key.acl);
     buf_free(&a->plain);
     buf_free(&a->packed);
+    rows_free(&a->rows);
     free(a);
 }
 
@@ -23,13 +24,7 @@ static struct kept_answer *answer_ref(struct kept_answer *a)
 
 static size_t bytes_of(const struct kept_answer *a)
 {
-    return a ? a->plain.cap + a->packed.n : 0;
-}
-
-static struct kept_answer **slot_of(struct answers *all, const struct answer_key *k)
-{
-    uint64_t who = hash_bytes(nonull(k->token), strlen(nonull(k->token)), k->coding);
-    return &all->slots[hash_bytes(k->uri, strlen(k->uri), who) % ANSWERS_SLOTS];
+    return a ? a->plain.cap + a->packed.n + a->rows.items.cap : 0;
 }
 
 static bool is_for(const struct kept_answer *a, const struct answer_key *k)
@@ -38,26 +33,37 @@ static bool is_for(const struct kept_answer *a, const struct answer_key *k)
            streq(a->key.token, nonull(k->token));
 }
 
-/* Returns the one that was there. */
-static struct kept_answer *replace(struct answers *all, struct kept_answer **slot,
-                                   struct kept_answer *a)
+/* With the lock held. The one that has this answer, else of a few that might the one whose loss
+ * costs least. */
+static struct answer_slot *slot_of(struct answers *all, const struct answer_key *k)
 {
-    pthread_mutex_lock(&all->lock);
-    struct kept_answer *old = *slot;
-    all->bytes -= bytes_of(old);
-    *slot = a && all->bytes + bytes_of(a) <= ANSWERS_BYTES ? answer_ref(a) : NULL;
-    all->bytes += bytes_of(*slot);
-    pthread_mutex_unlock(&all->lock);
-    return old;
+    enum { CHOICES = 4 };
+    uint64_t who = hash_bytes(nonull(k->token), strlen(nonull(k->token)), k->coding);
+    size_t first = hash_bytes(k->uri, strlen(k->uri), who) % (ANSWERS_SLOTS - CHOICES + 1);
+    struct answer_slot *least = &all->slots[first];
+    for (struct answer_slot *s = least; s < &all->slots[first + CHOICES]; s++) {
+        if (is_for(s->answer, k))
+            return s;
+        if (bytes_of(s->answer) < bytes_of(least->answer))
+            least = s;
+    }
+    return least;
 }
 
-struct kept_answer *answers_find(struct answers *all, const struct answer_key *key,
-                                 uint64_t version)
+/* With the lock held. */
+static void forget(struct answers *all, struct answer_slot *slot)
 {
-    struct kept_answer **slot = slot_of(all, key);
+    all->bytes -= bytes_of(slot->answer);
+    answer_unref(take_ptr(slot->answer));
+}
+
+struct kept_answer *answers_find(struct answers *all, const struct answer_key *key)
+{
     pthread_mutex_lock(&all->lock);
-    struct kept_answer *a =
-        is_for(*slot, key) && (*slot)->version == version ? answer_ref(*slot) : NULL;
+    struct answer_slot *slot = slot_of(all, key);
+    struct kept_answer *a = is_for(slot->answer, key) ? answer_ref(slot->answer) : NULL;
+    if (a)
+        slot->asked = all->sweeps;
     pthread_mutex_unlock(&all->lock);
     return a;
 }
@@ -77,28 +83,59 @@ static struct kept_answer *answer_new(const struct answer_key *key)
 }
 
 struct kept_answer *answers_begin(struct answers *all, const struct answer_key *key,
-                                  uint64_t version)
+                                  struct kept_answer *old)
 {
-    struct kept_answer *a = replace(all, slot_of(all, key), NULL);
-    if (!is_for(a, key) || __atomic_load_n(&a->refs, __ATOMIC_ACQUIRE) > 1) {
-        answer_unref(a);
-        a = answer_new(key);
-    }
-    if (!a)
-        return NULL;
-    a->version = version;
-    buf_reset(&a->plain);
-    buf_reset(&a->packed);
-    return a;
+    pthread_mutex_lock(&all->lock);
+    struct answer_slot *slot = slot_of(all, key);
+    bool is_free = old && slot->answer == old && __atomic_load_n(&old->refs, __ATOMIC_ACQUIRE) == 2;
+    if (is_free)
+        forget(all, slot);
+    pthread_mutex_unlock(&all->lock);
+    return is_free ? answer_ref(old) : answer_new(key);
+}
+
+static struct answer_slot *least_asked(struct answers *all)
+{
+    struct answer_slot *least = NULL;
+    for (struct answer_slot *s = all->slots; s < all->slots + ANSWERS_SLOTS; s++)
+        if (s->answer && (!least || s->asked < least->asked))
+            least = s;
+    return least;
 }
 
 void answers_keep(struct answers *all, struct kept_answer *a)
 {
-    answer_unref(replace(all, slot_of(all, &a->key), a));
+    pthread_mutex_lock(&all->lock);
+    struct answer_slot *slot = slot_of(all, &a->key);
+    if (!is_for(slot->answer, &a->key) || slot->answer->version < a->version)
+        forget(all, slot);
+    if (!slot->answer && bytes_of(a) <= ANSWERS_BYTES) {
+        while (all->bytes + bytes_of(a) > ANSWERS_BYTES)
+            forget(all, least_asked(all));
+        *slot = (struct answer_slot){answer_ref(a), all->sweeps};
+        all->bytes += bytes_of(a);
+    }
+    pthread_mutex_unlock(&all->lock);
+}
+
+static void forget_before(struct answers *all, uint64_t sweeps)
+{
+    for (struct answer_slot *s = all->slots; s < all->slots + ANSWERS_SLOTS; s++)
+        if (s->asked < sweeps)
+            forget(all, s);
+}
+
+void answers_sweep(struct answers *all)
+{
+    pthread_mutex_lock(&all->lock);
+    if (++all->sweeps > ANSWERS_SWEEPS)
+        forget_before(all, all->sweeps - ANSWERS_SWEEPS);
+    pthread_mutex_unlock(&all->lock);
 }
 
 void answers_clear(struct answers *all)
 {
-    for (size_t i = 0; i < ANSWERS_SLOTS; i++)
-        answer_unref(replace(all, &all->slots[i], NULL));
+    pthread_mutex_lock(&all->lock);
+    forget_before(all, UINT64_MAX);
+    pthread_mutex_unlock(&all->lock);
 }

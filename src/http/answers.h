@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Answers as they are sent, and those that are kept for whoever asks the same of the same state
- * with the same rights. Any thread. */
+/* Answers as they are sent, and those that are kept for whoever asks the same with the same rights.
+ * Any thread. */
 #pragma once
 #include <pthread.h>
 
 #include "http/coding.h"
+#include "http/rows.h"
 
 struct acl;
 
@@ -14,30 +15,41 @@ struct answer_key {
     enum http_coding coding;
 };
 
-/* Immutable once it is kept or sent. */
+/* Immutable while it is kept or sent. */
 struct kept_answer {
     int refs;
     struct answer_key key;
     uint64_t version, index;  /* of the whole state, and X-Nomad-Index */
     struct buf plain, packed; /* packed: empty where the plain one is sent */
+    struct rows rows;         /* of `plain`, if it is a list that has them */
 };
 
-enum { ANSWERS_SLOTS = 256, ANSWERS_BYTES = 64 << 20 };
+enum {
+    ANSWERS_SLOTS = 256,
+    ANSWERS_BYTES = 64 << 20,
+    ANSWERS_SWEEPS = 12, /* that an answer outlasts without being asked for */
+};
 
 struct answers {
     pthread_mutex_t lock;
     size_t bytes;
-    struct kept_answer *slots[ANSWERS_SLOTS];
+    uint64_t sweeps;
+    struct answer_slot {
+        struct kept_answer *answer;
+        uint64_t asked; /* `sweeps` at that time */
+    } slots[ANSWERS_SLOTS];
 };
 #define ANSWERS_NONE ((struct answers){.lock = PTHREAD_MUTEX_INITIALIZER})
 
-/* With a reference; or NULL. */
-struct kept_answer *answers_find(struct answers *all, const struct answer_key *key,
-                                 uint64_t version);
-/* An empty one, if possible in the memory of the one that it outdates: fresh pages cost as much as
- * writing them. NULL: memory. */
+/* Of whatever version, with a reference; or NULL. */
+struct kept_answer *answers_find(struct answers *all, const struct answer_key *key);
+/* One to write to. That is `old` itself, with one more reference and its content, if nobody else
+ * reads it: fresh pages cost as much as writing them. Else, and for NULL, an empty one.
+ * NULL: memory. */
 struct kept_answer *answers_begin(struct answers *all, const struct answer_key *key,
-                                  uint64_t version);
-void answers_keep(struct answers *all, struct kept_answer *a); /* if there is room */
+                                  struct kept_answer *old);
+/* Unless one of a later version is kept. Those that were not asked for longest make room. */
+void answers_keep(struct answers *all, struct kept_answer *a);
+void answers_sweep(struct answers *all);
 void answers_clear(struct answers *all);
 void answer_unref(void *answer); /* accepts NULL */

@@ -50,6 +50,7 @@ void exchange_unref(struct http_exchange *x)
     buf_free(&x->data);
     answer_unref(x->known);
     answer_unref(x->kept);
+    rows_free(&x->rows);
     buf_free(&x->resp.body);
     arena_free(x->req.arena);
     server_unref(x->server);

@@ -37,7 +37,7 @@ struct http_server {
     struct arena *headers_arena;
     struct smap headers; /* (lock) of every answer */
     pthread_cond_t ended;
-    struct answers answers; /* until the next sweep */
+    struct answers answers;
 };
 
 struct http_listener {
@@ -77,7 +77,10 @@ struct http_exchange {
     struct kept_answer *kept; /* instead of its body; or NULL */
     const struct http_route *route;
     struct rpc_call *call;
-    struct kept_answer *known; /* instead of its reply, and the handler's until it is finished */
+    /* Of a shared answer; the handler's until it is finished. */
+    const char *shared_uri;
+    struct kept_answer *known; /* instead of the reply, or of some of its rows */
+    struct rows rows;
 
     struct list link; /* (lock) in server->waiting */
     bool suspended;   /* (lock) */

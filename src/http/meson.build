@@ -5,7 +5,7 @@ http_lib = static_library(
   'absent.c', 'access.c', 'agents.c', 'allocs.c', 'audit.c', 'caller.c', 'deployments.c', 'digest.c', 'evals.c', 'exchange.c', 'fs.c', 'handshake.c',
   'jobs.c', 'keyring.c', 'legacy.c', 'listen.c', 'named.c', 'nodes.c', 'router.c', 'server.c', 'services.c', 'stream.c',
   'tls_front.c', 'upload.c', 'uri.c', 'variables.c', 'volumes.c', 'watch.c', 'websocket.c',
-  'answers.c', 'coding.c', 'share.c', 'cross_site.c', 'events.c', 'ui.c', ui_assets,
+  'answers.c', 'coding.c', 'rows.c', 'share.c', 'cross_site.c', 'events.c', 'ui.c', ui_assets,
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: http_deps,

@@ -203,7 +203,7 @@ static void on_sweep(uv_timer_t *t)
 {
     struct http_server *s = t->data;
     nsec_t now = now_mono();
-    answers_clear(&s->answers);
+    answers_sweep(&s->answers);
     pthread_mutex_lock(&s->lock);
     list_for_each_safe (it, &s->waiting) {
         struct http_exchange *x = list_item(it, struct http_exchange, link);

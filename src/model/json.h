@@ -81,3 +81,6 @@ void jw_compact_end(struct json_writer *w, struct buf *text);
 void jw_obj(struct json_writer *w, const struct schema *s, const void *obj);
 void jw_objs(struct json_writer *w, const struct schema *s, const struct objs *l); /* [] if none */
 void jw_field(struct json_writer *w, const struct field *f, const void *obj);      /* its value */
+/* Before item i of a long list is written. What its rows point to is scattered, and waiting for it
+ * would take longer than writing them. */
+void json_fetch_ahead(const struct schema *s, const struct objs *l, size_t i);

@@ -96,10 +96,10 @@ static char *put_rare(struct out *o, char *p, const struct field *f, const void 
 
 static char *put_obj(struct out *o, char *p, const struct schema *s, const void *obj);
 
-/* What the rows of a long list point to is scattered, and waiting for it would take longer than
- * writing them. */
-static void fetch_ahead(const struct schema *s, const void *obj)
+void json_fetch_ahead(const struct schema *s, const struct objs *l, size_t i)
 {
+    enum { AHEAD = 3 };
+    const void *obj = i + AHEAD < l->n ? l->items[i + AHEAD] : NULL;
     for (const struct field *f = s->fields; obj && f < s->fields + s->n_fields; f++)
         if (f->type == FT_STR || f->type >= FT_OBJ)
             __builtin_prefetch(*(void *const *)field_ptr(f, obj));
@@ -107,11 +107,9 @@ static void fetch_ahead(const struct schema *s, const void *obj)
 
 static char *put_objs(struct out *o, char *p, const struct schema *s, const struct objs *l)
 {
-    enum { AHEAD = 3 };
     *p++ = '[';
     for (size_t i = 0; i < l->n; i++) {
-        if (i + AHEAD < l->n)
-            fetch_ahead(s, l->items[i + AHEAD]);
+        json_fetch_ahead(s, l, i);
         p = put_obj(o, room(o, p), s, l->items[i]);
         *p++ = ',';
     }

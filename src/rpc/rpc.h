@@ -80,6 +80,12 @@ struct rpc_meta {
     const char *next_token; /* of the page that follows; NULL: none does */
 };
 
+/* Stands for all that a row of a list shows: the serial numbers of the stored objects that it is
+ * made of (state_serial()). */
+struct row_key {
+    uint64_t of, with; /* with: 0 if there is one object */
+};
+
 struct rpc_call {
     const struct rpc_method *method;
     void *impl;
@@ -98,6 +104,9 @@ struct rpc_call {
     /* The index of the answer to that version if the caller has it already, and then only the
      * reply's rpc_meta is filled; else 0. May be NULL. */
     uint64_t (*known)(struct rpc_call *call);
+    /* A read may ask this for each row of its list, in order: a row that the caller has already is
+     * NULL in the reply. May be NULL. */
+    bool (*has_row)(struct rpc_call *call, struct row_key key);
     struct rpc_stream *stream; /* RPC_STREAM: given by the caller before invoking */
     struct rpc_peer *from;     /* where it came from (rpc/wire.h), until it is finished; NULL: this
                                   process */

@@ -89,7 +89,7 @@ static struct rank rank_of(const struct pages *p, void *o)
 static int by_creation(const void *pa, const void *pb, void *ctx)
 {
     const struct pages *p = ctx;
-    const struct rank *a = *(void *const *)pa, *b = *(void *const *)pb;
+    const struct rank *a = pa, *b = pb;
     if (a->created != b->created)
         return a->created < b->created ? -1 : 1;
     if (a->id_head != b->id_head)
@@ -100,20 +100,49 @@ static int by_creation(const void *pa, const void *pb, void *ctx)
     return strcmp(id_of(p, a->o, &ta), id_of(p, b->o, &tb));
 }
 
+/* By `created` alone, a byte at a time; equal ones keep their order. Returns which of the two
+ * arrays has them. */
+static struct rank *sort_by_index(struct rank *from, struct rank *to, size_t n)
+{
+    uint64_t differ = 0;
+    for (size_t i = 0; i < n; i++)
+        differ |= from[i].created ^ from[0].created;
+    for (unsigned shift = 0; shift < 64; shift += 8) {
+        size_t next[257] = {0};
+        if (!(uint8_t)(differ >> shift))
+            continue;
+        for (size_t i = 0; i < n; i++)
+            next[(uint8_t)(from[i].created >> shift) + 1]++;
+        for (size_t k = 1; k < 256; k++)
+            next[k] += next[k - 1];
+        for (size_t i = 0; i < n; i++)
+            to[next[(uint8_t)(from[i].created >> shift)]++] = from[i];
+        struct rank *sorted = to;
+        to = from;
+        from = sorted;
+    }
+    return from;
+}
+
+/* Most lists are read by id, and so are in order once their indexes are. */
 static int sort_by_creation(struct pages *p, struct objs *l)
 {
-    cleanup_free struct rank *ranks = malloc(l->n * sizeof(*ranks));
-    if (!ranks)
+    cleanup_free struct rank *room = malloc(2 * l->n * sizeof(*room));
+    if (!room)
         return -ENOMEM;
     for (size_t i = 0; i < l->n; i++) {
         objs_fetch_ahead(l, i, p->id->offset, 1);
         objs_fetch_ahead(l, i, p->created->offset, 1);
-        ranks[i] = rank_of(p, l->items[i]);
-        l->items[i] = &ranks[i];
+        room[i] = rank_of(p, l->items[i]);
     }
-    qsort_r(l->items, l->n, sizeof(*l->items), by_creation, p);
+    struct rank *ranks = sort_by_index(room, room + l->n, l->n);
+    size_t sorted = 1;
+    while (sorted < l->n && by_creation(&ranks[sorted - 1], &ranks[sorted], p) <= 0)
+        sorted++;
+    if (sorted < l->n)
+        qsort_r(ranks, l->n, sizeof(*ranks), by_creation, p);
     for (size_t i = 0; i < l->n; i++)
-        l->items[i] = ((struct rank *)l->items[i])->o;
+        l->items[i] = ranks[i].o;
     return 0;
 }
 
@@ -199,4 +228,23 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
         code = read_error(call, 503, "out of memory");
     buf_free(&p.token);
     return code;
+}
+
+int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m)
+{
+    for (size_t i = 0; call->has_row && i < l->n; i++) {
+        objs_fetch_ahead(l, i, -2 * sizeof(uint64_t), 1); /* about there is the serial number */
+        const struct row_key key = {state_serial(l->items[i]),
+                                    m.with ? state_serial(m.with->items[i]) : 0};
+        if (call->has_row(call, key))
+            l->items[i] = NULL;
+    }
+    for (size_t i = 0; m.row && i < l->n; i++) {
+        if (!l->items[i])
+            continue;
+        objs_fetch_ahead(l, i, 0, s->size + 64); /* with its names */
+        if (!(l->items[i] = m.row(call, l->items[i], m.with ? m.with->items[i] : NULL, m.ctx)))
+            return read_error(call, 503, "out of memory");
+    }
+    return 0;
 }

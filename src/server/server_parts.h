@@ -221,6 +221,15 @@ enum page_order {
     PAGE_BY_CHANGE,   /* the last one first; tokens are numbers */
 };
 int read_page(struct rpc_call *call, const struct schema *s, enum page_order order, struct objs *l);
+/* For a server_read_cb, once its list of stored objects is complete: each makes way for its row,
+ * or for NULL if the caller has that already. A row shows nothing but the object and the one that
+ * `with` has at the same place. */
+struct row_maker {
+    void *(*row)(struct rpc_call *call, const void *object, const void *with, const void *ctx);
+    const void *ctx;         /* `row` returns NULL when memory is short; without it, the object */
+    const struct objs *with; /* or NULL */
+};
+int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m);
 /* Answers at once, or when the key's index passes min_query_index. Any thread. */
 void server_read(struct server *s, struct rpc_call *call, server_read_cb read);
 /* Of what the answer says, where less of it changes than under its key: a change that leaves the

@@ -8,6 +8,19 @@ const void *state_next(struct state_iter *it)
     return state_data(trie_next(&it->it));
 }
 
+int state_collect(struct state_iter *it, struct arena *a, struct objs *l)
+{
+    size_t first = l->n;
+    for (struct obj *o; (o = trie_next(&it->it));)
+        if (objs_add(a, l, o) < 0)
+            return -ENOMEM;
+    for (size_t i = first; i < l->n; i++) {
+        objs_fetch_ahead(l, i, offsetof(struct record, data), sizeof(struct record));
+        l->items[i] = record_of(l->items[i])->data;
+    }
+    return 0;
+}
+
 void state_iter_none(struct state_iter *it)
 {
     static const struct trie empty;

@@ -16,6 +16,7 @@ static void record_destroy(struct obj *o)
 }
 
 static const struct obj_type record_type = {"record", record_destroy};
+static _Atomic uint64_t serials;
 
 void must(int r, const char *what)
 {
@@ -35,6 +36,7 @@ struct record *record_new(struct arena *scratch, const struct schema *s, const v
     if (!r || model_copy_into(s, a, r + 1, from) < 0)
         must(-ENOMEM, "storing an object");
     obj_init(&r->obj, &record_type);
+    r->serial = atomic_fetch_add_explicit(&serials, 1, memory_order_relaxed) + 1;
     r->arena = a;
     r->data = r + 1;
     return r;

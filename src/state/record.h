@@ -8,10 +8,11 @@
 
 struct record {
     _Alignas(16) struct obj obj;
-    struct arena *arena; /* NULL: the object is another record's */
-    struct obj *held;    /* the job of an allocation; the job a version stands for */
     void *data;
+    struct arena *arena;              /* NULL: the object is another record's */
+    struct obj *held;                 /* the job of an allocation; the job a version stands for */
     _Atomic(struct wire_form *) wire; /* made when first asked for */
+    uint64_t serial;                  /* see state_serial() */
 };
 
 /* The object as RPC sends it. */

@@ -54,6 +54,11 @@ const void *state_unref(const void *object)
     return NULL;
 }
 
+uint64_t state_serial(const void *object)
+{
+    return object ? record_of_data(object)->serial : 0;
+}
+
 struct str state_msgpack(const struct schema *s, const void *object)
 {
     struct record *r = record_of_data(object);

@@ -109,6 +109,9 @@ static inline void state_unpin_p(struct snap **v)
 /* Any object returned below, and an allocation's job: keep it beyond the pin. */
 const void *state_ref(const void *object);
 const void *state_unref(const void *object); /* NULL in, NULL out */
+/* A number that no other object has or had in this process, and a higher one for one made later;
+ * 0 for NULL. */
+uint64_t state_serial(const void *object);
 /* The object in msgpack, made once and kept as long as the object; empty when memory is short. Any
  * thread; fits model_msgpack_shared(). */
 struct str state_msgpack(const struct schema *s, const void *object);
@@ -191,6 +194,8 @@ struct state_iter {
     struct trie_iter it;
 };
 const void *state_next(struct state_iter *it);
+/* All that are left; faster than one by one. -ENOMEM. */
+int state_collect(struct state_iter *it, struct arena *a, struct objs *l);
 /* Whole tables in key order (UUIDs; namespace and id; name). */
 void state_iter_none(struct state_iter *it);
 void state_iter_all(struct state_iter *it, const struct snap *v, enum state_table table);

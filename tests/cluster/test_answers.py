@@ -57,3 +57,45 @@ def test_who_asks_again_gets_the_next_page_and_waits_again(agent):
         began = time.monotonic()
         agent.get("/v1/jobs?index=1000000&wait=300ms")
         assert time.monotonic() - began > 0.2
+
+
+def test_a_list_that_is_made_of_its_last_version_is_the_one_written_whole(agent):
+    """With `pretty` no row is taken over."""
+    paths = [
+        f"/v1/{kind}?namespace=*{more}"
+        for kind in ("jobs", "allocations", "evaluations", "deployments", "nodes")
+        for more in ("", "&reverse=true", "&per_page=2", "&resources=true&meta=true")
+    ] + ["/v1/job/b/allocations?all=true", "/v1/jobs?prefix=b"]
+
+    def of_one_state(path):
+        whole, made, again = (agent.get(path + p) for p in ("&pretty", "", "&pretty"))
+        return whole == again and (whole, made)
+
+    def compare():
+        for path in paths:
+            whole, made = wait_until(lambda path=path: of_one_state(path))
+            assert made == whole, path
+        for row in agent.get("/v1/jobs?namespace=*&reverse=true"):
+            summary = row["JobSummary"]
+            assert (summary["Namespace"], summary["JobID"]) == (row["Namespace"], row["ID"])
+
+    def running(name, count):
+        allocs = agent.get(f"/v1/job/{name}/allocations")
+        return sum(a["ClientStatus"] == "running" for a in allocs) == count
+
+    for name, count in ("b", 2), ("c", 1), ("a", 1), ("b", 1):
+        agent.run_job(job(name, count=count))
+        wait_until(lambda name=name, count=count: running(name, count))
+        compare()
+    agent.cli("job", "stop", "-purge", "-detach", "a")
+    agent.cli("node", "eligibility", "-disable", "-self")
+    compare()
+
+
+def test_who_waits_shares_with_who_does_not_but_waits_all_the_same(agent):
+    index = int(agent.http("GET", "/v1/job/team?namespace=team")[1]["X-Nomad-Index"])
+    assert agent.get(f"/v1/job/team?index={index - 1}&namespace=team&wait=1m")["ID"] == "team"
+    began = time.monotonic()
+    assert agent.get(f"/v1/job/team?wait=300ms&namespace=team&index={index}")["ID"] == "team"
+    assert time.monotonic() - began > 0.2
+    assert agent.http("GET", f"/v1/job/team?index={index - 1}&wait=1ms")[0] == 404

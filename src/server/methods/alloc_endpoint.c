@@ -57,27 +57,26 @@ static void keep_wanted(struct objs *list, struct alloc_listing l)
     list->n = kept;
 }
 
+static void *row_of(struct rpc_call *call, const void *object, const void *with, const void *ctx)
+{
+    const struct allocation *a = object;
+    const struct alloc_listing *l = ctx;
+    struct alloc_stub *b = server_alloc_stub(call->arena, a);
+    if (b && l->resources)
+        b->resources = a->resources;
+    if (b && l->no_task_states)
+        b->task_states = (struct omap){0};
+    return b;
+}
+
 int read_alloc_stubs(struct rpc_call *call, struct state_iter *it, struct alloc_listing l)
 {
     struct objs *list = &((struct allocs_reply *)call->reply)->allocations;
-    const struct allocation *a;
-    while ((a = state_next(it)))
-        if (objs_add(call->arena, list, (void *)a) < 0)
-            return read_error(call, 503, "out of memory");
+    if (state_collect(it, call->arena, list) < 0)
+        return read_error(call, 503, "out of memory");
     keep_wanted(list, l);
     int code = read_page(call, &allocation_schema, l.order, list);
-    for (size_t i = 0; code == 0 && i < list->n; i++) {
-        objs_fetch_ahead(list, i, 0, sizeof(*a));
-        struct alloc_stub *b = server_alloc_stub(call->arena, a = list->items[i]);
-        if (!b)
-            return read_error(call, 503, "out of memory");
-        list->items[i] = b;
-        if (l.resources)
-            b->resources = a->resources;
-        if (l.no_task_states)
-            b->task_states = (struct omap){0};
-    }
-    return code;
+    return code ?: read_rows(call, &allocation_schema, list, (struct row_maker){row_of, &l});
 }
 
 static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,

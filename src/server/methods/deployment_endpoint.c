@@ -44,7 +44,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     read_skip_old(call, snap, ret_key, &it);
     int code = add_all(call, &it, c->ns);
     struct objs *list = &((struct deployments_reply *)call->reply)->deployments;
-    return code ? code : read_page(call, &deployment_schema, PAGE_BY_CREATION, list);
+    code = code ?: read_page(call, &deployment_schema, PAGE_BY_CREATION, list);
+    return code ?: read_rows(call, &deployment_schema, list, (struct row_maker){0});
 }
 
 static int read_of_job(struct server *s, struct rpc_call *call, const struct snap *snap,

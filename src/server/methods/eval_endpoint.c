@@ -68,7 +68,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         if (objs_add(call->arena, &reply->evaluations, (void *)e) < 0)
             return read_error(call, 503, "out of memory");
     }
-    return read_page(call, &evaluation_schema, PAGE_BY_CREATION, &reply->evaluations);
+    int code = read_page(call, &evaluation_schema, PAGE_BY_CREATION, &reply->evaluations);
+    return code ?: read_rows(call, &evaluation_schema, &reply->evaluations, (struct row_maker){0});
 }
 
 static int read_count(struct server *s, struct rpc_call *call, const struct snap *snap,

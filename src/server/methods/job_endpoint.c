@@ -322,10 +322,11 @@ static void handle_validate(void *impl, struct rpc_call *call)
 
 /* --- reads --- */
 
-static struct job_stub *stub_of(struct arena *a, const struct job *j, const struct snap *snap,
-                                const struct job_stub_fields *more)
+static void *stub_of(struct rpc_call *call, const void *job, const void *summary, const void *ctx)
 {
-    struct job_stub *b = arena_new_of(a, struct job_stub);
+    const struct job *j = job;
+    const struct job_stub_fields *more = ctx;
+    struct job_stub *b = arena_new_of(call->arena, struct job_stub);
     if (!b)
         return NULL;
     *b = (struct job_stub){
@@ -344,7 +345,7 @@ static struct job_stub *stub_of(struct arena *a, const struct job *j, const stru
         .parameterized = job_awaits_dispatch(j),
         .stop = j->stop,
         .multiregion = j->multiregion,
-        .summary = state_get_job_summary(snap, j->ns, j->id),
+        .summary = summary,
         .create_index = j->create_index,
         .modify_index = j->modify_index,
         .job_modify_index = j->job_modify_index,
@@ -354,39 +355,81 @@ static struct job_stub *stub_of(struct arena *a, const struct job *j, const stru
     return b;
 }
 
+/* In the order of their keys. */
+static void list_jobs(struct state_iter *it, const struct snap *snap, enum state_table table,
+                      const struct rpc_common *c)
+{
+    if (streq(c->ns, "*"))
+        state_iter_all(it, snap, table);
+    else
+        state_iter_id_prefix(it, snap, table, c->ns, c->prefix);
+}
+
+static int summary_cmp(const struct job_summary *s, const struct job *j)
+{
+    return strcmp(s->ns, j->ns) ?: strcmp(s->job_id, j->id);
+}
+
+/* Both tables have the same order, and to walk them in step costs a third of asking for each. */
+static int find_summaries(struct rpc_call *call, const struct snap *snap, const struct objs *jobs,
+                          struct objs *ret)
+{
+    const struct rpc_common *c = rpc_common_of(call);
+    struct objs all = {0};
+    struct state_iter it;
+    if (!jobs->n)
+        return 0;
+    list_jobs(&it, snap, TABLE_JOB_SUMMARIES, c);
+    *ret = (struct objs){arena_array(call->arena, void *, jobs->n), jobs->n};
+    if (!ret->items || state_collect(&it, call->arena, &all) < 0)
+        return -ENOMEM;
+    for (size_t n = 0, k = 0; n < jobs->n && k < all.n;) {
+        size_t i = c->reverse ? jobs->n - 1 - n : n;
+        objs_fetch_ahead(&all, k, sizeof(struct job_summary), 1); /* its names */
+        int order = summary_cmp(all.items[k], jobs->items[i]);
+        ret->items[i] = order ? NULL : all.items[k];
+        n += order >= 0;
+        k += order <= 0;
+    }
+    return 0;
+}
+
+static void keep_wanted(struct objs *jobs, const struct job_list_args *args)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < jobs->n; i++) {
+        const struct job *j = jobs->items[i];
+        objs_fetch_ahead(jobs, i, sizeof(*j), 1); /* its names */
+        if (has_prefix(j->id, nonull(args->c.prefix)) &&
+            (isempty(args->node_pool) || streq(j->node_pool, args->node_pool)))
+            jobs->items[kept++] = jobs->items[i];
+    }
+    jobs->n = kept;
+}
+
 static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
                      struct state_key *ret_key)
 {
     struct job_list_reply *reply = call->reply;
-    struct rpc_common *c = rpc_common_of(call);
     const struct job_list_args *args = call->args;
     const char *pool = args->node_pool;
     struct state_iter it;
-    const struct job *j;
     if (!isempty(pool) && !state_get_node_pool(snap, pool))
         return read_error(call, 404, "node pool not found");
-    if (streq(c->ns, "*"))
-        state_iter_all(&it, snap, TABLE_JOBS);
-    else
-        state_iter_id_prefix(&it, snap, TABLE_JOBS, c->ns, c->prefix);
+    list_jobs(&it, snap, TABLE_JOBS, &args->c);
     /* A list shows the summaries too, which change with every allocation. */
     *ret_key = read_newer_table(snap, TABLE_JOB_SUMMARIES, TABLE_JOBS);
     read_skip_old(call, snap, ret_key, &it);
-    while ((j = state_next(&it))) {
-        if ((streq(c->ns, "*") && !has_prefix(j->id, nonull(c->prefix))) ||
-            (!isempty(pool) && !streq(j->node_pool, pool)))
-            continue;
-        if (objs_add(call->arena, &reply->jobs, (void *)j) < 0)
-            return read_error(call, 503, "out of memory");
-    }
+    if (state_collect(&it, call->arena, &reply->jobs) < 0)
+        return read_error(call, 503, "out of memory");
+    keep_wanted(&reply->jobs, args);
     int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, &reply->jobs);
-    for (size_t i = 0; code == 0 && i < reply->jobs.n; i++) {
-        objs_fetch_ahead(&reply->jobs, i, 0, sizeof(*j) + 64); /* with its names */
-        if (!(reply->jobs.items[i] =
-                  stub_of(call->arena, reply->jobs.items[i], snap, args->fields)))
-            return read_error(call, 503, "out of memory");
-    }
-    return code;
+    struct objs summaries = {0};
+    if (!code && find_summaries(call, snap, &reply->jobs, &summaries) < 0)
+        return read_error(call, 503, "out of memory");
+    return code
+               ?: read_rows(call, &job_schema, &reply->jobs,
+                            (struct row_maker){stub_of, args->fields, &summaries});
 }
 
 static int read_job(struct server *s, struct rpc_call *call, const struct snap *snap,

@@ -256,9 +256,11 @@ static int read_node(struct server *s, struct rpc_call *call, const struct snap 
     return 0;
 }
 
-static struct node_stub *stub_of(struct arena *a, const struct node *n,
-                                 const struct node_list_args *args)
+static void *stub_of(struct rpc_call *call, const void *node, const void *with, const void *ctx)
 {
+    const struct node *n = node;
+    const struct node_list_args *args = call->args;
+    struct arena *a = call->arena;
     struct node_stub *b = arena_new_of(a, struct node_stub);
     bool resources = args->fields && args->fields->resources, os = args->fields && args->fields->os;
     const struct str host = address_of(n->http_addr).host;
@@ -311,10 +313,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
             return read_error(call, 503, "out of memory");
     }
     int code = read_page(call, &node_schema, PAGE_AS_READ, &reply->nodes);
-    for (size_t i = 0; code == 0 && i < reply->nodes.n; i++)
-        if (!(reply->nodes.items[i] = stub_of(call->arena, reply->nodes.items[i], args)))
-            return read_error(call, 503, "out of memory");
-    return code;
+    return code ?: read_rows(call, &node_schema, &reply->nodes, (struct row_maker){stub_of});
 }
 
 static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "http/rows.h"
+
+#include "model/json.h"
+
+enum {
+    MISSES_MAX = 16, /* each takes a pass over the old rows */
+    SAMPLE = 64,     /* rows from which the size of all is guessed */
+};
+
+struct row {
+    struct row_key key;
+    size_t at, n; /* its text, with the comma or bracket behind it; n 0: there is none yet */
+};
+
+static struct row *items_of(const struct rows *r)
+{
+    return (struct row *)(void *)r->items.p;
+}
+
+static size_t count(const struct rows *r)
+{
+    return r->items.n / sizeof(struct row);
+}
+
+void rows_reset(struct rows *r)
+{
+    buf_reset(&r->items);
+    *r = (struct rows){.items = r->items};
+}
+
+void rows_free(struct rows *r)
+{
+    buf_free(&r->items);
+    *r = (struct rows){0};
+}
+
+/* Rows that have not changed keep their order, and those that have are newer than all before. */
+static const struct row *find(struct rows *r, const struct rows *old, struct row_key key)
+{
+    if (!old || MAX(key.of, key.with) > old->newest || r->misses == MISSES_MAX)
+        return NULL;
+    for (size_t i = r->next; i < count(old); i++) {
+        const struct row *row = &items_of(old)[i];
+        if (row->key.of == key.of && row->key.with == key.with) {
+            r->next = i + 1;
+            return row;
+        }
+    }
+    r->misses++;
+    return NULL;
+}
+
+bool rows_add(struct rows *r, const struct rows *old, struct row_key key)
+{
+    const struct row *known = find(r, old, key), fresh = {key, 0, 0};
+    if (old && !r->items.cap)
+        buf_reserve(&r->items, old->items.n + old->items.n / 8);
+    buf_add(&r->items, known ?: &fresh, sizeof(fresh));
+    r->newest = MAX(r->newest, MAX(key.of, key.with));
+    return known;
+}
+
+/* Those of `l` that are there, behind what `text` has. */
+static void print_fresh(struct rows *r, const struct schema *s, const struct objs *l,
+                        struct buf *text)
+{
+    for (size_t i = 0; i < l->n; i++) {
+        json_fetch_ahead(s, l, i);
+        if (!l->items[i])
+            continue;
+        struct row *row = &items_of(r)[i];
+        row->at = text->n;
+        model_json(s, l->items[i], text, JSONF_AGENT);
+        buf_addc(text, ',');
+        row->n = text->n - row->at;
+        if (i == SAMPLE && !r->next)
+            buf_expect(text, text->n / SAMPLE * l->n / 8 * 9);
+    }
+}
+
+static void move(char *to, const char *from, const struct row *row, size_t old_n)
+{
+    if (to != from + row->at)
+        memmove(to, from + row->at, row->n);
+    if (row->at + row->n == old_n)
+        to[row->n - 1] = ',';
+}
+
+/* Within one text nothing may be written over before it has moved: rows that go towards its
+ * beginning do so first to last, the others last to first, and fresh ones fill the gaps. */
+static void join(struct rows *r, const struct objs *l, const struct buf *old, const char *fresh,
+                 struct buf *out)
+{
+    struct row *rows = items_of(r);
+    size_t old_n = old->n, size = 1, at = 1;
+    for (size_t i = 0; i < l->n; i++)
+        size += rows[i].n;
+    if (size > out->cap)
+        buf_expect(out, size + size / 8 - out->n);
+    if (size > out->n && !buf_reserve(out, size - out->n))
+        return;
+    for (size_t i = 0; i < l->n; at += rows[i++].n)
+        if (!l->items[i] && at <= rows[i].at)
+            move(out->p + at, old->p, &rows[i], old_n);
+    for (size_t i = l->n; i-- > 0;)
+        if ((at -= rows[i].n) > rows[i].at && !l->items[i])
+            move(out->p + at, old->p, &rows[i], old_n);
+    for (size_t i = 0; i < l->n; at += rows[i++].n) {
+        if (l->items[i])
+            memcpy(out->p + at, fresh + rows[i].at, rows[i].n);
+        rows[i].at = at;
+    }
+    out->p[0] = '[';
+    out->p[out->n = size] = '\0';
+}
+
+void rows_write(struct rows *r, const struct schema *s, const struct objs *l, const struct buf *old,
+                struct buf *out)
+{
+    cleanup_buf struct buf fresh = {0};
+    if (r->items.failed) {
+        out->failed = true;
+        return;
+    }
+    assert(l->n && count(r) == l->n);
+    if (r->next) {
+        print_fresh(r, s, l, &fresh);
+        if (fresh.failed)
+            out->failed = true;
+        else
+            join(r, l, old, fresh.p, out);
+    } else {
+        buf_reset(out);
+        buf_addc(out, '[');
+        print_fresh(r, s, l, out);
+    }
+    if (!out->failed)
+        out->p[out->n - 1] = ']';
+}
