@@ -29,7 +29,7 @@ static const struct sockaddr *address_of(struct MHD_Connection *conn)
     return sa && (sa->sa_family == AF_INET || sa->sa_family == AF_INET6) ? sa : NULL;
 }
 
-static int fd_of(struct MHD_Connection *conn)
+int http_fd_of(struct MHD_Connection *conn)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD);
@@ -59,7 +59,7 @@ struct http_caller *http_caller_new(struct MHD_Connection *conn)
     c->conn = conn;
     c->known = !address_of(conn);
     if (c->known)
-        net_owner_of_unix(fd_of(conn), &c->owner);
+        net_owner_of_unix(http_fd_of(conn), &c->owner);
     return c;
 }
 
@@ -69,7 +69,7 @@ static void look_up(const struct http_caller *c, const struct cgroup_tree *cgrou
     const struct sockaddr *theirs = address_of(c->conn);
     struct sockaddr_storage ours = {0};
     socklen_t n = sizeof(ours);
-    if (getsockname(fd_of(c->conn), (void *)&ours, &n) < 0) {
+    if (getsockname(http_fd_of(c->conn), (void *)&ours, &n) < 0) {
         ret->place = OWNER_GONE;
         return;
     }

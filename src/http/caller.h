@@ -18,6 +18,8 @@ union http_ends {
 };
 void http_ends_fill(union http_ends *e, const struct net_peer *from);
 
+int http_fd_of(struct MHD_Connection *conn); /* the library's own; -1: none */
+
 /* Kept with a connection; its thread's. */
 struct http_caller;
 struct http_caller *http_caller_new(struct MHD_Connection *conn); /* NULL: memory */

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <fcntl.h>
 #include <stdio.h>
 
 #include "base/digits.h"
@@ -24,7 +23,7 @@ struct http_exchange *exchange_new(struct http_server *s, struct MHD_Connection 
     x->conn = conn;
     x->refs = 1;
     x->started = now_mono();
-    x->watch_fd = -1;
+    x->watched_fd = -1;
     x->upload = HTTP_UPLOAD_NONE;
     x->req.api = &s->api;
     list_init(&x->link);
@@ -42,8 +41,6 @@ void exchange_unref(struct http_exchange *x)
 {
     if (__atomic_sub_fetch(&x->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
-    if (x->watch_fd >= 0)
-        close(x->watch_fd);
     rpc_call_free(x->call);
     buf_free(&x->body);
     upload_free(&x->upload);
@@ -62,7 +59,7 @@ bool exchange_suspend(struct http_exchange *x)
     if (x->server->stopping)
         return false;
     MHD_suspend_connection(x->conn);
-    x->suspended = x->waited = true;
+    x->suspended = true;
     list_add_tail(&x->server->waiting, &x->link);
     return true;
 }
@@ -83,11 +80,14 @@ void exchange_post(struct http_exchange *x, void (*fn)(void *x))
         exchange_unref(x);
 }
 
-static void unwatch_posted(void *arg)
+/* With the lock held. One change may end thousands of waits. The library's threads would be woken
+ * for each, and look through all suspended connections each time. */
+static void resume_with_others(struct http_exchange *x)
 {
-    struct http_exchange *x = arg;
-    exchange_unwatch(x);
-    exchange_unref(x);
+    if (!x->suspended)
+        return;
+    list_del(&x->link);
+    list_add_tail(&x->server->woken, &x->link);
 }
 
 static void on_done(struct rpc_call *call)
@@ -96,33 +96,17 @@ static void on_done(struct rpc_call *call)
     bool streams = x->is_stream && call->code == 0;
     pthread_mutex_lock(&x->server->lock);
     x->finished = true;
-    bool gone = x->gone, waited = x->waited;
-    exchange_resume(x);
+    bool gone = x->gone;
+    if (rpc_common_of(call)->min_query_index && rpc_on_loop(x->server->api.rpc))
+        resume_with_others(x);
+    else
+        exchange_resume(x);
     pthread_mutex_unlock(&x->server->lock);
     if (streams) { /* its end or cancel gives the reference back */
         if (gone)
             exchange_post(x, exchange_gone_posted);
         return;
     }
-    if (rpc_on_loop(x->server->api.rpc))
-        exchange_unwatch(x);
-    else if (waited)
-        exchange_post(x, unwatch_posted);
-    exchange_unref(x);
-}
-
-/* The copy belongs to the watch: the library may close its own at any time. */
-static int copy_fd(struct MHD_Connection *conn)
-{
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD);
-    return info ? fcntl(info->connect_fd, F_DUPFD_CLOEXEC, 3) : -1;
-}
-
-static void watch_posted(void *arg)
-{
-    struct http_exchange *x = arg;
-    exchange_watch(x);
     exchange_unref(x);
 }
 
@@ -130,7 +114,6 @@ static void invoke_posted(void *arg)
 {
     struct http_exchange *x = arg;
     rpc_invoke(x->server->api.rpc, x->call);
-    exchange_watch(x);
     exchange_unref(x);
 }
 
@@ -238,14 +221,12 @@ static enum MHD_Result invoke_here(struct http_exchange *x)
     pthread_mutex_lock(&x->server->lock);
     bool finished = x->finished;
     bool waits = !finished && exchange_suspend(x);
-    if (waits)
-        x->watch_fd = copy_fd(x->conn);
     pthread_mutex_unlock(&x->server->lock);
     if (finished)
         return answer(x);
     if (!waits)
         return exchange_refuse(x, 503, "agent is shutting down");
-    exchange_post(x, watch_posted);
+    exchange_watch(x);
     return MHD_YES;
 }
 
@@ -254,13 +235,12 @@ static enum MHD_Result invoke_there(struct http_exchange *x)
 {
     pthread_mutex_lock(&x->server->lock);
     bool waits = exchange_suspend(x);
-    if (waits)
-        x->watch_fd = copy_fd(x->conn);
     pthread_mutex_unlock(&x->server->lock);
     if (!waits)
         return exchange_refuse(x, 503, "agent is shutting down");
     exchange_ref(x);
     exchange_post(x, invoke_posted);
+    exchange_watch(x);
     return MHD_YES;
 }
 
@@ -390,6 +370,7 @@ void exchange_completed(struct http_exchange *x)
     pthread_mutex_lock(&x->server->lock);
     bool outstanding = x->call && (!x->finished || (x->is_stream && !x->ended));
     x->gone = true;
+    exchange_unwatch(x);
     if (x->ending && --x->server->ending == 0)
         pthread_cond_signal(&x->server->ended);
     pthread_mutex_unlock(&x->server->lock);

@@ -22,6 +22,8 @@ struct http_server {
     size_t n_listeners;
     struct MHD_Daemon *tasks; /* whose connections those of tasks are; NULL: none came yet */
     uv_timer_t *sweep;
+    uv_prepare_t *turn_end;
+    struct http_watches *watches;
     size_t max_body;
     const char *upload_dir;
     uint16_t port;
@@ -31,6 +33,7 @@ struct http_server {
     int refs;                    /* atomic: the owner and every exchange */
     pthread_mutex_t lock;
     struct list waiting;    /* (lock) suspended exchanges */
+    struct list woken;      /* (lock) those that are resumed when the loop's turn ends */
     struct list websockets; /* (lock) */
     bool stopping;          /* (lock) */
     size_t ending;          /* (lock) resumed by the stop, answer not yet sent */
@@ -52,7 +55,6 @@ uint16_t http_port_of(int fd); /* 0: no IP socket */
 /* The file of a Unix socket's address; NULL: it is none. */
 const char *http_socket_path(const char *address);
 
-struct http_watch;
 struct rpc_visitor;
 struct http_websocket;
 
@@ -82,17 +84,14 @@ struct http_exchange {
     struct kept_answer *known; /* instead of the reply, or of some of its rows */
     struct rows rows;
 
-    struct list link; /* (lock) in server->waiting */
+    struct list link; /* (lock) in server->waiting or woken */
     bool suspended;   /* (lock) */
-    bool waited;      /* (lock) it has been, so the loop may watch it */
     bool finished;    /* (lock) the call has its result */
     bool gone;        /* (lock) nobody reads the answer any more */
     bool ending;      /* (lock) counted in server->ending */
     bool late;        /* (lock) the deadline has passed */
     nsec_t deadline;  /* (lock) monotonic */
-
-    struct http_watch *watch; /* loop only */
-    int watch_fd;             /* on its way to the loop */
+    int watched_fd;   /* (lock) the library's; -1: none */
 
     struct http_websocket *websocket;
     struct rpc_stream stream;
@@ -133,8 +132,12 @@ enum MHD_Result exchange_refuse(struct http_exchange *x, int status, const char 
 /* The library is done with it. */
 void exchange_completed(struct http_exchange *x);
 
-/* Loop only. Watches a copy of the connection's descriptor. */
+/* Loop only. Freed once the library has stopped; NULL: no memory or descriptor. */
+struct http_watches *http_watches_new(struct http_server *s);
+struct http_watches *http_watches_free(struct http_watches *w);
+/* On the library's thread, once the call is on its way: the loop will notice if the reader goes. */
 void exchange_watch(struct http_exchange *x);
+/* With the lock held, before the library closes the connection. */
 void exchange_unwatch(struct http_exchange *x);
 /* Loop only: the reader is gone. */
 void exchange_gone(struct http_exchange *x);

@@ -75,13 +75,6 @@ static size_t max_body(struct http_exchange *x)
     return r && r->flags & ROUTE_UPLOAD ? SIZE_MAX : x->server->max_body;
 }
 
-static int fd_of(struct MHD_Connection *conn)
-{
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD);
-    return info ? info->connect_fd : -1;
-}
-
 static size_t head_size(struct http_exchange *x)
 {
     const union MHD_ConnectionInfo *info =
@@ -95,7 +88,7 @@ static void refuse_head(struct http_exchange *x)
     static const char answer[] = "HTTP/1.1 431 Request Header Fields Too Large\r\n"
                                  "Connection: close\r\nContent-Length: 53\r\n\r\n"
                                  "the request's line and headers are larger than 16 KiB";
-    (void)send(fd_of(x->conn), answer, sizeof(answer) - 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    (void)send(http_fd_of(x->conn), answer, sizeof(answer) - 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 static bool is_of_task(const struct http_exchange *x)
@@ -176,7 +169,7 @@ static void on_connection(void *cls, struct MHD_Connection *conn, void **socket_
                           enum MHD_ConnectionNotificationCode what)
 {
     int on = 1, idle = 45, interval = 15, count = 3;
-    int fd = what == MHD_CONNECTION_NOTIFY_STARTED ? fd_of(conn) : -1;
+    int fd = what == MHD_CONNECTION_NOTIFY_STARTED ? http_fd_of(conn) : -1;
     const struct http_server *s = cls;
     if (what == MHD_CONNECTION_NOTIFY_CLOSED)
         free(take_ptr(*socket_cls));
@@ -215,15 +208,28 @@ static void on_sweep(uv_timer_t *t)
     pthread_mutex_unlock(&s->lock);
 }
 
-static int start_sweep(struct http_server *s)
+static void on_turn_end(uv_prepare_t *p)
 {
-    s->sweep = calloc(1, sizeof(*s->sweep));
-    if (!s->sweep)
-        return -ENOMEM;
-    uv_timer_init(s->loop, s->sweep);
-    s->sweep->data = s;
+    struct http_server *s = p->data;
+    pthread_mutex_lock(&s->lock);
+    list_for_each_safe (it, &s->woken)
+        exchange_resume(list_item(it, struct http_exchange, link));
+    pthread_mutex_unlock(&s->lock);
+}
+
+static int join_loop(struct http_server *s, struct err *err)
+{
+    cleanup_free uv_timer_t *sweep = calloc(1, sizeof(*sweep));
+    cleanup_free uv_prepare_t *turn_end = calloc(1, sizeof(*turn_end));
+    if (!sweep || !turn_end || !(s->watches = http_watches_new(s)))
+        return err_set(err, -ENOMEM, "http: out of memory or descriptors");
+    uv_timer_init(s->loop, s->sweep = take_ptr(sweep));
+    uv_prepare_init(s->loop, s->turn_end = take_ptr(turn_end));
+    s->sweep->data = s->turn_end->data = s;
     uv_timer_start(s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
+    uv_prepare_start(s->turn_end, on_turn_end);
     uv_unref((uv_handle_t *)s->sweep);
+    uv_unref((uv_handle_t *)s->turn_end);
     return 0;
 }
 
@@ -356,8 +362,9 @@ struct http_server *http_server_start(uv_loop_t *loop, const struct http_config 
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->ended, NULL);
     list_init(&s->waiting);
+    list_init(&s->woken);
     list_init(&s->websockets);
-    if (start_sweep(s) < 0 || start_listeners(s, config, err) < 0)
+    if (join_loop(s, err) < 0 || start_listeners(s, config, err) < 0)
         return http_server_free(s);
     return s;
 }
@@ -373,6 +380,10 @@ static void end_waiting(struct http_server *s)
     struct timespec until;
     clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec++;
+    list_for_each_safe (it, &s->woken) {
+        list_del(it);
+        list_add_tail(&s->waiting, it);
+    }
     list_for_each_safe (it, &s->waiting) {
         struct http_exchange *x = list_item(it, struct http_exchange, link);
         x->ending = true;
@@ -410,7 +421,7 @@ void http_server_stop(struct http_server *s)
     free(take_ptr(s->listeners));
 }
 
-static void on_timer_closed(uv_handle_t *h)
+static void on_closed(uv_handle_t *h)
 {
     free(h);
 }
@@ -420,7 +431,10 @@ struct http_server *http_server_free(struct http_server *s)
     if (!s)
         return NULL;
     http_server_stop(s);
-    if (s->sweep)
-        uv_close((uv_handle_t *)take_ptr(s->sweep), on_timer_closed);
+    if (s->watches) {
+        uv_close((uv_handle_t *)take_ptr(s->sweep), on_closed);
+        uv_close((uv_handle_t *)take_ptr(s->turn_end), on_closed);
+    }
+    s->watches = http_watches_free(s->watches);
     return server_unref(s);
 }

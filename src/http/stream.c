@@ -40,7 +40,6 @@ static void stream_end(struct rpc_stream *s, const struct err *err)
     if (x->finished)
         exchange_resume(x);
     pthread_mutex_unlock(&x->server->lock);
-    exchange_unwatch(x);
     exchange_unref(x);
 }
 

@@ -631,6 +631,29 @@ static void a_client_that_leaves_cancels_its_waiting_call(void **state)
     RUN_UNTIL(f, f->given_up);
 }
 
+/* Connections get the descriptors of those before them, and every second one waits twice. */
+static void leaving_is_noticed_of_each_wait_and_of_no_other(void **state)
+{
+    struct fixture *f = *state;
+    struct client c = {0};
+    char answer[512];
+    for (int i = 0; i < 20; i++) {
+        f->given_up = false;
+        run(&c, f, ask_for_job);
+        RUN_UNTIL(f, f->waiting);
+        rpc_fail(take_ptr(f->waiting), 404, "no");
+        uv_run(&f->loop, UV_RUN_NOWAIT);
+        assert_true(recv(c.fd, answer, sizeof(answer), 0) > 0);
+        assert_false(f->given_up);
+        if (i % 2) {
+            say(c.fd, "GET /v1/job/x?index=5 HTTP/1.1\r\nHost: h\r\n\r\n");
+            RUN_UNTIL(f, f->waiting);
+        }
+        close(c.fd);
+        RUN_UNTIL(f, f->given_up == i % 2);
+    }
+}
+
 static long status_at(int fd, const char *head)
 {
     char answer[512] = "";
@@ -867,6 +890,7 @@ int main(void)
         TEST(an_upload_has_any_size_and_is_kept_on_disk),
         TEST(a_task_is_served_if_it_shows_a_token),
         TEST(a_client_that_leaves_cancels_its_waiting_call),
+        TEST(leaving_is_noticed_of_each_wait_and_of_no_other),
         TEST(half_a_request_keeps_nobody_from_being_served),
         TEST(a_stream_arrives_whole_and_its_errors_have_a_code),
         TEST(a_slow_reader_pauses_the_producer_and_leaving_cancels_it),
