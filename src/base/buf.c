@@ -170,10 +170,10 @@ static int reader_be(struct reader *r, size_t n, uint64_t *ret)
 
 int reader_u8(struct reader *r, uint8_t *ret)
 {
-    uint64_t v;
-    if (reader_be(r, 1, &v) < 0)
+    r->bad |= r->p == r->end;
+    if (r->bad)
         return -EBADMSG;
-    *ret = (uint8_t)v;
+    *ret = *r->p++;
     return 0;
 }
 

@@ -29,6 +29,10 @@ static inline bool str_eqz(struct str a, const char *z)
 {
     return str_eq(a, str_of(z));
 }
+static inline bool all_zero(const void *p, size_t n)
+{
+    return n == 0 || (!*(const char *)p && memcmp(p, (const char *)p + 1, n - 1) == 0);
+}
 /* NULL and "" are the same text everywhere in this program. */
 static inline const char *nonull(const char *z)
 {

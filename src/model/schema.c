@@ -22,15 +22,6 @@ const struct field *schema_field(const struct schema *s, struct str go_name)
     return NULL;
 }
 
-static bool all_zero(const void *p, size_t n)
-{
-    const unsigned char *b = p;
-    for (size_t i = 0; i < n; i++)
-        if (b[i])
-            return false;
-    return true;
-}
-
 bool field_is_empty(const struct field *f, const void *obj)
 {
     const void *p = field_ptr(f, obj);
@@ -229,11 +220,17 @@ static int own_field(const struct field *f, struct arena *a, void *p)
     }
 }
 
+/* All that does, but for a value, begins with its pointer. */
+static inline bool points_elsewhere(const struct field *f, const void *p)
+{
+    return f->type == FT_VAL || ((f->type == FT_STR || f->type >= FT_BYTES) && *(void *const *)p);
+}
+
 int model_copy_into(const struct schema *s, struct arena *a, void *to, const void *from)
 {
     memmove(to, from, s->size);
-    for (size_t i = 0; i < s->n_fields; i++)
-        if (own_field(&s->fields[i], a, field_ptr(&s->fields[i], to)) < 0)
+    for (const struct field *f = s->fields, *end = f + s->n_fields; f < end; f++)
+        if (points_elsewhere(f, field_ptr(f, to)) && own_field(f, a, field_ptr(f, to)) < 0)
             return -ENOMEM;
     return 0;
 }

@@ -158,11 +158,6 @@ static size_t sound_batch(const uint8_t *p, size_t n, size_t at, uint64_t *ret_s
     return whole;
 }
 
-bool wal_all_zero(const uint8_t *p, size_t n)
-{
-    return n == 0 || (p[0] == 0 && memcmp(p, p + 1, n - 1) == 0);
-}
-
 /* A batch is written once the one before it is durable: a later sound one proves that this one was.
  */
 static bool later_batch(const uint8_t *p, size_t n, size_t at, uint64_t seq)
@@ -184,7 +179,7 @@ static bool looks_unfinished(const uint8_t *p, size_t n, size_t at)
         return true;
     for (size_t i = at; i < at + span;) {
         size_t next = MIN((i / SECTOR + 1) * SECTOR, at + span);
-        if (wal_all_zero(p + i, next - i))
+        if (all_zero(p + i, next - i))
             return true;
         i = next;
     }
@@ -219,7 +214,7 @@ static int scan_records(const uint8_t *p, size_t at, wal_record_cb record_cb, vo
 static int scan_fault(const uint8_t *p, size_t n, bool open, struct wal_scan *scan, struct err *err)
 {
     size_t at = scan->end;
-    scan->nonzero = at < n && !wal_all_zero(p + at, n - at);
+    scan->nonzero = at < n && !all_zero(p + at, n - at);
     if (!scan->nonzero && open)
         return 0;
     if (!open)

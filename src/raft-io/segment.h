@@ -52,5 +52,3 @@ int wal_scan(const void *p, size_t n, bool open, struct wal_scan *scan, wal_reco
              void *arg, struct err *err);
 /* The records of the batches that lie in `p`, whole; -EBADMSG at anything else. */
 int wal_scan_piece(const void *p, size_t n, wal_record_cb record_cb, void *arg, struct err *err);
-
-bool wal_all_zero(const uint8_t *p, size_t n);

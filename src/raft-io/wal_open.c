@@ -104,7 +104,7 @@ static int read_sparsely(struct wal *w, int fd, size_t want, struct buf *b)
         ssize_t n = w->fs->pread(w->fs->ctx, fd, piece, MIN(want - b->n, (size_t)PIECE), b->n);
         if (n <= 0)
             return (int)n;
-        if (!wal_all_zero(piece, (size_t)n))
+        if (!all_zero(piece, (size_t)n))
             memcpy(b->p + b->n, piece, (size_t)n);
         b->n += (size_t)n;
     }
