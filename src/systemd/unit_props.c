@@ -241,33 +241,49 @@ static void add_sandbox(struct unit_props *p, const struct unit_sandbox *x)
             (struct unit_prop){.type = PROP_FILTER, .strings = x->syscall_filter});
 }
 
-/* What a task may need to end in good order is stopped after it when the host goes down. Slices say
- * so, too: containers are in scopes of dockerd's. units/nomad.slice has the same list.
- * A service ends with its allocation's slice, and before it, so it need not repeat all that: PID 1
- * sends a signal for every unit that a new one names, and walks all that sysinit.target wants. */
-static void add_host(struct unit_props *p, const struct unit_spec *s)
+/* What a task may need to end in good order is stopped after it when the host goes down, and the
+ * relay stays until it has said everything. Slices say so, too: containers are in scopes of
+ * dockerd's. units/nomad.slice has the same list. */
+static const char *const needed[] = {RELAY_UNIT,
+                                     "network.target",
+                                     "remote-fs.target",
+                                     "nss-lookup.target",
+                                     "nss-user-lookup.target",
+                                     "dbus.service",
+                                     "basic.target",
+                                     NULL};
+
+bool unit_props_is_order(const char *const *after)
 {
-    static const char *const needed[] = {"network.target",
-                                         "remote-fs.target",
-                                         "nss-lookup.target",
-                                         "nss-user-lookup.target",
-                                         "dbus.service",
-                                         "basic.target",
-                                         NULL};
-    static const char *const network[] = {"network.target", NULL};
-    struct unit_name_parts slice;
-    bool is_inside = unit_name_parse(str_of(nonull(s->slice)), &slice) == 0;
-    if (is_inside)
-        add_bool(p, "DefaultDependencies", false);
-    add_strings(p, "After", is_inside ? network : needed);
+    size_t found = 0;
+    for (; after && *after; after++)
+        for (const char *const *name = needed; *name; name++)
+            found += streq(*after, *name);
+    return found == ARRAY_LEN(needed) - 1;
 }
 
-int unit_props_of_spec(const struct unit_spec *s, struct unit_props *ret)
+/* A unit ends with its slice, and before it, so it need not repeat the slice's order: PID 1 sends a
+ * signal for every unit that a new one names, and walks all that sysinit.target wants. */
+static void add_host(struct unit_props *p, const struct unit_spec *s, bool root_has_order)
 {
-    static const char *const relay[] = {RELAY_UNIT, NULL};
+    static const char *const network[] = {"network.target", NULL};
+    struct unit_name_parts parts;
+    bool is_slice = has_suffix(s->name, ".slice");
+    bool of_alloc = unit_name_parse(str_of(is_slice ? s->name : nonull(s->slice)), &parts) == 0;
+    if (!of_alloc || (is_slice && !root_has_order)) {
+        add_strings(p, "After", is_slice ? needed : needed + 1); /* the relay is such a service */
+        return;
+    }
+    add_bool(p, "DefaultDependencies", false);
+    if (!root_has_order)
+        add_strings(p, "After", network);
+}
+
+int unit_props_of_spec(const struct unit_spec *s, bool root_has_order, struct unit_props *ret)
+{
     *ret = (struct unit_props){.failed = false};
     add_str(ret, "Description", s->description);
-    add_host(ret, s);
+    add_host(ret, s, root_has_order);
     if (has_suffix(s->name, ".service")) {
         add_str(ret, "Slice", s->slice);
         add_lifecycle(ret, s);
@@ -276,8 +292,6 @@ int unit_props_of_spec(const struct unit_spec *s, struct unit_props *ret)
         add_rlimits(ret, s);
         add_files(ret, s);
         add_sandbox(ret, &s->sandbox);
-    } else { /* at shutdown the relay stays until the tasks have said everything */
-        add_strings(ret, "After", relay);
     }
     add_accounting(ret);
     add_limits(ret, &s->limits);

@@ -46,8 +46,11 @@ struct unit_props {
 void unit_props_free(struct unit_props *p);
 #define cleanup_unit_props __attribute__((cleanup(unit_props_free)))
 
-/* The spec was checked before (unit_spec.h). 0 or -ENOMEM. The list must not be moved. */
-int unit_props_of_spec(const struct unit_spec *s, struct unit_props *ret);
+/* The spec was checked before (unit_spec.h). 0 or -ENOMEM. The list must not be moved.
+ * root_has_order: nomad.slice ends before all that tasks need, so an allocation's units do, too. */
+int unit_props_of_spec(const struct unit_spec *s, bool root_has_order, struct unit_props *ret);
+/* Is that so for a slice with this After=? The list ends with NULL, or is NULL. */
+bool unit_props_is_order(const char *const *after);
 /* Limits only, for SetUnitProperties. */
 int unit_props_of_limits(const struct unit_limits *l, struct unit_props *ret);
 const struct unit_prop *unit_props_find(const struct unit_props *p, const char *name);

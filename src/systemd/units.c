@@ -230,6 +230,7 @@ static void resume_ops(struct units *u)
 static void up_cb(void *user)
 {
     struct units *u = user;
+    units_ask_order(u);
     resume_ops(u);
     units_watch_ask_all(u);
     if (u->ops.relist_cb)

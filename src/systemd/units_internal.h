@@ -31,7 +31,8 @@ struct units {
     unsigned starts_in_flight;
     struct list waiting_stops; /* unit_op.stop_node */
     unsigned stops_in_flight;
-    unsigned warned; /* controllers already reported missing, enum limits_controller bits */
+    unsigned warned;     /* controllers already reported missing, enum limits_controller bits */
+    bool root_has_order; /* see unit_props_of_spec() */
     bool freed;
 };
 
@@ -89,6 +90,9 @@ void units_start_bus_lost(struct units *u, const struct err *err);
 
 /* units_verbs.c: the job of a stop has ended, or its operation has: the next one goes. */
 void units_stop_left(struct unit_op *op);
+
+/* units_order.c: sets root_has_order. */
+void units_ask_order(struct units *u);
 
 /* units_watch.c */
 void units_watch_changed(struct unit_watch *w, sd_bus_message *m);

@@ -274,7 +274,7 @@ void units_start_cancelled(struct unit_op *op)
 static int build_message(struct unit_op *op, const struct unit_spec *spec)
 {
     cleanup_unit_props struct unit_props props = {.failed = false};
-    int r = unit_props_of_spec(spec, &props);
+    int r = unit_props_of_spec(spec, op->u->root_has_order, &props);
     if (r >= 0)
         r = unit_op_message(op, "StartTransientUnit", &op->message);
     if (r >= 0)

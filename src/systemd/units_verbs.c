@@ -283,7 +283,7 @@ static int send_slice(struct unit_op *op, const struct unit_spec *spec)
     sd_bus_message *m = NULL;
     int r = build_set(op, &spec->limits);
     if (r >= 0)
-        r = unit_props_of_spec(spec, &props);
+        r = unit_props_of_spec(spec, op->u->root_has_order, &props);
     if (r >= 0)
         r = unit_op_message(op, "StartTransientUnit", &m);
     if (r >= 0)

@@ -52,6 +52,7 @@ def measure(host, binary, pause, tasks):
     agent, figures = cluster.Agent(host, ["-dev"], NODE + ALONE), {}
     agent.binary = binary
     agent.properties += ["TasksMax=infinity", "LimitNOFILE=65536"]
+    host.run("cp", f"{ROOT}/units/nomad.slice", "/run/systemd/system")  # as the package does
     starts = Starts(host)
 
     def run(name, count, lines=None):

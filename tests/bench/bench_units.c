@@ -63,7 +63,7 @@ static void send_start(struct loop *l, const struct unit_spec *s)
 {
     cleanup_unit_props struct unit_props props = {.failed = false};
     sd_bus_message *m = NULL;
-    must(unit_props_of_spec(s, &props), "properties");
+    must(unit_props_of_spec(s, false, &props), "properties");
     must(sd_bus_message_new_method_call(l->bus, &m, SYSTEMD, "/org/freedesktop/systemd1", MANAGER,
                                         "StartTransientUnit"),
          "message");

@@ -31,7 +31,7 @@ static void a_minimal_task_is_supervised_but_never_restarted_by_systemd(void **s
     struct unit_spec s = minimal();
     struct unit_props p;
     assert_int_equal(unit_spec_check(&s, NULL), 0);
-    assert_int_equal(unit_props_of_spec(&s, &p), 0);
+    assert_int_equal(unit_props_of_spec(&s, false, &p), 0);
     assert_string_equal(want(&p, "Type", PROP_STRING)->s, "exec");
     assert_string_equal(want(&p, "Restart", PROP_STRING)->s, "no");
     assert_string_equal(want(&p, "CollectMode", PROP_STRING)->s, "inactive");
@@ -58,7 +58,7 @@ static void a_unit_may_say_itself_when_it_has_started_and_clean_up(void **state)
     s.type = "notify";
     s.argv = argv;
     s.stop_post = last;
-    assert_int_equal(unit_props_of_spec(&s, &p), 0);
+    assert_int_equal(unit_props_of_spec(&s, false, &p), 0);
     assert_string_equal(want(&p, "NotifyAccess", PROP_STRING)->s, "exec");
     assert_true(want(&p, "TimeoutStartUSec", PROP_U64)->u64 == UINT64_MAX);
     assert_ptr_equal(want(&p, "ExecStart", PROP_EXEC)->strings, argv);
@@ -106,7 +106,7 @@ static void tasks_end_before_the_network_does(void **state)
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         struct unit_props p;
         bool found = false;
-        assert_int_equal(unit_props_of_spec(all[i], &p), 0);
+        assert_int_equal(unit_props_of_spec(all[i], false, &p), 0);
         for (const char *const *u = want(&p, "After", PROP_STRINGS)->strings; *u; u++)
             found |= streq(*u, "network.target");
         assert_true(found);
@@ -124,7 +124,7 @@ static void a_task_leaves_the_order_of_shutdown_to_its_allocations_slice(void **
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         struct unit_props p;
         bool network = false, basic = false;
-        assert_int_equal(unit_props_of_spec(all[i], &p), 0);
+        assert_int_equal(unit_props_of_spec(all[i], false, &p), 0);
         for (const char *const *u = want(&p, "After", PROP_STRINGS)->strings; *u; u++) {
             network |= streq(*u, "network.target");
             basic |= streq(*u, "basic.target");
@@ -136,13 +136,33 @@ static void a_task_leaves_the_order_of_shutdown_to_its_allocations_slice(void **
     }
 }
 
+static void an_allocation_leaves_the_order_to_a_root_slice_that_has_all_of_it(void **state)
+{
+    const struct unit_name name = unit_name_slice(&(struct uuid){{1}});
+    struct unit_spec slice = UNIT_SPEC_INIT, task = minimal(), alone = minimal();
+    slice.name = task.slice = name.z;
+    const struct unit_spec *all[] = {&slice, &task, &alone};
+    struct unit_props p;
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        assert_int_equal(unit_props_of_spec(all[i], true, &p), 0);
+        assert_int_equal(!unit_props_find(&p, "After"), all[i] != &alone);
+        unit_props_free(&p);
+    }
+    assert_int_equal(unit_props_of_spec(&slice, false, &p), 0);
+    const char *const *after = want(&p, "After", PROP_STRINGS)->strings;
+    assert_true(unit_props_is_order(after));
+    assert_false(unit_props_is_order(after + 1));
+    assert_false(unit_props_is_order(NULL));
+    unit_props_free(&p);
+}
+
 static void a_task_with_both_streams_needs_no_journal(void **state)
 {
     struct unit_spec s = minimal();
     struct unit_props p;
     s.stdout_fd = 5;
     s.stderr_fd = 6;
-    assert_int_equal(unit_props_of_spec(&s, &p), 0);
+    assert_int_equal(unit_props_of_spec(&s, false, &p), 0);
     assert_string_equal(want(&p, "StandardOutput", PROP_STRING)->s, "null");
     assert_int_equal(want(&p, "StandardOutputFileDescriptor", PROP_FD)->i, 5);
     assert_null(unit_props_find(&p, "StandardError"));
@@ -157,7 +177,7 @@ static void a_slice_carries_limits_only(void **state)
     s.description = "job group[0]";
     s.limits.memory_max = 1 << 20;
     assert_int_equal(unit_spec_check(&s, NULL), 0);
-    assert_int_equal(unit_props_of_spec(&s, &p), 0);
+    assert_int_equal(unit_props_of_spec(&s, false, &p), 0);
     assert_non_null(unit_props_find(&p, "MemoryMax"));
     assert_non_null(unit_props_find(&p, "MemoryAccounting"));
     assert_null(unit_props_find(&p, "ExecStart"));
@@ -191,7 +211,7 @@ static void sandbox_fields_become_their_properties(void **state)
     s.kill_timeout = 5 * NSEC_SEC;
     s.main_first = true;
     assert_int_equal(unit_spec_check(&s, NULL), 0);
-    assert_int_equal(unit_props_of_spec(&s, &p), 0);
+    assert_int_equal(unit_props_of_spec(&s, false, &p), 0);
     assert_int_equal(want(&p, "BindPaths", PROP_BINDS)->u64, 1);
     assert_int_equal(want(&p, "BindReadOnlyPaths", PROP_BINDS)->u64, 0);
     assert_string_equal(want(&p, "DevicePolicy", PROP_STRING)->s, "closed");
@@ -266,6 +286,7 @@ int main(void)
         cmocka_unit_test(limits_keep_unset_none_and_zero_apart),
         cmocka_unit_test(tasks_end_before_the_network_does),
         cmocka_unit_test(a_task_leaves_the_order_of_shutdown_to_its_allocations_slice),
+        cmocka_unit_test(an_allocation_leaves_the_order_to_a_root_slice_that_has_all_of_it),
         cmocka_unit_test(a_task_with_both_streams_needs_no_journal),
         cmocka_unit_test(a_slice_carries_limits_only),
         cmocka_unit_test(sandbox_fields_become_their_properties),
