@@ -1,14 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "http/answers.h"
 
+#include <microhttpd.h>
+
 #include "acl/acl.h"
 #include "base/hash.h"
+
+static void drop_response(struct kept_answer *a)
+{
+    if (a->response)
+        MHD_destroy_response(a->response);
+    a->response = NULL;
+}
 
 void answer_unref(void *answer)
 {
     struct kept_answer *a = answer;
     if (!a || __atomic_sub_fetch(&a->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
+    drop_response(a);
     acl_unref(a->key.acl);
     buf_free(&a->plain);
     buf_free(&a->packed);
@@ -33,20 +43,25 @@ static bool is_for(const struct kept_answer *a, const struct answer_key *k)
            streq(a->key.token, nonull(k->token));
 }
 
+static uint64_t hash_of(const struct answer_key *k)
+{
+    uint64_t who = hash_bytes(nonull(k->token), strlen(nonull(k->token)), k->coding);
+    return hash_bytes(k->uri, strlen(k->uri), who);
+}
+
 /* With the lock held. The one that has this answer, else of a few that might the one whose loss
  * costs least. */
 static struct answer_slot *slot_of(struct answers *all, const struct answer_key *k)
 {
     enum { CHOICES = 4 };
-    uint64_t who = hash_bytes(nonull(k->token), strlen(nonull(k->token)), k->coding);
-    size_t first = hash_bytes(k->uri, strlen(k->uri), who) % (ANSWERS_SLOTS - CHOICES + 1);
-    struct answer_slot *least = &all->slots[first];
-    for (struct answer_slot *s = least; s < &all->slots[first + CHOICES]; s++) {
-        if (is_for(s->answer, k))
+    uint64_t hash = hash_of(k);
+    struct answer_slot *first = &all->slots[hash % (ANSWERS_SLOTS - CHOICES + 1)], *least = first;
+    for (struct answer_slot *s = first; s < first + CHOICES; s++)
+        if (s->hash == hash && is_for(s->answer, k))
             return s;
+    for (struct answer_slot *s = first; s < first + CHOICES; s++)
         if (bytes_of(s->answer) < bytes_of(least->answer))
             least = s;
-    }
     return least;
 }
 
@@ -91,6 +106,8 @@ struct kept_answer *answers_begin(struct answers *all, const struct answer_key *
     if (is_free)
         forget(all, slot);
     pthread_mutex_unlock(&all->lock);
+    if (is_free)
+        drop_response(old);
     return is_free ? answer_ref(old) : answer_new(key);
 }
 
@@ -112,7 +129,7 @@ void answers_keep(struct answers *all, struct kept_answer *a)
     if (!slot->answer && bytes_of(a) <= ANSWERS_BYTES) {
         while (all->bytes + bytes_of(a) > ANSWERS_BYTES)
             forget(all, least_asked(all));
-        *slot = (struct answer_slot){answer_ref(a), all->sweeps};
+        *slot = (struct answer_slot){answer_ref(a), hash_of(&a->key), all->sweeps};
         all->bytes += bytes_of(a);
     }
     pthread_mutex_unlock(&all->lock);

@@ -8,6 +8,7 @@
 #include "http/rows.h"
 
 struct acl;
+struct MHD_Response;
 
 struct answer_key {
     const char *uri, *token; /* token: or NULL */
@@ -22,10 +23,12 @@ struct kept_answer {
     uint64_t version, index;  /* of the whole state, and X-Nomad-Index */
     struct buf plain, packed; /* packed: empty where the plain one is sent */
     struct rows rows;         /* of `plain`, if it is a list that has them */
+    /* Set once, by whoever sends it first with the usual headers; borrows the text. */
+    struct MHD_Response *_Atomic response;
 };
 
 enum {
-    ANSWERS_SLOTS = 256,
+    ANSWERS_SLOTS = 1024,
     ANSWERS_BYTES = 64 << 20,
     ANSWERS_SWEEPS = 12, /* that an answer outlasts without being asked for */
 };
@@ -36,6 +39,7 @@ struct answers {
     uint64_t sweeps;
     struct answer_slot {
         struct kept_answer *answer;
+        uint64_t hash;  /* of its key */
         uint64_t asked; /* `sweeps` at that time */
     } slots[ANSWERS_SLOTS];
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <stdatomic.h>
 #include <stdio.h>
 
 #include "base/digits.h"
@@ -143,8 +144,8 @@ static const char *error_in(const struct http_response *r)
     return r->status >= 400 && has_prefix(nonull(r->content_type), "text/plain") ? r->body.p : NULL;
 }
 
-/* Takes the body. */
-static struct MHD_Response *response_of(struct http_exchange *x)
+/* Takes the body. A kept one is borrowed: the exchange outlasts its sending. */
+static struct MHD_Response *body_of(struct http_exchange *x)
 {
     cleanup_buf struct buf fresh = {0};
     struct buf *plain = x->kept ? &x->kept->plain : &x->resp.body,
@@ -152,27 +153,25 @@ static struct MHD_Response *response_of(struct http_exchange *x)
     if (!x->kept)
         coding_pack(x->coding, buf_str(plain), packed);
     struct buf *sent = packed->n ? packed : plain;
-    struct MHD_Response *m = MHD_create_response_from_buffer_with_free_callback_cls(
-        sent->failed ? 0 : sent->n, sent->p, x->kept ? answer_unref : free,
-        x->kept ? (void *)x->kept : sent->p);
+    struct MHD_Response *m = MHD_create_response_from_buffer_with_free_callback(
+        sent->failed ? 0 : sent->n, sent->p, x->kept ? NULL : free);
     if (!m)
         return NULL;
     if (sent == packed)
         MHD_add_response_header(m, "Content-Encoding", coding_name(x->coding));
-    if (!take_ptr(x->kept))
+    if (!x->kept)
         *sent = (struct buf){0};
     buf_free(&x->resp.body);
     return m;
 }
 
-static enum MHD_Result respond(struct http_exchange *x)
+static struct MHD_Response *response_of(struct http_exchange *x)
 {
-    struct http_response *r = &x->resp;
+    const struct http_response *r = &x->resp;
     char z[32];
-    exchange_note_end(x, r->status, error_in(r));
-    struct MHD_Response *m = response_of(x);
+    struct MHD_Response *m = body_of(x);
     if (!m)
-        return MHD_NO;
+        return NULL;
     if (r->content_type)
         MHD_add_response_header(m, "Content-Type", r->content_type);
     MHD_add_response_header(m, "Vary", "Accept-Encoding");
@@ -190,8 +189,22 @@ static enum MHD_Result respond(struct http_exchange *x)
         MHD_add_response_header(m, "X-Nomad-LastContact", z);
         MHD_add_response_header(m, "X-Nomad-KnownLeader", r->known_leader ? "true" : "false");
     }
+    return m;
+}
+
+/* On the leader, all who get a kept answer get the same headers, too. */
+static enum MHD_Result respond(struct http_exchange *x)
+{
+    const struct http_response *r = &x->resp;
+    bool is_usual = x->kept && x->kept->index == r->index && r->known_leader && !r->last_contact;
+    struct MHD_Response *shared = is_usual ? x->kept->response : NULL;
+    exchange_note_end(x, r->status, error_in(r));
+    struct MHD_Response *m = shared ?: response_of(x);
+    if (!m)
+        return MHD_NO;
     enum MHD_Result ok = MHD_queue_response(x->conn, (unsigned)r->status, m);
-    MHD_destroy_response(m);
+    if (!shared && !(is_usual && atomic_compare_exchange_strong(&x->kept->response, &shared, m)))
+        MHD_destroy_response(m);
     log_debug("http", "request complete: path=%s status=%d duration_us=%lld", x->raw_uri, r->status,
               (long long)((now_mono() - x->started) / NSEC_USEC));
     return ok;

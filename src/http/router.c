@@ -21,6 +21,8 @@ int http_error(struct http_response *resp, int status, const char *fmt, ...)
 static int match(const char *pattern, struct str path, struct str *ret_id)
 {
     size_t before = 0;
+    if (pattern[1] == 'v' && (path.n < 5 || pattern[4] != path.p[4]))
+        return -1; /* most differ right behind "/v1/" */
     while (pattern[before] == path.p[before] && pattern[before] && pattern[before] != '*')
         before++;
     *ret_id = str_n("", 0);

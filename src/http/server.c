@@ -338,6 +338,7 @@ int http_server_set_headers(struct http_server *s, const struct smap *headers)
     s->headers = copy;
     pthread_mutex_unlock(&s->lock);
     arena_free(old);
+    answers_clear(&s->answers); /* they have the old ones */
     return 0;
 }
 
