@@ -122,6 +122,11 @@ static inline bool node_is_away(const struct node *n)
 {
     return n->status == NODE_DOWN || n->status == NODE_DISCONNECTED;
 }
+/* What ran there counts no more. NULL: it is gone. */
+static inline bool node_is_lost(const struct node *n)
+{
+    return !n || (node_is_away(n) && !n->held);
+}
 /* Every node is in the pool "all". */
 static inline bool node_in_pool(const struct node *n, const char *pool)
 {

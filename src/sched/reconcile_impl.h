@@ -68,11 +68,6 @@ struct reconciler {
 };
 
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client);
-static inline bool node_is_lost(const struct node *n)
-{
-    return !n || (node_is_away(n) && !n->held);
-}
-
 bool node_lost(const struct reconciler *r, const struct allocation *x);
 /* Somebody wants another in its place. */
 static inline bool alloc_is_forced(const struct allocation *x)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "sched/feasible.h"
 #include "sched/sched.h"
 
 struct look {
@@ -68,6 +69,49 @@ static bool has_enough(const struct deployment_state *s, struct counted c)
                                              : c.healthy >= s->desired_total;
 }
 
+/* --- the nodes of a system job --- */
+
+static bool may_use(const struct feasible *f, const struct node *n)
+{
+    return node_is_ready(n) && feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
+}
+
+/* The deployment's allocations that go on where no new one may be placed. */
+static int64_t count_kept(const struct look *l, const struct feasible *f)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    int64_t kept = 0;
+    state_allocs_by_deployment(&it, l->snap, &l->d->id);
+    while ((x = state_next(&it))) {
+        if (alloc_terminal(x) || !streq(x->task_group, f->group->name))
+            continue;
+        const struct node *n = state_get_node(l->snap, &x->node_id);
+        kept += !node_is_lost(n) && !may_use(f, n);
+    }
+    return kept;
+}
+
+/* 1: the group wants more than its nodes can give. -ENOMEM. */
+static int wants_too_many(const struct look *l, const struct task_group *g,
+                          const struct deployment_state *s)
+{
+    struct feasible *f = NULL;
+    struct state_iter it;
+    const struct node *n;
+    int64_t places = 0;
+    int r = feasible_new(l->job, g, NULL, &f);
+    if (r < 0)
+        return r == -ENOMEM ? r : 0;
+    state_iter_all(&it, l->snap, TABLE_NODES);
+    while (places < s->desired_total && (n = state_next(&it)))
+        places += may_use(f, n) ? g->count : 0;
+    if (places < s->desired_total)
+        places += count_kept(l, f);
+    feasible_free(f);
+    return places < s->desired_total;
+}
+
 /* --- what follows --- */
 
 static struct command *with_eval(struct arena *a, uint64_t seed[2], enum command_type type,
@@ -118,7 +162,7 @@ static void look_again(struct duty_result *out, nsec_t at)
         out->next = at;
 }
 
-/* All are healthy: the scheduler ends it, unless it finds more to do. */
+/* The scheduler counts anew what it wants, and ends it unless it finds more to do. */
 static int look_for_end(struct look *l)
 {
     struct command *c = with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
@@ -128,6 +172,7 @@ static int look_for_end(struct look *l)
 static int look_at(struct look *l)
 {
     bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
+    bool shrunk = false;
     for (size_t i = 0; i < l->d->task_groups.n; i++) {
         const struct deployment_state *s = l->d->task_groups.items[i].value;
         const struct task_group *g = job_find_group(l->job, l->d->task_groups.items[i].key);
@@ -136,6 +181,10 @@ static int look_at(struct look *l)
         struct counted c = count(l, g, s);
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
         bool late_here = !enough && is_late(l, s, c);
+        int too_many = !enough && job_runs_everywhere(l->job) ? wants_too_many(l, g, s) : 0;
+        if (too_many < 0)
+            return too_many;
+        shrunk |= too_many;
         hopeless |= c.hopeless;
         late |= late_here;
         revert |= (c.hopeless || late_here) && s->auto_revert;
@@ -147,9 +196,9 @@ static int look_at(struct look *l)
     }
     if (hopeless || late)
         return fail(l, hopeless ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE, revert);
-    if (waits)
-        return promotes && !change(l, DEPLOYMENT_PROMOTE) ? -ENOMEM : 0;
-    return all ? look_for_end(l) : 0;
+    if (waits && promotes)
+        return change(l, DEPLOYMENT_PROMOTE) ? 0 : -ENOMEM;
+    return shrunk || (all && !waits) ? look_for_end(l) : 0;
 }
 
 static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
@@ -168,11 +217,13 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     return r;
 }
 
-/* Deployments, and the health of what belongs to one. */
-static bool cares(const struct store_change *c, bool busy unused_arg)
+/* Deployments, the health of what belongs to one, and nodes that one may have counted on. */
+static bool cares(const struct store_change *c, bool busy)
 {
     if (c->table == TABLE_DEPLOYMENTS)
         return c->now;
+    if (c->table == TABLE_NODES)
+        return busy && c->old && node_is_ready(state_data(c->old));
     const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;
     return x && !uuid_is_zero(&x->deployment_id) &&
            deployment_health_of(x) != deployment_health_of(state_data(c->old));

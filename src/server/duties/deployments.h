@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What the leader does for deployments under way; the scheduler does their steps.
  *  - When all allocations are healthy, the job is looked at once more: that ends it.
+ *  - So it is when a system job wants more than its nodes can give: a node that has nothing of the
+ *    job, or only stops being eligible, makes no evaluation of it when it goes.
  *  - Canaries that are all healthy are promoted, where their groups ask for that.
  *  - A deployment fails when an allocation is unhealthy and nothing may take its place, or when a
  *    group has made no progress until its deadline, though not for lack of room alone. Where the

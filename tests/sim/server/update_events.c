@@ -372,7 +372,7 @@ static bool job_is_stopped(struct moment *m)
     return true;
 }
 
-static bool node_is_lost(struct moment *m, const struct allocation *a)
+static bool loses_node(struct moment *m, const struct allocation *a)
 {
     if (a)
         server_node_expired(world_server(), &a->node_id, NODE_IS_LOST);
@@ -380,16 +380,16 @@ static bool node_is_lost(struct moment *m, const struct allocation *a)
 }
 static bool old_one_is_lost(struct moment *m)
 {
-    return node_is_lost(m, any_living(m->snap, false, false));
+    return loses_node(m, any_living(m->snap, false, false));
 }
 static bool canary_is_lost(struct moment *m)
 {
-    return node_is_lost(m, any_living(m->snap, true, true));
+    return loses_node(m, any_living(m->snap, true, true));
 }
 
 static bool new_one_is_lost(struct moment *m)
 {
-    return node_is_lost(m, any_living(m->snap, false, true));
+    return loses_node(m, any_living(m->snap, false, true));
 }
 
 static bool node_returns(struct moment *m)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'login', 'node', 'peers', 'report', 'restore', 'route', 'scheduling', 'services', 'turns', 'variables', 'vault']
+foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'deployments', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'login', 'node', 'peers', 'report', 'restore', 'route', 'scheduling', 'services', 'turns', 'variables', 'vault']
   test(
     'server-' + t,
     executable(

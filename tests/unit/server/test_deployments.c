@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Scheduler and duty together: a system job's deployment wants no more than its nodes can give. */
+#include "server/duties/deployments.h"
+#include "server/duties/scheduling.h"
+#include "tests/unit/server/fixture.h"
+#include "tests/unit/cmocka_all.h"
+
+enum { NODES = 3, SMALL = NODES };
+
+struct lead {
+    struct fx *f;
+    struct venv v;
+    struct scheduling *s;
+    struct deployment_options options;
+    struct duty *duty;
+    unsigned evals;
+};
+
+static int open_lead(void **state)
+{
+    struct lead *x = calloc(1, sizeof(*x));
+    void *f;
+    fx_setup(&f);
+    x->f = f;
+    venv_init(&x->v, 1, NOW, x->f->st, 0);
+    x->s = scheduling_new(&x->v.env, x->f->st);
+    x->duty = duty_new(&x->v.env, x->f->st, &deployment_rules, &x->options);
+    scheduling_start(x->s);
+    duty_start(x->duty);
+    *state = x;
+    return 0;
+}
+
+static void freed_cb(void *ctx)
+{
+}
+
+static int close_lead(void **state)
+{
+    struct lead *x = *state;
+    void *f = x->f;
+    duty_stop(x->duty);
+    duty_free(x->duty, freed_cb, NULL);
+    scheduling_stop(x->s);
+    scheduling_free(x->s, freed_cb, NULL);
+    while (venv_step(&x->v))
+        ;
+    venv_free(&x->v);
+    fx_teardown(&f);
+    free(x);
+    return 0;
+}
+
+/* And all that follows from it. */
+static void apply(struct lead *x, struct command *c)
+{
+    x->f->index = x->v.index;
+    c->now = x->v.now;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    x->v.index = x->f->index;
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+}
+
+static void register_node(struct lead *x, struct node *n)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_REGISTER);
+    c->node_register.node = n;
+    apply(x, c);
+}
+
+/* The last has room for 400 MHz, and a rack of its own. */
+static struct node *node_of(struct lead *x, unsigned number)
+{
+    struct node *n = fx_node(x->f, number);
+    smap_set(x->f->a, &n->meta, "rack", number == SMALL ? "b" : "a");
+    if (number == SMALL)
+        n->resources->cpu->shares = 400;
+    return n;
+}
+
+static void add_nodes(struct lead *x)
+{
+    for (unsigned i = 1; i <= NODES; i++)
+        register_node(x, node_of(x, i));
+}
+
+static struct job *system_job(struct lead *x, int64_t mhz)
+{
+    struct job *j = fx_job(x->f, "web", 1);
+    struct task_group *g = j->task_groups.items[0];
+    j->type = JOB_SYSTEM;
+    g->update = model_new(&update_strategy_schema, x->f->a);
+    g->update->max_parallel = NODES;
+    g->update->stagger = UPDATE_STAGGER;
+    g->update->progress_deadline = 10 * NSEC_MIN;
+    ((struct task *)g->tasks.items[0])->resources->cpu = mhz;
+    return j;
+}
+
+static struct job *constrain(struct lead *x, struct job *j, struct constraint like)
+{
+    objs_add(x->f->a, &j->constraints, arena_memdup(x->f->a, &like, sizeof(like)));
+    return j;
+}
+
+static void register_job(struct lead *x, struct job *j)
+{
+    struct command *c = fx_command(x->f, CMD_JOB_REGISTER);
+    c->job_register.job = j;
+    objs_add(x->f->a, &c->evals, fx_eval(x->f, ++x->evals, j->id));
+    apply(x, c);
+}
+
+/* Clients do what they were told, and all goes well. */
+static void report(struct lead *x)
+{
+    struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
+    struct state_iter it;
+    const struct allocation *a;
+    state_allocs_by_job(&it, fx_snap(x->f), "default", "web");
+    while ((a = state_next(&it))) {
+        struct allocation *u = model_new(&allocation_schema, x->f->a);
+        u->id = a->id;
+        u->client_status = a->desired_status == ALLOC_RUN ? ALLOC_RUNNING : ALLOC_COMPLETE;
+        u->deployment_status = model_new(&alloc_deployment_status_schema, x->f->a);
+        u->deployment_status->healthy = 1;
+        objs_add(x->f->a, &c->alloc_client.allocs, u);
+    }
+    apply(x, c);
+}
+
+static const char *standing(struct lead *x)
+{
+    const struct deployment *d = state_latest_deployment(fx_snap(x->f), "default", "web");
+    const struct deployment_state *s = omap_get(&d->task_groups, "g");
+    return arena_printf(x->f->a, "%s %lld/%lld", enum_text(&deployment_status_texts, d->status),
+                        (long long)s->healthy, (long long)s->desired_total);
+}
+
+static void wait_for_room(struct lead *x, struct job *j)
+{
+    add_nodes(x);
+    register_job(x, j);
+    report(x);
+    assert_string_equal(standing(x), "running 2/3");
+}
+
+static void set_down(struct lead *x, unsigned node, bool held)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', node);
+    c->node_status.status = NODE_DOWN;
+    c->node_status.held = held;
+    apply(x, c);
+}
+
+static void set_ineligible(struct lead *x, unsigned node)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_ELIGIBILITY);
+    c->node_eligibility.id = fx_id('n', node);
+    c->node_eligibility.eligibility = NODE_INELIGIBLE;
+    apply(x, c);
+}
+
+static void a_node_without_room_is_not_waited_for_once_it_is_down(void **state)
+{
+    struct lead *x = *state;
+    wait_for_room(x, system_job(x, 500));
+    set_down(x, SMALL, false);
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
+static void a_node_without_room_is_not_waited_for_once_it_is_purged(void **state)
+{
+    struct lead *x = *state;
+    wait_for_room(x, system_job(x, 500));
+    struct command *c = fx_command(x->f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', SMALL);
+    apply(x, c);
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
+static void a_node_that_the_job_may_not_use_does_not_make_up_for_one_that_goes(void **state)
+{
+    struct lead *x = *state;
+    const struct constraint not_there = {"${node.unique.name}", "node-4", "!="};
+    register_node(x, node_of(x, 4));
+    wait_for_room(x, constrain(x, system_job(x, 500), not_there));
+    set_ineligible(x, SMALL);
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
+static void an_old_version_is_not_waited_for_once_its_node_is_ineligible(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, system_job(x, 300));
+    report(x);
+    register_job(x, system_job(x, 500));
+    report(x);
+    assert_string_equal(standing(x), "running 2/3");
+    set_ineligible(x, SMALL);
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
+static void what_runs_on_a_closed_node_still_counts_and_costs_no_evaluation(void **state)
+{
+    struct lead *x = *state;
+    wait_for_room(x, system_job(x, 500));
+    uint64_t before = x->v.index;
+    set_ineligible(x, 1);
+    set_down(x, 2, true);
+    assert_int_equal(x->v.index, before + 2);
+    assert_string_equal(standing(x), "running 2/3");
+}
+
+#define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(a_node_without_room_is_not_waited_for_once_it_is_down),
+        T(a_node_without_room_is_not_waited_for_once_it_is_purged),
+        T(a_node_that_the_job_may_not_use_does_not_make_up_for_one_that_goes),
+        T(an_old_version_is_not_waited_for_once_its_node_is_ineligible),
+        T(what_runs_on_a_closed_node_still_counts_and_costs_no_evaluation),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
