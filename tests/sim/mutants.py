@@ -243,6 +243,12 @@ REGION = [
         ".doubtful = less",
     ),
     (
+        "a client ends what the servers have forgotten",
+        "src/client/node/client_follow.c",
+        "if (ar->removed || mentioned(reply, ar))",
+        "if (is_unfinished(ar) || ar->removed || mentioned(reply, ar))",
+    ),
+    (
         "what servers without a state do not know goes on until one is restored",
         "src/client/node/listing.c",
         "return l->other_state && list->allocs.n == 0;",

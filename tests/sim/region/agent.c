@@ -440,12 +440,29 @@ void agent_free(struct agent *m)
     vec_free(&m->cut_short);
     vec_free(&m->done);
     vec_free(&m->wiped);
+    vec_free(&m->given_up);
     box_free(&m->box);
 }
 
 /* ---- what must hold ---- */
 
 #define PATIENCE (25 * NSEC_SEC) /* a poll that was lost, clocks that differ, a slow end */
+
+void agent_note_reaped(struct agent *m, const struct allocation *a)
+{
+    const struct given_up lost = {a->id, a->modify_time};
+    if (a->client_status == ALLOC_LOST && vec_push(&m->given_up, lost) < 0)
+        abort();
+}
+
+/* Its client has as long to hear of that as if the servers had kept it. */
+static bool was_just_given_up(const struct agent *m, const struct uuid *alloc)
+{
+    for (size_t i = 0; i < m->given_up.n; i++)
+        if (uuid_eq(&m->given_up.items[i].alloc, alloc))
+            return now_of(m) - m->given_up.items[i].at <= PATIENCE;
+    return false;
+}
 
 static const char *stray(const struct agent *m, const struct snap *snap,
                          const struct alloc_runner *ar)
@@ -454,7 +471,7 @@ static const char *stray(const struct agent *m, const struct snap *snap,
     if (m->g->chaos && ar->home.alloc->alloc_modify_index > state_index(snap))
         return NULL; /* so may other servers be */
     if (!a)
-        return "nobody knows of it";
+        return was_just_given_up(m, &ar->home.id) ? NULL : "nobody knows of it";
     if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > PATIENCE)
         return "it was to stop";
     return alloc_client_terminal(a) && a->client_status != ALLOC_LOST ? "it had ended" : NULL;

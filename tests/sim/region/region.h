@@ -46,6 +46,12 @@ struct voter { /* a server */
 
 struct client;
 
+/* An allocation that the servers declared lost, and have forgotten since. */
+struct given_up {
+    struct uuid alloc;
+    nsec_t at; /* its last change */
+};
+
 struct agent { /* a client agent, and its machine */
     struct region *g;
     struct host *h;
@@ -58,6 +64,7 @@ struct agent { /* a client agent, and its machine */
     VEC(struct uuid) done;           /* batch work that has ended well since the host started */
     VEC(struct uuid) cut_short;      /* batch work that was stopped */
     VEC(struct uuid) wiped;          /* whose data went, as people do once a host is drained */
+    VEC(struct given_up) given_up;
 };
 
 /* Hashes of an entry, and of the state after it. 0: not known. */
@@ -123,6 +130,8 @@ void agent_free(struct agent *m);
 size_t agent_end(const struct agent *m);
 /* Its drain is over, and its disk is emptied. */
 void agent_check_empty(struct agent *m);
+/* The servers are about to forget it. */
+void agent_note_reaped(struct agent *m, const struct allocation *a);
 /* What runs on all hosts against what the servers say. */
 void agents_check(struct region *g);
 void agents_rest(struct region *g);

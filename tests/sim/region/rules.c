@@ -20,6 +20,16 @@ static struct applied *applied_at(struct region *g, uint64_t index)
     return &g->applied.items[index];
 }
 
+static void note_reaped(struct region *g, const struct uuids *ids)
+{
+    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
+    for (size_t i = 0; i < ids->n; i++) {
+        const struct allocation *a = state_get_alloc(snap, &ids->items[i]);
+        if (a)
+            agent_note_reaped(&g->agents[a->node_id.b[0] / 2], a);
+    }
+}
+
 void rules_before(struct voter *m, const struct raft_entry *e)
 {
     struct region *g = m->g;
@@ -40,6 +50,10 @@ void rules_before(struct voter *m, const struct raft_entry *e)
         world_fail(&g->w, "time goes back by %lld ms in the log",
                    (long long)((g->stamped - fresh.c->now) / NSEC_MSEC));
     g->stamped = fresh.c->now;
+    if (fresh.c->type == CMD_REAP) {
+        note_reaped(g, &fresh.c->reap.orphans);
+        note_reaped(g, &fresh.c->reap.allocs);
+    }
     /* What was on its way when an older state came back is the state machine's to refuse. */
     if (!g->restored_at || g->w.v.now - g->restored_at > NSEC_SEC)
         check_before(&g->w, fresh.c);
