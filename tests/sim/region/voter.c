@@ -160,6 +160,15 @@ static void on_applied(void *ctx, struct replica *r, const struct raft_entry *e)
     }
 }
 
+static bool may_save(void *ctx, struct replica *r)
+{
+    struct voter *m = ctx;
+    void *pin = server_machine.snapshot_pin(&m->s, r->applied, 0);
+    if (pin)
+        server_machine.snapshot_unpin(&m->s, pin);
+    return pin;
+}
+
 static int save(void *ctx, struct replica *r, struct raft_sink *to, struct err *err)
 {
     struct voter *m = ctx;
@@ -433,6 +442,7 @@ void voter_init(struct region *g, size_t number)
     m->r.ctx = m;
     m->r.applied_cb = on_applied;
     m->r.save_cb = save;
+    m->r.may_save_cb = may_save;
     m->r.load_cb = load;
     m->r.read_cb = on_read;
     list_init(&m->letters);

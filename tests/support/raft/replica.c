@@ -345,6 +345,8 @@ static int take_snapshot(struct replica *r, struct err *err)
 {
     struct raft_sink *s = NULL;
     uint64_t bytes, term = raft_term_at(r->raft, r->applied);
+    if (r->may_save_cb && !r->may_save_cb(r->ctx, r))
+        return 0;
     int e = raft_sink_open(&r->disk.fs, DIR, r->applied, term,
                            raft_configuration_at(r->raft, r->applied), &s, err);
     if (e >= 0)

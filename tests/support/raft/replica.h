@@ -63,6 +63,7 @@ struct replica {
     /* A state of the test's own, changed in applied_cb: into a snapshot, and back. Both or none. */
     int (*save_cb)(void *ctx, struct replica *r, struct raft_sink *to, struct err *err);
     int (*load_cb)(void *ctx, struct replica *r, struct raft_source *from, struct err *err);
+    bool (*may_save_cb)(void *ctx, struct replica *r); /* false: no snapshot now. May be NULL */
 };
 void replica_init(struct replica *r, uint8_t number, uint64_t seed);
 void replica_free(struct replica *r);

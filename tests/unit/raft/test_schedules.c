@@ -208,11 +208,34 @@ static void an_older_terms_entry_is_not_committed_by_counting(void **state)
     cluster_end(&c);
 }
 
+static bool never(void *ctx, struct replica *r)
+{
+    return false;
+}
+
+static void a_snapshot_waits_until_the_state_may_be_saved(void **state)
+{
+    struct cluster c;
+    cluster_start(&c);
+    c.r[A].snapshot_every = 1;
+    c.r[A].may_save_cb = never;
+    lead(&c, A);
+    assert_int_equal(replica_propose(&c.r[A], c.now, 1), 0);
+    run(&c, 500);
+    assert_int_equal(c.r[A].snap_index, 0);
+    c.r[A].may_save_cb = NULL;
+    assert_int_equal(replica_propose(&c.r[A], c.now, 2), 0);
+    run(&c, 500);
+    assert_int_equal(c.r[A].snap_index, c.r[A].applied);
+    cluster_end(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_old_leaders_entries_do_not_vouch_for_a_new_ones),
         cmocka_unit_test(an_older_terms_entry_is_not_committed_by_counting),
+        cmocka_unit_test(a_snapshot_waits_until_the_state_may_be_saved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
