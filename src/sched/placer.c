@@ -304,7 +304,7 @@ static int fail_node(struct call *c, const struct place_request *q)
     struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
     if (slot == SLOT_NONE || !run_is_exhausted(&c->run, slot)) {
         c->out->is_late |= q->stop_description && (slot == SLOT_NONE || !c->p->l->ready[slot]);
-        return 0;
+        return q->stop_description ? 0 : imap_add(c->a, &c->out->declined, q->group->name, 1);
     }
     if (m) {
         coalesce(c, q->group->name);

@@ -35,6 +35,9 @@ struct place_result {
                            placed and carry a stop_description; n <= allocs.n */
     const char **stop_descriptions; /* beside `stops` */
     size_t next;                    /* first request not looked at; n_requests when done */
+    /* By group: requests that would add to a node which the group may not use after all, as its
+     * distinct place or its volume is taken. Nothing waits for them. */
+    struct imap declined;
     /* Of all pieces so far: */
     struct omap failed; /* alloc_metric by group: evaluation.failed_tg_allocs */
     struct imap queued; /* requests that failed, by group: evaluation.queued_allocations */

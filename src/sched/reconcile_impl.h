@@ -58,7 +58,8 @@ struct reconciler {
     bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
     bool holds_back; /* the group's update may not go on */
     bool steps_on;   /* of a system job: its update is looked at again after a pause */
-    bool all_done;   /* nothing is left to do for the deployment, as far as seen */
+    bool all_done;   /* nothing is left to do for the deployment, as far as seen, */
+    bool places;     /* ... but for placements */
     /* memo of update_class(): one answer per (old job, group) */
     const struct job *memo_job;
     const struct task_group *memo_group;

@@ -236,12 +236,12 @@ size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
 
 /* --- its beginning and its end --- */
 
+/* But for what is to be placed. */
 static bool is_done(const struct reconciler *r, const struct group_sets *s,
                     const struct reconcile_group *out, const struct rollout *ro, size_t n_replaced)
 {
-    const struct desired_updates *u = &out->updates;
-    if (ro->waits || n_replaced || u->in_place || u->place || s->migrate.n || s->reschedule.n ||
-        s->n_later || out->queued)
+    if (ro->waits || n_replaced || out->updates.in_place || s->migrate.n || s->reschedule.n ||
+        s->n_later)
         return false;
     for (size_t i = 0; i < s->keep.n; i++)
         if (rollout_has(r, s->keep.items[i]) && deployment_health_of(s->keep.items[i]) != 1)
@@ -287,6 +287,7 @@ int rollout_end(struct reconciler *r, struct task_group *g, const struct group_s
         total = MIN(total, g->count);
     r->holds_back = false;
     r->all_done &= is_done(r, s, out, ro, n_replaced);
+    r->places |= u->place || out->queued;
     bool news = !s->ran || n_replaced || u->in_place;
     return ro->on && !r->deployment && total && news ? begin(r, g, total, ro->canaries) : 0;
 }
@@ -304,7 +305,12 @@ int rollout_finish(struct reconciler *r)
     if (!d || deployment_terminal(d))
         return 0;
     out->deployment_id = d->id;
-    out->deployed = !out->begun && deployment_runs(d) && (r->all_done || r->joint);
+    bool may_end = !out->begun && deployment_runs(d);
+    out->deployed = may_end && ((r->all_done && !r->places) || r->joint);
+    if (r->everywhere && deployment_runs(d)) {
+        out->only_places = may_end && r->all_done;
+        out->sized = d;
+    }
     for (size_t i = 0; i < out->n_place; i++) {
         struct place_request *p = &out->place[i];
         p->joins = !p->job && omap_get(&d->task_groups, p->group->name);

@@ -42,27 +42,13 @@ static struct members count_members(const struct reconciler *r, const struct tas
     return m;
 }
 
-/* Nothing goes on without a promotion, though no node may be left for a canary. */
-static int resize(struct reconciler *r, const struct task_group *g, const struct rollout *ro,
-                  int64_t total)
-{
-    if (!ro->known || !deployment_runs(r->deployment) || total == ro->known->desired_total)
-        return 0;
-    struct deployment_state *s = model_new(&deployment_state_schema, r->a);
-    if (!s)
-        return -ENOMEM;
-    s->desired_total = total;
-    s->desired_canaries = MIN(ro->known->desired_canaries, MAX(total, (int64_t)1));
-    return omap_set(r->a, &r->out->resized, g->name, s);
-}
-
 int system_step(struct reconciler *r, struct task_group *g, const struct group_sets *s,
                 struct alloc_list *replaced, const struct rollout *ro, struct reconcile_group *out)
 {
     if (r->frozen)
         return 0;
     const struct members m = count_members(r, g, s);
-    int64_t total = m.all + (int64_t)replaced->n + out->updates.in_place + out->queued;
+    out->wanted = m.all + (int64_t)replaced->n + out->updates.in_place + out->queued;
     size_t limit = rollout_limit(r, g, s, ro), first = r->n_destructive;
     limit -= MIN(limit, m.resting);
     if (ro->canaries > m.canaries && (!r->deployment || deployment_runs(r->deployment)))
@@ -75,5 +61,39 @@ int system_step(struct reconciler *r, struct task_group *g, const struct group_s
     }
     /* The nodes that were chosen may have no room: others are tried then. */
     r->steps_on |= out->rolling_left && (!ro->waits || limit);
-    return resize(r, g, ro, total);
+    return 0;
+}
+
+void reconcile_take_declined(struct reconcile_result *r, const struct imap *declined)
+{
+    int64_t queued = 0;
+    for (size_t i = 0; i < r->n_groups; i++) {
+        struct reconcile_group *g = &r->groups[i];
+        int64_t n;
+        if (imap_get(declined, g->name, &n)) {
+            g->queued -= n;
+            g->wanted -= n;
+        }
+        queued += g->queued;
+    }
+    r->deployed |= r->only_places && !queued;
+}
+
+int reconcile_resized(struct arena *a, const struct reconcile_result *r, struct omap *ret)
+{
+    struct omap resized = {0};
+    for (size_t i = 0; r->sized && i < r->n_groups; i++) {
+        const struct reconcile_group *g = &r->groups[i];
+        const struct deployment_state *known = omap_get(&r->sized->task_groups, g->name);
+        if (!known || g->wanted == known->desired_total)
+            continue;
+        struct deployment_state *s = model_new(&deployment_state_schema, a);
+        if (!s || omap_set(a, &resized, g->name, s) < 0)
+            return -ENOMEM;
+        s->desired_total = g->wanted;
+        /* Nothing goes on without a promotion, though no node may be left for a canary. */
+        s->desired_canaries = MIN(known->desired_canaries, MAX(g->wanted, (int64_t)1));
+    }
+    *ret = resized;
+    return 0;
 }

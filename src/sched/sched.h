@@ -84,6 +84,7 @@ struct reconcile_group {
     const char *name;
     struct desired_updates updates;
     int64_t queued;      /* requests of this group */
+    int64_t wanted;      /* of a system job: allocations that its deployment comes to */
     size_t rolling_left; /* destructive updates held back by update.max_parallel: another
                             evaluation (TRIGGER_ROLLING_UPDATE) is due when an allocation of the
                             new version starts running; of a system job it is among `followups` */
@@ -104,16 +105,24 @@ struct reconcile_result {
     size_t n_followups;
     struct reconcile_group *groups; /* the job's, then those only allocations still name */
     size_t n_groups;
-    size_t rolling_left;       /* sum over the groups */
-    struct deployment *begun;  /* a new one, to be stored before what is placed; or NULL */
-    struct uuid deployment_id; /* the one under way, `begun` too; zero: there is none */
-    bool deployed;             /* ... and nothing is left to do for it */
-    struct omap resized;       /* deployment_state by group: what it wants, as nodes came or went */
+    size_t rolling_left;            /* sum over the groups */
+    struct deployment *begun;       /* a new one, to be stored before what is placed; or NULL */
+    struct uuid deployment_id;      /* the one under way, `begun` too; zero: there is none */
+    bool deployed;                  /* ... and nothing is left to do for it */
+    bool only_places;               /* ... or nothing but what is `queued` */
+    const struct deployment *sized; /* ... if it runs and follows the nodes; else NULL */
 };
 
 /* Everything returned lives in `a` or is borrowed from the input. -ENOMEM. */
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret);
+
+/* After each piece: what the placer has declined (place_result.declined) is wanted no more, and
+ * the deployment may be done without it. */
+void reconcile_take_declined(struct reconcile_result *r, const struct imap *declined);
+/* After the last piece: a deployment_state for each group that wants another number than the
+ * deployment says, as nodes came or went. -ENOMEM. */
+int reconcile_resized(struct arena *a, const struct reconcile_result *r, struct omap *ret);
 
 /* Desired updates by group, for `job plan`. NULL when memory is short. */
 struct plan_annotations *reconcile_annotations(struct arena *a, const struct reconcile_result *r);

@@ -161,14 +161,17 @@ static int add_last(struct eval_run *r, struct command *c)
     return add_marks(r, c) < 0 ? -ENOMEM : objs_add(r->arena, &c->evals, done);
 }
 
-/* With the first entry, since what is placed belongs to it; its end is told with the last. */
-static void add_deployment(struct eval_run *r, struct command *c)
+/* With the first entry, since what is placed belongs to it; its size and its end are told with the
+ * last. */
+static int add_deployment(struct eval_run *r, struct command *c)
 {
+    if (r->placed)
+        reconcile_take_declined(r->todo, &r->placed->declined);
     c->plan.deployment_id = r->todo->deployment_id;
     c->plan.begun = r->todo->begun;
     r->todo->begun = NULL;
-    c->plan.resized = r->todo->resized;
     c->plan.deployed = r->last && r->todo->deployed;
+    return r->last ? reconcile_resized(r->arena, r->todo, &c->plan.resized) : 0;
 }
 
 int run_command(struct eval_run *r, struct buf *out)
@@ -185,8 +188,8 @@ int run_command(struct eval_run *r, struct buf *out)
         c->plan.job_version = r->job->version;
         c->plan.job_modify_index = r->job->job_modify_index;
     }
-    add_deployment(r, c);
-    if (add_untold(r, c) < 0 || add_placed(r, c) < 0 || (r->last && add_last(r, c) < 0))
+    if (add_deployment(r, c) < 0 || add_untold(r, c) < 0 || add_placed(r, c) < 0 ||
+        (r->last && add_last(r, c) < 0))
         return -ENOMEM;
     command_encode(c, r->s->env->command_version, out);
     return out->failed ? -ENOMEM : 0;

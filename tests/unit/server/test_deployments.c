@@ -214,6 +214,32 @@ static void what_runs_on_a_closed_node_still_counts_and_costs_no_evaluation(void
     assert_string_equal(standing(x), "running 2/3");
 }
 
+static const struct constraint one_a_rack = {"${meta.rack}", "1", "distinct_property"};
+
+static void a_node_whose_rack_has_its_allocation_is_not_waited_for(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, constrain(x, system_job(x, 300), one_a_rack));
+    assert_string_equal(standing(x), "running 0/2");
+    report(x);
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
+static void a_rack_without_room_is_waited_for(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, constrain(x, system_job(x, 500), one_a_rack));
+    report(x);
+    assert_string_equal(standing(x), "running 1/2");
+    struct node *n = node_of(x, SMALL);
+    n->resources->cpu->shares = 1000;
+    register_node(x, n);
+    report(x);
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
 int main(void)
@@ -224,6 +250,8 @@ int main(void)
         T(a_node_that_the_job_may_not_use_does_not_make_up_for_one_that_goes),
         T(an_old_version_is_not_waited_for_once_its_node_is_ineligible),
         T(what_runs_on_a_closed_node_still_counts_and_costs_no_evaluation),
+        T(a_node_whose_rack_has_its_allocation_is_not_waited_for),
+        T(a_rack_without_room_is_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
