@@ -117,6 +117,8 @@ int raft_host_read(struct raft_host *h, raft_done_cb cb, void *ctx);
  * written or installed, -EAGAIN when snapshot_pin gave nothing. */
 typedef void (*raft_snapshot_cb)(void *ctx, int r, uint64_t index);
 int raft_host_snapshot(struct raft_host *h, raft_snapshot_cb done_cb, void *ctx);
+/* Nothing has happened for a while: a snapshot is taken early if that shortens the next start. */
+void raft_host_rest(struct raft_host *h);
 
 /* A descriptor of the newest snapshot's file, for reading. -ENOENT: there is none. */
 int raft_host_open_snapshot(const struct raft_host *h);

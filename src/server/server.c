@@ -73,8 +73,8 @@ static int env_confirm(struct server_env *env, void (*cb)(void *ctx, int r), voi
 
 /* --- duties --- */
 
-/* A burst of work leaves freed memory scattered in the heap: give it back once all is quiet. */
-static void trim_when_quiet(struct server *s)
+/* A burst of work leaves freed memory scattered in the heap, and a log that is long to replay. */
+static void tidy_when_quiet(struct server *s)
 {
     uint64_t applied = raft_host_applied(s->raft);
     nsec_t now = s->env->mono(s->env);
@@ -84,6 +84,7 @@ static void trim_when_quiet(struct server *s)
     } else if (s->trimmed_index != applied && now - s->quiet_since > 2 * NSEC_SEC) {
         s->trimmed_index = applied;
         malloc_trim(0);
+        raft_host_rest(s->raft);
     }
 }
 
@@ -93,7 +94,7 @@ static void reclaim(void *ctx)
     bool more = state_reclaim(s->state);
     server_publish_figures(s);
     if (!more)
-        trim_when_quiet(s);
+        tidy_when_quiet(s);
     s->reclaim_timer = s->env->timer(s->env, more ? 0 : NSEC_SEC / 10, reclaim, s);
 }
 

@@ -277,6 +277,28 @@ static void a_large_snapshot_is_not_written_for_a_few_entries(void **state)
     ballast = 0;
 }
 
+static void a_rest_is_used_for_a_snapshot_that_is_worth_it(void **state)
+{
+    struct machine m;
+    struct raft_host_stats s;
+    ballast = 50000;
+    open_machine(&m, *state, (struct raft_host_options){.snapshot_bytes = 64 * 1000});
+    wait_leader(&m);
+    propose(&m, 1);
+    raft_host_rest(m.host);
+    assert_int_equal(m.pins, 0);
+    propose(&m, 300);
+    raft_host_rest(m.host);
+    assert_int_equal(m.pins, 1);
+    for (raft_host_stats(m.host, &s); !s.last_snapshot_index; raft_host_stats(m.host, &s))
+        uv_run(&m.loop, UV_RUN_ONCE);
+    propose(&m, 300); /* little beside the snapshot */
+    raft_host_rest(m.host);
+    assert_int_equal(m.pins, 1);
+    close_machine(&m);
+    ballast = 0;
+}
+
 static void on_snapshot(void *ctx, int r, uint64_t index)
 {
     assert_int_equal(r, 0);
@@ -533,6 +555,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(snapshots_replace_the_log_and_are_restored, make_dir,
                                         remove_dir),
         cmocka_unit_test_setup_teardown(a_large_snapshot_is_not_written_for_a_few_entries, make_dir,
+                                        remove_dir),
+        cmocka_unit_test_setup_teardown(a_rest_is_used_for_a_snapshot_that_is_worth_it, make_dir,
                                         remove_dir),
         cmocka_unit_test_setup_teardown(a_snapshot_can_be_asked_for, make_dir, remove_dir),
         cmocka_unit_test(limits_are_refused_at_once),
