@@ -386,6 +386,8 @@ static int find_summaries(struct rpc_call *call, const struct snap *snap, const 
     for (size_t n = 0, k = 0; n < jobs->n && k < all.n;) {
         size_t i = c->reverse ? jobs->n - 1 - n : n;
         objs_fetch_ahead(&all, k, sizeof(struct job_summary), 1); /* its names */
+        objs_fetch_ahead(jobs, i, 0, 1);
+        objs_fetch_ahead(jobs, i, sizeof(struct job), 1);
         int order = summary_cmp(all.items[k], jobs->items[i]);
         ret->items[i] = order ? NULL : all.items[k];
         n += order >= 0;
@@ -397,6 +399,8 @@ static int find_summaries(struct rpc_call *call, const struct snap *snap, const 
 static void keep_wanted(struct objs *jobs, const struct job_list_args *args)
 {
     size_t kept = 0;
+    if (isempty(args->c.prefix) && isempty(args->node_pool))
+        return;
     for (size_t i = 0; i < jobs->n; i++) {
         const struct job *j = jobs->items[i];
         objs_fetch_ahead(jobs, i, sizeof(*j), 1); /* its names */
