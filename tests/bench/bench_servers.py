@@ -32,6 +32,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 KILLS = 20
 ELECTION = 1.0  # seconds; without raft_multiplier
 OPTIONS = argparse.Namespace()
+NUMBERS = itertools.count()
 PROCESSES = []  # whatever was started
 # Nomad's own server, alone and asking nobody.
 PEER = {
@@ -307,19 +308,35 @@ def streams():
     row("CPU time a change and stream", f"{ours[1]:.0f} µs", beside(ours[1], peers[1]))
 
 
+def change_a_row(server, number):
+    """Of the jobs and of the allocations: one is stopped, and another comes in its place."""
+    path = f"/v1/job/job-{number * 397 % 1000 + 1}/allocations"
+    old = next(a["ID"] for a in server.get(path) if a["DesiredStatus"] == "run")
+    server.http("POST", f"/v1/allocation/{old}/stop", {})
+
+    def replaced():
+        wanted = [a for a in server.get(path) if a["DesiredStatus"] == "run" and a["ID"] != old]
+        return [a["ClientStatus"] for a in wanted] == ["running"] * 10
+
+    wait_until(replaced, 60, "a replacement")
+    time.sleep(0.1)  # what follows from it is not the list's cost
+
+
 def cost_of(server, path, count, coding="identity", fresh=False):
-    """Milliseconds of CPU a request, and bytes. fresh: the state changes before each."""
+    """Milliseconds of CPU a request, and bytes. fresh: the list changes before each. A # in the
+    path is another number each time, so that nothing can have been kept for it."""
     connection, spent = http.client.HTTPConnection(server.address, 4646), []
-    for number in range(count):
+    for number in range(count + 1):
         if fresh:
-            server.http("PUT", "/v1/var/bench", {"Items": {"n": str(number)}})
-            time.sleep(0.005)
+            change_a_row(server, next(NUMBERS))
         cpu = server.cpu()
-        connection.request("GET", path, headers={"Accept-Encoding": coding})
+        connection.request(
+            "GET", path.replace("#", str(number)), headers={"Accept-Encoding": coding}
+        )
         size = len(connection.getresponse().read())
         time.sleep(0.001)  # a thread's time is counted when it rests
         spent.append(server.cpu() - cpu)
-    return statistics.mean(spent) * 1000, size
+    return statistics.mean(spent[1:]) * 1000, size
 
 
 def cost_of_waking(server, path):
@@ -341,6 +358,24 @@ def cost_of_waking(server, path):
     return spent
 
 
+def cost_of_sending(size):
+    """Milliseconds of CPU for nothing but one send() to each of 1000 who wait."""
+    with socket.create_server(("127.77.0.1", 0), backlog=1000) as listener:
+        callers = [socket.create_connection(listener.getsockname()) for _ in range(1000)]
+        ends, answer, spent = [listener.accept()[0] for _ in callers], bytes(size), []
+    for _ in range(3):
+        time.sleep(1)
+        cpu = time.thread_time()
+        for end in ends:
+            end.send(answer)
+        spent.append(time.thread_time() - cpu)
+        for caller in callers:
+            caller.recv(size, socket.MSG_WAITALL)
+    for end in callers + ends:
+        end.close()
+    return statistics.median(spent) * 1000
+
+
 def answers_of(server):
     server.wait_leader()
     fleet, figures = Load("fleet", f"{server.address}:4647", 100), {}
@@ -350,6 +385,7 @@ def answers_of(server):
     fleet.wait("running", 10000)
     time.sleep(5)
     for path, count in (("/v1/jobs", 60), ("/v1/allocations", 15)):
+        figures[f"{path}, for the first time"] = cost_of(server, f"{path}?n=#", count)[0]
         figures[f"{path}, after a change"] = cost_of(server, path, count, fresh=True)[0]
         figures[f"{path}, again"] = cost_of(server, path, count)[0]
         for coding in ("gzip", "zstd, gzip"):
@@ -378,6 +414,7 @@ def answers():
     peers = answers_of(Server(2, peer=True).start()) if OPTIONS.peer else {}
     for name, value in ours.items():
         row(name, f"{value:.4g}", beside(value, peers.get(name)))
+    row("1000 times send() of a job's bytes, and nothing else", f"{cost_of_sending(2600):.4g}")
 
 
 def idle_cpu(server, seconds=30):
@@ -463,7 +500,7 @@ def change(server):
 def wait_together(server, most):
     """Blocking queries for a job, again and again, as it changes."""
     fds = resource.getrlimit(resource.RLIMIT_NOFILE)[0] - 500
-    count = min(most, fds // (4 if server.tls else 2))  # the agent needs so many for each
+    count = min(most, fds // (3 if server.tls else 1))  # the agent needs so many for each
     index = change(server)
     before = server.memory()
     callers = Callers(server, count)
