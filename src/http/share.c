@@ -9,12 +9,13 @@ static const char *uri_to_share(const struct http_exchange *x)
 {
     if (!x->req.uri.n_params)
         return x->raw_uri;
-    char *uri = arena_strdup(x->req.arena, x->raw_uri), *to = uri ? strchr(uri, '?') : NULL;
+    char *uri = arena_strdup(x->req.arena, x->raw_uri), *query = uri ? strchr(uri, '?') : NULL;
+    char *to = query;
     for (const char *from = to; from && *from;) {
         size_t n = 1 + strcspn(from + 1, "&");
         if (!has_prefix(from + 1, "index=") && !has_prefix(from + 1, "wait=")) {
             memmove(to, from, n);
-            *to = '?'; /* whether it is the first or not */
+            *to = to == query ? '?' : '&';
             to += n;
         }
         from += n;

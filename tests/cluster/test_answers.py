@@ -99,3 +99,8 @@ def test_who_waits_shares_with_who_does_not_but_waits_all_the_same(agent):
     assert agent.get(f"/v1/job/team?wait=300ms&namespace=team&index={index}")["ID"] == "team"
     assert time.monotonic() - began > 0.2
     assert agent.http("GET", f"/v1/job/team?index={index - 1}&wait=1ms")[0] == 404
+
+
+def test_a_mistyped_address_spoils_nobodys_answer(agent):
+    assert agent.get("/v1/jobs?namespace=team?meta=true") == []
+    assert [j["ID"] for j in agent.get("/v1/jobs?namespace=team&meta=true")] == ["team"]
