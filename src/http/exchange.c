@@ -81,14 +81,25 @@ void exchange_post(struct http_exchange *x, void (*fn)(void *x))
         exchange_unref(x);
 }
 
-/* With the lock held. One change may end thousands of waits. The library's threads would be woken
- * for each, and look through all suspended connections each time. */
+static void resume_woken(uv_idle_t *idle)
+{
+    struct http_server *s = idle->data;
+    uv_idle_stop(idle);
+    pthread_mutex_lock(&s->lock);
+    list_for_each_safe (it, &s->woken)
+        exchange_resume(list_item(it, struct http_exchange, link));
+    pthread_mutex_unlock(&s->lock);
+}
+
+/* With the lock held, on the loop. One change may end thousands of waits. The library's threads
+ * would be woken for each, and look through all suspended connections each time. */
 static void resume_with_others(struct http_exchange *x)
 {
     if (!x->suspended)
         return;
     list_del(&x->link);
     list_add_tail(&x->server->woken, &x->link);
+    uv_idle_start(x->server->next_turn, resume_woken);
 }
 
 static void on_done(struct rpc_call *call)

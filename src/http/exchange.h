@@ -22,7 +22,7 @@ struct http_server {
     size_t n_listeners;
     struct MHD_Daemon *tasks; /* whose connections those of tasks are; NULL: none came yet */
     uv_timer_t *sweep;
-    uv_prepare_t *turn_end;
+    uv_idle_t *next_turn; /* runs while there is something in `woken` */
     struct http_watches *watches;
     size_t max_body;
     const char *upload_dir;
@@ -33,7 +33,7 @@ struct http_server {
     int refs;                    /* atomic: the owner and every exchange */
     pthread_mutex_t lock;
     struct list waiting;    /* (lock) suspended exchanges */
-    struct list woken;      /* (lock) those that are resumed when the loop's turn ends */
+    struct list woken;      /* (lock) those that are resumed in the loop's next turn */
     struct list websockets; /* (lock) */
     bool stopping;          /* (lock) */
     size_t ending;          /* (lock) resumed by the stop, answer not yet sent */

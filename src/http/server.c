@@ -208,28 +208,18 @@ static void on_sweep(uv_timer_t *t)
     pthread_mutex_unlock(&s->lock);
 }
 
-static void on_turn_end(uv_prepare_t *p)
-{
-    struct http_server *s = p->data;
-    pthread_mutex_lock(&s->lock);
-    list_for_each_safe (it, &s->woken)
-        exchange_resume(list_item(it, struct http_exchange, link));
-    pthread_mutex_unlock(&s->lock);
-}
-
 static int join_loop(struct http_server *s, struct err *err)
 {
     cleanup_free uv_timer_t *sweep = calloc(1, sizeof(*sweep));
-    cleanup_free uv_prepare_t *turn_end = calloc(1, sizeof(*turn_end));
-    if (!sweep || !turn_end || !(s->watches = http_watches_new(s)))
+    cleanup_free uv_idle_t *next_turn = calloc(1, sizeof(*next_turn));
+    if (!sweep || !next_turn || !(s->watches = http_watches_new(s)))
         return err_set(err, -ENOMEM, "http: out of memory or descriptors");
     uv_timer_init(s->loop, s->sweep = take_ptr(sweep));
-    uv_prepare_init(s->loop, s->turn_end = take_ptr(turn_end));
-    s->sweep->data = s->turn_end->data = s;
+    uv_idle_init(s->loop, s->next_turn = take_ptr(next_turn));
+    s->sweep->data = s->next_turn->data = s;
     uv_timer_start(s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
-    uv_prepare_start(s->turn_end, on_turn_end);
     uv_unref((uv_handle_t *)s->sweep);
-    uv_unref((uv_handle_t *)s->turn_end);
+    uv_unref((uv_handle_t *)s->next_turn);
     return 0;
 }
 
@@ -434,7 +424,7 @@ struct http_server *http_server_free(struct http_server *s)
     http_server_stop(s);
     if (s->watches) {
         uv_close((uv_handle_t *)take_ptr(s->sweep), on_closed);
-        uv_close((uv_handle_t *)take_ptr(s->turn_end), on_closed);
+        uv_close((uv_handle_t *)take_ptr(s->next_turn), on_closed);
     }
     s->watches = http_watches_free(s->watches);
     return server_unref(s);
