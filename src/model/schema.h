@@ -216,12 +216,13 @@ int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u);
 int objs_add(struct arena *a, struct objs *l, void *obj);
 
 /* For a loop over a long list of scattered objects, which would wait for memory most of the time:
- * at item i, that part of a later one is brought into the processor's cache. */
+ * at item i, that part of a later one is brought into the processor's cache. Items may be
+ * NULL, and the part may lie before one. */
 static inline void objs_fetch_ahead(const struct objs *l, size_t i, size_t offset, size_t size)
 {
     enum { AHEAD = 8, LINE = 64 };
     for (size_t k = 0; i + AHEAD < l->n && k < size + LINE - 1; k += LINE)
-        __builtin_prefetch((const char *)l->items[i + AHEAD] + offset + MIN(k, size - 1));
+        __builtin_prefetch((void *)((uintptr_t)l->items[i + AHEAD] + offset + MIN(k, size - 1)));
 }
 
 #define OBJS_FOR(type, it, list)                                                                   \

@@ -370,7 +370,7 @@ static int summary_cmp(const struct job_summary *s, const struct job *j)
     return strcmp(s->ns, j->ns) ?: strcmp(s->job_id, j->id);
 }
 
-/* Both tables have the same order, and to walk them in step costs a third of asking for each. */
+/* Both tables have the same order, and in step they can be fetched ahead. */
 static int find_summaries(struct rpc_call *call, const struct snap *snap, const struct objs *jobs,
                           struct objs *ret)
 {
