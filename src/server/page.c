@@ -233,7 +233,7 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
 int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m)
 {
     for (size_t i = 0; call->has_row && i < l->n; i++) {
-        objs_fetch_ahead(l, i, -2 * sizeof(uint64_t), 1); /* about there is the serial number */
+        objs_fetch_ahead(l, i, (size_t)-16, 1); /* about there is the serial number */
         const struct row_key key = {state_serial(l->items[i]),
                                     m.with ? state_serial(m.with->items[i]) : 0};
         if (call->has_row(call, key))
