@@ -1,10 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'deployments', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'login', 'node', 'peers', 'report', 'restore', 'route', 'scheduling', 'services', 'turns', 'variables', 'vault']
+foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'login', 'node', 'peers', 'report', 'restore', 'route', 'services', 'turns', 'variables', 'vault']
   test(
     'server-' + t,
     executable(
       'test-server-' + t,
       'test_' + t + '.c', 'fixture.c',
+      dependencies: [server_test, net_test, cmocka],
+    ),
+    suite: 'unit',
+  )
+endforeach
+foreach t : ['deployments', 'scheduling']
+  test(
+    'server-' + t,
+    executable(
+      'test-server-' + t,
+      'test_' + t + '.c', 'fixture.c', 'leader.c',
       dependencies: [server_test, net_test, cmocka],
     ),
     suite: 'unit',

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Scheduler and duty together: a system job's deployment wants no more than its nodes can give. */
 #include "server/duties/deployments.h"
-#include "server/duties/scheduling.h"
-#include "tests/unit/server/fixture.h"
+#include "tests/unit/server/leader.h"
 #include "tests/unit/cmocka_all.h"
 
 enum { NODES = 3, SMALL = NODES };
 
 struct lead {
-    struct fx *f;
-    struct venv v;
-    struct scheduling *s;
+    struct leader l;
     struct deployment_options options;
     struct duty *duty;
     unsigned evals;
@@ -19,13 +16,8 @@ struct lead {
 static int open_lead(void **state)
 {
     struct lead *x = calloc(1, sizeof(*x));
-    void *f;
-    fx_setup(&f);
-    x->f = f;
-    venv_init(&x->v, 1, NOW, x->f->st, 0);
-    x->s = scheduling_new(&x->v.env, x->f->st);
-    x->duty = duty_new(&x->v.env, x->f->st, &deployment_rules, &x->options);
-    scheduling_start(x->s);
+    leader_open(&x->l);
+    x->duty = duty_new(&x->l.v.env, x->l.f->st, &deployment_rules, &x->options);
     duty_start(x->duty);
     *state = x;
     return 0;
@@ -38,15 +30,9 @@ static void freed_cb(void *ctx)
 static int close_lead(void **state)
 {
     struct lead *x = *state;
-    void *f = x->f;
     duty_stop(x->duty);
     duty_free(x->duty, freed_cb, NULL);
-    scheduling_stop(x->s);
-    scheduling_free(x->s, freed_cb, NULL);
-    while (venv_step(&x->v))
-        ;
-    venv_free(&x->v);
-    fx_teardown(&f);
+    leader_close(&x->l);
     free(x);
     return 0;
 }
@@ -54,16 +40,14 @@ static int close_lead(void **state)
 /* And all that follows from it. */
 static void apply(struct lead *x, struct command *c)
 {
-    x->f->index = x->v.index;
-    c->now = x->v.now;
-    assert_int_equal(fx_apply(x->f, c)->code, 0);
-    x->v.index = x->f->index;
-    venv_run(&x->v, x->v.now + NSEC_SEC);
+    c->now = x->l.v.now;
+    leader_apply(&x->l, c);
+    venv_run(&x->l.v, x->l.v.now + NSEC_SEC);
 }
 
 static void register_node(struct lead *x, struct node *n)
 {
-    struct command *c = fx_command(x->f, CMD_NODE_REGISTER);
+    struct command *c = fx_command(x->l.f, CMD_NODE_REGISTER);
     c->node_register.node = n;
     apply(x, c);
 }
@@ -71,8 +55,8 @@ static void register_node(struct lead *x, struct node *n)
 /* The last has room for 400 MHz, and a rack of its own. */
 static struct node *node_of(struct lead *x, unsigned number)
 {
-    struct node *n = fx_node(x->f, number);
-    smap_set(x->f->a, &n->meta, "rack", number == SMALL ? "b" : "a");
+    struct node *n = fx_node(x->l.f, number);
+    smap_set(x->l.f->a, &n->meta, "rack", number == SMALL ? "b" : "a");
     if (number == SMALL)
         n->resources->cpu->shares = 400;
     return n;
@@ -86,10 +70,10 @@ static void add_nodes(struct lead *x)
 
 static struct job *system_job(struct lead *x, int64_t mhz)
 {
-    struct job *j = fx_job(x->f, "web", 1);
+    struct job *j = fx_job(x->l.f, "web", 1);
     struct task_group *g = j->task_groups.items[0];
     j->type = JOB_SYSTEM;
-    g->update = model_new(&update_strategy_schema, x->f->a);
+    g->update = model_new(&update_strategy_schema, x->l.f->a);
     g->update->max_parallel = NODES;
     g->update->stagger = UPDATE_STAGGER;
     g->update->progress_deadline = 10 * NSEC_MIN;
@@ -99,41 +83,41 @@ static struct job *system_job(struct lead *x, int64_t mhz)
 
 static struct job *constrain(struct lead *x, struct job *j, struct constraint like)
 {
-    objs_add(x->f->a, &j->constraints, arena_memdup(x->f->a, &like, sizeof(like)));
+    objs_add(x->l.f->a, &j->constraints, arena_memdup(x->l.f->a, &like, sizeof(like)));
     return j;
 }
 
 static void register_job(struct lead *x, struct job *j)
 {
-    struct command *c = fx_command(x->f, CMD_JOB_REGISTER);
+    struct command *c = fx_command(x->l.f, CMD_JOB_REGISTER);
     c->job_register.job = j;
-    objs_add(x->f->a, &c->evals, fx_eval(x->f, ++x->evals, j->id));
+    objs_add(x->l.f->a, &c->evals, fx_eval(x->l.f, ++x->evals, j->id));
     apply(x, c);
 }
 
 /* Clients do what they were told, and all goes well. */
 static void report(struct lead *x)
 {
-    struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
+    struct command *c = fx_command(x->l.f, CMD_ALLOC_CLIENT);
     struct state_iter it;
     const struct allocation *a;
-    state_allocs_by_job(&it, fx_snap(x->f), "default", "web");
+    state_allocs_by_job(&it, fx_snap(x->l.f), "default", "web");
     while ((a = state_next(&it))) {
-        struct allocation *u = model_new(&allocation_schema, x->f->a);
+        struct allocation *u = model_new(&allocation_schema, x->l.f->a);
         u->id = a->id;
         u->client_status = a->desired_status == ALLOC_RUN ? ALLOC_RUNNING : ALLOC_COMPLETE;
-        u->deployment_status = model_new(&alloc_deployment_status_schema, x->f->a);
+        u->deployment_status = model_new(&alloc_deployment_status_schema, x->l.f->a);
         u->deployment_status->healthy = 1;
-        objs_add(x->f->a, &c->alloc_client.allocs, u);
+        objs_add(x->l.f->a, &c->alloc_client.allocs, u);
     }
     apply(x, c);
 }
 
 static const char *standing(struct lead *x)
 {
-    const struct deployment *d = state_latest_deployment(fx_snap(x->f), "default", "web");
+    const struct deployment *d = state_latest_deployment(fx_snap(x->l.f), "default", "web");
     const struct deployment_state *s = omap_get(&d->task_groups, "g");
-    return arena_printf(x->f->a, "%s %lld/%lld", enum_text(&deployment_status_texts, d->status),
+    return arena_printf(x->l.f->a, "%s %lld/%lld", enum_text(&deployment_status_texts, d->status),
                         (long long)s->healthy, (long long)s->desired_total);
 }
 
@@ -147,7 +131,7 @@ static void wait_for_room(struct lead *x, struct job *j)
 
 static void set_down(struct lead *x, unsigned node, bool held)
 {
-    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    struct command *c = fx_command(x->l.f, CMD_NODE_STATUS);
     c->node_status.id = fx_id('n', node);
     c->node_status.status = NODE_DOWN;
     c->node_status.held = held;
@@ -156,7 +140,7 @@ static void set_down(struct lead *x, unsigned node, bool held)
 
 static void set_ineligible(struct lead *x, unsigned node)
 {
-    struct command *c = fx_command(x->f, CMD_NODE_ELIGIBILITY);
+    struct command *c = fx_command(x->l.f, CMD_NODE_ELIGIBILITY);
     c->node_eligibility.id = fx_id('n', node);
     c->node_eligibility.eligibility = NODE_INELIGIBLE;
     apply(x, c);
@@ -174,7 +158,7 @@ static void a_node_without_room_is_not_waited_for_once_it_is_purged(void **state
 {
     struct lead *x = *state;
     wait_for_room(x, system_job(x, 500));
-    struct command *c = fx_command(x->f, CMD_NODE_PURGE);
+    struct command *c = fx_command(x->l.f, CMD_NODE_PURGE);
     c->node_purge.id = fx_id('n', SMALL);
     apply(x, c);
     assert_string_equal(standing(x), "successful 2/2");
@@ -207,10 +191,10 @@ static void what_runs_on_a_closed_node_still_counts_and_costs_no_evaluation(void
 {
     struct lead *x = *state;
     wait_for_room(x, system_job(x, 500));
-    uint64_t before = x->v.index;
+    uint64_t before = x->l.v.index;
     set_ineligible(x, 1);
     set_down(x, 2, true);
-    assert_int_equal(x->v.index, before + 2);
+    assert_int_equal(x->l.v.index, before + 2);
     assert_string_equal(standing(x), "running 2/3");
 }
 

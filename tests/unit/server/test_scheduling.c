@@ -1,25 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A leader's scheduling, from the evaluation to the applied plan. */
-#include "server/duties/scheduling.h"
-#include "tests/unit/server/fixture.h"
+#include "tests/unit/server/leader.h"
 #include "tests/unit/cmocka_all.h"
 
 struct lead {
-    struct fx *f;
-    struct venv v;
-    struct scheduling *s;
+    struct leader l;
     unsigned to_refuse; /* replacements whose node goes just before their plan is applied */
     unsigned plans;
     size_t most_stops; /* of one plan */
 };
-
-/* What happens to the state beside the plans gets its own entry, too. */
-static void apply(struct lead *x, const struct command *c)
-{
-    x->f->index = x->v.index;
-    assert_int_equal(fx_apply(x->f, c)->code, 0);
-    x->v.index = x->f->index;
-}
 
 static void before_entry(void *ctx, const struct command *c)
 {
@@ -31,68 +20,50 @@ static void before_entry(void *ctx, const struct command *c)
     x->most_stops = MAX(x->most_stops, c->plan.stops.n);
     if (!a || uuid_is_zero(&a->previous_allocation) || !x->to_refuse)
         return;
-    struct command *e = fx_command(x->f, CMD_NODE_ELIGIBILITY);
+    struct command *e = fx_command(x->l.f, CMD_NODE_ELIGIBILITY);
     x->to_refuse--;
     e->node_eligibility.id = a->node_id;
     e->node_eligibility.eligibility = NODE_INELIGIBLE;
-    apply(x, e);
+    leader_apply(&x->l, e);
 }
 
 static int open_lead(void **state)
 {
     struct lead *x = calloc(1, sizeof(*x));
-    void *f;
-    fx_setup(&f);
-    x->f = f;
-    venv_init(&x->v, 1, NOW, x->f->st, 0);
-    x->v.before = before_entry;
-    x->v.ctx = x;
-    x->s = scheduling_new(&x->v.env, x->f->st);
-    scheduling_start(x->s);
+    leader_open(&x->l);
+    x->l.v.before = before_entry;
+    x->l.v.ctx = x;
     *state = x;
     return 0;
-}
-
-static void set_true(void *ctx)
-{
-    *(bool *)ctx = true;
 }
 
 static int close_lead(void **state)
 {
     struct lead *x = *state;
-    void *f = x->f;
-    bool freed = false;
-    scheduling_stop(x->s);
-    scheduling_free(x->s, set_true, &freed);
-    while (venv_step(&x->v))
-        ;
-    assert_true(freed);
-    venv_free(&x->v);
-    fx_teardown(&f);
+    leader_close(&x->l);
     free(x);
     return 0;
 }
 
 static void run_for(struct lead *x, nsec_t t)
 {
-    venv_run(&x->v, x->v.now + t);
+    venv_run(&x->l.v, x->l.v.now + t);
 }
 
 static void register_job(struct lead *x, struct job *j, unsigned eval)
 {
-    struct command *c = fx_command(x->f, CMD_JOB_REGISTER);
+    struct command *c = fx_command(x->l.f, CMD_JOB_REGISTER);
     c->job_register.job = j;
-    objs_add(x->f->a, &c->evals, fx_eval(x->f, eval, j->id));
-    apply(x, c);
+    objs_add(x->l.f->a, &c->evals, fx_eval(x->l.f, eval, j->id));
+    leader_apply(&x->l, c);
 }
 
 static void add_nodes(struct lead *x, unsigned first, unsigned last)
 {
     for (unsigned i = first; i <= last; i++) {
-        struct command *c = fx_command(x->f, CMD_NODE_REGISTER);
-        c->node_register.node = fx_node(x->f, i);
-        apply(x, c);
+        struct command *c = fx_command(x->l.f, CMD_NODE_REGISTER);
+        c->node_register.node = fx_node(x->l.f, i);
+        leader_apply(&x->l, c);
     }
 }
 
@@ -101,7 +72,7 @@ static const struct allocation *living(struct lead *x)
 {
     struct state_iter it;
     const struct allocation *a, *found = NULL;
-    state_allocs_by_job(&it, fx_snap(x->f), "default", "web");
+    state_allocs_by_job(&it, fx_snap(x->l.f), "default", "web");
     while ((a = state_next(&it)))
         if (!alloc_terminal(a)) {
             assert_null(found);
@@ -113,24 +84,24 @@ static const struct allocation *living(struct lead *x)
 /* Its client says that the living allocation failed; evaluation n looks at it. */
 static struct uuid fail_living(struct lead *x, unsigned n)
 {
-    struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
-    struct allocation *u = model_new(&allocation_schema, x->f->a);
-    struct evaluation *e = fx_eval(x->f, n, "web");
+    struct command *c = fx_command(x->l.f, CMD_ALLOC_CLIENT);
+    struct allocation *u = model_new(&allocation_schema, x->l.f->a);
+    struct evaluation *e = fx_eval(x->l.f, n, "web");
     u->id = living(x)->id;
     u->client_status = ALLOC_FAILED;
     e->triggered_by = TRIGGER_ALLOC_FAILURE;
-    c->now = x->v.now;
-    objs_add(x->f->a, &c->alloc_client.allocs, u);
-    objs_add(x->f->a, &c->evals, e);
-    apply(x, c);
+    c->now = x->l.v.now;
+    objs_add(x->l.f->a, &c->alloc_client.allocs, u);
+    objs_add(x->l.f->a, &c->evals, e);
+    leader_apply(&x->l, c);
     return u->id;
 }
 
 static void a_replacement_refused_at_apply_keeps_lineage_and_tracker(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 1);
-    struct reschedule_policy *p = model_new(&reschedule_policy_schema, x->f->a);
+    struct job *j = fx_job(x->l.f, "web", 1);
+    struct reschedule_policy *p = model_new(&reschedule_policy_schema, x->l.f->a);
     *p = (struct reschedule_policy){
         .attempts = 1, .interval = NSEC_HOUR, .delay = NSEC_SEC, .delay_function = "constant"};
     ((struct task_group *)j->task_groups.items[0])->reschedule = p;
@@ -142,13 +113,13 @@ static void a_replacement_refused_at_apply_keeps_lineage_and_tracker(void **stat
     run_for(x, 10 * NSEC_SEC);
 
     struct scheduling_stats stats;
-    scheduling_stats(x->s, &stats);
+    scheduling_stats(x->l.s, &stats);
     assert_int_equal(stats.dropped, 2);
     const struct allocation *a = living(x);
     assert_non_null(a);
     assert_true(uuid_eq(&a->previous_allocation, &first));
     assert_int_equal(a->reschedule_tracker->events.n, 1);
-    assert_true(uuid_eq(&state_get_alloc(x->f->snap, &first)->next_allocation, &a->id));
+    assert_true(uuid_eq(&state_get_alloc(x->l.f->snap, &first)->next_allocation, &a->id));
 
     /* so the policy's one attempt is known to be used up */
     fail_living(x, 3);
@@ -159,7 +130,7 @@ static void a_replacement_refused_at_apply_keeps_lineage_and_tracker(void **stat
 static void nodes_that_come_together_are_served_together(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 1);
+    struct job *j = fx_job(x->l.f, "web", 1);
     j->type = JOB_SYSTEM;
     add_nodes(x, 1, 3);
     register_job(x, j, 1);
@@ -167,11 +138,11 @@ static void nodes_that_come_together_are_served_together(void **state)
     assert_int_equal(x->plans, 1);
     add_nodes(x, 4, 40);
     run_for(x, NSEC_SEC);
-    assert_int_equal(snap_count(fx_snap(x->f), TABLE_ALLOCS), 40);
+    assert_int_equal(snap_count(fx_snap(x->l.f), TABLE_ALLOCS), 40);
     assert_true(x->plans <= 3);
     struct state_iter it;
     const struct evaluation *e;
-    state_iter_all(&it, x->f->snap, TABLE_EVALS);
+    state_iter_all(&it, x->l.f->snap, TABLE_EVALS);
     while ((e = state_next(&it)))
         assert_true(eval_terminal(e));
 }
@@ -180,7 +151,7 @@ static void nodes_that_come_together_are_served_together(void **state)
 static void many_stops_are_several_entries(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 2500), *none;
+    struct job *j = fx_job(x->l.f, "web", 2500), *none;
     struct task_group *g = j->task_groups.items[0];
     struct resources *r = ((struct task *)g->tasks.items[0])->resources;
     struct state_iter it;
@@ -189,16 +160,16 @@ static void many_stops_are_several_entries(void **state)
     add_nodes(x, 1, 3);
     register_job(x, j, 1);
     run_for(x, NSEC_SEC);
-    assert_int_equal(snap_count(fx_snap(x->f), TABLE_ALLOCS), 2500);
+    assert_int_equal(snap_count(fx_snap(x->l.f), TABLE_ALLOCS), 2500);
     assert_int_equal(x->plans, 3);
 
-    none = model_copy(&job_schema, x->f->a, j);
+    none = model_copy(&job_schema, x->l.f->a, j);
     ((struct task_group *)none->task_groups.items[0])->count = 0;
     register_job(x, none, 2);
     run_for(x, NSEC_SEC);
     assert_int_equal(x->plans, 6);
     assert_int_equal(x->most_stops, 1000);
-    state_iter_all(&it, fx_snap(x->f), TABLE_ALLOCS);
+    state_iter_all(&it, fx_snap(x->l.f), TABLE_ALLOCS);
     while ((a = state_next(&it)))
         assert_int_equal(a->desired_status, ALLOC_STOP);
 }
@@ -206,20 +177,20 @@ static void many_stops_are_several_entries(void **state)
 static void a_system_job_waits_for_nodes_and_not_for_room(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 1);
-    struct constraint *c = model_new(&constraint_schema, x->f->a);
+    struct job *j = fx_job(x->l.f, "web", 1);
+    struct constraint *c = model_new(&constraint_schema, x->l.f->a);
     struct scheduling_stats stats;
     *c = (struct constraint){"${node.unique.name}", "node-3", "="};
-    objs_add(x->f->a, &j->constraints, c);
+    objs_add(x->l.f->a, &j->constraints, c);
     j->type = JOB_SYSTEM;
     add_nodes(x, 1, 2);
     register_job(x, j, 1);
     run_for(x, NSEC_SEC);
     struct uuid id = fx_id('e', 1);
-    const struct evaluation *e = state_get_eval(fx_snap(x->f), &id);
+    const struct evaluation *e = state_get_eval(fx_snap(x->l.f), &id);
     assert_int_equal(e->status, EVAL_COMPLETE);
     assert_int_equal(e->failed_tg_allocs.n, 1);
-    scheduling_stats(x->s, &stats);
+    scheduling_stats(x->l.s, &stats);
     assert_int_equal(stats.blocked, 0);
     add_nodes(x, 3, 3);
     run_for(x, NSEC_SEC);
@@ -230,13 +201,13 @@ static void a_system_job_waits_for_nodes_and_not_for_room(void **state)
 static void a_rolling_update_has_one_next_step(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 1);
+    struct job *j = fx_job(x->l.f, "web", 1);
     struct task_group *g = j->task_groups.items[0];
     struct state_iter it;
     const struct evaluation *e;
     size_t pending = 0;
     j->type = JOB_SYSTEM;
-    g->update = model_new(&update_strategy_schema, x->f->a);
+    g->update = model_new(&update_strategy_schema, x->l.f->a);
     g->update->max_parallel = 1;
     g->update->stagger = NSEC_MIN;
     add_nodes(x, 1, 8);
@@ -245,13 +216,13 @@ static void a_rolling_update_has_one_next_step(void **state)
     ((struct task *)g->tasks.items[0])->resources->cpu++;
     register_job(x, j, 2);
     for (unsigned i = 1; i <= 3; i++) {
-        struct command *c = fx_command(x->f, CMD_EVAL_UPDATE);
-        objs_add(x->f->a, &c->evals, fx_eval(x->f, 10 + i, "web"));
+        struct command *c = fx_command(x->l.f, CMD_EVAL_UPDATE);
+        objs_add(x->l.f->a, &c->evals, fx_eval(x->l.f, 10 + i, "web"));
         run_for(x, NSEC_SEC);
-        apply(x, c);
+        leader_apply(&x->l, c);
     }
     run_for(x, NSEC_SEC);
-    state_iter_all(&it, fx_snap(x->f), TABLE_EVALS);
+    state_iter_all(&it, fx_snap(x->l.f), TABLE_EVALS);
     while ((e = state_next(&it)))
         pending += e->status == EVAL_PENDING;
     assert_int_equal(pending, 1);
@@ -261,16 +232,16 @@ static void a_rolling_update_has_one_next_step(void **state)
 static void what_waits_is_tried_once_by_a_new_leader(void **state)
 {
     struct lead *x = *state;
-    struct command *c = fx_command(x->f, CMD_JOB_REGISTER);
-    struct evaluation *e = fx_eval(x->f, 1, "web");
-    scheduling_stop(x->s);
+    struct command *c = fx_command(x->l.f, CMD_JOB_REGISTER);
+    struct evaluation *e = fx_eval(x->l.f, 1, "web");
+    scheduling_stop(x->l.s);
     add_nodes(x, 1, 1);
     e->status = EVAL_BLOCKED;
-    e->snapshot_index = x->v.index;
-    c->job_register.job = fx_job(x->f, "web", 1);
-    objs_add(x->f->a, &c->evals, e);
-    apply(x, c);
-    scheduling_start(x->s);
+    e->snapshot_index = x->l.v.index;
+    c->job_register.job = fx_job(x->l.f, "web", 1);
+    objs_add(x->l.f->a, &c->evals, e);
+    leader_apply(&x->l, c);
+    scheduling_start(x->l.s);
     run_for(x, NSEC_SEC);
     assert_non_null(living(x));
 }
@@ -279,27 +250,27 @@ static void what_waits_is_tried_once_by_a_new_leader(void **state)
 
 static void put_named(struct lead *x, enum command_type type, void *object)
 {
-    struct command *c = fx_command(x->f, type);
-    objs_add(x->f->a, &c->named.objects, object);
-    apply(x, c);
+    struct command *c = fx_command(x->l.f, type);
+    objs_add(x->l.f->a, &c->named.objects, object);
+    leader_apply(&x->l, c);
 }
 
 /* Of memory in MB; the region of the jobs. */
 static void put_quota(struct lead *x, int64_t memory)
 {
-    struct quota *q = model_new(&quota_schema, x->f->a);
-    struct quota_limit *l = model_new(&quota_limit_schema, x->f->a);
-    l->region_limit = model_new(&quota_resources_schema, x->f->a);
+    struct quota *q = model_new(&quota_schema, x->l.f->a);
+    struct quota_limit *l = model_new(&quota_limit_schema, x->l.f->a);
+    l->region_limit = model_new(&quota_resources_schema, x->l.f->a);
     l->region_limit->limit.of[QUOTA_MEMORY] = memory;
     l->region = "global";
     q->name = "team";
-    objs_add(x->f->a, &q->limits, l);
+    objs_add(x->l.f->a, &q->limits, l);
     put_named(x, CMD_QUOTAS, q);
 }
 
 static void give_quota(struct lead *x, const char *ns, const char *quota)
 {
-    struct namespace *n = model_new(&namespace_schema, x->f->a);
+    struct namespace *n = model_new(&namespace_schema, x->l.f->a);
     n->name = ns;
     n->quota = quota;
     put_named(x, CMD_NAMESPACES, n);
@@ -310,7 +281,7 @@ static int64_t n_living(struct lead *x, const char *job)
     struct state_iter it;
     const struct allocation *a;
     int64_t n = 0;
-    state_allocs_by_job(&it, fx_snap(x->f), "default", job);
+    state_allocs_by_job(&it, fx_snap(x->l.f), "default", job);
     while ((a = state_next(&it)))
         n += !alloc_terminal(a);
     return n;
@@ -320,7 +291,7 @@ static const struct evaluation *waiting(struct lead *x)
 {
     struct state_iter it;
     const struct evaluation *e;
-    state_iter_all(&it, fx_snap(x->f), TABLE_EVALS);
+    state_iter_all(&it, fx_snap(x->l.f), TABLE_EVALS);
     while ((e = state_next(&it)))
         if (e->status == EVAL_BLOCKED)
             return e;
@@ -329,7 +300,7 @@ static const struct evaluation *waiting(struct lead *x)
 
 static int64_t memory_used(struct lead *x)
 {
-    return state_quota_used(fx_snap(x->f), "team").of[QUOTA_MEMORY];
+    return state_quota_used(fx_snap(x->l.f), "team").of[QUOTA_MEMORY];
 }
 
 static void a_job_waits_for_its_quota(void **state)
@@ -338,14 +309,14 @@ static void a_job_waits_for_its_quota(void **state)
     add_nodes(x, 1, 4);
     put_quota(x, 600);
     give_quota(x, "default", "team");
-    register_job(x, fx_job(x->f, "web", 3), 1);
+    register_job(x, fx_job(x->l.f, "web", 3), 1);
     run_for(x, NSEC_SEC);
     assert_int_equal(n_living(x, "web"), 2);
     assert_int_equal(memory_used(x), 512);
     const struct evaluation *e = waiting(x);
     assert_non_null(e);
     assert_string_equal(e->quota_limit_reached, "team");
-    const struct evaluation *first = state_get_eval(x->f->snap, &e->previous_eval);
+    const struct evaluation *first = state_get_eval(x->l.f->snap, &e->previous_eval);
     const struct alloc_metric *m = omap_get(&first->failed_tg_allocs, "g");
     assert_int_equal(m->quota_exhausted.n, 1);
     assert_string_equal(m->quota_exhausted.items[0], "memory exhausted (768 needed > 600 limit)");
@@ -365,15 +336,15 @@ static void a_job_waits_for_its_quota(void **state)
 static void a_quota_is_for_all_jobs_of_its_namespaces(void **state)
 {
     struct lead *x = *state;
-    struct job *fewer = fx_job(x->f, "web", 1);
+    struct job *fewer = fx_job(x->l.f, "web", 1);
     add_nodes(x, 1, 4);
     put_quota(x, 512);
-    register_job(x, fx_job(x->f, "web", 2), 1); /* before the namespace has the quota */
+    register_job(x, fx_job(x->l.f, "web", 2), 1); /* before the namespace has the quota */
     run_for(x, NSEC_SEC);
     assert_int_equal(memory_used(x), 0);
     give_quota(x, "default", "team");
     assert_int_equal(memory_used(x), 512);
-    register_job(x, fx_job(x->f, "api", 1), 2);
+    register_job(x, fx_job(x->l.f, "api", 1), 2);
     run_for(x, NSEC_SEC);
     assert_int_equal(n_living(x, "api"), 0);
     register_job(x, fewer, 3);
@@ -382,7 +353,7 @@ static void a_quota_is_for_all_jobs_of_its_namespaces(void **state)
     assert_int_equal(n_living(x, "api"), 1);
     assert_int_equal(memory_used(x), 512);
 
-    register_job(x, fx_job(x->f, "api", 4), 4);
+    register_job(x, fx_job(x->l.f, "api", 4), 4);
     run_for(x, NSEC_SEC);
     assert_int_equal(n_living(x, "api"), 1);
     give_quota(x, "default", NULL);
@@ -394,31 +365,31 @@ static void a_quota_is_for_all_jobs_of_its_namespaces(void **state)
 static void a_lowered_quota_does_not_stop_updates(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 2);
+    struct job *j = fx_job(x->l.f, "web", 2);
     struct resources *r =
         ((struct task *)((struct task_group *)j->task_groups.items[0])->tasks.items[0])->resources;
     add_nodes(x, 1, 4);
     put_quota(x, 512);
     give_quota(x, "default", "team");
-    register_job(x, model_copy(&job_schema, x->f->a, j), 1);
+    register_job(x, model_copy(&job_schema, x->l.f->a, j), 1);
     run_for(x, NSEC_SEC);
     put_quota(x, 100);
     r->cpu++;
-    register_job(x, model_copy(&job_schema, x->f->a, j), 2);
+    register_job(x, model_copy(&job_schema, x->l.f->a, j), 2);
     run_for(x, NSEC_SEC);
     assert_int_equal(n_living(x, "web"), 2);
-    assert_int_equal(snap_count(x->f->snap, TABLE_ALLOCS), 4);
+    assert_int_equal(snap_count(x->l.f->snap, TABLE_ALLOCS), 4);
     r->memory_mb++;
     register_job(x, j, 3);
     run_for(x, NSEC_SEC);
-    assert_int_equal(snap_count(fx_snap(x->f), TABLE_ALLOCS), 4);
+    assert_int_equal(snap_count(fx_snap(x->l.f), TABLE_ALLOCS), 4);
     assert_string_equal(waiting(x)->quota_limit_reached, "team");
 }
 
 static void a_system_job_goes_as_far_as_its_quota(void **state)
 {
     struct lead *x = *state;
-    struct job *j = fx_job(x->f, "web", 1);
+    struct job *j = fx_job(x->l.f, "web", 1);
     j->type = JOB_SYSTEM;
     add_nodes(x, 1, 4);
     put_quota(x, 512);
