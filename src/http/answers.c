@@ -13,9 +13,8 @@ static void drop_response(struct kept_answer *a)
     a->response = NULL;
 }
 
-void answer_unref(void *answer)
+void answer_unref(struct kept_answer *a)
 {
-    struct kept_answer *a = answer;
     if (!a || __atomic_sub_fetch(&a->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
     drop_response(a);

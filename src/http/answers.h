@@ -52,8 +52,8 @@ struct kept_answer *answers_find(struct answers *all, const struct answer_key *k
  * NULL: memory. */
 struct kept_answer *answers_begin(struct answers *all, const struct answer_key *key,
                                   struct kept_answer *old);
-/* Unless one of a later version is kept. Those that were not asked for longest make room. */
+/* Unless one at least as new is kept. Those that were not asked for longest make room. */
 void answers_keep(struct answers *all, struct kept_answer *a);
 void answers_sweep(struct answers *all);
 void answers_clear(struct answers *all);
-void answer_unref(void *answer); /* accepts NULL */
+void answer_unref(struct kept_answer *a); /* accepts NULL */

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <sys/epoll.h>
 
+#include "base/vec.h"
 #include "http/caller.h"
 #include "http/exchange.h"
 
@@ -13,8 +14,7 @@ struct http_watches {
     uv_poll_t poll;
     int epoll_fd;
     struct http_server *server;
-    struct http_exchange **by_fd; /* (lock) until the library is done with the request */
-    size_t n;
+    VEC(struct http_exchange *) by_fd; /* (lock) until the library is done with the request */
 };
 
 static void hangup_posted(void *arg)
@@ -35,7 +35,7 @@ static void check(struct http_watches *w, int fd)
 {
     struct pollfd p = {fd, POLLRDHUP};
     pthread_mutex_lock(&w->server->lock);
-    struct http_exchange *x = w->by_fd[fd];
+    struct http_exchange *x = w->by_fd.items[fd];
     if (x && poll(&p, 1, 0) > 0)
         exchange_post(x, hangup_posted);
     pthread_mutex_unlock(&w->server->lock);
@@ -54,7 +54,7 @@ static void on_closed(uv_handle_t *h)
 {
     struct http_watches *w = h->data;
     close(w->epoll_fd);
-    free(w->by_fd);
+    vec_free(&w->by_fd);
     free(w);
 }
 
@@ -81,15 +81,9 @@ struct http_watches *http_watches_free(struct http_watches *w)
 
 static bool make_room(struct http_watches *w, size_t fd)
 {
-    if (fd < w->n)
-        return true;
-    size_t n = 2 * fd + 1;
-    struct http_exchange **more = reallocarray(w->by_fd, n, sizeof(*more));
-    if (!more)
-        return false;
-    memset(more + w->n, 0, (n - w->n) * sizeof(*more));
-    w->by_fd = more;
-    w->n = n;
+    while (w->by_fd.n <= fd)
+        if (vec_push(&w->by_fd, NULL) < 0)
+            return false;
     return true;
 }
 
@@ -100,7 +94,7 @@ void exchange_watch(struct http_exchange *x)
     int fd = http_fd_of(x->conn);
     pthread_mutex_lock(&x->server->lock);
     if (fd >= 0 && make_room(w, (size_t)fd))
-        w->by_fd[x->watched_fd = fd] = x;
+        w->by_fd.items[x->watched_fd = fd] = x;
     pthread_mutex_unlock(&x->server->lock);
     struct epoll_event e = {EPOLLRDHUP | EPOLLONESHOT, {.fd = fd}};
     if (x->watched_fd >= 0 && epoll_ctl(w->epoll_fd, EPOLL_CTL_MOD, fd, &e) < 0 && errno == ENOENT)
@@ -109,8 +103,8 @@ void exchange_watch(struct http_exchange *x)
 
 void exchange_unwatch(struct http_exchange *x)
 {
-    if (x->watched_fd >= 0 && x->server->watches->by_fd[x->watched_fd] == x)
-        x->server->watches->by_fd[x->watched_fd] = NULL;
+    if (x->watched_fd >= 0 && x->server->watches->by_fd.items[x->watched_fd] == x)
+        x->server->watches->by_fd.items[x->watched_fd] = NULL;
 }
 
 void exchange_gone(struct http_exchange *x)

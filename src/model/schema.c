@@ -220,7 +220,7 @@ static int own_field(const struct field *f, struct arena *a, void *p)
     }
 }
 
-/* All that does, but for a value, begins with its pointer. */
+/* Texts, bytes, lists, maps and objects all begin with their pointer; a struct val does not. */
 static inline bool points_elsewhere(const struct field *f, const void *p)
 {
     return f->type == FT_VAL || ((f->type == FT_STR || f->type >= FT_BYTES) && *(void *const *)p);

@@ -225,8 +225,9 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
  * or for NULL if the caller has that already. A row shows nothing but the object and the one that
  * `with` has at the same place. */
 struct row_maker {
+    /* Returns NULL when memory is short. Without one, the object is its own row. */
     void *(*row)(struct rpc_call *call, const void *object, const void *with, const void *ctx);
-    const void *ctx;         /* `row` returns NULL when memory is short; without it, the object */
+    const void *ctx;
     const struct objs *with; /* or NULL */
 };
 int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, struct row_maker m);

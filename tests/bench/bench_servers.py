@@ -364,7 +364,7 @@ def cost_of_sending(size):
         callers = [socket.create_connection(listener.getsockname()) for _ in range(1000)]
         ends, answer, spent = [listener.accept()[0] for _ in callers], bytes(size), []
     for _ in range(3):
-        time.sleep(1)
+        time.sleep(1)  # the sockets go cold, as those of callers who wait do
         cpu = time.thread_time()
         for end in ends:
             end.send(answer)
