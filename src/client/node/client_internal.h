@@ -73,7 +73,8 @@ struct client {
     bool drivers_known;   /* nothing goes on or starts before */
     nsec_t drivers_asked; /* the last time fully */
     bool started, records_loaded, listing, restored, registered, ready, relay_asking, relay_asked,
-        relay_stopping, update_in_flight;
+        relay_stopping, update_in_flight, heartbeat_in_flight;
+    bool node_news;      /* env.node has yet to be sent to the servers */
     bool update_awaited; /* the next report has a new status of an allocation */
     struct pace update_pace;
     struct server_list servers; /* of an agent without a server */

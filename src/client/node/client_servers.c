@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the client says to the servers: registration and heartbeats. */
+/* What the client says to the servers: registration and heartbeats. One call at a time, so that the
+ * servers never take an older word for the last. */
 #include <stdio.h>
 
 #include "base/log.h"
@@ -24,6 +25,24 @@ uint64_t client_retry_ms(struct client *c)
     c->failures++;
     uuid_random(&dice);
     return ms / 2 + ms * dice.b[0] / 256;
+}
+
+static void try_later(struct client *c)
+{
+    retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
+}
+
+static void call_servers(struct client *c, struct rpc_call *call, client_call_cb cb)
+{
+    c->heartbeat_in_flight = client_call_send(c, call, cb, NULL);
+    if (!c->heartbeat_in_flight)
+        try_later(c);
+}
+
+/* Of a node that leaves, a registration would count as a new start. */
+static bool has_news(const struct client *c)
+{
+    return c->node_news && !c->leaving;
 }
 
 static bool says_unknown_node(const struct rpc_call *call)
@@ -59,7 +78,8 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
     c->trouble[0] = '\0';
     client_watch_silence(c);
     /* A little before the end: the servers' grace is not ours to use up. */
-    retry(c, c->heartbeat, client_on_heartbeat_timer, (uint64_t)(ttl / NSEC_MSEC * 9 / 10));
+    uint64_t ms = (uint64_t)(ttl / NSEC_MSEC * 9 / 10);
+    retry(c, c->heartbeat, client_on_heartbeat_timer, has_news(c) ? 0 : ms);
 }
 
 /* The servers thought that this node was gone. */
@@ -71,6 +91,7 @@ static void tell_again(struct client *c)
 
 static void on_status(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
+    c->heartbeat_in_flight = false;
     if (call->code) {
         log_warn("client", "heartbeat failed: %s", call->err.text);
         snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
@@ -78,7 +99,7 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
             c->registered = c->ready = false;
         else if (call->code == 403)
             on_denied(c);
-        retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
+        try_later(c);
         return;
     }
     c->ready = true;
@@ -95,7 +116,7 @@ static void send_status(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "Node.UpdateStatus");
     if (!call) {
-        retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
+        try_later(c);
         return;
     }
     struct node_status_args *args = call->args;
@@ -103,17 +124,19 @@ static void send_status(struct client *c)
     args->status = enum_text(&node_status_texts, NODE_READY);
     args->updated_at = now_wall() / NSEC_SEC;
     args->renew_identity = c->renew_identity;
-    client_call_send(c, call, on_status, NULL);
+    call_servers(c, call, on_status);
 }
 
 static void on_registered(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
+    c->heartbeat_in_flight = false;
     if (call->code) {
         log_error("client", "error registering node: %s", call->err.text);
         snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
+        c->node_news = true;
         if (call->code == 403)
             on_denied(c);
-        retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
+        try_later(c);
         return;
     }
     c->registered = true;
@@ -134,17 +157,18 @@ static void send_register(struct client *c)
         args->node = model_copy(&node_schema, call->arena, c->env.node);
     if (!args || !args->node || client_node_legacy(call->arena, args->node) < 0) {
         rpc_call_free(call);
-        retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
+        try_later(c);
         return;
     }
     args->c.auth_token = arena_strdup(call->arena, credentials_to_register(&c->credentials));
     args->node->status = c->ready ? NODE_READY : NODE_INIT;
-    client_call_send(c, call, on_registered, NULL);
+    call_servers(c, call, on_registered);
+    c->node_news = !c->heartbeat_in_flight;
 }
 
 static void send_heartbeat(struct client *c)
 {
-    if (c->registered)
+    if (c->registered && !has_news(c))
         send_status(c);
     else
         send_register(c);
@@ -164,9 +188,7 @@ void client_servers_start(struct client *c)
 
 void client_register_again(struct client *c)
 {
-    if (c->leaving)
-        return; /* it would count as a new start */
-    c->registered = false;
-    if (c->last_heartbeat > 0)
+    c->node_news = true;
+    if (has_news(c) && c->last_heartbeat > 0 && !c->heartbeat_in_flight)
         retry(c, c->heartbeat, client_on_heartbeat_timer, 0);
 }

@@ -10,7 +10,7 @@ foreach name : [
   'network_text',
   'node',
   'plugin',
-  'service_books', 'services',
+  'servers', 'service_books', 'services',
   'source_vault',
   'steps',
   'sources',
