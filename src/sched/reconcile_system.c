@@ -62,6 +62,7 @@ struct everywhere {
     struct task_group *g;
     const char **names; /* of the group's allocations on any node */
     size_t count;
+    bool distinct; /* the group asks for distinct hosts or properties */
     struct group_sets sets;
     struct alloc_list destructive;
     struct place_request *missing; /* a deployment has its say before they are asked for */
@@ -116,7 +117,11 @@ static int migrate(struct everywhere *e, const struct host *h, const struct allo
 static int update_living(struct everywhere *e, const struct host *h, const struct allocation *x)
 {
     enum change c = update_class(e->r, e->g, x);
-    if (c == CHG_DESTROY && !group_fits(e->r, e->g, h->node))
+    bool stays = c != CHG_DESTROY || group_fits(e->r, e->g, h->node);
+    /* Its replacement would have the same node, and so the same distinct place. */
+    if (stays && c && e->distinct && keep_distinct(e->r, e->g, x, &stays) < 0)
+        return -ENOMEM;
+    if (!stays)
         return stop_here(e, x, STOP_NOT_NEEDED, -1);
     if (alloc_list_add(e->r->a, &e->sets.keep, x) < 0)
         return -ENOMEM;
@@ -224,7 +229,7 @@ static int place_all(struct everywhere *e)
 static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct task_group *g,
                          struct reconcile_group *out)
 {
-    struct everywhere e = {.r = r, .g = g, .out = out};
+    struct everywhere e = {.r = r, .g = g, .distinct = asks_distinct(r->in->job, g), .out = out};
     e.count = (size_t)MAX(g->count, (int64_t)0);
     e.names = arena_array(r->a, const char *, e.count + 1);
     if (!e.names)

@@ -3,8 +3,8 @@
 
 #include <errno.h>
 
-#include "sched/feasible.h"
 #include "sched/sched.h"
+#include "server/duties/places.h"
 
 struct look {
     struct arena *a;
@@ -67,49 +67,6 @@ static bool has_enough(const struct deployment_state *s, struct counted c)
 {
     return deployment_waits_for_promotion(s) ? c.canaries >= s->desired_canaries
                                              : c.healthy >= s->desired_total;
-}
-
-/* --- the nodes of a system job --- */
-
-static bool may_use(const struct feasible *f, const struct node *n)
-{
-    return node_is_ready(n) && feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
-}
-
-/* The deployment's allocations that go on where no new one may be placed. */
-static int64_t count_kept(const struct look *l, const struct feasible *f)
-{
-    struct state_iter it;
-    const struct allocation *x;
-    int64_t kept = 0;
-    state_allocs_by_deployment(&it, l->snap, &l->d->id);
-    while ((x = state_next(&it))) {
-        if (alloc_terminal(x) || !streq(x->task_group, f->group->name))
-            continue;
-        const struct node *n = state_get_node(l->snap, &x->node_id);
-        kept += !node_is_lost(n) && !may_use(f, n);
-    }
-    return kept;
-}
-
-/* 1: the group wants more than its nodes can give. -ENOMEM. */
-static int wants_too_many(const struct look *l, const struct task_group *g,
-                          const struct deployment_state *s)
-{
-    struct feasible *f = NULL;
-    struct state_iter it;
-    const struct node *n;
-    int64_t places = 0;
-    int r = feasible_new(l->job, g, NULL, &f);
-    if (r < 0)
-        return r == -ENOMEM ? r : 0;
-    state_iter_all(&it, l->snap, TABLE_NODES);
-    while (places < s->desired_total && (n = state_next(&it)))
-        places += may_use(f, n) ? g->count : 0;
-    if (places < s->desired_total)
-        places += count_kept(l, f);
-    feasible_free(f);
-    return places < s->desired_total;
 }
 
 /* --- what follows --- */
@@ -181,7 +138,9 @@ static int look_at(struct look *l)
         struct counted c = count(l, g, s);
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
         bool late_here = !enough && is_late(l, s, c);
-        int too_many = !enough && job_runs_everywhere(l->job) ? wants_too_many(l, g, s) : 0;
+        int too_many = !enough && job_runs_everywhere(l->job)
+                           ? places_too_few(l->snap, l->d, l->job, g, s->desired_total)
+                           : 0;
         if (too_many < 0)
             return too_many;
         shrunk |= too_many;

@@ -224,6 +224,58 @@ static void a_rack_without_room_is_waited_for(void **state)
     assert_string_equal(standing(x), "successful 2/2");
 }
 
+static void a_rack_without_room_is_not_waited_for_once_it_is_down(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, constrain(x, system_job(x, 500), one_a_rack));
+    report(x);
+    set_down(x, SMALL, false);
+    assert_string_equal(standing(x), "successful 1/1");
+}
+
+/* Megahertz of each allocation that is to run. */
+static const char *running(struct lead *x)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    const char *text = "";
+    state_allocs_by_job(&it, fx_snap(x->l.f), "default", "web");
+    while ((a = state_next(&it))) {
+        const struct task_group *g = a->job->task_groups.items[0];
+        const struct task *t = g->tasks.items[0];
+        if (!alloc_terminal(a))
+            text = arena_printf(x->l.f->a, "%s %lld", text, (long long)t->resources->cpu);
+    }
+    return text;
+}
+
+static void one_a_rack_is_added(struct lead *x, int64_t mhz)
+{
+    add_nodes(x);
+    register_job(x, system_job(x, 100));
+    report(x);
+    assert_string_equal(running(x), " 100 100 100");
+    register_job(x, constrain(x, system_job(x, mhz), one_a_rack));
+    report(x);
+}
+
+static void a_job_that_begins_to_ask_for_one_a_rack_leaves_the_other_nodes(void **state)
+{
+    struct lead *x = *state;
+    one_a_rack_is_added(x, 100);
+    assert_string_equal(running(x), " 100 100");
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
+static void old_allocations_of_one_rack_do_not_keep_each_other_from_an_update(void **state)
+{
+    struct lead *x = *state;
+    one_a_rack_is_added(x, 200);
+    assert_string_equal(running(x), " 200 200");
+    assert_string_equal(standing(x), "successful 2/2");
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
 int main(void)
@@ -236,6 +288,9 @@ int main(void)
         T(what_runs_on_a_closed_node_still_counts_and_costs_no_evaluation),
         T(a_node_whose_rack_has_its_allocation_is_not_waited_for),
         T(a_rack_without_room_is_waited_for),
+        T(a_rack_without_room_is_not_waited_for_once_it_is_down),
+        T(a_job_that_begins_to_ask_for_one_a_rack_leaves_the_other_nodes),
+        T(old_allocations_of_one_rack_do_not_keep_each_other_from_an_update),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/* How many allocations of a system job its nodes can have at most, with no regard to room. Of
+ * several distinct properties each is counted alone. */
+#pragma once
+#include "state/state.h"
+
+/* 1: fewer of the group than the deployment wants. 0, -ENOMEM. */
+int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
+                   const struct task_group *g, int64_t wanted);
