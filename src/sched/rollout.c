@@ -158,7 +158,10 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
     struct name_index taken;
     size_t at = 0;
     int64_t n = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
-    if (name_index_init(r->a, &taken, (size_t)(MAX(g->count, (int64_t)0) + wanted)) < 0)
+    int64_t indexes = MAX(g->count, (int64_t)0) + wanted;
+    for (size_t i = 0; i < replaced->n; i++) /* the count may have been higher */
+        indexes = MAX(indexes, alloc_name_index(replaced->items[i]->name) + 1);
+    if (name_index_init(r->a, &taken, (size_t)indexes) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < s->canaries.n; i++)
         name_index_set(&taken, alloc_name_index(s->canaries.items[i]->name));

@@ -15,6 +15,7 @@ struct world {
     struct evaluation eval;
     struct uuid open; /* another evaluation that is still to come */
     nsec_t planned;   /* likewise, at that time */
+    bool deploys;
     struct reconcile_result *r;
 };
 
@@ -89,6 +90,7 @@ static struct desired_updates *run(struct world *w)
         .planned_cb = is_planned,
         .ctx = w,
         .now = NOW,
+        .deploys = w->deploys,
         .seed = {1, 2},
     };
     assert_int_equal(reconcile(w->a, &in, &err, &w->r), 0);
@@ -259,6 +261,23 @@ static void drained_allocations_migrate(void **state)
     assert_string_equal(w.r->stop[0].description, STOP_MIGRATING);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
+}
+
+static void canaries_of_an_allocation_with_a_high_index_get_different_names(void **state)
+{
+    WORLD(w, JOB_SERVICE, 1);
+    add(&w, w.job, 0, 7);
+    w.job = fx_next(w.a, w.job);
+    w.deploys = true;
+    struct task_group *g = fx_group(w.job);
+    ((struct task *)g->tasks.items[0])->resources->cpu++;
+    g->update = model_new(&update_strategy_schema, w.a);
+    g->update->max_parallel = 1;
+    g->update->canary = 2;
+    run(&w);
+    assert_int_equal(w.r->n_place, 2);
+    assert_string_equal(w.r->place[0].name, "web.g[7]");
+    assert_string_equal(w.r->place[1].name, "web.g[0]");
 }
 
 static void ask_for(struct world *w, struct objs *to, const char *l, const char *op, const char *r)
@@ -948,6 +967,7 @@ int main(void)
         cmocka_unit_test(names_of_lost_allocations_are_not_given_twice),
         cmocka_unit_test(a_stopping_allocation_on_a_lost_node_becomes_lost),
         cmocka_unit_test(drained_allocations_migrate),
+        cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),
