@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Which running allocations may stay when a job begins to ask for distinct hosts or properties:
- * those of its newest version, then the others as long as their places are free. */
+ * those that no update touches, then the others as long as their places are free. */
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
@@ -62,13 +62,22 @@ static int enter(struct reconciler *r, const struct task_group *g, const struct 
     return look(&p, g);
 }
 
-static int enter_newest(struct reconciler *r)
+/* On a node that may not be used, a system job's allocation stays as it is. */
+static bool is_out_of_reach(const struct reconciler *r, const struct allocation *x,
+                            const struct node *n)
+{
+    bool moves = x->desired_transition && x->desired_transition->migrate == 1;
+    return r->everywhere && !node_is_ready(n) && !node_is_lost(n) && !moves;
+}
+
+static int enter_settled(struct reconciler *r)
 {
     for (size_t i = 0; !r->taken_known && i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
         const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
-        if (g && n && update_class(r, g, x) == 0 && enter(r, g, n) < 0)
+        if (g && n && (update_class(r, g, x) == 0 || is_out_of_reach(r, x, n)) &&
+            enter(r, g, n) < 0)
             return -ENOMEM;
     }
     r->taken_known = true;
@@ -79,7 +88,7 @@ int keep_distinct(struct reconciler *r, const struct task_group *g, const struct
                   bool *ret_stays)
 {
     struct place p = {.r = r, .node = r->in->node_cb(r->in->ctx, &x->node_id), .fits = true};
-    if (enter_newest(r) < 0 || (p.node && look(&p, g) < 0))
+    if (enter_settled(r) < 0 || (p.node && look(&p, g) < 0))
         return -ENOMEM;
     *ret_stays = p.node && p.fits;
     return *ret_stays ? enter(r, g, p.node) : 0;

@@ -347,6 +347,15 @@ size_t feasible_node(const struct feasible *f, const struct node *n)
     return FEAS_OK;
 }
 
+bool feasible_here(const struct feasible *f, const struct node *n)
+{
+    struct uuid_text scratch;
+    for (size_t i = 0; i < f->n_distinct; i++)
+        if (!f->distinct[i].allowed || !target_value(&f->distinct[i].target, n, &scratch))
+            return false;
+    return feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
+}
+
 static void sign(uint64_t sig[2], const char *text)
 {
     size_t n = strlen(nonull(text)) + 1;

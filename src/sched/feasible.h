@@ -57,6 +57,8 @@ bool job_targets(const struct job *j, const struct node *n);
 /* FEAS_OK, FEAS_OTHER_* or a reason. */
 size_t feasible_class(const struct feasible *f, const struct node *n);
 size_t feasible_node(const struct feasible *f, const struct node *n);
+/* Both, and it has each property that is to be distinct: all that no other allocation changes. */
+bool feasible_here(const struct feasible *f, const struct node *n);
 /* Two groups with the same signature get the same feasible_class() from every node. */
 void feasible_signature(const struct feasible *f, uint64_t ret[2]);
 /* sum(weight of what matches) / sum(|weight|); 0 without affinities. */

@@ -52,7 +52,7 @@ struct feasible *group_checker(struct reconciler *r, const struct task_group *g)
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n)
 {
     const struct feasible *f = group_checker(r, g);
-    return f && feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
+    return f && feasible_here(f, n);
 }
 
 enum change update_class(struct reconciler *r, const struct task_group *g,

@@ -8,7 +8,7 @@
 
 static bool may_use(const struct feasible *f, const struct node *n)
 {
-    return node_is_ready(n) && feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
+    return node_is_ready(n) && feasible_here(f, n);
 }
 
 struct places {

@@ -276,6 +276,33 @@ static void old_allocations_of_one_rack_do_not_keep_each_other_from_an_update(vo
     assert_string_equal(standing(x), "successful 2/2");
 }
 
+static void what_stays_on_a_closed_node_has_the_place_of_its_rack(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, system_job(x, 100));
+    report(x);
+    set_ineligible(x, 1);
+    register_job(x, constrain(x, system_job(x, 200), one_a_rack));
+    report(x);
+    assert_string_equal(standing(x), "successful 1/1");
+    assert_int_equal(strlen(running(x)), strlen(" 100 200"));
+}
+
+static void a_property_that_no_node_has_is_a_reason_and_no_success(void **state)
+{
+    struct lead *x = *state;
+    const struct constraint misspelt = {"${meta.rakc}", "1", "distinct_property"};
+    add_nodes(x);
+    register_job(x, constrain(x, system_job(x, 100), misspelt));
+    assert_null(state_latest_deployment(fx_snap(x->l.f), "default", "web"));
+    const struct uuid id = fx_eval(x->l.f, x->evals, "web")->id;
+    const struct evaluation *e = state_get_eval(fx_snap(x->l.f), &id);
+    const struct alloc_metric *m = omap_get(&e->failed_tg_allocs, "g");
+    assert_non_null(m);
+    assert_string_equal(m->constraint_filtered.items[0].key, "missing property \"${meta.rakc}\"");
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
 int main(void)
@@ -291,6 +318,8 @@ int main(void)
         T(a_rack_without_room_is_not_waited_for_once_it_is_down),
         T(a_job_that_begins_to_ask_for_one_a_rack_leaves_the_other_nodes),
         T(old_allocations_of_one_rack_do_not_keep_each_other_from_an_update),
+        T(what_stays_on_a_closed_node_has_the_place_of_its_rack),
+        T(a_property_that_no_node_has_is_a_reason_and_no_success),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
