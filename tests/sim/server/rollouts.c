@@ -142,11 +142,25 @@ void people_end_deployments(struct world *w)
     state_unpin(snap);
 }
 
+/* Nobody says how it is, so the deployment waits until its deadline. */
+static bool has_one_on_a_held_node(const struct snap *snap, const struct deployment *d)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    state_allocs_by_deployment(&it, snap, &d->id);
+    while ((a = state_next(&it))) {
+        const struct node *n = state_get_node(snap, &a->node_id);
+        if (n && n->held && !alloc_terminal(a) && deployment_health_of(a) != 1)
+            return true;
+    }
+    return false;
+}
+
 /* Of a job that has all it wants. */
 void rest_deployment(struct world *w, const struct snap *snap, const struct job *j)
 {
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
-    if (d && !deployment_terminal(d))
+    if (d && !deployment_terminal(d) && !has_one_on_a_held_node(snap, d))
         world_fail(w, "at rest: the deployment of %s v%llu does not end: %s", j->id,
                    (unsigned long long)d->job_version, d->status_description);
 }

@@ -23,7 +23,7 @@ struct history {
     char failure[700];
 };
 
-static bool verbose, dumping;
+static bool verbose, dumping, no_kills;
 static const char *golden;
 
 static void failed(struct history *h, const struct world *w, const char *where)
@@ -319,12 +319,14 @@ int main(int argc, char **argv)
             verbose = true;
         else if (strcmp(argv[i], "--dump") == 0)
             dumping = true;
+        else if (strcmp(argv[i], "--no-kills") == 0)
+            no_kills = true;
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
     for (uint64_t seed = first; bad < 3 && (n ? done < n : !enough(done, &t, end)); seed++) {
         /* When time is up, only rare types of entries are missing. */
-        bad += !run_seed(seed, n || done < ENOUGH || now_mono() < end, &t);
+        bad += !run_seed(seed, !no_kills && (n || done < ENOUGH || now_mono() < end), &t);
         done++;
     }
     printf(
