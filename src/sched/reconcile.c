@@ -74,7 +74,7 @@ static int classify_failed(struct reconciler *r, struct group_sets *s, const str
     nsec_t at;
     if (find_living(r) < 0)
         return -ENOMEM;
-    if (map_get(&r->living, str_of(x->name)))
+    if (map_get(&r->living, str_of(x->name)) || map_get(&r->held, str_of(x->name)))
         return 0;
     switch (replace_when(r, x, &at)) {
     case REPLACE_NOW:

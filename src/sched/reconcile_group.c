@@ -32,12 +32,6 @@ static int plan_followups(struct reconciler *r, struct group_sets *s)
     return 0;
 }
 
-static void take_names(struct name_index *names, const struct alloc_list *l)
-{
-    for (size_t i = 0; i < l->n; i++)
-        name_index_set(names, alloc_name_index(l->items[i]->name));
-}
-
 /* Stops up to `excess` living allocations of the list, highest index first; the others stay. */
 static int stop_highest(struct reconciler *r, struct alloc_list *l, size_t *excess,
                         struct name_index *names, struct reconcile_group *out)

@@ -105,6 +105,7 @@ enum replace { REPLACE_NOW, REPLACE_LATER, REPLACE_WAITS, REPLACE_NEVER };
 enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at);
 int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
 void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
+void take_names(struct name_index *names, const struct alloc_list *l);
 
 /* rollout.c, in this order; `on`: the group has deployments. */
 struct rollout {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
+#include "model/deployment.h"
 #include "sched/reconcile_impl.h"
 
 int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size)
@@ -36,6 +37,12 @@ void alloc_list_sort(struct alloc_list *l)
 {
     if (l->n > 1)
         qsort(l->items, l->n, sizeof(*l->items), by_index);
+}
+
+void take_names(struct name_index *names, const struct alloc_list *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        name_index_set(names, alloc_name_index(l->items[i]->name));
 }
 
 bool node_lost(const struct reconciler *r, const struct allocation *x)
@@ -89,8 +96,26 @@ static void keep_version(const struct reconciler *r, struct place_request *p)
     p->group = g;
 }
 
+/* The version of a purged job cannot be kept. Of the new one, it would stay beside the canary of
+ * its name after the promotion. */
+static bool canary_stands_in(const struct reconciler *r, const struct place_request *p)
+{
+    if (!r->holds_back || r->everywhere || p->canary || !p->previous ||
+        p->previous->job_create_index == r->in->job->create_index)
+        return false;
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (alloc_is_canary(x) && rollout_has(r, x) && x->desired_status == ALLOC_RUN &&
+            streq(x->name, p->name))
+            return r->deployment->status != DEPLOYMENT_FAILED;
+    }
+    return false;
+}
+
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
 {
+    if (canary_stands_in(r, &p))
+        return 0;
     out->queued++;
     keep_version(r, &p);
     return arena_push(r->a, r->out->place, r->out->n_place, r->cap_place, p);

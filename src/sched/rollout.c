@@ -125,20 +125,42 @@ int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct 
 
 /* --- canaries to come --- */
 
-/* They have the names of what they may replace; then names that are free. */
-static int64_t next_canary(struct name_index *taken, const struct name_index *names,
-                           const struct alloc_list *replaced, size_t *at)
+struct canary_names {
+    struct name_index taken, kept; /* by canaries, and by those beside them */
+    size_t at;                     /* in the list of what is to be replaced */
+};
+
+static int canary_names_init(struct reconciler *r, const struct task_group *g,
+                             const struct group_sets *s, int64_t wanted, struct canary_names *c)
 {
-    for (; *at < replaced->n; (*at)++) {
-        int64_t i = alloc_name_index(replaced->items[*at]->name);
-        if (i < 0 || name_index_has(taken, i))
+    int64_t end = MAX(g->count, (int64_t)0);
+    for (size_t i = 0; i < s->keep.n; i++) /* the count may have been higher */
+        end = MAX(end, alloc_name_index(s->keep.items[i]->name) + 1);
+    *c = (struct canary_names){0};
+    if (name_index_init(r->a, &c->taken, (size_t)(end + wanted)) < 0 ||
+        name_index_init(r->a, &c->kept, (size_t)end) < 0)
+        return -ENOMEM;
+    take_names(&c->kept, &s->keep);
+    take_names(&c->taken, &s->canaries);
+    take_names(&c->taken, &s->canaries_again);
+    return 0;
+}
+
+/* They have the names of what they may replace; then names that are free. */
+static int64_t next_canary(struct canary_names *c, const struct name_index *names,
+                           const struct alloc_list *replaced)
+{
+    for (; c->at < replaced->n; c->at++) {
+        int64_t i = alloc_name_index(replaced->items[c->at]->name);
+        if (i < 0 || name_index_has(&c->taken, i))
             continue;
-        name_index_set(taken, i);
+        name_index_set(&c->taken, i);
         return i;
     }
     for (int64_t i = 0;; i++)
-        if (!name_index_has(taken, i) && !name_index_has(names, i)) {
-            name_index_set(taken, i);
+        if (!name_index_has(&c->taken, i) && !name_index_has(&c->kept, i) &&
+            !name_index_has(names, i)) {
+            name_index_set(&c->taken, i);
             return i;
         }
 }
@@ -155,27 +177,19 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
                           const struct alloc_list *replaced, struct name_index *names,
                           int64_t wanted, struct reconcile_group *out)
 {
-    struct name_index taken;
-    size_t at = 0;
+    struct canary_names c;
     int64_t n = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
-    int64_t indexes = MAX(g->count, (int64_t)0) + wanted;
-    for (size_t i = 0; i < replaced->n; i++) /* the count may have been higher */
-        indexes = MAX(indexes, alloc_name_index(replaced->items[i]->name) + 1);
-    if (name_index_init(r->a, &taken, (size_t)indexes) < 0)
+    if (canary_names_init(r, g, s, wanted, &c) < 0)
         return -ENOMEM;
-    for (size_t i = 0; i < s->canaries.n; i++)
-        name_index_set(&taken, alloc_name_index(s->canaries.items[i]->name));
     for (size_t i = 0; i < s->canaries_again.n; i++) {
-        const struct allocation *x = s->canaries_again.items[i];
-        struct place_request p = reschedule_of(r, g, x);
+        struct place_request p = reschedule_of(r, g, s->canaries_again.items[i]);
         p.canary = true;
-        name_index_set(&taken, alloc_name_index(x->name));
         out->updates.canary++;
         if (!p.tracker || add_place(r, p, out) < 0)
             return -ENOMEM;
     }
     for (; n > 0; n--)
-        if (place_canary(r, g, next_canary(&taken, names, replaced, &at), out) < 0)
+        if (place_canary(r, g, next_canary(&c, names, replaced), out) < 0)
             return -ENOMEM;
     return 0;
 }

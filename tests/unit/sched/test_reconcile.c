@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "fixture.h"
+#include "model/deployment.h"
 
 struct world {
     struct arena *a;
@@ -16,6 +17,7 @@ struct world {
     struct uuid open; /* another evaluation that is still to come */
     nsec_t planned;   /* likewise, at that time */
     bool deploys;
+    const struct deployment *deployment;
     struct reconcile_result *r;
 };
 
@@ -91,6 +93,7 @@ static struct desired_updates *run(struct world *w)
         .ctx = w,
         .now = NOW,
         .deploys = w->deploys,
+        .deployment = w->deployment,
         .seed = {1, 2},
     };
     assert_int_equal(reconcile(w->a, &in, &err, &w->r), 0);
@@ -263,21 +266,62 @@ static void drained_allocations_migrate(void **state)
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
 }
 
+/* The next version needs new allocations, and has two canaries. */
+static void update_with_canaries(struct world *w)
+{
+    w->job = fx_next(w->a, w->job);
+    w->deploys = true;
+    struct task_group *g = fx_group(w->job);
+    ((struct task *)g->tasks.items[0])->resources->cpu++;
+    g->update = model_new(&update_strategy_schema, w->a);
+    g->update->max_parallel = 1;
+    g->update->canary = 2;
+}
+
 static void canaries_of_an_allocation_with_a_high_index_get_different_names(void **state)
 {
     WORLD(w, JOB_SERVICE, 1);
     add(&w, w.job, 0, 7);
-    w.job = fx_next(w.a, w.job);
-    w.deploys = true;
-    struct task_group *g = fx_group(w.job);
-    ((struct task *)g->tasks.items[0])->resources->cpu++;
-    g->update = model_new(&update_strategy_schema, w.a);
-    g->update->max_parallel = 1;
-    g->update->canary = 2;
+    update_with_canaries(&w);
     run(&w);
     assert_int_equal(w.r->n_place, 2);
     assert_string_equal(w.r->place[0].name, "web.g[7]");
     assert_string_equal(w.r->place[1].name, "web.g[0]");
+}
+
+static void a_canary_has_no_name_that_stays_after_the_promotion(void **state)
+{
+    WORLD(w, JOB_SERVICE, 3);
+    add(&w, w.job, 0, 1);
+    update_with_canaries(&w);
+    add(&w, w.job, 1, 0);
+    add(&w, w.job, 2, 2);
+    w.job = fx_next(w.a, w.job);
+    assert_int_equal(run(&w)->in_place, 2);
+    assert_int_equal(w.r->n_place, 2);
+    assert_string_equal(w.r->place[0].name, "web.g[1]");
+    assert_string_equal(w.r->place[1].name, "web.g[3]");
+}
+
+static void a_canary_stands_in_for_what_is_left_of_a_purged_job(void **state)
+{
+    WORLD(w, JOB_SERVICE, 3);
+    fill(&w, 3);
+    update_with_canaries(&w);
+    w.job->create_index = w.job->job_modify_index;
+    run(&w);
+    w.deployment = w.r->begun;
+    for (int64_t i = 0; i < 2; i++) {
+        struct allocation *x = add(&w, w.job, 5, i);
+        x->deployment_id = w.deployment->id;
+        x->deployment_status = model_new(&alloc_deployment_status_schema, w.a);
+        x->deployment_status->canary = true;
+    }
+    w.nodes[1]->status = w.nodes[2]->status = NODE_DOWN;
+    run(&w);
+    assert_int_equal(w.r->n_stop, 2);
+    assert_int_equal(w.r->n_place, 1);
+    assert_string_equal(w.r->place[0].name, "web.g[2]");
 }
 
 static void ask_for(struct world *w, struct objs *to, const char *l, const char *op, const char *r)
@@ -839,6 +883,19 @@ static void what_is_not_to_be_replaced_keeps_its_place(void **state)
     assert_int_equal(w.r->n_stop + w.r->n_place, 0);
 }
 
+static void a_failure_is_not_replaced_beside_one_of_its_name_that_is_away(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    fx_failed(w.a, add(&w, w.job, 0, 0), NOW - NSEC_HOUR);
+    add(&w, w.job, 1, 0);
+    add(&w, w.job, 1, 1)->next_allocation = fx_id(7, 7);
+    lose_touch(&w, 1, NSEC_MIN, 10 * NSEC_SEC);
+    run(&w);
+    assert_ptr_equal(w.r->place[0].previous, nth(&w, 1));
+    for (size_t i = 1; i < w.r->n_place; i++)
+        assert_string_not_equal(w.r->place[i].name, "web.g[0]");
+}
+
 static void what_ends_by_itself_is_replaced_after_that(void **state)
 {
     WORLD(w, JOB_SERVICE, 1);
@@ -968,6 +1025,8 @@ int main(void)
         cmocka_unit_test(a_stopping_allocation_on_a_lost_node_becomes_lost),
         cmocka_unit_test(drained_allocations_migrate),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
+        cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
+        cmocka_unit_test(a_canary_stands_in_for_what_is_left_of_a_purged_job),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),
@@ -996,6 +1055,7 @@ int main(void)
         cmocka_unit_test(names_stay_unique_in_random_histories),
         cmocka_unit_test(what_may_return_is_replaced_but_not_given_up),
         cmocka_unit_test(what_is_not_to_be_replaced_keeps_its_place),
+        cmocka_unit_test(a_failure_is_not_replaced_beside_one_of_its_name_that_is_away),
         cmocka_unit_test(what_ends_by_itself_is_replaced_after_that),
         cmocka_unit_test(one_of_two_stays_when_a_node_returns),
         cmocka_unit_test(the_name_stays_with_the_replacement_though_it_is_away_too),
