@@ -281,7 +281,7 @@ static void check_replaced(struct world *w, const struct snap *snap, const struc
         bool goes_on = job_runs_everywhere(old->job) || !asked
                            ? !alloc_terminal(old) && old->client_status != ALLOC_UNKNOWN
                            : old->desired_status == ALLOC_RUN;
-        if (!placed && asked && old->modify_index == w->v.index)
+        if (!placed && asked && old->modify_index == w->v.index && old->desired_status != ALLOC_RUN)
             world_fail(w, "%s stopped for a replacement that was refused", old->name);
         else if (placed && (goes_on || !uuid_eq(&old->next_allocation, &x->id)))
             world_fail(w, "%s goes on beside its replacement", old->name);

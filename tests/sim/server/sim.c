@@ -74,8 +74,9 @@ static void rest(struct world *w)
     if (!world_server()->leader)
         world_lead(w);
     people_rest(w);
+    world_run(w, NSEC_SEC); /* a job that is on its way could not be stopped */
     people_end_volumes(w);
-    world_run(w, 5 * NSEC_SEC); /* what was to fail has failed */
+    world_run(w, 4 * NSEC_SEC); /* what was to fail has failed */
     people_end_deployments(w);
     people_end_launches(w);
     if (venv_roll(&w->v, 2))
