@@ -125,6 +125,8 @@ size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
 int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
                 size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out);
 int rollout_finish(struct reconciler *r); /* requests are one list */
+/* Of a canary. One whose plan was under way during the promotion waits for nothing. */
+bool rollout_awaits_promotion(const struct reconciler *r, const struct allocation *x);
 static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
 {
     return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);

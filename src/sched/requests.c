@@ -105,9 +105,9 @@ static bool canary_stands_in(const struct reconciler *r, const struct place_requ
         return false;
     for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
-        if (alloc_is_canary(x) && rollout_has(r, x) && x->desired_status == ALLOC_RUN &&
-            streq(x->name, p->name))
-            return r->deployment->status != DEPLOYMENT_FAILED;
+        if (alloc_is_canary(x) && rollout_awaits_promotion(r, x) &&
+            x->desired_status == ALLOC_RUN && streq(x->name, p->name))
+            return true;
     }
     return false;
 }

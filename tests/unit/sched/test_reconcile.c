@@ -278,6 +278,14 @@ static void update_with_canaries(struct world *w)
     g->update->canary = 2;
 }
 
+static void add_canary(struct world *w, int64_t index)
+{
+    struct allocation *x = add(w, w->job, 5, index);
+    x->deployment_id = w->deployment->id;
+    x->deployment_status = model_new(&alloc_deployment_status_schema, w->a);
+    x->deployment_status->canary = true;
+}
+
 static void canaries_of_an_allocation_with_a_high_index_get_different_names(void **state)
 {
     WORLD(w, JOB_SERVICE, 1);
@@ -311,17 +319,29 @@ static void a_canary_stands_in_for_what_is_left_of_a_purged_job(void **state)
     w.job->create_index = w.job->job_modify_index;
     run(&w);
     w.deployment = w.r->begun;
-    for (int64_t i = 0; i < 2; i++) {
-        struct allocation *x = add(&w, w.job, 5, i);
-        x->deployment_id = w.deployment->id;
-        x->deployment_status = model_new(&alloc_deployment_status_schema, w.a);
-        x->deployment_status->canary = true;
-    }
+    add_canary(&w, 0);
+    add_canary(&w, 1);
     w.nodes[1]->status = w.nodes[2]->status = NODE_DOWN;
     run(&w);
     assert_int_equal(w.r->n_stop, 2);
     assert_int_equal(w.r->n_place, 1);
     assert_string_equal(w.r->place[0].name, "web.g[2]");
+}
+
+static void a_canary_that_came_after_the_promotion_is_stopped(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    fill(&w, 2);
+    update_with_canaries(&w);
+    run(&w);
+    w.deployment = w.r->begun;
+    add_canary(&w, 0);
+    run(&w);
+    assert_int_equal(w.r->n_stop, 0);
+    ((struct deployment_state *)omap_get(&w.deployment->task_groups, "g"))->promoted = true;
+    run(&w);
+    assert_int_equal(w.r->n_stop, 1);
+    assert_ptr_equal(w.r->stop[0].alloc, nth(&w, 2));
 }
 
 static void ask_for(struct world *w, struct objs *to, const char *l, const char *op, const char *r)
@@ -1027,6 +1047,7 @@ int main(void)
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
         cmocka_unit_test(a_canary_stands_in_for_what_is_left_of_a_purged_job),
+        cmocka_unit_test(a_canary_that_came_after_the_promotion_is_stopped),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),
