@@ -104,8 +104,12 @@ const struct allocation *pick_returned(const struct reconciler *r, const struct 
 enum replace { REPLACE_NOW, REPLACE_LATER, REPLACE_WAITS, REPLACE_NEVER };
 enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at);
 int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
+
+/* requests.c */
 void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
 void take_names(struct name_index *names, const struct alloc_list *l);
+/* Of a canary. One whose plan was under way during the promotion waits for nothing. */
+bool awaits_promotion(const struct reconciler *r, const struct allocation *x);
 
 /* rollout.c, in this order; `on`: the group has deployments. */
 struct rollout {
@@ -125,8 +129,6 @@ size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
 int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
                 size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out);
 int rollout_finish(struct reconciler *r); /* requests are one list */
-/* Of a canary. One whose plan was under way during the promotion waits for nothing. */
-bool rollout_awaits_promotion(const struct reconciler *r, const struct allocation *x);
 static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
 {
     return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);

@@ -96,6 +96,14 @@ static void keep_version(const struct reconciler *r, struct place_request *p)
     p->group = g;
 }
 
+bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
+{
+    if (!rollout_has(r, x) || r->deployment->status == DEPLOYMENT_FAILED)
+        return false;
+    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
+    return s && !s->promoted;
+}
+
 /* The version of a purged job cannot be kept. Of the new one, it would stay beside the canary of
  * its name after the promotion. */
 static bool canary_stands_in(const struct reconciler *r, const struct place_request *p)
@@ -105,8 +113,8 @@ static bool canary_stands_in(const struct reconciler *r, const struct place_requ
         return false;
     for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
-        if (alloc_is_canary(x) && rollout_awaits_promotion(r, x) &&
-            x->desired_status == ALLOC_RUN && streq(x->name, p->name))
+        if (alloc_is_canary(x) && awaits_promotion(r, x) && x->desired_status == ALLOC_RUN &&
+            streq(x->name, p->name))
             return true;
     }
     return false;

@@ -108,17 +108,9 @@ static int see_absent_canary(struct reconciler *r, struct group_sets *s, const s
                             : alloc_list_add(r->a, &s->canaries, x);
 }
 
-bool rollout_awaits_promotion(const struct reconciler *r, const struct allocation *x)
-{
-    if (!rollout_has(r, x) || r->deployment->status == DEPLOYMENT_FAILED)
-        return false;
-    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
-    return s && !s->promoted;
-}
-
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    bool current = rollout_awaits_promotion(r, x);
+    bool current = awaits_promotion(r, x);
     if (alloc_terminal(x))
         return current ? see_dead_canary(r, s, x) : 0;
     if (!current)
