@@ -85,7 +85,7 @@ def measure(host, binary, pause, tasks):
 
 def main():
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--build", default=f"{ROOT}/build-bench")
+    parser.add_argument("--build", default=f"{ROOT}/build-bench", type=os.path.abspath)
     parser.add_argument("--peer", help="a binary of Nomad")
     parser.add_argument("--tasks", type=int, default=50, help="Nomad may stall with 200")
     options, sides = parser.parse_args(), []

@@ -750,7 +750,7 @@ SCENES = {
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
-    parser.add_argument("--build", default=f"{ROOT}/build-bench")
+    parser.add_argument("--build", default=f"{ROOT}/build-bench", type=os.path.abspath)
     parser.add_argument("--dir", default="/var/tmp", help="on the disk to be used")
     parser.add_argument("--peer", help="a binary of Nomad, for scenes that compare with it")
     parser.add_argument("--rounds", type=int, default=3)
