@@ -19,7 +19,8 @@ struct agent_keys {
     struct arena *arena; /* query */
     struct consul_query query;
     struct consul_call *call; /* under way; NULL: none */
-    uint64_t index;           /* 0: it is to answer at once */
+    bool waits;               /* that call does, for news */
+    uint64_t index;           /* of the keys that were taken; 0: none */
     nsec_t again;             /* monotonic */
     bool failing;             /* and that was said */
 };
@@ -34,6 +35,8 @@ static void complain(struct agent_keys *k, const char *what, const char *why)
 {
     if (!k->failing)
         log_warn("consul", "%s is not followed: %s", what, why);
+    if (k->call)
+        consul_cancel(take_ptr(k->call));
     k->failing = true;
     k->index = 0;
     k->again = now_mono() + RETRY;
@@ -116,6 +119,8 @@ static void take(struct agent_keys *k, struct arena *m, struct val one)
     rpc_invoke(k->a->rpc, call);
 }
 
+static void ask(struct agent_keys *k, bool waits);
+
 static void on_keys(void *user, int status, struct str body)
 {
     struct agent_keys *k = user;
@@ -131,20 +136,26 @@ static void on_keys(void *user, int status, struct str body)
         complain(k, k->a->config->consul.follow_keys, err.text);
         return;
     }
-    const bool news = (index != k->index || !index) && server_is_leader(k->a->server);
-    k->index = index < k->index ? 0 : index;
+    const bool leads = server_is_leader(k->a->server);
+    const bool news = leads && (index != k->index || !index);
+    k->index = leads ? index : 0;
     k->failing = false;
     for (size_t i = 0; news && all.type == VAL_LIST && i < all.list.n; i++)
         take(k, m, all.list.items[i]);
+    if (!k->waits && k->index)
+        ask(k, true);
 }
 
-static void ask(struct agent_keys *k)
+/* Only straight after an answer may a question wait. In a pause Consul may have been restored, and
+ * would say nothing until its index is back where it was. */
+static void ask(struct agent_keys *k, bool waits)
 {
     cleanup_buf struct buf path = {0};
-    if (consul_query_path(&k->query, NULL, k->index, WAIT, &path) < 0)
+    if (consul_query_path(&k->query, NULL, waits ? k->index : 0, WAIT, &path) < 0)
         return;
     const struct consul_request r = {
-        .method = "GET", .path = path.p, .wait = k->index ? WAIT + WAIT / 16 + RETRY : 0};
+        .method = "GET", .path = path.p, .wait = waits ? WAIT + WAIT / 16 + RETRY : 0};
+    k->waits = waits;
     (void)consul_begin(k->consul, &r, on_keys, k, &k->call);
 }
 
@@ -155,7 +166,7 @@ void agent_keys_look(struct agent_keys *k, nsec_t now)
     if (!k || k->call || now < k->again)
         return;
     if (server_is_leader(k->a->server))
-        ask(k);
+        ask(k, false);
     else
         k->index = 0;
 }

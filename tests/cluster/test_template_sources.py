@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where values of templates come from, with access control here and in Consul (consul_agent.py)."""
 
+import signal
 import time
 
 import pytest
@@ -181,3 +182,26 @@ def test_a_job_follows_a_key_of_consul(agent):
     )
     assert agent.get("/v1/job/web")["Version"] == 1
     purge(agent, "web")
+
+
+def test_keys_are_followed_in_a_consul_whose_index_went_back(agent):
+    """As after a restored snapshot. It happens while the agent has no question under way."""
+    host = agent.host
+
+    def copied(value):
+        put_key(host, "deployments/back", value)
+        path = "/v1/var/deployments/back"
+        wait_until(lambda: agent.get(path)["Items"]["value"] == value, what=f"the value {value}")
+
+    for i in range(50):
+        put_key(host, "app/a", str(i))
+    put_variable(agent, "deployments/back", value="none")
+    copied("before")
+    agent.send(signal.SIGSTOP)
+    try:
+        host.run("systemctl", "stop", "consul")
+        start_consul(host, "127.0.0.1:8500")
+        put_key(host, "app/a", "0")
+    finally:
+        agent.send(signal.SIGCONT)
+    copied("after")
