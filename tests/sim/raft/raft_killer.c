@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Durable servers as processes, connected over loopback, killed with SIGKILL at random moments
  * under load and started again on their directories. Whatever any of them acknowledged must be in
- * the state of each later leader. raft_killer [--servers N] [--kills N] [--seed S] */
+ * the state of each later leader. The seed chooses the victims and the delays; the processes
+ * run in real time, so it does not determine the history.
+ *   raft_killer [--seed FIRST] [--seeds N] [--failures N] [--servers N] [--kills N] */
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -12,6 +14,7 @@
 
 #include "base/log.h"
 #include "raft-io/raft_net.h"
+#include "tests/sim/seed_range.h"
 
 #define SERVERS_MAX 5
 #define IDS_MAX (UINT64_C(16) << 20)
@@ -377,35 +380,46 @@ static void prepare(struct killer *k, const char *dir)
     }
 }
 
-int main(int argc, char **argv)
+struct options {
+    uint64_t kills, servers;
+};
+
+static bool run_seed(uint64_t seed, void *ctx)
 {
-    uint64_t kills = 30, seed = (uint64_t)now_wall();
+    const struct options *o = ctx;
     char dir[] = "/tmp/raft-killer-XXXXXX", cmd[64];
-    struct killer k = {.n = 1, .acked = calloc(1, IDS_MAX / 8)};
+    struct killer k = {.n = o->servers, .acked = calloc(1, IDS_MAX / 8)};
     int r = 0;
-    for (int i = 1; i + 1 < argc; i += 2) {
-        uint64_t v = strtoull(argv[i + 1], NULL, 10);
-        if (strcmp(argv[i], "--kills") == 0)
-            kills = v;
-        else if (strcmp(argv[i], "--seed") == 0)
-            seed = v;
-        else if (strcmp(argv[i], "--servers") == 0)
-            k.n = MIN(MAX(v, (uint64_t)1), (uint64_t)SERVERS_MAX);
-    }
-    if (!mkdtemp(dir))
-        return 1;
+    if (!k.acked || !mkdtemp(dir))
+        abort();
     k.rng = seed * 2 + 1;
     prepare(&k, dir);
-    for (uint64_t i = 0; i < kills && r >= 0 && k.next_id + k.n * IDS_PER_LIFE < IDS_MAX; i++)
+    for (uint64_t i = 0; i < o->kills && r >= 0 && k.next_id + k.n * IDS_PER_LIFE < IDS_MAX; i++)
         r = one_round(&k);
     for (size_t i = 0; i < k.n; i++)
         r = MIN(kill_one(&k, i), r);
     printf("%s: %zu servers, %" PRIu64 " kills, %" PRIu64 " acknowledged, %" PRIu64
            " leaderships, %" PRIu64 " of them from a snapshot, seed %" PRIu64 "\n",
-           r < 0 ? "FAILED" : "ok", k.n, kills, k.n_acked, k.leaderships, k.from_snapshot, seed);
+           r < 0 ? "FAILED" : "ok", k.n, o->kills, k.n_acked, k.leaderships, k.from_snapshot, seed);
+    if (r < 0)
+        printf("seed %" PRIu64 ": %s; the directories are kept in %s\n", seed,
+               k.lost ? "an acknowledged write was lost" : "a server ended or made no progress",
+               dir);
     snprintf(cmd, sizeof(cmd), "rm -rf %s", dir);
-    if (r >= 0)
-        r = system(cmd);
+    if (r >= 0 && system(cmd) != 0)
+        abort();
     free(k.acked);
-    return r != 0;
+    return r >= 0;
+}
+
+int main(int argc, char **argv)
+{
+    const char *kills = "30", *servers = "1";
+    const struct seed_flag flags[] = {
+        {"--kills", .value = &kills}, {"--servers", .value = &servers}, {0}};
+    struct seed_range range = seed_range_parse(argc, argv, flags);
+    struct options o = {seed_range_number(kills), seed_range_number(servers)};
+    o.servers = MIN(MAX(o.servers, (uint64_t)1), (uint64_t)SERVERS_MAX);
+    seed_range_run(&range, run_seed, &o);
+    return !seed_range_report("acknowledged_writes_survive_killed_processes", !range.failed);
 }

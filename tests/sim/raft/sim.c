@@ -2,8 +2,7 @@
 /* Whole clusters in one process and virtual time: messages are delayed, lost, doubled and
  * reordered, servers are cut off, paused, killed and lose power, disks fail; then all heals. A seed
  * decides everything, and a failing one is printed.
- *   raft_sim [--seed FIRST] [--seeds N] [--failures N, then stop] [--verbose 1]
- * Alone it runs 200 seeds, and more while half of $NOMAD_TEST_BUDGET_S lasts. */
+ *   raft_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -13,6 +12,7 @@
 #include "base/buf.h"
 #include "base/log.h"
 #include "tests/sim/raft/sim.h"
+#include "tests/sim/seed_range.h"
 
 #define CHAOS 20000
 #define QUIET 15000
@@ -372,10 +372,13 @@ struct totals {
     size_t acked, reads, elections, crashes, changes, installs, loads, faults;
 };
 
-static bool run_seed(uint64_t seed, bool verbose, struct totals *t)
+static bool verbose_flag;
+
+static bool run_seed(uint64_t seed, void *ctx)
 {
     static struct sim s;
-    sim_init(&s, seed, verbose);
+    struct totals *t = ctx;
+    sim_init(&s, seed, verbose_flag);
     while (s.now < CHAOS && !s.failure[0])
         turn(&s);
     heal(&s);
@@ -394,50 +397,22 @@ static bool run_seed(uint64_t seed, bool verbose, struct totals *t)
     t->installs += s.installs;
     t->faults += s.faults;
     if (s.failure[0])
-        printf("seed %" PRIu64 " (%zu nodes, %" PRIu64 " ms): %s\n", seed, s.n, s.now, s.failure);
+        printf("seed %" PRIu64 ": %s (%zu nodes, %" PRIu64 " ms)\n", seed, s.failure, s.n, s.now);
     sim_free(&s);
     return !s.failure[0];
 }
 
-struct plan {
-    uint64_t first, n, failures;
-    nsec_t end; /* goes on until then, whatever n is */
-    bool verbose;
-};
-
-static struct plan read_plan(int argc, char **argv)
-{
-    const char *budget = getenv("NOMAD_TEST_BUDGET_S");
-    struct plan p = {.first = 1, .failures = 5};
-    for (int i = 1; i + 1 < argc; i += 2) {
-        uint64_t v = strtoull(argv[i + 1], NULL, 10);
-        if (strcmp(argv[i], "--seed") == 0)
-            p.first = v;
-        else if (strcmp(argv[i], "--seeds") == 0)
-            p.n = v;
-        else if (strcmp(argv[i], "--failures") == 0)
-            p.failures = v;
-        else if (strcmp(argv[i], "--verbose") == 0)
-            p.verbose = true;
-    }
-    if (argc == 1 && budget)
-        p.end = now_mono() + atoi(budget) * NSEC_SEC / 2;
-    p.n = p.n ? p.n : argc == 1 ? 200 : 1;
-    return p;
-}
-
 int main(int argc, char **argv)
 {
-    struct plan p = read_plan(argc, argv);
+    const struct seed_flag flags[] = {{"--verbose", &verbose_flag}, {0}};
+    struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
-    uint64_t done = 0, bad = 0;
     log_set_level(LOGL_ERROR);
-    for (; (done < p.n || now_mono() < p.end) && bad < p.failures; done++)
-        bad += !run_seed(p.first + done, p.verbose, &t);
+    seed_range_run(&range, run_seed, &t);
     printf(
-        "%s: %" PRIu64 " seeds, %zu acknowledged, %zu read, %zu elections, %zu changes of "
+        "seeds %" PRIu64 "..%" PRIu64 ": %zu acknowledged, %zu read, %zu elections, %zu changes of "
         "servers, %zu crashes, %zu disk faults, %zu snapshots installed, %zu batches read back\n",
-        bad ? "FAILED" : "ok", done, t.acked, t.reads, t.elections, t.changes, t.crashes, t.faults,
-        t.installs, t.loads);
-    return bad != 0;
+        range.first, range.first + range.done - 1, t.acked, t.reads, t.elections, t.changes,
+        t.crashes, t.faults, t.installs, t.loads);
+    return !seed_range_report("consensus_stays_safe_under_faults_and_recovers", !range.failed);
 }

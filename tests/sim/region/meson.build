@@ -6,6 +6,5 @@ region_sim = executable(
   '../host/box.c', '../host/disk.c', '../host/helper.c', '../host/systemd.c',
   '../server/check.c', '../server/claims.c', '../server/dump.c', '../server/people.c', '../server/quotas.c', '../server/rest.c', '../server/rollouts.c', '../server/secrets.c',
   '../server/usage.c', '../server/tally.c', '../server/world.c',
-  dependencies: [client, raft_test, server_test],
+  dependencies: [client, raft_test, seed_range, server_test],
 )
-test('region-sim', region_sim, suite: 'sim', timeout: 300)

@@ -2,8 +2,7 @@
 /* Whole regions in one process and virtual time: three or five servers, a hundred clients, people
  * who change their minds. Links are cut, servers are killed, paused and lose power, disks are slow,
  * clocks jump; then all heals. A seed decides everything, and a failing one is printed.
- *   region_sim [--seed FIRST] [--seeds N] [--failures N, then stop] [--verbose 1]
- * Alone it runs 10 seeds, and more while half of $NOMAD_TEST_BUDGET_S lasts. */
+ *   region_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] */
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -12,6 +11,7 @@
 #include "base/log.h"
 #include "client/node/listing.h"
 #include "tests/sim/region/region.h"
+#include "tests/sim/seed_range.h"
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 #define CHAOS (30 * NSEC_SEC)
@@ -253,8 +253,9 @@ static void end(struct region *g)
     box_enter(NULL);
 }
 
-static bool run_seed(uint64_t seed, struct totals *t)
+static bool run_seed(uint64_t seed, void *ctx)
 {
+    struct totals *t = ctx;
     struct region *g = &the_region;
     begin(g, seed);
     run(g, 3 * NSEC_SEC);
@@ -281,30 +282,15 @@ static bool run_seed(uint64_t seed, struct totals *t)
 
 int main(int argc, char **argv)
 {
-    uint64_t first = 1, n = 0, done = 0, bad = 0, most = 3;
-    const char *budget = getenv("NOMAD_TEST_BUDGET_S");
-    nsec_t stop = now_mono() + (budget ? atoi(budget) : 0) * NSEC_SEC / 2;
+    const struct seed_flag flags[] = {{"--verbose", &verbose}, {0}};
+    struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
-    for (int i = 1; i + 1 < argc; i += 2) {
-        uint64_t v = strtoull(argv[i + 1], NULL, 10);
-        if (streq(argv[i], "--seed"))
-            first = v;
-        else if (streq(argv[i], "--seeds"))
-            n = v;
-        else if (streq(argv[i], "--failures"))
-            most = v;
-        else if (streq(argv[i], "--verbose"))
-            verbose = v;
-    }
-    setvbuf(stdout, NULL, _IOLBF, 0);
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
-    for (; bad < most && (n ? done < n : done < 10 || now_mono() < stop); done++)
-        bad += !run_seed(first + done, &t);
+    seed_range_run(&range, run_seed, &t);
     printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " entries, %" PRIu64 " elections, %" PRIu64
            " crashes, %" PRIu64 " deaths of client agents, %" PRIu64 " calls, %" PRIu64
            " of them lost\n",
-           first, first + done - 1, t.entries, t.elections, t.crashes, t.deaths, t.calls, t.lost);
-    const char *name = "a_region_in_trouble_keeps_its_word_and_recovers";
-    printf("[ RUN      ] %s\n[  %s ] %s\n", name, bad ? "FAILED " : "     OK", name);
-    return bad != 0;
+           range.first, range.first + range.done - 1, t.entries, t.elections, t.crashes, t.deaths,
+           t.calls, t.lost);
+    return !seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
 }

@@ -2,13 +2,15 @@
 /* Whatever may be missing is missing: objects without their optional parts, and without the job,
  * node or evaluation they belong to, go through every method, every route of the HTTP API, both
  * codecs and the scheduler. All of it has to end, and every method and route to succeed now and
- * then; what the answers say is for other tests. */
+ * then; what the answers say is for other tests.
+ *   server_anything [--seed FIRST] [--seeds N] [--failures N] [--coverage] */
 #include <stdio.h>
 
 #include "base/log.h"
 #include "http/router.h"
 #include "jobspec/jobspec.h"
 #include "model/msgpack.h"
+#include "tests/sim/seed_range.h"
 #include "tests/sim/server/sparse.h"
 #include "tests/sim/server/world.h"
 
@@ -472,8 +474,9 @@ static bool wants_more(const struct tried *t)
             streq(t->method->name, "Job.TagVersion") || streq(t->method->name, "Eval.Delete"));
 }
 
-static void live(uint64_t seed, struct http_api *api)
+static bool live(uint64_t seed, void *ctx)
 {
+    struct http_api *api = ctx;
     static struct world w;
     world_init(&w, seed, START, NULL, 0);
     api->rpc = world_server()->rpc;
@@ -506,44 +509,39 @@ static void live(uint64_t seed, struct http_api *api)
             call_method(&w, t);
         world_run(&w, (nsec_t)venv_roll(&w.v, 400) * NSEC_MSEC);
     }
+    if (w.failure[0])
+        printf("seed %llu: %s\n", (unsigned long long)seed, w.failure);
+    bool ok = !w.failure[0];
     server_end_waiting(world_server());
     world_free(&w);
+    return ok;
 }
 
-static bool all_answered(bool tell)
+static bool all_answered(void)
 {
     bool yes = true;
     for (size_t i = 0; i < all.n; i++) {
         const struct tried *t = &all.items[i];
         bool done = t->done || wants_more(t);
         yes = yes && done;
-        if (tell && !done)
+        if (!done)
             printf("never answered: %s %s\n", t->method->name, t->route ? t->route->pattern : "");
     }
     return yes;
 }
 
-static bool report(const char *name, bool ok)
-{
-    printf("[ RUN      ] %s\n[  %s ] %s\n", name, ok ? "     OK" : "FAILED ", name);
-    return ok;
-}
-
 int main(int argc, char **argv)
 {
-    const char *budget = getenv("NOMAD_TEST_BUDGET_S");
-    nsec_t end = now_mono() + (budget ? atoi(budget) : 10) * NSEC_SEC * 3 / 4;
-    uint64_t only = argc > 1 ? strtoull(argv[1], NULL, 10) : 0, seed = only ? only : 1;
+    bool coverage = false;
+    const struct seed_flag flags[] = {{"--coverage", &coverage}, {0}};
+    struct seed_range range = seed_range_parse(argc, argv, flags);
     struct http_api api = {.region = "global", .routes = http_routes};
     log_set_level(LOGL_ERROR + 1);
-    setvbuf(stdout, NULL, _IOLBF, 0);
     find_all();
-    do {
-        printf("seed %llu\n", (unsigned long long)seed);
-        live(seed++, &api);
-    } while (!only && (now_mono() < end || (seed < 400 && !all_answered(false))));
-    report("whatever_is_missing_nothing_crashes", true);
-    bool ok = only || report("every_method_and_every_route_is_answered", all_answered(true));
+    seed_range_run(&range, live, &api);
+    bool ok = seed_range_report("whatever_is_missing_nothing_crashes", !range.failed);
+    if (coverage)
+        ok &= seed_range_report("every_method_and_every_route_is_answered", all_answered());
     vec_free(&all);
-    return ok ? 0 : 1;
+    return !ok;
 }

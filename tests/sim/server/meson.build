@@ -5,9 +5,14 @@ world_lib = static_library(
   'secrets.c', 'tally.c', 'update_events.c', 'usage.c', 'volumes.c', 'world.c',
   dependencies: [server_test],
 )
+server_sim = executable('server_sim', 'sim.c', link_with: world_lib, dependencies: [server_test, seed_range])
+server_anything = executable(
+  'server_anything',
+  'anything.c', 'sparse.c',
+  link_with: world_lib,
+  dependencies: [server_test, http, seed_range],
+)
 foreach name, sources : {
-  'server-sim': ['sim.c'],
-  'server-anything': ['anything.c', 'sparse.c'],
   'server-updates': ['updates.c'],
   'update-stories': ['update_stories.c'],
   'server-years': ['years.c'],

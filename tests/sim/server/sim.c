@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Random histories of a cluster, and a server that is killed at every entry of each. */
+/* Random histories of a cluster, and a server that is killed at every entry of each.
+ *   server_sim [--seed FIRST] [--seeds N] [--failures N] [--no-kills] [--coverage] [--verbose]
+ *              [--dump] [--write PATH] */
 #include <errno.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "base/log.h"
 #include "state/image.h"
+#include "tests/sim/seed_range.h"
 #include "tests/sim/server/world.h"
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 #define REST (70 * NSEC_SEC)
-#define ENOUGH 4    /* histories, however slow the machine is */
-#define AT_MOST 200 /* until every type of entry occurred: some are rare */
 
 struct totals {
     uint64_t entries[CMD_TYPE_MAX], all, forks, drops, leads;
@@ -269,11 +269,12 @@ static void kill_everywhere(struct history *h, struct totals *t)
     venv_free(&replay);
 }
 
-static bool run_seed(uint64_t seed, bool kills, struct totals *t)
+static bool run_seed(uint64_t seed, void *ctx)
 {
+    struct totals *t = ctx;
     struct history h = {.seed = seed};
     run_history(&h, t);
-    if (!h.failure[0] && kills)
+    if (!h.failure[0] && !no_kills)
         kill_everywhere(&h, t);
     if (h.failure[0])
         printf("seed %llu: %s\n", (unsigned long long)seed, h.failure);
@@ -285,11 +286,6 @@ static bool run_seed(uint64_t seed, bool kills, struct totals *t)
     return !h.failure[0];
 }
 
-static void report(const char *name, bool ok)
-{
-    printf("[ RUN      ] %s\n[  %s ] %s\n", name, ok ? "     OK" : "FAILED ", name);
-}
-
 static bool has_every_type(const struct totals *t)
 {
     for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
@@ -298,48 +294,27 @@ static bool has_every_type(const struct totals *t)
     return true;
 }
 
-static bool enough(uint64_t done, const struct totals *t, nsec_t end)
-{
-    return done >= (has_every_type(t) ? ENOUGH : AT_MOST) && now_mono() >= end;
-}
-
 int main(int argc, char **argv)
 {
-    uint64_t first = 1, n = 0, done = 0, bad = 0;
-    const char *budget = getenv("NOMAD_TEST_BUDGET_S");
-    nsec_t end = now_mono() + (budget ? atoi(budget) : 20) * NSEC_SEC * 3 / 4;
+    bool coverage = false;
+    const struct seed_flag flags[] = {{"--verbose", &verbose},       {"--dump", &dumping},
+                                      {"--no-kills", &no_kills},     {"--coverage", &coverage},
+                                      {"--write", .value = &golden}, {0}};
+    struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--seed") == 0 && i + 1 < argc)
-            first = strtoull(argv[++i], NULL, 10);
-        else if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc)
-            n = strtoull(argv[++i], NULL, 10);
-        else if (strcmp(argv[i], "--write") == 0 && i + 1 < argc)
-            golden = argv[++i];
-        else if (strcmp(argv[i], "--verbose") == 0)
-            verbose = true;
-        else if (strcmp(argv[i], "--dump") == 0)
-            dumping = true;
-        else if (strcmp(argv[i], "--no-kills") == 0)
-            no_kills = true;
-    }
-    setvbuf(stdout, NULL, _IOLBF, 0);
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
-    for (uint64_t seed = first; bad < 3 && (n ? done < n : !enough(done, &t, end)); seed++) {
-        /* When time is up, only rare types of entries are missing. */
-        bad += !run_seed(seed, !no_kills && (n || done < ENOUGH || now_mono() < end), &t);
-        done++;
-    }
+    seed_range_run(&range, run_seed, &t);
     printf(
         "seeds %llu..%llu: %llu entries, %llu kills, %llu leaderships, %llu placements refused\n",
-        (unsigned long long)first, (unsigned long long)(first + done - 1),
+        (unsigned long long)range.first, (unsigned long long)(range.first + range.done - 1),
         (unsigned long long)t.all, (unsigned long long)t.forks, (unsigned long long)t.leads,
         (unsigned long long)t.drops);
     for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
-        if (command_kinds[i].text)
+        if (command_kinds[i].text && (coverage || verbose))
             printf("  %-20s %llu\n", command_kinds[i].text, (unsigned long long)t.entries[i]);
-    report("a_server_killed_at_any_entry_goes_on_and_all_rules_hold", !bad);
-    if (!n)
-        report("histories_contain_every_type_of_entry", has_every_type(&t));
-    return bad || (!n && !has_every_type(&t));
+    bool ok =
+        seed_range_report("a_server_killed_at_any_entry_goes_on_and_all_rules_hold", !range.failed);
+    if (coverage)
+        ok &= seed_range_report("histories_contain_every_type_of_entry", has_every_type(&t));
+    return !ok;
 }

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/seed_range.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* This function exists only in builds with a sanitizer. */
+extern void
+set_sanitizer_death_callback(void (*callback)(void)) __asm__("__sanitizer_set_death_callback")
+    __attribute__((weak));
+
+/* The line is formatted in advance because a signal handler prints it. */
+static char crash_line[64];
+static size_t crash_line_length;
+
+static void print_crash_line(void)
+{
+    if (write(STDOUT_FILENO, crash_line, crash_line_length) >= 0)
+        crash_line_length = 0;
+}
+
+static void crash_signal_cb(int number)
+{
+    print_crash_line();
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
+}
+
+/* A sanitizer keeps the signals that it handles, so that its report is not lost. */
+static void install_crash_handlers(void)
+{
+    static const int signals[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
+    for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
+        struct sigaction old;
+        if (sigaction(signals[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL)
+            (void)signal(signals[i], crash_signal_cb);
+    }
+    if (set_sanitizer_death_callback)
+        set_sanitizer_death_callback(print_crash_line);
+}
+
+static _Noreturn void usage_error(const char *argument, const char *problem)
+{
+    (void)fprintf(stderr, "%s: %s: %s\n", program_invocation_short_name, argument, problem);
+    exit(2);
+}
+
+uint64_t seed_range_number(const char *text)
+{
+    char *end = NULL;
+    errno = 0;
+    uint64_t number = strtoull(text, &end, 10);
+    if (!isdigit((unsigned char)text[0]) || *end || errno)
+        usage_error(text, "not a number");
+    return number;
+}
+
+static const struct seed_flag *find_flag(const struct seed_flag *flags, const char *name)
+{
+    for (; flags->name; flags++)
+        if (strcmp(flags->name, name) == 0)
+            return flags;
+    return NULL;
+}
+
+struct seed_range seed_range_parse(int argc, char **argv, const struct seed_flag *flags)
+{
+    const char *first = "1", *count = "1", *failures = "0";
+    const struct seed_flag common[] = {{"--seed", .value = &first},
+                                       {"--seeds", .value = &count},
+                                       {"--failures", .value = &failures},
+                                       {0}};
+    for (int i = 1; i < argc; i++) {
+        const struct seed_flag *flag = find_flag(common, argv[i]);
+        if (!flag)
+            flag = find_flag(flags, argv[i]);
+        if (!flag)
+            usage_error(argv[i], "unknown flag");
+        if (flag->is_set)
+            *flag->is_set = true;
+        else if (i + 1 < argc)
+            *flag->value = argv[++i];
+        else
+            usage_error(argv[i], "the flag needs an argument");
+    }
+    struct seed_range range = {.first = seed_range_number(first),
+                               .count = seed_range_number(count),
+                               .max_failures = seed_range_number(failures)};
+    if (range.count == 0)
+        usage_error("--seeds", "at least one seed must run");
+    return range;
+}
+
+void seed_range_run(struct seed_range *range, bool (*run)(uint64_t seed, void *ctx), void *ctx)
+{
+    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    install_crash_handlers();
+    while (range->done < range->count &&
+           (!range->max_failures || range->failed < range->max_failures)) {
+        uint64_t seed = range->first + range->done++;
+        crash_line_length = (size_t)snprintf(crash_line, sizeof(crash_line),
+                                             "seed %" PRIu64 ": the process crashed\n", seed);
+        range->failed += !run(seed, ctx);
+    }
+    crash_line_length = 0;
+}
+
+bool seed_range_report(const char *name, bool passed)
+{
+    printf("[ RUN      ] %s\n[  %s ] %s\n", name, passed ? "     OK" : "FAILED ", name);
+    return passed;
+}
