@@ -195,7 +195,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     static const struct exec_rules rules = {.allow_caps = {bind_ports, 1}};
     const struct qemu_config *c = config;
     const struct exec_options options = {.limits = c->limits};
-    const char *images, *emulator;
+    const char *images = NULL, *emulator = NULL;
     struct strs args = {0};
     struct launch_bind binds[3];
     struct exec_call call = {.rules = &rules, .options = &options, .args = &args, .binds = binds};

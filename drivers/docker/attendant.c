@@ -256,7 +256,7 @@ static void find_cgroup(const struct attendant *t, char *cgroup)
     char link[4096];
     cgroup[strcspn(cgroup, "\n")] = '\0';
     cgroup_link(t->order, link);
-    (void)symlink(cgroup, link);
+    (void)!symlink(cgroup, link);
 }
 
 /* A pid may be another's by now. Where the process is, the agent measures the task. */

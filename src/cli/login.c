@@ -74,7 +74,7 @@ static int with_browser(struct cli *c, struct login_args *args, struct acl_token
 
 static int run_login(struct cli *c)
 {
-    const struct auth_method *m;
+    const struct auth_method *m = NULL;
     struct acl_token *t = NULL;
     if (flag_text(c, "type"))
         fprintf(stderr, "warning: '-type' flag has been deprecated for nomad login command and "

@@ -149,7 +149,7 @@ static void say_all(struct cli *c, const struct service_registration *r)
 
 static int run_info(struct cli *c)
 {
-    const char *name;
+    const char *name = NULL;
     struct objs l;
     int r = find(c, c->args[0], &name);
     if (r)

@@ -41,7 +41,7 @@ int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
                       const struct hcl_options *opts, struct job **ret, struct err *err)
 {
     struct hcl_body *root;
-    const struct hcl_block *block;
+    const struct hcl_block *block = NULL;
     struct decode d = {.arena = a, .err = err};
     int r = hcl_parse(a, filename, text, &root, err);
     if (r < 0)

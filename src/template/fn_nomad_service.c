@@ -71,7 +71,7 @@ static int fn_nomad_service(const struct call *c, struct any *ret)
 {
     char count[24];
     struct val v;
-    struct str words[3], tag, *name = &words[c->n == 3 ? 2 : 0];
+    struct str words[3], tag = {0}, *name = &words[c->n == 3 ? 2 : 0];
     *ret = (struct any){.type = &services_type};
     if (c->n != 1 && c->n != 3)
         return call_fail(c, "expected arguments <service> or <count> <key> <service>");

@@ -213,9 +213,7 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
             continue;
         if (streq(part, ".."))
             return err_set(err, -EXDEV, "path \"%s\" leads out of the allocation directory", rel);
-        if (mkdirat(at, part, 0777) == 0)
-            fchmodat(at, part, 0777, 0);
-        else if (errno != EEXIST)
+        if (mkdirat(at, part, 0777) == 0 ? fchmodat(at, part, 0777, 0) < 0 : errno != EEXIST)
             return err_errno(err, -errno, "path \"%s\" of the allocation", rel);
         int next = openat(at, part, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         if (next < 0)

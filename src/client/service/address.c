@@ -113,7 +113,8 @@ static int by_mode(const struct service_home *h, const char *mode, const char *l
     bool ipv6 = streq(mode, "alloc_ipv6");
     if (streq(mode, "driver")) {
         r = driver_address(h, label, p, ret, err);
-        p->value = p->to > 0 ? p->to : p->value;
+        if (r == 0 && p->to > 0)
+            p->value = p->to;
         return r;
     }
     if ((r = look_up(h, label, p, err)) < 0)
@@ -133,7 +134,7 @@ int service_address(struct arena *a, const struct service_home *h, const char *a
                     const char *mode, const char *port, const char **ret_address, int64_t *ret_port,
                     struct err *err)
 {
-    struct known_port p;
+    struct known_port p = {0};
     const char *found = address;
     bool any = isempty(mode) || streq(mode, "auto");
     if (!isempty(address) && !any)
