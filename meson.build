@@ -83,7 +83,7 @@ libyaml = dependency('yaml-0.1')
 snappy = cc.find_library('snappy', has_headers: 'snappy-c.h')
 libcrypt = dependency('libcrypt')
 resolv = cc.find_library('resolv')
-cmocka = dependency('cmocka', required: get_option('tests'))
+cmocka = dependency('cmocka', required: get_option('tests') or get_option('simulators'))
 
 # Each directory is a static library that may include only the ones it names: the table in
 # docs/architecture.md, section "The house", enforced by the linker and the include path.
@@ -107,6 +107,6 @@ executable(
 subdir('units')
 subdir('docs')
 
-if get_option('tests')
+if get_option('tests') or get_option('simulators')
   subdir('tests')
 endif

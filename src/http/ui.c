@@ -22,6 +22,10 @@ static void send_asset(const struct http_request *req, struct http_response *res
                                        {".js", "text/javascript; charset=utf-8"},
                                        {".css", "text/css; charset=utf-8"},
                                        {".svg", "image/svg+xml"}};
+    if (!ui_assets->path) {
+        http_error(resp, 404, "This agent was built without the web interface (-Dui=false)");
+        return;
+    }
     if (!req->api->ui) {
         http_error(resp, 404, "The web interface is switched off: ui.enabled is false");
         return;
@@ -44,7 +48,7 @@ static void asset(struct http_request *req, struct http_response *resp)
     const struct ui_asset *a = ui_assets;
     while (a->path && !streq(a->path, req->uri.path))
         a++;
-    if (a->path)
+    if (a->path || !ui_assets->path)
         send_asset(req, resp, a);
     else
         http_error(resp, 404, "This agent has another version of the page: load it again");

@@ -9,6 +9,17 @@ export class ApiError extends Error {
   }
 }
 
+/** The connection to the agent failed. */
+export class NetworkError extends Error {}
+
+/**
+ * The browser reports a failed connection as a TypeError, like a mistake in the page's own code.
+ * @param {unknown} error @returns {never}
+ */
+function rethrowAsNetworkError(error) {
+  throw error instanceof TypeError ? new NetworkError(error.message) : error;
+}
+
 export const session = {
   get token() {
     return localStorage.getItem("nomadTokenSecret") ?? "";
@@ -44,7 +55,8 @@ export function located(path) {
 /** @param {string} path @param {RequestInit} options */
 export async function request(path, options = {}, token = session.token) {
   const headers = { "X-Requested-With": "nomad", ...(token && { "X-Nomad-Token": token }) };
-  const answer = await fetch(located(path), { ...options, headers, cache: "no-store" });
+  const pending = fetch(located(path), { ...options, headers, cache: "no-store" });
+  const answer = await pending.catch(rethrowAsNetworkError);
   if (!answer.ok) throw new ApiError(answer.status, await answer.text());
   return answer;
 }
@@ -63,7 +75,8 @@ export async function* pieces(path, signal) {
   const reader = (await request(path, { signal })).body
     ?.pipeThrough(new TextDecoderStream())
     .getReader();
-  for (let piece; (piece = await reader?.read()) && !piece.done; ) yield piece.value;
+  const read = () => reader?.read().catch(rethrowAsNetworkError);
+  for (let piece; (piece = await read()) && !piece.done; ) yield piece.value;
 }
 
 /**

@@ -33,7 +33,7 @@ export class Shell extends Component {
       screen.dispose();
     };
     screen.open(box);
-    screen.on("data", (text) => say({ stdin: { data: base64(text) } }));
+    screen.onData((text) => say({ stdin: { data: base64(text) } }));
     socket.onopen = () => {
       say({ version: 1, auth_token: session.token });
       say({ tty_size: { width: cols, height: ROWS } });

@@ -269,9 +269,14 @@ declare module "xterm" {
   export class Terminal {
     constructor(options: { cols: number; rows: number; fontSize: number; fontFamily: string });
     open(parent: Element): void;
-    on(what: "data", listener: (text: string) => void): void;
+    loadAddon(addon: object): void; // since xterm 4
+    onData(listener: (text: string) => void): void; // since xterm 4
+    on(what: "data", listener: (text: string) => void): void; // until xterm 3
     write(text: string): void;
     focus(): void;
     dispose(): void;
   }
+}
+declare module "xterm-addon-canvas" {
+  export class CanvasAddon {}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The small parts of all pages. Whatever they are given becomes text, never markup.
-import { ApiError } from "./api.js";
+import { ApiError, NetworkError } from "./api.js";
 import { ago, dateOf } from "./format.js";
 import { Component, h } from "./vendor/preact.js";
 
@@ -96,7 +96,7 @@ export function problem(error) {
       ? [link("/ui/settings/tokens", "Sign in"), " with a token that allows it."]
       : status === 404
         ? ["It may have been removed. ", link("/ui/jobs", "See all jobs")]
-        : error instanceof TypeError &&
+        : error instanceof NetworkError &&
           "The agent does not answer. Check that it runs: systemctl status nomad";
   return h(
     "div",

@@ -135,7 +135,38 @@ def test_a_file_is_edited_planned_run_and_promoted(agent, page):
     purge(agent, "site")
 
 
-def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page):
+def use_xterm_5(page, folder):
+    """Replaces the build's xterm with the version of Debian 13, bundled as the build does it."""
+    for name in ("xterm.js", "xterm.css"):
+        subprocess.run(
+            ["esbuild", f"{ROOT}/src/ui/vendor/{name}", "--bundle", "--format=esm",
+             f"--outfile={folder}/{name}"],
+            env=os.environ | {"NODE_PATH": f"{ROOT}/tests/ui/node_modules"}, check=True)
+        page.serveFile(f"**/vendor/{name}", f"{folder}/{name}")
+
+
+def test_an_error_in_the_page_is_not_blamed_on_the_agent(agent, page):
+    page.open("/")
+    describe = """(async () => {{
+        const home = document.querySelector("script[type=module]").src;
+        const {{ problem }} = await import(new URL("widgets.js", home));
+        const {{ request }} = await import(new URL("api.js", home));
+        const {{ render }} = await import(new URL("vendor/preact.js", home));
+        const box = document.createElement("div");
+        try {{ {} }} catch (error) {{ render(problem(error), box); }}
+        return box.textContent;
+    }})()"""
+    own = page.evaluate(describe.format("null.on();"))
+    assert "null" in own and "does not answer" not in own
+    page.refuse("**/v1/refused")
+    assert "does not answer" in page.evaluate(describe.format('await request("/v1/refused");'))
+
+
+@pytest.mark.parametrize("xterm", ["built", "5"])
+def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page, xterm, tmp_path):
+    if xterm == "5":
+        use_xterm_5(page, tmp_path)
+    agent.host.run("rm", "-f", "/tmp/said", "/tmp/typed")
     script = "echo waiting; until [ -e /tmp/said ]; do sleep 0.1; done; echo heard; sleep 1000"
     deploy(agent, job("talk", script, in_group=QUICK))
     page.open("/ui/jobs")
@@ -153,7 +184,7 @@ def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page):
     page.type("echo $NOMAD_JOB_NAME | tee /tmp/typed; exit 4\n")
     page.see("exit code 4")
     assert agent.host.read("/tmp/typed") == "talk\n"
-    look(page, "terminal")
+    look(page, f"terminal-{xterm}")
     purge(agent, "talk")
 
 

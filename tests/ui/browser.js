@@ -36,6 +36,8 @@ const steps = {
   // What the browser asks for there is answered here.
   serve: (pattern, body) =>
     page.route(pattern, (r) => r.fulfill({ contentType: "text/html", body })),
+  serveFile: (pattern, path) => page.route(pattern, (r) => r.fulfill({ path })),
+  refuse: (pattern) => page.route(pattern, (r) => r.abort("connectionrefused")),
   picture: async (path) => void (await page.screenshot({ path })),
   complaints: () => complaints,
   sent: () => sent,
