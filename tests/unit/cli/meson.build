@@ -105,6 +105,7 @@ test(
     include_directories: root_inc,
     dependencies: [cli, microhttpd, cmocka],
   ),
+  suite: 'unit',
 )
 test(
   'cli-rollout',
