@@ -110,7 +110,7 @@ def agents(hosts, options, binary, count, request):
 
 def ours(hosts, options):
     server, result = agents(hosts, options, cluster.NOMAD, 1, {"Count": options.count})
-    left = "systemctl list-units -a --no-legend 'nomad-*.slice'; ls /var/lib/nomad-test/alloc"
+    left = "systemctl list-units -a --no-legend 'nomad-*.slice'; ls /var/lib/nomad/alloc"
 
     def clean():
         server.cli("system", "gc")

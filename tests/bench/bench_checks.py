@@ -80,7 +80,7 @@ def cpu_share(pid, seconds):
 
 def agent_pid(host):
     """As this machine counts processes."""
-    inside = host.unit("nomad-agent", "MainPID")["MainPID"]
+    inside = host.unit("nomad", "MainPID")["MainPID"]
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open(f"/proc/{pid}/status", encoding="ascii") as status:

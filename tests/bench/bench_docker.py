@@ -136,7 +136,7 @@ def bench_start(host, sides, options):
 
 
 def bench_running(host, product, count):
-    agent = product.pid("nomad-agent")
+    agent = product.pid("nomad")
     idle = memory(agent)
     product.start(count)
     product.agent.wait_allocs("bench", "running", count, 600)

@@ -53,7 +53,7 @@ job "keeps" {
 }
 """
 FILL = """
-cd /var/lib/nomad-test/host_volumes/*/ && head -c {half}M /dev/urandom >big && mkdir small &&
+cd /var/lib/nomad/host_volumes/*/ && head -c {half}M /dev/urandom >big && mkdir small &&
 head -c {half}M /dev/urandom | split -a 4 -b {size} - small/
 """
 SSHD = """
@@ -62,7 +62,7 @@ cat /tmp/key.pub >/root/.ssh/authorized_keys && chmod 600 /root/.ssh/authorized_
 /usr/sbin/sshd -h /tmp/key -o StrictModes=no -o PidFile=/tmp/sshd.pid
 """
 COPY = """
-rm -rf /srv/copy; mkdir /srv/copy; cd /var/lib/nomad-test/host_volumes/*/ && tar cf - . |
+rm -rf /srv/copy; mkdir /srv/copy; cd /var/lib/nomad/host_volumes/*/ && tar cf - . |
 ssh -i /tmp/key -o StrictHostKeyChecking=no -o LogLevel=ERROR root@{to} \
   'rm -rf /srv/copy; mkdir /srv/copy; tar xf - -C /srv/copy'
 """
@@ -70,7 +70,7 @@ ssh -i /tmp/key -o StrictHostKeyChecking=no -o LogLevel=ERROR root@{to} \
 
 def moved(host):
     """Seconds between the volume's beginning on that host and its last byte's proof."""
-    text = host.run("journalctl", "-o", "short-monotonic", "-u", "nomad-agent").stdout
+    text = host.run("journalctl", "-o", "short-monotonic", "-u", "nomad").stdout
     times = {}
     for at, what in re.findall(r"\[ *([\d.]+)\].*volume \"data\".* (created|has its data)", text):
         times[what] = float(at)

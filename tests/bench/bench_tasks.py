@@ -259,7 +259,7 @@ def java_job(driver, name, count, *words):
 def bench_java(product, options):
     count, many, drivers = 20, 60, ("raw_exec", "java")
     put(product.host, JAR, jar_file())
-    agent, times = product.pid("nomad-agent"), {driver: [] for driver in drivers}
+    agent, times = product.pid("nomad"), {driver: [] for driver in drivers}
     for n in range(2 * options.rounds):
         name = f"java-{n}"
         body = java_job(drivers[n % 2], name, count, "/bin/true")
@@ -291,7 +291,7 @@ SETTLE = 15  # health is told after 10 s, and memory is given back 2 s after the
 
 
 def bench_memory(product, options):
-    agent, count = product.pid("nomad-agent"), 200
+    agent, count = product.pid("nomad"), 200
     time.sleep(SETTLE)
     idle = memory(agent)
     product.start(0)
@@ -319,7 +319,7 @@ def bench_memory(product, options):
 
 
 def measure_cpu(product, seconds):
-    pids = [product.pid(unit) for unit in ("nomad-agent", "nomad-relay")]
+    pids = [product.pid(unit) for unit in ("nomad", "nomad-relay")]
     first, began = [cpu_seconds(p) for p in pids], time.monotonic()
     time.sleep(seconds)
     spent = time.monotonic() - began
@@ -381,7 +381,7 @@ def live(options, wanted):
             bench_logs(product, options)
     except BaseException:
         for host in hosts:
-            say(host.journal("nomad-agent", 20))
+            say(host.journal("nomad", 20))
         raise
     finally:
         for host in hosts:

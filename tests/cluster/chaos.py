@@ -18,7 +18,7 @@ SERVICES = [f"service-{i}" for i in range(6)]
 REFUSALS = (
     "No cluster leader", "too many writes in flight", "is full: make room", "Connection refused"
 )  # fmt: skip
-FULL = "/var/lib/nomad-test/full"
+FULL = "/var/lib/nomad/full"
 LARGE, MANY = "x" * 1000000, 150  # more than what servers allocate ahead
 CLOCK = "/run/clock-jump"
 

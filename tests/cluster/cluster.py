@@ -16,11 +16,30 @@ import subprocess
 import time
 import zlib
 
+import installation
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DIST_HOST = f"{ROOT}/dist/host"
-NOMAD = os.environ.get("NOMAD_BINARY", f"{ROOT}/build/nomad")
+RELEASE = f"{ROOT}/build/nomad"
+# A binary of Nomad to run as agent and command line, from `tests/run cluster --peer`.
+PEER = os.environ.get("NOMAD_PEER")
+NOMAD = PEER or os.environ.get("NOMAD_BINARY", RELEASE)
+# Keeps Nomad from looking for updates and for a cloud's metadata service.
+PEER_CONFIG = """
+disable_update_check = true
+client {
+  options {
+    "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean"
+  }
+}
+"""
+PEER_CONFIG_FILE = "/etc/nomad-test/peer.hcl"
+# conftest.py turns this on. Benchmarks leave it off, to run both sides in the same kind of unit.
+USE_PACKAGE = False
+CONFIG_FILE = "/etc/nomad.d/nomad.hcl"
+DROP_IN = "/etc/systemd/system/nomad.service.d/test.conf"
 # Two checkouts on one machine must not meet, nor two workers of one run.
-WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")
+WORKER = os.environ.get("NOMAD_TEST_WORKER", "")
 MARK = f"{zlib.crc32((ROOT + WORKER).encode()) % 100000:05d}"
 BRIDGE = f"ct{MARK}"
 CLONE_NEWNET = 0x40000000
@@ -80,12 +99,14 @@ class Host:
         self.binds = list(binds)
         self.address = net.split("=")[1].split("/")[0] if "=" in net else "127.0.0.1"
         self.leader = None
+        self.drop_in = None  # The text of DROP_IN, or None while the package is not installed.
 
     def up(self):
         self.down()
         argv = [DIST_HOST, "up", self.name, "--net", self.net]
         for bind in self.binds:
             argv += ["--bind", bind]
+        argv += ["--bind-ro", PEER] if PEER else []
         argv += ["--containers"] if self.containers else []
         done = subprocess.run(argv, capture_output=True, text=True, timeout=240)
         if done.returncode != 0:
@@ -96,7 +117,7 @@ class Host:
 
     def down(self):
         subprocess.run([DIST_HOST, "down", self.name], check=True, timeout=120)
-        self.leader = None
+        self.leader = self.drop_in = None
 
     def reboot(self):
         """A power cut: everything in memory, disk of this host included, is gone."""
@@ -141,9 +162,8 @@ class Host:
         return done
 
     def write(self, path, text, mode="0644"):
-        self.run("mkdir", "-p", os.path.dirname(path))
-        self.run("tee", path, stdin=text)
-        self.run("chmod", mode, path)
+        script = 'mkdir -p "$1" && cat >"$2" && chmod "$3" "$2"'
+        self.run("sh", "-c", script, "write", os.path.dirname(path), path, mode, stdin=text)
 
     def read(self, path):
         return self.run("cat", path).stdout
@@ -151,6 +171,17 @@ class Host:
     def start_unit(self, unit, *argv, properties=()):
         settings = [f"--property={p}" for p in properties]
         self.run("systemd-run", "--quiet", f"--unit={unit}", *settings, *argv)
+
+    def install_package(self, settings):
+        """Installs the package on first use, and overrides these settings of nomad.service."""
+        if self.drop_in is None:
+            installation.stage()
+            self.run("sh", "-c", installation.INSTALL)
+        text = "\n".join(["[Service]", *settings, ""])
+        if text != self.drop_in:
+            self.write(DROP_IN, text)
+            self.run("systemctl", "daemon-reload")
+            self.drop_in = text
 
     def unit(self, unit, *names):
         """Properties of a unit as a dict of strings."""
@@ -186,14 +217,19 @@ class Host:
 
 
 class Agent:
-    """A nomad agent on a host, as unit nomad-agent.service; its data outlives its process."""
+    """A nomad agent on a host, as unit nomad.service; its data outlives its process.
 
-    def __init__(self, host, args=None, config=None, port=4646):
+    In tests the release build runs under the package's units, with their sandboxing and directory
+    modes. With packaged=False, and for any other NOMAD, the unit is transient and has neither, as
+    when somebody starts the agent by hand. One host cannot have agents of both kinds."""
+
+    def __init__(self, host, args=None, config=None, port=4646, packaged=True):
         self.host = host
+        self.packaged = packaged and USE_PACKAGE
         self.binary = NOMAD
-        self.unit = "nomad-agent"
+        self.unit = "nomad"
         self.port = port
-        self.data_dir = "/var/lib/nomad-test"
+        self.data_dir = "/var/lib/nomad"
         self.args = ["-dev", "-bind", host.address] if args is None else list(args)
         self.config = config
         self.tls = None  # an ssl.SSLContext where the API wants one
@@ -201,13 +237,31 @@ class Agent:
         self.properties = ["KillMode=process", "LimitCORE=0"]  # of the unit
 
     def start(self):
-        args = self.args
+        """Returns when the process has been started, which is before it is ready."""
+        args = ["agent", *self.args] + ([] if self.config is None else [f"-config={CONFIG_FILE}"])
+        if PEER:
+            self.host.write(PEER_CONFIG_FILE, PEER_CONFIG)
+            args.append(f"-config={PEER_CONFIG_FILE}")
+        if self.packaged:
+            binary = "/usr/bin/nomad" if self.binary == RELEASE else self.binary
+            command = shlex.join([binary, *args]).replace("%", "%%").replace("$", "$$")
+            # A test decides when an agent that has died starts again.
+            own = ["ExecStart=", f"ExecStart={command}", "Restart=no"]
+            self.host.install_package(own + self.properties)
         if self.config is not None:
-            self.host.write("/etc/nomad-test/agent.hcl", self.config)
-            args = args + ["-config=/etc/nomad-test/agent.hcl"]
+            self.host.write(CONFIG_FILE, self.config, "0640")
         self.host.run("systemctl", "reset-failed", self.unit, check=False)
-        self.host.start_unit(self.unit, self.binary, "agent", *args, properties=self.properties)
+        if not self.packaged:
+            self.host.start_unit(self.unit, self.binary, *args, properties=self.properties)
+            return self
+        self.host.run("systemctl", "start", "--no-block", self.unit)
+        wait_until(self.was_started, what="the agent's process")
         return self
+
+    def was_started(self):
+        """The unit has a process, or its start job has ended without one."""
+        shown = self.host.unit(self.unit, "MainPID", "Job")
+        return shown["MainPID"] != "0" or not shown.get("Job")
 
     def stop(self):
         self.host.run("systemctl", "stop", self.unit)

@@ -3,7 +3,6 @@ import os
 import shutil
 import signal
 import sys
-import threading
 
 import pytest
 
@@ -13,6 +12,11 @@ import cluster  # noqa: E402
 sys.path.insert(0, os.path.join(cluster.ROOT, "tests", "support"))
 
 LIVE = []
+cluster.USE_PACKAGE = cluster.NOMAD == cluster.RELEASE
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "like_nomad: passes against Nomad too, see --peer")
 
 
 def interrupted(*_):
@@ -20,8 +24,7 @@ def interrupted(*_):
 
 
 # The runner ends a layer that takes too long with SIGTERM: fixtures still clean up.
-if threading.current_thread() is threading.main_thread():  # workers may be threads
-    signal.signal(signal.SIGTERM, interrupted)
+signal.signal(signal.SIGTERM, interrupted)
 
 
 def boot(label, net="private", binds=(), **more):

@@ -5,7 +5,7 @@ import cluster
 from cluster import wait_until
 
 SERVER = """
-data_dir  = "/var/lib/nomad-test"
+data_dir  = "/var/lib/nomad"
 bind_addr = "%(address)s"
 name      = "%(name)s"
 
@@ -16,7 +16,7 @@ server {
 %(more)s
 """
 CLIENT = """
-data_dir  = "/var/lib/nomad-test"
+data_dir  = "/var/lib/nomad"
 bind_addr = "%(address)s"
 name      = "%(name)s"
 

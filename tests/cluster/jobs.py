@@ -12,7 +12,7 @@ import cluster
 from cluster import wait_until
 
 CONFIG = """
-data_dir  = "/var/lib/nomad-test"
+data_dir  = "/var/lib/nomad"
 bind_addr = "127.0.0.1"
 
 server {
@@ -226,7 +226,7 @@ def alloc_path(agent, alloc, rest):
 
 def task_units(host):
     """Services of allocations, and those that bring their artifacts and images."""
-    own = {f"nomad-{name}.service" for name in ("agent", "relay", "helper")}
+    own = {f"nomad-{name}.service" for name in ("relay", "helper")}
     return set(host.units("nomad-*.service")) - own
 
 

@@ -12,11 +12,14 @@ executable(
   dependencies: [client],
 )
 # Preloaded into the release build, which knows no sanitizer.
-shared_module('die_at', 'die_at.c', name_prefix: '', override_options: ['b_sanitize=none'])
-shared_module('clock_jump', 'clock_jump.c', name_prefix: '', override_options: ['b_sanitize=none'])
-shared_module(
-  'threads_left', 'threads_left.c', name_prefix: '', override_options: ['b_sanitize=none'],
-)
+foreach name : ['die_at', 'clock_jump', 'threads_left']
+  shared_module(
+    name, name + '.c',
+    name_prefix: '',
+    override_options: ['b_sanitize=none'],
+    c_args: get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : [],
+  )
+endforeach
 executable('spoil_log', 'spoil_log.c', dependencies: [raft_io])
 executable(
   'nomad_next',

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Debian packages inside throwaway hosts only: some change a machine that they are installed on."""
+"""Debian packages inside throwaway hosts only: some change a machine that they are installed on.
+
+tests/run calls this file before the tests, which therefore need no registry.
+"""
 
 import glob
 import os
 import subprocess
 
-import pytest
-
 CACHE = "/var/cache/nomad-tests"
+PACKAGES = ["systemd-resolved"]
 # Its files by way of /tmp: /lib and the like are links, which unpacking would replace.
 UNPACK = """
 set -e
@@ -18,18 +20,29 @@ rm -r /tmp/unpacked
 """
 
 
-def fetch(package):
-    """Path of its .deb, which hosts booted from now on see, too."""
+def cached(package):
+    return glob.glob(f"{CACHE}/{package}_*.deb")
+
+
+def download():
     os.makedirs(CACHE, exist_ok=True)
-    found = glob.glob(f"{CACHE}/{package}_*.deb")
-    if not found:
-        argv = ["apt-get", "-q", "download", package]
-        done = subprocess.run(argv, cwd=CACHE, capture_output=True)
-        found = glob.glob(f"{CACHE}/{package}_*.deb")
-        if not found:
-            pytest.skip(f"{package} cannot be downloaded: {done.stderr.decode()[-200:]}")
-    return found[0]
+    for package in PACKAGES:
+        if not cached(package):
+            get = ["apt-get", "-q", "-o", "Acquire::Retries=3"]
+            if subprocess.call([*get, "download", package], cwd=CACHE) != 0:
+                subprocess.call([*get, "update"])
+                subprocess.check_call([*get, "download", package], cwd=CACHE)
+
+
+def find(package):
+    """Returns the path of the package's .deb, which the hosts see too."""
+    assert cached(package), f"{package} has not been downloaded: run python3 {__file__}"
+    return cached(package)[0]
 
 
 def unpack(host, path):
     host.run("sh", "-c", UNPACK, "unpack", path)
+
+
+if __name__ == "__main__":
+    download()

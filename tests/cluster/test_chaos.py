@@ -2,12 +2,12 @@
 """Jobs come, change and go through every server while servers are killed, cut off, paused, filled up
 and sent to other times. What clients saw and what is left must fit together (history.py).
 
-NOMAD_TEST_BUDGET_S=12000 makes a long run, NOMAD_TEST_SEED=... repeats one's faults."""
+Each kind of fault happens at least once, in an order that the seed decides. NOMAD_TEST_SEED chooses
+another seed, and NOMAD_TEST_SCALE=20 makes a long run with more kinds of fault."""
 
 import collections
 import contextlib
 import os
-import random
 import re
 import time
 
@@ -21,8 +21,8 @@ from conftest import need_binary
 from history import Request
 from test_members import QUICK
 
-SECONDS = int(os.environ.get("NOMAD_TEST_BUDGET_S", 300)) // 6
-SEED = os.environ.get("NOMAD_TEST_SEED") or str(random.randrange(10**6))
+SCALE = int(os.environ.get("NOMAD_TEST_SCALE", "1"))
+SEED = os.environ.get("NOMAD_TEST_SEED", "1")
 CLOCK_JUMP = f"{cluster.ROOT}/build-san/tests/cluster/clock_jump.so"
 NEXT_RELEASE = f"{cluster.ROOT}/build-san/tests/cluster/nomad_next"
 # Clocks jump by half a day: nothing is to be forgotten for its age.
@@ -161,12 +161,12 @@ def submission(agents, journal):
 def test_nothing_acknowledged_is_lost(servers, tmp_path):
     agents, client = servers[:3], servers[3]
     journal = chaos.Journal()
-    trouble = chaos.Trouble(agents, client, journal, SEED, long=SECONDS > 100)
-    print(f"NOMAD_TEST_SEED={SEED}, {SECONDS} s of faults; history in {tmp_path}")
+    trouble = chaos.Trouble(agents, client, journal, SEED, long=SCALE > 1)
+    steps = SCALE * len(trouble.faults)
+    print(f"NOMAD_TEST_SEED={SEED}, {steps} faults; history in {tmp_path}")
     try:
         with submission(agents, journal):
-            end = time.monotonic() + SECONDS
-            while time.monotonic() < end and not journal.harm:
+            while trouble.done.total() < steps and not journal.harm:
                 trouble.next()
     finally:
         (tmp_path / "history").write_text("\n".join(map(str, journal.requests)))

@@ -20,13 +20,14 @@ addresses {{
 
 
 class Service(cluster.Agent):
-    """Started as the package's unit starts it: Type=notify with a reload."""
+    """Reads a directory of configuration files; start() returns when it has reported readiness."""
+
+    def __init__(self, host):
+        super().__init__(host, [f"-config={DIR}"])
 
     def start(self):
-        self.host.run("systemctl", "reset-failed", self.unit, check=False)
-        reload = "ExecReload=/bin/kill -HUP $MAINPID"
-        properties = ["Type=notify", "KillMode=process", "LimitCORE=0", reload]
-        self.host.start_unit(self.unit, cluster.NOMAD, "agent", f"-config={DIR}", properties=properties)
+        super().start()
+        self.host.run("systemctl", "start", self.unit)
         return self
 
     def write(self, name, text):
@@ -192,7 +193,7 @@ def test_settings_of_nomad_have_their_effect(host):
     host.run("mkdir", "-p", "/var/log/nomad-test")
     host.start_unit("sink", "python3", "-c", SINK)
     one = Service(host)
-    one.write("10-base.hcl", CONFIG.replace("nomad-test", "nomad-outputs"))
+    one.write("10-base.hcl", CONFIG.replace("/var/lib/nomad", "/var/lib/nomad-outputs"))
     one.write("20-new.hcl", OUTPUTS)
     one.start()
     ready(one)

@@ -16,7 +16,7 @@ DATA = "/var/lib/nomad-dev"
 @pytest.fixture
 def agent(host):
     need_binary()
-    one = cluster.Agent(host)
+    one = cluster.Agent(host, packaged=False)
     one.data_dir = DATA
     yield ready(one.start())
     host.run("systemctl", "stop", one.unit, check=False)

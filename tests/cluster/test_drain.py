@@ -141,5 +141,5 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
             return server.cli("alloc", "logs", alloc["ID"]).stdout == before + "here\n"
 
         wait_until(goes_on, what=f"the data of {name}")
-    data = three.host.run("sh", "-c", "cd /var/lib/nomad-test/host_volumes/*/ && sha256sum big")
+    data = three.host.run("sh", "-c", "cd /var/lib/nomad/host_volumes/*/ && sha256sum big")
     assert data.stdout == said["db"]

@@ -2,7 +2,6 @@
 """Servers that come, go, lose their disk or are all that is left; snapshots of their state."""
 
 import os
-import re
 import signal
 
 import cluster
@@ -54,18 +53,10 @@ def test_a_server_without_its_disk_is_a_new_one(servers):
     assert health["FailureTolerance"] == 1
 
 
-def as_packaged(agent):
-    """Its unit says and hears what that of the package does."""
-    with open(f"{cluster.ROOT}/units/nomad.service") as f:
-        agent.properties += re.findall(r"^(?:Type|NotifyAccess|KillSignal)=.*$", f.read(), re.M)
-
-
 def test_one_that_leaves_is_no_member(hosts):
     """`systemctl stop` with leave_on_terminate: gone at once, and the others need one vote less."""
     need_binary()
-    one, two, three = fleet.start_servers(
-        hosts(3), 3, more="leave_on_terminate = true\n" + QUICK, prepare=as_packaged
-    )
+    one, two, three = fleet.start_servers(hosts(3), 3, more="leave_on_terminate = true\n" + QUICK)
     three.stop()
     wait_until(lambda: set(members(one)) == {"h1", "h2"}, 60, "two members")
     known = lambda: {m["Name"]: m["Status"] for m in one.get("/v1/agent/members")["Members"]}

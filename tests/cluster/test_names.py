@@ -45,7 +45,7 @@ URL = "http://api.service.nomad:8080/fine"
 @pytest.fixture(scope="module")
 def agent():
     need_binary()
-    package = packages.fetch("systemd-resolved")
+    package = packages.find("systemd-resolved")
     host = boot("names")
     packages.unpack(host, package)
     host.run("sh", "-c", RESOLVED)

@@ -271,7 +271,7 @@ def test_plugins_make_a_network(docked):
     answers_of_plugged(agent, 2)
     host.write("/run/moody", "")
     agent.cli("job", "stop", "-purge", "plugged")
-    wait_until(lambda: "not now" in host.journal("nomad-agent"), what="a plugin's refusal")
+    wait_until(lambda: "not now" in host.journal("nomad"), what="a plugin's refusal")
     assert left(host)
     host.run("rm", "/run/moody")
     wait_until(lambda: not left(host), what="nothing of the networks")

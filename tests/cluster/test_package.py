@@ -56,13 +56,7 @@ def package(tmp_path_factory):
     if "NOMAD_DEB" in os.environ:
         return os.environ["NOMAD_DEB"]
     out = tmp_path_factory.mktemp("deb")
-    quick = {"DEB_BUILD_OPTIONS": "noopt noautodbgsym"}
-    done = subprocess.run(
-        [f"{ROOT}/dist/build-deb", "--dirty", out],
-        env={**os.environ, **quick},
-        capture_output=True,
-        text=True,
-    )
+    done = subprocess.run([f"{ROOT}/dist/build-deb", "--built", out], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
     return glob.glob(f"{out}/nomad_*.deb")[0]
 

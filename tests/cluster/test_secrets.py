@@ -46,8 +46,7 @@ def agent(host):
     server = ["python3", "-m", "http.server", "8124", "-b", "127.0.0.1", "-d", "/srv/files"]
     host.start_unit("files", *server, properties=["StandardError=null"])
     one = Agent(host, args=[], config='log_level = "TRACE"\n' + CONFIG)
-    # In mounts of its own, as the package's unit.
-    one.properties = ["KillMode=process", "EnvironmentFile=/etc/nomad-test/env", "ProtectSystem=full"]
+    one.properties += ["EnvironmentFile=/etc/nomad-test/env"]
     yield ready(one.start())
 
 

@@ -72,7 +72,7 @@ def test_the_guide_begins_a_cluster(hosts):
     for host in machines:
         own = config.replace('"10.0.0.1"\n', f'"{host.address}"\n', 1)
         host.write("/root/server.hcl", own.replace("10.0.0.", "10.99.0."))
-        host.start_unit("nomad-agent", "sh", "-c", f"{typed}cd /root; exec {start}")
+        host.start_unit("nomad", "sh", "-c", f"{typed}cd /root; exec {start}")
 
     def healthy():
         said = machines[1].run("sh", "-ec", typed + look).stdout
@@ -96,7 +96,7 @@ def test_the_guide_puts_two_clients_behind_a_server(hosts):
         own = server if host is machines[0] else client
         host.write("/etc/nomad.d/site.hcl", own.replace("10.0.0.", "10.99.0."))
         host.run("sh", "-ec", f"{typed}nomad config validate /etc/nomad.d")
-        host.start_unit("nomad-agent", "sh", "-c", f"{typed}exec nomad agent -config /etc/nomad.d")
+        host.start_unit("nomad", "sh", "-c", f"{typed}exec nomad agent -config /etc/nomad.d")
     for host in machines:
         ready = lambda: host.run("sh", "-ec", typed + look, check=False).stdout.count("ready") == 2
         wait_until(ready, 180, f"two nodes, seen from {host.label}")

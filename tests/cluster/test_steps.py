@@ -25,22 +25,13 @@ class Mortal(cluster.Agent):
     """Started again at once whenever it died, each time to die a step later (die_at.c)."""
 
     def start(self):
-        self.host.write("/etc/nomad-test/agent.hcl", self.config)
-        self.host.start_unit(
-            self.unit,
-            cluster.NOMAD,
-            "agent",
-            "-config=/etc/nomad-test/agent.hcl",
-            properties=[
-                "KillMode=process",
-                "LimitCORE=0",
-                "Restart=always",
-                "RestartSec=0",
-                "StartLimitIntervalSec=0",
-                f"Environment=LD_PRELOAD={DIE_AT} DIE_AT={COUNTER}",
-            ],
-        )
-        return self
+        self.properties += [
+            "Restart=always",
+            "RestartSec=0",
+            "StartLimitInterval=0",
+            f"Environment=LD_PRELOAD={DIE_AT} DIE_AT={COUNTER}",
+        ]
+        return super().start()
 
     def kill(self, check=True):
         kill = ["systemctl", "kill", "--kill-whom=main", "--signal=KILL", self.unit]

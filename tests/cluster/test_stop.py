@@ -135,18 +135,16 @@ def test_tasks_end_before_what_they_need_when_the_machine_goes_down(packaged):
     host, parts = boot("down"), ["network", "nss-lookup", "sysinit"]
     for name in parts:
         host.write(f"/run/systemd/system/part-{name}.service", PART.format(name))
-    if packaged:
-        host.run("cp", f"{cluster.ROOT}/units/nomad.slice", "/run/systemd/system")
     host.run("systemctl", "daemon-reload")
     host.run("systemctl", "start", *(f"part-{name}" for name in parts))
-    agent = ready(cluster.Agent(host, args=[], config=CONFIG).start())
+    agent = ready(cluster.Agent(host, args=[], config=CONFIG, packaged=packaged).start())
     last_words = "trap 'sleep 1; echo task | tee -a /var/lib/ended; exit' INT"
     agent.run_job(job("slow", f"{last_words}; touch /run/up; sleep 100000 & wait"), "slow")
     wait_until(lambda: host.run("test", "-e", "/run/up"), what="the task")
     order = host.run("systemctl", "show", "--property=After", "nomad-*.slice").stdout
     assert ("basic.target" in order) != packaged
     host.restart()
-    logged = host.run("sh", "-c", "cat /var/lib/nomad-test/alloc/*/alloc/logs/*.0").stdout
+    logged = host.run("sh", "-c", "cat /var/lib/nomad/alloc/*/alloc/logs/*.0").stdout
     assert logged == "task\n"
     ended = host.read("/var/lib/ended").split()
     assert (ended[0], sorted(ended[1:])) == ("task", parts)

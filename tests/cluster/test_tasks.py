@@ -414,7 +414,7 @@ def test_the_log_of_an_ended_task_has_its_last_words(agent):
 
 def test_what_a_task_says_when_the_host_goes_down_is_written(tmp_path):
     """At shutdown the relay stays until the tasks have ended."""
-    host = boot("off", binds=[f"{tmp_path}:/var/lib/nomad-test"])
+    host = boot("off", binds=[f"{tmp_path}:/var/lib/nomad"])
     agent = start_agent(host)
     script = "trap 'sleep 0.3; seq 1 1000; exit 0' INT; echo up; while :; do sleep 0.01; done"
     agent.run_job(job("bye", script, count=3))

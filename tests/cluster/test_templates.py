@@ -186,7 +186,7 @@ def test_a_program_of_the_operators_gives_secrets(agent):
     script = "echo $DB_PASSWORD $SAID >$NOMAD_TASK_DIR/seen; exec sleep 100000"
     put(agent, "creds", word="app")
     agent.cli("job", "run", "-detach", "-", stdin=job("creds", script, in_task=block + BLOCK))
-    path = "/var/lib/nomad-test/common_plugins/secrets/creds"
+    path = "/var/lib/nomad/common_plugins/secrets/creds"
     agent.host.run("mkdir", "-p", path.rpartition("/")[0], "/etc/credstore.encrypted")
     evals = "/v1/job/creds/evaluations"
     wait_until(

@@ -142,10 +142,10 @@ def test_a_stranger_does_not_become_a_node(secured, tmp_path):
     server, stranger = secured.server.host, secured.third
     Authority(tmp_path / "other").install(stranger, "client")
     agent = fleet.client(stranger, [server], more=TLS).start()
-    wait_until(lambda: "failed TLS handshake" in server.journal("nomad-agent"), 60, "a refusal")
+    wait_until(lambda: "failed TLS handshake" in server.journal("nomad"), 60, "a refusal")
     agent.stop()
     fleet.client(stranger, [server]).start()
-    wait_until(lambda: "non-TLS connection" in server.journal("nomad-agent"), 60, "a refusal")
+    wait_until(lambda: "non-TLS connection" in server.journal("nomad"), 60, "a refusal")
     assert [n["Name"] for n in secured.server.get("/v1/nodes")] == ["h2"]
 
 

@@ -7,7 +7,7 @@ from cluster import BRIDGE, wait_until
 from conftest import boot, drop, need_binary
 
 SECRET = "kaanaryhorse"
-DATA = "/var/lib/nomad-test"
+DATA = "/var/lib/nomad"
 
 
 @pytest.fixture(scope="module")

@@ -177,7 +177,7 @@ def test_directories_are_made_once(agent):
     agent.send(signal.SIGHUP)
     wait_until(lambda: "made" in offered(agent), what="the volume to come back")
     new = 'client {\n host_volume "new" {\n path = "/srv/new"\n create = true\n }\n}\n'
-    host.write("/etc/nomad-test/agent.hcl", CONFIG + VOLUMES + new)
+    host.write("/etc/nomad.d/nomad.hcl", CONFIG + VOLUMES + new)
     agent.send(signal.SIGHUP)
     wait_until(lambda: "new" in offered(agent), what="a volume that a reload brings")
 
