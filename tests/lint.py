@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Linters for files that came after the first release; those that it had keep their shape.
 
-`python3 tests/lint.py` runs them alone; C files need build-san, whose compile commands are used.
+`tests/run lint` calls them. The C linters use the compile commands of build-san.
 """
 
 import concurrent.futures
@@ -15,6 +15,8 @@ FIRST_RELEASE = "1be882c"
 CPPCHECK = ["--enable=warning,performance,portability", "--std=c11", "--inline-suppr", "--quiet"]
 CPPCHECK += ["--suppress=missingIncludeSystem", "--suppress=nullPointerRedundantCheck"]
 CPPCHECK += ["--template={file}:{line}: {message} [{id}]", "-D_GNU_SOURCE", "-Isrc", "-I."]
+# The tools around the tests. The tests themselves need no type annotations.
+TYPED = ["tests/runner.py", "tests/cluster/installation.py", "tests/cluster/peers.py"]
 
 
 def output(argv: list[str]) -> tuple[int, str]:
@@ -50,14 +52,16 @@ def tidy(name: str) -> list[str]:
     return found or ([f"{name}: clang-tidy ended with {code}"] if code else [])
 
 
+def cppcheck(name: str) -> list[str]:
+    return output(["cppcheck", *CPPCHECK, name])[1].splitlines()
+
+
 def c_findings(names: list[str]) -> list[str]:
     """Of the names given, those that end in .c or .h."""
     sources = [name for name in names if name.endswith(".c")]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = [line for lines in pool.map(tidy, sources) for line in lines]
-    if sources:
-        found += output(["cppcheck", *CPPCHECK, *sources])[1].splitlines()
-    return found
+        found = [*pool.map(tidy, sources), *pool.map(cppcheck, sources)]
+    return list(dict.fromkeys(line for lines in found for line in lines))
 
 
 def python_findings(names: list[str]) -> list[str]:
@@ -67,6 +71,13 @@ def python_findings(names: list[str]) -> list[str]:
     # E203 and W503 contradict the formatter's style.
     argv = [sys.executable, "-m", "flake8", "--max-line-length=100", "--extend-ignore=E203,W503"]
     return output(argv + sources)[1].splitlines()
+
+
+def type_findings() -> list[str]:
+    """Checks the files in TYPED and the modules that they import."""
+    options = ["--strict", "--cache-dir=build/mypy-cache", "--no-error-summary"]
+    code, text = output([sys.executable, "-m", "mypy", *options, *TYPED])
+    return (text.splitlines() or [f"mypy ended with {code}"]) if code else []
 
 
 def page_findings() -> list[str]:
@@ -80,17 +91,3 @@ def page_findings() -> list[str]:
         code, text = output([f"tests/ui/node_modules/.bin/{tool}", *args])
         found += [f"{tool} ended with {code}", *text.splitlines()] if code else []
     return found
-
-
-def main() -> int:
-    names = added_files()
-    if names is None:
-        print(f"commit {FIRST_RELEASE} is not in this clone")
-        return 1
-    found = c_findings(names) + python_findings(names) + page_findings()
-    print("\n".join(found + [f"{len(names)} files, {len(found)} findings"]))
-    return 1 if found else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

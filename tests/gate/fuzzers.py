@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the fuzzers: each replays its corpus, then tries a fixed number of inputs from one seed."""
+
+import re
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from gate.process import ROOT, in_parallel, run
+from gate.results import Results, say_time
+
+SOURCES = ROOT / "tests/fuzz"
+LIMITS = ["-rss_limit_mb=2048", "-timeout=60"]
+TIMEOUT = 600
+# The number of inputs in the gate. Slow fuzzers get fewer, so that each takes a few seconds.
+DEFAULT_RUNS = 50000
+RUNS: dict[str, int] = {}
+
+
+@dataclass(frozen=True)
+class Effort:
+    seed: int = 1
+    scale: int = 1  # Multiplies the number of inputs. With 0 only the corpus is replayed.
+
+
+def all_names() -> list[str]:
+    return sorted(path.stem.removeprefix("fuzz_") for path in SOURCES.glob("fuzz_*.c"))
+
+
+def corpus_of(name: str) -> list[Path]:
+    return sorted(path for path in (SOURCES / "corpus" / name).glob("*") if path.is_file())
+
+
+def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
+    program = (build / f"tests/fuzz/fuzz_{name}").relative_to(ROOT)
+    repeat = f"tests/run fuzz {name}"
+    if not (ROOT / program).exists():
+        results.fail(f"fuzz {name}", "has no line in tests/fuzz/meson.build", repeat)
+        return
+    corpus = corpus_of(name)
+    findings = build / "fuzz-findings"
+    findings.mkdir(exist_ok=True)
+    argv = [str(program), *LIMITS, f"-artifact_prefix={findings}/{name}-"]
+    replayed = run([*argv, *(corpus or ["/dev/null"])], TIMEOUT)
+    runs = RUNS.get(name, DEFAULT_RUNS) * effort.scale
+    if not results.expect(f"fuzz {name}: corpus", replayed, repeat) or not runs:
+        say_time(name, replayed.seconds, f"{len(corpus)} corpus files")
+        return
+    # A list of files fixes their order, which in a directory depends on the file system.
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as listing:
+        listing.write(",".join(map(str, corpus)))
+        listing.flush()
+        argv += [f"-seed={effort.seed}", f"-runs={runs}", "-reload=0"]
+        argv += [f"-seed_inputs=@{listing.name}"] if corpus else []
+        argv += [f"-dict={path}" for path in SOURCES.glob(f"{name}.dict")]
+        done = run(argv, TIMEOUT * effort.scale)
+    coverage = re.findall(r"cov: (\d+)", done.output) or ["unknown"]
+    detail = f"{len(corpus)} corpus files, {runs} inputs from seed {effort.seed}"
+    say_time(name, replayed.seconds + done.seconds, f"{detail}, {coverage[-1]} edges")
+    finding = re.search(r"Test unit written to (\S+)", done.output)
+    results.expect(f"fuzz {name}: new inputs", done, f"{program} {finding[1]}" if finding else repeat)
+
+
+def run_fuzzers(names: list[str], build: Path, effort: Effort, results: Results) -> None:
+    in_parallel(lambda name: fuzz(name, build, effort, results), names)

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs pytest files on real hosts, and runs a file once more, alone, if one of its tests failed.
+
+The tests of a file share their hosts and may depend on each other, so the file is the unit of
+scheduling and of repetition.
+"""
+
+import collections
+import queue
+import shlex
+import xml.etree.ElementTree as ElementTree
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from gate.process import PYTHON, ROOT, as_root, in_parallel, run
+from gate.results import Results, quote, say, say_time
+
+LOGS = ROOT / "build/test-logs"
+TIMEOUT = 1800
+PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+# The name of a failure that belongs to no test, such as an import error or a hang.
+WHOLE_FILE = "the whole file"
+
+
+@dataclass(frozen=True)
+class Case:
+    file: str
+    name: str
+    outcome: str
+    text: str  # The traceback of a failure, or the reason of a skip.
+    log: Path
+
+
+@dataclass(frozen=True)
+class Options:
+    rerun: bool = True
+    env: Mapping[str, str] = field(default_factory=dict)
+    pytest_arguments: tuple[str, ...] = ()
+    repeat_arguments: tuple[str, ...] = ()  # The options of tests/run that led to these.
+
+
+def read_report(report: Path, log: Path) -> tuple[list[Case], dict[str, float]]:
+    """Returns the cases of a JUnit report and the seconds of each file."""
+    cases: dict[tuple[str, str], Case] = {}
+    seconds: dict[str, float] = collections.defaultdict(float)
+    for element in ElementTree.parse(report).iter("testcase"):
+        file, name = Path(element.get("file", "")).name, element.get("name")
+        if not name:  # pytest was interrupted in this test.
+            continue
+        outcome, text = PASSED, ""
+        for child in element:
+            if child.tag in ("failure", "error"):
+                outcome, text = FAILED, child.text or child.get("message", "")
+            elif child.tag == "skipped" and outcome != FAILED:
+                outcome, text = SKIPPED, child.get("message", "")
+        seconds[file] += float(element.get("time", "0"))
+        # A test whose teardown fails too is in the report twice.
+        if (file, name) not in cases or cases[file, name].outcome != FAILED:
+            cases[file, name] = Case(file, name, outcome, text, log)
+    return list(cases.values()), seconds
+
+
+class Layer:
+    """Runs the files of one directory. A batch is a list of files for one pytest process."""
+
+    def __init__(self, directory: Path, options: Options, results: Results) -> None:
+        self.directory, self.options, self.results = directory, options, results
+        self.name = directory.name
+
+    def run_batch(self, files: list[str], worker: int, attempt: int) -> list[Case]:
+        LOGS.mkdir(parents=True, exist_ok=True)
+        stem = f"{self.name}-{Path(files[0]).stem if len(files) == 1 else 'all'}-{attempt}"
+        log, report = LOGS / f"{stem}.log", LOGS / f"{stem}.xml"
+        report.unlink(missing_ok=True)
+        env = {**self.options.env, "NOMAD_TEST_WORKER": str(worker)}
+        argv = [PYTHON, "-m", "pytest", "-v", "--tb=short", "-p", "no:cacheprovider"]
+        argv += ["-o", "junit_family=xunit1", f"--junitxml={report}", "--durations=10"]
+        argv += [*self.options.pytest_arguments, *(str(self.directory / file) for file in files)]
+        scale = int(env.get("NOMAD_TEST_SCALE", "1"))
+        done = run(as_root(argv, env), TIMEOUT * scale, env)
+        log.write_text(done.output, encoding="utf-8")
+        cases, seconds = read_report(report, log) if report.exists() else ([], {})
+        if not cases or done.code != int(any(case.outcome == FAILED for case in cases)):
+            text = f"{done.tail(40)}\npytest: {done.status}"
+            cases += [Case(file, WHOLE_FILE, FAILED, text, log) for file in files]
+        for file in files:
+            counts = collections.Counter(case.outcome for case in cases if case.file == file)
+            detail = ", ".join(f"{outcome} {count}" for outcome, count in sorted(counts.items()))
+            say_time(file, done.seconds if len(files) == 1 else seconds.get(file, 0), detail)
+        for case in cases:
+            if case.outcome == FAILED:
+                where = f"{case.file}::{case.name} failed; log: {relative(log)}"
+                say(f"  {where}\n{quote(case.text[-6000:])}")
+        return cases
+
+    def run_together(self, batches: list[list[str]], workers: int) -> list[Case]:
+        idle: queue.SimpleQueue[int] = queue.SimpleQueue()
+        for worker in range(workers):
+            idle.put(worker)
+
+        def run_on_idle_worker(files: list[str]) -> list[Case]:
+            worker = idle.get()
+            try:
+                return self.run_batch(files, worker, 1)
+            finally:
+                idle.put(worker)
+
+        found = in_parallel(run_on_idle_worker, batches, workers)
+        return [case for cases in found for case in cases]
+
+    def conclude(self, first: list[Case]) -> None:
+        """Repeats the files that failed, one at a time, and counts every test once."""
+        second: list[Case] = []
+        if self.options.rerun:
+            for file in sorted({case.file for case in first if case.outcome == FAILED}):
+                say(f"  {file} runs once more, alone")
+                second += self.run_batch([file], 0, 2)
+        attempts: dict[tuple[str, str], list[Case]] = collections.defaultdict(list)
+        for case in first + second:
+            attempts[case.file, case.name].append(case)
+        # A file that could not be run to its end at first has passed if the rerun had no such end.
+        for file in {case.file for case in second}:
+            if (whole := attempts.get((file, WHOLE_FILE))) and whole[-1] not in second:
+                whole.append(Case(file, WHOLE_FILE, PASSED, "", whole[0].log))
+        for cases in attempts.values():
+            self.count(cases)
+
+    def count(self, attempts: list[Case]) -> None:
+        last = attempts[-1]
+        name = f"{self.name} {last.file}::{last.name}"
+        variables = [f"{k}={v}" for k, v in self.options.env.items() if k.startswith("NOMAD_TEST_")]
+        words = ["tests/run", self.name, last.file, *self.options.repeat_arguments]
+        repeat = shlex.join([*variables, *words])
+        failures = [case for case in attempts if case.outcome == FAILED]
+        if not failures and last.outcome == SKIPPED:
+            self.results.skip(name, last.text, repeat)
+        elif not failures:
+            self.results.ok()
+        elif any(case.outcome == PASSED for case in attempts):
+            self.results.passed_on_rerun(name, relative(failures[0].log), repeat)
+        else:
+            self.results.fail(name, f"see {relative(failures[-1].log)}", repeat)
+
+
+def relative(path: Path) -> str:
+    return str(path.relative_to(ROOT) if path.is_relative_to(ROOT) else path)

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the test programs that Meson knows, and counts the cmocka cases in their output."""
+
+import json
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from gate.process import Finished, in_parallel, run
+from gate.results import Results, say_time
+
+CMOCKA = re.compile(r"^\[\s+(RUN|OK|FAILED|SKIPPED)\s+\]\s+(\S+)\s*$", re.M)
+SKIP_CODE = 77
+# Meson's limits are for an idle machine. Here they only have to catch a hang.
+TIMEOUT_FACTOR = 10
+
+
+@dataclass(frozen=True)
+class Program:
+    name: str
+    suites: tuple[str, ...]
+    argv: tuple[str, ...]
+    timeout: int
+
+
+def list_programs(build: Path) -> list[Program]:
+    """Returns the programs with the longest time limits first, so that the run ends evenly."""
+    tests = json.loads((build / "meson-info/intro-tests.json").read_text(encoding="utf-8"))
+    programs = [
+        Program(
+            test["name"],
+            tuple(suite.partition(":")[2] for suite in test["suite"]),
+            tuple(test["cmd"]),
+            test["timeout"],
+        )
+        for test in tests
+    ]
+    return sorted(programs, key=lambda program: -program.timeout)
+
+
+def cases_of(done: Finished) -> list[tuple[str, str]]:
+    """Returns (OK, FAILED or SKIPPED; name) for each case. A program without cases is one case."""
+    cases: list[tuple[str, str]] = []
+    running = None
+    for state, name in CMOCKA.findall(done.output):
+        if state == "RUN":
+            running = name
+        elif name == running:
+            # The summary at a group's end names its failures again, without a RUN before them.
+            cases.append((state, name))
+            running = None
+    if done.code == SKIP_CODE and not cases:
+        return [("SKIPPED", "all cases")]
+    if (running or not done.ok) and all(state != "FAILED" for state, _ in cases):
+        cases.append(("FAILED", running or "the program"))
+    return cases or [("OK", "the program")]
+
+
+def run_programs(
+    layer: str, programs: list[Program], build: Path, results: Results, by_hand: bool = False
+) -> None:
+    """With by_hand, failures name the program itself: `tests/run` would use another build."""
+
+    def run_one(program: Program) -> None:
+        done = run(program.argv, program.timeout * TIMEOUT_FACTOR, cwd=build)
+        cases = cases_of(done)
+        say_time(program.name, done.seconds, f"{len(cases)} cases")
+        repeat = f"tests/run {layer} {program.name}"
+        if by_hand:
+            repeat = f"meson test -C {build.name} -v {program.name}"
+        output = done.tail(100)
+        for state, case in cases:
+            name = f"{layer} {program.name}: {case}"
+            if state == "OK":
+                results.ok()
+            elif state == "SKIPPED":
+                results.skip(name, None, repeat)
+            else:
+                results.fail(name, done.status, repeat, output)
+                output = ""
+
+    in_parallel(run_one, programs)

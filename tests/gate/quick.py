@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Selects what `tests/run quick` runs: the tests that a set of changed files can affect."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from pathlib import PurePath
+
+from gate.changes import Graph
+from sim.seeds import Row
+
+# Tests on real hosts cannot be derived from the build, since they all use the one binary. The
+# first prefix that matches a changed file names a short test file for that part of the product.
+CLUSTER_FILES = {
+    "dist/try": "test_try.py",
+    "dist/host": "test_host.py",
+    "dist/": "test_package.py",
+    "units/": "test_package.py",
+    "drivers/docker": "test_docker.py",
+    "drivers/": "test_exec_driver.py",
+    "fingerprint/": "test_node.py",
+    "src/acl/": "test_access.py",
+    "src/agent/": "test_config.py",
+    "src/client/check/": "test_checks.py",
+    "src/client/consul/": "test_consul.py",
+    "src/client/fetch/": "test_artifacts.py",
+    "src/client/names/": "test_names.py",
+    "src/client/render/": "test_templates.py",
+    "src/client/service/": "test_services.py",
+    "src/client/session/": "test_alloc_exec.py",
+    "src/client/template/": "test_templates.py",
+    "src/client/vault/": "test_vault.py",
+    "src/client/volume/": "test_volumes.py",
+    "src/consul/": "test_consul.py",
+    "src/gossip/": "test_gossip.py",
+    "src/helper/": "test_networks.py",
+    "src/http/": "test_http.py",
+    "src/launcher/": "test_exec_driver.py",
+    "src/login/": "test_login.py",
+    "src/raft": "test_servers.py",
+    "src/ui/": "test_ui.py",
+    "src/vault/": "test_vault.py",
+    "src/": "test_jobs.py",
+}
+MAX_CLUSTER_FILES = 3
+SEEDS_PER_SIMULATOR = 3
+
+
+@dataclass(frozen=True)
+class Selection:
+    outputs: set[str]  # The affected files and build outputs, relative to the checkout.
+    cluster_files: list[str]
+    left_out: list[str]  # Affected test files on real hosts that do not fit into a quick run.
+
+
+def mentions(text: str, changed: str) -> bool:
+    """Tells whether a test's source refers to a file that no compiler reads."""
+    path = PurePath(changed)
+    if path.suffix == ".py":
+        return bool(re.search(rf"^(from|import) {path.stem}\b|{re.escape(path.name)}", text, re.M))
+    return (path.parent.name if changed.startswith("tests/golden/") else path.name) in text
+
+
+def readers_of(changed: list[str], test_sources: Mapping[str, str]) -> set[str]:
+    """Returns the test sources that use a changed data file, page or Python module. A meson.build
+    that names such a file, or has changed, stands for all sources in its directory."""
+    data = [n for n in changed if PurePath(n).suffix not in ("", ".c", ".h", ".build")]
+    found = {n for n, text in test_sources.items() if any(mentions(text, one) for one in data)}
+    directories = {PurePath(n).parent for n in {*found, *changed} if n.endswith("/meson.build")}
+    return found | {n for n in test_sources if n.endswith(".c") and PurePath(n).parent in directories}
+
+
+def select(changed: list[str], test_sources: Mapping[str, str], graph: Graph) -> Selection:
+    files = {*changed, *readers_of(changed, test_sources)}
+    for name in changed:
+        if corpus := re.match(r"tests/fuzz/corpus/(\w+)/", name):
+            files.add(f"tests/fuzz/fuzz_{corpus[1]}.c")
+        elif name.endswith("meson.build") and not name.startswith("tests/"):
+            prefix = name.removesuffix("meson.build")
+            files.update(file for file in graph.users if file.startswith(prefix))
+    tests = [n for n in test_sources if re.fullmatch(r"tests/(cluster|vm)/test_\w+\.py", n)]
+    by_area = [
+        next((f"tests/cluster/{test}" for p, test in CLUSTER_FILES.items() if n.startswith(p)), "")
+        for n in changed
+    ]
+    # Changed test files come first, then those of the changed areas, then other readers.
+    candidates = [*changed, *by_area, *sorted(files)]
+    wanted = [name for name in dict.fromkeys(candidates) if name in tests]
+    chosen = [name for name in wanted if name.startswith("tests/cluster/")][:MAX_CLUSTER_FILES]
+    return Selection(
+        graph.affected_by(files),
+        [PurePath(name).name for name in chosen],
+        [name for name in wanted if name not in chosen],
+    )
+
+
+def shorten(rows: list[Row], outputs: set[str]) -> list[Row]:
+    """Returns a few seeds of each affected simulator's first sanitized row."""
+    first: dict[str, Row] = {}
+    for row in rows:
+        if row.build == "sanitized" and f"build-san/{row.program}" in outputs:
+            first.setdefault(row.program, replace(row, count=min(row.count, SEEDS_PER_SIMULATOR)))
+    return list(first.values())

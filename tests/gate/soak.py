@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The soak run: the work that is too long or too random for the gate. It takes hours."""
+
+import re
+import shlex
+from collections.abc import Callable
+
+from gate import fuzzers, simulations
+from gate.layers import Layers
+from gate.process import PYTHON, as_root, run
+from gate.programs import run_programs
+from gate.results import say_time
+from sim import seeds
+
+FUZZ_SCALE = 20
+HOST_SCALE = 10
+RELEASES = ("bookworm", "trixie")
+TIMEOUT = 4 * 3600
+# Each script runs in a root of its own, so that it must install all that it needs. The build
+# without the web interface comes first, while there is no JavaScript tool.
+FRESH_ROOT_SCRIPTS = {
+    "try": """
+        dist/deps core
+        dist/configure try -Dui=false -Dwerror=true
+        ninja -C build
+        rm -r build
+        dist/try --once
+    """,
+    "package": "dist/build-deb",
+}
+
+
+def host_environment(seed: int) -> dict[str, str]:
+    return {"NOMAD_TEST_SEED": str(seed), "NOMAD_TEST_SCALE": str(HOST_SCALE)}
+
+
+class Soak:
+    def __init__(self, layers: Layers, seed: int) -> None:
+        self.layers, self.seed = layers, seed
+        self.builds, self.results = layers.builds, layers.results
+
+    def parts(self) -> dict[str, Callable[[], None]]:
+        return {
+            "lint": lambda: self.layers.lint(["all"]),
+            "gcc": self.gcc,
+            "sim": lambda: simulations.run_rows(seeds.fresh(self.seed), self.builds, self.results),
+            "mutants": self.mutants,
+            "fuzz": self.fuzz,
+            "cluster": lambda: self.layers.cluster([]),
+            "vm": lambda: self.layers.vm([]),
+            "roots": self.fresh_roots,
+        }
+
+    def gcc(self) -> None:
+        """Covers what gcc's sanitizers and its warnings at -O3 find beyond the gate's builds."""
+        self.builds.get("bench")
+        if build := self.builds.get("gcc-sanitized"):
+            for suite in ("unit", "sim"):
+                programs = self.layers.programs(suite, build)
+                run_programs(suite, programs, build, self.results, by_hand=True)
+
+    def mutants(self) -> None:
+        done = run([PYTHON, "tests/sim/mutants.py"], TIMEOUT, capture=False)
+        self.results.expect("mutants", done, "tests/sim/mutants.py")
+
+    def fuzz(self) -> None:
+        if build := self.builds.get("fuzz"):
+            effort = fuzzers.Effort(self.seed, FUZZ_SCALE)
+            fuzzers.run_fuzzers(fuzzers.all_names(), build, effort, self.results)
+
+    def fresh_roots(self) -> None:
+        for release in RELEASES:
+            for what, script in FRESH_ROOT_SCRIPTS.items():
+                name = f"{what} in a fresh root of {release}"
+                commands = "; ".join(line.strip() for line in script.strip().splitlines())
+                argv = ["tests/fresh-root", release, "sh", "-ec", commands]
+                done = run(as_root(argv, {}), TIMEOUT)
+                say_time(name, done.seconds)
+                if warnings := re.findall(r"^.*warning: .*\[-W.*", done.output, re.M):
+                    why = "the compiler warned"
+                    self.results.fail(name, why, shlex.join(argv), "\n".join(warnings))
+                else:
+                    self.results.expect(name, done, shlex.join(argv))
