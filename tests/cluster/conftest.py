@@ -57,6 +57,14 @@ def host():
     drop(one)
 
 
+@pytest.fixture
+def fresh_host():
+    """A host without a network for one test, where the package is not installed yet."""
+    one = boot("fresh")
+    yield one
+    drop(one)
+
+
 def some_hosts():
     made = []
 

@@ -155,8 +155,8 @@ def put(host, path, data):
     host.run("sh", "-c", script, stdin=base64.b64encode(data).decode())
 
 
-def start_agent(host):
-    agent = cluster.Agent(host, args=[], config=CONFIG).start()
+def start_agent(host, packaged=True):
+    agent = cluster.Agent(host, args=[], config=CONFIG, packaged=packaged).start()
     ready(agent)
     return agent
 
@@ -166,6 +166,12 @@ def ready(agent):
     agent.wait_client()
     agent.wait_nodes()
     return agent
+
+
+def open_data_dir(agent):
+    """Lets a raw_exec task with a `user` reach its directory, until the agent's next start. The
+    package's mode of 0700 keeps such a task from starting."""
+    agent.host.run("chmod", "0711", agent.data_dir)
 
 
 def restart_hard(agent):

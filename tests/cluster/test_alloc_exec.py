@@ -73,7 +73,7 @@ def test_a_command_has_the_tasks_place_and_its_exit_code_is_ours(agent, allocs, 
     """User, environment, directory and sandbox of the task; standard output and error apart."""
     script = "echo $FOO $NOMAD_TASK_NAME; id -un; cat /proc/1/comm; echo oops >&2; exit 7"
     done = run(agent, allocs[driver], script)
-    user, first = ("nobody", "sleep") if driver == "exec" else ("root", "systemd")
+    user, first = ("nomad-task", "sleep") if driver == "exec" else ("root", "systemd")
     assert done.stdout.decode().splitlines() == ["bar t", user, first]
     assert (done.stderr, done.returncode) == (b"oops\n", 7)
     assert run(agent, allocs[driver], "kill -9 $$").returncode == 137

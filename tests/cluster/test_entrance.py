@@ -8,7 +8,7 @@ import cluster
 import pytest
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
-from jobs import CONFIG, alloc_path, purge, ready
+from jobs import CONFIG, alloc_path, open_data_dir, purge, ready
 
 HERE = "10.99.0.1"
 ADDRESSES = ["127.0.0.1", "127.0.0.9", HERE, "[::ffff:127.0.0.1]"]
@@ -123,6 +123,8 @@ def test_the_agents_port_is_roots(agent):
 def test_no_task_changes_anything(agent, driver, user, network):
     script = "; ".join(CHANGE % address for address in ([HERE] if network else ADDRESSES))
     values = {"name": "task", "driver": driver, "user": user, "network": network}
+    if driver == "raw_exec" and user != "root":
+        open_data_dir(agent)
     if network:
         node = agent.get("/v1/nodes")[0]["ID"]
         wait_until(lambda: "bridge" in str(agent.get(f"/v1/node/{node}")))

@@ -72,7 +72,7 @@ def test_a_task_is_nobody_and_alone(agent):
     """Its user, its place in the process table, its directories, as Nomad's users know them."""
     seen = say(agent, "who", "id -un; echo $$; pwd; echo $NOMAD_TASK_DIR $NOMAD_SECRETS_DIR; ls -d /*")
     user, pid, place, dirs, *root = seen.splitlines()
-    assert (user, pid, place, dirs) == ("nobody", "1", "/", "/local /secrets")
+    assert (user, pid, place, dirs) == ("nomad-task", "1", "/", "/local /secrets")
     assert {"/alloc", "/local", "/secrets", "/tmp", "/usr"} <= set(root)
     assert not {"/root", "/home", "/var", "/opt"} & set(root)
 
@@ -126,9 +126,10 @@ def test_what_is_not_allowed_is_refused(agent, name, asked, answer):
     purge(agent, name)
 
 
-def test_tasks_have_a_user_of_their_own(agent):
+def test_tasks_have_a_user_of_their_own(fresh_host):
     """That of the package, from when it is there: who began as nobody stays so, with what it has written.
     systemd has nothing to say about either."""
+    agent = start_agent(fresh_host, packaged=False)
     script = "id -un; touch /secrets/x; exec sleep 100000"
     drop = 'cap_drop = ["all"]\n'
     agent.run_job(exec_job("old", script, config=drop))

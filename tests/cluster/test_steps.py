@@ -24,14 +24,14 @@ DRIVERS = ["raw_exec", "exec", *(["docker"] if shutil.which("dockerd") else [])]
 class Mortal(cluster.Agent):
     """Started again at once whenever it died, each time to die a step later (die_at.c)."""
 
-    def start(self):
+    def __init__(self, host, config):
+        super().__init__(host, args=[], config=config)
         self.properties += [
             "Restart=always",
             "RestartSec=0",
             "StartLimitInterval=0",
             f"Environment=LD_PRELOAD={DIE_AT} DIE_AT={COUNTER}",
         ]
-        return super().start()
 
     def kill(self, check=True):
         kill = ["systemctl", "kill", "--kill-whom=main", "--signal=KILL", self.unit]
