@@ -110,7 +110,15 @@ def changed_for_lint() -> list[str] | None:
     return None if changed is None or LINT_RULES & {*changed} else changed
 
 
-def c_findings(added: list[str], changed: list[str] | None, sanitized: Path) -> list[str]:
+def python_findings() -> list[str] | None:
+    added = lint.added_files()
+    return None if added is None else lint.python_findings(added)
+
+
+def c_findings(changed: list[str] | None, sanitized: Path) -> list[str] | None:
+    added = lint.added_files()
+    if added is None:
+        return None
     names = [name for name in added if name.endswith(".c")]
     if changed is not None:
         names = sorted({*names} & Graph.load(sanitized).sources_using(changed))
@@ -123,9 +131,9 @@ def c_findings(added: list[str], changed: list[str] | None, sanitized: Path) -> 
 def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> None:
     """The C linters read the changed files and the users of changed headers; with None, all."""
 
-    def check(name: str, find: Callable[[], list[str] | None]) -> None:
+    def check(name: str, find: Callable[..., list[str] | None], *arguments: object) -> None:
         began = time.monotonic()
-        findings = find()
+        findings = find(*arguments)
         say_time(name, time.monotonic() - began)
         if findings is None:
             results.skip(f"lint {name}", NO_HISTORY, REPEAT)
@@ -137,21 +145,20 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
 
     files = all_files()
     code = [n for n in files if n.split("/")[0] in SOURCE_DIRECTORIES and n.endswith((".c", ".h"))]
-    added = lint.added_files()
-    check("format", lambda: format_errors(code))
-    check("licence lines", lambda: missing_licence_lines(code))
-    check("file length", lambda: long_files(code))
-    check("includes", lambda: forbidden_includes(code))
-    check("shell syntax", lambda: shell_syntax_errors(files))
-    check("tests/README.md", lambda: unknown_guards(files))
+    check("format", format_errors, code)
+    check("licence lines", missing_licence_lines, code)
+    check("file length", long_files, code)
+    check("includes", forbidden_includes, code)
+    check("shell syntax", shell_syntax_errors, files)
+    check("tests/README.md", unknown_guards, files)
     check("web interface", lint.page_findings)
-    check("Python linter", lambda: added and lint.python_findings(added))
+    check("Python linter", python_findings)
     check("Python types", lint.type_findings)
     check("tests of the runner", runner_test_failures)
     if release := builds.get("release"):
-        check("binary size", lambda: oversized_binary(release))
-        check("manual pages", lambda: manual_page_warnings(release))
+        check("binary size", oversized_binary, release)
+        check("manual pages", manual_page_warnings, release)
     if sanitized := builds.get("sanitized"):
-        check("test suites", lambda: programs_without_layer(sanitized))
-        check("call cycles", lambda: cycles.problems(sanitized.name))
-        check("C linters", lambda: added and c_findings(added, changed, sanitized))
+        check("test suites", programs_without_layer, sanitized)
+        check("call cycles", cycles.problems, sanitized.name)
+        check("C linters", c_findings, changed, sanitized)

@@ -41,7 +41,7 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
     findings = build / "fuzz-findings"
     findings.mkdir(exist_ok=True)
     argv = [str(program), *LIMITS, f"-artifact_prefix={findings}/{name}-"]
-    replayed = run([*argv, *(corpus or ["/dev/null"])], TIMEOUT)
+    replayed = run([*argv, *(corpus or [Path("/dev/null")])], TIMEOUT)
     runs = RUNS.get(name, DEFAULT_RUNS) * effort.scale
     if not results.expect(f"fuzz {name}: corpus", replayed, repeat) or not runs:
         say_time(name, replayed.seconds, f"{len(corpus)} corpus files")
@@ -57,8 +57,9 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
     coverage = re.findall(r"cov: (\d+)", done.output) or ["unknown"]
     detail = f"{len(corpus)} corpus files, {runs} inputs from seed {effort.seed}"
     say_time(name, replayed.seconds + done.seconds, f"{detail}, {coverage[-1]} edges")
-    finding = re.search(r"Test unit written to (\S+)", done.output)
-    results.expect(f"fuzz {name}: new inputs", done, f"{program} {finding[1]}" if finding else repeat)
+    if finding := re.search(r"Test unit written to (\S+)", done.output):
+        repeat = f"{program} {finding[1]}"
+    results.expect(f"fuzz {name}: new inputs", done, repeat)
 
 
 def run_fuzzers(names: list[str], build: Path, effort: Effort, results: Results) -> None:

@@ -45,13 +45,14 @@ def read_report(report: Path, log: Path) -> tuple[list[Case], dict[str, float]]:
     cases: dict[tuple[str, str], Case] = {}
     seconds: dict[str, float] = collections.defaultdict(float)
     for element in ElementTree.parse(report).iter("testcase"):
-        file, name = Path(element.get("file", "")).name, element.get("name")
-        if not name:  # pytest was interrupted in this test.
+        modules = [word for word in element.get("classname", "").split(".") if word[:5] == "test_"]
+        if not modules:  # This is an import error or an interruption, which the exit code shows.
             continue
+        file, name = f"{modules[-1]}.py", element.attrib["name"]
         outcome, text = PASSED, ""
         for child in element:
             if child.tag in ("failure", "error"):
-                outcome, text = FAILED, child.text or child.get("message", "")
+                outcome, text = FAILED, child.text or child.attrib.get("message", "")
             elif child.tag == "skipped" and outcome != FAILED:
                 outcome, text = SKIPPED, child.get("message", "")
         seconds[file] += float(element.get("time", "0"))
@@ -75,7 +76,7 @@ class Layer:
         report.unlink(missing_ok=True)
         env = {**self.options.env, "NOMAD_TEST_WORKER": str(worker)}
         argv = [PYTHON, "-m", "pytest", "-v", "--tb=short", "-p", "no:cacheprovider"]
-        argv += ["-o", "junit_family=xunit1", f"--junitxml={report}", "--durations=10"]
+        argv += [f"--junitxml={report}", "--durations=10"]
         argv += [*self.options.pytest_arguments, *(str(self.directory / file) for file in files)]
         scale = int(env.get("NOMAD_TEST_SCALE", "1"))
         done = run(as_root(argv, env), TIMEOUT * scale, env)

@@ -67,7 +67,8 @@ def readers_of(changed: list[str], test_sources: Mapping[str, str]) -> set[str]:
     data = [n for n in changed if PurePath(n).suffix not in ("", ".c", ".h", ".build")]
     found = {n for n, text in test_sources.items() if any(mentions(text, one) for one in data)}
     directories = {PurePath(n).parent for n in {*found, *changed} if n.endswith("/meson.build")}
-    return found | {n for n in test_sources if n.endswith(".c") and PurePath(n).parent in directories}
+    c_files = (name for name in test_sources if name.endswith(".c"))
+    return found | {name for name in c_files if PurePath(name).parent in directories}
 
 
 def select(changed: list[str], test_sources: Mapping[str, str], graph: Graph) -> Selection:

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reruns of real-host tests, tried with real pytest processes on files that need no host."""
+
+import pytest
+from gate import hosts
+from gate.results import Results
+
+# The file counts its runs in a file beside it.
+HEAD = """
+import os, pathlib, pytest
+counter = pathlib.Path(__file__).with_suffix(".count")
+with counter.open("a") as file:
+    file.write("x")
+FIRST = counter.read_text() == "x"
+def test_good(): pass
+"""
+
+
+@pytest.fixture
+def outcome(tmp_path, monkeypatch):
+    monkeypatch.setattr(hosts, "LOGS", tmp_path / "logs")
+    monkeypatch.setattr(hosts, "as_root", lambda argv, env: argv)
+
+    def of(text, rerun=True):
+        (tmp_path / "test_x.py").write_text(HEAD + text)
+        results = Results()
+        layer = hosts.Layer(tmp_path, hosts.Options(rerun), results)
+        layer.conclude(layer.run_together([["test_x.py"]], 1))
+        return results, len((tmp_path / "test_x.count").read_text())
+
+    return of
+
+
+def names(problems):
+    return [one.name.partition("::")[2] for one in problems]
+
+
+def test_a_file_that_passes_runs_once(outcome):
+    results, runs = outcome("")
+    assert (results.passed, results.failed, results.flaky, runs) == (1, [], [], 1)
+
+
+def test_only_a_test_that_passes_the_second_time_is_flaky(outcome, tmp_path):
+    results, runs = outcome(
+        "def test_flaky(): assert not FIRST, 'the first reason'\ndef test_bad(): assert False\n"
+    )
+    assert (results.passed, runs) == (2, 2)
+    assert (names(results.flaky), names(results.failed)) == (["test_flaky"], ["test_bad"])
+    with open(results.flaky[0].why.split()[-1], encoding="utf-8") as log:
+        assert "the first reason" in log.read()
+    assert results.failed[0].repeat == f"tests/run {tmp_path.name} test_x.py"
+
+
+def test_without_reruns_a_flaky_test_fails(outcome):
+    results, runs = outcome("def test_flaky(): assert not FIRST\n", rerun=False)
+    assert (names(results.failed), runs) == (["test_flaky"], 1)
+
+
+def test_a_failure_is_not_excused_by_a_skip(outcome):
+    results, _ = outcome("def test_x():\n    assert not FIRST\n    pytest.skip('no')\n")
+    assert (names(results.failed), results.flaky) == (["test_x"], [])
+
+
+@pytest.mark.parametrize("text", ["import missing\n", "def test_ends(): os._exit(0)\n"])
+def test_a_file_that_does_not_run_to_its_end_fails(outcome, text):
+    results, _ = outcome(text)
+    assert hosts.WHOLE_FILE in names(results.failed)
+
+
+def test_a_file_that_runs_to_its_end_the_second_time_is_flaky(outcome):
+    results, _ = outcome("assert not FIRST\n")
+    assert (results.failed, names(results.flaky)) == ([], [hosts.WHOLE_FILE])
