@@ -65,7 +65,7 @@ struct reader {
 };
 static inline struct reader reader_of(const void *p, size_t n)
 {
-    return (struct reader){p, (const uint8_t *)p + n, false};
+    return (struct reader){p, n ? (const uint8_t *)p + n : p, false};
 }
 static inline size_t reader_left(const struct reader *r)
 {

@@ -468,6 +468,7 @@ static void what_is_said_before_the_answer_is_kept(void **state)
     run(&c, f, hear_one);
     assert_string_equal(c.text, "hello");
     uv_close((uv_handle_t *)&t, NULL);
+    uv_run(&f->loop, UV_RUN_NOWAIT); /* The loop uses the handle until it has run once more. */
 }
 
 static void leave_at_once(struct client *c)
@@ -515,6 +516,7 @@ static void a_busy_producer_is_told_no_more_until_it_asks(void **state)
     run(&c, f, burst);
     assert_int_equal(f->wants, 50);
     uv_close((uv_handle_t *)&t, NULL);
+    uv_run(&f->loop, UV_RUN_NOWAIT); /* The loop uses the handle until it has run once more. */
 }
 
 static void wait_for_stop(struct client *c)
