@@ -45,6 +45,7 @@ foreach what, libraries : fuzzers
     executable(
       'fuzz_' + what,
       'fuzz_' + what + '.c',
+      'fixed_random.c',
       dependencies: libraries,
       link_args: '-fsanitize=fuzzer',
     )

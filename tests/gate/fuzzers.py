@@ -13,8 +13,24 @@ SOURCES = ROOT / "tests/fuzz"
 LIMITS = ["-rss_limit_mb=2048", "-timeout=60"]
 TIMEOUT = 600
 # The number of inputs in the gate. Slow fuzzers get fewer, so that each takes a few seconds.
-DEFAULT_RUNS = 50000
-RUNS: dict[str, int] = {}
+DEFAULT_RUNS = 150000
+RUNS = {
+    "archive": 1500,
+    "cni": 30000,
+    "constraint": 30000,
+    "consul": 12000,
+    "gossip": 20000,
+    "hcl": 3000,
+    "http": 60,
+    "jwt": 1000,
+    "move": 1500,
+    "raft": 30000,
+    "rpc": 30000,
+    "state_image": 15000,
+    "template_functions": 6000,
+    "vault": 40000,
+    "wal": 50000,
+}
 
 
 @dataclass(frozen=True)
@@ -54,9 +70,10 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
         argv += [f"-seed_inputs=@{listing.name}"] if corpus else []
         argv += [f"-dict={path}" for path in SOURCES.glob(f"{name}.dict")]
         done = run(argv, TIMEOUT * effort.scale)
-    coverage = re.findall(r"cov: (\d+)", done.output) or ["unknown"]
+    # Two runs that have tried the same inputs end with the same counts.
+    coverage = re.findall(r"cov: \d+ ft: \d+ corp: \d+", done.output) or ["no coverage"]
     detail = f"{len(corpus)} corpus files, {runs} inputs from seed {effort.seed}"
-    say_time(name, replayed.seconds + done.seconds, f"{detail}, {coverage[-1]} edges")
+    say_time(name, replayed.seconds + done.seconds, f"{detail}, {coverage[-1]}")
     if finding := re.search(r"Test unit written to (\S+)", done.output):
         repeat = f"{program} {finding[1]}"
     results.expect(f"fuzz {name}: new inputs", done, repeat)
