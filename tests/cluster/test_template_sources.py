@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Where values of templates come from, with access control here and in Consul (consul_agent.py)."""
+"""Where values of templates come from, with access control here and in a real Consul."""
 
 import signal
 import time
@@ -8,7 +8,7 @@ import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
 from jobs import CONFIG, alloc_path, job, purge, ready, restart_hard
-from test_consul import start_consul
+from peer_servers import Consul
 
 CLOSED = """
 acl {
@@ -34,13 +34,18 @@ template {
 END
 }
 """
-ROOT = {"X-Consul-Token": "root"}
 
 
 @pytest.fixture(scope="module")
-def agent(host):
+def consul(host):
+    server = Consul(host).start("root")
+    server.enable_login()
+    return server
+
+
+@pytest.fixture(scope="module")
+def agent(host, consul):
     need_binary()
-    start_consul(host, "127.0.0.1:8500", "--token", "root")
     agent = Agent(host, args=[], config=CONFIG + CLOSED).start()
     agent.wait_leader()
     agent.token = agent.put("/v1/acl/bootstrap")["SecretID"]
@@ -49,15 +54,6 @@ def agent(host):
 
 def template(name, text):
     return TEMPLATE % (name, text)
-
-
-def put_key(host, key, value):
-    """Consul may have just been started."""
-
-    def put():
-        return host.http("PUT", f"/v1/kv/{key}", value, port=8500, headers=ROOT)[0] == 200
-
-    wait_until(put, what="a key in Consul")
 
 
 def put_variable(agent, path, **items):
@@ -102,49 +98,44 @@ def test_variables_and_services_are_read_with_the_rights_of_the_task(agent):
     purge(agent, "reads")
 
 
-def test_consul_is_asked_with_a_token_of_the_tasks_own(agent):
+def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
     texts = {
         "key": '{{ key "app/a" }} {{ keyOrDefault "app/none" "preset" }}',
         "tree": '{{ range tree "app" }}{{ .Key }}={{ .Value }} {{ end }}',
         "service": '{{ range service "nomad|any" }}{{ .Name }} {{ end }}',
         "node": '{{ with node }}{{ .Node.Node }}{{ end }} {{ datacenters | join "," }}',
     }
-    put_key(agent.host, "app/a", "1")
+    consul.put_key("app/a", "1")
     blocks = "consul {}" + "".join(template(name, text) for name, text in texts.items())
     agent.run_job(job("asks", "test $CONSUL_HTTP_TOKEN && exec sleep 100000", in_task=blocks))
     (alloc,) = agent.wait_allocs("asks")
     wait_text(agent, alloc, "key", "1 preset")
     wait_text(agent, alloc, "tree", "a=1")
     wait_text(agent, alloc, "service", "nomad nomad nomad")
-    wait_text(agent, alloc, "node", "stand-in dc1")
+    wait_text(agent, alloc, "node", f"{Consul.NODE} dc1")
     token = agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token"))
     restart_hard(agent)
-    put_key(agent.host, "app/a", "2")
+    consul.put_key("app/a", "2")
     assert wait_text(agent, alloc, "key", "2 preset") < 1
     wait_text(agent, alloc, "tree", "a=2")
     assert agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token")) == token
-
-    def is_known():
-        headers = {"X-Consul-Token": token}
-        return agent.host.http("GET", "/v1/agent/self", port=8500, headers=headers)[0] == 200
-
-    assert is_known()
+    assert token != consul.root_token and consul.token_is_valid(token)
     purge(agent, "asks")
-    wait_until(lambda: not is_known(), what="the token to be gone")
+    wait_until(lambda: not consul.token_is_valid(token), what="the token to be gone")
 
 
-def test_the_last_value_stays_while_consul_is_away(agent):
+def test_the_last_value_stays_while_consul_is_away(agent, consul):
     """Its new agent has lost all keys, and takes questions without a token."""
-    agent.host.run("systemctl", "stop", "consul")
-    start_consul(agent.host, "127.0.0.1:8500")
-    put_key(agent.host, "app/a", "1")
+    consul.stop()
+    consul.start()
+    consul.put_key("app/a", "1")
     agent.run_job(job("stays", in_task=template("key", '{{ key "app/a" }}')))
     (alloc,) = agent.wait_allocs("stays")
     wait_text(agent, alloc, "key", "1")
-    agent.host.run("systemctl", "stop", "consul")
-    start_consul(agent.host, "127.0.0.1:8500")
+    consul.stop()
+    consul.start()
     wait_text(agent, alloc, "key", "1")
-    put_key(agent.host, "app/a", "2")
+    consul.put_key("app/a", "2")
     wait_text(agent, alloc, "key", "2")
     purge(agent, "stays")
 
@@ -156,7 +147,7 @@ artifact {
 """
 
 
-def test_a_job_follows_a_key_of_consul(agent):
+def test_a_job_follows_a_key_of_consul(agent, consul):
     """Each value once, over the death of the leader too."""
     host = agent.host
     for name in ("1.0", "2.0"):
@@ -169,14 +160,14 @@ def test_a_job_follows_a_key_of_consul(agent):
             "GetterSource"
         ][-3:]
 
-    put_key(host, "deployments/web", "1.0")
+    consul.put_key("deployments/web", "1.0")
     wait_until(lambda: agent.http("GET", "/v1/var/deployments/web")[0] == 200, what="the variable")
     agent.run_job(job("web", in_task=FOLLOWS))
     assert version() == "1.0"
-    put_key(host, "deployments/web", "2.0")
+    consul.put_key("deployments/web", "2.0")
     wait_until(lambda: version() == "2.0", what="the second version")
     restart_hard(agent)
-    put_key(host, "deployments/other", "1")
+    consul.put_key("deployments/other", "1")
     wait_until(
         lambda: agent.http("GET", "/v1/var/deployments/other")[0] == 200, what="the other key"
     )
@@ -184,24 +175,28 @@ def test_a_job_follows_a_key_of_consul(agent):
     purge(agent, "web")
 
 
-def test_keys_are_followed_in_a_consul_whose_index_went_back(agent):
+def test_keys_are_followed_in_a_consul_whose_index_went_back(agent, consul):
     """As after a restored snapshot. It happens while the agent has no question under way."""
-    host = agent.host
+
+    def index():
+        return consul.call("GET", "kv/deployments/back")[0]["ModifyIndex"]
 
     def copied(value):
-        put_key(host, "deployments/back", value)
+        consul.put_key("deployments/back", value)
         path = "/v1/var/deployments/back"
         wait_until(lambda: agent.get(path)["Items"]["value"] == value, what=f"the value {value}")
 
     for i in range(50):
-        put_key(host, "app/a", str(i))
+        consul.put_key("app/a", str(i))
     put_variable(agent, "deployments/back", value="none")
     copied("before")
+    before = index()
     agent.send(signal.SIGSTOP)
     try:
-        host.run("systemctl", "stop", "consul")
-        start_consul(host, "127.0.0.1:8500")
-        put_key(host, "app/a", "0")
+        consul.stop()
+        consul.start()
+        consul.put_key("app/a", "0")
     finally:
         agent.send(signal.SIGCONT)
     copied("after")
+    assert index() < before
