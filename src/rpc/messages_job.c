@@ -10,7 +10,10 @@ static const struct field empty_args_fields[] = {
 SCHEMA(empty_args_schema, "GenericRequest", empty_args_fields);
 #undef S
 
-const struct schema empty_reply_schema = {.name = "Empty", .size = sizeof(struct empty_reply)};
+/* Loops compute `fields + n_fields`, which is undefined for a null pointer even with no fields. */
+static const struct field no_fields[1];
+const struct schema empty_reply_schema = {
+    .name = "Empty", .size = sizeof(struct empty_reply), .fields = no_fields};
 
 #define S struct index_reply
 static const struct field index_reply_fields[] = {
