@@ -103,14 +103,18 @@ static int want_key(struct one_template *o, const char *key, struct err *err)
 
 /* ---- what goes into it ---- */
 
+/* Copies every string: an update frees the allocation or node while a thread is rendering. */
 static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
 {
     struct task_env e;
     int r = task_home_env(tr->home, tr, a, &e);
     for (int part = 0; r == 0 && part < 2; part++) {
         const struct smap *m = part ? &e.node : &e.env;
-        for (size_t i = 0; r == 0 && i < m->n; i++)
-            r = smap_push(a, ret, m->items[i].key, nonull(m->items[i].value));
+        for (size_t i = 0; r == 0 && i < m->n; i++) {
+            const char *key = arena_strdup(a, m->items[i].key);
+            const char *value = arena_strdup(a, nonull(m->items[i].value));
+            r = key && value ? smap_push(a, ret, key, value) : -ENOMEM;
+        }
     }
     return r < 0 ? r : map_sort(a, ret);
 }
@@ -155,8 +159,10 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
                                       t->gid >= 0 ? (gid_t)t->gid : getegid(), perms & 07777},
                               .known = o->marks};
     int e = fill_answers(o, r->a, &f->t.answers);
-    if (e == 0 && !isempty(t->source)) /* read when it is rendered: as it is written there */
-        f->source = task_env_replace(host, r->a, t->source);
+    if (e == 0 && !isempty(t->source)) { /* read when it is rendered: as it is written there */
+        f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
+        e = f->source ? 0 : -ENOMEM;
+    }
     return e < 0 ? e : find_path(r, host, t->dest, &f->dest, err);
 }
 
