@@ -89,7 +89,7 @@ def test_the_agent_itself_is_in_consul(agent, consul):
 
 
 JOINING = """
-data_dir  = "/var/lib/nomad-test"
+data_dir  = "/var/lib/nomad"
 bind_addr = "%s"
 
 %s {
