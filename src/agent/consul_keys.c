@@ -91,13 +91,20 @@ static void write_variable(const struct copy *from)
     rpc_invoke(c->k->a->rpc, call);
 }
 
+/* The index alone does not decide: a Consul that was rebuilt or restored uses its indexes again. */
+static bool is_up_to_date(const struct variable *v, const struct copy *c)
+{
+    return v && streq(smap_get(&v->items, INDEX_ITEM), c->index) &&
+           streq(smap_get(&v->items, "value"), c->value);
+}
+
 static void on_read(struct rpc_call *call)
 {
     const struct copy *c = call->ctx;
     const struct variable_reply *reply = call->reply;
     if (call->code)
         complain(c->k, c->path, call->err.text);
-    else if (!reply->data || !streq(smap_get(&reply->data->items, INDEX_ITEM), c->index))
+    else if (!is_up_to_date(reply->data, c))
         write_variable(c);
     rpc_call_free(call);
 }

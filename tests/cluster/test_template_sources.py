@@ -175,6 +175,19 @@ def test_a_job_follows_a_key_of_consul(agent, consul):
     purge(agent, "web")
 
 
+def test_a_key_is_copied_although_its_variable_has_the_same_index(agent, consul):
+    """A Consul that was rebuilt or restored can give another value the index of an earlier one."""
+
+    def items():
+        return agent.get("/v1/var/deployments/same")["Items"]
+
+    consul.put_key("deployments/same", "new")
+    copied = wait_until(items, what="the variable")
+    put_variable(agent, "deployments/same", **copied | {"value": "from an earlier Consul"})
+    restart_hard(agent)
+    wait_until(lambda: items() == copied, what="the value of the key")
+
+
 def test_keys_are_followed_in_a_consul_whose_index_went_back(agent, consul):
     """As after a restored snapshot. It happens while the agent has no question under way."""
 
