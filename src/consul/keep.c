@@ -73,11 +73,17 @@ static void on_gone(uv_timer_t *t)
     k->gone(k->gone_user);
 }
 
+/* With ACLs, Consul 1.7 reports an unknown service with status 500 instead of 404. */
+static bool is_unknown_service(int status, struct str body)
+{
+    return status == 404 || (status == 500 && str_has_prefix(body, "Unknown service"));
+}
+
 static void on_told(void *user, int status, struct str body)
 {
     struct kept *s = user;
     struct consul_keeper *k = s->of;
-    bool well = status == 200 || (s->going && status == 404);
+    bool well = status == 200 || (s->going && is_unknown_service(status, body));
     k->calls--;
     s->busy = false;
     if (!well) {

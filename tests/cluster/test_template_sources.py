@@ -124,6 +124,22 @@ def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
     wait_until(lambda: not consul.token_is_valid(token), what="the token to be gone")
 
 
+def test_services_that_consul_has_lost_count_as_deregistered(agent, consul):
+    """With ACLs, Consul 1.7 reports an unknown service with status 500. Eight deregistrations that
+    were retried for ever would use up the requests that the client sends at a time."""
+    assert consul.root_token
+    service = 'service {\n name = "%s"\n port = "8120"\n}\n'
+    names = [f"lost-{i}" for i in range(8)]
+    agent.run_job(job("lost", in_group="".join(service % name for name in names)))
+    for name in names:
+        (found,) = wait_until(lambda: consul.services(name), what="the service in Consul")
+        consul.call("PUT", f"agent/service/deregister/{found['ID']}")
+    purge(agent, "lost")
+    agent.run_job(job("next", in_group=service % "next"))
+    wait_until(lambda: consul.services("next"), what="the next service in Consul")
+    purge(agent, "next")
+
+
 def test_the_last_value_stays_while_consul_is_away(agent, consul):
     """Its new agent has lost all keys, and takes questions without a token."""
     consul.stop()
