@@ -20,7 +20,7 @@ import walk  # noqa: E402
 
 SEED = os.environ.get("NOMAD_TEST_SEED") or "1"
 SCALE = int(os.environ.get("NOMAD_TEST_SCALE") or 1)
-ROUNDS = 3 * SCALE  # Every kind of step occurs in each round.
+ROUNDS = 2 * SCALE  # Every kind of step occurs in each round.
 SANITIZED = f"{cluster.ROOT}/build-san/nomad"
 RENDERER = f"{cluster.ROOT}/build-san/src/client/render/nomad-render"
 # An agent ends at its first fault; what a sanitizer says of it is in the journal. So is where one

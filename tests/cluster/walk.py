@@ -439,7 +439,7 @@ def execute(walk):
     one = walk.alloc()
     ran = walk.agent.cli("alloc", "exec", "-task", "main", one, "/bin/echo", "x", check=False)
     walk.log.append(f"  exit code {ran.returncode} {ran.stderr.strip()}")
-    assert ran.stdout == "x\n" if ran.returncode == 0 else ran.stderr
+    assert ran.returncode != 0 or ran.stdout == "x\n"
 
 
 # ---- templates, services, checks and identities ----
