@@ -4,6 +4,7 @@
 import signal
 import time
 
+import peers
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
@@ -44,8 +45,11 @@ def consul(host):
 
 
 @pytest.fixture(scope="module")
-def agent(host, consul):
+def agent(host, request):
+    """Starts after Consul where that is installed; the test of variables also runs without it."""
     need_binary()
+    if peers.find("consul"):
+        request.getfixturevalue("consul")
     agent = Agent(host, args=[], config=CONFIG + CLOSED).start()
     agent.wait_leader()
     agent.token = agent.put("/v1/acl/bootstrap")["SecretID"]
