@@ -142,8 +142,10 @@ class Walk:
         return self.ask("GET", self.job(name), refusal="404")
 
     def alloc(self):
-        """Any; an unknown one where there is none."""
+        """Returns the ID of any allocation, more often of a running one, or else an unknown ID."""
         found = self.ask("GET", "/v1/allocations?namespace=*")
+        if self.dice.random() < 0.7:
+            found = [alloc for alloc in found if alloc["ClientStatus"] == "running"] or found
         found.sort(key=lambda alloc: (alloc["Name"], alloc["CreateIndex"]))
         fraction = self.dice.random()
         return found[int(fraction * len(found))]["ID"] if found else UNKNOWN
