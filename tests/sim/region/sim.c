@@ -2,7 +2,7 @@
 /* Whole regions in one process and virtual time: three or five servers, a hundred clients, people
  * who change their minds. Links are cut, servers are killed, paused and lose power, disks are slow,
  * clocks jump; then all heals. A seed decides everything, and a failing one is printed.
- *   region_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] */
+ *   region_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] [--trace] */
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -282,7 +282,7 @@ static bool run_seed(uint64_t seed, void *ctx)
 
 int main(int argc, char **argv)
 {
-    const struct seed_flag flags[] = {{"--verbose", &verbose}, {0}};
+    const struct seed_flag flags[] = {{"--verbose", &verbose}, {"--trace", &world_tracing}, {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);

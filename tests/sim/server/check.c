@@ -177,6 +177,7 @@ void check_before(void *ctx, const struct command *c)
 {
     struct world *w = ctx;
     struct snap *snap = state_pin(w->v.state);
+    world_trace(w, c);
     w->counts[c->type]++;
     if (c->type == CMD_RESTORE)
         w->misled_at = w->v.now;

@@ -69,3 +69,84 @@ void world_dump(const struct world *w)
         dump_alloc(w, o);
     state_unpin(snap);
 }
+
+bool world_tracing;
+
+static void trace_plan(const struct world *w, const struct command *c)
+{
+    printf(" of %s v%llu for eval %.8s", c->plan.job_id, (unsigned long long)c->plan.job_version,
+           UUID_Z(&c->plan.eval_id));
+    OBJS_FOR (const struct stop_record, s, c->plan.stops)
+        printf("; stop %.8s (%s)", UUID_Z(&s->id), nonull(s->description));
+    OBJS_FOR (const struct allocation, a, c->plan.placed)
+        printf("; place %.8s %s on host %zu after %.8s%s%s", UUID_Z(&a->id), a->name,
+               host_number(w, &a->node_id), UUID_Z(&a->previous_allocation),
+               alloc_is_canary(a) ? " as a canary" : "",
+               streq(a->node_name, ROGUE) ? " (rogue)" : "");
+    for (size_t i = 0; i < c->plan.inplace.n; i++)
+        printf("; update %.8s in place", UUID_Z(&c->plan.inplace.items[i]));
+    for (size_t i = 0; i < c->plan.unknown.n; i++)
+        printf("; mark %.8s unknown", UUID_Z(&c->plan.unknown.items[i]));
+    printf("%s%s", c->plan.begun ? "; begin a deployment" : "",
+           c->plan.deployed ? "; complete the deployment" : "");
+}
+
+static void trace_job(const struct job *j)
+{
+    printf(" %s/%s", j->ns, j->id);
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        printf("; %s: count %lld, %lld canaries", g->name, (long long)g->count,
+               g->update ? (long long)MAX(g->update->canary, (int64_t)0) : 0);
+}
+
+static void trace_record(const struct world *w, const struct command *c)
+{
+    switch (c->type) {
+    case CMD_PLAN:
+        trace_plan(w, c);
+        break;
+    case CMD_JOB_REGISTER:
+        trace_job(c->job_register.job);
+        break;
+    case CMD_ALLOC_CLIENT:
+        OBJS_FOR (const struct allocation, a, c->alloc_client.allocs)
+            printf("; %.8s is %s", UUID_Z(&a->id),
+                   enum_text(&alloc_client_texts, a->client_status));
+        break;
+    case CMD_ALLOC_TRANSITION:
+        for (size_t i = 0; i < c->alloc_transition.ids.n; i++)
+            printf(" %.8s", UUID_Z(&c->alloc_transition.ids.items[i]));
+        break;
+    case CMD_NODE_REGISTER:
+        printf(" host %zu", host_number(w, &c->node_register.node->id));
+        break;
+    case CMD_NODE_STATUS:
+        printf(" host %zu is %s%s", host_number(w, &c->node_status.id),
+               enum_text(&node_status_texts, c->node_status.status),
+               c->node_status.held ? ", held" : "");
+        break;
+    case CMD_NODE_DRAIN:
+        printf(" host %zu", host_number(w, &c->node_drain.id));
+        if (c->node_drain.strategy)
+            printf(", deadline %lld s", (long long)(c->node_drain.strategy->deadline / NSEC_SEC));
+        break;
+    case CMD_DEPLOYMENT:
+        printf(" %.8s, event %d", UUID_Z(&c->deployment.id), c->deployment.event);
+        break;
+    default:
+        break;
+    }
+}
+
+void world_trace(const struct world *w, const struct command *c)
+{
+    if (!world_tracing)
+        return;
+    printf("%9.3f entry %llu: %s", (double)(w->v.now % (10000 * NSEC_SEC)) / NSEC_SEC,
+           (unsigned long long)w->v.index + 1, command_kinds[c->type].text);
+    trace_record(w, c);
+    OBJS_FOR (const struct evaluation, e, c->evals)
+        printf("; eval %.8s of %s (%s) is %s", UUID_Z(&e->id), e->job_id, e->triggered_by,
+               enum_text(&eval_status_texts, e->status));
+    printf("%s\n", w->quiet ? " [quiet]" : "");
+}

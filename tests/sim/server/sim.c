@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Random histories of a cluster, and a server that is killed at every entry of each.
  *   server_sim [--seed FIRST] [--seeds N] [--failures N] [--no-kills] [--coverage] [--verbose]
- *              [--dump] [--write PATH] */
+ *              [--dump] [--trace] [--write PATH] */
 #include <errno.h>
 #include <stdio.h>
 
@@ -297,9 +297,13 @@ static bool has_every_type(const struct totals *t)
 int main(int argc, char **argv)
 {
     bool coverage = false;
-    const struct seed_flag flags[] = {{"--verbose", &verbose},       {"--dump", &dumping},
-                                      {"--no-kills", &no_kills},     {"--coverage", &coverage},
-                                      {"--write", .value = &golden}, {0}};
+    const struct seed_flag flags[] = {{"--verbose", &verbose},
+                                      {"--dump", &dumping},
+                                      {"--trace", &world_tracing},
+                                      {"--no-kills", &no_kills},
+                                      {"--coverage", &coverage},
+                                      {"--write", .value = &golden},
+                                      {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);

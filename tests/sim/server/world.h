@@ -65,6 +65,9 @@ void world_depose(struct world *w);
 struct server *world_server(void);
 void world_run(struct world *w, nsec_t t); /* for this long, or until something failed */
 
+/* dump.c: prints the log entry that is about to be applied, if `world_tracing` is set. */
+extern bool world_tracing;
+void world_trace(const struct world *w, const struct command *c);
 /* dump.c: prints evaluations and allocations. */
 void world_dump(const struct world *w);
 /* The methods of all servers; whoever sends a call says whose `impl` answers it. */
