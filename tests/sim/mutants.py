@@ -333,9 +333,24 @@ REGION = [
         "",
     ),
 ]
+SERVER = [
+    (
+        "batch work that a drain has ended is not placed again",
+        "src/sched/reconcile_group.c",
+        "(!ends && add_place(r, p, out) < 0)",
+        "add_place(r, p, out) < 0",
+    ),
+    (
+        "batch work that a drain has ended is not replaced when its node is lost",
+        "src/sched/reconcile.c",
+        "    if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))\n",
+        "    if (false)\n",
+    ),
+]
 
 # The simulator's program in the build directory, and its rules.
 SIMULATORS = {"raft": ("tests/sim/raft/raft_sim", RAFT), "region": ("tests/sim/region/region_sim", REGION)}
+SIMULATORS["server"] = ("tests/sim/server/server_sim", SERVER)
 
 
 def users(header):

@@ -91,6 +91,7 @@ void check_end(struct world *w)
 {
     map_free(&w->finished);
     map_free(&w->redone);
+    map_free(&w->dropped_at);
     map_free(&w->tally);
     arena_free(w->arena);
 }
@@ -205,11 +206,28 @@ static void note_dropped(struct world *w, const struct snap *snap, const struct 
         const struct allocation *a = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
         if (!a || a->job->type != JOB_BATCH || !uuid_is_zero(&a->next_allocation))
             continue;
-        if (c->alloc_transition.transition->migrate_disable_placement == 1)
-            map_put(&w->finished, work_key(w->arena, a), w, NULL);
-        else
-            map_del(&w->finished, work_key(w->arena, a));
+        struct str key = work_key(w->arena, a);
+        if (c->alloc_transition.transition->migrate_disable_placement == 1) {
+            map_put(&w->finished, key, w, NULL);
+            map_put(&w->dropped_at, key,
+                    arena_memdup(w->arena, &a->modify_index, sizeof(a->modify_index)), NULL);
+        } else {
+            map_del(&w->finished, key);
+        }
     }
+}
+
+/* A node can go down just before the deadline of its drain. The plan that replaces its lost batch
+ * allocation may then reach the log after the drain has marked that allocation. The result is the
+ * same as in the other order, in which the drain finds nothing to end. */
+static bool was_lost_before_drain_deadline(const struct world *w, const struct snap *snap,
+                                           const struct allocation *placed, struct str key)
+{
+    const uint64_t *dropped_at = map_get(&w->dropped_at, key);
+    const struct allocation *old = state_get_alloc(snap, &placed->previous_allocation);
+    const struct evaluation *e = state_get_eval(snap, &placed->eval_id);
+    return dropped_at && e && e->create_index < *dropped_at && old &&
+           (old->client_status == ALLOC_LOST || old->client_status == ALLOC_UNKNOWN);
 }
 
 /* As stored: what was placed of work that had been done before. */
@@ -225,6 +243,9 @@ static void check_finished(struct world *w, const struct snap *snap, const struc
         if (is_rogue(c)) {
             map_del(&w->finished, key);
             map_put(&w->redone, key, w, NULL);
+        } else if (was_lost_before_drain_deadline(w, snap, a, key)) {
+            map_del(&w->finished, key);
+            map_del(&w->dropped_at, key);
         } else if (map_get(&w->finished, key)) {
             world_fail(w, "%s has run and is started again", a->name);
         }

@@ -47,6 +47,7 @@ struct world {
     struct arena *arena;
     struct map finished;         /* batch work that is done: "job's create index/version/name" */
     struct map redone;           /* the same of what a rogue plan has started, done or not */
+    struct map dropped_at;       /* The index of the entry in which a drain ended that work. */
     bool whole;                  /* began with an empty state */
     struct map tally;            /* of tally.c, if it did */
     struct quota_use quota_used; /* before the entry at hand */
