@@ -67,16 +67,37 @@ static bool is_at_work(const struct world *w)
     return busy || s.ready || s.outstanding;
 }
 
+static bool has_due_evaluation(const struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    const struct evaluation *e;
+    state_iter_all(&it, snap, TABLE_EVALS);
+    while ((e = state_next(&it)))
+        if (e->status == EVAL_PENDING && e->wait_until <= w->v.now)
+            return true;
+    return false;
+}
+
+/* The broker delays an evaluation by 20 seconds after its second refused plan, and the deployment
+ * of a job exists only after that. check_rest() reports an evaluation that stays pending. */
+static void wait_for_evaluations(struct world *w)
+{
+    for (int i = 0; i < 25 && !w->failure[0] && has_due_evaluation(w); i++)
+        world_run(w, NSEC_SEC);
+}
+
 static void rest(struct world *w)
 {
     w->quiet = true;
     w->v.refuse = 0;
     if (!world_server()->leader)
         world_lead(w);
+    world_run(w, NSEC_SEC); /* Users can undo only those requests that have been applied. */
     people_rest(w);
-    world_run(w, NSEC_SEC); /* a job that is on its way could not be stopped */
     people_end_volumes(w);
     world_run(w, 4 * NSEC_SEC); /* what was to fail has failed */
+    wait_for_evaluations(w);
     people_end_deployments(w);
     people_end_launches(w);
     if (venv_roll(&w->v, 2))
