@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The seeded simulators have no test(): seeds.txt lists what the gate runs of them.
 seed_range = declare_dependency(
-  link_with: static_library('seed_range', 'seed_range.c', include_directories: root_inc),
+  link_with: static_library('seed_range', 'digest.c', 'seed_range.c', dependencies: [base], include_directories: root_inc),
 )
 subdir('raft')
 subdir('region')

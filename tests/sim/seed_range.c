@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -71,10 +72,13 @@ static const struct seed_flag *find_flag(const struct seed_flag *flags, const ch
 
 struct seed_range seed_range_parse(int argc, char **argv, const struct seed_flag *flags)
 {
-    const char *first = "1", *count = "1", *failures = "0";
+    const char *first = "1", *count = "1", *failures = "0", *timing = "0";
+    bool streams = false;
     const struct seed_flag common[] = {{"--seed", .value = &first},
                                        {"--seeds", .value = &count},
                                        {"--failures", .value = &failures},
+                                       {"--timing", .value = &timing},
+                                       {"--check-streams", .is_set = &streams},
                                        {0}};
     for (int i = 1; i < argc; i++) {
         const struct seed_flag *flag = find_flag(common, argv[i]);
@@ -91,13 +95,57 @@ struct seed_range seed_range_parse(int argc, char **argv, const struct seed_flag
     }
     struct seed_range range = {.first = seed_range_number(first),
                                .count = seed_range_number(count),
-                               .max_failures = seed_range_number(failures)};
+                               .max_failures = seed_range_number(failures),
+                               .timing = seed_range_number(timing),
+                               .check_streams = streams};
     if (range.count == 0)
         usage_error("--seeds", "at least one seed must run");
     return range;
 }
 
-void seed_range_run(struct seed_range *range, bool (*run)(uint64_t seed, void *ctx), void *ctx)
+static struct seed make_seed(uint64_t scenario, uint64_t timing)
+{
+    return (struct seed){scenario, scenario ^ timing << 48};
+}
+
+static bool check_streams(uint64_t seed, uint64_t timing, struct digest first, seed_run_cb run,
+                          void *ctx)
+{
+    bool passed = run(make_seed(seed, timing + 1), ctx);
+    struct digest other = digest_take();
+    if (!passed) {
+        printf("That failure occurred with --timing %" PRIu64 ".\n", timing + 1);
+        return false;
+    }
+    if (!run(make_seed(seed, timing), ctx))
+        return false;
+    struct digest again = digest_take();
+    const char *problem = NULL;
+    if (again.history != first.history || again.schedule != first.schedule)
+        problem = "a second run in the same process differs from the first";
+    else if (other.history == first.history)
+        problem = "another timing does not change the history";
+    else if (!first.schedule)
+        problem = "the simulator records no schedule";
+    else if (other.schedule != first.schedule)
+        problem = "another timing changes the users' actions or the faults";
+    if (problem)
+        printf("seed %" PRIu64 ": %s\n", seed, problem);
+    return !problem;
+}
+
+static bool run_one(struct seed_range *range, uint64_t seed, seed_run_cb run, void *ctx)
+{
+    (void)digest_take();
+    bool passed = run(make_seed(seed, range->timing), ctx);
+    struct digest digest = digest_take();
+    range->digest.history += digest.history;
+    range->digest.schedule += digest.schedule;
+    return passed &&
+           (!range->check_streams || check_streams(seed, range->timing, digest, run, ctx));
+}
+
+void seed_range_run(struct seed_range *range, seed_run_cb run, void *ctx)
 {
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     install_crash_handlers();
@@ -106,9 +154,21 @@ void seed_range_run(struct seed_range *range, bool (*run)(uint64_t seed, void *c
         uint64_t seed = range->first + range->done++;
         crash_line_length = (size_t)snprintf(crash_line, sizeof(crash_line),
                                              "seed %" PRIu64 ": the process crashed\n", seed);
-        range->failed += !run(seed, ctx);
+        range->failed += !run_one(range, seed, run, ctx);
     }
     crash_line_length = 0;
+}
+
+void seed_range_summary(const struct seed_range *range, const char *format, ...)
+{
+    va_list arguments;
+    printf("seeds %" PRIu64 "..%" PRIu64 ": history %016" PRIx64 ", schedule %016" PRIx64 ", ",
+           range->first, range->first + range->done - 1, range->digest.history,
+           range->digest.schedule);
+    va_start(arguments, format);
+    vprintf(format, arguments);
+    va_end(arguments);
+    putchar('\n');
 }
 
 bool seed_range_report(const char *name, bool passed)

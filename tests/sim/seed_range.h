@@ -1,18 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The command line and the main loop that all seeded simulators share:
  *
- *   PROGRAM [--seed FIRST] [--seeds COUNT] [--failures N] [flags of the program]
+ *   PROGRAM [--seed FIRST] [--seeds COUNT] [--failures N] [--timing N] [--check-streams] [FLAG...]
  *
- * The default is seed 1 alone. `--failures N` stops the run after N failing seeds. The amount of
- * work depends on the command line only, never on the clock. */
+ * The default is seed 1 alone. `--failures N` stops the run after N failing seeds. `--timing N`
+ * runs the same scenarios with other delays, losses and random numbers of the product. The amount
+ * of work depends on the command line only, never on the clock.
+ *
+ * `--check-streams` runs each seed three times. The second run has another timing and must have
+ * the same schedule, the third must repeat the first exactly. See digest.h for these terms. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/digest.h"
+
+/* The streams of one run are derived from these two numbers. */
+struct seed {
+    uint64_t scenario; /* The seed of the command line: parameters, users' actions and faults. */
+    uint64_t timing;   /* Delays, losses, and the random numbers that the product draws. */
+};
+
 struct seed_range {
     uint64_t first, count;
     uint64_t max_failures; /* 0 means no limit. */
-    uint64_t done, failed; /* seed_range_run() counts these. */
+    uint64_t timing;
+    bool check_streams;
+    /* seed_range_run() sets the following members. */
+    uint64_t done, failed;
+    struct digest digest; /* The sums of the seeds' digests. */
 };
 
 /* A flag of one program. Exactly one of `is_set` and `value` is not NULL. */
@@ -31,7 +47,12 @@ uint64_t seed_range_number(const char *text);
 
 /* Calls `run` for each seed. When a seed fails, `run` prints the line "seed N: reason" and returns
  * false. If the process crashes instead, that line is printed on its behalf. */
-void seed_range_run(struct seed_range *range, bool (*run)(uint64_t seed, void *ctx), void *ctx);
+typedef bool (*seed_run_cb)(struct seed seed, void *ctx);
+void seed_range_run(struct seed_range *range, seed_run_cb run, void *ctx);
+
+/* Prints the summary line: "seeds FIRST..LAST: history HEX, schedule HEX, " and then the text. */
+__attribute__((format(printf, 2, 3))) void seed_range_summary(const struct seed_range *range,
+                                                              const char *format, ...);
 
 /* Prints the result of a test case in the format of cmocka, and returns `passed`. */
 bool seed_range_report(const char *name, bool passed);

@@ -5,13 +5,16 @@
 #include <time.h>
 
 static struct box *here;
-static uint64_t dice[2]; /* while nobody is here */
+static struct server_env *outside;
+
+void box_set_outside(struct server_env *env)
+{
+    outside = env;
+}
 
 void box_enter(struct box *b)
 {
     here = b;
-    if (!b)
-        dice[0] = dice[1] = 0; /* a seed means the same in each process */
 }
 
 struct box *box_here(void)
@@ -21,7 +24,7 @@ struct box *box_here(void)
 
 uint64_t box_roll(struct box *b, uint64_t n)
 {
-    return b->world->random(b->world) % n;
+    return random_stream_below(&b->timing, n);
 }
 
 nsec_t box_moment(struct box *b)
@@ -31,7 +34,7 @@ nsec_t box_moment(struct box *b)
 
 bool box_refuses(struct box *b)
 {
-    return b->fails && box_roll(b, 1000) < b->fails;
+    return b->fails && random_stream_below(&b->refusals, 1000) < b->fails;
 }
 
 struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), void *ctx)
@@ -39,9 +42,13 @@ struct env_timer *box_later(struct box *b, nsec_t delay, void (*cb)(void *ctx), 
     return b->world->timer(b->world, delay, cb, ctx);
 }
 
-void box_init(struct box *b, struct server_env *world, const struct box_ops *ops)
+void box_init(struct box *b, struct server_env *world, const struct box_ops *ops, uint64_t seed,
+              uint64_t number)
 {
     *b = (struct box){.world = world, .ops = ops};
+    b->own = random_stream_named(seed, "agent", number);
+    b->timing = random_stream_named(seed, "host timing", number);
+    b->refusals = random_stream_named(seed, "host refusals", number);
     list_init(&b->asks);
 }
 
@@ -74,20 +81,24 @@ static nsec_t real(clockid_t id)
 
 nsec_t now_wall(void)
 {
-    return here ? here->world->now(here->world) : real(CLOCK_REALTIME);
+    struct server_env *env = here ? here->world : outside;
+    return env ? env->now(env) : real(CLOCK_REALTIME);
 }
 
 nsec_t now_mono(void)
 {
-    return here ? here->world->mono(here->world) : real(CLOCK_MONOTONIC);
+    struct server_env *env = here ? here->world : outside;
+    return env ? env->mono(env) : real(CLOCK_MONOTONIC);
 }
 
 void uuid_random(struct uuid *ret)
 {
-    if (here)
-        env_uuid(here->world, ret);
-    else
-        uuid_from_seed(dice, ret);
+    if (!here) {
+        env_uuid(outside, ret);
+        return;
+    }
+    uint64_t seed[2] = {random_stream_next(&here->own), 0};
+    uuid_from_seed(seed, ret);
 }
 
 /* ---- client/env/timer.c ---- */

@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "client/env/env.h"
 #include "server/duties/env.h"
+#include "tests/support/random_stream.h"
 
 struct box;
 struct box_unit;
@@ -34,7 +35,10 @@ struct box_data {
 };
 
 struct box {
-    struct server_env *world; /* clock, timers and dice */
+    struct server_env *world;      /* clock and timers */
+    struct random_stream own;      /* The agent draws from it through uuid_random(). */
+    struct random_stream timing;   /* box_roll() and box_moment() draw from it. */
+    struct random_stream refusals; /* box_refuses() draws from it. */
     const struct box_ops *ops;
     unsigned fails; /* of a thousand things that are asked of it */
     VEC(struct box_unit *) units;
@@ -45,10 +49,14 @@ struct box {
     struct list asks; /* on their way to systemd, or not answered yet */
 };
 
-/* Whose client agent is called next. NULL: nobody's, and the clocks are the real ones. */
+/* Sets the clocks and random numbers of all code that runs outside of a machine. With NULL, the
+ * clocks are the real ones. */
+void box_set_outside(struct server_env *env);
+/* Whose client agent is called next. NULL: nobody's. */
 void box_enter(struct box *b);
 struct box *box_here(void);
-void box_init(struct box *b, struct server_env *world, const struct box_ops *ops);
+void box_init(struct box *b, struct server_env *world, const struct box_ops *ops, uint64_t seed,
+              uint64_t number);
 /* Nothing runs any more, and what was not synced is lost. Its agent is dead. */
 void box_cut_power(struct box *b);
 /* Everything is lost. */

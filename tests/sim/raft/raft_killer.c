@@ -384,8 +384,9 @@ struct options {
     uint64_t kills, servers;
 };
 
-static bool run_seed(uint64_t seed, void *ctx)
+static bool run_seed(struct seed seeds, void *ctx)
 {
+    const uint64_t seed = seeds.scenario;
     const struct options *o = ctx;
     char dir[] = "/tmp/raft-killer-XXXXXX", cmd[64];
     struct killer k = {.n = o->servers, .acked = calloc(1, IDS_MAX / 8)};

@@ -277,6 +277,7 @@ static void on_applied(void *ctx, struct replica *r, const struct raft_entry *e)
     struct sim *s = ctx;
     struct node *n = node_of(r);
     struct seen x = seen_of(e);
+    digest_history(s->now, &e->index, sizeof(e->index));
     vec_upto(&s->applied, e->index + 1);
     struct seen *o = &s->applied.items[e->index];
     if (!o->term)

@@ -19,10 +19,19 @@
 
 uint64_t sim_roll(struct sim *s, uint64_t n)
 {
-    uint64_t z = s->rng += 0x9e3779b97f4a7c15;
-    z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9;
-    z = (z ^ z >> 27) * 0x94d049bb133111eb;
-    return n ? (z ^ z >> 31) % n : 0;
+    return random_stream_below(&s->choices, n);
+}
+
+uint64_t sim_decide(struct sim *s, uint64_t n)
+{
+    uint64_t choice = sim_roll(s, n);
+    digest_schedule(s->now, "fault", choice);
+    return choice;
+}
+
+uint64_t sim_downtime(struct random_stream *from)
+{
+    return random_stream_below(from, random_stream_below(from, 3) ? 3000 : 30);
 }
 
 void sim_fail(struct sim *s, const char *fmt, ...)
@@ -73,12 +82,14 @@ static void send_packet(struct sim *s, size_t from, const struct uuid *to, bool 
                         struct buf *bytes)
 {
     struct packet p = {.to = to->b[0] - 1u, .piece = piece, .bytes = *bytes};
-    uint64_t delay = 1 + sim_roll(s, s->delay + 1);
-    if (sim_roll(s, 100) < s->far)
-        delay += sim_roll(s, 400);
+    struct random_stream *link = &s->nodes[from].links[p.to];
+    digest_history(s->now, bytes->p, bytes->n);
+    uint64_t delay = 1 + random_stream_below(link, s->delay + 1);
+    if (random_stream_below(link, 100) < s->far)
+        delay += random_stream_below(link, 400);
     if (bytes->failed)
         abort();
-    if (s->cut[from][p.to] || sim_roll(s, 100) < s->loss)
+    if (s->cut[from][p.to] || random_stream_below(link, 100) < s->loss)
         buf_free(bytes);
     else if (vec_push(&s->wheel[(s->now + delay) % WHEEL], p) < 0)
         abort();
@@ -88,7 +99,8 @@ static void flush(struct sim *s, struct node *n)
 {
     for (size_t i = 0; i < n->r.outbox.n; i++) {
         struct raft_msg *m = &n->r.outbox.items[i];
-        for (size_t copies = sim_roll(s, 100) < s->twice ? 2 : 1; copies; copies--) {
+        struct random_stream *link = &n->links[m->to.b[0] - 1u];
+        for (size_t copies = random_stream_below(link, 100) < s->twice ? 2 : 1; copies; copies--) {
             struct buf b = {0};
             raft_msg_encode(m, &b);
             send_packet(s, sim_number(s, n), &m->to, false, &b);
@@ -110,7 +122,7 @@ static void packet_free(struct packet *p)
     buf_free(&p->bytes);
 }
 
-void sim_take_down(struct sim *s, struct node *n, bool power)
+void sim_take_down(struct sim *s, struct node *n, bool power, uint64_t downtime)
 {
     sim_note(s, "node %zu is down%s", sim_number(s, n), power ? ", power cut" : "");
     rules_stopping(n);
@@ -120,7 +132,7 @@ void sim_take_down(struct sim *s, struct node *n, bool power)
     n->r.disk.fault_at = 0;
     n->up = false;
     n->loaded_at = n->led_term = n->near_since = n->alone_since = n->out_since = 0;
-    n->start_at = s->now + (s->chaos ? sim_roll(s, sim_roll(s, 3) ? 3000 : 30) : 10);
+    n->start_at = s->now + (s->chaos ? downtime : 10);
     s->crashes++;
 }
 
@@ -131,9 +143,9 @@ static void check_result(struct sim *s, struct node *n, int e, const struct err 
         return;
     if (!n->r.disk.fault_hit)
         sim_fail(s, "node %zu stopped: %s (%s)", sim_number(s, n), strerror(-e), err->text);
-    s->faults += n->r.disk.fault_hit;
+    s->disk_faults += n->r.disk.fault_hit;
     n->r.disk.fault_hit = false;
-    sim_take_down(s, n, false);
+    sim_take_down(s, n, false, sim_downtime(&n->downtime));
 }
 
 static void start_node(struct sim *s, struct node *n)
@@ -201,7 +213,7 @@ static void deliver(struct sim *s, struct packet *p)
     }
     /* Questions arrive among the messages: a server that slept hears them before it looks at the
      * time. */
-    if (raft_role(n->r.raft) == RAFT_LEADER && sim_roll(s, 30) == 0)
+    if (raft_role(n->r.raft) == RAFT_LEADER && random_stream_below(&n->loop, 30) == 0)
         check_result(s, n, ask_leader(s, n), &err);
     if (n->up)
         check_result(s, n, p->piece ? give_piece(s, n, p) : give_message(s, n, p), &err);
@@ -221,14 +233,17 @@ static int use_disk(struct sim *s, struct node *n, struct err *err)
     int e = 0;
     unsigned slow = n->slow_until > s->now ? 1500 : s->disk_delay;
     if (n->r.jobs.n && n->disk_at <= s->now) {
-        n->r.group = sim_roll(s, 4);
+        n->r.group = random_stream_below(&n->disk, 4);
         e = replica_disk(&n->r, sim_clock(s), err);
-        n->disk_at = s->now + sim_roll(s, slow + 1);
+        n->disk_at = s->now + random_stream_below(&n->disk, slow + 1);
     }
-    if (e >= 0 && n->r.loads.n && sim_roll(s, s->chaos ? slow + 4 : 1) == 0) {
+    if (e >= 0 && n->r.loads.n && random_stream_below(&n->disk, s->chaos ? slow + 4 : 1) == 0) {
         s->loads++;
         e = replica_load(&n->r, err);
-        n->loaded_at = MAX(n->loaded_at, s->now + sim_roll(s, sim_roll(s, 4) ? slow + 4 : 6000));
+        n->loaded_at =
+            MAX(n->loaded_at,
+                s->now + random_stream_below(&n->disk,
+                                             random_stream_below(&n->disk, 4) ? slow + 4 : 6000));
     }
     if (e >= 0 && n->r.loaded.n && (n->loaded_at <= s->now || !s->chaos))
         e = replica_loaded(&n->r, sim_clock(s));
@@ -238,9 +253,9 @@ static int use_disk(struct sim *s, struct node *n, struct err *err)
 static int use_leader(struct sim *s, struct node *n)
 {
     int e = 0;
-    if (sim_roll(s, s->idle) == 0)
+    if (n->gets_proposal)
         e = replica_propose(&n->r, sim_clock(s), s->next_value++);
-    if ((e >= 0 || e == -EAGAIN) && sim_roll(s, 30) == 0)
+    if ((e >= 0 || e == -EAGAIN) && n->gets_read)
         e = ask_leader(s, n);
     return e == -EAGAIN ? 0 : e;
 }
@@ -256,7 +271,7 @@ static int work(struct sim *s, struct node *n, struct err *err)
         e = use_disk(s, n, err);
     if (e >= 0)
         e = ask_for_snapshot(s, n);
-    if (e >= 0 && sim_roll(s, 4) == 0)
+    if (e >= 0 && random_stream_below(&n->loop, 4) == 0)
         e = replica_apply(&n->r, sim_clock(s), err);
     if (e >= 0 && raft_role(n->r.raft) == RAFT_LEADER)
         e = use_leader(s, n);
@@ -292,9 +307,22 @@ static void heal(struct sim *s)
     }
 }
 
+/* Clients do not know who leads, so their requests do not depend on it. */
+static void plan_requests(struct sim *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        struct node *n = &s->nodes[i];
+        n->gets_proposal = random_stream_below(&s->clients, s->idle) == 0;
+        n->gets_read = random_stream_below(&s->clients, 30) == 0;
+        if (n->gets_proposal || n->gets_read)
+            digest_schedule(s->now, "request", i << 2 | n->gets_proposal << 1 | n->gets_read);
+    }
+}
+
 static void turn(struct sim *s)
 {
     s->now++;
+    plan_requests(s);
     __typeof__(&s->wheel[0]) slot = &s->wheel[s->now % WHEEL];
     for (size_t i = 0; i < slot->n && !s->failure[0]; i++)
         deliver(s, &slot->items[i]);
@@ -335,10 +363,28 @@ static void set_weather(struct sim *s)
     s->chaos = true;
 }
 
-static void sim_init(struct sim *s, uint64_t seed, bool verbose)
+static void init_streams(struct sim *s, struct seed seed)
+{
+    s->choices = random_stream_named(seed.scenario, "scenario", 0);
+    s->clients = random_stream_named(seed.scenario, "clients", 0);
+    s->faults = random_stream_named(seed.scenario, "faults", 0);
+    s->operator_actions = random_stream_named(seed.scenario, "operator", 0);
+    s->ambushes = random_stream_named(seed.scenario, "ambushes", 0);
+    for (size_t i = 0; i < NODES_MAX; i++) {
+        struct node *n = &s->nodes[i];
+        for (size_t to = 0; to < NODES_MAX; to++)
+            n->links[to] = random_stream_named(seed.timing, "link", i << 8 | to);
+        n->disk = random_stream_named(seed.timing, "disk delays", i);
+        n->loop = random_stream_named(seed.timing, "event loop", i);
+        n->downtime = random_stream_named(seed.timing, "downtime", i);
+    }
+}
+
+static void sim_init(struct sim *s, struct seed seed, bool verbose)
 {
     static const size_t sizes[] = {3, 3, 5, 1, 3, 5, 2, 4};
-    *s = (struct sim){.seed = seed, .rng = seed * 0x2545f4914f6cdd1d, .verbose = verbose};
+    *s = (struct sim){.verbose = verbose};
+    init_streams(s, seed);
     struct raft_config c = {.n = sizes[sim_roll(s, ARRAY_LEN(sizes))]};
     s->n = c.n + sim_roll(s, 3);
     set_weather(s);
@@ -346,7 +392,8 @@ static void sim_init(struct sim *s, uint64_t seed, bool verbose)
         c.servers[i] = (struct raft_server){.id = {{(uint8_t)(i + 1)}}, .voter = true};
     for (size_t i = 0; i < s->n; i++) {
         struct replica *r = &s->nodes[i].r;
-        replica_init(r, (uint8_t)(i + 1), seed * 31 + i);
+        struct random_stream own = random_stream_named(seed.timing, "server", i);
+        replica_init(r, (uint8_t)(i + 1), random_stream_next(&own));
         r->bootstrap = i < c.n ? c : (struct raft_config){0};
         r->snapshot_every = 20 + sim_roll(s, 150);
         r->trailing = sim_roll(s, 40);
@@ -374,7 +421,7 @@ struct totals {
 
 static bool verbose_flag;
 
-static bool run_seed(uint64_t seed, void *ctx)
+static bool run_seed(struct seed seed, void *ctx)
 {
     static struct sim s;
     struct totals *t = ctx;
@@ -395,9 +442,10 @@ static bool run_seed(uint64_t seed, void *ctx)
     t->elections += s.elections;
     t->crashes += s.crashes;
     t->installs += s.installs;
-    t->faults += s.faults;
+    t->faults += s.disk_faults;
     if (s.failure[0])
-        printf("seed %" PRIu64 ": %s (%zu nodes, %" PRIu64 " ms)\n", seed, s.failure, s.n, s.now);
+        printf("seed %" PRIu64 ": %s (%zu nodes, %" PRIu64 " ms)\n", seed.scenario, s.failure, s.n,
+               s.now);
     sim_free(&s);
     return !s.failure[0];
 }
@@ -409,10 +457,10 @@ int main(int argc, char **argv)
     struct totals t = {0};
     log_set_level(LOGL_ERROR);
     seed_range_run(&range, run_seed, &t);
-    printf(
-        "seeds %" PRIu64 "..%" PRIu64 ": %zu acknowledged, %zu read, %zu elections, %zu changes of "
-        "servers, %zu crashes, %zu disk faults, %zu snapshots installed, %zu batches read back\n",
-        range.first, range.first + range.done - 1, t.acked, t.reads, t.elections, t.changes,
-        t.crashes, t.faults, t.installs, t.loads);
+    seed_range_summary(
+        &range,
+        "%zu acknowledged, %zu read, %zu elections, %zu changes of "
+        "servers, %zu crashes, %zu disk faults, %zu snapshots installed, %zu batches read back",
+        t.acked, t.reads, t.elections, t.changes, t.crashes, t.faults, t.installs, t.loads);
     return !seed_range_report("consensus_stays_safe_under_faults_and_recovers", !range.failed);
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A cluster in virtual time, and the rules that are checked while it suffers. */
 #pragma once
+#include "tests/sim/seed_range.h"
 #include "tests/support/raft/replica.h"
+#include "tests/support/random_stream.h"
 
 #define NODES_MAX 7
 #define WHEEL 1024    /* milliseconds a packet may travel */
@@ -39,10 +41,18 @@ struct node {
     uint64_t near_since, alone_since; /* as a leader: it can, or cannot, talk with a majority */
     uint64_t out_since;               /* as a leader: it is no voter any more */
     uint64_t called_at;               /* when another leader asked it to stand for election */
+    bool gets_proposal, gets_read; /* Clients send these in the current millisecond if it leads. */
+    struct random_stream links[NODES_MAX]; /* Delay, loss and duplication, by receiver. */
+    struct random_stream disk;             /* Delays and group sizes. */
+    struct random_stream loop; /* When it applies entries, and which messages a read precedes. */
+    struct random_stream downtime; /* How long it stays down after a disk fault. */
 };
 struct sim {
-    uint64_t seed, rng, now; /* milliseconds */
-    size_t n;                /* nodes, in the configuration or not */
+    uint64_t now; /* milliseconds */
+    struct random_stream clients, faults, operator_actions;
+    struct random_stream ambushes; /* The faults that wait for a new leader. */
+    struct random_stream choices; /* Each fault or change forks one of the streams above into it. */
+    size_t n;                     /* nodes, in the configuration or not */
     struct node nodes[NODES_MAX];
     VEC(struct packet) wheel[WHEEL];
     bool cut[NODES_MAX][NODES_MAX];               /* from, to */
@@ -60,7 +70,7 @@ struct sim {
     uint64_t config_index; /* the latest configuration that is applied somewhere */
     struct raft_config config;
     uint32_t next_value;
-    size_t elections, crashes, installs, faults, reads, changes, loads;
+    size_t elections, crashes, installs, disk_faults, reads, changes, loads;
     bool verbose;
     char failure[512];
 };
@@ -69,9 +79,15 @@ struct sim {
 void sim_fail(struct sim *s, const char *fmt, ...) printf_like(2, 3);
 void sim_note(struct sim *s, const char *fmt, ...) printf_like(2, 3);
 size_t sim_number(const struct sim *s, const struct node *n);
-uint64_t sim_roll(struct sim *s, uint64_t n); /* below n */
+/* Returns a number below n from `choices`. */
+uint64_t sim_roll(struct sim *s, uint64_t n);
+/* Draws like sim_roll(), and records the number in the digest of the schedule. Such a draw must not
+ * depend on the state of the cluster. */
+uint64_t sim_decide(struct sim *s, uint64_t n);
+/* Returns the milliseconds for which a server stays down. */
+uint64_t sim_downtime(struct random_stream *from);
 nsec_t sim_clock(const struct sim *s);
-void sim_take_down(struct sim *s, struct node *n, bool power);
+void sim_take_down(struct sim *s, struct node *n, bool power, uint64_t downtime);
 
 /* trouble.c */
 void trouble_make(struct sim *s); /* each millisecond of it */

@@ -35,32 +35,41 @@ static void cut_network(struct sim *s)
 
 static void break_disk(struct sim *s, struct node *n)
 {
+    enum memfs_fault fault = MEMFS_EIO + (enum memfs_fault)sim_decide(s, 3);
+    uint64_t operations_before = sim_decide(s, 12);
     if (!n->up || n->r.disk.fault_at)
         return;
-    n->r.disk.fault = MEMFS_EIO + (enum memfs_fault)sim_roll(s, 3);
-    n->r.disk.fault_at = n->r.disk.ops + 1 + sim_roll(s, 12);
+    n->r.disk.fault = fault;
+    n->r.disk.fault_at = n->r.disk.ops + 1 + operations_before;
 }
 
 static void hand_over(struct sim *s, struct node *n)
 {
     struct raft_event ev = {.type = RAFT_EV_TRANSFER, .now = sim_clock(s)};
-    if (sim_roll(s, 2))
-        ev.to = s->nodes[sim_roll(s, s->n)].r.id;
+    if (sim_decide(s, 2))
+        ev.to = s->nodes[sim_decide(s, s->n)].r.id;
     if (n->up)
         replica_event(&n->r, &ev);
+}
+
+static void crash(struct sim *s, struct node *n, bool power)
+{
+    uint64_t downtime = sim_downtime(&s->choices);
+    if (n->up)
+        sim_take_down(s, n, power, downtime);
 }
 
 static void black_out(struct sim *s)
 {
     for (size_t i = 0; i < s->n; i++)
-        if (s->nodes[i].up && sim_roll(s, 4))
-            sim_take_down(s, &s->nodes[i], true);
+        if (sim_decide(s, 4))
+            crash(s, &s->nodes[i], true);
 }
 
 static void break_something(struct sim *s)
 {
-    struct node *n = &s->nodes[sim_roll(s, s->n)];
-    switch (sim_roll(s, 11)) {
+    struct node *n = &s->nodes[sim_decide(s, s->n)];
+    switch (sim_decide(s, 11)) {
     case 0:
     case 1:
         cut_network(s);
@@ -71,11 +80,10 @@ static void break_something(struct sim *s)
         break;
     case 4:
     case 5:
-        if (n->up)
-            sim_take_down(s, n, sim_roll(s, 2));
+        crash(s, n, sim_decide(s, 2));
         break;
     case 6:
-        n->paused_until = s->now + sim_roll(s, 2500);
+        n->paused_until = s->now + sim_decide(s, 2500);
         sim_note(s, "node %zu sleeps until %" PRIu64, sim_number(s, n), n->paused_until);
         break;
     case 7:
@@ -88,7 +96,7 @@ static void break_something(struct sim *s)
         black_out(s);
         break;
     case 10:
-        n->slow_until = s->now + sim_roll(s, 5000);
+        n->slow_until = s->now + sim_decide(s, 5000);
         break;
     }
 }
@@ -113,8 +121,7 @@ static bool wipe(struct sim *s, struct node *n)
     if (!is_out(s, n) || sim_roll(s, 2))
         return false;
     sim_note(s, "node %zu is wiped", me);
-    if (n->up)
-        sim_take_down(s, n, true);
+    crash(s, n, true);
     memfs_free(&n->r.disk);
     memfs_init(&n->r.disk, sim_roll(s, UINT64_MAX));
     n->r.bootstrap.n = 0;
@@ -149,9 +156,8 @@ static void cut_between(struct sim *s, const struct node *leader, const struct n
 }
 
 /* The operator adds, promotes, demotes and removes servers, one at a time, whatever goes on. */
-static void change_servers(struct sim *s)
+static void change_servers(struct sim *s, struct node *n)
 {
-    struct node *n = &s->nodes[sim_roll(s, s->n)];
     if (wipe(s, n))
         return;
     for (size_t i = 0; i < s->n; i++) {
@@ -186,8 +192,10 @@ void trouble_new_leader(struct sim *s, struct node *n)
 {
     if (!s->chaos)
         return;
+    s->choices = random_stream_fork(&s->ambushes);
     if (s->settled < SETTLED && sim_roll(s, 2))
-        change_servers(s);
+        change_servers(s, &s->nodes[sim_roll(s, s->n)]);
+    s->choices = random_stream_fork(&s->ambushes);
     if (sim_roll(s, 2))
         return;
     if (sim_roll(s, 4) == 0)
@@ -200,8 +208,12 @@ void trouble_make(struct sim *s)
 {
     if (s->back_at == s->now)
         memset(s->cut, 0, sizeof(s->cut));
-    if (sim_roll(s, s->calm) == 0)
+    if (random_stream_below(&s->faults, s->calm) == 0) {
+        s->choices = random_stream_fork(&s->faults);
         break_something(s);
-    if (sim_roll(s, s->settled) == 0)
-        change_servers(s);
+    }
+    if (random_stream_below(&s->operator_actions, s->settled) == 0) {
+        s->choices = random_stream_fork(&s->operator_actions);
+        change_servers(s, &s->nodes[sim_decide(s, s->n)]);
+    }
 }

@@ -61,7 +61,7 @@ static void on_answer(struct rpc_call *call)
     struct pending *p = call->ctx;
     struct agent *m = p->m;
     if (call->code >= 500) /* the next one may know more */
-        m->server = venv_roll(&m->g->w.v, m->g->n);
+        m->server = random_stream_below(&m->server_choices, m->g->n);
     list_del(&p->node);
     if (p->c) {
         box_enter(&m->box);
@@ -82,8 +82,8 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     list_add_tail(&c->calls, &p->node);
     call->ctx = p;
     call->done = on_answer;
-    if (!m->g->w.quiet && venv_roll(&m->g->w.v, 16) == 0)
-        m->server = venv_roll(&m->g->w.v, m->g->n);
+    if (!m->g->w.quiet && random_stream_below(&m->server_choices, 16) == 0)
+        m->server = random_stream_below(&m->server_choices, m->g->n);
     post_call(m->g, agent_end(m), m->server, call);
     return true;
 }
@@ -365,15 +365,16 @@ static void on_death(void *ctx)
     m->death = NULL;
     m->g->deaths++;
     die(m);
-    start_in(m, (nsec_t)box_roll(&m->box, 3000) * NSEC_MSEC);
+    start_in(m, (nsec_t)random_stream_below(&m->crashes, 3000) * NSEC_MSEC);
 }
 
 /* It may die at each of its steps, before or after that has been done. */
 static void asked(struct box *b)
 {
     struct agent *m = agent_of(b);
-    if (m->g->chaos && !m->death && box_roll(b, 400) == 0)
-        m->death = box_later(b, box_roll(b, 2) ? 0 : box_moment(b), on_death, m);
+    if (m->g->chaos && !m->death && random_stream_below(&m->crashes, 400) == 0)
+        m->death =
+            box_later(b, random_stream_below(&m->crashes, 2) ? 0 : box_moment(b), on_death, m);
 }
 
 static struct agent *machine(struct host *h)
@@ -431,7 +432,9 @@ void agent_init(struct region *g, size_t number)
     h->id.b[0] = (uint8_t)(number * 2 + 1);
     h->secret.b[0] = (uint8_t)(number + 1);
     *m = (struct agent){.g = g, .h = h, .server = number % g->n};
-    box_init(&m->box, &g->w.v.env, &ops);
+    m->crashes = random_stream_named(g->seed.timing, "agent crashes", number);
+    m->server_choices = random_stream_named(g->seed.timing, "agent's servers", number);
+    box_init(&m->box, &g->w.v.env, &ops, g->seed.timing, number);
     m->box.fails = g->mishaps;
 }
 

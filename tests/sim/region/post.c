@@ -11,11 +11,12 @@ static bool is_open(const struct region *g, size_t from, size_t to)
     return from >= ENDS || to >= ENDS || !g->cut[from][to];
 }
 
-static nsec_t some_time(struct region *g)
+static nsec_t some_time(struct region *g, size_t from, size_t to)
 {
-    struct venv *v = &g->w.v;
-    nsec_t t = NSEC_MSEC / 10 + (nsec_t)venv_roll(v, (uint64_t)g->delay);
-    return venv_roll(v, 20) ? t : t + (nsec_t)venv_roll(v, (uint64_t)g->far);
+    struct random_stream *link = &g->links[from][to];
+    nsec_t t = NSEC_MSEC / 10 + (nsec_t)random_stream_below(link, (uint64_t)g->delay);
+    return random_stream_below(link, 20) ? t
+                                         : t + (nsec_t)random_stream_below(link, (uint64_t)g->far);
 }
 
 static void later(struct region *g, nsec_t delay, void (*cb)(void *ctx), void *ctx)
@@ -57,7 +58,7 @@ void post_log(struct voter *from, const struct uuid *to, struct buf *bytes, bool
     }
     struct packet *p = malloc(sizeof(*p));
     *p = (struct packet){&g->voters[at], *bytes, piece, g->era};
-    later(g, some_time(g), arrive, p);
+    later(g, some_time(g, from->number, at), arrive, p);
 }
 
 /* --- calls --- */
@@ -102,7 +103,8 @@ static void lose(struct letter *l)
 {
     forget_answer(l);
     list_del(&l->link);
-    later(l->g, (nsec_t)venv_roll(&l->g->w.v, 3000) * NSEC_MSEC, deliver, l);
+    struct random_stream *link = &l->g->links[l->via][l->from];
+    later(l->g, (nsec_t)random_stream_below(link, 3000) * NSEC_MSEC, deliver, l);
 }
 
 static void on_done(struct rpc_call *call)
@@ -110,19 +112,21 @@ static void on_done(struct rpc_call *call)
     struct letter *l = call->ctx;
     struct region *g = l->g;
     l->era = g->era;
-    if (!g->voters[l->at].up || !is_open(g, l->at, l->via) || !is_open(g, l->via, l->from))
+    if (!g->voters[l->at].up || !is_open(g, l->at, l->via) || !is_open(g, l->via, l->from)) {
         lose(l);
-    else
-        later(g, some_time(g) + (l->at == l->via ? 0 : some_time(g)), deliver, l);
+        return;
+    }
+    nsec_t forwarding = l->at == l->via ? 0 : some_time(g, l->at, l->via);
+    later(g, forwarding + some_time(g, l->via, l->from), deliver, l);
 }
 
 static void come(void *ctx);
 
-static void travel(struct letter *l, size_t from, size_t to, nsec_t delay)
+static void travel(struct letter *l, size_t from, size_t to)
 {
     l->at = to;
     if (is_open(l->g, from, to))
-        later(l->g, delay, come, l);
+        later(l->g, some_time(l->g, from, to), come, l);
     else
         lose(l);
 }
@@ -138,9 +142,9 @@ static void send_on(struct letter *l, struct voter *m)
     }
     l->hold_until = l->hold_until ? l->hold_until : g->w.v.now + HOLD;
     if (leader.b[0] && leader.b[0] - 1u != l->at)
-        travel(l, l->at, leader.b[0] - 1u, some_time(g));
+        travel(l, l->at, leader.b[0] - 1u);
     else if (g->w.v.now < l->hold_until)
-        later(g, 100 * NSEC_MSEC + some_time(g), come, l);
+        later(g, 100 * NSEC_MSEC + some_time(g, l->at, l->at), come, l);
     else
         rpc_fail(l->call, 500, "No cluster leader");
 }
@@ -182,7 +186,7 @@ void post_call(struct region *g, size_t from_end, size_t server, struct rpc_call
     call->done = on_done;
     call->ctx = l;
     g->calls++;
-    travel(l, from_end, server, some_time(g));
+    travel(l, from_end, server);
 }
 
 void post_drop(struct voter *m)

@@ -3,6 +3,7 @@
  * that call them, the people who use it, and all that goes wrong between them. */
 #pragma once
 #include "tests/sim/host/box.h"
+#include "tests/sim/seed_range.h"
 #include "tests/sim/server/world.h"
 #include "tests/support/raft/replica.h"
 
@@ -41,7 +42,9 @@ struct voter { /* a server */
     VEC(struct proposal) proposals;
     VEC(struct question) questions; /* is it still the leader? */
     uint64_t asked;
-    struct list letters; /* calls that it has, or has answered just now */
+    struct list letters;        /* calls that it has, or has answered just now */
+    struct random_stream seeds; /* Each new process and each new disk takes its seed from it. */
+    struct random_stream disk_delays;
 };
 
 struct client;
@@ -65,6 +68,7 @@ struct agent { /* a client agent, and its machine */
     VEC(struct uuid) cut_short;      /* batch work that was stopped */
     VEC(struct uuid) wiped;          /* whose data went, as people do once a host is drained */
     VEC(struct given_up) given_up;
+    struct random_stream crashes, server_choices;
 };
 
 /* Hashes of an entry, and of the state after it. 0: not known. */
@@ -74,6 +78,13 @@ struct applied {
 
 struct region {
     struct world w; /* its `v` is the time outside of servers; its `state` that of some server */
+    struct seed seed;
+    /* Each action and each fault forks one of these two streams into `w.v.choices`. */
+    struct random_stream users, faults;
+    struct random_stream server_choices; /* It selects the server that a user calls. */
+    struct random_stream links[ENDS + 1]
+                              [ENDS + 1]; /* Delays by sender and receiver; ENDS is the users. */
+    struct state *empty_state;            /* Users see it while all servers are down. */
     struct voter voters[SERVERS_MAX];
     size_t n;
     struct agent agents[AGENTS];

@@ -43,6 +43,7 @@ void rules_before(struct voter *m, const struct raft_entry *e)
     g->w.v.state = m->v.state;
     if (known)
         return;
+    world_digest_entry(g->w.v.now, e->data, e->n);
     fresh.arena = arena_new(e->n * 2);
     if (command_decode(fresh.arena, e->data, e->n, &fresh.c) < 0)
         abort();

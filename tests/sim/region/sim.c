@@ -59,21 +59,32 @@ struct server *world_server(void)
 void world_send(struct world *w, struct rpc_call *call)
 {
     struct region *g = &the_region;
-    post_call(g, ENDS, venv_roll(&w->v, g->n), call);
+    post_call(g, ENDS, random_stream_below(&g->server_choices, g->n), call);
+}
+
+/* Returns the state of that server or, if it is down, of the next one that is up. */
+static struct state *visible_state(struct region *g, size_t first)
+{
+    for (size_t i = 0; i < g->n; i++) {
+        const struct voter *m = &g->voters[(first + i) % g->n];
+        if (m->up)
+            return m->v.state;
+    }
+    return g->empty_state;
 }
 
 /* Somebody looks at what some server shows, and changes something. */
 static void on_people(void *ctx)
 {
     struct region *g = ctx;
-    struct voter *m = &g->voters[venv_roll(&g->w.v, g->n)];
+    struct world *w = &g->w;
     if (!g->chaos)
         return;
-    if (m->up) {
-        g->w.v.state = m->v.state;
-        (venv_roll(&g->w.v, 8) ? people_act : people_keep_secrets)(&g->w);
-    }
-    g->w.v.env.timer(&g->w.v.env, (nsec_t)venv_roll(&g->w.v, 800) * NSEC_MSEC, on_people, g);
+    w->v.choices = random_stream_fork(&g->users);
+    nsec_t pause = (nsec_t)world_decide(w, "pause", 800) * NSEC_MSEC;
+    w->v.state = visible_state(g, world_decide(w, "server", g->n));
+    (world_decide(w, "user", 8) ? people_act : people_keep_secrets)(w);
+    w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
 /* --- time --- */
@@ -84,8 +95,9 @@ static nsec_t due(const struct voter *m)
     return m->up && at != INT64_MAX ? MAX(at, m->paused_until) : at;
 }
 
-/* The next event of all. */
-static void step(struct region *g)
+/* Handles the next event of all. If none is due by `until`, the clock advances to that time and the
+ * result is false. */
+static bool step(struct region *g, nsec_t until)
 {
     struct voter *who = NULL;
     nsec_t at = venv_next(&g->w.v);
@@ -94,7 +106,10 @@ static void step(struct region *g)
             who = &g->voters[i];
             at = due(who);
         }
-    g->w.v.now = MAX(g->w.v.now, at);
+    g->w.v.now = MAX(g->w.v.now, MIN(at, until));
+    if (at > until)
+        return false;
+    box_enter(NULL);
     if (!who) {
         venv_step(&g->w.v);
     } else if (who->up) {
@@ -104,14 +119,14 @@ static void step(struct region *g)
         voter_start(who);
     }
     world_turn();
+    return true;
 }
 
 static void run(struct region *g, nsec_t t)
 {
     nsec_t until = g->w.v.now + t, looked = g->w.v.now;
     size_t steps = 0; /* since then */
-    while (g->w.v.now < until && !g->w.failure[0]) {
-        step(g);
+    while (!g->w.failure[0] && step(g, until)) {
         if (++steps > SPIN)
             world_fail(&g->w, "%d events within a second", SPIN);
         if (g->w.v.now - looked < NSEC_SEC)
@@ -156,11 +171,24 @@ static void remove_data_dir(const struct region *g)
     }
 }
 
-static void begin(struct region *g, uint64_t seed)
+static void init_streams(struct region *g)
 {
-    *g = (struct region){0};
+    g->w.v.choices = random_stream_named(g->seed.scenario, "scenario", 0);
+    g->users = random_stream_named(g->seed.scenario, "users", 0);
+    g->faults = random_stream_named(g->seed.scenario, "faults", 0);
+    g->server_choices = random_stream_named(g->seed.timing, "users' servers", 0);
+    for (size_t from = 0; from <= ENDS; from++)
+        for (size_t to = 0; to <= ENDS; to++)
+            g->links[from][to] = random_stream_named(g->seed.timing, "link", from << 8 | to);
+}
+
+static void begin(struct region *g, struct seed seed)
+{
+    *g = (struct region){.seed = seed, .empty_state = state_new()};
     make_data_dir(g);
-    venv_init(&g->w.v, seed, START, NULL, 0);
+    venv_init(&g->w.v, seed.timing, START, NULL, 0);
+    box_set_outside(&g->w.v.env);
+    init_streams(g);
     g->n = venv_roll(&g->w.v, 2) ? 3 : 5;
     g->w.n_hosts = AGENTS;
     g->w.crowd = 1 + (int64_t)venv_roll(&g->w.v, venv_roll(&g->w.v, 2) ? 3 : 12);
@@ -173,7 +201,7 @@ static void begin(struct region *g, uint64_t seed)
     check_start(&g->w);
     for (size_t i = 0; i < AGENTS; i++) {
         agent_init(g, i);
-        if (venv_roll(&g->w.v, 10))
+        if (world_decide(&g->w, "host boots", 10))
             host_boot(&g->w.hosts[i]);
     }
 }
@@ -228,6 +256,7 @@ static void rest(struct region *g)
     if (g->w.failure[0])
         return;
     g->w.v.state = region_leader(g)->v.state;
+    g->w.v.choices = random_stream_named(g->seed.scenario, "cleanup", 0);
     people_rest(&g->w);
     for (int i = 0; !is_settled(g) && i < 10; i++)
         g->w.failure[0] = 0;
@@ -250,10 +279,12 @@ static void end(struct region *g)
     venv_free(&g->w.v);
     check_end(&g->w);
     remove_data_dir(g);
+    state_free(g->empty_state);
     box_enter(NULL);
+    box_set_outside(NULL);
 }
 
-static bool run_seed(uint64_t seed, void *ctx)
+static bool run_seed(struct seed seed, void *ctx)
 {
     struct totals *t = ctx;
     struct region *g = &the_region;
@@ -266,7 +297,7 @@ static bool run_seed(uint64_t seed, void *ctx)
         rest(g);
     bool ok = !g->w.failure[0];
     if (!ok)
-        printf("seed %" PRIu64 ": after %.3f s, %s\n", seed,
+        printf("seed %" PRIu64 ": after %.3f s, %s\n", seed.scenario,
                (double)(g->w.v.now - START) / NSEC_SEC, g->w.failure);
     if (!ok && verbose && g->w.v.state)
         world_dump(&g->w);
@@ -287,10 +318,9 @@ int main(int argc, char **argv)
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
     seed_range_run(&range, run_seed, &t);
-    printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " entries, %" PRIu64 " elections, %" PRIu64
-           " crashes, %" PRIu64 " deaths of client agents, %" PRIu64 " calls, %" PRIu64
-           " of them lost\n",
-           range.first, range.first + range.done - 1, t.entries, t.elections, t.crashes, t.deaths,
-           t.calls, t.lost);
+    seed_range_summary(&range,
+                       "%" PRIu64 " entries, %" PRIu64 " elections, %" PRIu64 " crashes, %" PRIu64
+                       " deaths of client agents, %" PRIu64 " calls, %" PRIu64 " of them lost",
+                       t.entries, t.elections, t.crashes, t.deaths, t.calls, t.lost);
     return !seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
 }

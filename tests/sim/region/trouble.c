@@ -3,9 +3,10 @@
 #include "state/image.h"
 #include "tests/sim/region/region.h"
 
+/* Every draw is part of the schedule, so it must not depend on the state of the region. */
 static uint64_t roll(struct region *g, uint64_t n)
 {
-    return venv_roll(&g->w.v, n);
+    return world_decide(&g->w, "fault", n);
 }
 
 static nsec_t some_ms(struct region *g, uint64_t most)
@@ -25,21 +26,30 @@ static void cut(struct region *g, uint64_t side, bool one_way)
         }
 }
 
+static void cut_anywhere(struct region *g)
+{
+    uint64_t side = roll(g, 1 << ENDS);
+    cut(g, side, roll(g, 3) == 0);
+}
+
 /* The leader, with some of the clients or none, goes on as if nothing had happened. */
 static void cut_off_leader(struct region *g)
 {
     struct voter *m = region_leader(g);
     uint64_t racks = roll(g, 2) ? 0 : roll(g, 1 << RACKS) << SERVERS_MAX;
+    bool one_way = roll(g, 3) == 0;
     if (m)
-        cut(g, racks | 1u << m->number, roll(g, 3) == 0);
+        cut(g, racks | 1u << m->number, one_way);
 }
 
 static void stop_server(struct region *g, struct voter *m)
 {
+    bool power = roll(g, 2);
+    nsec_t downtime = some_ms(g, roll(g, 3) ? 5000 : 100);
     if (!m->up)
         return;
-    voter_kill(m, roll(g, 2));
-    m->start_at = g->w.v.now + some_ms(g, roll(g, 3) ? 5000 : 100);
+    voter_kill(m, power);
+    m->start_at = g->w.v.now + downtime;
 }
 
 static void all_down(struct region *g)
@@ -92,7 +102,7 @@ static void begin_anew(struct region *g)
     g->era++;
     for (size_t i = 0; i < g->n; i++) {
         voter_wipe(&g->voters[i]);
-        g->voters[i].start_at = g->w.v.now + some_ms(g, 2000);
+        g->voters[i].start_at = g->w.v.now + (nsec_t)venv_roll(&g->w.v, 2000) * NSEC_MSEC;
     }
     g->applied.n = 0;
     g->acked = 0;
@@ -105,14 +115,18 @@ static void begin_anew(struct region *g)
 /* Is made, or comes back and takes the place of what has happened since, perhaps of nothing. */
 static void use_copy(struct region *g, struct voter *leader)
 {
+    bool lose_disks = roll(g, 2);
+    bool discard_copy = roll(g, 2);
+    if (!leader)
+        return;
     if (!g->copy.n) {
         cleanup_snap struct snap *snap = state_pin(leader->v.state);
         state_write(snap, to_buf, &g->copy);
-    } else if (!g->blank && roll(g, 2)) {
+    } else if (!g->blank && lose_disks) {
         begin_anew(g);
     } else {
         send_copy(g, leader);
-        if (!g->blank && roll(g, 2))
+        if (!g->blank && discard_copy)
             buf_free(&g->copy);
     }
 }
@@ -120,15 +134,15 @@ static void use_copy(struct region *g, struct voter *leader)
 static void make(struct region *g)
 {
     struct voter *m = &g->voters[roll(g, g->n)], *leader = region_leader(g);
-    m = leader && roll(g, 3) == 0 ? leader : m;
-    if (g->restores && leader && roll(g, 4) == 0) {
+    m = roll(g, 3) == 0 && leader ? leader : m;
+    if (g->restores && roll(g, 4) == 0) {
         use_copy(g, leader);
         return;
     }
     switch (roll(g, 10)) {
     case 0:
     case 1:
-        cut(g, roll(g, 1 << ENDS), roll(g, 3) == 0);
+        cut_anywhere(g);
         break;
     case 2:
         cut_off_leader(g);
@@ -162,6 +176,7 @@ static void on_trouble(void *ctx)
     struct region *g = ctx;
     if (!g->chaos)
         return;
+    g->w.v.choices = random_stream_fork(&g->faults);
     make(g);
     trouble_start(g);
 }
@@ -170,12 +185,13 @@ void trouble_start(struct region *g)
 {
     struct server_env *env = &g->w.v.env;
     g->chaos = true;
-    env->timer(env, (nsec_t)roll(g, 2 * (uint64_t)g->calm), on_trouble, g);
+    env->timer(env, (nsec_t)random_stream_below(&g->faults, 2 * (uint64_t)g->calm), on_trouble, g);
 }
 
 void trouble_recover(struct region *g, struct voter *leader)
 {
-    if (g->blank && roll(g, 4))
+    g->w.v.choices = random_stream_named(g->seed.scenario, "recovery", 0);
+    if (g->blank && venv_roll(&g->w.v, 4))
         send_copy(g, leader);
 }
 

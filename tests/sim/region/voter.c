@@ -228,7 +228,8 @@ static void arm_disk(struct voter *m)
         return;
     nsec_t slow = m->slow_until > m->v.now ? NSEC_SEC : g->disk_delay;
     m->writing = true;
-    env_of(m)->timer(env_of(m), (nsec_t)venv_roll(&g->w.v, (uint64_t)slow), on_disk, m);
+    env_of(m)->timer(env_of(m), (nsec_t)random_stream_below(&m->disk_delays, (uint64_t)slow),
+                     on_disk, m);
 }
 
 static void send_piece(struct voter *m, const struct raft_piece *p)
@@ -358,7 +359,7 @@ void voter_start(struct voter *m)
 {
     struct region *g = m->g;
     struct err err = {{0}};
-    venv_init(&m->v, venv_roll(&g->w.v, UINT64_MAX), g->w.v.now, state_new(), 0);
+    venv_init(&m->v, random_stream_next(&m->seeds), g->w.v.now, state_new(), 0);
     m->v.delay_ms = 20;
     m->v.ahead = m->ahead;
     m->v.env.propose = env_propose;
@@ -423,14 +424,16 @@ void voter_wipe(struct voter *m)
 {
     voter_kill(m, true);
     memfs_free(&m->r.disk);
-    memfs_init(&m->r.disk, venv_roll(&m->g->w.v, UINT64_MAX));
+    memfs_init(&m->r.disk, random_stream_next(&m->seeds));
 }
 
 void voter_init(struct region *g, size_t number)
 {
     struct voter *m = &g->voters[number];
     *m = (struct voter){.g = g, .number = number};
-    replica_init(&m->r, (uint8_t)(number + 1), venv_roll(&g->w.v, UINT64_MAX));
+    m->seeds = random_stream_named(g->seed.timing, "server seeds", number);
+    m->disk_delays = random_stream_named(g->seed.timing, "disk delays", number);
+    replica_init(&m->r, (uint8_t)(number + 1), random_stream_next(&m->seeds));
     m->r.bootstrap.n = g->n;
     for (size_t i = 0; i < g->n; i++)
         m->r.bootstrap.servers[i] = (struct raft_server){.id = {{(uint8_t)(i + 1)}}, .voter = true};

@@ -9,6 +9,8 @@ void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state,
     struct server *s = &the_server;
     *w = (struct world){.crowd = 1};
     venv_init(&w->v, seed, now, state ? state : state_new(), index);
+    w->spoilers = random_stream_named(seed, "spoilers", 0);
+    w->sampling = random_stream_named(seed, "sampling", 0);
     w->v.leading = false;
     w->v.delay_ms = 30;
     w->v.before = check_before;
@@ -74,16 +76,17 @@ void world_run(struct world *w, nsec_t t)
     nsec_t until = w->v.now + t;
     size_t seen = w->v.seen;
     nsec_t last = w->v.now;
-    while (w->v.now < until && !w->failure[0]) {
+    while (venv_next(&w->v) <= until && !w->failure[0]) {
         if (w->v.now != last) {
             last = w->v.now;
             seen = w->v.seen;
         }
         if (w->v.seen - seen > 20000)
             world_fail(w, "the loop spins: 20000 events in no time");
-        if (!venv_step(&w->v))
-            break;
+        venv_step(&w->v);
     }
+    if (!w->failure[0])
+        w->v.now = until;
 }
 
 void world_send(struct world *w, struct rpc_call *call)

@@ -263,7 +263,9 @@ static const struct {
 struct tried {
     const struct rpc_method *method;
     const struct http_route *route; /* NULL: called directly */
-    uint64_t done;
+    uint64_t done;                  /* Successful calls in all seeds. */
+    uint64_t
+        done_in_seed; /* Only this count steers a run, so that a seed does not depend on others. */
 };
 static VEC(struct tried) all;
 
@@ -291,7 +293,7 @@ static void find_all(void)
     for (size_t t = 0; http_routes[t]; t++)
         for (const struct http_route *r = http_routes[t]; r->pattern; r++)
             if (r->rpc && find_method(r->rpc))
-                vec_push(&all, ((struct tried){find_method(r->rpc), r, 0}));
+                vec_push(&all, ((struct tried){find_method(r->rpc), r}));
 }
 
 static struct tried *find_tried(const char *method)
@@ -307,6 +309,7 @@ static void answered(struct rpc_call *call)
     struct tried *t = call->ctx;
     struct buf b = {0};
     t->done += call->code == 0;
+    t->done_in_seed += call->code == 0;
     if (call->code == 0 && call->reply) {
         model_json(call->method->reply, call->reply, &b, 0);
         model_msgpack(call->method->reply, call->reply, &b);
@@ -346,6 +349,7 @@ static void shown(struct rpc_call *call)
     struct request *r = call->ctx;
     http_answer(r->tried->route, &r->req, call, &r->resp);
     r->tried->done += r->resp.status == 200;
+    r->tried->done_in_seed += r->resp.status == 200;
     rpc_call_free(call);
     request_free(r);
 }
@@ -411,6 +415,13 @@ static void ask_route(struct world *w, struct tried *t, const struct http_api *a
     world_send(w, call);
 }
 
+static void ask_routes_of(struct world *w, const char *method, const struct http_api *api)
+{
+    for (size_t i = 0; i < all.n; i++)
+        if (all.items[i].route && streq(all.items[i].method->name, method))
+            ask_route(w, &all.items[i], api);
+}
+
 /* --- the state itself --- */
 
 /* Objects whose parents never were. */
@@ -474,28 +485,36 @@ static bool wants_more(const struct tried *t)
             streq(t->method->name, "Job.TagVersion") || streq(t->method->name, "Eval.Delete"));
 }
 
-static bool live(uint64_t seed, void *ctx)
+static bool live(struct seed seeds, void *ctx)
 {
+    const uint64_t seed = seeds.scenario;
     struct http_api *api = ctx;
     static struct world w;
-    world_init(&w, seed, START, NULL, 0);
+    world_init(&w, seeds.timing, START, NULL, 0);
+    w.v.choices = random_stream_named(seed, "requests", 0);
     api->rpc = world_server()->rpc;
     w.v.before = NULL; /* the rules of honest histories do not hold here */
     w.v.after = NULL;
     w.quiet = true;
+    for (size_t i = 0; i < all.n; i++)
+        all.items[i].done_in_seed = 0;
     hosts_start(&w, 7);
     world_lead(&w);
     if (seed % 3 == 2) { /* the job that most calls are about launches others */
         const struct periodic_config often = {.enabled = true, .spec = "* * * * *"};
+        const char *launch = seed % 2 ? "Periodic.Force" : "Job.Dispatch";
         world_send(&w, launcher_call("web", seed % 2 ? &often : NULL, 1));
         for (int i = 0; i < 300; i++) {
             world_run(&w, 50 * NSEC_MSEC);
-            call_method(&w, find_tried(seed % 2 ? "Periodic.Force" : "Job.Dispatch"));
+            call_method(&w, find_tried(launch));
+            if (i % 4 == 0)
+                ask_routes_of(&w, launch, api);
         }
     }
     for (int i = 0; i < 900 && !w.failure[0]; i++) {
         struct tried *t = &all.items[venv_roll(&w.v, all.n)];
-        for (int k = 0; k < 20 && (t->done || wants_more(t)); k++) /* rather what never worked */
+        for (int k = 0; k < 20 && (t->done_in_seed || wants_more(t));
+             k++) /* rather what never worked */
             t = &all.items[venv_roll(&w.v, all.n)];
         if (!venv_roll(&w.v, 3))
             t = find_tried(venv_roll(&w.v, 4) ? "Job.Register" : "Node.Register");
@@ -512,6 +531,8 @@ static bool live(uint64_t seed, void *ctx)
     if (w.failure[0])
         printf("seed %llu: %s\n", (unsigned long long)seed, w.failure);
     bool ok = !w.failure[0];
+    for (size_t i = 0; i < w.v.log.n; i++)
+        world_digest_entry(w.v.log.items[i].at, w.v.log.items[i].p, w.v.log.items[i].n);
     server_end_waiting(world_server());
     world_free(&w);
     return ok;
@@ -539,6 +560,7 @@ int main(int argc, char **argv)
     log_set_level(LOGL_ERROR + 1);
     find_all();
     seed_range_run(&range, live, &api);
+    seed_range_summary(&range, "%zu methods and routes", all.n);
     bool ok = seed_range_report("whatever_is_missing_nothing_crashes", !range.failed);
     if (coverage)
         ok &= seed_range_report("every_method_and_every_route_is_answered", all_answered());

@@ -60,8 +60,8 @@ void check_versions(struct world *w)
 /* Some are kept for long, some for short. */
 static void check_kept(struct world *w)
 {
-    struct kept *k = &w->kept[venv_roll(&w->v, ARRAY_LEN(w->kept))];
-    if (venv_roll(&w->v, 4))
+    struct kept *k = &w->kept[random_stream_below(&w->sampling, ARRAY_LEN(w->kept))];
+    if (random_stream_below(&w->sampling, 4))
         return;
     look_again(w, k);
     k->snap = state_pin(w->v.state);

@@ -11,7 +11,8 @@ static void tick(void *ctx);
 static void tick_later(struct host *h)
 {
     struct venv *v = &h->w->v;
-    v->env.timer(&v->env, (nsec_t)(TICK_MS + venv_roll(v, TICK_MS)) * NSEC_MSEC, tick, h);
+    v->env.timer(&v->env, (nsec_t)(TICK_MS + random_stream_below(&h->timing, TICK_MS)) * NSEC_MSEC,
+                 tick, h);
 }
 
 /* --- itself --- */
@@ -183,11 +184,12 @@ void hosts_start(struct world *w, uint32_t alive)
     for (unsigned i = 0; i < w->n_hosts; i++) {
         struct host *h = &w->hosts[i];
         *h = (struct host){.w = w, .number = i};
+        h->timing = random_stream_named(w->v.seed, "host timing", i);
         h->id.b[0] = (uint8_t)(i * 40 + 1);
         h->secret.b[0] = (uint8_t)(i + 1);
         if (alive >> i & 1)
             host_boot(h);
-        h->registered = state_get_node(snap, &h->id) && venv_roll(&w->v, 4);
+        h->registered = state_get_node(snap, &h->id) && random_stream_below(&h->timing, 4);
     }
     state_unpin(snap);
 }

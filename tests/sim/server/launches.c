@@ -31,9 +31,9 @@ static struct rpc_call *dispatch(struct world *w)
     struct rpc_call *call = world_call("Job.Dispatch");
     struct dispatch_args *args = call->args;
     args->job_id = "convert";
-    args->with = (struct dispatch){.payload = str_of("x"),
-                                   .token = venv_roll(&w->v, 2) ? "once" : NULL,
-                                   .count = (int64_t)venv_roll(&w->v, 3)};
+    args->with = (struct dispatch){.payload = str_of("x")};
+    args->with.token = venv_roll(&w->v, 2) ? "once" : NULL;
+    args->with.count = (int64_t)venv_roll(&w->v, 3);
     return call;
 }
 
@@ -41,7 +41,7 @@ void people_launch(struct world *w)
 {
     const struct periodic_config often = {
         .enabled = true, .prohibit_overlap = true, .spec = "*/15 * * * * * *"};
-    bool by_clock = venv_roll(&w->v, 2);
+    bool by_clock = world_decide(w, "launch", 2);
     world_send(w,
                by_clock ? launcher_call("nightly", &often, 1) : launcher_call("convert", NULL, 1));
     world_run(w, NSEC_SEC / 10);

@@ -3,12 +3,17 @@ world_lib = static_library(
   'world',
   'alone.c', 'check.c', 'claims.c', 'dump.c', 'hosts.c', 'launches.c', 'people.c', 'quotas.c', 'rest.c', 'rollouts.c',
   'secrets.c', 'tally.c', 'update_events.c', 'usage.c', 'volumes.c', 'world.c',
-  dependencies: [server_test],
+  dependencies: [server_test, seed_range],
 )
-server_sim = executable('server_sim', 'sim.c', link_with: world_lib, dependencies: [server_test, seed_range])
+server_sim = executable(
+  'server_sim',
+  'outside.c', 'sim.c',
+  link_with: world_lib,
+  dependencies: [server_test, seed_range],
+)
 server_anything = executable(
   'server_anything',
-  'anything.c', 'sparse.c',
+  'anything.c', 'outside.c', 'sparse.c',
   link_with: world_lib,
   dependencies: [server_test, http, seed_range],
 )

@@ -31,7 +31,12 @@ static int64_t most(const struct world *w, size_t n)
 
 static size_t any_job(struct world *w)
 {
-    return venv_roll(&w->v, ARRAY_LEN(jobs));
+    return world_decide(w, "job", ARRAY_LEN(jobs));
+}
+
+static struct host *any_host(struct world *w)
+{
+    return &w->hosts[world_decide(w, "host", w->n_hosts)];
 }
 
 static const struct job *get_job(const struct snap *snap, size_t n)
@@ -352,9 +357,10 @@ static void set_drain(struct world *w, const struct uuid *node_id, const struct 
 
 static void drain_node(struct world *w)
 {
-    struct drain_strategy d = {.deadline = range(w, -1, 20) * NSEC_SEC,
-                               .ignore_system_jobs = venv_roll(&w->v, 2)};
-    set_drain(w, &w->hosts[venv_roll(&w->v, w->n_hosts)].id, venv_roll(&w->v, 3) ? &d : NULL);
+    const struct host *h = any_host(w);
+    struct drain_strategy d = {.deadline = range(w, -1, 20) * NSEC_SEC};
+    d.ignore_system_jobs = venv_roll(&w->v, 2);
+    set_drain(w, &h->id, venv_roll(&w->v, 3) ? &d : NULL);
 }
 
 /* A drain without a deadline may wait for room that never comes. */
@@ -431,13 +437,14 @@ static void change_names(struct world *w)
 static void evaluate_node(struct world *w)
 {
     struct rpc_call *call = world_call("Node.Evaluate");
-    ((struct node_args *)call->args)->node_id = w->hosts[venv_roll(&w->v, w->n_hosts)].id;
+    ((struct node_args *)call->args)->node_id = any_host(w)->id;
     ask(w, call);
 }
 
 static void set_eligibility(struct world *w)
 {
-    make_eligible(w, &w->hosts[venv_roll(&w->v, w->n_hosts)].id, venv_roll(&w->v, 3));
+    const struct host *h = any_host(w);
+    make_eligible(w, &h->id, venv_roll(&w->v, 3));
 }
 
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx)
@@ -447,8 +454,9 @@ int people_propose(struct server_env *env, const void *p, size_t n, env_proposed
     struct command *c;
     const struct allocation *hit = NULL;
     if (!w->quiet && command_decode(a, p, n, &c) == 0 && c->type == CMD_PLAN && c->plan.placed.n &&
-        !uuid_eq(&c->plan.eval_id, &w->last_hit) && venv_roll(&w->v, 4) <= c->plan.marks.n)
-        hit = c->plan.placed.items[venv_roll(&w->v, c->plan.placed.n)];
+        !uuid_eq(&c->plan.eval_id, &w->last_hit) &&
+        random_stream_below(&w->spoilers, 4) <= c->plan.marks.n)
+        hit = c->plan.placed.items[random_stream_below(&w->spoilers, c->plan.placed.n)];
     if (hit) {
         w->last_hit = c->plan.eval_id; /* its next try is spared: five in a row would be its end */
         make_eligible(w, &hit->node_id, false);
@@ -470,7 +478,8 @@ static struct allocation *rogue_alloc(struct world *w, struct arena *a, const st
                                       const struct task_group *g, const struct host *h)
 {
     struct allocation *x = model_new(&allocation_schema, a);
-    env_uuid(&w->v.env, &x->id);
+    uint64_t id_seed[2] = {venv_roll(&w->v, UINT64_MAX), 0};
+    uuid_from_seed(id_seed, &x->id);
     x->node_id = h->id;
     x->node_name = ROGUE;
     x->ns = j->ns;
@@ -527,7 +536,7 @@ static bool needs_scheduler(const struct snap *snap, const struct job *j)
 /* A plan made by somebody who knows nothing of names and room: the state machine has to refuse what
  * does not fit. It stands for a scheduler that errs. Its evaluation waits a little, so that ours
  * sees what has become of it, whoever leads by then. */
-static void make_rogue_plan(struct world *w)
+void people_plan_wrongly(struct world *w)
 {
     struct server *s = world_server();
     struct arena *a = arena_new(0);
@@ -551,8 +560,8 @@ static void make_rogue_plan(struct world *w)
 
 static void touch_host(struct world *w)
 {
-    struct host *h = &w->hosts[venv_roll(&w->v, w->n_hosts)];
-    switch (venv_roll(&w->v, 4)) {
+    struct host *h = any_host(w);
+    switch (world_decide(w, "host fault", 4)) {
     case 0:
         host_restart_agent(h);
         break;
@@ -573,9 +582,7 @@ void people_act(struct world *w)
         touch_host,   touch_host,   tidy_up,      change_names,    change_names,    evaluate_node,
         drain_node,   drain_node,
     };
-    if (w->rogues && !venv_roll(&w->v, 4))
-        make_rogue_plan(w);
-    acts[venv_roll(&w->v, ARRAY_LEN(acts))](w);
+    acts[world_decide(w, "action", ARRAY_LEN(acts))](w);
 }
 
 /* A job comes with its file, or an autoscaler notes why it does not scale. */
@@ -611,7 +618,7 @@ static void tell_more(struct world *w)
 /* Agents say which instances of services their allocations have. */
 static void tell_of_services(struct world *w)
 {
-    const struct host *h = &w->hosts[venv_roll(&w->v, w->n_hosts)];
+    const struct host *h = any_host(w);
     struct rpc_call *call = world_call("ServiceRegistration.Upsert");
     struct services_upsert_args *args = call->args;
     struct snap *snap = state_pin(w->v.state);
@@ -662,6 +669,6 @@ void people_act_rarely(struct world *w)
         return;
     }
     struct rpc_call *call = world_call("Node.Deregister");
-    ((struct node_args *)call->args)->node_id = w->hosts[venv_roll(&w->v, w->n_hosts)].id;
+    ((struct node_args *)call->args)->node_id = any_host(w)->id;
     ask(w, call);
 }

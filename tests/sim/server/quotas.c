@@ -35,11 +35,12 @@ static void give(struct world *w, const char *ns, const char *quota)
 
 void people_change_quota(struct world *w)
 {
-    uint64_t what = venv_roll(&w->v, 8);
+    uint64_t what = world_decide(w, "quota action", 8);
     if (what < 4) {
         set_limits(w);
     } else if (what < 7) {
-        give(w, namespaces[venv_roll(&w->v, 2)], venv_roll(&w->v, 3) ? QUOTA : NULL);
+        const char *ns = namespaces[venv_roll(&w->v, 2)];
+        give(w, ns, venv_roll(&w->v, 3) ? QUOTA : NULL);
     } else {
         struct rpc_call *call = world_call("Quota.DeleteQuotaSpecs");
         strs_add(call->arena, &((struct named_delete_args *)call->args)->names, QUOTA);

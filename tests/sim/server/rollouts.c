@@ -124,7 +124,7 @@ static void tag_some(struct world *w)
 void people_keep_deployments(struct world *w)
 {
     static void (*const acts[])(struct world * w) = {update_some, change_some, tag_some};
-    acts[venv_roll(&w->v, ARRAY_LEN(acts))](w);
+    acts[world_decide(w, "deployment action", ARRAY_LEN(acts))](w);
 }
 
 /* What waits for people or has failed is run once more, so that it comes to a good end. */

@@ -60,15 +60,15 @@ void people_keep_secrets(struct world *w)
                                       "delete", "delete-cas", "lock-acquire", "lock-release"};
     if (!venv_roll(&w->v, 10)) {
         static void (*const rare[])(struct world * w) = {rotate, change_access, show_token_once};
-        rare[venv_roll(&w->v, ARRAY_LEN(rare))](w);
+        rare[world_decide(w, "key or token action", ARRAY_LEN(rare))](w);
         return;
     }
     struct rpc_call *call = world_call("Variables.Apply");
     struct variable_apply_args *args = call->args;
     struct variable *v = args->var = model_new(&variable_schema, call->arena);
     cleanup_snap struct snap *snap = state_pin(w->v.state);
-    args->op = ops[venv_roll(&w->v, ARRAY_LEN(ops))];
-    v->path = paths[venv_roll(&w->v, ARRAY_LEN(paths))];
+    args->op = ops[world_decide(w, "variable operation", ARRAY_LEN(ops))];
+    v->path = paths[world_decide(w, "variable", ARRAY_LEN(paths))];
     const struct variable *old = state_get_variable(snap, "default", v->path);
     v->modify_index = old && venv_roll(&w->v, 4) ? old->modify_index : 0;
     if (old && old->lock && venv_roll(&w->v, 2)) { /* the holder */

@@ -18,7 +18,7 @@ struct totals {
 };
 
 struct history {
-    uint64_t seed;
+    struct seed seed;
     VEC(struct venv_entry) log;
     char failure[700];
 };
@@ -35,9 +35,8 @@ static void failed(struct history *h, const struct world *w, const char *where)
 }
 
 /* One host is away long enough for its work to start elsewhere, and returns with what it runs. */
-static void cut_off(struct world *w)
+static void cut_off(struct world *w, struct host *h)
 {
-    struct host *h = &w->hosts[venv_roll(&w->v, w->n_hosts)];
     bool was_alive = h->alive;
     host_kill(h);
     world_run(w, 20 * NSEC_SEC);
@@ -87,8 +86,10 @@ static void wait_for_evaluations(struct world *w)
         world_run(w, NSEC_SEC);
 }
 
-static void rest(struct world *w)
+static void rest(struct world *w, uint64_t scenario)
 {
+    struct random_stream outage = random_stream_named(scenario, "last outage", 0);
+    w->v.choices = random_stream_named(scenario, "cleanup", 0);
     w->quiet = true;
     w->v.refuse = 0;
     if (!world_server()->leader)
@@ -100,8 +101,8 @@ static void rest(struct world *w)
     wait_for_evaluations(w);
     people_end_deployments(w);
     people_end_launches(w);
-    if (venv_roll(&w->v, 2))
-        cut_off(w);
+    if (random_stream_below(&outage, 2))
+        cut_off(w, &w->hosts[random_stream_below(&outage, w->n_hosts)]);
     world_run(w, REST);
     for (int i = 0; i < 100 && !w->failure[0] && is_at_work(w); i++)
         world_run(w, NSEC_SEC / 10);
@@ -115,35 +116,59 @@ static void add_up(struct totals *t, const struct world *w)
         t->entries[i] += w->counts[i];
         t->all += w->counts[i];
     }
+    for (size_t i = 0; i < w->v.log.n; i++)
+        world_digest_entry(w->v.log.items[i].at, w->v.log.items[i].p, w->v.log.items[i].n);
     t->drops += w->drops;
     t->leads += w->leads;
 }
 
-static void live(struct world *w, size_t acts)
+static void change_leader(struct world *w)
 {
+    nsec_t gap = (nsec_t)world_decide(w, "time without a leader", 2000) * NSEC_MSEC;
+    world_depose(w);
+    world_run(w, gap);
+    world_lead(w);
+}
+
+static void plan_wrongly(struct world *w)
+{
+    if (w->rogues)
+        people_plan_wrongly(w);
+}
+
+static void pause_a_while(struct world *w)
+{
+    uint64_t longest = venv_roll(&w->v, 3) ? 300 : 5000;
+    world_run(w, (nsec_t)world_decide(w, "pause", longest) * NSEC_MSEC);
+}
+
+/* What can happen in each round of a history, in this order. The name selects the stream. */
+static const struct {
+    const char *name;
+    uint64_t one_in;
+    void (*happen)(struct world *w);
+} events[] = {
+    {"rogue plans", 4, plan_wrongly},       {"users", 1, people_act},
+    {"rare actions", 8, people_act_rarely}, {"secrets", 3, people_keep_secrets},
+    {"volumes", 3, people_keep_volumes},    {"deployments", 3, people_keep_deployments},
+    {"launches", 20, people_launch},        {"pauses", 1, pause_a_while},
+    {"leader changes", 25, change_leader},
+};
+
+static void live(struct world *w, uint64_t scenario, size_t acts)
+{
+    w->v.choices = random_stream_named(scenario, "scenario", 0);
     world_lead(w);
     for (size_t i = 0; i < w->n_hosts; i++)
-        if (venv_roll(&w->v, 6))
+        if (world_decide(w, "host boots", 6))
             host_boot(&w->hosts[i]);
     world_run(w, 2 * NSEC_SEC);
     for (size_t i = 0; i < acts && !w->failure[0]; i++) {
         w->v.tag = hosts_alive(w);
-        people_act(w);
-        if (!venv_roll(&w->v, 8))
-            people_act_rarely(w);
-        if (!venv_roll(&w->v, 3))
-            people_keep_secrets(w);
-        if (!venv_roll(&w->v, 3))
-            people_keep_volumes(w);
-        if (!venv_roll(&w->v, 3))
-            people_keep_deployments(w);
-        if (!venv_roll(&w->v, 20))
-            people_launch(w);
-        world_run(w, (nsec_t)venv_roll(&w->v, venv_roll(&w->v, 3) ? 300 : 5000) * NSEC_MSEC);
-        if (!venv_roll(&w->v, 25)) {
-            world_depose(w);
-            world_run(w, (nsec_t)venv_roll(&w->v, 2000) * NSEC_MSEC);
-            world_lead(w);
+        for (size_t k = 0; k < ARRAY_LEN(events); k++) {
+            w->v.choices = random_stream_named(scenario, events[k].name, i);
+            if (world_decide(w, events[k].name, events[k].one_in) == 0)
+                events[k].happen(w);
         }
     }
 }
@@ -198,14 +223,14 @@ static void write_golden(const struct history *h, const struct world *w, const c
 static void run_history(struct history *h, struct totals *t)
 {
     static struct world w;
-    world_init(&w, h->seed, START, NULL, 0);
+    world_init(&w, h->seed.timing, START, NULL, 0);
     w.v.hashes = true;
-    w.v.refuse = h->seed % 3 == 0 ? 15 : 0;
-    w.rogues = h->seed % 2;
+    w.v.refuse = h->seed.scenario % 3 == 0 ? 15 : 0;
+    w.rogues = h->seed.scenario % 2;
     hosts_start(&w, 0);
-    live(&w, 40);
+    live(&w, h->seed.scenario, 40);
     if (!w.failure[0])
-        rest(&w);
+        rest(&w, h->seed.scenario);
     failed(h, &w, "history");
     add_up(t, &w);
     keep_log(h, &w);
@@ -259,12 +284,12 @@ static void resurrect(struct history *h, struct venv *replay, size_t k, struct t
     struct state *st = restored(snap);
     state_unpin(snap);
     snprintf(where, sizeof(where), "killed after entry %zu of %zu", k, h->log.n);
-    world_init(&w, h->seed * 1000 + k, h->log.items[k].at, st, replay->index);
+    world_init(&w, h->seed.timing * 1000 + k, h->log.items[k].at, st, replay->index);
     w.quiet = true;
     if (hash_of(st) != h->log.items[k].hash)
         world_fail(&w, "the restored snapshot differs");
     hosts_start(&w, h->log.items[k].tag);
-    rest(&w);
+    rest(&w, h->seed.scenario * 1000 + k);
     failed(h, &w, where);
     t->forks++;
     add_up(t, &w);
@@ -274,7 +299,7 @@ static void resurrect(struct history *h, struct venv *replay, size_t k, struct t
 static void kill_everywhere(struct history *h, struct totals *t)
 {
     struct venv replay;
-    venv_init(&replay, h->seed, START, state_new(), 0);
+    venv_init(&replay, h->seed.timing, START, state_new(), 0);
     for (size_t k = 0; k < h->log.n && !h->failure[0]; k++) {
         replay.index = h->log.items[k].index - 1;
         venv_replay(&replay, &h->log.items[k]);
@@ -290,7 +315,7 @@ static void kill_everywhere(struct history *h, struct totals *t)
     venv_free(&replay);
 }
 
-static bool run_seed(uint64_t seed, void *ctx)
+static bool run_seed(struct seed seed, void *ctx)
 {
     struct totals *t = ctx;
     struct history h = {.seed = seed};
@@ -298,9 +323,9 @@ static bool run_seed(uint64_t seed, void *ctx)
     if (!h.failure[0] && !no_kills)
         kill_everywhere(&h, t);
     if (h.failure[0])
-        printf("seed %llu: %s\n", (unsigned long long)seed, h.failure);
+        printf("seed %llu: %s\n", (unsigned long long)seed.scenario, h.failure);
     else if (verbose)
-        printf("seed %llu: %zu entries\n", (unsigned long long)seed, h.log.n);
+        printf("history %llu has %zu entries\n", (unsigned long long)seed.scenario, h.log.n);
     for (size_t i = 0; i < h.log.n; i++)
         free(h.log.items[i].p);
     vec_free(&h.log);
@@ -329,11 +354,10 @@ int main(int argc, char **argv)
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
     seed_range_run(&range, run_seed, &t);
-    printf(
-        "seeds %llu..%llu: %llu entries, %llu kills, %llu leaderships, %llu placements refused\n",
-        (unsigned long long)range.first, (unsigned long long)(range.first + range.done - 1),
-        (unsigned long long)t.all, (unsigned long long)t.forks, (unsigned long long)t.leads,
-        (unsigned long long)t.drops);
+    seed_range_summary(&range,
+                       "%llu entries, %llu kills, %llu leaderships, %llu placements refused",
+                       (unsigned long long)t.all, (unsigned long long)t.forks,
+                       (unsigned long long)t.leads, (unsigned long long)t.drops);
     for (int32_t i = CMD_NONE + 1; i < CMD_TYPE_MAX; i++)
         if (command_kinds[i].text && (coverage || verbose))
             printf("  %-20s %llu\n", command_kinds[i].text, (unsigned long long)t.entries[i]);

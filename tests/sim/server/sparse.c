@@ -89,6 +89,7 @@ static void fill_list(struct sparse *s, const struct field *f, void *p, int dept
     for (uint64_t n = venv_roll(s->v, 3); n > 0; n--) {
         int64_t *i;
         struct objs *l;
+        const char *key; /* It is drawn before its value in every build. */
         switch ((enum ftype)f->type) {
         case FT_STRS:
             strs_add(s->a, p, word(s, f));
@@ -101,13 +102,16 @@ static void fill_list(struct sparse *s, const struct field *f, void *p, int dept
             uuids_add(s->a, p, &(struct uuid[]){s->some_id(s, f)}[0]);
             break;
         case FT_SMAP:
-            smap_set(s->a, p, word(s, f), word(s, f));
+            key = word(s, f);
+            smap_set(s->a, p, key, word(s, f));
             break;
         case FT_IMAP:
-            imap_set(s->a, p, word(s, f), number(s));
+            key = word(s, f);
+            imap_set(s->a, p, key, number(s));
             break;
         case FT_BMAP:
-            imap_set(s->a, p, word(s, f), (int64_t)venv_roll(s->v, 2));
+            key = word(s, f);
+            imap_set(s->a, p, key, (int64_t)venv_roll(s->v, 2));
             break;
         case FT_NMAP:
             nmap_set(s->a, p, word(s, f), 0.5);
@@ -116,7 +120,8 @@ static void fill_list(struct sparse *s, const struct field *f, void *p, int dept
             objs_add(s->a, p, object(s, f->sub, depth + 1));
             break;
         case FT_OMAP:
-            omap_set(s->a, p, word(s, f), object(s, f->sub, depth + 1));
+            key = word(s, f);
+            omap_set(s->a, p, key, object(s, f->sub, depth + 1));
             break;
         case FT_OLMAP:
             l = arena_new_of(s->a, struct objs);

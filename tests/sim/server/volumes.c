@@ -181,7 +181,7 @@ void people_keep_volumes(struct world *w)
     static void (*const acts[])(struct world * w) = {
         make_volume, make_volume, make_volume,   run_store,    run_store,
         run_store,   stop_store,  delete_volume, delete_claim, delete_claim};
-    acts[venv_roll(&w->v, ARRAY_LEN(acts))](w);
+    acts[world_decide(w, "volume action", ARRAY_LEN(acts))](w);
     world_turn(); /* the leader goes on with what is not finished */
 }
 

@@ -22,6 +22,29 @@ void world_fail(struct world *w, const char *fmt, ...)
     va_end(ap);
 }
 
+uint64_t world_decide(struct world *w, const char *decision, uint64_t n)
+{
+    uint64_t choice = venv_roll(&w->v, n);
+    digest_schedule((uint64_t)w->v.now, decision, choice);
+    return choice;
+}
+
+/* Keys and nonces come from OpenSSL. Nothing depends on their values, so only the length counts of
+ * an entry that may contain them. */
+void world_digest_entry(nsec_t at, const void *p, size_t n)
+{
+    cleanup_arena struct arena *a = arena_new(n * 2);
+    struct command *c;
+    if (command_decode(a, p, n, &c) < 0)
+        abort();
+    const uint64_t outline[] = {(uint64_t)c->type, n};
+    if (c->type == CMD_VARIABLE || c->type == CMD_VARIABLES_RESEALED || c->type == CMD_ROOT_KEYS ||
+        c->type == CMD_RESTORE)
+        digest_history((uint64_t)at, outline, sizeof(outline));
+    else
+        digest_history((uint64_t)at, p, n);
+}
+
 static void nothing(uv_prepare_t *h)
 {
 }

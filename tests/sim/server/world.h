@@ -5,6 +5,7 @@
 #pragma once
 #include "base/hash.h"
 #include "server/server_parts.h"
+#include "tests/sim/digest.h"
 #include "tests/support/server/venv.h"
 
 enum { HOSTS = 6, HOSTS_MAX = 100 };
@@ -22,6 +23,7 @@ struct host {
     bool calling;   /* a registration or heartbeat is on its way */
     bool reporting; /* so are allocations */
     nsec_t next_beat;
+    struct random_stream timing;
 };
 
 /* A version somebody still reads. */
@@ -52,11 +54,20 @@ struct world {
     struct map tally;            /* of tally.c, if it did */
     struct quota_use quota_used; /* before the entry at hand */
     struct kept kept[8];
+    struct random_stream
+        spoilers; /* It selects the plans that people_propose() makes impossible. */
+    struct random_stream sampling; /* It selects the versions that are kept. */
     char failure[600];
 };
 
 /* world.c. The first failure counts. */
 void world_fail(struct world *w, const char *fmt, ...) printf_like(2, 3);
+
+/* Draws a number below `n` like venv_roll(), and records it in the digest of the schedule. An
+ * action must make these draws before any draw that depends on the state of the cluster. */
+uint64_t world_decide(struct world *w, const char *decision, uint64_t n);
+/* Records an applied entry in the digest of the history. */
+void world_digest_entry(nsec_t at, const void *p, size_t n);
 
 /* An empty state, or `state` (taken over) applied up to `index`. Nobody leads. */
 void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state, uint64_t index);
@@ -99,8 +110,9 @@ void host_restart_agent(struct host *h);
 
 /* people.c: somebody does something. */
 void people_act(struct world *w);
-/* Nodes are purged, jobs have sources, scaling events and services: not in the region, whose seeds
- * it would change. */
+/* Proposes a plan that ignores names and capacity. */
+void people_plan_wrongly(struct world *w);
+/* Nodes are purged, jobs have sources, scaling events and services: not in the region. */
 void people_act_rarely(struct world *w);
 /* quotas.c: likewise. */
 void people_change_quota(struct world *w);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/hash.h"
 #include "base/list.h"
 #include "state/image.h"
 
@@ -138,21 +137,17 @@ static nsec_t env_mono(struct server_env *env)
 
 static uint64_t env_random(struct server_env *env)
 {
-    struct uuid u;
-    uint64_t n;
-    uuid_from_seed(of(env)->rng, &u);
-    memcpy(&n, u.b, sizeof(n));
-    return n;
+    return random_stream_next(&of(env)->own);
 }
 
 uint64_t venv_roll(struct venv *v, uint64_t n)
 {
-    return env_random(&v->env) % n;
+    return random_stream_below(&v->choices, n);
 }
 
-static nsec_t some_delay(struct venv *v)
+static nsec_t some_delay(const struct venv *v, struct random_stream *from)
 {
-    return v->delay_ms ? (nsec_t)venv_roll(v, v->delay_ms + 1) * NSEC_MSEC : 0;
+    return v->delay_ms ? (nsec_t)random_stream_below(from, v->delay_ms + 1) * NSEC_MSEC : 0;
 }
 
 static struct env_timer *env_timer(struct server_env *env, nsec_t delay, void (*cb)(void *),
@@ -180,7 +175,7 @@ static void task_run(void *arg)
 {
     struct errand *t = arg;
     struct venv *v = t->v;
-    nsec_t at = v->now + some_delay(v);
+    nsec_t at = v->now + some_delay(v, &v->thread_delays);
     t->run(t->ctx);
     if (t->place)
         at = v->last_placed = MAX(at, v->last_placed);
@@ -194,7 +189,7 @@ static void env_work(struct server_env *env, void (*run)(void *), void (*done)(v
     *t = (struct errand){v, run, done, ctx, false};
     v->works++;
     v->works_max = MAX(v->works_max, v->works);
-    add(v, v->now + some_delay(v), task_run, t);
+    add(v, v->now + some_delay(v, &v->thread_delays), task_run, t);
 }
 
 static void env_place(struct server_env *env, void (*run)(void *), void (*done)(void *), void *ctx)
@@ -202,7 +197,7 @@ static void env_place(struct server_env *env, void (*run)(void *), void (*done)(
     struct venv *v = of(env);
     struct errand *t = must(malloc(sizeof(*t)));
     *t = (struct errand){v, run, done, ctx, true};
-    nsec_t at = v->now + some_delay(v);
+    nsec_t at = v->now + some_delay(v, &v->thread_delays);
     v->last_place = MAX(v->last_place, at);
     add(v, v->last_place, task_run, t);
 }
@@ -265,13 +260,13 @@ static int env_propose(struct server_env *env, const void *p, size_t n, env_prop
     int r = command_check(p, n);
     if (!v->leading || r < 0)
         return r < 0 ? r : -ENOTCONN;
-    if (v->refuse && venv_roll(v, 100) < v->refuse)
+    if (v->refuse && random_stream_below(&v->log_refusals, 100) < v->refuse)
         return -EAGAIN;
     struct proposal *q = must(calloc(1, sizeof(*q)));
     *q = (struct proposal){.v = v, .p = must(malloc(n)), .n = n, .cb = cb, .ctx = ctx};
     memcpy(q->p, p, n);
     list_add_tail(&v->proposals, &q->link);
-    nsec_t at = v->now + some_delay(v);
+    nsec_t at = v->now + some_delay(v, &v->log_delays);
     v->last_commit = MAX(v->last_commit, at);
     q->timer = add(v, v->last_commit, commit, q);
     return 0;
@@ -285,7 +280,7 @@ void venv_depose(struct venv *v)
         struct proposal *q = list_item(l, struct proposal, link);
         env_proposed_cb cb = q->cb;
         void *ctx = q->ctx;
-        survives = survives && venv_roll(v, 3);
+        survives = survives && random_stream_below(&v->log_losses, 3);
         q->cb = NULL;
         if (!survives) {
             drop(v, q->timer);
@@ -304,8 +299,13 @@ void venv_replay(struct venv *v, const struct venv_entry *e)
 void venv_init(struct venv *v, uint64_t seed, nsec_t now, struct state *state, uint64_t index)
 {
     *v = (struct venv){.now = now, .state = state, .index = index, .leading = true};
-    v->rng[0] = hash_bytes(&seed, sizeof(seed), 1);
-    v->rng[1] = hash_bytes(&seed, sizeof(seed), 2);
+    v->seed = seed;
+    v->choices = random_stream_named(seed, "choices", 0);
+    v->own = random_stream_named(seed, "server", 0);
+    v->thread_delays = random_stream_named(seed, "thread delays", 0);
+    v->log_delays = random_stream_named(seed, "log delays", 0);
+    v->log_refusals = random_stream_named(seed, "log refusals", 0);
+    v->log_losses = random_stream_named(seed, "log losses", 0);
     list_init(&v->proposals);
     v->env = (struct server_env){
         .command_version = COMMAND_VERSION,

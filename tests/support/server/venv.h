@@ -5,6 +5,7 @@
 #pragma once
 #include "base/vec.h"
 #include "server/duties/env.h"
+#include "tests/support/random_stream.h"
 
 struct venv_entry {
     void *p;
@@ -19,7 +20,11 @@ struct venv {
     struct server_env env;
     nsec_t now;
     nsec_t ahead; /* of it: the wall clock */
-    uint64_t rng[2];
+    uint64_t seed;
+    struct random_stream
+        choices;              /* venv_roll() draws from it. A test may replace it at any time. */
+    struct random_stream own; /* The code under test draws from it through env.random. */
+    struct random_stream thread_delays, log_delays, log_refusals, log_losses;
     struct state *state;
     uint64_t index; /* last applied */
     bool leading;   /* proposals are taken */
