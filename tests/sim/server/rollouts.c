@@ -43,6 +43,9 @@ static void update(struct world *w, const struct job *old, bool plain)
         u->auto_promote = u->canary && venv_roll(&w->v, 2);
         u->auto_revert = !plain && venv_roll(&w->v, 2);
         u->progress_deadline = plain || venv_roll(&w->v, 2) ? 10 * NSEC_MIN : 0;
+        /* A system job tries randomly chosen nodes once per stagger, and some may be full. */
+        if (plain)
+            u->stagger = NSEC_SEC;
         smap_set(call->arena, &t->env, "V",
                  arena_printf(call->arena, "%llu", (unsigned long long)w->v.index));
     }
