@@ -130,6 +130,12 @@ static void trace_record(const struct world *w, const struct command *c)
         if (c->node_drain.strategy)
             printf(", deadline %lld s", (long long)(c->node_drain.strategy->deadline / NSEC_SEC));
         break;
+    case CMD_SERVICES:
+        OBJS_FOR (const struct service_registration, r, c->services.stored)
+            printf("; register %s", r->id);
+        OBJS_FOR (const struct job_ref, ref, c->services.deleted)
+            printf("; delete %s", ref->id);
+        break;
     case CMD_DEPLOYMENT:
         printf(" %.8s, event %d", UUID_Z(&c->deployment.id), c->deployment.event);
         break;
