@@ -107,7 +107,9 @@ static bool is_awaited(const struct pass *p, const struct allocation *x)
 static bool has_data_to_give(const struct pass *p, const struct allocation *x, bool over)
 {
     const struct allocation *last = x, *next = state_get_alloc(p->snap, &x->next_allocation);
-    while (next && alloc_passes_data(next)) {
+    /* The limit ends a cycle, which only a damaged snapshot can contain. */
+    for (size_t left = snap_count(p->snap, TABLE_ALLOCS); left && next && alloc_passes_data(next);
+         left--) {
         last = next;
         next = state_get_alloc(p->snap, &next->next_allocation);
     }

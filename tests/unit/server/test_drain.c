@@ -250,6 +250,23 @@ static void a_node_is_needed_while_its_data_pass_from_one_to_the_next(void **sta
     assert_string_equal(look(f, NOW, NULL), "done");
 }
 
+/* The servers never link allocations in a cycle, but a restored snapshot may contain anything. */
+static void a_cycle_of_replacements_does_not_hang_a_drain(void **state)
+{
+    struct fx *f = *state;
+    set_up(f, 1);
+    place(f, 1, 1);
+    report(f, 1, ALLOC_FAILED, TRI_UNSET);
+    const struct uuid id = fx_id('a', 1);
+    struct allocation *x = model_copy(&allocation_schema, f->a, state_get_alloc(fx_snap(f), &id));
+    x->next_allocation = id;
+    state_begin(f->st, ++f->index, CMD_PLAN);
+    assert_int_equal(state_upsert_alloc(f->st, x), 0);
+    state_commit(f->st);
+    drain(f, 1, strategy(f, NSEC_HOUR, false));
+    assert_string_equal(look(f, NOW, NULL), "done");
+}
+
 static const struct node_event *last_event(const struct node *n)
 {
     return n->events.items[n->events.n - 1];
@@ -382,6 +399,7 @@ int main(void)
         T(system_jobs_stay_if_wanted),
         T(a_node_is_needed_until_its_data_are_elsewhere),
         T(a_node_is_needed_while_its_data_pass_from_one_to_the_next),
+        T(a_cycle_of_replacements_does_not_hang_a_drain),
         T(a_drain_is_told_at_the_node),
         T(a_drain_that_changed_meanwhile_is_not_over),
         T(a_drain_until_the_agent_starts_ends_with_it),
