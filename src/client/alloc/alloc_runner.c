@@ -556,6 +556,9 @@ static void clear_away(struct alloc_runner *ar)
 static void on_end_recorded(void *user, int r)
 {
     struct alloc_runner *ar = user;
+    if (ar->recording_end && ar->removed)
+        allocs_soon(ar->allocs, ar);
+    ar->recording_end = false;
     ar->end_recorded = true;
     if (r < 0)
         is_gone(ar);
@@ -584,6 +587,7 @@ static void became_done(struct alloc_runner *ar)
     if (!ar->end_recorded) /* else an earlier agent has said it */
         log_end(ar);
     int r = ar->end_recorded ? 1 : alloc_runner_save(ar, on_end_recorded, ar);
+    ar->recording_end = r == 0;
     if (r != 0)
         on_end_recorded(ar, r);
 }
@@ -644,7 +648,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     if (answer.done && !ar->done)
         became_done(ar);
     clear_away(ar);
-    if (!ar->done || !ar->removed || ar->home.placements > 0)
+    /* Until the end is on disk, the next agent would resume the tasks, and they need all this. */
+    if (!ar->done || ar->recording_end || !ar->removed || ar->home.placements > 0)
         return;
     if (alloc_runner_is_needed(ar)) {
         env_timer_start(ar->allocs->again, on_again, AGAIN_MS);

@@ -86,13 +86,14 @@ struct alloc_runner {
     bool ready;     /* directory and slice are there */
     bool removed;   /* the servers forgot it: destroy once all is dead */
     bool destroying;
-    bool held;         /* its host restarted: it waits for what the servers want now */
-    bool returns;      /* ... and goes on: its tasks do once it is ready again */
-    bool done;         /* all tasks dead, seen by the deferred pass */
-    bool end_recorded; /* and told to nobody before: what the servers know as done must not run
-                          again after a power cut */
-    bool gone;         /* nothing of it is left running */
-    int health;        /* TRI: deployment health as reported */
+    bool held;          /* its host restarted: it waits for what the servers want now */
+    bool returns;       /* ... and goes on: its tasks do once it is ready again */
+    bool done;          /* all tasks dead, seen by the deferred pass */
+    bool end_recorded;  /* and told to nobody before: what the servers know as done must not run
+                           again after a power cut */
+    bool recording_end; /* The write that sets end_recorded is in progress. */
+    bool gone;          /* nothing of it is left running */
+    int health;         /* TRI: deployment health as reported */
     nsec_t received_at, health_at;
     struct client_timer *health_timer, *clock_timer;
     bool timed_out;              /* by max_run_duration: its tasks are ended */

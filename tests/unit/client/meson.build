@@ -28,6 +28,16 @@ foreach name : [
   )
 endforeach
 test(
+  'client-alloc_removal',
+  executable(
+    'test-client-alloc_removal',
+    'test_alloc_removal.c',
+    '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
+    dependencies: [client, server_test, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'client-fetch',
   executable('test-client-fetch', 'test_fetch.c', dependencies: [fetch, microhttpd, cmocka]),
   suite: 'unit',

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The removal of an allocation that the servers have forgotten, on a simulated machine. */
+#include "client/alloc/alloc_runner.h"
+#include "tests/sim/host/box.h"
+#include "tests/support/server/venv.h"
+#include "tests/unit/cmocka_all.h"
+
+static struct world {
+    struct venv clock;
+    struct box box;
+    struct client_env env;
+    struct allocs allocs;
+    unsigned undone, undone_too_early, freed;
+} w;
+
+/* This hook never completes, so the task does not start. */
+static int begin_hook(void *runner, struct step_failure *failure)
+{
+    return STEP_WAITS;
+}
+
+static void cancel_hook(void *runner)
+{
+}
+
+/* Only the record of the allocation's end is synced to the disk in this test. */
+static int undo_hook(void *runner, struct err *err)
+{
+    w.undone++;
+    w.undone_too_early += w.box.records.n == 0 || w.box.records.items[0].durable.n == 0;
+    return 0;
+}
+
+static void ignore_runner_cb(struct alloc_runner *runner)
+{
+}
+
+static void ignore_pass_cb(struct allocs *allocs)
+{
+}
+
+static void bus_up_cb(void *user)
+{
+}
+
+static void freed_cb(struct client_env *env)
+{
+    w.freed++;
+}
+
+static int set_up(void **state)
+{
+    static const struct step hook = {.name = "hook",
+                                     .each = true,
+                                     .begin = begin_hook,
+                                     .cancel = cancel_hook,
+                                     .undo = undo_hook};
+    static const struct step *const alloc_hooks[] = {&hook, NULL}, *const task_hooks[] = {NULL};
+    static const struct box_ops box_ops = {0};
+    static const struct units_ops units_ops = {.relist_cb = bus_up_cb};
+    static const struct env_ops env_ops = {.freed = freed_cb};
+    static const struct allocs_ops allocs_ops = {.passed = ignore_pass_cb,
+                                                 .news = ignore_runner_cb,
+                                                 .share = ignore_runner_cb,
+                                                 .looked = ignore_runner_cb,
+                                                 .forget = ignore_runner_cb};
+    struct err err;
+    w = (struct world){.env = {.config = {.alloc_dir = "/nonexistent", .run_dir = "/nonexistent"},
+                               .ops = &env_ops,
+                               .task_steps = task_hooks,
+                               .alloc_steps = alloc_hooks}};
+    venv_init(&w.clock, 1, 1000 * NSEC_HOUR, NULL, 0);
+    box_init(&w.box, &w.clock.env, &box_ops, 1, 0);
+    box_enter(&w.box);
+    assert_int_equal(units_create(NULL, &units_ops, NULL, &w.env.units), 0);
+    assert_int_equal(record_store_create(NULL, "/nonexistent", &w.env.store, &err), 0);
+    assert_int_equal(allocs_init(&w.allocs, &w.env, &allocs_ops), 0);
+    w.allocs.units_known = true;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    allocs_free(&w.allocs);
+    record_store_free(w.env.store);
+    units_free(w.env.units);
+    box_free(&w.box);
+    box_enter(NULL);
+    venv_free(&w.clock);
+    return 0;
+}
+
+static struct alloc_runner *add_allocation(void)
+{
+    cleanup_arena struct arena *arena = arena_new(0);
+    struct allocation *alloc = model_new(&allocation_schema, arena);
+    struct task_group *group = model_new(&task_group_schema, arena);
+    struct task *task = model_new(&task_schema, arena);
+    struct alloc_runner *runner = NULL;
+    task->name = "main";
+    task->driver = "raw_exec";
+    group->name = "g";
+    objs_add(arena, &group->tasks, task);
+    alloc->id.b[0] = 1;
+    alloc->task_group = group->name;
+    alloc->job = model_new(&job_schema, arena);
+    objs_add(arena, &alloc->job->task_groups, group);
+    assert_int_equal(alloc_runner_new(&w.allocs, alloc, &runner), 0);
+    return runner;
+}
+
+/* Otherwise an agent that is killed in between would start the task without its network. */
+static void nothing_is_torn_down_before_the_end_is_on_disk(void **state)
+{
+    struct alloc_runner *runner = add_allocation();
+    venv_run(&w.clock, w.clock.now + NSEC_SEC);
+    alloc_runner_remove(runner);
+    venv_run(&w.clock, w.clock.now + NSEC_MIN);
+    assert_true(w.undone > 0);
+    assert_int_equal(w.undone_too_early, 0);
+    assert_int_equal(w.freed, 1);
+}
+
+static void an_allocation_is_removed_although_its_end_cannot_be_written(void **state)
+{
+    struct alloc_runner *runner = add_allocation();
+    venv_run(&w.clock, w.clock.now + NSEC_SEC);
+    w.box.fails = 1000;
+    alloc_runner_remove(runner);
+    venv_run(&w.clock, w.clock.now + NSEC_MIN);
+    assert_int_equal(w.freed, 1);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(nothing_is_torn_down_before_the_end_is_on_disk),
+        TEST(an_allocation_is_removed_although_its_end_cannot_be_written),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
