@@ -309,10 +309,12 @@ static int make_timers(struct client *c)
     c->leave = env_timer_new(&c->env, c);
     c->drivers_timer = env_timer_new(&c->env, c);
     c->services_timer = env_timer_new(&c->env, c);
+    c->services_resync_timer = env_timer_new(&c->env, c);
     c->networks.timer = env_timer_new(&c->env, c);
     c->networks.sweep = env_timer_new(&c->env, c);
     return c->heartbeat && c->poll && c->update && c->look && c->gc && c->silence && c->leave &&
-                   c->drivers_timer && c->services_timer && c->networks.timer && c->networks.sweep
+                   c->drivers_timer && c->services_timer && c->services_resync_timer &&
+                   c->networks.timer && c->networks.sweep
                ? 0
                : -ENOMEM;
 }
@@ -456,8 +458,15 @@ struct client *client_free(struct client *c)
     if (c->env.units)
         units_cancel(c->env.units, c);
     c->env.units = units_free(c->env.units);
-    struct client_timer *timers[] = {c->heartbeat, c->poll,    c->update, c->look,
-                                     c->gc,        c->silence, c->leave,  c->services_timer};
+    struct client_timer *timers[] = {c->heartbeat,
+                                     c->poll,
+                                     c->update,
+                                     c->look,
+                                     c->gc,
+                                     c->silence,
+                                     c->leave,
+                                     c->services_timer,
+                                     c->services_resync_timer};
     for (size_t i = 0; i < ARRAY_LEN(timers); i++)
         env_timer_free(timers[i]);
     client_gone_keep(c, NULL);

@@ -55,7 +55,7 @@ struct client {
     bool io_asked;                /* a task has, or had, an io_weight of its own */
     uint64_t memory_low;          /* of nomad.slice; UINT64_MAX: not known */
     struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
-        *services_timer;
+        *services_timer, *services_resync_timer;
     struct service_books services;
     unsigned services_calls; /* that tell the servers of them, under way */
     bool services_late;      /* its timer is that of a retry */

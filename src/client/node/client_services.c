@@ -7,6 +7,7 @@
 #define SOON_MS 20
 #define RETRY_MS 1000
 #define REFUSED_MS 30000
+#define RESYNC_MS 30000
 #define UPSERT_MAX 1000
 #define DELETES_MAX 64
 
@@ -28,6 +29,28 @@ static void send_in(struct client *c, uint64_t ms)
         return;
     c->services_late = ms > SOON_MS;
     env_timer_start(c->services_timer, on_timer, ms);
+}
+
+static void resync_cb(void *user)
+{
+    struct client *c = user;
+    list_for_each (it, &c->services.all) {
+        struct service_book *b = list_item(it, struct service_book, node);
+        /* The servers ignore late registrations of an allocation that has ended. */
+        for (size_t i = 0; i < b->n && !b->ar->done; i++)
+            if (streq(b->entries[i].is->provider, "nomad"))
+                b->entries[i].wrong = b->entries[i].known = true;
+    }
+    send_in(c, SOON_MS);
+}
+
+/* A request that got no response, or that the previous agent process sent, may still wait at a
+ * server and overwrite a later request. The client therefore sends all services once more after
+ * such requests have had time to arrive. */
+static void schedule_resync(struct client *c)
+{
+    if (!c->env.stopping)
+        env_timer_start(c->services_resync_timer, resync_cb, RESYNC_MS);
 }
 
 const char *client_service_status(const struct alloc_runner *ar, const struct service_instance *is)
@@ -62,6 +85,8 @@ static void answered(struct client *c, const struct rpc_call *call, struct told 
     c->services_calls--;
     if (!taken)
         log_warn("client", "cannot tell of services: %s", call->err.text);
+    if (!taken && call->code >= 500)
+        schedule_resync(c);
     send_in(c, taken ? 0 : call->code < 500 ? REFUSED_MS : RETRY_MS);
 }
 
@@ -165,4 +190,5 @@ void client_services_again(struct client *c)
     list_for_each (it, &c->services.all) /* the node may have another address now */
         client_soon(c, list_item(it, struct service_book, node)->ar);
     service_books_doubt(&c->services);
+    schedule_resync(c);
 }

@@ -10,7 +10,7 @@ foreach name : [
   'network_text',
   'node',
   'plugin',
-  'servers', 'service_books', 'services',
+  'servers', 'service_books', 'service_resync', 'services',
   'source_vault',
   'steps',
   'sources',
