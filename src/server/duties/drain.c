@@ -114,7 +114,7 @@ static bool has_data_to_give(const struct pass *p, const struct allocation *x, b
         next = state_get_alloc(p->snap, &next->next_allocation);
     }
     const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
-    return next ? there && there->status == NODE_READY && alloc_is_needed_by(x, next)
+    return next ? there && !node_is_away(there) && alloc_is_needed_by(x, next)
                 : !over && (last != x || is_told(x)) && is_awaited(p, last);
 }
 

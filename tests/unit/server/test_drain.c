@@ -211,6 +211,31 @@ static void a_node_is_needed_until_its_data_are_elsewhere(void **state)
     assert_string_equal(look(f, NOW, NULL), "done");
 }
 
+/* A node is "initializing" from the start of its agent until its first heartbeat. */
+static void a_drain_waits_while_the_agent_that_takes_the_data_restarts(void **state)
+{
+    struct fx *f = *state;
+    set_up(f, 1);
+    struct job *j = fx_job(f, "data", 1);
+    ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->migrate = true;
+    fx_add_job(f, j, 3);
+    place(f, 31, 1);
+    drain(f, 1, strategy(f, -NSEC_SEC, false));
+    assert_string_equal(look(f, NOW, NULL), "a31");
+    replace(f, 31, 32, 2);
+    report(f, 31, ALLOC_COMPLETE, TRI_UNSET);
+    struct command *c = fx_command(f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', 2);
+    c->node_status.status = NODE_INIT;
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_string_equal(look(f, NOW, NULL), "");
+    c = fx_command(f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', 2);
+    c->node_status.status = NODE_DOWN;
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_string_equal(look(f, NOW, NULL), "done");
+}
+
 static void describe(struct fx *f, unsigned alloc, const char *description)
 {
     struct command *c = fx_command(f, CMD_ALLOC_CLIENT);
@@ -398,6 +423,7 @@ int main(void)
         T(system_jobs_go_once_the_others_have_ended),
         T(system_jobs_stay_if_wanted),
         T(a_node_is_needed_until_its_data_are_elsewhere),
+        T(a_drain_waits_while_the_agent_that_takes_the_data_restarts),
         T(a_node_is_needed_while_its_data_pass_from_one_to_the_next),
         T(a_cycle_of_replacements_does_not_hang_a_drain),
         T(a_drain_is_told_at_the_node),
