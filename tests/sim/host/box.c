@@ -52,6 +52,11 @@ void box_init(struct box *b, struct server_env *world, const struct box_ops *ops
     list_init(&b->asks);
 }
 
+void box_agent_died(struct box *b)
+{
+    b->dead_agent_work_until = b->work_until;
+}
+
 void box_cut_power(struct box *b)
 {
     box_forget_units(b);
@@ -179,5 +184,8 @@ void env_work_queue(struct client_env *env, struct env_work *w)
     *j = (struct queued){here, w};
     w->env = env;
     list_add_tail(&env->works, &w->node);
-    box_later(here, box_moment(here), on_worked, j);
+    nsec_t now = here->world->mono(here->world), due = now + box_moment(here);
+    due = MAX(due, here->dead_agent_work_until);
+    here->work_until = MAX(here->work_until, due);
+    box_later(here, due - now, on_worked, j);
 }

@@ -46,7 +46,9 @@ struct box {
     VEC(struct uuid) dirs;     /* of allocations */
     VEC(struct uuid) networks; /* likewise */
     VEC(struct box_data) data;
-    struct list asks; /* on their way to systemd, or not answered yet */
+    nsec_t work_until;            /* When the last work that was queued so far is due. */
+    nsec_t dead_agent_work_until; /* The same at the last death of the agent. */
+    struct list asks;             /* on their way to systemd, or not answered yet */
 };
 
 /* Sets the clocks and random numbers of all code that runs outside of a machine. With NULL, the
@@ -57,6 +59,9 @@ void box_enter(struct box *b);
 struct box *box_here(void);
 void box_init(struct box *b, struct server_env *world, const struct box_ops *ops, uint64_t seed,
               uint64_t number);
+/* The agent's process has ended. Its queued work may still take effect, but not after any work of
+ * the next agent: nomad-helper serves one request at a time, in the order of their arrival. */
+void box_agent_died(struct box *b);
 /* Nothing runs any more, and what was not synced is lost. Its agent is dead. */
 void box_cut_power(struct box *b);
 /* Everything is lost. */

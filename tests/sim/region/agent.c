@@ -323,6 +323,7 @@ static void die(struct agent *m)
 {
     box_enter(&m->box);
     m->c = client_free(m->c);
+    box_agent_died(&m->box);
     m->in_touch_since = 0;
 }
 
