@@ -223,12 +223,13 @@ static void check_done(const struct agent *m, const struct alloc_runner *ar)
                        ar->home.alloc->name);
 }
 
-static bool was_wiped(const struct agent *m, const struct uuid *alloc)
+static bool was_wiped(const struct agent *m, const struct uuid *alloc,
+                      const struct allocation *heir)
 {
-    size_t i = 0;
-    while (i < m->wiped.n && !uuid_eq(&m->wiped.items[i], alloc))
-        i++;
-    return i < m->wiped.n;
+    for (size_t i = 0; i < m->wiped.n; i++)
+        if (uuid_eq(&m->wiped.items[i].alloc, alloc))
+            return heir->create_index <= m->wiped.items[i].owed_until;
+    return false;
 }
 
 /* Whose data it should have; NULL: nobody's, or they may be lost. */
@@ -257,10 +258,10 @@ static void check_data(struct agent *m, const struct alloc_runner *ar)
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
     const struct allocation *a = bequeather(snap, ar);
     const struct agent *had = a ? &m->g->agents[a->node_id.b[0] / 2] : NULL;
-    if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id)))
+    if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id, ar->home.alloc)))
         world_fail(&m->g->w, "host %u starts %s (%.8s) without the data that host %u %s",
                    m->h->number, ar->home.alloc->name, UUID_Z(&ar->home.id), had->h->number,
-                   was_wiped(had, &a->id) ? "had when it was drained" : "has");
+                   was_wiped(had, &a->id, ar->home.alloc) ? "had when it was drained" : "has");
 }
 
 static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_code)
@@ -507,13 +508,14 @@ static void must_not_run(struct box *b, const struct unit_name_parts *task, void
                    ar->home.alloc->name);
 }
 
-void agent_check_empty(struct agent *m)
+void agent_check_empty(struct agent *m, uint64_t owed_until)
 {
     if (is_in_touch(m))
         box_each_task(&m->box, must_not_run, NULL);
     while (m->box.data.n) {
         const struct box_data d = m->box.data.items[0];
-        if (!d.aside && vec_push(&m->wiped, d.alloc) < 0)
+        const struct wiped wiped = {d.alloc, owed_until};
+        if (!d.aside && vec_push(&m->wiped, wiped) < 0)
             abort();
         box_set_data(&m->box, &d.alloc, d.aside, false);
     }

@@ -55,6 +55,12 @@ struct given_up {
     nsec_t at; /* its last change */
 };
 
+/* The data of an allocation that were deleted when their host had been drained. */
+struct wiped {
+    struct uuid alloc;
+    uint64_t owed_until; /* Allocations created after this index have no claim to the data. */
+};
+
 struct agent { /* a client agent, and its machine */
     struct region *g;
     struct host *h;
@@ -66,7 +72,7 @@ struct agent { /* a client agent, and its machine */
     uint64_t listed;                 /* index of the last list of what is to run there */
     VEC(struct uuid) done;           /* batch work that has ended well since the host started */
     VEC(struct uuid) cut_short;      /* batch work that was stopped */
-    VEC(struct uuid) wiped;          /* whose data went, as people do once a host is drained */
+    VEC(struct wiped) wiped;         /* whose data went, as people do once a host is drained */
     VEC(struct given_up) given_up;
     struct random_stream crashes, server_choices;
 };
@@ -140,7 +146,7 @@ void agent_init(struct region *g, size_t number);
 void agent_free(struct agent *m);
 size_t agent_end(const struct agent *m);
 /* Its drain is over, and its disk is emptied. */
-void agent_check_empty(struct agent *m);
+void agent_check_empty(struct agent *m, uint64_t owed_until);
 /* The servers are about to forget it. */
 void agent_note_reaped(struct agent *m, const struct allocation *a);
 /* What runs on all hosts against what the servers say. */

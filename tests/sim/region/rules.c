@@ -66,6 +66,14 @@ static uint64_t hash_now(const struct voter *m)
     return state_hash(snap) | 1;
 }
 
+/* After its deadline, a drain waits only for replacements that have been placed. */
+static uint64_t data_owed_until(const struct node *n, const struct command *c)
+{
+    const struct node_event *completed = n->events.n ? n->events.items[n->events.n - 1] : NULL;
+    bool late = completed && smap_get(&completed->details, "deadline_reached");
+    return late ? c->node_drained.seen_index : UINT64_MAX;
+}
+
 /* What an entry says ended. */
 static void check_ends(struct region *g, const struct command *c)
 {
@@ -78,7 +86,7 @@ static void check_ends(struct region *g, const struct command *c)
     for (size_t i = 0; c->type == CMD_NODE_DRAINED && i < c->node_drained.ids.n; i++) {
         const struct node *n = state_get_node(snap, &c->node_drained.ids.items[i]);
         if (n && !n->drain && !g->restored_at) /* else the state may not know of all there is */
-            agent_check_empty(&g->agents[n->id.b[0] / 2]);
+            agent_check_empty(&g->agents[n->id.b[0] / 2], data_owed_until(n, c));
     }
 }
 
