@@ -17,6 +17,7 @@ CPPCHECK += ["--suppress=missingIncludeSystem", "--suppress=nullPointerRedundant
 CPPCHECK += ["--template={file}:{line}: {message} [{id}]", "-D_GNU_SOURCE", "-Isrc", "-I."]
 # The tools around the tests. The tests themselves need no type annotations.
 TYPED = ["tests/runner.py", "tests/cluster/installation.py", "tests/cluster/peers.py"]
+TYPED += ["tests/cluster/peer_servers.py", "tests/cluster/consul_login.py"]
 
 
 def output(argv: list[str]) -> tuple[int, str]:

@@ -45,9 +45,9 @@ foreach what, libraries : fuzzers
     executable(
       'fuzz_' + what,
       'fuzz_' + what + '.c',
-      'fixed_random.c',
+      'repeatable.c',
       dependencies: libraries,
-      link_args: '-fsanitize=fuzzer',
+      link_args: ['-fsanitize=fuzzer', '-Wl,--wrap=LLVMFuzzerTestOneInput'],
     )
   else
     replay = executable(

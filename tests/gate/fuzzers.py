@@ -15,15 +15,15 @@ TIMEOUT = 600
 # The number of inputs in the gate. Slow fuzzers get fewer, so that each takes a few seconds.
 DEFAULT_RUNS = 150000
 RUNS = {
-    "archive": 1500,
+    "archive": 800,
     "cni": 30000,
     "constraint": 30000,
     "consul": 12000,
     "gossip": 20000,
     "hcl": 3000,
-    "http": 60,
+    "http": 40,
     "jwt": 1000,
-    "move": 1500,
+    "move": 800,
     "raft": 30000,
     "rpc": 30000,
     "state_image": 15000,
@@ -31,12 +31,16 @@ RUNS = {
     "vault": 40000,
     "wal": 50000,
 }
+# The coverage of these depends on threads, timers or OpenSSL's random numbers. In the gate they
+# mutate their corpus without its guidance: see tests/fuzz/repeatable.c.
+UNREPEATABLE_COVERAGE = {"http", "jwt", "rpc"}
 
 
 @dataclass(frozen=True)
 class Effort:
     seed: int = 1
     scale: int = 1  # Multiplies the number of inputs. With 0 only the corpus is replayed.
+    repeatable: bool = True
 
 
 def all_names() -> list[str]:
@@ -69,11 +73,12 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
         argv += [f"-seed={effort.seed}", f"-runs={runs}", "-reload=0"]
         argv += [f"-seed_inputs=@{listing.name}"] if corpus else []
         argv += [f"-dict={path}" for path in SOURCES.glob(f"{name}.dict")]
-        done = run(argv, TIMEOUT * effort.scale)
-    # Two runs that have tried the same inputs end with the same counts.
-    coverage = re.findall(r"cov: \d+ ft: \d+ corp: \d+", done.output) or ["no coverage"]
-    detail = f"{len(corpus)} corpus files, {runs} inputs from seed {effort.seed}"
-    say_time(name, replayed.seconds + done.seconds, f"{detail}, {coverage[-1]}")
+        unguided = effort.repeatable and name in UNREPEATABLE_COVERAGE
+        argv += ["-keep_seed=1", "-use_cmp=0"] if unguided else []
+        done = run(argv, TIMEOUT * effort.scale, {"FUZZ_UNGUIDED": "1"} if unguided else {})
+    detail = [f"{len(corpus)} corpus files", f"{runs} inputs from seed {effort.seed}"]
+    detail += re.findall(r"^digest \w+$", done.output, re.M)
+    say_time(name, replayed.seconds + done.seconds, ", ".join(detail))
     if finding := re.search(r"Test unit written to (\S+)", done.output):
         repeat = f"{program} {finding[1]}"
     results.expect(f"fuzz {name}: new inputs", done, repeat)

@@ -52,7 +52,7 @@ def read_report(report: Path, log: Path) -> tuple[list[Case], dict[str, float]]:
         outcome, text = PASSED, ""
         for child in element:
             if child.tag in ("failure", "error"):
-                outcome, text = FAILED, child.text or child.attrib.get("message", "")
+                outcome, text = FAILED, "".join(child.itertext())
             elif child.tag == "skipped" and outcome != FAILED:
                 outcome, text = SKIPPED, child.get("message", "")
         seconds[file] += float(element.get("time", "0"))

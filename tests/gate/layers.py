@@ -19,10 +19,25 @@ from sim import seeds
 # Tests on real hosts wait more than they compute.
 CLUSTER_WORKERS = min(2 * CPUS, 8)
 # These files take longest. They start first, so that no worker is left alone with one at the end.
-LONG_FILES: list[str] = []
+LONG_FILES = [
+    "test_disconnect.py",
+    "test_gossip.py",
+    "test_remote.py",
+    "test_members.py",
+    "test_turns.py",
+    "test_variables.py",
+    "test_vault.py",
+    "test_tls.py",
+]
 # These files keep the processors busy. They run before the others, whose heartbeats and short
 # leases must not have to compete with them.
-BUSY_FILES: list[str] = []
+BUSY_FILES = [
+    "test_programs.py",
+    "test_package.py",
+    "test_walk.py",
+    "test_ui.py",
+    "test_networks.py",
+]
 BENCHMARK_TIMEOUT = 600
 # The caller's PATH comes last: it may have vault, consul or micromamba.
 WIDE_PATH = {"PATH": f"{ENVIRONMENT['PATH']}:{os.environ.get('PATH', '')}"}
@@ -98,7 +113,7 @@ class Layers:
         self.download("Vault and Consul", PYTHON, "tests/cluster/peers.py")
         if "like_nomad" in self.host_options.pytest_arguments:
             files = [f for f in files if "like_nomad" in checks.read(f"tests/cluster/{f}")]
-        files = [*(file for file in LONG_FILES if file in files), *files]
+        files = [*(file for file in BUSY_FILES + LONG_FILES if file in files), *files]
         batches = [[file] for file in dict.fromkeys(files)]
         layer = hosts.Layer(ROOT / "tests/cluster", self.host_options, self.results)
         cases = layer.run_together([b for b in batches if b[0] in BUSY_FILES], CPUS)

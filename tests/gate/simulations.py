@@ -18,19 +18,32 @@ def command(row: Row, build: Path) -> list[str]:
     return [str((build / row.program).relative_to(ROOT)), *row.arguments()]
 
 
-def run_row(row: Row, build: Path, results: Results) -> None:
+def name_of(row: Row) -> str:
+    return shlex.join([Path(row.program).name, *row.arguments()])
+
+
+def run_row(row: Row, build: Path, results: Results) -> str | None:
+    """Returns the digests of the simulated histories, or None if the row failed."""
     done = run(command(row, build), TIMEOUT)
-    name = shlex.join([Path(row.program).name, *row.arguments()]) + f" ({row.build})"
-    digest = re.search(r"digest \w+", done.output)
-    say_time(name, done.seconds, digest[0] if digest else "")
+    name = f"{name_of(row)} ({row.build})"
+    digests = ", ".join(re.findall(r"(?:schedule|history) [0-9a-f]{8,}", done.output))
+    say_time(name, done.seconds, digests)
     failures = re.findall(r"^seed (\d+): (.*)", done.output, re.M) if not done.ok else []
     for seed, why in failures:
         repeat = shlex.join(command(replace(row, first=int(seed), count=1), build))
-        results.fail(f"{Path(row.program).name} seed {seed}", why, repeat)
+        results.fail(f"{Path(row.program).name} seed {seed}", why, repeat, done.tail(30))
     if not failures:
         results.expect(name, done, shlex.join(command(row, build)))
+    return digests if done.ok else None
 
 
 def run_rows(rows: list[Row], builds: Builds, results: Results) -> None:
-    runnable = [(row, build) for row in rows if (build := builds.get(row.build))]
-    in_parallel(lambda pair: run_row(*pair, results), runnable)
+    """Runs each distinct row once. Rows that differ only in their build must give one history."""
+    distinct = dict.fromkeys(replace(row, reason="") for row in rows)
+    runnable = [(row, build) for row in distinct if (build := builds.get(row.build))]
+    digests = in_parallel(lambda pair: run_row(*pair, results), runnable)
+    seen: dict[str, str] = {}
+    for (row, _), digest in zip(runnable, digests):
+        if digest is not None and seen.setdefault(name_of(row), digest) != digest:
+            why = "the two builds simulate different histories"
+            results.fail(name_of(row), why, f"tests/run sim {Path(row.program).name}")

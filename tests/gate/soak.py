@@ -65,7 +65,7 @@ class Soak:
 
     def fuzz(self) -> None:
         if build := self.builds.get("fuzz"):
-            effort = fuzzers.Effort(self.seed, FUZZ_SCALE)
+            effort = fuzzers.Effort(self.seed, FUZZ_SCALE, repeatable=False)
             fuzzers.run_fuzzers(fuzzers.all_names(), build, effort, self.results)
 
     def fresh_roots(self) -> None:
