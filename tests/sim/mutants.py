@@ -1,23 +1,27 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Takes one rule out at a time and lets a simulator look for the harm.
+"""Removes one rule at a time from the code and checks that a simulator reports the harm.
 
-usage: tests/sim/mutants.py raft|region [--seeds 10000] [--build build-bench] [WORD...]
-
-Prints a table of tests/sim/README.md: rule, first failing seed, what was seen.
-With words, only rules that contain one of them. BUILD is a meson build directory with the tests in
-it, up to date.
+By default, each mutant must be killed by the seed that seeds.txt lists for it, and that seed must
+pass on the unchanged code. With --search, the program looks for a killing seed and prints the line
+for seeds.txt. Mutants are compiled in a temporary directory; no source file is changed.
 """
 
 import argparse
-import glob
-import os
+import dataclasses
+import json
+import pathlib
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import seeds
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+REASON_PREFIX = "mutant: "
+VERIFY_TIMEOUT_S = 600  # A mutant may loop for ever. One seed takes seconds at most.
 
 # (rule, file, text, text without the rule)
 RAFT = [
@@ -119,7 +123,7 @@ RAFT = [
         "    if",
     ),
     (
-        "... and nobody would who hears a leader",
+        "a server that hears a leader grants no pre-vote",
         "src/raft/election.c",
         "m->term > r->hard.term && !raft_leader_is_fresh(r) && log_is_current(r, m)",
         "m->term > r->hard.term && log_is_current(r, m)",
@@ -131,13 +135,13 @@ RAFT = [
         "r->round",
     ),
     (
-        "... in a round begun after the question",
+        "a read is confirmed in a round begun after the request",
         "src/raft/leader.c",
         "    raft_broadcast(r, RAFT_HEARTBEAT);\n    struct raft_pending_read",
         "    struct raft_pending_read",
     ),
     (
-        "... and for the term's first entry",
+        "a read waits for the term's first entry",
         "src/raft/leader.c",
         ".index = MAX(r->commit, r->noop)",
         ".index = r->commit",
@@ -149,7 +153,7 @@ RAFT = [
         "false",
     ),
     (
-        "none before the term's first entry is committed",
+        "no server changes before the term's first entry is committed",
         "src/raft/config.c",
         "    if (r->commit < r->noop || ",
         "    if (",
@@ -163,7 +167,7 @@ RAFT = [
         "    return &r->configs.items[i];",
     ),
     (
-        "... and goes with its entry",
+        "a change of servers is undone when its entry is removed",
         "src/raft/raft.c",
         "    raft_drop_configs(r, from);\n",
         "",
@@ -201,7 +205,8 @@ RAFT = [
     (
         "entries read back from the disk are sent only if they are still the log's",
         "src/raft/progress.c",
-        "        if (!raft_log_term(&r->log, ev->index + i, &term) || ev->entries[i]->term != term)",
+        "        if (!raft_log_term(&r->log, ev->index + i, &term) ||"
+        " ev->entries[i]->term != term)",
         "        if (!raft_log_term(&r->log, ev->index + i, &term))",
     ),
     (
@@ -213,13 +218,15 @@ RAFT = [
     (
         "a write is synced before it counts",
         "src/raft-io/wal.c",
-        "    if (r >= 0)\n        r = w->fs->sync(w->fs->ctx, w->fd);\n    if (r < 0) {\n        uint64_t file",
+        "    if (r >= 0)\n        r = w->fs->sync(w->fs->ctx, w->fd);\n    if (r < 0) {\n"
+        "        uint64_t file",
         "    if (r < 0) {\n        uint64_t file",
     ),
     (
         "the manifest is replaced in one step",
         "src/raft-io/manifest.c",
-        "    if (r >= 0)\n        r = fs->sync_dir(fs->ctx, dir);\n    return r < 0 ? err_errno(err, r, \"%s\", path.z) : 0;",
+        "    if (r >= 0)\n        r = fs->sync_dir(fs->ctx, dir);\n"
+        "    return r < 0 ? err_errno(err, r, \"%s\", path.z) : 0;",
         "    return r < 0 ? err_errno(err, r, \"%s\", path.z) : 0;",
     ),
 ]
@@ -237,7 +244,7 @@ REGION = [
         ".doubtful = false",
     ),
     (
-        "... but for one that the leader vouches for",
+        "a client follows an older list that the leader confirms",
         "src/client/node/listing.c",
         ".doubtful = less && !consistent",
         ".doubtful = less",
@@ -259,12 +266,6 @@ REGION = [
         "src/server/apply/fsm_plan.c",
         "!name_is_free(names, key, old)",
         "false",
-    ),
-    (
-        "batch work that ended while it was to be moved is not done again",
-        "src/server/apply/fsm_plan.c",
-        "return x && x->client_status == ALLOC_COMPLETE",
-        "return false && x->client_status == ALLOC_COMPLETE",
     ),
     (
         "who was declared lost does not live again",
@@ -291,7 +292,7 @@ REGION = [
         "return !alloc_terminal(x) &&\n           !(x->job->type",
     ),
     (
-        "... and when no data are there that somebody still reads",
+        "a drain waits until the data of its allocations have been read",
         "src/server/duties/drain.c",
         "empty = empty && !has_data_to_give(p, x, over);",
         "(void)has_data_to_give(p, x, over);",
@@ -332,8 +333,38 @@ REGION = [
         "if (!held_has(held, n->resources->cpu->reservable_cores.items[i]))",
         "",
     ),
+    (
+        "a client sends its services again after requests that may arrive late",
+        "src/client/node/client_services.c",
+        "    if (!c->env.stopping)\n",
+        "    if (false)\n",
+    ),
+    (
+        "an allocation is torn down only after its end is on disk",
+        "src/client/alloc/alloc_runner.c",
+        "ar->recording_end || ",
+        "",
+    ),
+    (
+        "before its deadline, a drain waits for a replacement that is not placed yet",
+        "src/server/duties/drain.c",
+        "!over && (last != x || is_told(x)) && is_awaited(p, last)",
+        "false",
+    ),
+    (
+        "a drain waits for data while the agent that takes them restarts",
+        "src/server/duties/drain.c",
+        "!node_is_away(there)",
+        "there->status == NODE_READY",
+    ),
 ]
 SERVER = [
+    (
+        "batch work that ended while it was to be moved is not done again",
+        "src/server/apply/fsm_plan.c",
+        "return x && x->client_status == ALLOC_COMPLETE",
+        "return false && x->client_status == ALLOC_COMPLETE",
+    ),
     (
         "batch work that a drain has ended is not placed again",
         "src/sched/reconcile_group.c",
@@ -347,81 +378,226 @@ SERVER = [
         "    if (false)\n",
     ),
 ]
+# These mutants show that --check-streams can fail.
+RAFT_STREAMS = [
+    (
+        "faults of the consensus simulation do not draw from a link's stream",
+        "tests/sim/raft/trouble.c",
+        "random_stream_fork(&s->faults)",
+        "random_stream_fork(&s->nodes[0].links[1])",
+    ),
+]
+REGION_STREAMS = [
+    (
+        "network delays do not draw from the stream of the users' actions",
+        "tests/sim/region/post.c",
+        "struct random_stream *link = &g->links[from][to];",
+        "struct random_stream *link = &g->users;",
+    ),
+]
+SERVER_STREAMS = [
+    (
+        "users act at times that do not depend on the server's timers",
+        "tests/sim/server/alone.c",
+        "        w->v.now = until;\n",
+        "        w->v.now = MAX(until, venv_next(&w->v) - 1);\n",
+    ),
+]
 
-# The simulator's program in the build directory, and its rules.
-SIMULATORS = {"raft": ("tests/sim/raft/raft_sim", RAFT), "region": ("tests/sim/region/region_sim", REGION)}
-SIMULATORS["server"] = ("tests/sim/server/server_sim", SERVER)
+# No seed is known to kill these mutants. README.md says why the rules stay. Only --search with a
+# word that selects them runs them.
+SURVIVORS = {
+    "votes compare what is on the disk",
+    "entries read back from the disk are sent only if they are still the log's",
+    "what a change of term overtakes is not reported",
+    "a name lives once",
+    "who was declared lost does not live again",
+    "nothing begins before the units are known",
+    "before its deadline, a drain waits for a replacement that is not placed yet",
+    "batch work that a drain has ended is not replaced when its node is lost",
+}
 
 
-def users(header):
-    """Sources of the header's directory: they see it inlined."""
-    return glob.glob(f"{ROOT}/{os.path.dirname(header)}/*.c")
+@dataclasses.dataclass(frozen=True)
+class Mutant:
+    simulator: str  # A key of seeds.PROGRAMS.
+    flags: tuple[str, ...]  # The flags with which --search runs the simulator.
+    rule: str
+    file: str
+    old: str
+    new: str
+
+    @property
+    def program(self) -> str:
+        return seeds.PROGRAMS[self.simulator]
 
 
-def build(file, old, new, where, directory, program):
-    """The simulator with one file changed; the rest comes from the build directory."""
-    with open(f"{ROOT}/{file}", encoding="utf-8") as source:
-        text = source.read()
-    if text.count(old) != 1:
-        sys.exit(f"{file}: the text to replace occurs {text.count(old)} times:\n{old}")
-    changed = f"{where}/{file}"
-    os.makedirs(os.path.dirname(changed))
-    with open(changed, "w", encoding="utf-8") as target:
-        target.write(text.replace(old, new))
-    link = subprocess.run(
-        ["ninja", "-C", f"{ROOT}/{directory}", "-t", "commands", "-s", program],
-        stdout=subprocess.PIPE,
-        text=True,
-        check=True,
-    ).stdout.splitlines()[-1]
-    # Its own objects come first, so the linker takes no other copy out of a library.
-    own = f"{program}.p/{os.path.basename(file)}.o"
-    objects = []
-    for source in users(file) if file.endswith(".h") else [changed]:
-        objects.append(f"{where}/{len(objects)}.o")
-        subprocess.run(
-            ["gcc", "-c", "-O2", "-std=gnu17", "-D_GNU_SOURCE", "-fno-strict-aliasing", "-w"]
-            + ["-I", f"{where}/src", "-I", where, "-I", f"{ROOT}/src", "-I", ROOT]
-            + ["-I", f"{ROOT}/{directory}/src", "-I", "/usr/include/libnl3"]
-            + ["-o", objects[-1], source],
-            check=True,
+MUTANTS = [
+    Mutant(simulator, tuple(flags.split()), *change)
+    for simulator, flags, changes in (
+        ("raft_sim", "", RAFT),
+        ("raft_sim", "--check-streams", RAFT_STREAMS),
+        ("region_sim", "", REGION),
+        ("region_sim", "--check-streams", REGION_STREAMS),
+        ("server_sim", "--no-kills", SERVER),
+        ("server_sim", "--no-kills --check-streams", SERVER_STREAMS),
+    )
+    for change in changes
+]
+
+
+class MutantError(Exception):
+    """A mutant cannot be built, or it is not killed as listed."""
+
+
+def run_tool(argv: list[str], directory: pathlib.Path) -> str:
+    done = subprocess.run(argv, cwd=directory, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise MutantError(f"{shlex.join(argv)[:200]} failed:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def mutated_text(mutant: Mutant) -> str:
+    text = (ROOT / mutant.file).read_text(encoding="utf-8")
+    if text.count(mutant.old) != 1:
+        raise MutantError(f"{mutant.file} has the text to replace {text.count(mutant.old)} times")
+    return text.replace(mutant.old, mutant.new)
+
+
+def compile_command(build: pathlib.Path, source: pathlib.Path) -> list[str]:
+    """Returns the build's command for a source file, without its input and its outputs."""
+    for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
+        if (build / entry["file"]).resolve() == source:
+            argv = shlex.split(entry["command"])
+            return argv[: argv.index("-MD")]
+    raise MutantError(f"{build} does not compile {source}")
+
+
+def build_mutant(mutant: Mutant, build: pathlib.Path, scratch: pathlib.Path) -> pathlib.Path:
+    """Links the simulator with one changed file. All other objects come from the build."""
+    original, changed = ROOT / mutant.file, scratch / mutant.file
+    changed.parent.mkdir(parents=True)
+    changed.write_text(mutated_text(mutant), encoding="utf-8")
+    # A changed header takes effect in the sources of its directory.
+    sources = sorted(original.parent.glob("*.c")) if original.suffix == ".h" else [original]
+    objects = [str(scratch / f"{source.name}.o") for source in sources]
+    for source, output in zip(sources, objects):
+        argv = compile_command(build, source)
+        argv += ["-w", "-iquote", str(scratch / "src"), "-o", output]
+        run_tool([*argv, "-c", str(changed if source == original else source)], build)
+    commands = run_tool(["ninja", "-t", "commands", "-s", mutant.program], build)
+    link = shlex.split(commands.splitlines()[-1])
+    # The new objects come first, so the linker takes no other copy out of a library.
+    program = scratch / "simulator"
+    at = link.index("-o")
+    link[at + 1 : at + 2] = [str(program), *objects]
+    if original.parent == (ROOT / mutant.program).parent:
+        link = [word for word in link if word != f"{mutant.program}.p/{original.name}.o"]
+    run_tool(link, build)
+    return program
+
+
+def first_failure(
+    program: pathlib.Path, arguments: list[str], timeout: int | None
+) -> tuple[int, str] | None:
+    """Returns the first failing seed and its reason, or None if all seeds pass."""
+    argv = [str(program), *arguments, "--failures", "1"]
+    try:
+        done = subprocess.run(
+            argv, capture_output=True, text=True, errors="replace", check=False, timeout=timeout
         )
-    link = link.replace(f"-o {program} ", f"-o {where}/sim " + " ".join(objects) + " ", 1)
-    subprocess.run(link.replace(f" {own} ", " "), shell=True, cwd=f"{ROOT}/{directory}", check=True)
+    except subprocess.TimeoutExpired:
+        raise MutantError(f"the simulator did not end within {timeout} seconds") from None
+    if done.returncode == 0:
+        return None
+    match = re.search(r"^seed (\d+): (.*)$", done.stdout, re.MULTILINE)
+    if not match:
+        raise MutantError(f"status {done.returncode} without a failing seed:\n{done.stderr}")
+    return int(match[1]), match[2]
 
 
-def look(mutant, seeds, directory, program):
-    rule, file, old, new = mutant
-    with tempfile.TemporaryDirectory() as where:
-        build(file, old, new, where, directory, program)
-        run = subprocess.run(
-            [f"{where}/sim", "--seeds", str(seeds), "--failures", "1"],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            check=False,
-        )
-    found = re.search(r"^seed (\d+)(?: \([^)]*\))?: (?:after [\d.]+ s, )?(.*)$", run.stdout, re.M)
-    if found:
-        return found.group(1), found.group(2)
-    lines = run.stdout.strip().splitlines() or [f"signal {-run.returncode}"]
-    return ("–", "nothing") if run.returncode == 0 else ("?", lines[-1])
+def verify(mutant: Mutant, build: pathlib.Path, rows: list[seeds.Row]) -> str:
+    reason = REASON_PREFIX + mutant.rule
+    listed = [row for row in rows if (row.program, row.reason) == (mutant.program, reason)]
+    if len(listed) != 1:
+        raise MutantError(f"seeds.txt has {len(listed)} lines for this mutant instead of one")
+    arguments = listed[0].arguments()
+    if failure := first_failure(build / mutant.program, arguments, VERIFY_TIMEOUT_S):
+        raise MutantError(f"seed {failure[0]} fails without the mutant: {failure[1]}")
+    with tempfile.TemporaryDirectory() as scratch:
+        program = build_mutant(mutant, build, pathlib.Path(scratch))
+        failure = first_failure(program, arguments, VERIFY_TIMEOUT_S)
+    if not failure:
+        raise MutantError(f"seed {listed[0].first} does not kill it; --search finds another seed")
+    return f"killed: {mutant.rule}: seed {failure[0]}: {failure[1]}"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("simulator", choices=SIMULATORS)
-    parser.add_argument("--seeds", type=int, default=10000)
-    parser.add_argument("--build", default="build-bench")
-    parser.add_argument("words", nargs="*")
-    args = parser.parse_intermixed_args()
-    program, mutants = SIMULATORS[args.simulator]
-    print("| without this rule | seed | the simulator says |\n| --- | --- | --- |")
-    for mutant in mutants:
-        if not args.words or any(word in mutant[0] for word in args.words):
-            seed, text = look(mutant, args.seeds, args.build, program)
-            print(f"| {mutant[0]} | {seed} | {text} |", flush=True)
+def search(mutant: Mutant, build: pathlib.Path, first: int, count: int) -> str:
+    with tempfile.TemporaryDirectory() as scratch:
+        program = build_mutant(mutant, build, pathlib.Path(scratch))
+        arguments = ["--seed", str(first), "--seeds", str(count), *mutant.flags]
+        failure = first_failure(program, arguments, None)
+    if not failure:
+        raise MutantError(f"no seed from {first} to {first + count - 1} kills it")
+    seed, harm = failure
+    if first_failure(build / mutant.program, ["--seed", str(seed), *mutant.flags], None):
+        raise MutantError(f"seed {seed} fails without the mutant, too")
+    print(f"seed {seed}: {harm}", file=sys.stderr)
+    fields = " ".join([str(seed), *mutant.flags])
+    return f"{mutant.simulator:<16} release    {fields:<8} # {REASON_PREFIX}{mutant.rule}"
+
+
+def stale_rows(rows: list[seeds.Row]) -> list[str]:
+    """Returns the reasons of rows that name a mutant which does not exist or is a survivor."""
+    known = {REASON_PREFIX + mutant.rule for mutant in MUTANTS if mutant.rule not in SURVIVORS}
+    reasons = [row.reason for row in rows if row.reason.startswith(REASON_PREFIX)]
+    return [reason for reason in reasons if reason not in known]
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", default="build", help="a release build with the tests")
+    parser.add_argument("--simulator", choices=sorted({mutant.simulator for mutant in MUTANTS}))
+    parser.add_argument("--search", action="store_true", help="look for a killing seed")
+    parser.add_argument("--seed", type=int, default=1, help="the first seed of a search")
+    parser.add_argument("--seeds", type=int, default=10000, help="the length of a search")
+    parser.add_argument("words", nargs="*", help="select the rules that contain one of these")
+    return parser.parse_intermixed_args()
+
+
+def main() -> int:
+    args = parse_arguments()
+    build = (ROOT / args.build).resolve()
+    selected = [
+        mutant
+        for mutant in MUTANTS
+        if args.simulator in (None, mutant.simulator)
+        and (not args.words or any(word in mutant.rule for word in args.words))
+    ]
+    if not selected:
+        sys.exit("no mutant matches")
+    try:
+        rows = seeds.load()
+        run_tool(["ninja", "-C", str(build), *sorted({each.program for each in selected})], ROOT)
+    except (seeds.SeedsError, MutantError) as error:
+        sys.exit(str(error))
+    failed = stale_rows(rows)
+    for reason in failed:
+        print(f"FAILED: seeds.txt has a line for an unknown {reason}")
+    for mutant in selected:
+        try:
+            if mutant.rule in SURVIVORS and not (args.search and args.words):
+                mutated_text(mutant)
+                print(f"# known survivor: {mutant.rule}", flush=True)
+            elif args.search:
+                print(search(mutant, build, args.seed, args.seeds), flush=True)
+            else:
+                print(verify(mutant, build, rows), flush=True)
+        except MutantError as error:
+            print(f"FAILED: {mutant.rule}: {error}", flush=True)
+            failed.append(mutant.rule)
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

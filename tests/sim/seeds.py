@@ -20,15 +20,15 @@ PROGRAMS = {
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
 # 15 CPU seconds.
 SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
-    ("raft_sim", "release", (), 600, 12),
-    ("raft_sim", "sanitized", (), 150, 3),
+    ("raft_sim", "release", (), 600, 10),
+    ("raft_sim", "sanitized", (), 120, 3),
     ("raft_killer", "sanitized", ("--servers", "3"), 1, 2),
-    ("region_sim", "release", (), 30, 24),
-    ("region_sim", "sanitized", (), 8, 8),
+    ("region_sim", "release", (), 40, 26),
+    ("region_sim", "sanitized", (), 10, 8),
     ("server_sim", "release", ("--no-kills",), 180, 16),
-    ("server_sim", "release", (), 7, 6),
-    ("server_sim", "sanitized", ("--no-kills",), 45, 4),
-    ("server_anything", "sanitized", (), 20, 5),
+    ("server_sim", "release", (), 6, 8),
+    ("server_sim", "sanitized", ("--no-kills",), 40, 4),
+    ("server_anything", "sanitized", (), 40, 5),
 )
 
 
