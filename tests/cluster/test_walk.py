@@ -15,8 +15,10 @@ from cluster import wait_until
 from conftest import boot, drop, need_binary
 from peer_servers import Consul, Vault, require
 
-pytest.register_assert_rewrite("walk")
+pytest.register_assert_rewrite("walk", "walk_base", "walk_jobs", "walk_features", "walk_agent")
 import walk  # noqa: E402
+from walk_base import Walk  # noqa: E402
+from walk_features import template  # noqa: E402
 
 SEED = os.environ.get("NOMAD_TEST_SEED") or "1"
 SCALE = int(os.environ.get("NOMAD_TEST_SCALE") or 1)
@@ -66,9 +68,9 @@ def finished(host):
     if peers.find("consul"):
         servers["consul"] = Consul(host).start("root")
     config = jobs.CONFIG + "".join(walk.PEER_CONFIG[name] for name in servers)
-    one = walk.Walk(start_agent(host, config), SEED, servers)
+    one = Walk(start_agent(host, config), SEED, servers)
     try:
-        one.go(ROUNDS)
+        walk.go(one, ROUNDS)
     finally:
         print(*one.log, sep="\n")
         for name, seconds in one.seconds.most_common(10):
@@ -113,7 +115,7 @@ def test_a_rendering_outlives_an_update_of_its_allocation(own_host):
     host.run("mount", "--bind", "/var/tmp/held", RENDERER)
     agent = start_agent(host, jobs.CONFIG)
     text = '{{ file "local/in" }} {{ env "NOMAD_ALLOC_NAME" }}'
-    agent.run_job(jobs.job("held", in_task=walk.template("out", text)))
+    agent.run_job(jobs.job("held", in_task=template("out", text)))
     (alloc,) = agent.wait_allocs("held", "pending")
     wait_until(lambda: host.run("test", "-e", "/run/rendering"), what="the renderer")
     host.write(jobs.alloc_path(agent, alloc, "t/local/in"), "name:")

@@ -1,0 +1,428 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rules that mutants.py removes from the code, one at a time."""
+
+import dataclasses
+
+import seeds
+
+# (rule, file, text, text without the rule)
+RAFT = [
+    (
+        "only entries of the own term are committed by counting",
+        "src/raft/leader.c",
+        "if (index <= r->commit || !raft_log_term(&r->log, index, &term) || term != r->hard.term)",
+        "if (index <= r->commit || !raft_log_term(&r->log, index, &term))",
+    ),
+    (
+        "a follower acknowledges only what was checked against this leader",
+        "src/raft/follower.c",
+        ".index = MIN(r->verified, r->persisted),",
+        ".index = r->persisted,",
+    ),
+    (
+        "a follower acknowledges only what is on its disk",
+        "src/raft/follower.c",
+        ".index = MIN(r->verified, r->persisted),",
+        ".index = r->verified,",
+    ),
+    (
+        "what was checked counts for one term",
+        "src/raft/election.c",
+        "        r->verified = 0;\n",
+        "",
+    ),
+    (
+        "what was cut from the log no longer counts as persisted",
+        "src/raft/raft.c",
+        "    r->persisted = MIN(r->persisted, from - 1);\n",
+        "",
+    ),
+    (
+        "a leader's own copy counts once it is on its disk",
+        "src/raft/leader.c",
+        "agreed(r, r->persisted, offsetof(struct raft_peer, match))",
+        "agreed(r, raft_log_last(&r->log), offsetof(struct raft_peer, match))",
+    ),
+    (
+        "an entry is applied once it is on the own disk",
+        "src/raft/boot.c",
+        "return MIN(r->commit, r->persisted);",
+        "return r->commit;",
+    ),
+    (
+        "no message leaves before term and vote are on disk",
+        "src/raft/raft.c",
+        "    if (r->hard_seq > r->persisted_seq)\n        return;\n",
+        "",
+    ),
+    (
+        "a vote is kept",
+        "src/raft/election.c",
+        "        if (!uuid_eq(&r->hard.vote, &m->from))\n            r->hard_dirty = true;\n",
+        "",
+    ),
+    (
+        "a server's own vote counts once it is on its disk",
+        "src/raft/election.c",
+        "(r->hard_seq <= r->persisted_seq && !r->hard_dirty)",
+        "true",
+    ),
+    (
+        "one vote a term",
+        "src/raft/election.c",
+        "(free_vote || uuid_eq(&r->hard.vote, &m->from)) &&",
+        "",
+    ),
+    (
+        "votes go to no older log",
+        "src/raft/election.c",
+        "    return m->index_term > term || (m->index_term == term && m->index >= index);",
+        "    return true;",
+    ),
+    (
+        "a longer log of an older term is an older log",
+        "src/raft/election.c",
+        "    return m->index_term > term || (m->index_term == term && m->index >= index);",
+        "    return m->index >= index;",
+    ),
+    (
+        "votes compare what is on the disk",
+        "src/raft/election.c",
+        "    *ret_index = r->persisted;\n    if (!raft_log_term(&r->log, r->persisted, ret_term))",
+        "    *ret_index = raft_log_last(&r->log);\n"
+        "    if (!raft_log_term(&r->log, *ret_index, ret_term))",
+    ),
+    (
+        "a leader without its majority steps down",
+        "src/raft/leader.c",
+        "        if (!quorum_is_near(r)) {",
+        "        if (false && !quorum_is_near(r)) {",
+    ),
+    (
+        "who asks for votes must first find a majority that would give them",
+        "src/raft/election.c",
+        "    if (!alone(r))\n        precampaign(r);\n    else if",
+        "    if",
+    ),
+    (
+        "a server that hears a leader grants no pre-vote",
+        "src/raft/election.c",
+        "m->term > r->hard.term && !raft_leader_is_fresh(r) && log_is_current(r, m)",
+        "m->term > r->hard.term && log_is_current(r, m)",
+    ),
+    (
+        "a read waits for a majority to confirm the leader",
+        "src/raft/leader.c",
+        "r->reads.n ? agreed(r, r->round, offsetof(struct raft_peer, round)) : 0",
+        "r->round",
+    ),
+    (
+        "a read is confirmed in a round begun after the request",
+        "src/raft/leader.c",
+        "    raft_broadcast(r, RAFT_HEARTBEAT);\n    struct raft_pending_read",
+        "    struct raft_pending_read",
+    ),
+    (
+        "a read waits for the term's first entry",
+        "src/raft/leader.c",
+        ".index = MAX(r->commit, r->noop)",
+        ".index = r->commit",
+    ),
+    (
+        "one server changes at a time",
+        "src/raft/config.c",
+        "raft_configuration_index(r) > r->commit",
+        "false",
+    ),
+    (
+        "no server changes before the term's first entry is committed",
+        "src/raft/config.c",
+        "    if (r->commit < r->noop || ",
+        "    if (",
+    ),
+    (
+        "a change counts from the moment it is in the log",
+        "src/raft/internal.h",
+        "    return &r->configs.items[r->configs.n - 1];",
+        "    size_t i = r->configs.n - 1;\n"
+        "    while (i > 0 && r->configs.items[i].index > r->commit)\n        i--;\n"
+        "    return &r->configs.items[i];",
+    ),
+    (
+        "a change of servers is undone when its entry is removed",
+        "src/raft/raft.c",
+        "    raft_drop_configs(r, from);\n",
+        "",
+    ),
+    (
+        "a snapshot names the servers of its time",
+        "src/raft/config.c",
+        "    return &r->configs.items[position(r, index)].c;",
+        "    return &raft_newest_config(r)->c;",
+    ),
+    (
+        "servers without a vote do not count",
+        "src/raft/leader.c",
+        "        if (r->peers.items[i].voter)\n            have",
+        "            have",
+    ),
+    (
+        "a removed leader steps down",
+        "src/raft/leader.c",
+        "if (!raft_self_votes(r) && raft_configuration_index(r) <= r->commit)",
+        "if (false)",
+    ),
+    (
+        "who is removed stands for election until that is committed",
+        "src/raft/config.c",
+        "for (size_t i = position(r, r->commit); i < r->configs.n; i++) {",
+        "for (size_t i = r->configs.n - 1; i < r->configs.n; i++) {",
+    ),
+    (
+        "a server without its old log is another server",
+        "tests/sim/raft/trouble.c",
+        "    n->r.id.b[1]++;\n",
+        "",
+    ),
+    (
+        "entries read back from the disk are sent only if they are still the log's",
+        "src/raft/progress.c",
+        "        if (!raft_log_term(&r->log, ev->index + i, &term) ||"
+        " ev->entries[i]->term != term)",
+        "        if (!raft_log_term(&r->log, ev->index + i, &term))",
+    ),
+    (
+        "what a change of term overtakes is not reported",
+        "src/raft/raft.c",
+        "bool stale = h->term != r->hard.term;",
+        "bool stale = false;",
+    ),
+    (
+        "a write is synced before it counts",
+        "src/raft-io/wal.c",
+        "    if (r >= 0)\n        r = w->fs->sync(w->fs->ctx, w->fd);\n    if (r < 0) {\n"
+        "        uint64_t file",
+        "    if (r < 0) {\n        uint64_t file",
+    ),
+    (
+        "the manifest is replaced in one step",
+        "src/raft-io/manifest.c",
+        "    if (r >= 0)\n        r = fs->sync_dir(fs->ctx, dir);\n"
+        "    return r < 0 ? err_errno(err, r, \"%s\", path.z) : 0;",
+        "    return r < 0 ? err_errno(err, r, \"%s\", path.z) : 0;",
+    ),
+]
+REGION = [
+    (
+        "a leader begins once all of the log is applied",
+        "tests/sim/region/voter.c",
+        "if (leads && !m->led_term && m->r.applied >= raft_noop_index(m->r.raft))",
+        "if (leads && !m->led_term)",
+    ),
+    (
+        "a client follows no list older than the last",
+        "src/client/node/listing.c",
+        ".doubtful = less && !consistent",
+        ".doubtful = false",
+    ),
+    (
+        "a client follows an older list that the leader confirms",
+        "src/client/node/listing.c",
+        ".doubtful = less && !consistent",
+        ".doubtful = less",
+    ),
+    (
+        "a client ends what the servers have forgotten",
+        "src/client/node/client_follow.c",
+        "if (ar->removed || mentioned(reply, ar))",
+        "if (is_unfinished(ar) || ar->removed || mentioned(reply, ar))",
+    ),
+    (
+        "what servers without a state do not know goes on until one is restored",
+        "src/client/node/listing.c",
+        "return l->other_state && list->allocs.n == 0;",
+        "return false;",
+    ),
+    (
+        "a name lives once",
+        "src/server/apply/fsm_plan.c",
+        "!name_is_free(names, key, old)",
+        "false",
+    ),
+    (
+        "who was declared lost does not live again",
+        "src/server/apply/fsm_alloc.c",
+        "(alloc_client_terminal(old) && !alloc_client_terminal(u))",
+        "false",
+    ),
+    (
+        "the time in the log never goes back",
+        "src/server/duties/env.h",
+        "env->latest = MAX(env->latest, env->now(env));",
+        "env->latest = env->now(env);",
+    ),
+    (
+        "a new leader gives every node time to call",
+        "src/server/duties/heartbeat.c",
+        "is_alive(h, get_beat(h, &n->id), now + h->o.failover_ttl);",
+        "is_alive(h, get_beat(h, &n->id), now);",
+    ),
+    (
+        "a drain is over when nothing is left, not when all was told to go",
+        "src/server/duties/drain.c",
+        "return !alloc_client_terminal(x) &&\n           !(x->job->type",
+        "return !alloc_terminal(x) &&\n           !(x->job->type",
+    ),
+    (
+        "a drain waits until the data of its allocations have been read",
+        "src/server/duties/drain.c",
+        "empty = empty && !has_data_to_give(p, x, over);",
+        "(void)has_data_to_give(p, x, over);",
+    ),
+    (
+        "who takes data from another node says so from the first report on",
+        "src/client/alloc/alloc_runner.c",
+        "    if (status == ALLOC_PENDING && alloc_runner_moves_data(ar))\n",
+        "    if (status == ALLOC_PENDING && alloc_runner_moves_data(ar) && !ar)\n",
+    ),
+    (
+        "an end is on disk before its unit is forgotten",
+        "src/client/task/task_unit.c",
+        "    int r = task_save(tr, on_end_recorded);\n",
+        "    int r = task_save(tr, on_end_recorded);\n    reap(tr);\n",
+    ),
+    (
+        "a unit's name is on disk before systemd hears it",
+        "src/client/task/task_start.c",
+        "    if (task_save(tr, on_recorded) < 0)\n        on_recorded(tr, -ENOMEM);\n",
+        "    (void)task_save(tr, NULL);\n    on_recorded(tr, 0);\n",
+    ),
+    (
+        "nothing begins before the units are known",
+        "src/client/alloc/alloc_runner.c",
+        "    if (!ar->allocs->units_known && !ar->home.env->stopping)\n        return;\n",
+        "",
+    ),
+    (
+        "an allocation whose slice systemd has forgotten is set up again",
+        "src/client/alloc/alloc_runner.c",
+        "ar->steps.doing != STEPS_BEGIN &&",
+        "ar->steps.doing == STEPS_REST &&",
+    ),
+    (
+        "a processor that a task has reserved is its alone",
+        "src/sched/cores.c",
+        "if (!held_has(held, n->resources->cpu->reservable_cores.items[i]))",
+        "",
+    ),
+    (
+        "a client sends its services again after requests that may arrive late",
+        "src/client/node/client_services.c",
+        "    if (!c->env.stopping)\n",
+        "    if (false)\n",
+    ),
+    (
+        "an allocation is torn down only after its end is on disk",
+        "src/client/alloc/alloc_runner.c",
+        "ar->recording_end || ",
+        "",
+    ),
+    (
+        "before its deadline, a drain waits for a replacement that is not placed yet",
+        "src/server/duties/drain.c",
+        "!over && (last != x || is_told(x)) && is_awaited(p, last)",
+        "false",
+    ),
+    (
+        "a drain waits for data while the agent that takes them restarts",
+        "src/server/duties/drain.c",
+        "!node_is_away(there)",
+        "there->status == NODE_READY",
+    ),
+]
+SERVER = [
+    (
+        "batch work that ended while it was to be moved is not done again",
+        "src/server/apply/fsm_plan.c",
+        "return x && x->client_status == ALLOC_COMPLETE",
+        "return false && x->client_status == ALLOC_COMPLETE",
+    ),
+    (
+        "batch work that a drain has ended is not placed again",
+        "src/sched/reconcile_group.c",
+        "(!ends && add_place(r, p, out) < 0)",
+        "add_place(r, p, out) < 0",
+    ),
+    (
+        "batch work that a drain has ended is not replaced when its node is lost",
+        "src/sched/reconcile.c",
+        "    if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))\n",
+        "    if (false)\n",
+    ),
+]
+# These mutants show that --check-streams can fail.
+RAFT_STREAMS = [
+    (
+        "faults of the consensus simulation do not draw from a link's stream",
+        "tests/sim/raft/trouble.c",
+        "random_stream_fork(&s->faults)",
+        "random_stream_fork(&s->nodes[0].links[1])",
+    ),
+]
+REGION_STREAMS = [
+    (
+        "network delays do not draw from the stream of the users' actions",
+        "tests/sim/region/post.c",
+        "struct random_stream *link = &g->links[from][to];",
+        "struct random_stream *link = &g->users;",
+    ),
+]
+SERVER_STREAMS = [
+    (
+        "users act at times that do not depend on the server's timers",
+        "tests/sim/server/alone.c",
+        "        w->v.now = until;\n",
+        "        w->v.now = MAX(until, venv_next(&w->v) - 1);\n",
+    ),
+]
+
+# No seed is known to kill these mutants. README.md says why the rules stay. Only --search with a
+# word that selects them runs them.
+SURVIVORS = {
+    "votes compare what is on the disk",
+    "entries read back from the disk are sent only if they are still the log's",
+    "what a change of term overtakes is not reported",
+    "a name lives once",
+    "who was declared lost does not live again",
+    "nothing begins before the units are known",
+    "before its deadline, a drain waits for a replacement that is not placed yet",
+    "batch work that a drain has ended is not replaced when its node is lost",
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Mutant:
+    simulator: str  # A key of seeds.PROGRAMS.
+    flags: tuple[str, ...]  # The flags with which --search runs the simulator.
+    rule: str
+    file: str
+    old: str
+    new: str
+
+    @property
+    def program(self) -> str:
+        return seeds.PROGRAMS[self.simulator]
+
+
+MUTANTS = [
+    Mutant(simulator, tuple(flags.split()), *change)
+    for simulator, flags, changes in (
+        ("raft_sim", "", RAFT),
+        ("raft_sim", "--check-streams", RAFT_STREAMS),
+        ("region_sim", "", REGION),
+        ("region_sim", "--check-streams", REGION_STREAMS),
+        ("server_sim", "--no-kills", SERVER),
+        ("server_sim", "--no-kills --check-streams", SERVER_STREAMS),
+    )
+    for change in changes
+]
