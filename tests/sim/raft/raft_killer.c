@@ -21,6 +21,7 @@
 #define IDS_PER_LIFE 8000
 #define OUTSTANDING 64
 #define READY UINT64_MAX
+#define EXHAUSTED (UINT64_MAX - 1) /* The server has used all its ids and proposes no more. */
 #define ELECTION (200 * NSEC_MSEC)
 
 struct report { /* from a server: an id was acknowledged, or READY: it leads, see `present` */
@@ -108,7 +109,8 @@ static void propose_more(struct child *c)
     ctx[0] = c;
     ctx[1] = (void *)(uintptr_t)c->next;
     memcpy(data, &c->next, sizeof(c->next));
-    c->next++;
+    if (++c->next == c->end)
+        report(c, raft_host_term(c->host), EXHAUSTED);
     int r = raft_host_propose(c->host, data, n, on_proposed, ctx);
     if (r < 0)
         free(ctx);
@@ -241,6 +243,7 @@ static void run_child(const struct place *places, size_t n, size_t me, uint64_t 
 struct life {
     pid_t pid; /* 0: dead */
     int fd;
+    bool exhausted;
 };
 struct killer {
     size_t n;
@@ -282,6 +285,8 @@ static void take_report(struct killer *k, size_t i, const struct report *r)
     if (r->id == READY && r->term >= k->term) {
         k->leader = i;
         check_leader(k, i);
+    } else if (r->id == EXHAUSTED) {
+        k->lives[i].exhausted = true;
     } else if (r->id != READY) {
         set_bit(k->acked, r->id);
         k->n_acked++;
@@ -333,6 +338,15 @@ static int kill_one(struct killer *k, size_t i)
     return -EIO;
 }
 
+/* A leader that survives many rounds runs out of ids, the sooner the faster the machine is. */
+static bool any_is_exhausted(const struct killer *k)
+{
+    for (size_t i = 0; i < k->n; i++)
+        if (k->lives[i].exhausted)
+            return true;
+    return false;
+}
+
 /* The leader, anybody, or all of them; one time in eight while they still start. */
 static int one_round(struct killer *k)
 {
@@ -341,7 +355,8 @@ static int one_round(struct killer *k)
     for (size_t i = 0; i < k->n; i++)
         if (!k->lives[i].pid)
             start(k, i);
-    for (bool early = roll(&k->rng, 8) == 0; !early && k->n_acked < before + 100 && r >= 0;)
+    for (bool early = roll(&k->rng, 8) == 0;
+         !early && k->n_acked < before + 100 && !any_is_exhausted(k) && r >= 0;)
         if ((r = listen_for(k, 10)) >= 0 && ++waited > 6000)
             r = err_set(NULL, -ETIMEDOUT, "no progress");
     if (r >= 0)
@@ -350,7 +365,7 @@ static int one_round(struct killer *k)
         fprintf(stderr, "%s\n", r == -EIO ? "a server ended by itself" : "no progress in a minute");
     uint64_t whom = roll(&k->rng, 8);
     for (size_t i = 0; i < k->n && r >= 0; i++)
-        if (whom == 0 || (whom < 5 ? i == k->leader : i == whom % k->n))
+        if (whom == 0 || k->lives[i].exhausted || (whom < 5 ? i == k->leader : i == whom % k->n))
             r = kill_one(k, i);
     return r < 0 || k->lost ? -EIO : 0;
 }
