@@ -96,7 +96,7 @@ def host_options(options: argparse.Namespace, groups: dict[str, list[str]]) -> h
         for_pytest += () if groups["cluster"] else ("-m", "like_nomad")
     if "soak" in groups:
         env = soak.host_environment(options.seed) | env
-    return hosts.Options("soak" not in groups, env, for_pytest, for_repeat)
+    return hosts.Options(not ("soak" in groups or options.peer), env, for_pytest, for_repeat)
 
 
 def changed_files(since: str | None) -> list[str]:

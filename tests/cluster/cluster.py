@@ -24,10 +24,17 @@ RELEASE = f"{ROOT}/build/nomad"
 # A binary of Nomad to run as agent and command line, from `tests/run cluster --peer`.
 PEER = os.environ.get("NOMAD_PEER")
 NOMAD = PEER or os.environ.get("NOMAD_BINARY", RELEASE)
-# Keeps Nomad from looking for updates and for a cloud's metadata service.
+# Keeps Nomad from looking for updates and for a cloud's metadata service, and gives it what it
+# does not find by itself on a host without a default route.
 PEER_CONFIG = """
 disable_update_check = true
+advertise {
+  http = "%(address)s"
+  rpc  = "%(address)s"
+  serf = "%(address)s"
+}
 client {
+  network_interface = "%(interface)s"
   options {
     "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean"
   }
@@ -240,7 +247,9 @@ class Agent:
         """Returns when the process has been started, which is before it is ready."""
         args = ["agent", *self.args] + ([] if self.config is None else [f"-config={CONFIG_FILE}"])
         if PEER:
-            self.host.write(PEER_CONFIG_FILE, PEER_CONFIG)
+            interface = "net0" if "=" in self.host.net else "lo"
+            values = {"address": self.host.address, "interface": interface}
+            self.host.write(PEER_CONFIG_FILE, PEER_CONFIG % values)
             args.append(f"-config={PEER_CONFIG_FILE}")
         if self.packaged:
             binary = "/usr/bin/nomad" if self.binary == RELEASE else self.binary

@@ -18,6 +18,7 @@ from gate.results import Results, quote, say, say_time
 
 LOGS = ROOT / "build/test-logs"
 TIMEOUT = 1800
+NOTHING_SELECTED = 5  # An exit code of pytest.
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 # The name of a failure that belongs to no test, such as an import error or a hang.
 WHOLE_FILE = "the whole file"
@@ -82,6 +83,8 @@ class Layer:
         done = run(as_root(argv, env), TIMEOUT * scale, env)
         log.write_text(done.output, encoding="utf-8")
         cases, seconds = read_report(report, log) if report.exists() else ([], {})
+        if done.code == NOTHING_SELECTED and self.options.pytest_arguments:
+            return []
         if not cases or done.code != int(any(case.outcome == FAILED for case in cases)):
             text = f"{done.tail(40)}\npytest: {done.status}"
             cases += [Case(file, WHOLE_FILE, FAILED, text, log) for file in files]
@@ -89,10 +92,11 @@ class Layer:
             counts = collections.Counter(case.outcome for case in cases if case.file == file)
             detail = ", ".join(f"{outcome} {count}" for outcome, count in sorted(counts.items()))
             say_time(file, done.seconds if len(files) == 1 else seconds.get(file, 0), detail)
-        for case in cases:
-            if case.outcome == FAILED:
-                where = f"{case.file}::{case.name} failed; log: {relative(log)}"
-                say(f"  {where}\n{quote(case.text[-6000:])}")
+        # A fixture that fails gives all its tests the same traceback.
+        failures = {case.text: case for case in reversed(cases) if case.outcome == FAILED}
+        for case in reversed(failures.values()):
+            where = f"{case.file}::{case.name} failed; log: {relative(log)}"
+            say(f"  {where}\n{quote(case.text[-6000:])}")
         return cases
 
     def run_together(self, batches: list[list[str]], workers: int) -> list[Case]:
@@ -112,6 +116,8 @@ class Layer:
 
     def conclude(self, first: list[Case]) -> None:
         """Repeats the files that failed, one at a time, and counts every test once."""
+        if not first:
+            self.results.fail(self.name, "no test was selected", "tests/run --help")
         second: list[Case] = []
         if self.options.rerun:
             for file in sorted({case.file for case in first if case.outcome == FAILED}):

@@ -111,8 +111,6 @@ class Layers:
             return
         self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
         self.download("Vault and Consul", PYTHON, "tests/cluster/peers.py")
-        if "like_nomad" in self.host_options.pytest_arguments:
-            files = [f for f in files if "like_nomad" in checks.read(f"tests/cluster/{f}")]
         files = [*(file for file in BUSY_FILES + LONG_FILES if file in files), *files]
         batches = [[file] for file in dict.fromkeys(files)]
         layer = hosts.Layer(ROOT / "tests/cluster", self.host_options, self.results)

@@ -21,10 +21,10 @@ def outcome(tmp_path, monkeypatch):
     monkeypatch.setattr(hosts, "LOGS", tmp_path / "logs")
     monkeypatch.setattr(hosts, "as_root", lambda argv, env: argv)
 
-    def of(text, rerun=True):
+    def of(text, rerun=True, arguments=()):
         (tmp_path / "test_x.py").write_text(HEAD + text)
         results = Results()
-        layer = hosts.Layer(tmp_path, hosts.Options(rerun), results)
+        layer = hosts.Layer(tmp_path, hosts.Options(rerun, {}, arguments), results)
         layer.conclude(layer.run_together([["test_x.py"]], 1))
         return results, len((tmp_path / "test_x.count").read_text())
 
@@ -70,3 +70,8 @@ def test_a_file_that_does_not_run_to_its_end_fails(outcome, text):
 def test_a_file_that_runs_to_its_end_the_second_time_is_flaky(outcome):
     results, _ = outcome("assert not FIRST\n")
     assert (results.failed, names(results.flaky)) == ([], [hosts.WHOLE_FILE])
+
+
+def test_a_selection_that_matches_nothing_fails_once(outcome):
+    results, runs = outcome("", arguments=("-k", "absent"))
+    assert ([one.why for one in results.failed], runs) == (["no test was selected"], 1)
