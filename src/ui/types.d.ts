@@ -269,7 +269,6 @@ declare module "xterm" {
   export class Terminal {
     constructor(options: { cols: number; rows: number; fontSize: number; fontFamily: string });
     open(parent: Element): void;
-    loadAddon(addon: object): void; // since xterm 4
     onData(listener: (text: string) => void): void; // since xterm 4
     on(what: "data", listener: (text: string) => void): void; // until xterm 3
     write(text: string): void;
@@ -278,5 +277,7 @@ declare module "xterm" {
   }
 }
 declare module "xterm-addon-canvas" {
-  export class CanvasAddon {}
+  export class CanvasAddon {
+    activate(terminal: object): void;
+  }
 }

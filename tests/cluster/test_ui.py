@@ -185,6 +185,11 @@ def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page, xte
     page.see("exit code 4")
     assert agent.host.read("/tmp/typed") == "talk\n"
     look(page, f"terminal-{xterm}")
+    page.press("Connect")  # This closes the first terminal, and leaving the page closes the second.
+    page.see("Connected")
+    page.follow("Jobs")
+    page.follow("talk")
+    page.see("talk.g[0]")
     purge(agent, "talk")
 
 
