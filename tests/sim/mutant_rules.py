@@ -353,6 +353,8 @@ SERVER = [
         "(!ends && add_place(r, p, out) < 0)",
         "add_place(r, p, out) < 0",
     ),
+]
+SERVER_LOST_NODES = [
     (
         "batch work that a drain has ended is not replaced when its node is lost",
         "src/sched/reconcile.c",
@@ -396,7 +398,6 @@ SURVIVORS = {
     "who was declared lost does not live again",
     "nothing begins before the units are known",
     "before its deadline, a drain waits for a replacement that is not placed yet",
-    "batch work that a drain has ended is not replaced when its node is lost",
 }
 
 
@@ -422,6 +423,7 @@ MUTANTS = [
         ("region_sim", "", REGION),
         ("region_sim", "--check-streams", REGION_STREAMS),
         ("server_sim", "--no-kills", SERVER),
+        ("server_sim", "--no-kills --lose-drained", SERVER_LOST_NODES),
         ("server_sim", "--no-kills --check-streams", SERVER_STREAMS),
     )
     for change in changes

@@ -447,13 +447,38 @@ static void set_eligibility(struct world *w)
     make_eligible(w, &h->id, venv_roll(&w->v, 3));
 }
 
+static void report_down(struct world *w, const struct host *h)
+{
+    struct rpc_call *call = world_call("Node.UpdateStatus");
+    struct node_status_args *args = call->args;
+    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
+    args->node_id = h->id;
+    args->status = "down";
+    world_send(w, call);
+}
+
+/* Reports the node down right behind the entry in which its drain ends batch work. The evaluation
+ * of that entry then finds the allocation lost as well. */
+static void lose_drained_node(struct world *w, const struct command *c)
+{
+    if (c->alloc_transition.transition->migrate_disable_placement != 1)
+        return;
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct allocation *x =
+        c->alloc_transition.ids.n ? state_get_alloc(snap, &c->alloc_transition.ids.items[0]) : NULL;
+    for (size_t i = 0; x && i < w->n_hosts; i++)
+        if (uuid_eq(&w->hosts[i].id, &x->node_id))
+            report_down(w, &w->hosts[i]);
+}
+
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx)
 {
     struct world *w = container_of(env, struct world, v.env);
     struct arena *a = arena_new(n * 2);
     struct command *c;
     const struct allocation *hit = NULL;
-    if (!w->quiet && command_decode(a, p, n, &c) == 0 && c->type == CMD_PLAN && c->plan.placed.n &&
+    bool may_interfere = !w->quiet && command_decode(a, p, n, &c) == 0;
+    if (may_interfere && c->type == CMD_PLAN && c->plan.placed.n &&
         !uuid_eq(&c->plan.eval_id, &w->last_hit) &&
         random_stream_below(&w->spoilers, 4) <= c->plan.marks.n)
         hit = c->plan.placed.items[random_stream_below(&w->spoilers, c->plan.placed.n)];
@@ -464,6 +489,8 @@ int people_propose(struct server_env *env, const void *p, size_t n, env_proposed
     int r = w->propose(env, p, n, cb, ctx);
     if (hit)
         make_eligible(w, &hit->node_id, true);
+    if (may_interfere && w->loses_drained_nodes && r == 0 && c->type == CMD_ALLOC_TRANSITION)
+        lose_drained_node(w, c);
     arena_free(a);
     return r;
 }

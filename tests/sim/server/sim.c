@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Random histories of a cluster, and a server that is killed at every entry of each.
  *   server_sim [--seed FIRST] [--seeds N] [--failures N] [--no-kills] [--coverage] [--verbose]
- *              [--dump] [--trace] [--write PATH] */
+ *              [--dump] [--trace] [--write PATH] [--lose-drained] */
 #include <errno.h>
 #include <stdio.h>
 
@@ -23,7 +23,7 @@ struct history {
     char failure[700];
 };
 
-static bool verbose, dumping, no_kills;
+static bool verbose, dumping, no_kills, lose_drained;
 static const char *golden;
 
 static void failed(struct history *h, const struct world *w, const char *where)
@@ -227,6 +227,7 @@ static void run_history(struct history *h, struct totals *t)
     w.v.hashes = true;
     w.v.refuse = h->seed.scenario % 3 == 0 ? 15 : 0;
     w.rogues = h->seed.scenario % 2;
+    w.loses_drained_nodes = lose_drained;
     hosts_start(&w, 0);
     live(&w, h->seed.scenario, 40);
     if (!w.failure[0])
@@ -343,13 +344,10 @@ static bool has_every_type(const struct totals *t)
 int main(int argc, char **argv)
 {
     bool coverage = false;
-    const struct seed_flag flags[] = {{"--verbose", &verbose},
-                                      {"--dump", &dumping},
-                                      {"--trace", &world_tracing},
-                                      {"--no-kills", &no_kills},
-                                      {"--coverage", &coverage},
-                                      {"--write", .value = &golden},
-                                      {0}};
+    const struct seed_flag flags[] = {{"--verbose", &verbose},           {"--dump", &dumping},
+                                      {"--trace", &world_tracing},       {"--no-kills", &no_kills},
+                                      {"--lose-drained", &lose_drained}, {"--coverage", &coverage},
+                                      {"--write", .value = &golden},     {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);

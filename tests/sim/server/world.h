@@ -38,10 +38,11 @@ struct world {
     size_t n_hosts;
     int64_t crowd; /* how much larger jobs get */
     int (*propose)(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx);
-    struct uuid last_hit; /* evaluation of the last plan that people_propose() spoilt */
-    bool quiet;           /* nothing fails any more, nobody changes anything */
-    bool rogues;          /* some plans are nonsense */
-    nsec_t misled_at;     /* by a rogue plan, or a restore: plans under way knew another state */
+    struct uuid last_hit;     /* evaluation of the last plan that people_propose() spoilt */
+    bool quiet;               /* nothing fails any more, nobody changes anything */
+    bool rogues;              /* some plans are nonsense */
+    bool loses_drained_nodes; /* A node goes down when its drain ends batch work. */
+    nsec_t misled_at; /* by a rogue plan, or a restore: plans under way knew another state */
     uint64_t counts[CMD_TYPE_MAX];
     uint64_t refused, drops; /* commands, placements */
     size_t forks, leads;
