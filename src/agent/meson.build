@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 configure_file(
   output: 'release.h',
-  configuration: {'NOMAD_RELEASE': '"' + meson.project_version() + '"'},
+  configuration: {
+    'NOMAD_RELEASE': '"' + meson.project_version() + '"',
+    'NOMAD_UI_DEFAULT': '"' + get_option('ui').to_string() + '"',
+  },
 )
 agent_lib = static_library(
   'agent',

@@ -3,6 +3,7 @@
 
 #include "agent/audit.h"
 #include "agent/config_parts.h"
+#include "agent/release.h"
 #include "client/volume_config.h"
 #include "drivers/table.h"
 #include "model/node.h"
@@ -629,7 +630,7 @@ static const struct setting own[] = {
     KNOWN("autopilot.enable_custom_upgrades", USE_NEVER, enterprise),
     KNOWN("keyring", USE_LATER,
           "no key services: the servers share a key, which systemd-creds keeps"),
-    SETTING(ui.enabled, "UI.Enabled", FT_BOOL, "true", USE_START,
+    SETTING(ui.enabled, "UI.Enabled", FT_BOOL, NOMAD_UI_DEFAULT, USE_START,
             "Serve the web interface at `/ui`"),
     KNOWN("ui.content_security_policy", USE_MOOT, "the page allows nothing but its own agent"),
     KNOWN("ui.show_cli_hints", USE_MOOT, "commands name the page only with `-ui`"),

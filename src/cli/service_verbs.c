@@ -209,8 +209,8 @@ const struct cli_command cmd_service_delete = {
     "service delete",
     "<service> <id>",
     "Remove one instance of a service",
-    "It stays away until its allocation is changed, its task starts again or its node registers "
-    "anew.",
+    "If its allocation still runs, the node may register it again: when the allocation changes, "
+    "and after the agent has restarted or reconnected.",
     no_flags,
     2,
     2,

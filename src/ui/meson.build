@@ -13,7 +13,10 @@ ui_files = files(
   'pages/allocation.js', 'pages/deployments.js', 'pages/editor.js', 'pages/evaluations.js', 'pages/files.js',
   'pages/job.js', 'pages/jobs.js', 'pages/lists.js', 'pages/nodes.js', 'pages/sign_in.js', 'pages/variables.js',
 )
-esbuild = find_program('esbuild')
+esbuild = find_program('esbuild', required: false)
+if not esbuild.found()
+  error('The web interface needs esbuild: run dist/deps build, or configure with -Dui=false.')
+endif
 node_path = '/usr/share/nodejs'
 # Debian 12 has xterm 3, and Debian 13 has xterm 5.
 xterm = import('fs').exists(node_path / 'xterm/lib/xterm.css') ? 'xterm3' : 'xterm'

@@ -22,7 +22,8 @@ FRESH_ROOT_SCRIPTS = {
     "try": """
         dist/deps core
         dist/configure try -Dui=false -Dwerror=true
-        ninja -C build
+        dist/try --once
+        test -z "$(command -v esbuild node)"
         rm -r build
         dist/try --once
     """,
