@@ -33,12 +33,14 @@ struct user_limits {
     const char *denied_uids, *denied_gids; /* ranges_have() */
     struct strs allowed_users;             /* not empty: nobody else, by name or number */
 };
+/* NOLINTBEGIN(bugprone-macro-parentheses): LIMITS is a member designator. */
 #define DRIVER_DENIED_IDS(LIMITS)                                                                  \
     DRIVER_SETTING_AT("denied_host_uids", LIMITS.denied_uids, "DeniedHostUids", FT_STR, NULL,      \
                       "IDs of users that tasks may not run as, such as `0,10-20`"),                \
         DRIVER_SETTING_AT(                                                                         \
             "denied_host_gids", LIMITS.denied_gids, "DeniedHostGids", FT_STR, NULL,                \
             "IDs of groups that the users of tasks may not belong to, such as `0,10-20`")
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 struct driver_settings {
     const struct setting *rows;

@@ -46,8 +46,9 @@ def added_files() -> list[str] | None:
     return [name for name in names if os.path.isfile(f"{ROOT}/{name}")]
 
 
-def tidy(name: str) -> list[str]:
+def tidy(name: str, headers: list[str]) -> list[str]:
     argv = ["clang-tidy", "-p", "build-san", "--quiet", "--extra-arg=-Wno-unknown-warning-option"]
+    argv += ["--header-filter=/(" + "|".join(map(re.escape, headers)) + ")$"]
     code, text = output(argv + [name])
     found = [line for line in text.splitlines() if re.search(r": (error|warning): ", line)]
     return found or ([f"{name}: clang-tidy ended with {code}"] if code else [])
@@ -57,11 +58,10 @@ def cppcheck(name: str) -> list[str]:
     return output(["cppcheck", *CPPCHECK, name])[1].splitlines()
 
 
-def c_findings(names: list[str]) -> list[str]:
-    """Of the names given, those that end in .c or .h."""
-    sources = [name for name in names if name.endswith(".c")]
+def c_findings(sources: list[str], headers: list[str]) -> list[str]:
+    """Returns the findings in the sources, and in those of the headers that they include."""
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = [*pool.map(tidy, sources), *pool.map(cppcheck, sources)]
+        found = [*pool.map(lambda n: tidy(n, headers), sources), *pool.map(cppcheck, sources)]
     return list(dict.fromkeys(line for lines in found for line in lines))
 
 

@@ -9,6 +9,7 @@ import argparse
 import functools
 import os
 import random
+import re
 import signal
 import sys
 import time
@@ -18,6 +19,7 @@ from gate import changes, hosts, soak
 from gate.layers import Layers, UnknownName, pick
 from gate.process import ROOT
 from gate.results import Results, load_allowed_skips, say
+from sim import seeds
 
 GATE = ["lint", "unit", "sim", "fuzz", "cluster", "vm"]
 LAYERS = [*GATE, "bench"]
@@ -82,6 +84,8 @@ def usage_error(options: argparse.Namespace, groups: dict[str, list[str]]) -> st
         return "quick takes no names: it finds the tests itself"
     if options.peer and not (os.path.isfile(options.peer) and os.access(options.peer, os.X_OK)):
         return f"--peer: {options.peer} is not an executable file"
+    if not re.fullmatch(r"([1-9][0-9]*)?", os.environ.get("NOMAD_TEST_SCALE", "")):
+        return "NOMAD_TEST_SCALE must be a positive whole number"
     if options.seed is not None and not 0 < options.seed < 2**31:
         return "--seed must be between 1 and 2147483647"
     return None
@@ -135,12 +139,15 @@ def run_steps(steps: list[Step], results: Results) -> None:
 
 def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # nohup has not been used
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
     parser = make_parser()
     options = parser.parse_intermixed_args()
     if options.budget:
         say("tests/run: --budget has no effect: the gate does fixed work, and `soak` does more")
     try:
         results = Results(load_allowed_skips(ROOT / "tests/allowed-skips.txt"))
+        seeds.load()
     except ValueError as error:
         sys.exit(f"tests/run: {error}")
     try:
@@ -151,7 +158,9 @@ def main() -> int:
         options.seed = options.seed or random.randrange(10**6, 10**9)
         run_steps(plan(options, groups, Layers(results, host_options(options, groups))), results)
     except UnknownName as error:
-        parser.error(str(error))
+        if not results.passed:
+            parser.error(str(error))
+        results.fail("the command line", str(error), "tests/run --help")
     except KeyboardInterrupt:
         results.fail("the run", "it was interrupted", " ".join(["tests/run", *sys.argv[1:]]))
     return results.finish()

@@ -21,7 +21,7 @@ from conftest import need_binary
 from history import Request
 from test_members import QUICK
 
-SCALE = int(os.environ.get("NOMAD_TEST_SCALE", "1"))
+SCALE = int(os.environ.get("NOMAD_TEST_SCALE") or 1)
 SEED = os.environ.get("NOMAD_TEST_SEED", "1")
 CLOCK_JUMP = f"{cluster.ROOT}/build-san/tests/cluster/clock_jump.so"
 NEXT_RELEASE = f"{cluster.ROOT}/build-san/tests/cluster/nomad_next"

@@ -4,7 +4,7 @@
 import collections
 import os
 import re
-from collections.abc import Iterable
+from collections.abc import Collection
 from pathlib import Path
 
 from gate.process import ROOT, run
@@ -55,7 +55,7 @@ class Graph:
         manifest = (build / "build.ninja").read_text(encoding="utf-8")
         return cls.parse(build.name, manifest, run(["ninja", "-C", build, "-t", "deps"]).output)
 
-    def affected_by(self, files: Iterable[str]) -> set[str]:
+    def affected_by(self, files: Collection[str]) -> set[str]:
         """Returns the files and everything that is made from them."""
         found, pending = set(files), list(files)
         while pending:
@@ -64,7 +64,7 @@ class Graph:
             pending += new
         return found
 
-    def sources_using(self, files: Iterable[str]) -> set[str]:
+    def sources_using(self, files: Collection[str]) -> set[str]:
         """Returns the C files that are among the files or include one of them."""
         objects = {user for file in files for user in self.users.get(file, ())}
         compiled = {file for file, users in self.users.items() if users & objects}

@@ -125,7 +125,7 @@ def c_findings(changed: list[str] | None, sanitized: Path) -> list[str] | None:
     say(f"  linting {len(names)} C files")
     if len(names) > MANY_FILES:
         say(f"  After this run has passed, put its commit into {LINT_BASE} to lint fewer.")
-    return lint.c_findings(names)
+    return lint.c_findings(names, [name for name in added if name.endswith(".h")])
 
 
 def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> None:

@@ -73,6 +73,9 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
         argv += [f"-seed={effort.seed}", f"-runs={runs}", "-reload=0"]
         argv += [f"-seed_inputs=@{listing.name}"] if corpus else []
         argv += [f"-dict={path}" for path in SOURCES.glob(f"{name}.dict")]
+        # A search for leaks runs an input again when another thread has allocated. They are
+        # still reported at the exit.
+        argv += ["-detect_leaks=0"] if effort.repeatable else []
         unguided = effort.repeatable and name in UNREPEATABLE_COVERAGE
         argv += ["-keep_seed=1", "-use_cmp=0"] if unguided else []
         done = run(argv, TIMEOUT * effort.scale, {"FUZZ_UNGUIDED": "1"} if unguided else {})

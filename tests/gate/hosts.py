@@ -8,6 +8,7 @@ scheduling and of repetition.
 import collections
 import queue
 import shlex
+import time
 import xml.etree.ElementTree as ElementTree
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -16,8 +17,9 @@ from pathlib import Path
 from gate.process import PYTHON, ROOT, as_root, in_parallel, run
 from gate.results import Results, quote, say, say_time
 
-LOGS = ROOT / "build/test-logs"
-TIMEOUT = 1800
+# Each run has its own directory, so that repeating a flaky test keeps the log of its failure.
+LOGS = ROOT / "build/test-logs" / time.strftime("%Y%m%d-%H%M%S")
+TIMEOUT_PER_FILE = 900
 NOTHING_SELECTED = 5  # An exit code of pytest.
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 # The name of a failure that belongs to no test, such as an import error or a hang.
@@ -79,15 +81,17 @@ class Layer:
         argv = [PYTHON, "-m", "pytest", "-v", "--tb=short", "-p", "no:cacheprovider"]
         argv += [f"--junitxml={report}", "--durations=10"]
         argv += [*self.options.pytest_arguments, *(str(self.directory / file) for file in files)]
-        scale = int(env.get("NOMAD_TEST_SCALE", "1"))
-        done = run(as_root(argv, env), TIMEOUT * scale, env)
+        scale = int(env.get("NOMAD_TEST_SCALE") or 1)
+        done = run(as_root(argv, env), TIMEOUT_PER_FILE * min(len(files), 3) * scale, env)
         log.write_text(done.output, encoding="utf-8")
         cases, seconds = read_report(report, log) if report.exists() else ([], {})
-        if done.code == NOTHING_SELECTED and self.options.pytest_arguments:
-            return []
-        if not cases or done.code != int(any(case.outcome == FAILED for case in cases)):
-            text = f"{done.tail(40)}\npytest: {done.status}"
-            cases += [Case(file, WHOLE_FILE, FAILED, text, log) for file in files]
+        expected = int(any(case.outcome == FAILED for case in cases))
+        if self.options.pytest_arguments and done.code in (expected, NOTHING_SELECTED):
+            files = [file for file in files if file in seconds]
+        # A file without results could not be imported, skipped itself, or has no tests.
+        broken = [file for file in files if done.code != expected or file not in seconds]
+        text = f"{done.tail(40)}\npytest: {done.status}"
+        cases += [Case(file, WHOLE_FILE, FAILED, text, log) for file in broken]
         for file in files:
             counts = collections.Counter(case.outcome for case in cases if case.file == file)
             detail = ", ".join(f"{outcome} {count}" for outcome, count in sorted(counts.items()))
@@ -144,7 +148,7 @@ class Layer:
             self.results.skip(name, last.text, repeat)
         elif not failures:
             self.results.ok()
-        elif any(case.outcome == PASSED for case in attempts):
+        elif last.outcome == PASSED:
             self.results.passed_on_rerun(name, relative(failures[0].log), repeat)
         else:
             self.results.fail(name, f"see {relative(failures[-1].log)}", repeat)

@@ -91,8 +91,9 @@ class Layers:
     def sim(self, names: list[str]) -> None:
         if build := self.builds.get("sanitized"):
             programs = self.programs("sim", build)
-            names = pick("sim", names, [*seeds.PROGRAMS, *(program.name for program in programs)])
-            run_programs("sim", [p for p in programs if p.name in names], build, self.results)
+            by_file = {Path(program.argv[0]).name: program for program in programs}
+            names = pick("sim", [n.replace("-", "_") for n in names], [*seeds.PROGRAMS, *by_file])
+            run_programs("sim", [by_file[n] for n in names if n in by_file], build, self.results)
             rows = [row for row in seeds.load() if Path(row.program).name in names]
             simulations.run_rows(rows, self.builds, self.results)
 
@@ -148,7 +149,7 @@ class Layers:
         checks.run_checks(self.builds, self.results, changed)
         if not (build := self.builds.get("sanitized")):
             return
-        pattern = r"tests/(unit|sim|cluster|vm)/.*(\.c|\.py|meson\.build)"
+        pattern = r"tests/(unit|sim|cluster|vm|support)/.*(\.c|\.py|meson\.build)"
         sources = {n: checks.read(n) for n in checks.all_files() if re.fullmatch(pattern, n)}
         selection = quick.select(changed, sources, Graph.load(build))
 

@@ -16,7 +16,8 @@ from typing import TypeVar
 ROOT = Path(__file__).resolve().parents[2]
 CPUS = len(os.sched_getaffinity(0))
 PYTHON = "/usr/bin/python3"
-INHERITED = ("http_proxy", "https_proxy", "no_proxy", "XDG_CACHE_HOME", "TERM", "CC_WRAPPER")
+# Without SUDO_UID, git refuses a checkout that belongs to the user who called sudo.
+INHERITED = "http_proxy https_proxy no_proxy XDG_CACHE_HOME TERM CC_WRAPPER SUDO_UID".split()
 ENVIRONMENT = {
     "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME": os.environ.get("HOME", "/root"),

@@ -9,7 +9,8 @@ from pathlib import Path
 from gate.process import Finished, in_parallel, run
 from gate.results import Results, say_time
 
-CMOCKA = re.compile(r"^\[\s+(RUN|OK|FAILED|SKIPPED)\s+\]\s+(\S+)\s*$", re.M)
+# A line of cmocka may follow a test's own output that lacks a newline.
+CMOCKA = re.compile(r"\[\s+(RUN|OK|FAILED|SKIPPED)\s+\]\s+(\S+)\s*$", re.M)
 SKIP_CODE = 77
 # Meson's limits are for an idle machine. Here they only have to catch a hang.
 TIMEOUT_FACTOR = 10
@@ -39,11 +40,13 @@ def list_programs(build: Path) -> list[Program]:
 
 
 def cases_of(done: Finished) -> list[tuple[str, str]]:
-    """Returns (OK, FAILED or SKIPPED; name) for each case. A program without cases is one case."""
+    """Returns (OK, FAILED or SKIPPED; name) for each case. A program without cases has failed."""
     cases: list[tuple[str, str]] = []
-    running = None
+    running: str | None = None
     for state, name in CMOCKA.findall(done.output):
         if state == "RUN":
+            if running:
+                cases.append(("FAILED", running))
             running = name
         elif name == running:
             # The summary at a group's end names its failures again, without a RUN before them.
@@ -51,9 +54,9 @@ def cases_of(done: Finished) -> list[tuple[str, str]]:
             running = None
     if done.code == SKIP_CODE and not cases:
         return [("SKIPPED", "all cases")]
-    if (running or not done.ok) and all(state != "FAILED" for state, _ in cases):
+    if running or not cases or (not done.ok and all(state != "FAILED" for state, _ in cases)):
         cases.append(("FAILED", running or "the program"))
-    return cases or [("OK", "the program")]
+    return cases
 
 
 def run_programs(
@@ -63,7 +66,9 @@ def run_programs(
 
     def run_one(program: Program) -> None:
         done = run(program.argv, program.timeout * TIMEOUT_FACTOR, cwd=build)
-        cases = cases_of(done)
+        # The replay of a fuzzer's corpus has no cases; its exit code is its result.
+        is_replay = program.name.startswith("replay-") and done.ok
+        cases = [("OK", "the corpus")] if is_replay else cases_of(done)
         say_time(program.name, done.seconds, f"{len(cases)} cases")
         repeat = f"tests/run {layer} {program.name}"
         if by_hand:
@@ -76,7 +81,7 @@ def run_programs(
             elif state == "SKIPPED":
                 results.skip(name, None, repeat)
             else:
-                results.fail(name, done.status, repeat, output)
+                results.fail(name, "no result" if done.ok else done.status, repeat, output)
                 output = ""
 
     in_parallel(run_one, programs)

@@ -3,10 +3,11 @@
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import PurePath
 
 from gate.changes import Graph
+from gate.simulations import part_of
 from sim.seeds import Row
 
 # Tests on real hosts cannot be derived from the build, since they all use the one binary. The
@@ -41,6 +42,8 @@ CLUSTER_FILES = {
     "src/ui/": "test_ui.py",
     "src/vault/": "test_vault.py",
     "src/": "test_jobs.py",
+    "tests/ui/": "test_ui.py",
+    "tests/cluster/conftest.py": "test_jobs.py",
 }
 MAX_CLUSTER_FILES = 3
 SEEDS_PER_SIMULATOR = 3
@@ -54,31 +57,39 @@ class Selection:
 
 
 def mentions(text: str, changed: str) -> bool:
-    """Tells whether a test's source refers to a file that no compiler reads."""
+    """Tells whether a test's source imports a module, or names a data file or a program."""
     path = PurePath(changed)
-    if path.suffix == ".py":
-        return bool(re.search(rf"^(from|import) {path.stem}\b|{re.escape(path.name)}", text, re.M))
-    return (path.parent.name if changed.startswith("tests/golden/") else path.name) in text
+    if path.suffix == ".py" and re.search(rf"^(from|import) {path.stem}\b", text, re.M):
+        return True
+    name = path.parent.name if changed.startswith("tests/golden/") else path.name
+    # A name without a suffix, such as "image", counts only as a path or a string of its own.
+    return name in text if path.suffix else bool(re.search(rf"[/\"']{re.escape(name)}[\"']", text))
 
 
-def readers_of(changed: list[str], test_sources: Mapping[str, str]) -> set[str]:
-    """Returns the test sources that use a changed data file, page or Python module. A meson.build
-    that names such a file, or has changed, stands for all sources in its directory."""
-    data = [n for n in changed if PurePath(n).suffix not in ("", ".c", ".h", ".build")]
-    found = {n for n, text in test_sources.items() if any(mentions(text, one) for one in data)}
-    directories = {PurePath(n).parent for n in {*found, *changed} if n.endswith("/meson.build")}
-    c_files = (name for name in test_sources if name.endswith(".c"))
-    return found | {name for name in c_files if PurePath(name).parent in directories}
+def readers_of(changed: set[str], test_sources: Mapping[str, str]) -> set[str]:
+    """Returns the test sources that use a changed file, directly or through Python modules."""
+    found: set[str] = set()
+    pending = [name for name in changed if PurePath(name).suffix not in (".c", ".h", ".build")]
+    while pending:
+        used = pending.pop()
+        new = {n for n, text in test_sources.items() if n not in found and mentions(text, used)}
+        found |= new
+        pending += (name for name in new if name.endswith(".py"))
+    return found
 
 
 def select(changed: list[str], test_sources: Mapping[str, str], graph: Graph) -> Selection:
-    files = {*changed, *readers_of(changed, test_sources)}
-    for name in changed:
+    # Tests on real hosts run programs that are built from their own C files.
+    helpers = graph.affected_by([n for n in changed if re.match(r"tests/(cluster|bench)/", n)])
+    files = {*changed, *readers_of({*changed, *helpers}, test_sources)}
+    for name in list(files):
+        directory = name.rpartition("/")[0]
         if corpus := re.match(r"tests/fuzz/corpus/(\w+)/", name):
             files.add(f"tests/fuzz/fuzz_{corpus[1]}.c")
-        elif name.endswith("meson.build") and not name.startswith("tests/"):
-            prefix = name.removesuffix("meson.build")
-            files.update(file for file in graph.users if file.startswith(prefix))
+        elif name.endswith(("meson.build", "meson_options.txt")):
+            files.update(file for file in graph.users if file.startswith(directory))
+        elif name.endswith("/conftest.py") or name == "tests/vm/vmsh.sh":
+            files.update(file for file in test_sources if file.startswith(f"{directory}/"))
     tests = [n for n in test_sources if re.fullmatch(r"tests/(cluster|vm)/test_\w+\.py", n)]
     by_area = [
         next((f"tests/cluster/{test}" for p, test in CLUSTER_FILES.items() if n.startswith(p)), "")
@@ -100,5 +111,6 @@ def shorten(rows: list[Row], outputs: set[str]) -> list[Row]:
     first: dict[str, Row] = {}
     for row in rows:
         if row.build == "sanitized" and f"build-san/{row.program}" in outputs:
-            first.setdefault(row.program, replace(row, count=min(row.count, SEEDS_PER_SIMULATOR)))
+            count = min(row.count, SEEDS_PER_SIMULATOR)
+            first.setdefault(row.program, part_of(row, row.first, count))
     return list(first.values())

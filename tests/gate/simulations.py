@@ -18,6 +18,12 @@ def command(row: Row, build: Path) -> list[str]:
     return [str((build / row.program).relative_to(ROOT)), *row.arguments()]
 
 
+def part_of(row: Row, first: int, count: int) -> Row:
+    """Returns some seeds of a row. Only the whole row can satisfy --coverage."""
+    flags = tuple(flag for flag in row.flags if flag != "--coverage")
+    return replace(row, first=first, count=count, flags=flags)
+
+
 def name_of(row: Row) -> str:
     return shlex.join([Path(row.program).name, *row.arguments()])
 
@@ -30,7 +36,7 @@ def run_row(row: Row, build: Path, results: Results) -> str | None:
     say_time(name, done.seconds, digests)
     failures = re.findall(r"^seed (\d+): (.*)", done.output, re.M) if not done.ok else []
     for seed, why in failures:
-        repeat = shlex.join(command(replace(row, first=int(seed), count=1), build))
+        repeat = shlex.join(command(part_of(row, int(seed), 1), build))
         results.fail(f"{Path(row.program).name} seed {seed}", why, repeat, done.tail(30))
     if not failures:
         results.expect(name, done, shlex.join(command(row, build)))

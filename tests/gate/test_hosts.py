@@ -21,11 +21,11 @@ def outcome(tmp_path, monkeypatch):
     monkeypatch.setattr(hosts, "LOGS", tmp_path / "logs")
     monkeypatch.setattr(hosts, "as_root", lambda argv, env: argv)
 
-    def of(text, rerun=True, arguments=()):
+    def of(text, rerun=True, arguments=(), beside=()):
         (tmp_path / "test_x.py").write_text(HEAD + text)
         results = Results()
         layer = hosts.Layer(tmp_path, hosts.Options(rerun, {}, arguments), results)
-        layer.conclude(layer.run_together([["test_x.py"]], 1))
+        layer.conclude(layer.run_together([["test_x.py", *beside]], 1))
         return results, len((tmp_path / "test_x.count").read_text())
 
     return of
@@ -75,3 +75,14 @@ def test_a_file_that_runs_to_its_end_the_second_time_is_flaky(outcome):
 def test_a_selection_that_matches_nothing_fails_once(outcome):
     results, runs = outcome("", arguments=("-k", "absent"))
     assert ([one.why for one in results.failed], runs) == (["no test was selected"], 1)
+
+
+def test_a_test_that_fails_only_in_the_rerun_has_failed(outcome):
+    results, _ = outcome("def test_a(): assert not FIRST\ndef test_b(): assert FIRST\n")
+    assert (names(results.flaky), names(results.failed)) == (["test_a"], ["test_b"])
+
+
+def test_a_file_that_skips_itself_fails_beside_one_that_passes(outcome, tmp_path):
+    (tmp_path / "test_y.py").write_text("import pytest\npytest.importorskip('absent')\n")
+    results, _ = outcome("", beside=["test_y.py"])
+    assert [one.name.split()[1] for one in results.failed] == ["test_y.py::the"]

@@ -4,6 +4,7 @@
 from gate import layers, quick
 from gate.changes import Graph
 from gate.process import ROOT
+from sim.seeds import Row
 
 MANIFEST = """
 build a.o: c_COMPILER ../src/vault/a.c
@@ -12,6 +13,8 @@ build liba.a: STATIC_LINKER a.o
 build t.o: c_COMPILER ../tests/unit/vault/t.c
 build test-a: c_LINKER t.o | liba.a
 build test-b: c_LINKER b.o
+build d.o: c_COMPILER ../tests/cluster/die_at.c
+build die_at.so: c_LINKER d.o
 """
 HEADERS = """a.o: #deps 3, deps mtime 1 (VALID)
     ../src/vault/a.c
@@ -26,7 +29,8 @@ GRAPH = Graph.parse("build-san", MANIFEST, HEADERS)
 SOURCES = {
     "tests/unit/vault/t.c": "",
     "tests/unit/vault/meson.build": "args: files('table.tsv')",
-    "tests/cluster/test_vault.py": "",
+    "tests/cluster/test_vault.py": 'f"{ROOT}/build-san/die_at.so"',
+    "tests/cluster/jobs.py": "import installation",
     "tests/cluster/test_guides.py": 'blocks_of("java.md")\nfrom jobs import job',
     "tests/vm/test_power.py": "",
 }
@@ -58,6 +62,14 @@ def test_a_change_selects_the_cluster_files_that_use_it():
     assert cluster_files("src/vault/a.c") == ["test_vault.py"]
     assert cluster_files("docs/java.md") == ["test_guides.py"]
     assert cluster_files("tests/cluster/jobs.py") == ["test_guides.py"]
+    assert cluster_files("tests/cluster/installation.py") == ["test_guides.py"]
+    assert cluster_files("tests/cluster/die_at.c") == ["test_vault.py"]
+
+
+def test_a_few_seeds_are_not_asked_to_cover_everything():
+    row = Row("sim", "sanitized", 5, 30, ("--no-kills", "--coverage"), "range")
+    (short,) = quick.shorten([row], {"build-san/sim"})
+    assert short.arguments() == ["--seed", "5", "--seeds", "3", "--no-kills"]
 
 
 def test_what_does_not_fit_is_named():

@@ -51,7 +51,9 @@ RAN = "[ RUN      ] one\n[       OK ] one\n"
     "code, output, cases",
     [
         (0, RAN, [("OK", "one")]),
-        (0, "", [("OK", "the program")]),
+        (0, "", [("FAILED", "the program")]),
+        (0, "[ RUN      ] x\nno tool: [  SKIPPED ] x\n" + RAN, [("SKIPPED", "x"), ("OK", "one")]),
+        (0, "[ RUN      ] lost\n" + RAN, [("FAILED", "lost"), ("OK", "one")]),
         (77, "", [("SKIPPED", "all cases")]),
         (23, RAN + "LeakSanitizer", [("OK", "one"), ("FAILED", "the program")]),
         (None, RAN + "[ RUN      ] two\n", [("OK", "one"), ("FAILED", "two")]),
