@@ -105,6 +105,7 @@ def say(agent, alloc, text):
     agent.host.run("sh", "-c", 'cat >> "$1"', "sh", path, stdin=text)
 
 
+@pytest.mark.like_nomad
 def test_a_job_goes_in_and_comes_out_as_json(agent):
     """Register, list, read, summary, versions, evaluations, deregister: JSON with nomad's names."""
     answer = agent.put("/v1/jobs", {"Job": spec("json")})
@@ -171,6 +172,7 @@ def test_a_job_that_no_node_would_start_is_refused(agent, changes, text):
     assert agent.host.http("GET", "/v1/job/wrong")[0] == 404
 
 
+@pytest.mark.like_nomad
 def test_pretty_is_the_same_for_eyes(agent, ticking):
     """?pretty indents, without it there is no blank space; the content is the same."""
     plain, pretty = (Stream(agent, f"/v1/job/ticking{q}").answer.read() for q in ("", "?pretty"))
@@ -178,6 +180,7 @@ def test_pretty_is_the_same_for_eyes(agent, ticking):
     assert json.loads(plain) == json.loads(pretty)
 
 
+@pytest.mark.like_nomad
 def test_a_waiting_read_wakes_on_its_own_change_only(agent, ticking):
     """A blocking query on one job sleeps through another's registration and wakes on its own."""
     agent.put("/v1/jobs", {"Job": spec("mine")})
@@ -196,6 +199,7 @@ def test_a_waiting_read_wakes_on_its_own_change_only(agent, ticking):
     purge(agent, "mine", "other")
 
 
+@pytest.mark.like_nomad
 def test_a_waiting_read_ends_with_its_time(agent, ticking):
     """wait=1s without a change answers with the same index; an old index answers at once."""
     _, headers, before = agent.host.http("GET", "/v1/job/ticking")
@@ -207,6 +211,7 @@ def test_a_waiting_read_ends_with_its_time(agent, ticking):
     assert status == 200 and index_of(headers) == index
 
 
+@pytest.mark.like_nomad
 def test_a_wait_for_something_new_wakes_when_it_comes(agent, ticking):
     """A list, and a job that does not exist yet, can be waited for."""
     _, headers, _ = agent.host.http("GET", "/v1/jobs")

@@ -45,6 +45,7 @@ def wait_read(agent, alloc, path):
     return read(agent, alloc, path)
 
 
+@pytest.mark.like_nomad
 def test_a_task_can_show_who_it_is_and_others_can_check_it(agent):
     agent.run_job(job("shown", SCRIPT, in_task=SHOWN))
     (alloc,) = agent.wait_allocs("shown")
@@ -79,6 +80,7 @@ def test_a_namespace_adds_claims(agent):
     agent.cli("job", "stop", "-purge", "-detach", "-namespace=ops", "claims")
 
 
+@pytest.mark.like_nomad
 def test_a_task_reaches_the_api_with_its_token(agent):
     (alloc,) = agent.wait_allocs("shown")
     socket = alloc_path(agent, alloc, "t/secrets/api.sock")

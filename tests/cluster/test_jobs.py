@@ -50,6 +50,7 @@ def pids(agent, allocs):
     return {alloc["ID"]: main_pid(agent, alloc) for alloc in allocs}
 
 
+@pytest.mark.like_nomad
 def test_scaling_leaves_the_others_alone(agent):
     """Up adds, down removes; whoever stays keeps its process."""
     run(agent, job("scale", count=2))
@@ -65,6 +66,7 @@ def test_scaling_leaves_the_others_alone(agent):
     purge(agent, "scale")
 
 
+@pytest.mark.like_nomad
 def test_a_change_that_needs_no_new_process_is_made_in_place(agent):
     """A new kill_timeout updates job and allocation; the process does not notice."""
     run(agent, job("place", count=2))
@@ -78,6 +80,7 @@ def test_a_change_that_needs_no_new_process_is_made_in_place(agent):
     purge(agent, "place")
 
 
+@pytest.mark.like_nomad
 def test_a_change_that_needs_a_new_process_rolls(agent):
     """max_parallel 1: each replacement starts only when the one before it was healthy."""
     run(agent, job("roll", "echo v0; exec sleep 100000", count=3, in_group=ROLLING))
@@ -103,6 +106,7 @@ def test_a_change_that_needs_a_new_process_rolls(agent):
     purge(agent, "roll")
 
 
+@pytest.mark.like_nomad
 def test_a_deploy_ends_with_the_health_of_the_service(agent):
     """Scripts rely on the exit code: 0 once it is healthy, 1 when it fails at once."""
     good = job("deploy", in_group=ROLLING)
@@ -198,6 +202,7 @@ def test_a_driver_that_no_node_has_is_told_of(agent):
     purge(agent, "driverless")
 
 
+@pytest.mark.like_nomad
 def test_plan_says_with_its_exit_code_what_would_happen(agent):
     """0: nothing changes, 1: allocations do, 255: the plan itself fails. Nothing is registered."""
     assert plan(agent, job("plans")).returncode == 1
@@ -214,6 +219,7 @@ def test_plan_says_with_its_exit_code_what_would_happen(agent):
     purge(agent, "plans")
 
 
+@pytest.mark.like_nomad
 def test_a_purged_job_leaves_nothing_that_keeps_the_next_from_running(agent):
     """Neither what it completed nor what failed for good; plan and run agree."""
     for name, kind, script, status in (
@@ -230,6 +236,7 @@ def test_a_purged_job_leaves_nothing_that_keeps_the_next_from_running(agent):
         purge(agent, name)
 
 
+@pytest.mark.like_nomad
 def test_check_index_refuses_what_someone_else_changed(agent):
     """-check-index registers at the planned index, and refuses with both numbers at any other."""
     run(agent, job("checked"), "-check-index", "0")
@@ -248,6 +255,7 @@ def test_check_index_refuses_what_someone_else_changed(agent):
     purge(agent, "checked")
 
 
+@pytest.mark.like_nomad
 def test_prefixes_find_what_they_are_unique_for(agent):
     """Jobs, allocations, evaluations and nodes by the start of their id; an ambiguous one lists."""
     run(agent, job("prefix-a"))
@@ -287,6 +295,7 @@ def test_stopped_runs_again_and_purged_is_forgotten(agent):
     wait_until(lambda: main_pid(agent, second) is None, 60, "the task's end")
 
 
+@pytest.mark.like_nomad
 def test_a_mistake_in_a_job_file_is_refused_with_its_place(agent):
     """A misspelt word is named with file, line and what was probably meant."""
     done = run(agent, 'job "bad" {\n  group "g" {\n    cout = 1\n  }\n}\n', check=False)
@@ -376,6 +385,7 @@ def test_a_digest_that_is_too_short_is_refused_where_it_would_run(agent):
     assert agent.host.http("GET", "/v1/job/printed")[0] == 404
 
 
+@pytest.mark.like_nomad
 def test_a_block_in_a_driver_configuration_is_read(agent):
     """labels { } is a block inside config; the job file is valid whatever drivers a node has."""
     path = write(agent, LABELS)
@@ -396,6 +406,7 @@ def test_the_words_may_come_in_the_old_order(agent):
     agent.cli("job", "stop", "-purge", "words")
 
 
+@pytest.mark.like_nomad
 def test_init_writes_a_job_file_that_is_valid(agent):
     """job init gives a file to start from: valid as it is, and never written over."""
     work = "/tmp/init"
@@ -407,6 +418,7 @@ def test_init_writes_a_job_file_that_is_valid(agent):
     assert again.returncode == 1 and "already exists" in said(again)
 
 
+@pytest.mark.like_nomad
 def test_a_task_is_stopped_with_the_signal_its_job_asks_for(agent):
     """kill_signal reaches the task: it may end on its own terms and its exit code is kept."""
     script = "trap 'exit 7' INT; echo up > $NOMAD_ALLOC_DIR/up; while :; do sleep 0.1; done"

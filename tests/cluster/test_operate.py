@@ -104,6 +104,7 @@ def test_a_search_names_every_context(agent):
     assert agent.host.http("PUT", "/v1/search", {"Prefix": "a", "Context": "nope"})[0] == 400
 
 
+@pytest.mark.like_nomad
 def test_an_agent_says_how_it_is(agent):
     """health by role, self with its configuration, host only where enable_debug allows it."""
     assert agent.get("/v1/agent/health") == {"client": {"message": "ok", "ok": True}, "server": {"message": "ok", "ok": True}}
