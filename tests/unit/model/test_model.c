@@ -139,7 +139,7 @@ static void no_field_is_missing_from_equality_or_the_change_decision(void **stat
             enum change c = model_change(s, one, two);
             enum change want = f->change == CHG_NONE ? 0 : f->change;
             if (f->change == CHG_NESTED ? (c != CHG_INPLACE && c != CHG_DESTROY) : c != want)
-                fail_msg("%s.%s: change class %d, want %d", s->name, f->name, c, want);
+                fail_msg("%s.%s: change class %d, want %d", s->name, f->name, (int)c, (int)want);
             assert_int_equal(model_equal(s, one, two, false), f->change == CHG_NONE);
             arena_free(a);
         }

@@ -38,7 +38,7 @@ static void test_where_an_address_is_follows_from_the_way_to_it(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++)
         if (owner_place_of(&cases[i].route) != cases[i].place)
-            fail_msg("%s: found %d", cases[i].what, owner_place_of(&cases[i].route));
+            fail_msg("%s: found %d", cases[i].what, (int)owner_place_of(&cases[i].route));
 }
 
 /* A connection within this process. */
@@ -109,7 +109,7 @@ static void test_a_connection_within_the_machine_has_its_users_name(void **state
         struct pair p = connect_pair(ways[i].bound, ways[i].to);
         struct net_owner o = owner(&p);
         if (o.place != OWNER_HERE || o.uid != getuid() || *o.cgroup != '/')
-            fail_msg("%s: place %d uid %u cgroup %s", ways[i].to, o.place, o.uid, o.cgroup);
+            fail_msg("%s: place %d uid %u cgroup %s", ways[i].to, (int)o.place, o.uid, o.cgroup);
         end(&p);
     }
 }

@@ -67,12 +67,13 @@ static bool has(const struct life *l, uint32_t v)
 static void check(struct life *l, uint64_t k, enum memfs_fault f, uint64_t seed, const char *when)
 {
     if (run_once(l, 0) < 0)
-        fail_msg("op %" PRIu64 " fault %d seed %" PRIu64 " %s: %s", k, f, seed, when, l->err.text);
+        fail_msg("op %" PRIu64 " fault %d seed %" PRIu64 " %s: %s", k, (int)f, seed, when,
+                 l->err.text);
     for (size_t i = 0; i < l->acked.n; i++)
         if (!has(l, l->acked.items[i]))
             fail_msg("op %" PRIu64 " fault %d seed %" PRIu64 " %s: acknowledged %" PRIu32
                      " is lost",
-                     k, f, seed, when, l->acked.items[i]);
+                     k, (int)f, seed, when, l->acked.items[i]);
 }
 
 /* Three runs with restarts in between; stops at the first error. */
@@ -96,16 +97,16 @@ static bool walk_one(uint64_t k, enum memfs_fault f, uint64_t seed)
     int e = scenario(&l);
     bool hit = l.r.disk.fault_hit;
     if (hit && e >= 0)
-        fail_msg("op %" PRIu64 " fault %d: went unnoticed", k, f);
+        fail_msg("op %" PRIu64 " fault %d: went unnoticed", k, (int)f);
     if (hit && !l.err.text[0])
-        fail_msg("op %" PRIu64 " fault %d: no reason given", k, f);
+        fail_msg("op %" PRIu64 " fault %d: no reason given", k, (int)f);
     replica_stop(&l.r);
     if (f == MEMFS_STOP)
         memfs_power_cut(&l.r.disk);
-    check(&l, k, f, seed, "after it");
+    check(&l, k, (int)f, seed, "after it");
     replica_stop(&l.r);
     if (run_once(&l, 7) < 0)
-        fail_msg("op %" PRIu64 " fault %d: cannot go on: %s", k, f, l.err.text);
+        fail_msg("op %" PRIu64 " fault %d: cannot go on: %s", k, (int)f, l.err.text);
     replica_stop(&l.r);
     memfs_power_cut(&l.r.disk);
     check(&l, k, f, seed, "after a later power cut");
