@@ -93,7 +93,8 @@ def usage_error(options: argparse.Namespace, groups: dict[str, list[str]]) -> st
 
 def host_options(options: argparse.Namespace, groups: dict[str, list[str]]) -> hosts.Options:
     env = {name: value for name, value in os.environ.items() if name.startswith(TEST_VARIABLES)}
-    for_pytest = for_repeat = ("-k", options.k) if options.k else ()
+    for_pytest: tuple[str, ...] = ("-k", options.k) if options.k else ()
+    for_repeat = for_pytest
     if options.peer:
         env["NOMAD_PEER"] = os.path.realpath(options.peer)
         for_repeat += ("--peer", env["NOMAD_PEER"])

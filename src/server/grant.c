@@ -15,7 +15,7 @@ static void show_token(struct server *s, struct rpc_call *call, const struct fsm
     const struct acl_token *t = state_get_token(snap, &reply->token->accessor_id);
     reply->token = (void *)(t ? t : reply->token);
     call->pin = snap;
-    call->release = (void (*)(void *))state_unpin;
+    call->release = server_release_snap;
 }
 
 static int add_role(const struct snap *snap, struct arena *a, const char *name, struct acl_token *t)

@@ -33,11 +33,6 @@ int read_error(struct rpc_call *call, int code, const char *fmt, ...)
     return code;
 }
 
-static void release_snap(void *pin)
-{
-    state_unpin(pin);
-}
-
 /* How old the answer may be. */
 static void fill_contact(const struct server *s, struct rpc_meta *m)
 {
@@ -113,7 +108,7 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         return false;
     }
     call->pin = snap;
-    call->release = release_snap;
+    call->release = server_release_snap;
     rpc_finish(call);
     return true;
 }

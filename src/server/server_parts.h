@@ -284,3 +284,9 @@ extern const size_t n_gossip_methods, n_job_methods, n_eval_methods, n_alloc_met
     n_told_methods, n_keyring_methods, n_scaling_methods, n_service_methods, n_variable_methods,
     n_deployment_change_methods, n_quota_methods, n_one_time_methods, n_volume_methods,
     n_volume_claim_methods, n_launch_methods, n_event_methods;
+
+/* The `release` function of a call whose `pin` is a snapshot. */
+static inline void server_release_snap(void *pin)
+{
+    state_unpin(pin);
+}

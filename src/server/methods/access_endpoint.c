@@ -29,7 +29,7 @@ static void show_stored(struct server *s, struct rpc_call *call, const struct fs
         l->items[i] = (void *)(t ? t : sent);
     }
     call->pin = snap;
-    call->release = (void (*)(void *))state_unpin;
+    call->release = server_release_snap;
 }
 
 /* --- the first token --- */

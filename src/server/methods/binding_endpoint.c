@@ -18,7 +18,7 @@ static void show_stored(struct server *s, struct rpc_call *call, const struct fs
             objs_add(call->arena, &reply->rules, (void *)stored);
     }
     call->pin = snap;
-    call->release = (void (*)(void *))state_unpin;
+    call->release = server_release_snap;
 }
 
 /* What is not said stays. -EINVAL: the call has failed. */

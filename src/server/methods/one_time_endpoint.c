@@ -40,7 +40,7 @@ static void show_token(struct server *s, struct rpc_call *call, const struct fsm
     struct snap *snap = state_pin(s->state);
     reply->token = (void *)state_get_token(snap, &reply->token->accessor_id);
     call->pin = snap;
-    call->release = (void (*)(void *))state_unpin;
+    call->release = server_release_snap;
 }
 
 static void handle_exchange(void *impl, struct rpc_call *call)

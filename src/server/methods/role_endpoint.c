@@ -29,7 +29,7 @@ static void show_stored(struct server *s, struct rpc_call *call, const struct fs
             objs_add(call->arena, &reply->roles, (void *)stored);
     }
     call->pin = snap;
-    call->release = (void (*)(void *))state_unpin;
+    call->release = server_release_snap;
 }
 
 static void handle_upsert(void *impl, struct rpc_call *call)

@@ -519,12 +519,17 @@ static void a_busy_producer_is_told_no_more_until_it_asks(void **state)
     uv_run(&f->loop, UV_RUN_NOWAIT); /* The loop uses the handle until it has run once more. */
 }
 
+static void stop_server(void *server)
+{
+    http_server_stop(server);
+}
+
 static void wait_for_stop(struct client *c)
 {
     open_socket(c);
     say(c, "hello");
     must(hear(c) == 1);
-    rpc_post(c->f->rpc, (void (*)(void *))http_server_stop, c->f->server);
+    rpc_post(c->f->rpc, stop_server, c->f->server);
     must(hear(c) == 8);
 }
 

@@ -591,7 +591,10 @@ static void the_policies_of_jobs_are_listed_and_found(void **state)
     call->done = copy_policy;
     call->ctx = &found;
     rpc_invoke(x->rpc, call);
-    assert_memory_equal(&found, &listed, sizeof(found));
+    assert_true(uuid_eq(&found.id, &listed.id));
+    assert_int_equal(found.min, listed.min);
+    assert_int_equal(found.max, listed.max);
+    assert_int_equal(found.enabled, listed.enabled);
 }
 
 /* --- lists of allocations --- */
