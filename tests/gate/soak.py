@@ -61,8 +61,9 @@ class Soak:
                 run_programs(suite, programs, build, self.results, by_hand=True)
 
     def mutants(self) -> None:
-        done = run([PYTHON, "tests/sim/mutants.py"], TIMEOUT, capture=False)
-        self.results.expect("mutants", done, "tests/sim/mutants.py")
+        if self.builds.get("release"):
+            done = run([PYTHON, "tests/sim/mutants.py"], TIMEOUT, capture=False)
+            self.results.expect("mutants", done, "tests/sim/mutants.py")
 
     def fuzz(self) -> None:
         if build := self.builds.get("fuzz"):
