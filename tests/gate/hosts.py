@@ -2,11 +2,13 @@
 """Runs pytest files on real hosts, and runs a file once more, alone, if one of its tests failed.
 
 The tests of a file share their hosts and may depend on each other, so the file is the unit of
-scheduling and of repetition.
+scheduling and of repetition. A failed test leaves those hosts in an unknown state, so the first
+run of a file ends there, and the later tests have their first run in the repetition.
 """
 
 import collections
 import queue
+import re
 import shlex
 import time
 import xml.etree.ElementTree as ElementTree
@@ -80,6 +82,8 @@ class Layer:
         env = {**self.options.env, "NOMAD_TEST_WORKER": str(worker)}
         argv = [PYTHON, "-m", "pytest", "-v", "--tb=short", "-p", "no:cacheprovider"]
         argv += [f"--junitxml={report}", "--durations=10"]
+        if self.options.rerun and attempt == 1 and len(files) == 1:
+            argv.append("--exitfirst")
         argv += [*self.options.pytest_arguments, *(str(self.directory / file) for file in files)]
         scale = int(env.get("NOMAD_TEST_SCALE") or 1)
         done = run(as_root(argv, env), TIMEOUT_PER_FILE * min(len(files), 3) * scale, env)
@@ -118,21 +122,30 @@ class Layer:
         found = in_parallel(run_on_idle_worker, batches, workers)
         return [case for cases in found for case in cases]
 
+    def repeat(self, file: str, first: list[Case]) -> list[Case]:
+        """Runs a file again, and a third time if only tests that had not run before failed."""
+        say(f"  {file} runs once more, alone")
+        second = self.run_batch([file], 0, 2)
+        failed = {case.name for case in second if case.outcome == FAILED}
+        if not failed or failed & {WHOLE_FILE, *(c.name for c in first if c.file == file)}:
+            return second
+        say(f"  {file} runs once more for the tests that had not run before")
+        return second + self.run_batch([file], 0, 3)
+
     def conclude(self, first: list[Case]) -> None:
         """Repeats the files that failed, one at a time, and counts every test once."""
         if not first:
             self.results.fail(self.name, "no test was selected", "tests/run --help")
-        second: list[Case] = []
+        later: list[Case] = []
         if self.options.rerun:
             for file in sorted({case.file for case in first if case.outcome == FAILED}):
-                say(f"  {file} runs once more, alone")
-                second += self.run_batch([file], 0, 2)
+                later += self.repeat(file, first)
         attempts: dict[tuple[str, str], list[Case]] = collections.defaultdict(list)
-        for case in first + second:
+        for case in first + later:
             attempts[case.file, case.name].append(case)
         # A file that could not be run to its end at first has passed if the rerun had no such end.
-        for file in {case.file for case in second}:
-            if (whole := attempts.get((file, WHOLE_FILE))) and whole[-1] not in second:
+        for file in {case.file for case in later}:
+            if (whole := attempts.get((file, WHOLE_FILE))) and whole[-1] not in later:
                 whole.append(Case(file, WHOLE_FILE, PASSED, "", whole[0].log))
         for cases in attempts.values():
             self.count(cases)
@@ -149,9 +162,16 @@ class Layer:
         elif not failures:
             self.results.ok()
         elif last.outcome == PASSED:
-            self.results.passed_on_rerun(name, relative(failures[0].log), repeat)
+            self.results.passed_on_rerun(name, describe(failures[0]), repeat)
         else:
-            self.results.fail(name, f"see {relative(failures[-1].log)}", repeat)
+            self.results.fail(name, describe(failures[-1]), repeat)
+
+
+def describe(failure: Case) -> str:
+    """Says where and why a test failed, because a CI service may keep only the summary."""
+    place = re.findall(r"^\S*?(test_\w+\.py:\d+):", failure.text, re.M)[:1]
+    error = re.findall(r"^E +(\S.{0,200})", failure.text, re.M)[:1]
+    return ": ".join([*place, *error, f"see {relative(failure.log)}"])
 
 
 def relative(path: Path) -> str:

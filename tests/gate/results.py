@@ -93,9 +93,9 @@ class Results:
         why = f"skipped ({reason or 'no reason'}), which tests/allowed-skips.txt does not allow"
         self.fail(name, why, repeat)
 
-    def passed_on_rerun(self, name: str, log: str, repeat: str) -> None:
+    def passed_on_rerun(self, name: str, first_failure: str, repeat: str) -> None:
         self.ok()
-        self.flaky.append(Problem(name, f"the log of its failure is {log}", repeat))
+        self.flaky.append(Problem(name, first_failure, repeat))
 
     def finish(self) -> int:
         """Prints the summary and returns the run's exit code."""

@@ -44,7 +44,8 @@ def test_only_a_test_that_passes_the_second_time_is_flaky(outcome, tmp_path):
     results, runs = outcome(
         "def test_flaky(): assert not FIRST, 'the first reason'\ndef test_bad(): assert False\n"
     )
-    assert (results.passed, runs) == (2, 2)
+    assert (results.passed, runs) == (2, 3)
+    assert results.flaky[0].why.startswith("test_x.py:8: AssertionError: the first reason: see ")
     assert (names(results.flaky), names(results.failed)) == (["test_flaky"], ["test_bad"])
     with open(results.flaky[0].why.split()[-1], encoding="utf-8") as log:
         assert "the first reason" in log.read()
@@ -78,8 +79,34 @@ def test_a_selection_that_matches_nothing_fails_once(outcome):
 
 
 def test_a_test_that_fails_only_in_the_rerun_has_failed(outcome):
-    results, _ = outcome("def test_a(): assert not FIRST\ndef test_b(): assert FIRST\n")
-    assert (names(results.flaky), names(results.failed)) == (["test_a"], ["test_b"])
+    results, runs = outcome("def test_a(): assert FIRST\ndef test_b(): assert not FIRST\n")
+    assert (names(results.flaky), names(results.failed), runs) == (["test_b"], ["test_a"], 2)
+
+
+def test_no_test_runs_on_what_a_failed_test_has_left(outcome):
+    results, runs = outcome(
+        "left = []\n"
+        "def test_a():\n    left.append('job')\n    assert not FIRST\n    left.clear()\n"
+        "@pytest.mark.parametrize('i', range(5))\ndef test_b(i): assert not left\n"
+    )
+    assert (results.passed, names(results.flaky), results.failed, runs) == (7, ["test_a"], [], 2)
+
+
+def test_each_flaky_test_of_a_file_is_repeated_and_counted(outcome):
+    results, _ = outcome(
+        "@pytest.mark.parametrize('i', range(4))\n"
+        "def test_a(i):\n"
+        "    mark = counter.with_suffix(f'.{i}')\n"
+        "    assert mark.exists() or mark.touch()\n"
+    )
+    assert (len(results.flaky), results.failed) == (4, [])
+
+
+def test_a_test_has_no_third_try(outcome):
+    results, runs = outcome(
+        "def test_a(): assert len(counter.read_text()) > 2\ndef test_b(): assert False\n"
+    )
+    assert (names(results.failed), results.flaky, runs) == (["test_a", "test_b"], [], 2)
 
 
 def test_a_file_that_skips_itself_fails_beside_one_that_passes(outcome, tmp_path):
