@@ -211,13 +211,19 @@ static bool failed_without_process(const struct unit_state *s, const struct unit
     return d->start_failed || (bad && streq(s->active, "failed"));
 }
 
+/* A unit whose start job still waits is inactive too, but it is going to run. */
+static bool is_gone(const struct unit_state *s)
+{
+    return !s->loaded || (streq(s->active, "inactive") && streq(s->sub, "dead") && !s->job);
+}
+
 bool unit_exit_decide(const struct unit_state *s, const struct unit_decide *d,
                       struct unit_exit *ret)
 {
     struct unit_exit ex = {.end = UNIT_END_NONE, .stopped = d->stop_requested};
     if (s->exit_mono_usec && s->exec_main_code) {
         decide_exit(s, d, &ex);
-    } else if (!s->loaded || (streq(s->active, "inactive") && streq(s->sub, "dead"))) {
+    } else if (is_gone(s)) {
         ex.end = UNIT_END_GONE;
         snprintf(ex.text, sizeof(ex.text),
                  ex.stopped ? "stopped"

@@ -370,6 +370,32 @@ static void reloads_and_reexecs_lose_no_exit(struct rig *rig)
         rig_reap(rig, &tasks[i]);
 }
 
+/* The reload makes the manager ask for the unit while that is still inactive. */
+static void a_start_that_waits_through_a_reload_is_not_lost(struct rig *rig)
+{
+    struct rig_task t = {0};
+    CHECK(rig_spawn("d=/run/systemd/system/nomad-.service.d; mkdir -p $d && "
+                    "printf '[Unit]\\nAfter=blocker.service\\n' >$d/wait.conf && "
+                    "systemd-run -q --no-block -u blocker -p Type=oneshot sleep infinity && "
+                    "systemctl daemon-reload") == 0,
+          "blocker");
+    rig_start_script(rig, &t, "sleep 1000");
+    while (!rig_get(rig, t.name.z).job && !t.answered)
+        continue;
+    unsigned relists = rig->relists;
+    CHECK(rig_spawn("systemctl daemon-reload") == 0, "reload");
+    while (rig->relists == relists)
+        uv_run(&rig->loop, UV_RUN_ONCE);
+    CHECK(rig_get(rig, t.name.z).job && !t.answered, "the start did not wait");
+    CHECK(rig_spawn("rm -r /run/systemd/system/nomad-.service.d; systemctl stop blocker") == 0,
+          "unblock");
+    rig_wait(rig, &t.answered);
+    CHECK(t.started == 0, "%s", t.start_err.text);
+    CHECK(streq(rig_get(rig, t.name.z).sub, "running") && !t.ended, "%s", t.ex.text);
+    rig_reap(rig, &t);
+    CHECK(rig_spawn("systemctl reset-failed blocker; systemctl daemon-reload") == 0, "clean-up");
+}
+
 static void a_lost_bus_is_survived(struct rig *rig)
 {
     struct rig_task t = {0}, after = {0};
@@ -424,6 +450,7 @@ int main(int argc, char **argv)
     RUN(&rig, quick_exits_are_all_seen);
     RUN(&rig, hundreds_of_slow_stops_do_not_cut_systemd_off);
     RUN(&rig, reloads_and_reexecs_lose_no_exit);
+    RUN(&rig, a_start_that_waits_through_a_reload_is_not_lost);
     RUN(&rig, a_lost_bus_is_survived);
     RUN(&rig, a_cancelled_start_calls_nobody);
     run_relay_tests(&rig);

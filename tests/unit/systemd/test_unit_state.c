@@ -185,6 +185,16 @@ static void a_vanished_unit_is_gone_and_says_whether_we_stopped_it(void **state)
     assert_true(ex.stopped);
 }
 
+static void an_inactive_unit_is_gone_only_if_no_job_waits_for_it(void **state)
+{
+    struct unit_state s = {.loaded = true, .active = "inactive", .sub = "dead", .job = 637};
+    struct unit_exit ex;
+    assert_false(unit_exit_decide(&s, &(struct unit_decide){0}, &ex));
+    s.job = 0;
+    assert_true(unit_exit_decide(&s, &(struct unit_decide){0}, &ex));
+    assert_int_equal(ex.end, UNIT_END_GONE);
+}
+
 static void a_unit_without_a_process_failed_in_setup(void **state)
 {
     struct unit_state s = {.loaded = true};
@@ -229,6 +239,7 @@ int main(void)
         cmocka_unit_test(a_late_reserved_status_is_the_programs_own),
         cmocka_unit_test(a_running_or_half_told_unit_is_not_done),
         cmocka_unit_test(a_vanished_unit_is_gone_and_says_whether_we_stopped_it),
+        cmocka_unit_test(an_inactive_unit_is_gone_only_if_no_job_waits_for_it),
         cmocka_unit_test(a_unit_without_a_process_failed_in_setup),
         cmocka_unit_test(properties_fill_the_state_and_unknown_ones_do_nothing),
     };
