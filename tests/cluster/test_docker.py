@@ -125,7 +125,7 @@ def test_a_container_may_be_started_by_a_program(agent):
     running = lambda: [c["Id"] for c in there() if c["Names"] == ["/" + name] and c["State"] == "running"]
     (first,) = wait_until(running, what="the container")
     agent.cli("alloc", "signal", "-s", "SIGKILL", alloc["ID"], "agent")
-    wait_until(lambda: running() and running() != [first], what="another container")
+    wait_until(lambda: set(running()) - {first}, what="another container")
     agent.cli("job", "stop", "-detach", "monitoring")
     agent.wait_allocs("monitoring", status="complete")
     assert name not in json.dumps(there())

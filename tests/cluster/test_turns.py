@@ -85,13 +85,18 @@ def last_written(agents, name):
     return max(float(moment) for text in said for moment in text.split())
 
 
-def most_at_once(agents):
-    """Of the last restarts, by the tasks' events."""
+def restart_after(server, alloc, since):
+    """The times of a restart's signal and start, or None until the server has heard of both."""
+    last = {event["Type"]: event["Time"] for event in events(server, alloc)}
+    begun, started = last["Restart Signaled"], last["Started"]
+    return (begun, started) if since * 1e9 < begun < started else None
+
+
+def most_at_once(agents, since):
+    """Of the restarts after that time, by the tasks' events."""
     times = []
     for alloc in agents[0].wait_allocs("many", count=COUNT):
-        (begun,) = [event["Time"] for event in events(agents[0], alloc, "Restart Signaled")][-1:]
-        started = events(agents[0], alloc, "Started")[-1]["Time"]
-        assert begun < started
+        begun, started = wait_until(lambda: restart_after(agents[0], alloc, since), what="restart")
         times += [(begun, 1), (started, -1)]
     most = now = 0
     for _, change in sorted(times):
@@ -111,7 +116,7 @@ def test_fifty_tasks_have_a_new_value_at_once_and_restart_in_turns(agents):
     print(f"\n{COUNT} tasks on 3 nodes had it after {last_written(agents, 'env') - begun:.2f} s")
     wait_all(agents, "starts", ["one", "two"], 180)
     print(f"all had restarted after {last_written(agents, 'starts') - begun:.2f} s")
-    assert most_at_once(agents) <= PARALLEL
+    assert most_at_once(agents, begun) <= PARALLEL
 
 
 def test_an_agent_that_dies_at_each_step_neither_loses_nor_doubles_a_restart(agents):
@@ -120,10 +125,11 @@ def test_an_agent_that_dies_at_each_step_neither_loses_nor_doubles_a_restart(age
     mortal = agents[-1]
     mortal.host.write(COUNTER, "1 3\n")
     mortal.kill()
+    begun = time.time()
     put(agents, "three")
     restart_hard(agents[0])  # the server, too
     wait_all(agents, "starts", ["one", "two", "three"], 600)
     print(f"\nthe agent has died until step {mortal.step()}")
     mortal.live()
-    assert most_at_once(agents) <= PARALLEL
+    assert most_at_once(agents, begun) <= PARALLEL
     assert set(map(tuple, read_all(agents, "starts").values())) == {("one", "two", "three")}
