@@ -58,10 +58,11 @@ def cppcheck(name: str) -> list[str]:
     return output(["cppcheck", *CPPCHECK, name])[1].splitlines()
 
 
-def c_findings(sources: list[str], headers: list[str]) -> list[str]:
+def c_findings(sources: list[str], headers: list[str], with_cppcheck: bool) -> list[str]:
     """Returns the findings in the sources, and in those of the headers that they include."""
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = [*pool.map(lambda n: tidy(n, headers), sources), *pool.map(cppcheck, sources)]
+        found = [*pool.map(lambda n: tidy(n, headers), sources)]
+        found += pool.map(cppcheck, sources) if with_cppcheck else []
     return list(dict.fromkeys(line for lines in found for line in lines))
 
 

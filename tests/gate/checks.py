@@ -19,6 +19,9 @@ from gate.results import Results, say, say_time
 REPEAT = "tests/run lint"
 NO_HISTORY = "this checkout lacks the project's git history"
 SOURCE_DIRECTORIES = ("src", "drivers", "fingerprint", "tests", "dist")
+# These are Debian 12's versions. Later ones format macros differently, and report leaks and null
+# pointers wherever an error path goes through a function of another file.
+PINNED_VERSIONS = {"clang-format": "14.0", "cppcheck": "2.10"}
 MAX_LINES = 1200
 MAX_BINARY_BYTES = 5 << 20
 LINT_BASE = "tests/lint-base"
@@ -115,7 +118,17 @@ def python_findings() -> list[str] | None:
     return None if added is None else lint.python_findings(added)
 
 
-def c_findings(changed: list[str] | None, sanitized: Path) -> list[str] | None:
+def is_pinned_version(tool: str, results: Results) -> bool:
+    """Counts a skip if the system has another version of the tool."""
+    found = re.search(r"\d+\.\d+", run([tool, "--version"]).output)
+    if not found:
+        results.fail(f"lint {tool}", "it does not tell its version", REPEAT)
+    elif found[0] != PINNED_VERSIONS[tool]:
+        results.skip(f"lint {tool}", "the system has another version than Debian 12", REPEAT)
+    return found is not None and found[0] == PINNED_VERSIONS[tool]
+
+
+def c_findings(changed: list[str] | None, sanitized: Path, cppcheck: bool) -> list[str] | None:
     added = lint.added_files()
     if added is None:
         return None
@@ -125,7 +138,7 @@ def c_findings(changed: list[str] | None, sanitized: Path) -> list[str] | None:
     say(f"  linting {len(names)} C files")
     if len(names) > MANY_FILES:
         say(f"  After this run has passed, put its commit into {LINT_BASE} to lint fewer.")
-    return lint.c_findings(names, [name for name in added if name.endswith(".h")])
+    return lint.c_findings(names, [name for name in added if name.endswith(".h")], cppcheck)
 
 
 def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> None:
@@ -145,7 +158,8 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
 
     files = all_files()
     code = [n for n in files if n.split("/")[0] in SOURCE_DIRECTORIES and n.endswith((".c", ".h"))]
-    check("format", format_errors, code)
+    if is_pinned_version("clang-format", results):
+        check("format", format_errors, code)
     check("licence lines", missing_licence_lines, code)
     check("file length", long_files, code)
     check("includes", forbidden_includes, code)
@@ -161,4 +175,4 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
     if sanitized := builds.get("sanitized"):
         check("test suites", programs_without_layer, sanitized)
         check("call cycles", cycles.problems, sanitized.name)
-        check("C linters", c_findings, changed, sanitized)
+        check("C linters", c_findings, changed, sanitized, is_pinned_version("cppcheck", results))
