@@ -122,7 +122,7 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
     three.host.run("ip", "route", "add", "prohibit", two.host.address)
     server.cli("node", "eligibility", "-enable", nodes["h3"])
     drain(server, two, "-detach")
-    why = f"{two.host.address}:4646: Couldn't connect to server"
+    why = f"{two.host.address}:4646: Could"  # "Couldn't connect" or "Could not", by libcurl's age
     wait_until(lambda: why in server.cli("volume", "status", "db").stdout, what="why it stays")
 
     def heir():
