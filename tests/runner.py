@@ -17,7 +17,7 @@ from collections.abc import Callable
 
 from gate import changes, hosts, soak
 from gate.layers import Layers, UnknownName, pick
-from gate.process import ROOT
+from gate.process import ROOT, as_root, run
 from gate.results import Results, load_allowed_skips, say
 from sim import seeds
 
@@ -155,6 +155,8 @@ def main() -> int:
         groups = group_by_layer(options.words)
         if message := usage_error(options, groups):
             parser.error(message)
+        if {*groups} - {"lint", "fuzz"} and not (root := run(as_root(["true"], {}))).ok:
+            sys.exit(f"tests/run: these tests need root, or sudo without a password\n{root.output}")
         # The gate's seeds are small numbers, so these are new to the simulators.
         options.seed = options.seed or random.randrange(10**6, 10**9)
         run_steps(plan(options, groups, Layers(results, host_options(options, groups))), results)

@@ -18,7 +18,7 @@ STAGED = BUILD / "staged"
 INSTALL = f"""
 set -e
 cd '{STAGED}'
-for top in *; do cp -a "$top/." "/$top/"; done
+for top in *; do cp -a --no-preserve=ownership "$top/." "/$top/"; done
 systemd-sysusers nomad.conf
 systemd-tmpfiles --create nomad.conf
 sh '{ROOT}/dist/debian/nomad.postinst' configure
@@ -41,3 +41,5 @@ def stage() -> None:
         subprocess.run(install, cwd=BUILD, check=True, umask=0o022)
         shutil.rmtree(STAGED / "usr/share")
         stamp.touch()
+        # The owner of the checkout must be able to remove the build.
+        subprocess.run(["chown", "-R", f"--reference={BUILD}", STAGED], check=True)

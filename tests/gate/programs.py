@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from gate.process import Finished, in_parallel, run
+from gate.process import Finished, as_root, in_parallel, run
 from gate.results import Results, say_time
 
 # A line of cmocka may follow a test's own output that lacks a newline.
@@ -65,7 +65,8 @@ def run_programs(
     """With by_hand, failures name the program itself: `tests/run` would use another build."""
 
     def run_one(program: Program) -> None:
-        done = run(program.argv, program.timeout * TIMEOUT_FACTOR, cwd=build)
+        # Some unit tests change owners, mount file systems or create namespaces.
+        done = run(as_root(program.argv, {}), program.timeout * TIMEOUT_FACTOR, cwd=build)
         # The replay of a fuzzer's corpus has no cases; its exit code is its result.
         is_replay = program.name.startswith("replay-") and done.ok
         cases = [("OK", "the corpus")] if is_replay else cases_of(done)

@@ -183,8 +183,11 @@ static void a_device_is_not_even_opened(void **state)
     struct err err;
     int64_t size;
     snprintf(path, sizeof(path), "%s/web/local/dev", d.path);
-    if (mknod(path, S_IFCHR | 0666, makedev(240, 77)) < 0)
+    if (mknod(path, S_IFCHR | 0666, makedev(240, 77)) < 0) {
+        alloc_dir_destroy(&d, NULL);
+        alloc_dir_free(&d);
         skip();
+    }
     assert_int_equal(alloc_files_open(&d, "web/local/dev", &size, &err), -EINVAL);
     assert_non_null(strstr(err.text, "no plain file"));
     alloc_dir_destroy(&d, NULL);
