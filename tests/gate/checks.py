@@ -17,7 +17,7 @@ from gate.programs import list_programs
 from gate.results import Results, say, say_time
 
 REPEAT = "tests/run lint"
-NO_HISTORY = "this checkout lacks the project's git history"
+NO_HISTORY = "git cannot read the project's whole history in this checkout"
 SOURCE_DIRECTORIES = ("src", "drivers", "fingerprint", "tests", "dist")
 # These are Debian 12's versions. Later ones format macros differently, and report leaks and null
 # pointers wherever an error path goes through a function of another file.
@@ -38,7 +38,8 @@ def read(name: str) -> str:
 def all_files() -> list[str]:
     names = git("ls-files", "--cached", "--others", "--exclude-standard")
     if names is None:
-        paths = (path for top in SOURCE_DIRECTORIES for path in (ROOT / top).rglob("*"))
+        tops = (*SOURCE_DIRECTORIES, "docs")
+        paths = (path for top in tops for path in (ROOT / top).rglob("*"))
         names = [str(path.relative_to(ROOT)) for path in paths if "node_modules" not in path.parts]
     return [name for name in names if (ROOT / name).is_file()]
 
@@ -75,7 +76,8 @@ def format_errors(code_files: list[str]) -> list[str] | None:
     """Checks the files that changed since .clang-format did. The others follow its older rules."""
     commit = git("log", "-1", "--format=%H", "--", ".clang-format")
     changed = changed_since(commit[0]) if commit else None
-    if changed is None:
+    # In a shallow clone every file seems to come from its oldest commit.
+    if changed is None or git("rev-parse", "--is-shallow-repository") != ["false"]:
         return None
     done = run(["clang-format", "--dry-run", "-Werror", *sorted({*code_files} & {*changed})])
     errors = [line for line in done.output.splitlines() if "error:" in line]

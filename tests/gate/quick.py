@@ -45,6 +45,7 @@ CLUSTER_FILES = {
     "tests/ui/": "test_ui.py",
     "tests/cluster/conftest.py": "test_jobs.py",
 }
+SEEDS = "tests/sim/seeds.txt"
 MAX_CLUSTER_FILES = 3
 SEEDS_PER_SIMULATOR = 3
 
@@ -53,7 +54,7 @@ SEEDS_PER_SIMULATOR = 3
 class Selection:
     outputs: set[str]  # The affected files and build outputs, relative to the checkout.
     cluster_files: list[str]
-    left_out: list[str]  # Affected test files on real hosts that do not fit into a quick run.
+    left_out: list[str]  # Affected tests that do not fit into a quick run.
 
 
 def mentions(text: str, changed: str) -> bool:
@@ -102,7 +103,7 @@ def select(changed: list[str], test_sources: Mapping[str, str], graph: Graph) ->
     return Selection(
         graph.affected_by(files),
         [PurePath(name).name for name in chosen],
-        [name for name in wanted if name not in chosen],
+        [name for name in wanted if name not in chosen] + [n for n in changed if n == SEEDS],
     )
 
 
