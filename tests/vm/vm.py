@@ -32,6 +32,7 @@ STAGED = ("dist", "units", "tests/vm", "meson.build")
 TOOLS = ("build-san/tests/cluster/systemd_units_test",)
 # What the VM borrows from this machine; its own files go first where both have one.
 BORROWED = "build-san/usr"
+STAGE = "/run/stage"
 KEPT = "/srv"
 DISKS = {
     "/dev/nvme3n1": ["mkfs.ext4", "-q", "-O", "quota,project", "-E", "quotatype=prjquota"],
@@ -147,10 +148,12 @@ class VM:
         end = time.monotonic() + timeout
         self.shell = self.connect(end)
         self.read_until(rb"VMSH-READY\r?\n", end)
-        self.run("mkdir", "-p", ROOT)
-        self.run("mount", "-o", "ro", "/dev/nvme1n1", ROOT)
+        # The checkout is mounted last, because its path may be below /usr or KEPT.
         self.run("mount", "/dev/nvme2n1", KEPT)
-        self.run("mount", "-t", "overlay", "-o", f"lowerdir=/usr:{ROOT}/{BORROWED}", "usr", "/usr")
+        self.run("mkdir", "-p", ROOT, STAGE)
+        self.run("mount", "-o", "ro", "/dev/nvme1n1", STAGE)
+        self.run("mount", "-t", "overlay", "-o", f"lowerdir=/usr:{STAGE}/{BORROWED}", "usr", "/usr")
+        self.run("mount", "--bind", STAGE, ROOT)
         self.sh("until systemctl is-system-running | grep -qE 'running|degraded'; do sleep 0.2; done")
         return self
 
