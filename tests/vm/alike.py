@@ -45,7 +45,8 @@ END
 systemd-run --quiet --unit=containerd -p Delegate=yes -p KillMode=process \\
     containerd -l warn -c /etc/containerd.toml
 systemd-run --quiet --unit=docker dockerd -l warn --containerd /run/containerd/containerd.sock \\
-    --bridge none --iptables=false --ip6tables=false --data-root {KEPT}/docker
+    --bridge none --userland-proxy=false --iptables=false --ip6tables=false \\
+    --data-root {KEPT}/docker
 """
 # Of one program.
 BOX = """
