@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes are emptied for maintenance: nomad node drain."""
 
+import re
+
 import fleet
 import pytest
 from cluster import wait_until
@@ -122,14 +124,15 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
     three.host.run("ip", "route", "add", "prohibit", two.host.address)
     server.cli("node", "eligibility", "-enable", nodes["h3"])
     drain(server, two, "-detach")
-    why = f"{two.host.address}:4646: Could"  # "Couldn't connect" or "Could not", by libcurl's age
-    wait_until(lambda: why in server.cli("volume", "status", "db").stdout, what="why it stays")
+    # The wording depends on the version of libcurl.
+    why = re.compile(re.escape(two.host.address) + r":4646: Could(n't| not) connect to server")
+    wait_until(lambda: why.search(server.cli("volume", "status", "db").stdout), what="why it stays")
 
     def heir():
         return next((a["ID"] for a in server.allocs("keeps") if a["NodeName"] == "h3"), None)
 
     early = wait_until(heir, what="who is to have the data")
-    wait_until(lambda: why in server.cli("alloc", "status", early).stdout, what="why it waits")
+    wait_until(lambda: why.search(server.cli("alloc", "status", early).stdout), what="why it waits")
     server.cli("alloc", "stop", "-detach", early)
     three.host.run("ip", "route", "del", "prohibit", two.host.address)
     assert "Drain complete" in server.cli("node", "drain", "-monitor", nodes["h2"]).stdout
