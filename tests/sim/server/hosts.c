@@ -51,11 +51,7 @@ static void beaten(struct rpc_call *call)
 
 static void send_beat(struct host *h)
 {
-    struct rpc_call *call = world_call("Node.UpdateStatus");
-    struct node_status_args *args = call->args;
-    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
-    args->node_id = h->id;
-    args->status = "ready";
+    struct rpc_call *call = host_status_call(h, "ready");
     call->done = beaten;
     call->ctx = h;
     h->calling = true;

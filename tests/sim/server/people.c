@@ -447,16 +447,6 @@ static void set_eligibility(struct world *w)
     make_eligible(w, &h->id, venv_roll(&w->v, 3));
 }
 
-static void report_down(struct world *w, const struct host *h)
-{
-    struct rpc_call *call = world_call("Node.UpdateStatus");
-    struct node_status_args *args = call->args;
-    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
-    args->node_id = h->id;
-    args->status = "down";
-    world_send(w, call);
-}
-
 /* Reports the node down right behind the entry in which its drain ends batch work. The evaluation
  * of that entry then finds the allocation lost as well. */
 static void lose_drained_node(struct world *w, const struct command *c)
@@ -468,7 +458,7 @@ static void lose_drained_node(struct world *w, const struct command *c)
         c->alloc_transition.ids.n ? state_get_alloc(snap, &c->alloc_transition.ids.items[0]) : NULL;
     for (size_t i = 0; x && i < w->n_hosts; i++)
         if (uuid_eq(&w->hosts[i].id, &x->node_id))
-            report_down(w, &w->hosts[i]);
+            world_send(w, host_status_call(&w->hosts[i], "down"));
 }
 
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx)

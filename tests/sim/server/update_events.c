@@ -22,14 +22,8 @@ static void tell(struct world *w, struct rpc_call *call)
 
 static void beat(struct world *w)
 {
-    for (size_t i = 0; i < NODES; i++) {
-        struct rpc_call *call = world_call("Node.UpdateStatus");
-        struct node_status_args *args = call->args;
-        args->c.auth_token = arena_strdup(call->arena, UUID_Z(&w->hosts[i].secret));
-        args->node_id = w->hosts[i].id;
-        args->status = "ready";
-        tell(w, call);
-    }
+    for (size_t i = 0; i < NODES; i++)
+        tell(w, host_status_call(&w->hosts[i], "ready"));
 }
 
 static void join(struct world *w, const struct host *h)

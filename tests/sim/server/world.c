@@ -147,6 +147,16 @@ struct rpc_call *world_call(const char *method)
     return call;
 }
 
+struct rpc_call *host_status_call(const struct host *h, const char *status)
+{
+    struct rpc_call *call = world_call("Node.UpdateStatus");
+    struct node_status_args *args = call->args;
+    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
+    args->node_id = h->id;
+    args->status = status;
+    return call;
+}
+
 struct node *host_describe(struct arena *a, const struct host *h)
 {
     struct node *n = model_new(&node_schema, a);

@@ -104,6 +104,8 @@ struct allocation *host_report(struct arena *a, const struct uuid *id, int32_t j
 
 /* hosts.c */
 void hosts_start(struct world *w, uint32_t alive);
+/* Returns an unsent call in which the host reports this status. */
+struct rpc_call *host_status_call(const struct host *h, const char *status);
 uint32_t hosts_alive(const struct world *w);
 void host_boot(struct host *h);
 void host_kill(struct host *h);
