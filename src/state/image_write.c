@@ -14,8 +14,8 @@ struct writer {
     uint64_t records;
     state_sink_cb sink;
     void *arg;
-    struct map
-        jobs; /* written as IMAGE_JOB, by pointer; keys and values borrowed from the version */
+    struct map lost_jobs; /* the versions written as IMAGE_JOB; the keys are in `keys` */
+    struct arena *keys;
 };
 
 static int flush(struct writer *w, size_t least)
@@ -53,17 +53,41 @@ static int numbers(struct writer *w, int kind, size_t n, const uint64_t *v)
     return finish(w);
 }
 
-/* The allocation's job, when no version in the tables stands for it any more. */
+/* Returns 1 on the first call for a version of a job, 0 on later calls, or -ENOMEM. */
+static int remember_lost_job(struct writer *w, const struct job *j)
+{
+    struct key version = key_of_version(j->ns, j->id, j->version);
+    struct buf *key = &w->body;
+    buf_reset(key);
+    buf_add_varint(key, j->create_index);
+    buf_add_str(key, key_str(&version));
+    if (key->failed)
+        return -ENOMEM;
+    if (map_get(&w->lost_jobs, str_n(key->p, key->n)))
+        return 0;
+    char *copy = arena_memdup(w->keys, key->p, key->n);
+    return !copy || map_put(&w->lost_jobs, str_n(copy, key->n), copy, NULL) < 0 ? -ENOMEM : 1;
+}
+
+/* Writes the allocation's job if the table of versions no longer has it.
+ *
+ * Four fields change during the life of a version. An allocation holds the record that was current
+ * when it was placed, or when this server last read an image, so servers differ in these fields.
+ * Nothing reads them through an allocation, and fixed values make all servers' images equal. */
 static int write_lost_job(struct writer *w, const struct snap *v, const struct allocation *a)
 {
-    const struct job *j = a->job;
-    const struct job *kept = state_get_job_version(v, a->ns, a->job_id, j->version);
-    struct str name = {(const char *)j, sizeof(*j)};
-    if ((kept && kept->create_index == j->create_index) || map_get(&w->jobs, name))
+    const struct job *kept = state_get_job_version(v, a->ns, a->job_id, a->job->version);
+    if (kept && kept->create_index == a->job->create_index)
         return 0;
-    if (map_put(&w->jobs, name, (void *)(uintptr_t)j, NULL) < 0)
-        return -ENOMEM;
-    model_encode(&job_schema, j, start(w, IMAGE_JOB));
+    int r = remember_lost_job(w, a->job);
+    if (r <= 0)
+        return r;
+    struct job j = *a->job;
+    j.status = JOB_RUNNING;
+    j.modify_index = j.job_modify_index;
+    j.stable = false;
+    j.tag = NULL;
+    model_encode(&job_schema, &j, start(w, IMAGE_JOB));
     return finish(w);
 }
 
@@ -134,7 +158,9 @@ static bool is_written(const struct snap *v, size_t i)
 
 int state_write(const struct snap *v, state_sink_cb sink, void *arg)
 {
-    struct writer w = {.sink = sink, .arg = arg};
+    struct writer w = {.sink = sink, .arg = arg, .keys = arena_new(0)};
+    if (!w.keys)
+        return -ENOMEM;
     buf_addz(&w.out, IMAGE_MAGIC);
     int r = numbers(&w, IMAGE_META, 3,
                     (uint64_t[]){snap_index(v), snap_restored(v), snap_entry_version(v)});
@@ -145,7 +171,8 @@ int state_write(const struct snap *v, state_sink_cb sink, void *arg)
         r = write_end(&w);
     buf_free(&w.out);
     buf_free(&w.body);
-    map_free(&w.jobs);
+    map_free(&w.lost_jobs);
+    arena_free(w.keys);
     return r;
 }
 

@@ -699,6 +699,16 @@ static void a_state_restored_by_an_entry_can_be_written_and_read(void **state)
     buf_free(&b);
 }
 
+static void restore_own_image(void)
+{
+    struct buf b = write_all();
+    struct state_reader *r = state_reader_new();
+    assert_int_equal(read_all(r, b.p, b.n, 4096, NULL), 0);
+    state_install(st, r);
+    state_reader_free(r);
+    buf_free(&b);
+}
+
 static void an_allocations_lost_job_survives_a_restore(void **state)
 {
     struct fx_alloc f;
@@ -708,16 +718,41 @@ static void an_allocations_lost_job_survives_a_restore(void **state)
     begin();
     state_delete_job(st, "default", "job1");
     commit();
-    struct buf b = write_all();
-    struct state_reader *r = state_reader_new();
-    assert_int_equal(read_all(r, b.p, b.n, 4096, NULL), 0);
-    state_install(st, r);
-    state_reader_free(r);
-    buf_free(&b);
+    restore_own_image();
     struct snap *v = state_pin(st);
     struct uuid id = uuid_n('a', 1);
     assert_string_equal(state_get_alloc(v, &id)->job->id, "job1");
     state_unpin(v);
+}
+
+/* Each allocation is placed while the job's only version has another status or stability, so each
+ * holds another record of that version. Returns the image after the job has been purged. */
+static struct buf image_of_purged_job(bool restore_before_purge)
+{
+    struct fx_alloc f;
+    add_job(1);
+    put_alloc(fx_alloc(&f, 1, 1, 1));
+    put_alloc(fx_alloc(&f, 2, 1, 1));
+    begin();
+    assert_int_equal(state_set_job_stable(st, "default", "job1", 0, true), 0);
+    commit();
+    put_alloc(fx_alloc(&f, 3, 1, 1));
+    if (restore_before_purge)
+        restore_own_image();
+    begin();
+    assert_int_equal(state_delete_job(st, "default", "job1"), 0);
+    commit();
+    return write_all();
+}
+
+static void the_image_of_a_lost_job_does_not_depend_on_earlier_restores(void **state)
+{
+    cleanup_buf struct buf never_restored = image_of_purged_job(false);
+    teardown(state);
+    setup(state);
+    cleanup_buf struct buf restored = image_of_purged_job(true);
+    assert_int_equal(restored.n, never_restored.n);
+    assert_memory_equal(restored.p, never_restored.p, restored.n);
 }
 
 static void what_is_used_of_a_quota_is_counted_again(void **state)
@@ -850,6 +885,7 @@ int main(void)
         T(a_restored_state_is_the_one_written),
         T(a_state_restored_by_an_entry_can_be_written_and_read),
         T(an_allocations_lost_job_survives_a_restore),
+        T(the_image_of_a_lost_job_does_not_depend_on_earlier_restores),
         T(what_is_used_of_a_quota_is_counted_again),
         T(limits_of_other_devices_count_what_runs_already),
         T(a_damaged_or_cut_stream_is_refused),
