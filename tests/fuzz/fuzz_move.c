@@ -7,25 +7,9 @@
 #include <sys/stat.h>
 
 #include "client/fetch/parts.h"
+#include "scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static char outer[64];
-
-static int target(void)
-{
-    char cmd[160];
-    if (!*outer) {
-        snprintf(outer, sizeof(outer), "/tmp/nomad-fuzz-XXXXXX");
-        if (!mkdtemp(outer))
-            abort();
-    }
-    snprintf(cmd, sizeof(cmd), "chmod -R u+rwx %s; rm -rf %s/t; mkdir %s/t", outer, outer, outer);
-    if (system(cmd) != 0)
-        abort();
-    snprintf(cmd, sizeof(cmd), "%s/t", outer);
-    return open(cmd, O_RDONLY | O_DIRECTORY);
-}
 
 static void unpack(const uint8_t *data, size_t size, int dir)
 {
@@ -44,14 +28,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char path[80];
     if (size < 1 + first)
         return 0;
-    cleanup_fd int dir = target();
-    snprintf(path, sizeof(path), "%s/beside", outer);
+    cleanup_fd int dir = scratch_target();
+    snprintf(path, sizeof(path), "%s/beside", scratch);
     cleanup_fd int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
-    if (fchmod(file, 0640) < 0) /* target() has changed it */
+    if (fchmod(file, 0640) < 0) /* scratch_target() has changed it */
         abort();
     unpack(data + 1, first, dir);
     unpack(data + 1 + first, size - 1 - first, dir);
-    if (stat(outer, &st) < 0 || st.st_nlink != 3 || fstat(file, &beside) < 0 || beside.st_size ||
+    if (stat(scratch, &st) < 0 || st.st_nlink != 3 || fstat(file, &beside) < 0 || beside.st_size ||
         beside.st_nlink != 1 || (beside.st_mode & 07777) != 0640)
         abort();
     return 0;
