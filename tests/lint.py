@@ -4,13 +4,12 @@
 `tests/run lint` calls them. The C linters use the compile commands of build-san.
 """
 
-import concurrent.futures
 import os
 import re
-import subprocess
 import sys
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+from gate.process import ROOT, in_parallel, run
+
 FIRST_RELEASE = "1be882c"
 CPPCHECK = ["--enable=warning,performance,portability", "--std=c11", "--inline-suppr", "--quiet"]
 CPPCHECK += ["--suppress=missingIncludeSystem", "--suppress=nullPointerRedundantCheck"]
@@ -20,49 +19,34 @@ TYPED = ["tests/runner.py", "tests/cluster/installation.py", "tests/cluster/peer
 TYPED += ["tests/cluster/peer_servers.py", "tests/cluster/consul_login.py"]
 
 
-def output(argv: list[str]) -> tuple[int, str]:
-    done = subprocess.run(
-        argv,
-        cwd=ROOT,
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-        check=False,
-    )
-    return done.returncode, done.stdout
-
-
 def added_files() -> list[str] | None:
     """What the first release did not have, moved files left out; None without its history."""
-    code, text = output(
+    added = run(
         ["git", "diff", "--name-only", "--diff-filter=A", "--find-renames=40%", FIRST_RELEASE]
     )
-    if code != 0:
+    if not added.ok:
         return None
-    fresh = output(["git", "ls-files", "--others", "--exclude-standard"])[1]
-    names = (text + fresh).splitlines()
+    untracked = run(["git", "ls-files", "--others", "--exclude-standard"])
+    names = (added.output + untracked.output).splitlines()
     return [name for name in names if os.path.isfile(f"{ROOT}/{name}")]
 
 
 def tidy(name: str, headers: list[str]) -> list[str]:
     argv = ["clang-tidy", "-p", "build-san", "--quiet", "--extra-arg=-Wno-unknown-warning-option"]
     argv += ["--header-filter=/(" + "|".join(map(re.escape, headers)) + ")$"]
-    code, text = output(argv + [name])
-    found = [line for line in text.splitlines() if re.search(r": (error|warning): ", line)]
-    return found or ([f"{name}: clang-tidy ended with {code}"] if code else [])
+    done = run(argv + [name])
+    found = [line for line in done.output.splitlines() if re.search(r": (error|warning): ", line)]
+    return found or ([] if done.ok else [f"{name}: clang-tidy: {done.status}"])
 
 
 def cppcheck(name: str) -> list[str]:
-    return output(["cppcheck", *CPPCHECK, name])[1].splitlines()
+    return run(["cppcheck", *CPPCHECK, name]).output.splitlines()
 
 
 def c_findings(sources: list[str], headers: list[str], with_cppcheck: bool) -> list[str]:
     """Returns the findings in the sources, and in those of the headers that they include."""
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = [*pool.map(lambda n: tidy(n, headers), sources)]
-        found += pool.map(cppcheck, sources) if with_cppcheck else []
+    found = in_parallel(lambda name: tidy(name, headers), sources)
+    found += in_parallel(cppcheck, sources) if with_cppcheck else []
     return list(dict.fromkeys(line for lines in found for line in lines))
 
 
@@ -72,14 +56,14 @@ def python_findings(names: list[str]) -> list[str]:
         return []
     # E203 and W503 contradict the formatter's style.
     argv = [sys.executable, "-m", "flake8", "--max-line-length=100", "--extend-ignore=E203,W503"]
-    return output(argv + sources)[1].splitlines()
+    return run(argv + sources).output.splitlines()
 
 
 def type_findings() -> list[str]:
     """Checks the files in TYPED and the modules that they import."""
     options = ["--strict", "--cache-dir=build/mypy-cache", "--no-error-summary"]
-    code, text = output([sys.executable, "-m", "mypy", *options, *TYPED])
-    return (text.splitlines() or [f"mypy ended with {code}"]) if code else []
+    done = run([sys.executable, "-m", "mypy", *options, *TYPED])
+    return [] if done.ok else done.output.splitlines() or [f"mypy: {done.status}"]
 
 
 def page_findings() -> list[str]:
@@ -90,6 +74,6 @@ def page_findings() -> list[str]:
         ["eslint", "-c", "tests/ui/eslint.config.js", "src/ui", "tests/ui"],
         ["prettier", "--print-width=100", "--no-editorconfig", "--check", "src/ui", "tests/ui"],
     ):
-        code, text = output([f"tests/ui/node_modules/.bin/{tool}", *args])
-        found += [f"{tool} ended with {code}", *text.splitlines()] if code else []
+        done = run([f"tests/ui/node_modules/.bin/{tool}", *args])
+        found += [] if done.ok else [f"{tool}: {done.status}", *done.output.splitlines()]
     return found

@@ -8,7 +8,8 @@ import glob
 import os
 import subprocess
 
-CACHE = "/var/cache/nomad-tests"
+from peers import CACHE
+
 PACKAGES = ["systemd-resolved"]
 # Its files by way of /tmp: /lib and the like are links, which unpacking would replace.
 UNPACK = """
