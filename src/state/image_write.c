@@ -73,7 +73,7 @@ static int remember_lost_job(struct writer *w, const struct job *j)
  *
  * Four fields change during the life of a version. An allocation holds the record that was current
  * when it was placed, or when this server last read an image, so servers differ in these fields.
- * Nothing reads them through an allocation, and fixed values make all servers' images equal. */
+ * No decision depends on that copy of them, and fixed values make all servers' images equal. */
 static int write_lost_job(struct writer *w, const struct snap *v, const struct allocation *a)
 {
     const struct job *kept = state_get_job_version(v, a->ns, a->job_id, a->job->version);
