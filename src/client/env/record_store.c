@@ -2,6 +2,7 @@
 #include "client/env/record_store.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <sys/stat.h>
 
 #include "base/hash.h"
@@ -33,7 +34,9 @@ struct entry {
     bool busy; /* a write is under way */
     struct waiters next_waiters;
     uv_work_t work;
-    struct buf bytes; /* being written */
+    pthread_mutex_t lock; /* held during the write */
+    bool performed;       /* the queued work has nothing left to do */
+    struct buf bytes;     /* being written */
     bool remove, sync;
     struct waiters waiters;
     int result;
@@ -90,6 +93,7 @@ static void entry_free(struct entry *e)
     buf_free(&e->bytes);
     vec_free(&e->next_waiters);
     vec_free(&e->waiters);
+    pthread_mutex_destroy(&e->lock);
     free(e);
 }
 
@@ -99,9 +103,21 @@ static void perform(struct entry *e)
                           : records_write(e->dir, &e->id, buf_str(&e->bytes), e->sync, &e->err);
 }
 
+/* Runs on the pool. record_store_free() calls it too, and whichever comes first does the write. */
 static void on_work(uv_work_t *w)
 {
-    perform(container_of(w, struct entry, work));
+    struct entry *e = container_of(w, struct entry, work);
+    pthread_mutex_lock(&e->lock);
+    if (!e->performed)
+        perform(e);
+    e->performed = true;
+    pthread_mutex_unlock(&e->lock);
+}
+
+static void log_failure(const struct entry *e)
+{
+    if (e->result < 0)
+        log_error("client", "%s", e->err.text);
 }
 
 static void take_next(struct entry *e)
@@ -123,6 +139,7 @@ static int begin(struct entry *e)
 {
     take_next(e);
     e->busy = true;
+    e->performed = false;
     return uv_queue_work(e->store->loop, &e->work, on_work, on_done);
 }
 
@@ -156,8 +173,7 @@ static void on_done(uv_work_t *w, int status unused_arg)
         entry_free(e);
         return;
     }
-    if (e->result < 0)
-        log_error("client", "%s", e->err.text);
+    log_failure(e);
     struct waiters waiters = e->waiters;
     memset(&e->waiters, 0, sizeof(e->waiters));
     int result = e->result;
@@ -192,6 +208,7 @@ static int put(struct record_store *s, const struct uuid *id, struct buf *bytes,
         e->store = s;
         e->id = *id;
         e->dir = s->dir;
+        pthread_mutex_init(&e->lock, NULL);
         list_add_tail(&s->entries, &e->node);
     }
     int r = cb ? vec_push(&e->next_waiters, ((struct waiter){cb, user})) : 0;
@@ -243,19 +260,28 @@ static void free_timer(uv_handle_t *h)
     free(h);
 }
 
-/* A write under way cannot be waited for without running the loop, and its callback must not reach
- * the owner: so callbacks are dropped and the loop is run until the writes have ended. */
+/* Completes the entry's writes on this thread, and leaves the entry for on_done() to free. */
+static void finish_and_detach(struct entry *e)
+{
+    on_work(&e->work);
+    log_failure(e);
+    if (e->has_next) {
+        take_next(e);
+        perform(e);
+        log_failure(e);
+    }
+    list_del(&e->node);
+    e->store = NULL;
+}
+
+/* This must not run the loop: the owner is half freed, and its timers and requests would run. */
 struct record_store *record_store_free(struct record_store *s)
 {
     if (!s)
         return NULL;
-    list_for_each (it, &s->entries) {
-        struct entry *e = list_item(it, struct entry, node);
-        e->waiters.n = e->next_waiters.n = 0;
-    }
-    on_lazy(s->lazy);
-    while (!list_empty(&s->entries))
-        uv_run(s->loop, UV_RUN_ONCE);
+    on_lazy(s->lazy); /* Afterwards every entry has work in the pool. */
+    list_for_each_safe (it, &s->entries)
+        finish_and_detach(list_item(it, struct entry, node));
     uv_close((uv_handle_t *)s->lazy, free_timer);
     free(s->dir);
     free(s);

@@ -453,7 +453,7 @@ struct client *client_free(struct client *c)
     c->drivers_timer = env_timer_free(c->drivers_timer);
     c->networks.timer = env_timer_free(c->networks.timer);
     c->networks.sweep = env_timer_free(c->networks.sweep);
-    env_works_drop(&c->env); /* the store runs the loop once more: nothing new may begin there */
+    env_works_drop(&c->env);
     c->env.store = record_store_free(c->env.store);
     if (c->env.units)
         units_cancel(c->env.units, c);

@@ -10,6 +10,7 @@ foreach name : [
   'network_text',
   'node',
   'plugin',
+  'record_store',
   'servers', 'service_books', 'service_resync', 'services',
   'source_vault',
   'steps',

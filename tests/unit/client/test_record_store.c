@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests that freeing the record store completes its writes without running the event loop. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "client/env/record_store.h"
+#include "tests/unit/cmocka_all.h"
+
+static char dir[64];
+static uv_loop_t loop;
+static struct record_store *store;
+static int callbacks;
+
+static int setup(void **state)
+{
+    snprintf(dir, sizeof(dir), "/tmp/nomad-test-XXXXXX");
+    callbacks = 0;
+    if (!mkdtemp(dir) || uv_loop_init(&loop) < 0)
+        return -1;
+    return record_store_create(&loop, dir, &store, NULL);
+}
+
+static int teardown(void **state)
+{
+    char command[128];
+    snprintf(command, sizeof(command), "rm -rf %s", dir);
+    return uv_loop_close(&loop) < 0 ? -1 : system(command);
+}
+
+static void on_saved(void *user, int r)
+{
+    callbacks++;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    callbacks++;
+}
+
+static void save(uint8_t n, const char *text, record_saved_cb cb)
+{
+    struct buf bytes = {0};
+    buf_addz(&bytes, text);
+    assert_int_equal(record_store_save(store, &(struct uuid){{n}}, &bytes, false, cb, NULL), 0);
+}
+
+static const char *stored(uint8_t n)
+{
+    static char text[32];
+    char path[128];
+    struct uuid id = {{n}};
+    snprintf(path, sizeof(path), "%s/%s", dir, UUID_Z(&id));
+    FILE *f = fopen(path, "r");
+    if (!f)
+        return "(no file)";
+    text[fread(text, 1, sizeof(text) - 1, f)] = 0;
+    fclose(f);
+    return text;
+}
+
+/* Leaves a write in progress, one queued behind another, a delayed one and a queued removal. */
+static void begin_writes(void)
+{
+    save(1, "only", on_saved);
+    save(2, "old", on_saved);
+    save(2, "new", on_saved);
+    save(3, "delayed", NULL);
+    save(4, "removed", on_saved);
+    assert_int_equal(record_store_remove(store, &(struct uuid){{4}}), 0);
+}
+
+static void assert_all_written(void)
+{
+    assert_string_equal(stored(1), "only");
+    assert_string_equal(stored(2), "new");
+    assert_string_equal(stored(3), "delayed");
+    assert_string_equal(stored(4), "(no file)");
+}
+
+/* The store's owner is half freed by then, so its timers must not fire. */
+static void freeing_completes_the_writes_and_runs_no_callback(void **state)
+{
+    uv_timer_t timer;
+    assert_int_equal(uv_timer_init(&loop, &timer), 0);
+    assert_int_equal(uv_timer_start(&timer, on_timer, 0, 0), 0);
+    begin_writes();
+    store = record_store_free(store);
+    assert_all_written();
+    uv_close((uv_handle_t *)&timer, NULL);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(callbacks, 0);
+}
+
+static uv_sem_t pool_released;
+
+static void occupy_pool(uv_work_t *work)
+{
+    uv_sem_wait(&pool_released);
+}
+
+static void a_write_that_the_pool_reaches_late_is_not_repeated(void **state)
+{
+    uv_work_t work;
+    assert_int_equal(uv_sem_init(&pool_released, 0), 0);
+    assert_int_equal(uv_queue_work(&loop, &work, occupy_pool, NULL), 0);
+    begin_writes();
+    store = record_store_free(store);
+    assert_all_written();
+    uv_sem_post(&pool_released);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_all_written();
+    assert_int_equal(callbacks, 0);
+    uv_sem_destroy(&pool_released);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(freeing_completes_the_writes_and_runs_no_callback),
+        T(a_write_that_the_pool_reaches_late_is_not_repeated),
+    };
+    /* With one thread, one blocked work item holds up all writes. */
+    setenv("UV_THREADPOOL_SIZE", "1", 1);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
