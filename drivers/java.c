@@ -102,7 +102,12 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
         return;
     const char *home = default_home(h, a);
     const char *path = home ? arena_printf(a, "%s%s/bin/java", nonull(h->root), home) : NULL;
-    const char *said = path ? program_says(a, path, "-version", h->stop_fd) : "";
+    const char *said = path ? program_says(h, a, path, "-version") : "";
+    if (!said) { /* The machine is busy. Tasks that are already here may still start. */
+        ret->detected = true;
+        ret->health_description = "java -version does not end in time";
+        return;
+    }
     if (isempty(said)) {
         ret->health_description = home ? "java -version fails" : "no java is installed";
         return;

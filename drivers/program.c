@@ -15,13 +15,13 @@
 #define MAX_TIME (30 * NSEC_SEC)
 
 /* *ret_late: there may be more, but it is not waited for. */
-static size_t read_until(int fd, int stop_fd, char *to, size_t size, bool *ret_late)
+static size_t read_until(const struct driver_host *h, int fd, char *to, size_t size, bool *ret_late)
 {
-    const nsec_t end = now_mono() + MAX_TIME;
+    const nsec_t end = now_mono() + (h->probe_timeout ? h->probe_timeout : MAX_TIME);
     size_t n = 0;
     while (n < size) {
         struct pollfd p[] = {{.fd = fd, .events = POLLIN},
-                             {.fd = stop_fd ? stop_fd : -1, .events = POLLIN}};
+                             {.fd = h->stop_fd ? h->stop_fd : -1, .events = POLLIN}};
         nsec_t left = end - now_mono();
         *ret_late = left <= 0 || poll(p, 2, (int)(left / NSEC_MSEC) + 1) <= 0 || p[1].revents;
         ssize_t got = *ret_late ? 0 : read(fd, to + n, size - n);
@@ -32,7 +32,8 @@ static size_t read_until(int fd, int stop_fd, char *to, size_t size, bool *ret_l
     return n;
 }
 
-const char *program_says(struct arena *a, const char *path, const char *argument, int stop_fd)
+const char *program_says(const struct driver_host *h, struct arena *a, const char *path,
+                         const char *argument)
 {
     char *const argv[] = {(char *)path, (char *)argument, NULL};
     char *const env[] = {(char[]){"LC_ALL=C"}, NULL};
@@ -50,12 +51,12 @@ const char *program_says(struct arena *a, const char *path, const char *argument
     int r = posix_spawn(&pid, path, &files, NULL, argv, env);
     posix_spawn_file_actions_destroy(&files);
     close(out[1]);
-    size_t n = r == 0 ? read_until(out[0], stop_fd, text, sizeof(text), &late) : 0;
+    size_t n = r == 0 ? read_until(h, out[0], text, sizeof(text), &late) : 0;
     close(out[0]);
     if (late)
         kill(pid, SIGKILL);
     if (r != 0 || waitpid(pid, &status, 0) < 0 || status != 0)
-        return "";
+        return late ? NULL : "";
     return nonull(arena_strndup(a, text, n));
 }
 

@@ -2,9 +2,11 @@
 /* What a program of the host says of itself. */
 #pragma once
 #include "base/arena.h"
+#include "drivers/driver.h"
 
-/* All that `path` prints when it has the one argument; "" if it fails, takes longer than half a
- * minute, or runs when stop_fd (0: none) becomes readable. */
-const char *program_says(struct arena *a, const char *path, const char *argument, int stop_fd);
+/* Returns all that `path` prints when it has the one argument, or "" if it fails. Returns NULL if
+ * it still runs at the host's probe_timeout, or when the host's stop_fd becomes readable. */
+const char *program_says(const struct driver_host *h, struct arena *a, const char *path,
+                         const char *argument);
 /* What stands behind `word` up to one of the bytes in `end`; NULL without it. */
 const char *text_behind(struct arena *a, const char *text, const char *word, const char *end);

@@ -90,7 +90,12 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
     const char *emulators = find_emulators(h, a);
     const char *path = arena_printf(a, "%s%s/%s%.*s", nonull(h->root), BIN_DIR, QEMU_PREFIX,
                                     (int)strcspn(emulators, ","), emulators);
-    const char *said = path && *emulators ? program_says(a, path, "--version", h->stop_fd) : "";
+    const char *said = path && *emulators ? program_says(h, a, path, "--version") : "";
+    if (!said) { /* The machine is busy. Tasks that are already here may still start. */
+        ret->detected = true;
+        ret->health_description = "the emulator does not say its version in time";
+        return;
+    }
     const char *version = text_behind(a, said, "version ", " \n");
     if (!version) {
         ret->health_description = *emulators ? "the emulator does not say its version"

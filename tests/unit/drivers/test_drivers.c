@@ -694,7 +694,7 @@ static void a_program_is_not_waited_for_when_the_agent_stops(void **state)
     int fd = eventfd(1, EFD_CLOEXEC);
     assert_true(fd > 0);
     alarm(20); /* it would be given half a minute */
-    assert_string_equal(program_says(a, "/bin/sleep", "600", fd), "");
+    assert_null(program_says(&(struct driver_host){.stop_fd = fd}, a, "/bin/sleep", "600"));
     alarm(0);
     close(fd);
 }

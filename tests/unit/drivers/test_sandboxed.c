@@ -280,6 +280,30 @@ static void what_is_installed_is_told(void **state)
     assert_string_equal(smap_get(&info.attributes, "driver.qemu.emulators"), "arm");
 }
 
+/* On an overloaded machine, the tasks that the node already has must still be able to start. */
+static void a_slow_program_is_detected_but_not_healthy(void **state)
+{
+    static const char make_slow[] =
+        "mkdir -p %s/usr/bin && cd %s/usr/bin && printf '#!/bin/sh\\nexec sleep 600\\n' >java && "
+        "chmod +x java && cp java qemu-system-arm";
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *root = arena_printf(a, "%s/slow", base);
+    assert_int_equal(system(arena_printf(a, make_slow, root, root)), 0);
+    const struct driver_host h = {.root = root,
+                                  .systemd = true,
+                                  .is_root = true,
+                                  .own = {&no_options, "/x"},
+                                  .probe_timeout = NSEC_MSEC};
+    const struct driver *const drivers[] = {&java_driver, &qemu_driver};
+    for (size_t i = 0; i < ARRAY_LEN(drivers); i++) {
+        struct driver_info info = {0};
+        drivers[i]->fingerprint(&h, a, &info);
+        assert_true(info.detected);
+        assert_false(info.healthy);
+        assert_non_null(strstr(info.health_description, "in time"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +313,7 @@ int main(void)
         cmocka_unit_test(a_machine_has_kvm_if_its_user_may),
         cmocka_unit_test(a_machine_has_room_for_its_emulator),
         cmocka_unit_test(what_is_installed_is_told),
+        cmocka_unit_test(a_slow_program_is_detected_but_not_healthy),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
