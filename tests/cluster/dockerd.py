@@ -113,7 +113,7 @@ def docker_host(label, before="true", options=""):
     if not OTHER and not shutil.which("dockerd"):
         pytest.skip("dockerd is not installed (dist/deps test)")
     host = boot(label, containers=True)
-    host.write("/run/systemd/system/dockerd.service", DOCKERD.replace("--log", f"{options} --log"))
+    host.write("/etc/systemd/system/dockerd.service", DOCKERD.replace("--log", f"{options} --log"))
     host.run("sh", "-ec", before)
     host.write("/usr/local/bin/slow-runc", SLOW_RUNC, "0755")
     start_dockerd(host)

@@ -290,7 +290,7 @@ def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
 
 def test_work_that_dockerd_has_ended_is_not_done(agent):
     """Without live-restore it ends its containers when it is stopped, or when it starts again."""
-    host, unit = agent.host, "/run/systemd/system/dockerd.service"
+    host, unit = agent.host, "/etc/systemd/system/dockerd.service"
     host.run("sed", "-i", "s/--live-restore//", unit)
     host.run("systemctl", "daemon-reload")
     host.run("systemctl", "restart", "dockerd")

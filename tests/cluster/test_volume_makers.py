@@ -9,7 +9,7 @@ import pytest
 from agents_call import exchange
 from cluster import Namespace, wait_until
 from conftest import need_binary
-from jobs import CONFIG, blocks_of, job, purge, ready
+from jobs import CONFIG, NO_RETRY, blocks_of, events, job, purge, ready, task_state
 
 PLUGINS = "/srv/plugins"
 VOLUMES = "/srv/volumes"
@@ -213,3 +213,38 @@ def test_a_job_writes_where_the_node_was_told_to_make_room(agent):
     wait_until(lambda: delete().returncode == 0, what="the end of the volume")
     assert not there(agent, f"{VOLUMES}/{made['ID']}")
     assert agent.get("/v1/volumes?type=host") == []
+
+
+def test_a_task_waits_for_a_volume_that_comes_back_slowly(agent):
+    """The agent goes on without a slow volume after its start. That costs the task no attempt."""
+    agent.host.write("/tmp/slow.hcl", SPEC.replace('"quota"', '"shelf"'))
+    agent.cli("volume", "create", "/tmp/slow.hcl")
+    (made,) = agent.get("/v1/volumes?type=host")
+    script = "echo ran >>data/runs; exec sleep 100000"
+    for name in ("patient", "stopped"):
+        agent.run_job(job(name, script, in_group=WANTS + NO_RETRY, in_task=MOUNT))
+    patient, stopped = (agent.wait_allocs(name)[0] for name in ("patient", "stopped"))
+
+    def runs():
+        return agent.host.read(f"{VOLUMES}/{made['ID']}/runs").count("ran")
+
+    def restart(alloc):
+        return agent.cli("alloc", "restart", alloc["ID"], check=False).returncode == 0
+
+    def waits(alloc):
+        assert not task_state(agent, alloc)["Failed"], events(agent, alloc)
+        return any('waiting for volume "data"' in e["DisplayMessage"] for e in events(agent, alloc))
+
+    wait_until(lambda: runs() == 2, what="the first runs")
+    agent.kill()
+    agent.host.write("/srv/wait", "")
+    agent.start()
+    for alloc in (patient, stopped):
+        wait_until(lambda a=alloc: restart(a), what="the agent to know the allocation")
+        wait_until(lambda a=alloc: waits(a), what="the task to wait")
+    agent.cli("job", "stop", "-detach", "stopped")
+    wait_until(lambda: task_state(agent, stopped)["State"] == "dead", what="the end of the wait")
+    agent.host.run("rm", "/srv/wait")
+    wait_until(lambda: runs() == 3, what="the second run")
+    assert [alloc["ID"] for alloc in agent.wait_allocs("patient")] == [patient["ID"]]
+    purge(agent, "patient", "stopped")

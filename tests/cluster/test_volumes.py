@@ -8,7 +8,7 @@ import cluster
 import pytest
 from cluster import wait_until
 from conftest import drop
-from dockerd import docker_host
+from dockerd import SLEEP, docker_host, start_dockerd
 from jar import jar_file
 from jobs import CONFIG, NO_RETRY, events, purge, put, ready, task
 from machine import boot_image
@@ -265,3 +265,54 @@ def test_a_volume_that_nomad_makes_is_mounted_like_any_other(agent):
         (alloc,) = agent.wait_allocs("shelf", status="complete")
         wait_until(lambda a=alloc, s=said: log(agent, a, "exec") == s, what="what the task said")
         purge(agent, "shelf")
+
+
+LATE = """
+job "late" {
+  group "g" {
+    network {
+      mode = "bridge"
+    }
+
+    restart {
+      attempts = 1000
+      delay    = "1s"
+    }
+    %s
+    %s
+  }
+}
+"""
+
+
+def test_a_container_in_a_bridge_outlasts_a_volume_that_is_late_after_a_reboot(agent):
+    """The container that holds the network mounts nothing, so only the task has to try again."""
+    host = agent.host
+    host.run("mkdir", "-p", "/srv/gone")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: "gone" in offered(agent), what="the volume")
+    script = ["-c", f"echo ran >>/data/runs; {SLEEP}"]
+    mounted = mount("gone", "/data")
+    text = task("t", "docker", None, mounted, image="box:1", command="/bin/sh", args=script)
+    agent.run_job(LATE % (volume("gone"), text))
+    (alloc,) = agent.wait_allocs("late")
+
+    def runs():
+        return host.run("cat", "/srv/gone/runs", check=False).stdout.count("ran")
+
+    def messages():
+        return " ".join(event["DisplayMessage"] for event in events(agent, alloc))
+
+    wait_until(lambda: runs() == 1, what="the first run")
+    agent.kill()
+    host.run("systemctl", "stop", "nomad.slice")  # Nothing orders it before the tests' dockerd.
+    host.restart()
+    host.run("mv", "/srv/gone", "/srv/away")
+    start_dockerd(host)
+    ready(agent.start())
+    wait_until(lambda: "/srv/gone is missing" in messages(), what="an attempt without the volume")
+    host.run("mv", "/srv/away", "/srv/gone")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: runs() == 2, what="the second run")
+    assert [one["ID"] for one in agent.wait_allocs("late")] == [alloc["ID"]]
+    purge(agent, "late")

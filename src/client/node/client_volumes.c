@@ -27,6 +27,15 @@ static void on_ready(struct client_env *env)
         log_error("client", "%s", err.text);
 }
 
+static void on_settled(struct client_env *env)
+{
+    list_for_each_safe (it, &above(env)->allocs.all) {
+        struct task_home *home = &list_item(it, struct alloc_runner, node)->home;
+        for (size_t i = 0; i < home->n_tasks; i++)
+            task_volumes_settled(&home->tasks[i]);
+    }
+}
+
 static bool uses(const struct alloc_runner *ar, struct arena *a, const char *volume)
 {
     const struct task_group *g = ar->home.group;
@@ -48,7 +57,7 @@ static const char *user_of(struct client_env *env, struct arena *a, const char *
 
 int client_volumes_create(struct client *c, struct err *err)
 {
-    static const struct volume_keeper_ops ops = {on_news, on_ready, user_of};
+    static const struct volume_keeper_ops ops = {on_news, on_ready, on_settled, user_of};
     return volume_keeper_create(&c->env, &ops, &c->env.volumes, err);
 }
 

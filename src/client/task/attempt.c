@@ -186,7 +186,9 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     r = build_env(tr, at, &dt, d->own_root);
     if (r < 0)
         return err_errno(err, r, "cannot build the environment");
-    r = task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
+    /* What holds the network mounts nothing, and must not fail for a volume that is late. */
+    bool is_holder = work && work == d->network;
+    r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
     if (r < 0)
         return r;
     dt.command = command;

@@ -23,6 +23,11 @@ bool steps_are_done_once(const struct steps *s)
     return true;
 }
 
+bool steps_wait_to_begin(const struct steps *s, const struct step *row)
+{
+    return s->doing == STEPS_BEGIN && s->waits && s->rows[s->at] == row;
+}
+
 static size_t count(const struct steps *s)
 {
     size_t n = 0;

@@ -62,6 +62,7 @@ struct steps {
 void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
                 void *of, bool done);
 bool steps_are_done_once(const struct steps *s);
+bool steps_wait_to_begin(const struct steps *s, const struct step *row);
 void steps_begin(struct steps *s);
 /* The row that waits has ended. r: 0 or a negative errno, with f for a begin, which may be NULL. */
 void steps_went(struct steps *s, int r, const struct step_failure *f);

@@ -141,7 +141,10 @@ const char *task_runner_user(const struct task_runner *tr);
 int task_runner_make_directory(struct task_runner *tr, struct err *err);
 /* Rows of env.task_steps, in files of their own. */
 extern const struct step step_check, step_directory, step_secrets, step_identity, step_api,
-    step_payload, step_artifacts, step_image, step_logs, step_weight;
+    step_payload, step_artifacts, step_volumes, step_image, step_logs, step_weight;
+
+/* task_volumes.c: lets a task go on that waits in step_volumes, once its volumes are restored. */
+void task_volumes_settled(struct task_runner *tr);
 
 /* task_start.c */
 void task_runner_start(struct task_runner *tr);

@@ -69,15 +69,67 @@ int task_volumes(const struct task_runner *tr, const struct task_env *env, struc
     return r;
 }
 
+/* Returns the node's name for the volume of that mount, or NULL. */
+static const char *name_of(const struct task_runner *tr, struct arena *a,
+                           const struct volume_mount *m)
+{
+    const struct volume_request *q = omap_get(&tr->home->group->volumes, m->volume);
+    return q ? volume_source(a, q, tr->home->alloc->name) : NULL;
+}
+
 bool task_keeps_projects(const struct task_runner *tr, struct arena *a)
 {
     const struct client_env *node = tr->home->env;
     OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
-        const struct volume_request *q = omap_get(&tr->home->group->volumes, m->volume);
-        const char *name = q ? volume_source(a, q, tr->home->alloc->name) : NULL;
+        const char *name = name_of(tr, a, m);
         const struct host_volume *v = name ? client_volume_find(node, name) : NULL;
         if (v && volume_keeper_counts(node->volumes, &v->id))
             return true;
     }
     return false;
 }
+
+/* ---- A step: the task waits for volumes that the agent is still restoring after its start. If
+ * that fails, the attempt fails on the missing volume and the restart policy applies. ---- */
+
+static const char *awaited_volume(const struct task_runner *tr, struct arena *a)
+{
+    OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
+        const char *name = name_of(tr, a, m);
+        if (name && volume_keeper_is_restoring(tr->home->env->volumes, name))
+            return name;
+    }
+    return NULL;
+}
+
+static int begin_volumes(void *of, struct step_failure *f unused_arg)
+{
+    struct task_runner *tr = of;
+    if (tr->task->volume_mounts.n == 0)
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *name = a ? awaited_volume(tr, a) : NULL;
+    const char *text = name ? arena_printf(a, "waiting for volume \"%s\"", name) : NULL;
+    if (!text)
+        return 0;
+    task_runner_note(tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
+    task_changed(tr);
+    return STEP_WAITS;
+}
+
+void task_volumes_settled(struct task_runner *tr)
+{
+    if (!steps_wait_to_begin(&tr->steps, &step_volumes))
+        return;
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a || !awaited_volume(tr, a))
+        steps_went(&tr->steps, 0, NULL);
+}
+
+/* The wait holds nothing, but without this function a stop would wait for its end. */
+static void cancel_volumes(void *of unused_arg)
+{
+}
+
+const struct step step_volumes = {
+    .name = "volumes", .each = true, .begin = begin_volumes, .cancel = cancel_volumes};

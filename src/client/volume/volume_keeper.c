@@ -97,6 +97,8 @@ static void settle(struct volume_keeper *k)
 {
     if (!k->ready && k->listed && k->looked && !is_busy(k))
         get_ready(k);
+    else if (k->ready)
+        k->ops->settled(k->env);
 }
 
 static void on_late(void *user)
@@ -141,6 +143,16 @@ bool volume_keeper_clear(struct volume_keeper *k)
     k->cleared = true;
     volume_changes_go_on(k);
     return k->listed && !list_empty(&k->changes);
+}
+
+bool volume_keeper_is_restoring(const struct volume_keeper *k, const char *name)
+{
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (!v->there && v->now && streq(v->record->name, name))
+            return true;
+    }
+    return false;
 }
 
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
