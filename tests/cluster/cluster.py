@@ -199,8 +199,9 @@ class Host:
         out = self.run("systemctl", "list-units", "--all", "--plain", "--no-legend", pattern).stdout
         return [line.split()[0] for line in out.splitlines() if line.strip()]
 
-    def journal(self, unit=None, lines=20000):
+    def journal(self, unit=None, lines=20000, priority=None):
         argv = ["journalctl", "--no-pager", "-o", "short-monotonic", "-n", str(lines)]
+        argv += ["--quiet", f"--priority={priority}"] if priority else []
         argv += ["-u", unit] if unit else []
         return self.run(*argv, check=False).stdout
 

@@ -173,4 +173,4 @@ def test_strange_peers_hold_up_nobody_and_leave_nothing(agent):
     wait_until(lambda: cost(agent)[0] < descriptors + 10, 240, f"about {descriptors} descriptors")
     work(agent, "after")  # what was freed goes back when the server is quiet again
     wait_until(lambda: cost(agent)[1] < memory + 20, what=f"about {memory} MB")
-    assert "[ERROR]" not in agent.host.journal(agent.unit, 10000)
+    assert agent.host.journal(agent.unit, priority="err") == ""

@@ -30,6 +30,8 @@ TASK = """driver = "exec"
         destination = "/kept"
       }
 """
+# The root disk forgets everything, and with it the key by which systemd-creds seals the servers'.
+KEEP_HOST_KEY = f"systemctl set-environment SYSTEMD_CREDENTIAL_SECRET={KEPT}/credential.secret\n"
 # Registers one job after the other and says which were accepted, and which allocations have ended.
 LOAD = """
 job=$(cat /tmp/short.json)
@@ -44,10 +46,12 @@ done
 @pytest.fixture
 def drivers(vm):
     alike.prepare(vm)
-    vm.sh(thin.PREPARE)
+    vm.sh(KEEP_HOST_KEY + thin.PREPARE)
     start_agent(vm, *AGENT)
     yield vm
     alike.clean_up(vm)
+    vm.run("systemctl", "unset-environment", "SYSTEMD_CREDENTIAL_SECRET")
+    thin.remove_volumes(vm)
     vm.run("rm", "-r", DATA, check=False)
 
 
@@ -109,13 +113,13 @@ def test_what_was_promised_outlives_a_power_cut(drivers):
     accepted = set(re.findall(r"accepted (.*)", said))
     ended = set(re.findall(r"ended (.*)", said))
 
-    vm.sh(alike.FILES + alike.DOCKER + thin.PREPARE)
+    vm.sh(KEEP_HOST_KEY + alike.FILES + alike.DOCKER + thin.PREPARE)
     start_agent(vm, *AGENT)
     assert [n["ID"] for n in get(vm, "nodes")] == [node]
     check_accepted(vm, accepted, ended)
     check_long(vm, before)
     assert vm.sh(f"ls {DATA}/client/allocs | grep -v -x -E '[0-9a-f-]{{36}}' || true") == ""
-    assert "[ERROR]" not in vm.run("journalctl", "-u", "nomad-agent", "-o", "cat")
+    assert vm.run("journalctl", "--quiet", "--unit=nomad-agent", "--priority=err") == ""
 
     vm.run(NOMAD, "job", "stop", "-detach", "long")
     until(vm, "job/long/allocations", 'all(.ClientStatus == "complete")')

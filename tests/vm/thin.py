@@ -28,3 +28,9 @@ capability {
 def volumes(vm):
     names = vm.run("lvs", "--noheadings", "--options", "lv_name").split()
     return [name for name in names if name != "pool"]
+
+
+def remove_volumes(vm):
+    """Removes what a failed test has left in the pool, so that later tests find it empty."""
+    for name in volumes(vm):
+        vm.sh(f"umount --all-targets --quiet /dev/disks/{name}; lvremove --yes disks/{name}")
