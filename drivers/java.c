@@ -106,6 +106,7 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
     if (!said) { /* The machine is busy. Tasks that are already here may still start. */
         ret->detected = true;
         ret->health_description = "java -version does not end in time";
+        set(a, ret, "driver.java.homes", find_homes(h, a));
         return;
     }
     if (isempty(said)) {

@@ -94,6 +94,7 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
     if (!said) { /* The machine is busy. Tasks that are already here may still start. */
         ret->detected = true;
         ret->health_description = "the emulator does not say its version in time";
+        smap_set(a, &ret->attributes, "driver.qemu.emulators", emulators);
         return;
     }
     const char *version = text_behind(a, said, "version ", " \n");

@@ -11,6 +11,9 @@
 
 #define LOOK_EVERY_MS 3000
 #define FULLY_EVERY NSEC_MIN
+/* The first heartbeat waits for the first answers, so a slow program must not take its usual time:
+ * the servers would give up the node and its tasks. The next look is patient. */
+#define FIRST_PROBE_TIMEOUT (5 * NSEC_SEC)
 
 struct driver_look {
     struct env_work work;
@@ -176,6 +179,7 @@ static int fill(struct driver_look *l, struct client *c)
     l->host.state_dir = arena_strdup(l->a, c->env.config.host.state_dir);
     l->host.node_id = arena_strdup(l->a, c->env.config.host.node_id);
     l->host.stop_fd = eventfd(0, EFD_CLOEXEC);
+    l->host.probe_timeout = c->drivers_known ? 0 : FIRST_PROBE_TIMEOUT;
     for (size_t i = 0; i < n; i++)
         l->offered |= (uint64_t)driver_is_offered(&c->env.config.host, all[i]->name) << i;
     for (size_t i = 0; r == 0 && i < c->drivers.n; i++) {
