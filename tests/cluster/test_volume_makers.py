@@ -239,6 +239,9 @@ def test_a_task_waits_for_a_volume_that_comes_back_slowly(agent):
     agent.kill()
     agent.host.write("/srv/wait", "")
     agent.start()
+    # A task that still runs has its volume, so commands in it and script checks go on working.
+    command = ["alloc", "exec", "-i=false", patient["ID"], "cat", "data/runs"]
+    wait_until(lambda: agent.cli(*command, check=False).stdout == "ran\nran\n", 30, "a command")
     for alloc in (patient, stopped):
         wait_until(lambda a=alloc: restart(a), what="the agent to know the allocation")
         wait_until(lambda a=alloc: waits(a), what="the task to wait")

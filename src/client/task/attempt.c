@@ -173,6 +173,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     struct driver_task dt = {.task = tr->task,
                              .alloc = tr->home->alloc,
                              .unit = at->name.z,
+                             .command = command,
                              .own_network = !streq(network_mode_of(tr->home->group), "host")};
     if (!d)
         return err_set(err, -EINVAL, "driver \"%s\" is not known on this node",
@@ -191,7 +192,6 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
     if (r < 0)
         return r;
-    dt.command = command;
     dt.terminal = at->terminal;
     dt.user = at->user.uid ? user_for_unit(&at->user, at->user_number) : NULL;
     if (!work)

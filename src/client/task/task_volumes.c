@@ -28,9 +28,17 @@ static int no_volume(const struct client_env *env, const char *name, struct err 
              : err_set(err, -ENODEV, "this node has no volume \"%s\"", name);
 }
 
+/* A task that outlived the previous agent has its volumes, also while this agent restores them. */
+static const struct host_volume *find(const struct client_env *env, struct arena *a,
+                                      const char *name, bool is_running)
+{
+    const struct host_volume *v = client_volume_find(env, name);
+    return v || !is_running ? v : volume_keeper_recorded(env->volumes, a, name);
+}
+
 static int add(const struct task_runner *tr, const struct task_env *env, struct arena *a,
-               const struct volume_mount *m, const char *task_dir, struct driver_mount *ret,
-               struct err *err)
+               const struct volume_mount *m, const char *task_dir, bool is_running,
+               struct driver_mount *ret, struct err *err)
 {
     const struct client_env *node = tr->home->env;
     const struct volume_request *q = omap_get(&tr->home->group->volumes, m->volume);
@@ -38,7 +46,7 @@ static int add(const struct task_runner *tr, const struct task_env *env, struct 
     if (!q)
         return err_set(err, -EINVAL, "volume_mount: the group has no volume \"%s\"",
                        nonull(m->volume));
-    const struct host_volume *v = name ? client_volume_find(node, name) : NULL;
+    const struct host_volume *v = name ? find(node, a, name, is_running) : NULL;
     if (!v)
         return name ? no_volume(node, name, err) : -ENOMEM;
     const char *destination = task_env_replace(env, a, nonull(m->destination));
@@ -63,7 +71,8 @@ int task_volumes(const struct task_runner *tr, const struct task_env *env, struc
     struct driver_mount *mounts = all->n ? arena_array(a, struct driver_mount, all->n) : NULL;
     int r = all->n && !mounts ? -ENOMEM : 0;
     for (size_t i = 0; r == 0 && i < all->n; i++)
-        r = add(tr, env, a, all->items[i], own_root ? NULL : t->task_dir, &mounts[i], err);
+        r = add(tr, env, a, all->items[i], own_root ? NULL : t->task_dir, t->command != NULL,
+                &mounts[i], err);
     t->mounts = mounts;
     t->n_mounts = r == 0 ? all->n : 0;
     return r;
@@ -82,7 +91,7 @@ bool task_keeps_projects(const struct task_runner *tr, struct arena *a)
     const struct client_env *node = tr->home->env;
     OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
         const char *name = name_of(tr, a, m);
-        const struct host_volume *v = name ? client_volume_find(node, name) : NULL;
+        const struct host_volume *v = name ? find(node, a, name, true) : NULL;
         if (v && volume_keeper_counts(node->volumes, &v->id))
             return true;
     }

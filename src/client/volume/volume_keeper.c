@@ -14,6 +14,27 @@
 
 /* ---- what is known ---- */
 
+static struct host_volume *host_volume_of(struct arena *a, const struct known_volume *v)
+{
+    struct host_volume *h = model_new(&host_volume_schema, a);
+    if (h)
+        *h = (struct host_volume){.name = arena_strdup(a, v->record->name),
+                                  .path = arena_strdup(a, v->record->host_path),
+                                  .id = v->record->id};
+    return h && h->name && h->path ? h : NULL;
+}
+
+const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, struct arena *a,
+                                                 const char *name)
+{
+    list_for_each (it, &k->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (v->record->phase == VOLUME_PHASE_READY && streq(v->record->name, name))
+            return host_volume_of(a, v);
+    }
+    return NULL;
+}
+
 int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n)
 {
     int r = 0;
@@ -24,13 +45,10 @@ int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct nod
     }
     list_for_each (it, &k->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
-        struct host_volume *h = v->there && r == 0 ? model_new(&host_volume_schema, a) : NULL;
-        if (!h)
+        if (!v->there || r < 0)
             continue;
-        *h = (struct host_volume){.name = arena_strdup(a, v->record->name),
-                                  .path = arena_strdup(a, v->record->host_path),
-                                  .id = v->record->id};
-        r = h->name && h->path ? omap_set(a, &n->host_volumes, h->name, h) : -ENOMEM;
+        struct host_volume *h = host_volume_of(a, v);
+        r = h ? omap_set(a, &n->host_volumes, h->name, h) : -ENOMEM;
     }
     return r;
 }

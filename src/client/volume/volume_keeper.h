@@ -26,6 +26,9 @@ struct volume_keeper *volume_keeper_free(struct volume_keeper *k);
 bool volume_keeper_start(struct volume_keeper *k);
 /* Tells whether the volume of that name is not there yet, but is being brought back right now. */
 bool volume_keeper_is_restoring(const struct volume_keeper *k, const char *name);
+/* Returns the volume of that name as its record has it, even if it is not there yet, or NULL. */
+const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, struct arena *a,
+                                                 const char *name);
 /* Its size holds only while its files stay in their project: launch.keep_projects. */
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id);
 /* -dev: no volume stays. True while that is under way. */
