@@ -57,6 +57,13 @@ static const struct {
     {ROWS(PAIR, 1)},
 };
 
+/* This step only waits and has no way to fail. Every step that may fail draws a random number, so
+ * a new one changes all histories, and the seeds in seeds.txt must then be searched again. */
+static bool is_spared(const struct step *s)
+{
+    return s == &step_volumes;
+}
+
 void steps_let_fail(struct client_env *env)
 {
     for (size_t t = 0; t < 2; t++)
@@ -65,7 +72,7 @@ void steps_let_fail(struct client_env *env)
             tables[t][i] = *table(t)[i];
             tables[t][i].begin = functions[t][i].begin;
             tables[t][i].undo = functions[t][i].undo;
-            faulty[t][i] = &tables[t][i];
+            faulty[t][i] = is_spared(table(t)[i]) ? table(t)[i] : &tables[t][i];
         }
     env->task_steps = faulty[0];
     env->alloc_steps = faulty[1];
@@ -75,7 +82,7 @@ const char *steps_without_failure(void)
 {
     for (size_t t = 0; t < 2; t++)
         for (size_t i = 0; table(t)[i]; i++)
-            if (!failures[t][i])
+            if (!failures[t][i] && !is_spared(table(t)[i]))
                 return table(t)[i]->name;
     return NULL;
 }
