@@ -15,12 +15,7 @@ static int refuse(struct volume_change *ch, int code, int error)
 
 static bool is_taken(const struct volume_keeper *k, const char *name)
 {
-    if (omap_get(&k->env->config.volumes, name))
-        return true;
-    list_for_each (it, &k->volumes)
-        if (streq(list_item(it, struct known_volume, node)->record->name, name))
-            return true;
-    return false;
+    return omap_get(&k->env->config.volumes, name) || known_volume_named(k, name);
 }
 
 /* One that is `apart` says itself what is missing. */

@@ -71,6 +71,7 @@ void volume_change_begin(struct volume_change *ch, int refused);
 bool volume_change_is_alone(const struct volume_change *ch);
 
 struct known_volume *known_volume_find(const struct volume_keeper *k, const struct uuid *id);
+struct known_volume *known_volume_named(const struct volume_keeper *k, const char *name);
 struct known_volume *known_volume_new(struct volume_keeper *k, const struct volume_record *r);
 void known_volume_free(struct known_volume *v);
 /* -ENOMEM. */

@@ -35,6 +35,16 @@ int known_volume_set(struct known_volume *v, const struct volume_record *r)
     return 0;
 }
 
+struct known_volume *known_volume_named(const struct volume_keeper *k, const char *name)
+{
+    list_for_each (it, &k->volumes) {
+        struct known_volume *v = list_item(it, struct known_volume, node);
+        if (streq(v->record->name, name))
+            return v;
+    }
+    return NULL;
+}
+
 struct known_volume *known_volume_new(struct volume_keeper *k, const struct volume_record *r)
 {
     struct known_volume *v = calloc(1, sizeof(*v));

@@ -27,12 +27,8 @@ static struct host_volume *host_volume_of(struct arena *a, const struct known_vo
 const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, struct arena *a,
                                                  const char *name)
 {
-    list_for_each (it, &k->volumes) {
-        const struct known_volume *v = list_item(it, struct known_volume, node);
-        if (v->record->phase == VOLUME_PHASE_READY && streq(v->record->name, name))
-            return host_volume_of(a, v);
-    }
-    return NULL;
+    const struct known_volume *v = known_volume_named(k, name);
+    return v && v->record->phase == VOLUME_PHASE_READY ? host_volume_of(a, v) : NULL;
 }
 
 int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n)
@@ -165,12 +161,8 @@ bool volume_keeper_clear(struct volume_keeper *k)
 
 bool volume_keeper_is_restoring(const struct volume_keeper *k, const char *name)
 {
-    list_for_each (it, &k->volumes) {
-        const struct known_volume *v = list_item(it, struct known_volume, node);
-        if (!v->there && v->now && streq(v->record->name, name))
-            return true;
-    }
-    return false;
+    const struct known_volume *v = known_volume_named(k, name);
+    return v && !v->there && v->now;
 }
 
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
