@@ -1,29 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A client whose driver is slow to answer its version check keeps its tasks."""
 
-import cluster
+import fleet
 from cluster import wait_until
 from conftest import need_binary
 from jobs import JAR, events, task
 
-SERVER = """
-data_dir  = "/var/lib/nomad"
-bind_addr = "10.99.0.1"
-
-server {
-  enabled          = true
-  bootstrap_expect = 1
-}
-"""
-CLIENT = """
-data_dir  = "/var/lib/nomad"
-bind_addr = "10.99.0.2"
-
-client {
-  enabled = true
-  servers = ["10.99.0.1"]
-}
-"""
 JAVA = """#!/bin/sh
 if [ "$1" = -version ] && [ ! -e /srv/slow ]; then
     echo 'openjdk version "17.0.1"'
@@ -38,9 +20,7 @@ def test_a_client_that_restarts_during_a_slow_version_check_is_not_lost(hosts):
     one, two = hosts(2)
     two.write("/usr/local/bin/java", JAVA, "0755")
     two.write(JAR, "")
-    server = cluster.Agent(one, args=[], config=SERVER).start()
-    server.wait_leader()
-    client = cluster.Agent(two, args=[], config=CLIENT).start()
+    server, client = fleet.start([one, two])
     server.run_job('job "j" {\n group "g" {\n %s }\n }\n' % task("t", "java", None, jar_path=JAR))
     (alloc,) = server.wait_allocs("j")
 
