@@ -102,7 +102,8 @@ bool pool_leave_intent(struct pool *p, nsec_t now, const struct serf_intent *i)
 
 void pool_joined(struct pool *p)
 {
-    say_joined(p);
+    if (p->phase == POOL_MEMBER) /* a join that ends during our leave must not cancel it */
+        say_joined(p);
 }
 
 int pool_force_leave(struct pool *p, nsec_t now, const char *name, bool prune)

@@ -4,6 +4,14 @@
 
 #include "gossip/pool_impl.h"
 
+/* The receiver of a state reads each time as that of a join, unless the member has left. If a
+ * member that is still leaving were listed with the time of its leave message, the receiver would
+ * discard that message as old and then report the member as failed. */
+static uint64_t reported_status_time(const struct pool_member *m)
+{
+    return m->m.status == MEMBER_LEAVING ? m->status_time - 1 : m->status_time;
+}
+
 static void write_serf_state(const struct pool *p, struct buf *b)
 {
     buf_addc(b, SERF_PUSH_PULL);
@@ -15,7 +23,7 @@ static void write_serf_state(const struct pool *p, struct buf *b)
     size_t left = 0;
     for (size_t i = 0; i < p->members.n; i++) {
         msgpack_text(b, p->members.items[i]->m.name);
-        msgpack_uint(b, p->members.items[i]->status_time);
+        msgpack_uint(b, reported_status_time(p->members.items[i]));
         left += p->members.items[i]->m.status == MEMBER_LEFT;
     }
     msgpack_text(b, "LeftMembers");

@@ -137,6 +137,19 @@ static void one_that_leaves_has_left_and_not_failed(void **state)
     net_stop(&t);
 }
 
+/* Serf reports a member as failed unless it has accepted that member's leave message first. */
+static void a_state_exchange_does_not_cancel_a_leave(void **state)
+{
+    struct test_net t;
+    start(&t, 3);
+    pool_leave(t.pools[2].p, t.now);
+    assert_int_equal(0, net_join(&t, 2, 0));
+    assert_int_equal(0, net_join(&t, 1, 2));
+    net_wait(&t, 10, all_see(&t, 3, 2, MEMBER_LEAVING));
+    net_wait(&t, 10, all_see(&t, 3, 2, MEMBER_LEFT));
+    net_stop(&t);
+}
+
 static void one_that_restarts_is_back_with_its_new_tags(void **state)
 {
     struct test_net t;
@@ -298,6 +311,7 @@ int main(void)
         cmocka_unit_test(connections_do_where_datagrams_are_dropped),
         cmocka_unit_test(halves_find_each_other_again),
         cmocka_unit_test(one_that_leaves_has_left_and_not_failed),
+        cmocka_unit_test(a_state_exchange_does_not_cancel_a_leave),
         cmocka_unit_test(one_that_restarts_is_back_with_its_new_tags),
         cmocka_unit_test(a_failed_one_leaves_by_force),
         cmocka_unit_test(a_living_one_cannot_be_forced_out),
