@@ -205,8 +205,10 @@ static void serf_sees_us_leave(void **state)
     join(&m);
     rig_wait(&m.rig, said(&m.agent, "EventMemberJoin: s1.us"));
     gossip_leave(m.g, on_left, &m);
-    rig_wait(&m.rig, m.left && said(&m.agent, "EventMemberLeave: s1.us"));
-    assert_false(said(&m.agent, "EventMemberFailed"));
+    /* Serf handles queued datagrams newest first. After a stall it therefore reports a failure and
+     * then a "forced" leave. test_pool.c checks the order in which we send the two messages. */
+    rig_wait(&m.rig, m.left && (said(&m.agent, "EventMemberLeave: s1.us") ||
+                                said(&m.agent, "EventMemberLeave (forced): s1.us")));
     stop(&m);
 }
 
