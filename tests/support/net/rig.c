@@ -7,8 +7,15 @@
 
 #include "net/certificate.h"
 
+/* The alarm repeats to wake the loop. Before libuv 1.45, UV_RUN_ONCE runs the due timers and then
+ * blocks, even if one of them has already brought about the state that the test waits for. */
+enum { ALARM_INTERVAL_MS = 50, DEADLINE_MS = 30000 };
+
 static void on_alarm(uv_timer_t *t)
 {
+    const struct rig *r = container_of(t, struct rig, alarm);
+    if (uv_now(&r->loop) - r->started_ms < DEADLINE_MS)
+        return;
     fprintf(stderr, "waited half a minute in vain\n");
     abort();
 }
@@ -27,7 +34,8 @@ void rig_start(struct rig *r)
     uv_loop_init(&r->loop);
     r->net = net_new(&r->loop, 10);
     uv_timer_init(&r->loop, &r->alarm);
-    uv_timer_start(&r->alarm, on_alarm, 30000, 0);
+    r->started_ms = uv_now(&r->loop);
+    uv_timer_start(&r->alarm, on_alarm, ALARM_INTERVAL_MS, ALARM_INTERVAL_MS);
     if (!r->net)
         abort();
 }

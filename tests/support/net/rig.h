@@ -7,6 +7,7 @@ struct rig {
     uv_loop_t loop;
     struct net *net;
     uv_timer_t alarm; /* a test that waits for what never comes fails after a while */
+    uint64_t started_ms;
     char dir[64];
 };
 
