@@ -150,6 +150,20 @@ static void a_state_exchange_does_not_cancel_a_leave(void **state)
     net_stop(&t);
 }
 
+static void a_member_that_knows_of_a_leave_does_not_cancel_it_for_others(void **state)
+{
+    struct test_net t;
+    start(&t, 3);
+    pool_leave(t.pools[2].p, t.now);
+    t.cut[2][1] = t.cut[0][1] = true;
+    net_wait(&t, 10, net_sees(&t, 0, 2) == MEMBER_LEAVING);
+    t.cut[2][1] = t.cut[0][1] = false;
+    assert_int_equal(MEMBER_ALIVE, net_sees(&t, 1, 2));
+    assert_int_equal(0, net_join(&t, 0, 1));
+    net_wait(&t, 10, net_sees(&t, 1, 2) == MEMBER_LEAVING);
+    net_stop(&t);
+}
+
 static void one_that_restarts_is_back_with_its_new_tags(void **state)
 {
     struct test_net t;
@@ -312,6 +326,7 @@ int main(void)
         cmocka_unit_test(halves_find_each_other_again),
         cmocka_unit_test(one_that_leaves_has_left_and_not_failed),
         cmocka_unit_test(a_state_exchange_does_not_cancel_a_leave),
+        cmocka_unit_test(a_member_that_knows_of_a_leave_does_not_cancel_it_for_others),
         cmocka_unit_test(one_that_restarts_is_back_with_its_new_tags),
         cmocka_unit_test(a_failed_one_leaves_by_force),
         cmocka_unit_test(a_living_one_cannot_be_forced_out),
