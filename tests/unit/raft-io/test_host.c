@@ -238,12 +238,12 @@ static void snapshots_replace_the_log_and_are_restored(void **state)
     wait_leader(&m);
     struct raft_host_stats s;
     uint64_t n = 0;
-    do { /* they are written while proposals go on */
+    do { /* they are written while proposals go on, and a slow one delays the next */
         propose(&m, 20);
         n += 20;
+        assert_true(n <= o.snapshot_entries || m.pins > 0);
         raft_host_stats(m.host, &s);
-    } while (s.last_snapshot_index <= 300);
-    assert_true(m.snapshots >= 3);
+    } while (s.last_snapshot_index <= 300 || m.snapshots < 3);
     uint32_t sum = m.sum;
     close_machine(&m);
     open_machine(&m, *state, o);
