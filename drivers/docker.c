@@ -81,7 +81,9 @@ static bool is_well(const struct driver_host *h)
 static void fingerprint(const struct driver_host *h, struct arena *a, struct driver_info *ret)
 {
     struct err err = {0};
-    struct engine e = {.timeout = 10 * NSEC_SEC, .stop_fd = h->stop_fd};
+    const nsec_t timeout = h->probe_timeout ? h->probe_timeout : 10 * NSEC_SEC;
+    const nsec_t deadline = now_mono() + timeout;
+    struct engine e = {.timeout = timeout, .stop_fd = h->stop_fd};
     if (!h->systemd || !h->is_root || !h->own.program) {
         ret->health_description = !h->systemd   ? "systemd is not the first process of this host"
                                   : !h->is_root ? "docker needs an agent that runs as root"
@@ -106,6 +108,8 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
     set(a, ret, "driver.docker.volumes.enabled", options(h)->volumes.enabled ? "true" : NULL);
     set(a, ret, "driver.docker.privileged.enabled", options(h)->allow_privileged ? "true" : NULL);
     set_runtimes(a, ret, info);
+    if (h->probe_timeout) /* It covers both requests. */
+        e.timeout = MAX(deadline - now_mono(), NSEC_MSEC);
     set_bridge(&e, a, ret);
 }
 

@@ -34,7 +34,7 @@ struct driver_host {
     const struct driver_own *all; /* by place in driver_all(); NULL: `own` says it */
     struct driver_own own;        /* of the driver that is asked */
     int stop_fd;                  /* readable once nobody waits for a fingerprint; 0: never */
-    nsec_t probe_timeout;         /* for a program that is asked for its version; 0: 30 s */
+    nsec_t probe_timeout;         /* for a fingerprint; 0: 30 s for a program, 10 s for dockerd */
 };
 
 /* A volume of the machine's that the task sees at `target`. */

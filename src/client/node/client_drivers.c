@@ -21,7 +21,8 @@ struct driver_look {
     uint64_t offered;        /* bits by place in driver_all() */
     struct arena *a;
     struct omap before, found;
-    bool fully; /* whatever they said before, and they tidy up */
+    bool fully; /* whatever they said before */
+    bool tidy;  /* Healthy drivers also clean up, which may take minutes. */
 };
 
 static struct driver_info *withhold(const struct driver_look *l)
@@ -96,7 +97,7 @@ static void run_look(struct env_work *w)
         if (!info || isempty(info->health_description))
             continue;
         omap_set(l->a, &l->found, all[i]->name, info);
-        if (l->fully && info->healthy && all[i]->tidy)
+        if (l->tidy && info->healthy && all[i]->tidy)
             all[i]->tidy(&h);
     }
 }
@@ -204,5 +205,8 @@ void client_look_at_drivers(struct client *c)
     l->fully = !c->drivers_asked || now_mono() - c->drivers_asked > FULLY_EVERY;
     if (l->fully)
         c->drivers_asked = now_mono();
+    /* The first heartbeat must not wait for the clean-up, so the second look does it. */
+    l->tidy = c->drivers_known && (l->fully || !c->drivers_tidied);
+    c->drivers_tidied |= l->tidy;
     env_work_queue(&c->env, &l->work);
 }

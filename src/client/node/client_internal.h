@@ -72,6 +72,7 @@ struct client {
     } networks;
     bool drivers_known;   /* nothing goes on or starts before */
     nsec_t drivers_asked; /* the last time fully */
+    bool drivers_tidied;  /* at least once */
     bool started, records_loaded, listing, restored, registered, ready, relay_asking, relay_asked,
         relay_stopping, update_in_flight, heartbeat_in_flight;
     bool node_news;      /* env.node has yet to be sent to the servers */

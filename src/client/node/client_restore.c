@@ -164,8 +164,9 @@ int client_restore(struct client *c, struct err *err)
             return r;
         c->records_loaded = true;
     }
-    if (c->restored || c->listing || !c->drivers_known || !units_is_up(c->env.units) ||
-        !volume_keeper_start(c->env.volumes))
+    /* The first heartbeat waits for both the volumes and the drivers, so the two waits overlap. */
+    if (c->restored || c->listing || !units_is_up(c->env.units) ||
+        !volume_keeper_start(c->env.volumes) || !c->drivers_known)
         return 0;
     c->listing = units_list(c->env.units, on_units, c) == 0;
     return 0;

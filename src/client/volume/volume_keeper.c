@@ -9,7 +9,8 @@
 #include "client/volume/keeper_parts.h"
 #include "client/volume/volume_dir.h"
 
-#define PATIENCE_MS 10000
+/* The first heartbeat waits this long, and the servers' default grace is ten seconds. */
+#define PATIENCE_MS 5000
 #define LOOK_EVERY 5 /* retries */
 
 /* ---- what is known ---- */

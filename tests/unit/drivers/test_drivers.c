@@ -718,6 +718,11 @@ static void nor_is_a_dockerd_that_hangs(void **state)
     assert_non_null(strstr(info.health_description, strerror(ECANCELED)));
     assert_false(docker_driver.is_well(&h));
     docker_driver.tidy(&h);
+    alarm(9); /* a later check would have ten seconds */
+    h.stop_fd = 0;
+    h.probe_timeout = NSEC_MSEC;
+    docker_driver.fingerprint(&h, a, &info);
+    assert_non_null(strstr(info.health_description, strerror(ETIMEDOUT)));
     alarm(0);
 }
 

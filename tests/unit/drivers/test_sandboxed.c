@@ -285,7 +285,7 @@ static void a_slow_program_is_detected_but_not_healthy(void **state)
 {
     static const char make_slow[] =
         "mkdir -p %s/usr/bin && cd %s/usr/bin && printf '#!/bin/sh\\nexec sleep 600\\n' >java && "
-        "chmod +x java && cp java qemu-system-arm";
+        "chmod +x java && cp java qemu-system-arm && install -D java ../lib/jvm/slow/bin/java";
     cleanup_arena struct arena *a = arena_new(0);
     const char *root = arena_printf(a, "%s/slow", base);
     assert_int_equal(system(arena_printf(a, make_slow, root, root)), 0);
@@ -294,10 +294,15 @@ static void a_slow_program_is_detected_but_not_healthy(void **state)
                                   .is_root = true,
                                   .own = {&no_options, "/x"},
                                   .probe_timeout = NSEC_MSEC};
-    const struct driver *const drivers[] = {&java_driver, &qemu_driver};
-    for (size_t i = 0; i < ARRAY_LEN(drivers); i++) {
+    const struct {
+        const struct driver *d;
+        const char *attribute, *value; /* known without the program's answer */
+    } rows[] = {{&java_driver, "driver.java.homes", "/usr/lib/jvm/slow"},
+                {&qemu_driver, "driver.qemu.emulators", "arm"}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct driver_info info = {0};
-        drivers[i]->fingerprint(&h, a, &info);
+        rows[i].d->fingerprint(&h, a, &info);
+        assert_string_equal(nonull(smap_get(&info.attributes, rows[i].attribute)), rows[i].value);
         assert_true(info.detected);
         assert_false(info.healthy);
         assert_non_null(strstr(info.health_description, "in time"));
