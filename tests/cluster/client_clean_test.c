@@ -211,11 +211,11 @@ static void many_starts_and_stops_leave_nothing(struct client_rig *r)
     }
     for (unsigned done = 0; done < r->cycles; done += 20)
         start_and_stop(r, 20);
+    now = count_all();
     for (int i = 0; i < 100 && !is_back(&before, &now); i++) {
         rig_linger(r, 100);
         now = count_all();
     }
-    now = count_all();
     for (size_t i = 0; i < N_COUNTS; i++)
         CHECK(now.n[i] <= before.n[i], "%s: %ld before, %ld after %u starts and stops", names[i],
               before.n[i], now.n[i], r->cycles);
