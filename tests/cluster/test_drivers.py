@@ -176,7 +176,8 @@ def test_a_machine_shuts_down_in_good_order(agent):
     restart_hard(agent)
     agent.cli("job", "stop", "-detach", "machine")
     agent.wait_allocs("machine", status="complete")
-    assert output(agent, alloc, "vm").endswith("\r\ndown\r\n")
+    # SeaBIOS may write its last line feed at a timer tick, which comes after the guest's "up".
+    assert output(agent, alloc, "vm").endswith("\ndown\r\n")
     assert exits(agent, alloc, "vm") == [(0, 0)]
     assert len(events(agent, alloc, "Started", "vm")) == 1
     purge(agent, "machine")
