@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+client_sources += files(
+  'check_consul.c',
+  'check_id.c',
+  'check_record.c',
+  'check_rules.c',
+  'check_run.c',
+  'checks.c',
+  'grpc_health.c',
+  'probe.c',
+  'script.c',
+)

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+client_sources += files(
+  'act.c',
+  'changes.c',
+  'env_file.c',
+  'kept_secret.c',
+  'keys.c',
+  'nomad_query.c',
+  'plugin.c',
+  'program.c',
+  'renderer.c',
+  'round.c',
+  'secret_values.c',
+  'source_consul.c',
+  'source_nomad.c',
+  'source_plugin.c',
+  'source_vault.c',
+  'sources.c',
+  'spawn.c',
+  'step.c',
+  'turn.c',
+)
