@@ -259,6 +259,11 @@ static struct client_config client_config_of(struct agent *a)
         .max_kill_timeout = c->client.max_kill_timeout,
         .chroot_env = c->client.chroot_env,
         .disable_remote_exec = c->client.disable_remote_exec,
+        .agent_ports = {.http = c->ports.http,
+                        .rpc = c->server.enabled ? c->ports.rpc : 0,
+                        .serf = c->server.enabled ? c->ports.serf : 0},
+        .override_host_ports = c->client.override_host_ports,
+        .unrestricted_checks = c->client.unrestricted_checks,
         .serve = serve_task,
         .serve_ctx = a,
     };

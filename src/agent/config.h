@@ -115,6 +115,8 @@ struct agent_config {
         struct omap host_network; /* struct host_network by name */
         struct omap host_volume;  /* struct volume_config, likewise */
         bool disable_remote_exec;
+        const char *override_host_ports;
+        bool unrestricted_checks;
         nsec_t max_kill_timeout;
         struct {
             nsec_t deadline;

@@ -91,6 +91,8 @@ static int check_reserved_ports(const struct agent_config *c, struct err *err)
 {
     const char *const *own = &c->client.reserved.reserved_ports;
     int r = check_port_list(c, own, *own, err);
+    if (r == 0)
+        r = check_port_list(c, &c->client.override_host_ports, c->client.override_host_ports, err);
     for (size_t i = 0; r == 0 && i < c->client.host_network.n; i++) {
         const struct host_network *h = c->client.host_network.items[i].value;
         r = check_port_list(c, &c->client.host_network, h->reserved_ports, err);

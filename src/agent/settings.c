@@ -516,6 +516,13 @@ static const struct setting own[] = {
     SETTING(client.bridge_network_subnet_ipv6, "Client.BridgeNetworkAllocSubnetIPv6", FT_STR, NULL,
             USE_START,
             "IPv6 addresses of those allocations, such as `fd00:a110:c8::/64`; none if empty"),
+    SETTING(client.override_host_ports, "Client.OverrideHostPorts", FT_STR, NULL, USE_START,
+            "Ports, such as `53,8000-8100`, that may be mapped to an allocation although a program "
+            "on the host listens on them. The agent's own ports are never mapped. Nomad has no "
+            "such setting"),
+    SETTING(client.unrestricted_checks, "Client.UnrestrictedChecks", FT_BOOL, NULL, USE_START,
+            "Let health checks and their redirects reach every address that the agent can reach, "
+            "even where the task cannot. Nomad has no such setting"),
     KNOWN("client.bridge_network_hairpin_mode", USE_MOOT,
           "an allocation always reaches itself through its mapped ports"),
     KNOWN("client.cgroup_parent", USE_NEVER, "tasks are units below nomad.slice"),

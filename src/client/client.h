@@ -103,6 +103,11 @@ struct client_config {
     void *serve_ctx;
     nsec_t max_kill_timeout; /* 0: none */
     bool disable_remote_exec;
+    struct {
+        int64_t http, rpc, serf;
+    } agent_ports;                   /* on which this agent listens; 0: it does not */
+    const char *override_host_ports; /* "53,8000-8100": mapped even if the host listens on them */
+    bool unrestricted_checks;        /* health checks may reach whatever the agent can reach */
     bool dev; /* clear left-overs at start, stop all and remove directories at the end */
 };
 

@@ -209,6 +209,7 @@ static int copy_config(struct client *c, const struct client_config *from, struc
                             &to->run_dir,
                             &to->reservable_cores,
                             &to->reserved_cores,
+                            &to->override_host_ports,
                             &to->preferred_address_family,
                             &to->consul.address,
                             &to->consul.token,
