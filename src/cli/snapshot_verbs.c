@@ -77,7 +77,9 @@ static bool to_file(void *ctx, const char *p, size_t n)
 
 static int download(struct cli *c, const char *path)
 {
-    FILE *f = fopen(path, "we"); /* perhaps left behind by one that was cut off */
+    (void)unlink(path); /* An interrupted download may have left a file with another mode. */
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
     if (!f)
         return fail(c, "Failed to create file: %s: %s", path, strerror(errno));
     int r =
