@@ -118,7 +118,7 @@ static const char *task_of(struct cli *c, const struct alloc_stub *a, const char
         if (name && !s->failed)
             continue;
         name = a->task_states.items[i].key;
-        *ret_event = last_words(c, s);
+        *ret_event = one_line(c->arena, last_words(c, s));
         if (s->failed)
             break;
     }

@@ -165,6 +165,11 @@ bool to_stdout(void *ctx, const char *p, size_t n);
 const char *url_escape(struct cli *c, const char *text);
 
 /* ---- output ---- */
+/* say() and fail() replace control characters by spaces. After this call say() leaves them alone,
+ * unless the output is a terminal, because another program reads it. */
+void say_data_follows(void);
+/* Returns a copy in which every control character, line feeds too, is replaced by spaces. */
+const char *one_line(struct arena *a, const char *text);
 void say(const char *fmt, ...) printf_like(1, 2);                /* a line to stdout */
 int fail(struct cli *c, const char *fmt, ...) printf_like(2, 3); /* a line to stderr; returns 1 */
 /* "Error <what>: <c->err>" as Nomad words it; returns 1. */

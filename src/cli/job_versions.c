@@ -230,14 +230,14 @@ static const char *source_of(struct cli *c, const struct job *j)
         arena_printf(c->arena, "/v1/job/%s/submission?version=%llu&namespace=%s",
                      url_escape(c, j->id), (unsigned long long)j->version, url_escape(c, j->ns));
     bool known = !api_get(c, &job_submission_schema, path, (void **)&s) && s;
+    say_data_follows();
     bool has_vars = known && (s->variable_flags.n || !isempty(s->variables));
     if (!known || !streq(s->format, "hcl2") || (has_vars && !flag_on(c, "with-vars")))
         return job_hcl(c, j);
     for (size_t i = 0; i < s->variable_flags.n; i++)
-        fprintf(stderr, "-var '%s=%s'\n", s->variable_flags.items[i].key,
-                s->variable_flags.items[i].value);
+        fail(c, "-var '%s=%s'", s->variable_flags.items[i].key, s->variable_flags.items[i].value);
     if (!isempty(s->variables))
-        fprintf(stderr, "%s", s->variables);
+        fail(c, "%.*s", (int)strlen(s->variables) - has_suffix(s->variables, "\n"), s->variables);
     return s->source;
 }
 

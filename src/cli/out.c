@@ -1,32 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tables, colours, times: how Nomad's command line looks. */
-#include <stdarg.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/vec.h"
 #include "cli/internal.h"
 #include "template/template.h"
-
-void say(const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    vprintf(fmt, ap);
-    va_end(ap);
-    putchar('\n');
-}
-
-int fail(struct cli *c, const char *fmt, ...)
-{
-    va_list ap;
-    fflush(stdout);
-    va_start(ap, fmt);
-    vfprintf(stderr, fmt, ap);
-    va_end(ap);
-    fputc('\n', stderr);
-    return 1;
-}
 
 int fail_api(struct cli *c, const char *what)
 {
@@ -228,6 +207,7 @@ const char *print_text(struct cli *c, struct buf *b)
 {
     struct buf out = {0};
     struct val v;
+    say_data_follows();
     if (!c->template)
         return taken(c, b);
     int r = val_from_json(c->arena, buf_str(b), &v, &c->err);
@@ -251,7 +231,7 @@ const char *print_val(struct cli *c, struct val v)
 const char *print_json_list(struct cli *c, const struct schema *s, const struct objs *l)
 {
     struct buf b = {0};
-    struct json_writer w = json_writer(&b, JSONF_PRETTY);
+    struct json_writer w = json_writer(&b, JSONF_PRETTY | JSONF_SECRETS);
     jw_objs(&w, s, l);
     return print_text(c, &b);
 }
@@ -259,6 +239,6 @@ const char *print_json_list(struct cli *c, const struct schema *s, const struct 
 const char *print_json(struct cli *c, const struct schema *s, const void *obj)
 {
     struct buf b = {0};
-    model_json(s, obj, &b, JSONF_PRETTY);
+    model_json(s, obj, &b, JSONF_PRETTY | JSONF_SECRETS);
     return print_text(c, &b);
 }

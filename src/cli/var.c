@@ -82,6 +82,7 @@ static bool is_identifier(const char *key)
 static void show_hcl(struct cli *c, const struct variable *v)
 {
     size_t width = 0;
+    say_data_follows();
     say("\nnamespace    = %s", quoted(c, v->ns));
     say("path         = %s", quoted(c, v->path));
     say("create_index = %llu  # Set by server", (unsigned long long)v->create_index);

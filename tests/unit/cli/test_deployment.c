@@ -76,6 +76,26 @@ static void groups_are_promoted_by_name_or_all(void **state)
     has(run_with(list, "deployment promote d").err, "at least two characters");
 }
 
+static void events_and_logs_of_a_task_cannot_control_the_terminal(void **state)
+{
+    const struct canned list[] = {
+        LISTED,
+        {"GET", "/v1/deployment/" BAD, 200, DEPLOYMENT(BAD, "1", "failed", "Failed\\r", "0")},
+        {"GET", "/v1/deployment/allocations/" BAD, 200,
+         "[{\"ID\":\"" ALLOC
+         "\",\"NodeName\":\"n1\\u009b2J\",\"DeploymentStatus\":{\"Healthy\":false},"
+         "\"TaskStates\":{\"main\":{\"Failed\":true,\"Events\":[{\"DisplayMessage\":"
+         "\"/no\\u001b]0;x\\u0007\\nline\"}]}}}]"},
+        {"GET", "/v1/client/fs/logs/" ALLOC, 200, "\033[2Jcleared\n"},
+        {NULL},
+    };
+    struct ran r = run_with(list, "deployment status -monitor dddd");
+    has(r.out, "11111111 on n1  2J, task \"main\": /no ]0;x  line\n    |  [2Jcleared\n");
+    assert_null(strpbrk(r.out, "\033\a\r"));
+    free(r.out);
+    free(r.err);
+}
+
 int main(void)
 {
     unsetenv("NOMAD_NAMESPACE");
@@ -83,6 +103,7 @@ int main(void)
     unsetenv("NOMAD_TOKEN");
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_failure_is_explained_and_the_way_back_followed),
+        cmocka_unit_test(events_and_logs_of_a_task_cannot_control_the_terminal),
         cmocka_unit_test(groups_are_promoted_by_name_or_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
