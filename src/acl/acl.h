@@ -27,4 +27,6 @@ extern struct acl acl_management, acl_of_nodes, acl_of_nobody;
 
 /* `ns` "*": in any namespace. `name`: path of a variable, name of a node pool or volume. */
 bool acl_may(const struct acl *a, enum capability c, const char *ns, const char *name);
+/* Returns whether any rule grants the capability, for whichever object. */
+bool acl_may_anywhere(const struct acl *a, enum capability c);
 bool acl_is_management(const struct acl *a);

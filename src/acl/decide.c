@@ -18,10 +18,10 @@ struct acl {
     size_t n;
 };
 
-struct acl acl_management = {.caller = UINT64_MAX & ~(BIT(NODE_SELF) | BIT(SERVER)),
-                             .area = UINT64_MAX};
+struct acl acl_management = {
+    .caller = UINT64_MAX & ~(BIT(UNDECLARED) | BIT(NODE_SELF) | BIT(SERVER)), .area = UINT64_MAX};
 struct acl acl_of_nodes = {.caller = BIT(NONE) | BIT(FILTERED) | BIT(NODE_SELF) | BIT(SIGNED_IN),
-                           .everywhere = BIT(READ_SERVICES) | BIT(DELETE_SERVICE)};
+                           .everywhere = BIT(READ_SERVICES)};
 struct acl acl_of_nobody = {.caller = BIT(NONE)};
 
 /* --- putting policies together --- */
@@ -162,6 +162,16 @@ static size_t distance(const char *pattern, const char *text)
     return stars ? 1 + strlen(nonull(text)) - letters : 0;
 }
 
+/* Decides between two rules that are equally close, whatever the order of the policies: a deny
+ * wins, and otherwise the pattern that sorts first, as in Nomad. */
+static bool wins_tie(const struct acl_rule *r, const struct acl_rule *other)
+{
+    if (r->deny != other->deny)
+        return r->deny;
+    int order = strcmp(r->name, other->name);
+    return (order ? order : strcmp(nonull(r->path), nonull(other->path))) < 0;
+}
+
 /* The rule that counts for the name. */
 static const struct acl_rule *closest(const struct acl *a, enum cap_about about, const char *name,
                                       const char *path)
@@ -174,7 +184,7 @@ static const struct acl_rule *closest(const struct acl *a, enum cap_about about,
             (r->path && !matches(r->path, nonull(path))))
             continue;
         size_t d = distance(r->name, name) + distance(r->path, path);
-        if (d < least) {
+        if (!best || d < least || (d == least && wins_tie(r, best))) {
             least = d;
             best = r;
         }
@@ -228,13 +238,24 @@ bool acl_may(const struct acl *a, enum capability c, const char *ns, const char 
         return true;
     const char *in =
         about == ABOUT_NAMESPACE || about == ABOUT_VARIABLE ? nonull(ns) : nonull(name);
-    if (streq(in, "*"))
+    if (about <= ABOUT_VARIABLE && streq(in, "*"))
         return in_any(a, about, bit) || (a->task && may_as_task(a->task, c, a->task->ns, name));
     const struct acl_rule *r = closest(a, about, in, about == ABOUT_VARIABLE ? name : NULL);
     bool exact = r && !distance(r->name, in) && !distance(r->path, name);
     if (!exact && may_as_task(a->task, c, ns, name))
         return true;
-    return r && r->caps & bit;
+    if (!r || !(r->caps & bit))
+        return false;
+    const struct acl_rule *around =
+        about == ABOUT_VARIABLE ? closest(a, ABOUT_NAMESPACE, in, NULL) : NULL;
+    return !around || !around->deny;
+}
+
+bool acl_may_anywhere(const struct acl *a, enum capability c)
+{
+    if (cap_about(c) <= ABOUT_VARIABLE)
+        return acl_may(a, c, "*", "nomad/jobs");
+    return acl_is_management(a) || in_any(a, cap_about(c), cap_bit(c));
 }
 
 bool acl_is_management(const struct acl *a)

@@ -10,6 +10,7 @@
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
 #include "server/access.h"
+#include "client/node/client_methods.h" /* MOVE */
 
 /* --- asking: the token, its roles, their policies --- */
 
@@ -20,25 +21,57 @@ struct question {
     struct arena *arena;
     struct caller who; /* as far as it is known by now */
     struct strs policies;
+    const char *region; /* whose servers are asked */
     void (*learned)(void *arg);
     void *arg;
 };
 
 static void finish(struct question *q, struct acl *acl, int code, const char *text)
 {
-    if (acl) {
-        q->who.acl = acl;
-        callers_keep(&q->a->access.callers, nonull(rpc_common_of(q->call)->auth_token), &q->who);
-        q->call->acl = acl;
-    } else {
-        q->call->code = code;
-        err_set(&q->call->err, 0, "%s", text);
-    }
+    struct rpc_call *call = q->call;
+    call->acl = acl;
+    call->code = acl ? 0 : code;
+    if (!acl)
+        err_set(&call->err, 0, "%s", text);
     void (*learned)(void *) = q->learned;
     void *arg = q->arg;
     arena_free(q->arena);
     free(q);
     learned(arg);
+}
+
+static void finish_known(struct question *q, struct acl *acl)
+{
+    q->who.acl = acl;
+    if (acl && streq(q->region, q->a->config->region))
+        callers_keep(&q->a->access.callers, nonull(rpc_common_of(q->call)->auth_token), &q->who);
+    if (q->who.name && !q->call->who)
+        q->call->who = arena_printf(q->call->arena, "token \"%s\" (%s)", q->who.name,
+                                    UUID_Z(&q->who.accessor));
+    finish(q, acl, 503, "out of memory");
+}
+
+static void ask(struct question *q, const char *method, void (*then)(struct question *q));
+
+/* The body may name another region, whose tokens are not known here, so it has to be read. The
+ * call itself is checked where it is answered. */
+static void on_regions(struct question *q)
+{
+    const struct texts_reply *reply = q->ask->reply;
+    const struct err why = q->call->err;
+    finish(q, reply->texts.n > 1 ? &acl_management : NULL, 403, why.text);
+}
+
+static void finish_unknown(struct question *q, const char *why)
+{
+    const struct rpc_call *call = q->call;
+    if (!call->screening || call->method->flags & (RPC_SELF | RPC_AGENT) ||
+        streq(q->ask->method->name, "Region.List")) {
+        finish(q, NULL, 403, why);
+        return;
+    }
+    err_set(&q->call->err, 0, "%s", why);
+    ask(q, "Region.List", on_regions);
 }
 
 static void on_policies(struct question *q)
@@ -52,10 +85,8 @@ static void on_policies(struct question *q)
         r = objs_add(q->arena, &policies, reply->items.items[i].value);
     if (r == 0)
         acl = acl_of_policies(&policies, NULL, known);
-    finish(q, acl, 503, "out of memory");
+    finish_known(q, acl);
 }
-
-static void ask(struct question *q, const char *method, void (*then)(struct question *q));
 
 static void ask_policies(struct question *q)
 {
@@ -88,7 +119,7 @@ static void on_token(struct question *q)
     const struct acl_token *t = ((const struct token_reply *)q->ask->reply)->token;
     int e = 0;
     if (!t) {
-        finish(q, NULL, 403, "Permission denied: ACL token not found");
+        finish_unknown(q, "Permission denied: ACL token not found");
         return;
     }
     if (t->expiration_time && t->expiration_time <= now_wall()) {
@@ -101,7 +132,7 @@ static void on_token(struct question *q)
         .expires = t->expiration_time,
     };
     if (streq(t->type, "management")) {
-        finish(q, &acl_management, 0, NULL);
+        finish_known(q, &acl_management);
         return;
     }
     for (size_t i = 0; e == 0 && i < t->policies.n; i++)
@@ -124,7 +155,9 @@ static void take(void *arg)
     struct answered x = *(struct answered *)arg;
     struct rpc_call *ask_call = x.q->ask;
     free(arg);
-    if (ask_call->code)
+    if (ask_call->code == 403)
+        finish_unknown(x.q, ask_call->err.text);
+    else if (ask_call->code)
         finish(x.q, NULL, ask_call->code, ask_call->err.text);
     else
         x.then(x.q); /* frees the question, or asks the next one */
@@ -142,7 +175,7 @@ static void on_done(struct rpc_call *call)
 static int fill(struct question *q, struct rpc_call *call, const struct rpc_call *before)
 {
     const char *method = call->method->name;
-    if (streq(method, "ACL.GetClaimPolicies")) /* of the token itself */
+    if (streq(method, "ACL.GetClaimPolicies") || streq(method, "Region.List"))
         return 0;
     if (streq(method, "ACL.ResolveToken"))
         return uuid_parse(str_of(nonull(rpc_common_of(q->call)->auth_token)),
@@ -176,8 +209,8 @@ static void ask(struct question *q, const char *method, void (*then)(struct ques
     }
     *x = (struct answered){q, then};
     struct rpc_common *c = rpc_common_of(call);
-    c->region = q->a->config->region;
-    c->allow_stale = true;
+    c->region = q->region;
+    c->allow_stale = !q->call->screening; /* A token or policy may be only a moment old. */
     c->auth_token = rpc_common_of(q->call)->auth_token;
     call->own = true;
     call->ctx = x;
@@ -199,6 +232,9 @@ static void learn(void *ctx, struct rpc_call *call, void (*learned)(void *arg), 
         learned(arg);
         return;
     }
+    const bool may_be_abroad = call->screening && !(call->method->flags & RPC_AGENT) &&
+                               !isempty(rpc_common_of(call)->region);
+    q->region = may_be_abroad ? rpc_common_of(call)->region : q->a->config->region;
     if (jwt_is(str_of(secret)))
         ask(q, "ACL.GetClaimPolicies", on_policies);
     else if (*secret)
@@ -211,33 +247,58 @@ static void learn(void *ctx, struct rpc_call *call, void (*learned)(void *arg), 
 
 /* --- the gate --- */
 
-static const char *namespace_of(struct agent *a, const struct rpc_call *call)
+/* This agent answers only for itself, its node and its allocations. */
+static bool client_allows(const struct agent *a, struct rpc_call *call)
 {
-    const struct field *f = schema_field(call->method->args, str_of("AllocID"));
-    const char *ns = f && a->client ? client_alloc_namespace(a->client, field_ptr(f, call->args))
-                                    : ((const struct rpc_common *)call->args)->ns;
-    return isempty(ns) ? "*" : ns;
+    const struct allocation *alloc;
+    if (call->screening)
+        return caller_require_anywhere(call);
+    switch (call->method->subject.kind) {
+    case SUBJECT_CLUSTER:
+    case SUBJECT_NODE:
+        return caller_require_method(call, NULL, NULL, NULL);
+    case SUBJECT_NAMESPACE:
+        return caller_require_method(call, rpc_common_of(call)->ns, NULL, NULL);
+    case SUBJECT_ALLOC:
+        alloc = a->client ? client_alloc(a->client, rpc_subject_of(call)) : NULL;
+        return caller_require_method(call, alloc ? alloc->ns : "*", NULL, alloc);
+    default:
+        return caller_require(call, CAP_UNDECLARED, NULL, NULL);
+    }
 }
 
-static int admit(void *ctx, struct rpc_call *call)
+static int client_admit(struct agent *a, struct rpc_call *call)
 {
-    struct agent *a = ctx;
-    enum capability need = call->method->capability;
-    if (a->config->server.enabled)
-        return a->server ? server_admit(a->server, call) : 503;
-    if (!a->config->acl.enabled || call->from || need == CAP_NONE)
+    if (!a->config->acl.enabled || call->from || call->method->capability == CAP_NONE)
         return 0;
     if (!call->acl &&
         !(call->acl = callers_rights(&a->access.callers, nonull(rpc_common_of(call)->auth_token))))
         return -EAGAIN;
-    if (caller_may(call, need, namespace_of(a, call), NULL))
-        return 0;
-    err_set(&call->err, 0, "Permission denied: it needs %s", cap_name(need));
-    return 403;
+    return client_allows(a, call) ? 0 : 403;
+}
+
+/* What this agent knows may be outdated, and a request that is screened has not reached the server
+ * that would decide. So the leader is asked before such a request is refused. */
+static int admit(void *ctx, struct rpc_call *call)
+{
+    struct agent *a = ctx;
+    int r = !a->config->server.enabled ? client_admit(a, call)
+            : a->server                ? server_admit(a->server, call)
+                                       : 503;
+    if (r != 403 || !call->screening || call->learned || !a->config->acl.enabled)
+        return r;
+    call->acl = acl_unref(call->acl);
+    return -EAGAIN;
+}
+
+static uint64_t epoch(void *ctx)
+{
+    struct agent *a = ctx;
+    return a->server ? server_access_epoch(a->server) : (uint64_t)(now_mono() / NSEC_SEC);
 }
 
 void agent_guard(struct agent *a)
 {
-    a->access.gate = (struct rpc_gate){.ctx = a, .admit = admit, .learn = learn};
+    a->access.gate = (struct rpc_gate){.ctx = a, .admit = admit, .learn = learn, .epoch = epoch};
     rpc_table_guard(a->rpc, &a->access.gate);
 }

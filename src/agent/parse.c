@@ -42,10 +42,6 @@ static void handle_parse(void *impl unused_arg, struct rpc_call *call)
     rpc_finish(call);
 }
 
-const struct rpc_method agent_parse_method = {"Agent.ParseJob",
-                                              &job_parse_args_schema,
-                                              &job_reply_schema,
-                                              RPC_ANY_THREAD | RPC_AGENT,
-                                              CAP_PARSE_JOB,
-                                              handle_parse,
-                                              NULL};
+const struct rpc_method agent_parse_method = {
+    "Agent.ParseJob", &job_parse_args_schema, &job_reply_schema, RPC_ANY_THREAD | RPC_AGENT,
+    CAP_PARSE_JOB,    handle_parse,           ON(NAMESPACE)};

@@ -28,6 +28,7 @@ int agent_start_wire(struct agent *a, struct err *err)
         .table = a->rpc,
         .tls = c->tls.rpc ? a->tls : NULL,
         .verify_server_hostname = c->tls.verify_server_hostname,
+        .region = c->region,
     };
     if (!a->net || !(a->wire = rpc_wire_new(&w)))
         return err_set(err, -ENOMEM, "out of memory");
@@ -38,14 +39,16 @@ int agent_listen_rpc(struct agent *a, struct err *err)
 {
     const struct agent_config *c = a->config;
     int64_t max = c->limits.rpc_max_conns_per_client;
+    const char *client_name = arena_printf(a->arena, "client.%s.nomad", c->region);
     const struct net_dispatch_options d = {
         .net = a->net,
         .tls = c->tls.rpc ? a->tls : NULL,
         .plain_too = c->tls.rpc_upgrade_mode,
+        .client_name = c->tls.verify_server_hostname ? client_name : NULL,
         .handshake_timeout = c->limits.rpc_handshake_timeout,
         .max_streaming = (unsigned)(max > CALLS_ONLY ? max - CALLS_ONLY : max),
     };
-    if (!(a->dispatcher = net_dispatcher_new(&d)))
+    if (!client_name || !(a->dispatcher = net_dispatcher_new(&d)))
         return err_set(err, -ENOMEM, "out of memory");
     rpc_wire_serve(a->wire, a->dispatcher);
     net_dispatcher_add(a->dispatcher, NET_RAFT, agent_take_raft, a);

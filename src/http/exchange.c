@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <stdatomic.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/digits.h"
 #include "base/log.h"
@@ -24,7 +25,7 @@ struct http_exchange *exchange_new(struct http_server *s, struct MHD_Connection 
     x->conn = conn;
     x->refs = 1;
     x->started = now_mono();
-    x->watched_fd = -1;
+    x->watched_fd = x->linger_fd = -1;
     x->upload = HTTP_UPLOAD_NONE;
     x->req.api = &s->api;
     list_init(&x->link);
@@ -43,6 +44,9 @@ void exchange_unref(struct http_exchange *x)
     if (__atomic_sub_fetch(&x->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
     rpc_call_free(x->call);
+    rpc_call_free(x->screen);
+    if (x->linger_fd >= 0)
+        close(x->linger_fd);
     buf_free(&x->body);
     upload_free(&x->upload);
     buf_free(&x->data);
@@ -298,18 +302,50 @@ static bool is_forged(const struct http_exchange *x)
     return forged;
 }
 
+static struct rpc_visitor visitor_of(const struct http_exchange *x, char address[64])
+{
+    *address = '\0';
+    if (x->server->names_callers)
+        http_caller_address(x->conn, address);
+    return (struct rpc_visitor){.address = address, .owner = find_owner, .ctx = x->conn};
+}
+
+bool exchange_enter(struct http_exchange *x, struct rpc_call *call)
+{
+    char address[64];
+    const struct rpc_visitor v = visitor_of(x, address);
+    return rpc_enter(x->server->api.rpc, call, &v);
+}
+
+static bool note_begin(struct http_exchange *x)
+{
+    char address[64];
+    const struct rpc_visitor v =
+        x->server->auditor ? visitor_of(x, address) : (struct rpc_visitor){0};
+    if (exchange_note_begin(x, &v))
+        return true;
+    http_error(&x->resp, 500, "the audit log cannot be written, so nothing was done");
+    return false;
+}
+
+enum MHD_Result exchange_refuse_call(struct http_exchange *x, struct rpc_call *call)
+{
+    pthread_mutex_lock(&x->server->lock);
+    x->call = call;
+    x->finished = true;
+    pthread_mutex_unlock(&x->server->lock);
+    if (note_begin(x))
+        http_answer(x->route, &x->req, call, &x->resp);
+    return respond(x);
+}
+
 /* The call, if the request may become one. */
 static bool let_in(struct http_exchange *x)
 {
-    char address[64] = "";
-    if (x->server->names_callers)
-        http_caller_address(x->conn, address);
-    const struct rpc_visitor v = {.address = address, .owner = find_owner, .ctx = x->conn};
     if (!x->route->local)
         x->call = http_prepare(x->route, &x->req, &x->resp);
-    if (!exchange_note_begin(x, &v)) {
+    if (!note_begin(x)) {
         x->call = rpc_call_free(x->call);
-        http_error(&x->resp, 500, "the audit log cannot be written, so nothing was done");
         return false;
     }
     if (x->call && is_forged(x)) {
@@ -318,7 +354,7 @@ static bool let_in(struct http_exchange *x)
                    "Permission denied: a page of another site may have sent this. Add the header "
                    "X-Requested-With");
     }
-    if (!x->call || rpc_enter(x->server->api.rpc, x->call, &v))
+    if (!x->call || exchange_enter(x, x->call))
         return x->call || x->route->local;
     http_answer(x->route, &x->req, x->call, &x->resp);
     x->call = rpc_call_free(x->call);
@@ -344,9 +380,9 @@ static enum MHD_Result dispatch(struct http_exchange *x)
         return exchange_refuse(x, 500,
                                arena_printf(req->arena, "cannot keep the request's body in %s: %s",
                                             x->server->upload_dir, strerror(-x->upload_error)));
-    if (uri_parse(req->arena, str_of(x->raw_uri), &req->uri) < 0)
+    if (!x->route && uri_parse(req->arena, str_of(x->raw_uri), &req->uri) < 0)
         return exchange_refuse(x, 400, "Invalid path");
-    if (!(x->route = http_route(req, &x->resp)))
+    if (!x->route && !(x->route = http_route(req, &x->resp)))
         return respond(x);
     if (!let_in(x))
         return respond(x);

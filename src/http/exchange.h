@@ -9,6 +9,7 @@
 #include "http/answers.h"
 #include "http/server.h"
 #include "http/upload.h"
+#include "net/net.h"
 
 enum {
     STREAM_HIGH = 256 * 1024, /* bytes waiting for a slow reader at which the producer pauses */
@@ -24,6 +25,7 @@ struct http_server {
     uv_timer_t *sweep;
     uv_idle_t *next_turn; /* runs while there is something in `woken` */
     struct http_watches *watches;
+    struct net *net; /* Closes connections whose body was not read; used on the loop only. */
     size_t max_body;
     const char *upload_dir;
     uint16_t port;
@@ -67,8 +69,13 @@ struct http_exchange {
     const char *raw_uri;
     const char *operation;    /* kept for an auditor, as is the event */
     struct http_event *event; /* NULL: there is none */
-    size_t max_body;
+    size_t max_body, received;
     bool seen, too_large, head_too_large;
+    bool screened;           /* The body may be read, or the request is refused already. */
+    bool body_unread;        /* The request is refused, and the caller may still be sending. */
+    bool screen_finished;    /* (lock) */
+    struct rpc_call *screen; /* The check before the body, until it is finished. */
+    int linger_fd;           /* A duplicate of the connection, or -1: exchange_linger(). */
     enum http_coding coding; /* that the client reads */
     bool is_task;            /* it came by http_server_take() */
     struct buf body;
@@ -129,6 +136,16 @@ void exchange_post(struct http_exchange *x, void (*fn)(void *x));
 /* From the library: the whole request is there, or the connection was resumed. */
 enum MHD_Result exchange_run(struct http_exchange *x);
 enum MHD_Result exchange_refuse(struct http_exchange *x, int status, const char *text);
+/* Answers with the error of a call that was not run, and takes over the call. */
+enum MHD_Result exchange_refuse_call(struct http_exchange *x, struct rpc_call *call);
+/* Applies rpc_enter() to the caller of this request. */
+bool exchange_enter(struct http_exchange *x, struct rpc_call *call);
+/* screen.c: called after the headers of a request with a body, and again if the connection is
+ * resumed before x->screened is set. */
+enum MHD_Result exchange_screen(struct http_exchange *x);
+/* Keeps the connection open for a moment after the library has closed it. A caller that writes its
+ * whole body before it reads would otherwise see a reset instead of the answer. */
+void exchange_linger(struct http_exchange *x);
 /* The library is done with it. */
 void exchange_completed(struct http_exchange *x);
 

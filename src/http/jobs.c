@@ -45,6 +45,8 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
         job_canonicalize(req->arena, j) < 0)
         return http_error(resp, 503, "out of memory");
     j->node_pool = pool;
+    if (req->api->strange_servers && !has_prefix(nonull(j->id), nonull(j->parent_id)))
+        j->parent_id = NULL; /* Nomad's servers leave this to the HTTP layer. */
     return 0;
 }
 

@@ -81,7 +81,8 @@ const struct http_route *http_route(struct http_request *req, struct http_respon
 unsigned http_json_flags(const struct http_request *req)
 {
     const char *pretty = uri_param(&req->uri, "pretty");
-    return JSONF_AGENT | (pretty && !streq(pretty, "0") ? JSONF_PRETTY : 0);
+    return JSONF_AGENT | (req->secrets ? JSONF_SECRETS : 0) |
+           (pretty && !streq(pretty, "0") ? JSONF_PRETTY : 0);
 }
 
 static void finish_json(const struct http_request *req, struct http_response *resp)
@@ -200,11 +201,9 @@ static int set_page(struct http_request *req, struct rpc_common *c, struct http_
     return 0;
 }
 
-static int set_common(struct http_request *req, struct rpc_call *call, struct http_response *resp)
+void http_place_call(const struct http_request *req, struct rpc_common *c)
 {
-    struct rpc_common *c = rpc_common_of(call);
-    const char *region = uri_param(&req->uri, "region"), *ns = uri_param(&req->uri, "namespace"),
-               *prefix = uri_param(&req->uri, "prefix");
+    const char *region = uri_param(&req->uri, "region"), *ns = uri_param(&req->uri, "namespace");
     if (!isempty(region))
         c->region = region;
     else if (isempty(c->region))
@@ -213,13 +212,19 @@ static int set_common(struct http_request *req, struct rpc_call *call, struct ht
         c->ns = ns;
     else if (isempty(c->ns))
         c->ns = "default";
-    if (!isempty(prefix))
-        c->prefix = prefix;
     if (req->token)
         c->auth_token = req->token;
+}
+
+static int set_common(struct http_request *req, struct rpc_call *call, struct http_response *resp)
+{
+    struct rpc_common *c = rpc_common_of(call);
+    const char *prefix = uri_param(&req->uri, "prefix");
+    http_place_call(req, c);
+    if (!isempty(prefix))
+        c->prefix = prefix;
     c->allow_stale = uri_has(&req->uri, "stale");
     c->consistent = uri_has(&req->uri, "consistent");
-    c->forwarded = false; /* a body cannot claim it */
     c->min_query_index = 0;
     c->max_query_time = 0;
     if (call->method->flags & RPC_WRITE)
@@ -260,7 +265,11 @@ struct rpc_call *http_prepare(const struct http_route *route, struct http_reques
         http_error(resp, 501, "not supported by this agent: %s", route->rpc);
         return NULL;
     }
-    return fill(route, req, call, resp) < 0 ? rpc_call_free(call) : call;
+    if (fill(route, req, call, resp) < 0)
+        return rpc_call_free(call);
+    rpc_normalize(call, false);
+    req->secrets = call->method->flags & RPC_SECRETS;
+    return call;
 }
 
 static bool is_list(const struct field *f)

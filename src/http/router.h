@@ -20,6 +20,7 @@ struct http_request {
     const char *token;   /* X-Nomad-Token */
     const char *id;      /* what the pattern's `*` stood for */
     struct strs unknown; /* fields of the body that nobody knows */
+    bool secrets;        /* The method's answer shows its FF_SECRET fields. */
     struct arena *arena;
     const struct http_api *api;
 };
@@ -44,7 +45,7 @@ enum http_route_flags {
     ROUTE_TEXT = 1 << 4,      /* the reply's field Text, if there is any, instead of JSON */
     ROUTE_WEBSOCKET = 1 << 5, /* messages both ways */
     ROUTE_HEALTH = 1 << 6,    /* 429 when the reply's field Healthy is false */
-    ROUTE_UPLOAD = 1 << 7,    /* the body may be of any size */
+    ROUTE_UPLOAD = 1 << 7,    /* The body may be as large as a snapshot. */
     ROUTE_DIGEST = 1 << 8,    /* a stream with its checksum in the header Digest */
     ROUTE_SHARED = 1 << 9,    /* JSON that follows from address, rights and state alone */
 };
@@ -85,6 +86,8 @@ int http_error(struct http_response *resp, int status, const char *fmt, ...) pri
 /* The most specific row for path and method, of equal ones the first; NULL with 404 or 405 in resp.
  * Fills req->id. */
 const struct http_route *http_route(struct http_request *req, struct http_response *resp);
+/* Sets the region, the namespace and the token of a call from the query and the headers. */
+void http_place_call(const struct http_request *req, struct rpc_common *c);
 /* The call with its arguments filled; NULL with an error in resp (400, 501). */
 struct rpc_call *http_prepare(const struct http_route *route, struct http_request *req,
                               struct http_response *resp);

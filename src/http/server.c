@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
+#include <sys/statvfs.h>
 #include <limits.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include "base/log.h"
 #include "http/caller.h"
 #include "http/exchange.h"
+#include "rpc/envelope.h"
 
 #define DEFAULT_BODY ((size_t)4 << 20)
 #define DEFAULT_IDLE (120 * NSEC_SEC)
@@ -34,10 +36,16 @@ struct http_server *server_unref(struct http_server *s)
     return NULL;
 }
 
-/* The library decodes its own copy; ours is parsed from the raw text. */
+/* The address is parsed from our copy of the raw text. The library would put a record for each
+ * parameter into the connection's memory, and never answer once that is full, so its own copy of
+ * the query is emptied before it gets there. */
 static void *on_uri(void *cls, const char *uri, struct MHD_Connection *conn)
 {
-    return exchange_new(cls, conn, uri);
+    struct http_exchange *x = exchange_new(cls, conn, uri);
+    char *query = strchr(uri, '?');
+    if (query)
+        query[1] = '\0';
+    return x;
 }
 
 static unsigned method_of(const char *z)
@@ -65,14 +73,29 @@ static const char *token_of(struct http_exchange *x)
     return arena_strndup(x->req.arena, z, strcspn(z, " \t"));
 }
 
-static size_t max_body(struct http_exchange *x)
+static const struct http_route *find_route(struct http_exchange *x)
 {
     struct http_response none = {0};
     const struct http_route *r = NULL;
     if (uri_parse(x->req.arena, str_of(x->raw_uri), &x->req.uri) == 0)
         r = http_route(&x->req, &none);
     buf_free(&none.body);
-    return r && r->flags & ROUTE_UPLOAD ? SIZE_MAX : x->server->max_body;
+    return r;
+}
+
+static bool is_upload(const struct http_exchange *x)
+{
+    return x->route && x->route->flags & ROUTE_UPLOAD;
+}
+
+/* An agent without a directory sends the upload on in one message. A server leaves as much of its
+ * disk free as the upload takes, because a restore writes the data once more. */
+static size_t max_upload(const struct http_server *s)
+{
+    struct statvfs fs;
+    if (!s->upload_dir || statvfs(s->upload_dir, &fs) < 0)
+        return RPC_MESSAGE_MAX;
+    return (size_t)fs.f_bavail / 2 * fs.f_frsize;
 }
 
 static size_t head_size(struct http_exchange *x)
@@ -99,33 +122,50 @@ static bool is_of_task(const struct http_exchange *x)
     return info && tasks && info->daemon == tasks;
 }
 
-/* A length announced in advance is refused before the bytes come only if the client waits for that:
- * others write all of it before they read, and would find a broken connection and no answer. */
+static const char *header(const struct http_exchange *x, const char *name)
+{
+    return MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, name);
+}
+
+/* The token is checked first, so that a stranger does not learn how much disk is free. */
+static enum MHD_Result before_body(struct http_exchange *x)
+{
+    const bool lacks_token = x->is_task && isempty(x->req.token);
+    uint64_t n = 0;
+    enum MHD_Result r = lacks_token ? MHD_YES : exchange_screen(x);
+    x->screened |= lacks_token;
+    if (!x->screened || x->body_unread)
+        return r;
+    x->max_body = is_upload(x) ? max_upload(x->server) : x->server->max_body;
+    (void)parse_u64(str_of(nonull(header(x, "Content-Length"))), &n);
+    x->too_large = n > x->max_body;
+    x->body_unread = x->too_large || lacks_token;
+    return x->body_unread ? exchange_run(x) : MHD_YES;
+}
+
 static enum MHD_Result on_headers(struct http_exchange *x, const char *method)
 {
-    const char *z = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Content-Length");
-    uint64_t n;
+    const char *length = header(x, "Content-Length");
     x->seen = true;
     x->is_task = is_of_task(x);
     x->head_too_large = head_size(x) > HEAD_MAX;
+    x->screened =
+        x->head_too_large || ((!length || streq(length, "0")) && !header(x, "Transfer-Encoding"));
     if (x->head_too_large)
         return MHD_YES;
     x->req.method = method_of(method);
     x->operation = x->server->auditor ? arena_strdup(x->req.arena, method) : NULL;
     x->req.token = token_of(x);
-    x->max_body = x->req.method == HTTP_WRITE ? max_body(x) : x->server->max_body;
-    const char *coding = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Accept-Encoding");
-    x->coding = coding_accepted(coding);
-    if (!z || parse_u64(str_of(z), &n) < 0 || n <= x->max_body)
+    x->coding = coding_accepted(header(x, "Accept-Encoding"));
+    if (x->screened)
         return MHD_YES;
-    x->too_large = true;
-    const char *expect = MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, "Expect");
-    return isempty(expect) ? MHD_YES : exchange_run(x);
+    x->route = find_route(x);
+    return before_body(x);
 }
 
 static void take_body(struct http_exchange *x, const char *data, size_t n)
 {
-    if (x->max_body == SIZE_MAX && x->server->upload_dir && x->upload.fd < 0 && !x->upload_error)
+    if (is_upload(x) && x->server->upload_dir && x->upload.fd < 0 && !x->upload_error)
         x->upload_error = upload_open(&x->upload, x->server->upload_dir);
     if (x->upload_error)
         return;
@@ -144,9 +184,12 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *conn, const 
         return MHD_NO; /* memory was short when the request line came */
     if (!x->seen)
         return on_headers(x, method);
+    if (!x->screened)
+        return before_body(x);
     if (*data_size == 0)
         return x->head_too_large ? MHD_NO : exchange_run(x); /* refuse_head() comes of it */
-    x->too_large |= x->head_too_large || x->body.n + *data_size > x->max_body;
+    x->received += *data_size;
+    x->too_large |= x->head_too_large || x->received > x->max_body;
     if (!x->too_large)
         take_body(x, data, *data_size);
     *data_size = 0;
@@ -160,6 +203,8 @@ static void on_completed(void *cls, struct MHD_Connection *conn, void **con_cls,
     *con_cls = NULL;
     if (x && x->head_too_large)
         refuse_head(x);
+    if (x && x->body_unread)
+        exchange_linger(x);
     if (x)
         exchange_completed(x);
 }
@@ -212,7 +257,8 @@ static int join_loop(struct http_server *s, struct err *err)
 {
     cleanup_free uv_timer_t *sweep = calloc(1, sizeof(*sweep));
     cleanup_free uv_idle_t *next_turn = calloc(1, sizeof(*next_turn));
-    if (!sweep || !next_turn || !(s->watches = http_watches_new(s)))
+    if (!sweep || !next_turn || !(s->net = net_new(s->loop, 0)) ||
+        !(s->watches = http_watches_new(s)))
         return err_set(err, -ENOMEM, "http: out of memory or descriptors");
     uv_timer_init(s->loop, s->sweep = take_ptr(sweep));
     uv_idle_init(s->loop, s->next_turn = take_ptr(next_turn));
@@ -427,5 +473,6 @@ struct http_server *http_server_free(struct http_server *s)
         uv_close((uv_handle_t *)take_ptr(s->next_turn), on_closed);
     }
     s->watches = http_watches_free(s->watches);
+    s->net = net_free(s->net);
     return server_unref(s);
 }

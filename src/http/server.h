@@ -21,8 +21,7 @@ struct http_config {
     unsigned threads;         /* 0: 4 */
     unsigned max_per_ip;      /* connections of one address; 0: no limit */
     size_t max_body;          /* bytes; 0: 4 MiB */
-    const char
-        *upload_dir; /* for bodies of any size; NULL: they are kept in memory. Borrowed likewise: */
+    const char *upload_dir;   /* for uploads; NULL: they are kept in memory. Borrowed likewise: */
     nsec_t idle_timeout;      /* a connection without progress; 0: 120 s */
     struct tls_config *tls;   /* IP addresses speak HTTPS only; NULL: HTTP. Borrowed likewise: */
     bool verify_client;       /* ... with who shows a certificate of our CA */

@@ -16,6 +16,7 @@
 #define PING_MS 15000u  /* proxies drop what is silent for a minute */
 #define LINGER_MS 5000u /* for the peer to read to the end */
 #define MESSAGE_MAX (16u << 20)
+#define HELLO_MAX (64u << 10) /* of a message before the token is known */
 #define WS_GOING_AWAY 1001
 #define WS_POLICY 1008
 #define WS_INTERNAL 1011
@@ -212,6 +213,7 @@ static void invoke(struct http_websocket *w)
 {
     struct http_exchange *x = w->x;
     w->invoked = w->calling = w->input_paused = true;
+    wslay_event_config_set_max_recv_msg_length(w->ws, MESSAGE_MAX);
     x->stream = (struct rpc_stream){.write = on_write, .end = on_end, .more = on_more, .ctx = x};
     x->call->stream = &x->stream;
     x->call->done = on_done;
@@ -317,7 +319,9 @@ static void on_ping(uv_timer_t *t)
 {
     struct http_websocket *w = t->data;
     const struct wslay_event_msg ping = {.opcode = WSLAY_PING};
-    if (wslay_event_get_queued_msg_count(w->ws) == 0)
+    if (!w->invoked)
+        close_with(w, WS_POLICY, "the handshake message did not come in time");
+    else if (wslay_event_get_queued_msg_count(w->ws) == 0)
         (void)wslay_event_queue_msg(w->ws, &ping);
     update(w);
 }
@@ -337,7 +341,7 @@ static void begin(struct http_websocket *w)
     w->open_handles = 2;
     if (wslay_event_context_server_init(&w->ws, &callbacks, w) < 0)
         abort();
-    wslay_event_config_set_max_recv_msg_length(w->ws, MESSAGE_MAX);
+    wslay_event_config_set_max_recv_msg_length(w->ws, HELLO_MAX);
     uv_timer_start(&w->timer, on_ping, PING_MS, PING_MS);
     update(w);
     if (isempty(hello) || (parse_bool(str_of(hello), &wait) == 0 && !wait))

@@ -5,8 +5,8 @@
 
 #define B CHG_NONE
 #define INDEXES(N)                                                                                 \
-    F(N, create_index, "CreateIndex", NULL, FT_UINT, B),                                           \
-        F((N) + 1, modify_index, "ModifyIndex", NULL, FT_UINT, B)
+    F(N, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),                       \
+        F((N) + 1, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER)
 
 #define S struct job_acl
 static const struct field job_acl_fields[] = {
@@ -24,7 +24,7 @@ static const struct field acl_policy_fields[] = {
     F(2, description, "Description", NULL, FT_STR, B),
     F(3, rules, "Rules", NULL, FT_STR, B),
     F(4, job_acl, "JobACL", NULL, FT_OBJ, B, .sub = &job_acl_schema),
-    F(5, hash, "Hash", NULL, FT_BYTES, B),
+    F(5, hash, "Hash", NULL, FT_BYTES, B, .flags = FF_SERVER),
     INDEXES(6),
 };
 SCHEMA(acl_policy_schema, "ACLPolicy", acl_policy_fields);
@@ -45,14 +45,14 @@ SCHEMA(acl_policy_link_schema, "ACLRolePolicyLink", policy_link_fields);
 #define S struct acl_token
 static const struct field acl_token_fields[] = {
     F(1, accessor_id, "AccessorID", NULL, FT_UUID, B),
-    F(2, secret_id, "SecretID", NULL, FT_UUID, B),
+    F(2, secret_id, "SecretID", NULL, FT_UUID, B, .flags = FF_SECRET),
     F(3, name, "Name", NULL, FT_STR, B),
     F(4, type, "Type", NULL, FT_STR, B),
     F(5, policies, "Policies", NULL, FT_STRS, B),
     F(6, roles, "Roles", NULL, FT_OBJS, B, .sub = &acl_role_link_schema),
     F(7, global, "Global", NULL, FT_BOOL, B),
-    F(8, hash, "Hash", NULL, FT_BYTES, B),
-    F(9, create_time, "CreateTime", NULL, FT_TIME, B),
+    F(8, hash, "Hash", NULL, FT_BYTES, B, .flags = FF_SERVER),
+    F(9, create_time, "CreateTime", NULL, FT_TIME, B, .flags = FF_SERVER),
     F(10, expiration_time, "ExpirationTime", NULL, FT_TIME, B, .flags = FF_OMIT),
     F(11, expiration_ttl, "ExpirationTTL", NULL, FT_DUR, B, .flags = FF_TEXT | FF_OMIT),
     INDEXES(12),
@@ -62,7 +62,7 @@ SCHEMA(acl_token_schema, "ACLToken", acl_token_fields);
 
 #define S struct one_time_token
 static const struct field one_time_token_fields[] = {
-    F(1, secret_id, "OneTimeSecretID", NULL, FT_UUID, B),
+    F(1, secret_id, "OneTimeSecretID", NULL, FT_UUID, B, .flags = FF_SECRET),
     F(2, accessor_id, "AccessorID", NULL, FT_UUID, B),
     F(3, expires_at, "ExpiresAt", NULL, FT_TIME, B),
     INDEXES(4),
@@ -76,7 +76,7 @@ static const struct field acl_role_fields[] = {
     F(2, name, "Name", NULL, FT_STR, B),
     F(3, description, "Description", NULL, FT_STR, B),
     F(4, policies, "Policies", NULL, FT_OBJS, B, .sub = &acl_policy_link_schema),
-    F(5, hash, "Hash", NULL, FT_BYTES, B),
+    F(5, hash, "Hash", NULL, FT_BYTES, B, .flags = FF_SERVER),
     INDEXES(6),
 };
 SCHEMA(acl_role_schema, "ACLRole", acl_role_fields);

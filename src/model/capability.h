@@ -17,6 +17,7 @@ enum cap_about {
 
 /* clang-format off */
 #define CALLER_CAPABILITIES(CAP)                                                                   \
+    CAP(UNDECLARED, "a declared capability") /* nobody; a method that names none has this */      \
     CAP(NONE, "") /* everybody; the method does not ask who it is */                               \
     CAP(FILTERED, "") /* everybody; the answer leaves out what the caller may not see */           \
     CAP(SIGNED_IN, "a valid token")                                                                \

@@ -27,7 +27,7 @@ static const struct field scheduler_config_fields[] = {
     F(3, memory_oversubscription, "MemoryOversubscriptionEnabled", NULL, FT_BOOL, B),
     F(4, reject_job_registration, "RejectJobRegistration", NULL, FT_BOOL, B),
     F(5, pause_eval_broker, "PauseEvalBroker", NULL, FT_BOOL, B),
-    F(6, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(6, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B),
 };
 SCHEMA(scheduler_config_schema, "SchedulerConfiguration", scheduler_config_fields);
@@ -42,7 +42,7 @@ static const struct field autopilot_config_fields[] = {
     F(4, min_quorum, "MinQuorum", NULL, FT_UINT, B),
     F(5, server_stabilization_time, "ServerStabilizationTime", NULL, FT_DUR, B, .def = "10s",
       .flags = FF_TEXT),
-    F(6, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(6, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B),
 };
 SCHEMA(autopilot_config_schema, "AutopilotConfig", autopilot_config_fields);
@@ -85,8 +85,8 @@ static const struct field namespace_fields[] = {
     F(4, capabilities, "Capabilities", "capabilities", FT_OBJ, B, .flags = FF_BLOCK,
       .sub = &namespace_capabilities_schema),
     F(5, meta, "Meta", "meta", FT_SMAP, B, .flags = FF_BLOCK),
-    F(6, create_index, "CreateIndex", NULL, FT_UINT, B),
-    F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(6, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(8, node_pools, "NodePoolConfiguration", "node_pool_config", FT_OBJ, B, .flags = FF_BLOCK,
       .sub = &namespace_pools_schema),
     F(9, required_extra_claims, "RequiredExtraClaims", "required_extra_claims", FT_SMAP, B,
@@ -102,8 +102,8 @@ static const struct field node_pool_fields[] = {
     F(1, name, "Name", "name", FT_STR, B, .flags = FF_LABEL),
     F(2, description, "Description", "description", FT_STR, B),
     F(3, meta, "Meta", "meta", FT_SMAP, B, .flags = FF_BLOCK),
-    F(4, create_index, "CreateIndex", NULL, FT_UINT, B),
-    F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(4, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
 };
 SCHEMA(node_pool_schema, "NodePool", node_pool_fields);
 #undef S
@@ -113,7 +113,7 @@ static const struct field periodic_launch_fields[] = {
     F(1, ns, "Namespace", NULL, FT_STR, B, .def = "default"),
     F(2, id, "ID", NULL, FT_STR, B),
     F(3, launch, "Launch", NULL, FT_TIME, B),
-    F(4, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(4, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B),
 };
 SCHEMA(periodic_launch_schema, "PeriodicLaunch", periodic_launch_fields);

@@ -240,9 +240,14 @@ static inline __attribute__((always_inline)) char *put_value(struct out *o, char
     return PUT(p, "null");
 }
 
+static bool is_hidden(const struct out *o, const struct field *f)
+{
+    return f->flags & FF_SECRET && !(o->rare.flags & JSONF_SECRETS);
+}
+
 static char *put_field(struct out *o, char *p, const struct field *f, const void *obj)
 {
-    if (!(f->flags & FF_SECRET) || o->rare.flags & JSONF_SECRETS)
+    if (!is_hidden(o, f))
         return put_value(o, p, f, field_ptr(f, obj));
     return f->type == FT_STR || f->type == FT_UUID ? PUT(p, "\"\"") : PUT(p, "null");
 }
@@ -251,7 +256,7 @@ static char *put_field(struct out *o, char *p, const struct field *f, const void
 static char *put_odd_member(struct out *o, char *p, const struct field *f, const void *obj)
 {
     if ((f->flags & FF_LOCAL && !(o->rare.flags & JSONF_LOCAL)) ||
-        (f->flags & FF_OMIT && !f->def && field_is_empty(f, obj)))
+        (f->flags & FF_OMIT && !f->def && (is_hidden(o, f) || field_is_empty(f, obj))))
         return p;
     p = PUT(put_str(o, room(o, p), f->name), ":");
     return PUT(put_field(o, room(o, p), f, obj), ",");

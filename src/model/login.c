@@ -64,11 +64,11 @@ static const struct field auth_method_fields[] = {
     F(5, max_ttl, "MaxTokenTTL", NULL, FT_DUR, B, .flags = FF_TEXT),
     F(6, is_default, "Default", NULL, FT_BOOL, B),
     F(7, config, "Config", NULL, FT_OBJ, B, .sub = &auth_config_schema),
-    F(8, hash, "Hash", NULL, FT_BYTES, B),
-    F(9, create_time, "CreateTime", NULL, FT_TIME, B),
-    F(10, modify_time, "ModifyTime", NULL, FT_TIME, B),
-    F(11, create_index, "CreateIndex", NULL, FT_UINT, B),
-    F(12, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(8, hash, "Hash", NULL, FT_BYTES, B, .flags = FF_SERVER),
+    F(9, create_time, "CreateTime", NULL, FT_TIME, B, .flags = FF_SERVER),
+    F(10, modify_time, "ModifyTime", NULL, FT_TIME, B, .flags = FF_SERVER),
+    F(11, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(12, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(13, key_id, "KeyID", NULL, FT_UUID, B, .flags = FF_LOCAL),
     F(14, sealed, "Data", NULL, FT_BYTES, B, .flags = FF_LOCAL),
 };
@@ -83,11 +83,11 @@ static const struct field binding_rule_fields[] = {
     F(4, selector, "Selector", NULL, FT_STR, B),
     F(5, bind_type, "BindType", NULL, FT_STR, B),
     F(6, bind_name, "BindName", NULL, FT_STR, B),
-    F(7, hash, "Hash", NULL, FT_BYTES, B),
-    F(8, create_time, "CreateTime", NULL, FT_TIME, B),
-    F(9, modify_time, "ModifyTime", NULL, FT_TIME, B),
-    F(10, create_index, "CreateIndex", NULL, FT_UINT, B),
-    F(11, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(7, hash, "Hash", NULL, FT_BYTES, B, .flags = FF_SERVER),
+    F(8, create_time, "CreateTime", NULL, FT_TIME, B, .flags = FF_SERVER),
+    F(9, modify_time, "ModifyTime", NULL, FT_TIME, B, .flags = FF_SERVER),
+    F(10, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(11, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
 };
 SCHEMA(binding_rule_schema, "ACLBindingRule", binding_rule_fields);
 #undef S

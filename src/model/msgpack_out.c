@@ -3,6 +3,7 @@
 #include <snappy-c.h>
 
 #include "model/msgpack.h"
+#include "model/msgpack_head.h" /* MOVE */
 
 #include <arpa/inet.h>
 
@@ -137,12 +138,20 @@ void msgpack_val(struct buf *b, struct val v)
     }
 }
 
+struct options {
+    msgpack_shared_cb shared;
+    bool secrets;
+};
+
+static void add_struct(struct buf *b, const struct schema *s, const void *obj,
+                       const struct options *how);
+
 static void add_objs(struct buf *b, const struct schema *s, const struct objs *l,
-                     msgpack_shared_cb shared)
+                     const struct options *how)
 {
     msgpack_array(b, l->n);
     for (size_t i = 0; i < l->n; i++)
-        model_msgpack_shared(s, l->items[i], shared, b);
+        add_struct(b, s, l->items[i], how);
 }
 
 static void add_list(struct buf *b, const struct field *f, const void *p)
@@ -158,7 +167,7 @@ static void add_list(struct buf *b, const struct field *f, const void *p)
             msgpack_text(b, UUID_Z(&((const struct uuids *)p)->items[i]));
 }
 
-static void add_map(struct buf *b, const struct field *f, const void *p, msgpack_shared_cb shared)
+static void add_map(struct buf *b, const struct field *f, const void *p, const struct options *how)
 {
     const struct smap *s = p;
     const struct imap *m = p;
@@ -185,25 +194,25 @@ static void add_map(struct buf *b, const struct field *f, const void *p, msgpack
             break;
         case FT_OMAP:
             msgpack_text(b, o->items[i].key);
-            model_msgpack_shared(f->sub, o->items[i].value, shared, b);
+            add_struct(b, f->sub, o->items[i].value, how);
             break;
         default:
             msgpack_text(b, o->items[i].key);
-            add_objs(b, f->sub, o->items[i].value, shared);
+            add_objs(b, f->sub, o->items[i].value, how);
         }
 }
 
 static void add_collection(struct buf *b, const struct field *f, const void *p,
-                           msgpack_shared_cb shared)
+                           const struct options *how)
 {
     if (((const struct strs *)p)->n == 0)
         msgpack_nil(b);
     else if (f->type == FT_OBJS)
-        add_objs(b, f->sub, p, shared);
+        add_objs(b, f->sub, p, how);
     else if (f->type == FT_STRS || f->type == FT_INTS || f->type == FT_UUIDS)
         add_list(b, f, p);
     else
-        add_map(b, f, p, shared);
+        add_map(b, f, p, how);
 }
 
 static void add_int(struct buf *b, const struct field *f, int64_t v)
@@ -222,13 +231,15 @@ static void add_tri(struct buf *b, int8_t v)
         msgpack_bool(b, v);
 }
 
-static void add_obj(struct buf *b, const struct field *f, const void *obj, msgpack_shared_cb shared)
+static void add_obj(struct buf *b, const struct field *f, const void *obj,
+                    const struct options *how)
 {
-    struct str bytes = shared && obj && f->flags & FF_REF ? shared(f->sub, obj) : str_n(NULL, 0);
+    struct str bytes =
+        how->shared && obj && f->flags & FF_REF ? how->shared(f->sub, obj) : str_n(NULL, 0);
     if (bytes.n)
         buf_add(b, bytes.p, bytes.n);
     else
-        model_msgpack_shared(f->sub, obj, shared, b);
+        add_struct(b, f->sub, obj, how);
 }
 
 /* Go's net.IP: 4 or 16 bytes. */
@@ -253,7 +264,8 @@ static void write_snappy(struct buf *b, struct str bytes)
         b->failed = true;
 }
 
-static void add_field(struct buf *b, const struct field *f, const void *p, msgpack_shared_cb shared)
+static void add_field(struct buf *b, const struct field *f, const void *p,
+                      const struct options *how)
 {
     switch ((enum ftype)f->type) {
     case FT_BOOL:
@@ -305,39 +317,52 @@ static void add_field(struct buf *b, const struct field *f, const void *p, msgpa
         msgpack_val(b, *(const struct val *)p);
         break;
     case FT_OBJ:
-        add_obj(b, f, *(void *const *)p, shared);
+        add_obj(b, f, *(void *const *)p, how);
         break;
     default:
-        add_collection(b, f, p, shared);
+        add_collection(b, f, p, how);
     }
 }
 
-static bool is_sent(const struct field *f, const void *obj)
+static bool is_sent(const struct field *f, const void *obj, const struct options *how)
 {
-    return !(f->flags & FF_LOCAL) && !(f->flags & FF_OMIT && !f->def && field_is_empty(f, obj));
+    return !(f->flags & (how->secrets ? FF_LOCAL : FF_LOCAL | FF_SECRET)) &&
+           !(f->flags & FF_OMIT && !f->def && field_is_empty(f, obj));
+}
+
+static void add_struct(struct buf *b, const struct schema *s, const void *obj,
+                       const struct options *how)
+{
+    size_t n = 0;
+    if (!obj) {
+        msgpack_nil(b);
+        return;
+    }
+    for (size_t i = 0; i < s->n_fields; i++)
+        n += is_sent(&s->fields[i], obj, how);
+    msgpack_map(b, n);
+    for (size_t i = 0; i < s->n_fields; i++) {
+        const struct field *f = &s->fields[i];
+        if (!is_sent(f, obj, how))
+            continue;
+        msgpack_text(b, f->name);
+        add_field(b, f, field_ptr(f, obj), how);
+    }
 }
 
 void model_msgpack(const struct schema *s, const void *obj, struct buf *out)
 {
-    model_msgpack_shared(s, obj, NULL, out);
+    add_struct(out, s, obj, &(struct options){0});
 }
 
 void model_msgpack_shared(const struct schema *s, const void *obj, msgpack_shared_cb shared,
                           struct buf *out)
 {
-    size_t n = 0;
-    if (!obj) {
-        msgpack_nil(out);
-        return;
-    }
-    for (size_t i = 0; i < s->n_fields; i++)
-        n += is_sent(&s->fields[i], obj);
-    msgpack_map(out, n);
-    for (size_t i = 0; i < s->n_fields; i++) {
-        const struct field *f = &s->fields[i];
-        if (!is_sent(f, obj))
-            continue;
-        msgpack_text(out, f->name);
-        add_field(out, f, field_ptr(f, obj), shared);
-    }
+    add_struct(out, s, obj, &(struct options){.shared = shared});
+}
+
+void model_msgpack_secrets(const struct schema *s, const void *obj, msgpack_shared_cb shared,
+                           struct buf *out)
+{
+    add_struct(out, s, obj, &(struct options){.shared = shared, .secrets = true});
 }

@@ -61,8 +61,8 @@ static const struct field quota_fields[] = {
     F(1, name, "Name", "name", FT_STR, B),
     F(2, description, "Description", "description", FT_STR, B),
     F(3, limits, "Limits", "limit", FT_OBJS, B, .flags = FF_BLOCK, .sub = &quota_limit_schema),
-    F(4, create_index, "CreateIndex", NULL, FT_UINT, B),
-    F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(4, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(5, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
 };
 SCHEMA(quota_schema, "QuotaSpec", quota_fields);
 #undef S

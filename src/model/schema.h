@@ -100,7 +100,7 @@ enum change {
 
 enum field_flags {
     FF_OPT = 1 << 0,    /* may be unset: INT_UNSET, or an empty text; JSON null */
-    FF_SECRET = 1 << 1, /* never printed, logged or returned */
+    FF_SECRET = 1 << 1, /* Encoders leave it out unless they are told to write secrets. */
     FF_REF = 1 << 2,   /* FT_OBJ: shared object: copied by reference, left out of the binary form */
     FF_BLOCK = 1 << 3, /* HCL: a block (FT_OBJ once, FT_OBJS repeated, FT_OMAP by its label;
                           FT_SMAP/FT_VAL: block or attribute) */
@@ -116,6 +116,10 @@ enum field_flags {
     FF_MB = 1 << 11,     /* FT_INT: MB; HCL: or a size with its unit, as text */
     FF_BYTES = 1 << 12,  /* likewise, of bytes */
     FF_SNAPPY = 1 << 13, /* FT_BYTES: compressed in msgpack */
+    /* The next three say who may set the field of a request or of an object in a request. */
+    FF_SERVER = 1 << 14,  /* Only the server that answers sets it; it is reset in every request. */
+    FF_RELAYED = 1 << 15, /* Only a server that sends the request on sets it. */
+    FF_ECHO = 1 << 16,    /* Servers set it, and a caller may only repeat the stored value. */
 };
 
 struct enum_def {
@@ -129,11 +133,11 @@ struct field {
     const char *name; /* Go field name: JSON and msgpack key */
     const char *hcl;  /* name in job files; NULL: not there */
     uint16_t num;     /* number in the binary form; never reused */
-    uint16_t flags;   /* enum field_flags */
     uint8_t type;     /* enum ftype */
     uint8_t change;   /* enum change */
     uint16_t size;    /* of the member: checked against the type by a test */
     uint32_t offset;
+    uint32_t flags; /* enum field_flags */
     const struct schema *sub;
     const struct enum_def *texts;
     const char *def; /* default as text ("50", "10s", "true"); NULL = zero, or unset with FF_OPT */
@@ -186,6 +190,12 @@ static inline void *field_ptr(const struct field *f, const void *obj)
 bool field_is_empty(const struct field *f, const void *obj);
 /* Sets the field to its default. */
 void field_set_default(const struct field *f, void *obj);
+
+/* Resets each field that has one of the flags, in the object and in the objects that its own fields
+ * hold. It goes no deeper. */
+void model_reset_fields(const struct schema *s, void *obj, unsigned flags);
+/* Resets each FF_ECHO field that differs from the one in `stored`, which may be NULL. */
+void model_keep_echoes(const struct schema *s, void *obj, const void *stored);
 
 /* "" when out of range. */
 static inline const char *enum_text(const struct enum_def *d, int32_t v)

@@ -84,19 +84,21 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(12, AT parameters, "Parameters", "parameters", FT_SMAP, CHG_NONE,                        \
           .flags = FF_BLOCK | FF_OMIT),                                                            \
         F(13, AT host_path, "HostPath", "host_path", FT_STR, CHG_NONE),                            \
-        F(14, AT state, "State", NULL, FT_STR, CHG_NONE),                                          \
-        F(15, AT snapshots, "Snapshots", NULL, FT_OBJS, CHG_NONE, .flags = FF_OMIT,                \
+        F(14, AT state, "State", NULL, FT_STR, CHG_NONE, .flags = FF_SERVER),                      \
+        F(15, AT snapshots, "Snapshots", NULL, FT_OBJS, CHG_NONE, .flags = FF_SERVER | FF_OMIT,    \
           .sub = &volume_snapshot_schema),                                                         \
-        F(16, AT create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),                            \
-        F(17, AT create_time, "CreateTime", NULL, FT_INT, CHG_NONE),                               \
-        F(18, AT modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),                            \
-        F(19, AT modify_time, "ModifyTime", NULL, FT_INT, CHG_NONE),                               \
-        F(20, AT unfinished, "Unfinished", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),              \
-        F(21, AT from_node, "FromNodeID", NULL, FT_UUID, CHG_NONE, .flags = FF_OMIT),              \
-        F(22, AT copies, "CopyNodeIDs", NULL, FT_UUIDS, CHG_NONE, .flags = FF_OMIT),               \
-        F(23, AT failure, "Failure", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),                    \
-        F(24, AT failing_since, "FailingSince", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),         \
-        F(25, AT failed_node, "FailedNodeID", NULL, FT_UUID, CHG_NONE, .flags = FF_OMIT)
+        F(16, AT create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE, .flags = FF_SERVER),        \
+        F(17, AT create_time, "CreateTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER),           \
+        F(18, AT modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE, .flags = FF_SERVER),        \
+        F(19, AT modify_time, "ModifyTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER),           \
+        F(20, AT unfinished, "Unfinished", NULL, FT_STR, CHG_NONE, .flags = FF_SERVER | FF_OMIT),  \
+        F(21, AT from_node, "FromNodeID", NULL, FT_UUID, CHG_NONE, .flags = FF_SERVER | FF_OMIT),  \
+        F(22, AT copies, "CopyNodeIDs", NULL, FT_UUIDS, CHG_NONE, .flags = FF_SERVER | FF_OMIT),   \
+        F(23, AT failure, "Failure", NULL, FT_STR, CHG_NONE, .flags = FF_SERVER | FF_OMIT),        \
+        F(24, AT failing_since, "FailingSince", NULL, FT_INT, CHG_NONE,                            \
+          .flags = FF_SERVER | FF_OMIT),                                                           \
+        F(25, AT failed_node, "FailedNodeID", NULL, FT_UUID, CHG_NONE,                             \
+          .flags = FF_SERVER | FF_OMIT)
 
 /* How nodes call what the allocation of that name asks for; with `per_alloc` each has its own:
  * "data[3]". Of `a` or borrowed; NULL: memory. */

@@ -84,6 +84,10 @@ static const char *objection(const struct newcomer *w, uint8_t byte)
         return o->tls ? NULL : "TLS connection attempted, server not configured for TLS";
     if (o->tls && !peer->tls && !o->plain_too)
         return "non-TLS connection attempted with RequireTLS set";
+    if (peer->tls && o->client_name && !tls_peer_is(peer, o->client_name) &&
+        !tls_peer_is_server(peer))
+        return "invalid role or region for certificate: it is neither a server's nor that of a "
+               "client of this region";
     if (byte == NET_RAFT_FOREIGN)
         return "a server of another Nomad wants to share its log; that is not possible";
     if (!w->d->takers[byte].take)

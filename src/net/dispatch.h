@@ -19,8 +19,11 @@ struct net_dispatcher;
 
 struct net_dispatch_options {
     struct net *net;
-    struct tls_config *tls;   /* NULL: no TLS */
-    bool plain_too;           /* with TLS: let connections without it in */
+    struct tls_config *tls; /* NULL: no TLS */
+    bool plain_too;         /* with TLS: let connections without it in */
+    /* With TLS, the one name that is let in beside those of servers: "client.global.nomad". NULL
+     * lets in every certificate of the CA. The text is borrowed. */
+    const char *client_name;
     nsec_t handshake_timeout; /* until the selector is there; 0: 5 s */
     /* Connections an address may hold before it gets no further NET_STREAMING ones, which would
      * leave none for calls; 0: no limit. */

@@ -316,3 +316,30 @@ bool tls_peer_is(const struct net_peer *p, const char *name)
     return p->certificate &&
            X509_check_host(p->certificate, name, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
 }
+
+static bool is_server_name(const ASN1_STRING *name)
+{
+    const struct str text =
+        str_n((const char *)ASN1_STRING_get0_data(name), (size_t)ASN1_STRING_length(name));
+    return text.n > strlen("server..nomad") && str_has_prefix(text, "server.") &&
+           str_has_suffix(text, ".nomad") && !memchr(text.p, '\0', text.n);
+}
+
+/* As in tls_peer_is(), the common name counts only in a certificate without DNS names. */
+bool tls_peer_is_server(const struct net_peer *p)
+{
+    if (!p->certificate)
+        return false;
+    GENERAL_NAMES *names = X509_get_ext_d2i(p->certificate, NID_subject_alt_name, NULL, NULL);
+    bool found = false, has_dns_name = false;
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        has_dns_name |= name->type == GEN_DNS;
+        found |= name->type == GEN_DNS && is_server_name(name->d.dNSName);
+    }
+    GENERAL_NAMES_free(names);
+    const X509_NAME *subject = X509_get_subject_name(p->certificate);
+    int at = has_dns_name ? -1 : X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    return at < 0 ? found
+                  : is_server_name(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+}

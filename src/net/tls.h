@@ -40,3 +40,5 @@ struct net_stream *tls_connect(struct net *n, struct net_stream *below, struct t
                                const char *server_name);
 /* The peer showed a verified certificate with this DNS name. */
 bool tls_peer_is(const struct net_peer *p, const char *name);
+/* The peer showed a verified certificate for server.<region>.nomad, of whichever region. */
+bool tls_peer_is_server(const struct net_peer *p);

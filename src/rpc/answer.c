@@ -77,6 +77,8 @@ static void finish(void *arg)
     struct rpc_call *call = arg;
     struct answer *a = call->ctx;
     const struct rpc_router *r = a->table->router;
+    if (!call->code && a->peer)
+        rpc_peer_note_success(a->peer, call);
     if (!call->code && a->peer && r && r->served)
         r->served(r->ctx, call);
     if (a->s)
@@ -103,6 +105,16 @@ static void refuse(struct answer *a, const char *error)
 {
     send_answer(a, NULL, error);
     free(take_ptr(a->method));
+}
+
+static void refuse_size(struct answer *a, size_t max)
+{
+    struct rpc_call refused = {.code = 413};
+    char text[ERR_TEXT_MAX + 32], size[24];
+    err_set(&refused.err, 0, "request is larger than %s", size_text(max, size));
+    rpc_error_text(&refused, text, sizeof(text));
+    refuse(a, text);
+    a->last = true;
 }
 
 static int read_head(struct answer *a, struct reader *r)
@@ -179,9 +191,14 @@ static void go_on(struct answer *a)
             break;
     a->reading = false;
     count(a);
-    if (a->peer && a->peer->collected > RPC_MESSAGE_MAX)
+    size_t held = a->peer ? a->peer->collected : a->collected;
+    size_t max = a->s && held > RPC_STRANGER_MAX ? rpc_request_max(a->base.w, a->peer, a->s)
+                                                 : RPC_MESSAGE_MAX;
+    if (held > max)
         e = -EMSGSIZE;
-    if (e < 0 && a->s) {
+    if (e == -EMSGSIZE && a->s && a->method && !a->call) {
+        refuse_size(a, max);
+    } else if (e < 0 && a->s) {
         log_warn("rpc", "no request of this protocol: remote_addr=%s", a->s->peer->text);
         a->s = net_reset(a->s);
     }

@@ -6,6 +6,9 @@
 #include "base/log.h"
 #include "rpc/wire_impl.h"
 
+/* Of the arguments that open a stream, which arrive before the caller is known. */
+#define OPENING_MAX ((size_t)1 << 20)
+
 struct stream_answer {
     struct rpc_answer base;
     struct rpc_peer *peer;
@@ -189,6 +192,8 @@ static void go_on(struct stream_answer *a)
     while (a->s && room > 0 && !a->call && (e = rpc_values_next(&a->in, &r)) == 1)
         room = one(a, &r);
     a->reading = false;
+    if (a->s && a->in.bytes.n - a->in.at > (a->started ? RPC_MESSAGE_MAX : OPENING_MAX))
+        e = -EMSGSIZE;
     if ((e < 0 || room < 0) && a->s) {
         log_warn("rpc", "no request of this protocol: remote_addr=%s", a->s->peer->text);
         leave(a);

@@ -179,7 +179,7 @@ struct rpc_ask *rpc_ask_new(struct rpc_peer *p, struct rpc_call *call, rpc_answe
                                                                   : call->method->name,
                                        .noted = p->w->o.table->witness};
     model_msgpack(&rpc_request_head_schema, &h, &out);
-    model_msgpack(call->method->args, call->args, &out);
+    model_msgpack_secrets(call->method->args, call->args, NULL, &out);
     if (out.failed) {
         put_back(l);
         return NULL;

@@ -105,7 +105,7 @@ static void acknowledged(struct stream_ask *a, const struct rpc_stream_ack *ack)
         answered(a, 0);
         return;
     }
-    model_msgpack(a->call->method->args, a->call->args, &b);
+    model_msgpack_secrets(a->call->method->args, a->call->args, NULL, &b);
     net_write(a->s, b.p, b.n);
     a->asked_at = now_mono();
 }

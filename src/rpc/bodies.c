@@ -11,9 +11,6 @@ int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r
     int e = model_from_msgpack(call->method->args, call->arena, r, &call->args, err);
     if (e < 0)
         return err_wrap(err, e, "msgpack decode error");
-    struct rpc_common *c = rpc_common_of(call);
-    if (isempty(c->ns))
-        c->ns = "default";
     call->from = peer;
     return 0;
 }
@@ -40,6 +37,8 @@ void rpc_reply_out(const struct rpc_call *call, struct buf *b)
     const struct schema *s = call->method->reply;
     if (call->code || !call->reply) {
         msgpack_map(b, 0);
+    } else if (call->method->flags & RPC_SECRETS) {
+        model_msgpack_secrets(s, call->reply, call->shared, b);
     } else if (!(call->method->flags & RPC_BARE)) {
         model_msgpack_shared(s, call->reply, call->shared, b);
     } else {

@@ -5,9 +5,12 @@
  * then messages {Error, Payload} one way and the method's own the other. */
 #pragma once
 #include "model/msgpack.h"
+#include "model/msgpack_head.h" /* MOVE */
 #include "rpc/rpc.h"
 
 #define RPC_MESSAGE_MAX ((size_t)64 << 20) /* bytes of one value */
+/* Of the incomplete requests on a connection whose other end has not proved to be an agent. */
+#define RPC_STRANGER_MAX ((size_t)8 << 20)
 
 struct rpc_request_head {
     uint64_t seq;

@@ -2,7 +2,9 @@
 #include "rpc/gate.h"
 
 #include <errno.h>
+#include <stdio.h>
 
+#include "base/log.h"
 #include "rpc/table.h"
 
 struct visitor {
@@ -21,23 +23,83 @@ bool caller_may(const struct rpc_call *call, enum capability c, const char *ns, 
     return !call->acl || acl_may(call->acl, c, ns, name);
 }
 
-static int judge(const struct rpc_gate *g, struct rpc_call *call)
+bool caller_require(struct rpc_call *call, enum capability c, const char *ns, const char *name)
 {
-    return !g || call->own ? 0 : g->admit(g->ctx, call);
+    char need[512];
+    if (caller_may(call, c, ns, name))
+        return true;
+    size_t n = (size_t)snprintf(need, sizeof(need), "%s%s", cap_kind(c), cap_name(c));
+    if (!isempty(name))
+        n += (size_t)snprintf(need + n, sizeof(need) - n, " for \"%.200s\"", name);
+    if (streq(ns, "*"))
+        snprintf(need + n, sizeof(need) - n, " in some namespace");
+    else if (!isempty(ns))
+        snprintf(need + n, sizeof(need) - n, " in namespace \"%s\"", ns);
+    if (!call->screening || call->learned) /* Until then the refusal is not final. */
+        log_info("acl", "%s may not call %s: it needs %s", call->who ? call->who : "a caller",
+                 call->method->name, need);
+    err_set(&call->err, 0, "Permission denied: it needs %s", need);
+    return false;
+}
+
+bool caller_require_method(struct rpc_call *call, const char *ns, const char *name,
+                           const struct allocation *alloc)
+{
+    const struct rpc_method *m = call->method;
+    return caller_require(call, m->capability, ns, name) && (!m->also || m->also(call, alloc));
+}
+
+bool caller_require_anywhere(struct rpc_call *call)
+{
+    const struct rpc_method *m = call->method;
+    const enum capability c = m->capability;
+    if (cap_about(c) <= ABOUT_AREA)
+        return caller_require(call, c, NULL, NULL);
+    if (!call->acl || m->subject.kind == SUBJECT_ROWS || acl_may_anywhere(call->acl, c) ||
+        (c == CAP_WRITE_VARIABLE && acl_may_anywhere(call->acl, CAP_DESTROY_VARIABLE)))
+        return true;
+    return caller_require(call, c, cap_about(c) > ABOUT_VARIABLE ? NULL : rpc_common_of(call)->ns,
+                          NULL);
+}
+
+static int judge(struct rpc_table *t, struct rpc_call *call)
+{
+    const struct rpc_gate *g = t->gate;
+    if (!g || call->own)
+        return 0;
+    if (!call->declared) {
+        err_set(&call->err, 0, "Permission denied: %s does not declare its subject and capability",
+                call->method->name);
+        return 403;
+    }
+    int r = g->admit(g->ctx, call);
+    if (r == 0 && call->stream && call->acl && call->method->capability != CAP_NONE &&
+        !rpc_guard_stream(t, call)) {
+        err_set(&call->err, 0, "out of memory");
+        return 503;
+    }
+    return r;
 }
 
 bool rpc_may(struct rpc_table *t, struct rpc_call *call)
 {
-    int r = judge(t->gate, call);
+    int r = judge(t, call);
     if (r)
         call->code = r > 0 ? r : 403;
     return r == 0;
+}
+
+bool rpc_still_allowed(struct rpc_table *t, struct rpc_call *call)
+{
+    call->acl = acl_unref(call->acl);
+    return rpc_may(t, call);
 }
 
 static void on_learned(void *arg)
 {
     struct visitor v = *(struct visitor *)arg;
     free(arg);
+    v.call->learned = true;
     if (v.call->code)
         rpc_finish(v.call);
     else
@@ -59,7 +121,7 @@ static void learn(void *arg)
 
 bool rpc_admit(struct rpc_table *t, struct rpc_call *call, rpc_again_fn again)
 {
-    int r = judge(t->gate, call);
+    int r = judge(t, call);
     struct visitor *v = r == -EAGAIN ? malloc(sizeof(*v)) : NULL;
     if (v) {
         *v = (struct visitor){t, call, again};
@@ -75,4 +137,17 @@ bool rpc_admit(struct rpc_table *t, struct rpc_call *call, rpc_again_fn again)
         rpc_finish(call);
     }
     return r == 0;
+}
+
+void rpc_check(struct rpc_table *t, struct rpc_call *call)
+{
+    if (rpc_admit(t, call, rpc_check))
+        rpc_finish(call);
+}
+
+void rpc_screen(struct rpc_table *t, struct rpc_call *call)
+{
+    call->screening = true;
+    rpc_normalize(call, false);
+    rpc_check(t, call);
 }

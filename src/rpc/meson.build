@@ -5,7 +5,7 @@ rpc_lib = static_library(
   'measure.c',
   'messages_access.c', 'messages_alloc.c', 'messages_identity.c', 'messages_job.c', 'messages_launch.c', 'messages_login.c', 'messages_named.c', 'messages_node.c',
   'messages_operator.c', 'messages_plan.c', 'messages_query.c', 'messages_scaling.c', 'messages_service.c',
-  'messages_statuses.c', 'messages_stub.c', 'messages_variable.c', 'messages_volume.c', 'move_token.c', 'neighbour.c', 'post.c', 'route.c', 'rpc.c', 'wire.c', 'witness.c',
+  'messages_statuses.c', 'messages_stub.c', 'messages_variable.c', 'messages_volume.c', 'move_token.c', 'neighbour.c', 'origin.c', 'post.c', 'route.c', 'rpc.c', 'stream_guard.c', 'subject.c', 'wire.c', 'witness.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [acl, model, net, libuv, openssl, threads],

@@ -633,6 +633,7 @@ struct server_intro {
     struct uuid founder;  /* without a cluster: who should begin one, as it sees it; or zero */
     struct uuids cluster; /* the servers of its log's configuration; none: it is in no cluster */
     bool leaving;
+    bool distinct_key_ids;   /* It accepts tokens whose Ed25519 key has an ID of its own. */
     bool full;               /* its disk nearly is: it cannot lead */
     int64_t command_version; /* the newest kind of log entry it reads; 0: the first */
     struct uuid outer_key;   /* which of the region's it has (server/keyring.h); zero: none */

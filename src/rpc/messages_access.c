@@ -84,7 +84,7 @@ MESSAGE(introduction_args_schema, "ACLCreateClientIntroductionTokenRequest", RPC
 
 #define S struct introduction_reply
 MESSAGE(introduction_reply_schema, "ACLCreateClientIntroductionTokenResponse", RPC_META_FIELDS,
-        F(1, jwt, "JWT", NULL, FT_STR, B));
+        F(1, jwt, "JWT", NULL, FT_STR, B, .flags = FF_SECRET));
 #undef S
 
 #define S struct roles_args

@@ -49,8 +49,8 @@ static const struct field job_register_args_fields[] = {
     F(6, eval_priority, "EvalPriority", NULL, FT_INT, CHG_NONE),
     F(7, preserve_resources, "PreserveResources", NULL, FT_BOOL, CHG_NONE),
     F(8, submission, "Submission", NULL, FT_OBJ, CHG_NONE, .sub = &job_submission_schema),
-    F(9, this_region, "ThisRegion", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
-    F(10, joint, "Joint", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
+    F(9, this_region, "ThisRegion", NULL, FT_BOOL, CHG_NONE, .flags = FF_RELAYED | FF_OMIT),
+    F(10, joint, "Joint", NULL, FT_BOOL, CHG_NONE, .flags = FF_RELAYED | FF_OMIT),
 };
 SCHEMA(job_register_args_schema, "JobRegisterRequest", job_register_args_fields);
 #undef S

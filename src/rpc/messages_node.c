@@ -43,7 +43,7 @@ static const struct field node_update_reply_fields[] = {
     F(7, num_nodes, "NumNodes", NULL, FT_INT, CHG_NONE),
     F(8, servers, "Servers", NULL, FT_OBJS, CHG_NONE, .sub = &server_info_schema),
     F(10, eligibility, "SchedulingEligibility", NULL, FT_STR, CHG_NONE),
-    F(9, signed_identity, "SignedIdentity", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
+    F(9, signed_identity, "SignedIdentity", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET | FF_OMIT),
 };
 SCHEMA(node_update_reply_schema, "NodeUpdateResponse", node_update_reply_fields);
 #undef S
@@ -52,7 +52,7 @@ SCHEMA(node_update_reply_schema, "NodeUpdateResponse", node_update_reply_fields)
 static const struct field node_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
-    F(2, secret_id, "SecretID", NULL, FT_UUID, CHG_NONE),
+    F(2, secret_id, "SecretID", NULL, FT_UUID, CHG_NONE, .flags = FF_SECRET),
 };
 SCHEMA(node_args_schema, "NodeSpecificRequest", node_args_fields);
 #undef S
@@ -168,7 +168,7 @@ SCHEMA(node_list_reply_schema, "NodeListResponse", node_list_reply_fields);
 static const struct field client_allocs_reply_fields[] = {
     RPC_META_FIELDS,
     F(1, allocs, "Allocs", NULL, FT_IMAP, CHG_NONE),
-    F(2, migrate_tokens, "MigrateTokens", NULL, FT_SMAP, CHG_NONE),
+    F(2, migrate_tokens, "MigrateTokens", NULL, FT_SMAP, CHG_NONE, .flags = FF_SECRET),
 };
 SCHEMA(client_allocs_reply_schema, "NodeClientAllocsResponse", client_allocs_reply_fields);
 #undef S
@@ -226,6 +226,7 @@ static const struct field server_intro_fields[] = {
     F(13, full, "Full", NULL, FT_BOOL, CHG_NONE),
     F(14, release, "Release", NULL, FT_STR, CHG_NONE),
     F(15, outer_key, "OuterKey", NULL, FT_UUID, CHG_NONE),
+    F(16, distinct_key_ids, "DistinctKeyIDs", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(server_intro_schema, "ServerIntroduction", server_intro_fields);
 #undef S
@@ -286,7 +287,7 @@ SCHEMA(keyring_args_schema, "KeyringRequest", keyring_args_fields);
 static const struct field keyring_reply_fields[] = {
     RPC_META_FIELDS,
     F(1, messages, "Messages", NULL, FT_SMAP, CHG_NONE),
-    F(2, keys, "Keys", NULL, FT_IMAP, CHG_NONE),
+    F(2, keys, "Keys", NULL, FT_IMAP, CHG_NONE, .flags = FF_SECRET),
     F(3, num_nodes, "NumNodes", NULL, FT_INT, CHG_NONE),
 };
 SCHEMA(keyring_reply_schema, "KeyringResponse", keyring_reply_fields);

@@ -14,7 +14,7 @@ enum { RPC_SHARED_FROM = 101 }; /* their numbers; a message's own are lower */
         F(105, c.min_query_index, "MinQueryIndex", NULL, FT_UINT, CHG_NONE),                       \
         F(106, c.max_query_time, "MaxQueryTime", NULL, FT_DUR, CHG_NONE),                          \
         F(107, c.allow_stale, "AllowStale", NULL, FT_BOOL, CHG_NONE),                              \
-        F(108, c.forwarded, "Forwarded", NULL, FT_BOOL, CHG_NONE),                                 \
+        F(108, c.forwarded, "Forwarded", NULL, FT_BOOL, CHG_NONE, .flags = FF_RELAYED),            \
         F(109, c.consistent, "Consistent", NULL, FT_BOOL, CHG_NONE),                               \
         F(110, c.filter, "Filter", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),                      \
         F(111, c.per_page, "PerPage", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),                   \

@@ -55,7 +55,7 @@ SCHEMA(outer_key_args_schema, "OuterKeyRequest", outer_key_args_fields);
 static const struct field outer_key_reply_fields[] = {
     RPC_META_FIELDS,
     F(1, id, "KeyID", NULL, FT_UUID, B),
-    F(2, key, "Key", NULL, FT_BYTES, B),
+    F(2, key, "Key", NULL, FT_BYTES, B, .flags = FF_SECRET),
 };
 SCHEMA(outer_key_reply_schema, "OuterKeyResponse", outer_key_reply_fields);
 #undef S
@@ -68,12 +68,12 @@ static const struct field sent_variable_fields[] = {
     F(1, ns, "Namespace", NULL, FT_STR, B),
     F(2, path, "Path", NULL, FT_STR, B),
     F(3, lock, "Lock", NULL, FT_OBJ, B, .sub = &variable_lock_schema, .flags = FF_OMIT),
-    F(4, create_index, "CreateIndex", NULL, FT_UINT, B),
-    F(5, create_time, "CreateTime", NULL, FT_INT, B),
+    F(4, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(5, create_time, "CreateTime", NULL, FT_INT, B, .flags = FF_SERVER),
     F(6, modify_index, "ModifyIndex", NULL, FT_UINT, B),
-    F(7, modify_time, "ModifyTime", NULL, FT_INT, B),
-    F(8, key_id, "KeyID", NULL, FT_UUID, B, .flags = FF_OMIT),
-    F(9, sealed, "Data", NULL, FT_BYTES, B, .flags = FF_OMIT),
+    F(7, modify_time, "ModifyTime", NULL, FT_INT, B, .flags = FF_SERVER),
+    F(8, key_id, "KeyID", NULL, FT_UUID, B, .flags = FF_RELAYED | FF_OMIT),
+    F(9, sealed, "Data", NULL, FT_BYTES, B, .flags = FF_RELAYED | FF_OMIT),
     F(10, items, "Items", NULL, FT_SMAP, B, .flags = FF_OMIT),
 };
 SCHEMA(sent_variable_schema, "VariableDecrypted", sent_variable_fields);
@@ -104,7 +104,7 @@ SCHEMA(variable_apply_reply_schema, "VariablesApplyResponse", variable_apply_rep
 static const struct field variable_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, path, "Path", NULL, FT_STR, B),
-    F(2, key_id, "KeyID", NULL, FT_UUID, B, .flags = FF_OMIT),
+    F(2, key_id, "KeyID", NULL, FT_UUID, B, .flags = FF_RELAYED | FF_OMIT),
 };
 SCHEMA(variable_args_schema, "VariablesReadRequest", variable_args_fields);
 #undef S

@@ -20,7 +20,7 @@ static const struct field node_volume_args_fields[] = {
     F(9, host_path, "HostPath", NULL, FT_STR, B),
     F(10, snapshot, "Snapshot", NULL, FT_STR, B, .flags = FF_OMIT),
     F(11, from_address, "FromAddress", NULL, FT_STR, B, .flags = FF_OMIT),
-    F(12, from_token, "FromToken", NULL, FT_STR, B, .flags = FF_OMIT),
+    F(12, from_token, "FromToken", NULL, FT_STR, B, .flags = FF_SECRET | FF_OMIT),
     F(13, from_tls, "FromTLS", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(14, from_node, "FromNodeID", NULL, FT_UUID, B, .flags = FF_OMIT),
 };

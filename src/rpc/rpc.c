@@ -9,6 +9,8 @@
 struct entry {
     const struct rpc_method *method;
     void *impl;
+    const struct field *subject;
+    bool declared;
 };
 
 static void on_async(uv_async_t *h)
@@ -74,7 +76,8 @@ static void add(struct map *to, const char *name, const struct rpc_method *m, vo
     if (!e || map_put(to, str_of(name), e, &old) < 0)
         abort(); /* at start only */
     assert(!old);
-    *e = (struct entry){m, impl};
+    *e = (struct entry){.method = m, .impl = impl};
+    e->declared = rpc_subject_resolve(m, &e->subject);
 }
 
 void rpc_register(struct rpc_table *t, const struct rpc_method *methods, size_t n, void *impl)
@@ -113,6 +116,8 @@ static struct rpc_call *call_of(const struct entry *e)
         return NULL;
     call->method = e->method;
     call->impl = e->impl;
+    call->subject = e->subject;
+    call->declared = e->declared;
     call->arena = arena_new(0);
     call->args = call->arena ? model_new(e->method->args, call->arena) : NULL;
     return call->args ? call : rpc_call_free(call);
@@ -121,6 +126,16 @@ static struct rpc_call *call_of(const struct entry *e)
 struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method)
 {
     return call_of(map_get(&t->methods, str_of(method)));
+}
+
+struct rpc_call *rpc_call_copy(const struct rpc_call *call)
+{
+    struct rpc_call *copy =
+        call_of(&(struct entry){call->method, call->impl, call->subject, call->declared});
+    if (!copy || model_copy_into(call->method->args, copy->arena, copy->args, call->args) < 0)
+        return rpc_call_free(copy);
+    copy->normalized = call->normalized;
+    return copy;
 }
 
 struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method)
@@ -163,6 +178,7 @@ void rpc_invoke(struct rpc_table *t, struct rpc_call *call)
         rpc_fail(call, 503, "agent is shutting down");
         return;
     }
+    rpc_normalize(call, true); /* Calls from outside were normalized where they arrived. */
     const struct rpc_router *router = t->router;
     bool here = !router || router->here(router->ctx, call), on_loop = rpc_on_loop(t);
     assert(!(call->method->flags & RPC_STREAM) || call->stream);

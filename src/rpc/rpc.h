@@ -11,10 +11,10 @@
 #include <uv.h>
 
 #include "base/err.h"
-#include "model/capability.h"
-#include "model/schema.h"
+#include "rpc/subject.h"
 
 struct acl;
+struct allocation;
 struct rpc_call;
 struct rpc_peer;
 struct rpc_stream;
@@ -31,8 +31,9 @@ enum rpc_flags {
     RPC_BARE = 1 << 7,     /* on the wire the reply is its first field alone, without a map */
     RPC_SELF = 1 << 8,     /* any server answers it for itself, whoever leads */
     RPC_GLOBAL = 1 << 9,   /* a change for all regions: made in the authoritative one */
-    RPC_NODE_TOO = 1 << 10, /* client agents may ask, too; the method looks what they may see */
+    RPC_NODE_TOO = 1 << 10, /* A node may call it, too, if the subject belongs to that node. */
     RPC_EVENTS = 1 << 11,   /* RPC_STREAM: each write is a line, and an `Event` on the wire */
+    RPC_SECRETS = 1 << 12,  /* The reply is encoded with its FF_SECRET fields. */
 };
 
 /* Messages to a handler that streams: JSON within a process, msgpack between agents, where the same
@@ -59,6 +60,11 @@ struct rpc_method {
     /* Clients are called by this one, which is another method of servers: these call it by `name`
      * among themselves. NULL: no such case */
     const char *client_name;
+    struct rpc_subject subject; /* The object that `capability` is checked for. */
+    /* Further conditions that depend on the arguments, or NULL. The gate calls this after it has
+     * found the capability, with the subject if that is an allocation. Returns false with the
+     * reason in call->err; see caller_require(). */
+    bool (*also)(struct rpc_call *call, const struct allocation *alloc);
 };
 
 struct rpc_common {
@@ -89,7 +95,14 @@ struct row_key {
 struct rpc_call {
     const struct rpc_method *method;
     void *impl;
-    struct arena *arena; /* owns args and reply */
+    const struct field *subject; /* The argument that method->subject names, or NULL. */
+    bool declared;               /* The method's row is complete: rpc_subject_resolve(). */
+    bool normalized;             /* See rpc_normalize(). */
+    bool screening;              /* The arguments are not read yet: rpc_screen(). */
+    bool learned;                /* Servers were asked who the caller is: rpc_gate.learn. */
+    bool subject_missing;        /* The gate did not find the subject, which may appear later. */
+    struct uuid node_id;         /* The caller is this node; zero if it is none. */
+    struct arena *arena;         /* owns args and reply */
     void *args, *reply;
     int code; /* 0, or the HTTP status that fits the error */
     struct err err;

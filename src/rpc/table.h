@@ -33,6 +33,8 @@ void rpc_each(const struct rpc_table *t, void (*fn)(void *ctx, const struct rpc_
 /* A call that has come from another agent: where no server is, the client's methods have their
  * client_name. */
 struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method);
+/* Returns a new call with the same method and a copy of the arguments, or NULL without memory. */
+struct rpc_call *rpc_call_copy(const struct rpc_call *call);
 /* post.c: does what is posted, in slices, for the loop has others to listen to. What is called may
  * free the table. */
 void rpc_drain(struct rpc_table *t);
@@ -45,6 +47,11 @@ bool rpc_may(struct rpc_table *t, struct rpc_call *call);
 /* The same where a call is answered. False: it is finished, or comes back to `again`. */
 typedef void (*rpc_again_fn)(struct rpc_table *t, struct rpc_call *call);
 bool rpc_admit(struct rpc_table *t, struct rpc_call *call, rpc_again_fn again);
+/* Finishes the call with the gate's decision instead of running it. */
+void rpc_check(struct rpc_table *t, struct rpc_call *call);
+/* stream_guard.c: from now on the gate is consulted while the stream lasts. Returns false if there
+ * is no memory. */
+bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call);
 /* witness.c: a call that came from another agent, and that nobody has noted. False: it may go
  * nowhere and has its error. */
 bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v);

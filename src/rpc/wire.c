@@ -6,8 +6,6 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "rpc/entrance.h"
-#include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
 /* ---- one connection ---- */
@@ -164,22 +162,6 @@ const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *ad
 }
 
 /* ---- being called ---- */
-
-static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cgroup_tree *cgroups)
-{
-    const struct net_stream *s = v->ctx;
-    return net_peer_owner(s->peer, cgroups);
-}
-
-bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted)
-{
-    const struct rpc_visitor v = {
-        .address = s->peer->text, .agents = true, .owner = find_owner, .ctx = (void *)(uintptr_t)s};
-    if ((noted || rpc_note(w->o.table, call, &v)) && rpc_enter(w->o.table, call, &v))
-        return true;
-    rpc_finish(call);
-    return false;
-}
 
 static void take_session(struct rpc_wire *w, struct net_stream *s, bool plain, const void *early,
                          size_t n)

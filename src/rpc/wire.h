@@ -14,6 +14,7 @@ struct rpc_wire_options {
     struct rpc_table *table;
     struct tls_config *tls;      /* NULL: plain text */
     bool verify_server_hostname; /* whom we dial shows a certificate for server.<region>.nomad */
+    const char *region;          /* of this agent, for the names in certificates; borrowed */
 };
 
 struct rpc_wire *rpc_wire_new(const struct rpc_wire_options *o);

@@ -24,7 +24,8 @@ struct rpc_peer {
     struct net_stream *below; /* whose net_peer it is */
     char *address;            /* of a dialled one */
     bool plain_streams;       /* they start without a selector */
-    struct list idle;         /* lines that wait for the next call */
+    bool is_agent;    /* The other end has proved by a call that it is a node or a server. */
+    struct list idle; /* lines that wait for the next call */
     unsigned n_idle;
     size_t collected; /* bytes of requests that are not complete */
 };
@@ -56,10 +57,16 @@ void rpc_answer_calls(struct rpc_wire *w, struct rpc_peer *peer, struct net_stre
                       bool selected);
 void rpc_answer_stream(struct rpc_wire *w, struct rpc_peer *peer, struct net_stream *s);
 
-/* May a call that came by `s` go on? Otherwise it is finished. `noted`: see rpc/witness.h. */
+/* origin.c: a call that came by this connection has succeeded. */
+void rpc_peer_note_success(struct rpc_peer *peer, const struct rpc_call *call);
+/* Returns how many bytes of incomplete requests this connection may hold. */
+size_t rpc_request_max(const struct rpc_wire *w, const struct rpc_peer *peer,
+                       const struct net_stream *s);
+/* Normalizes a call that came by `s` and returns whether it may continue. If not, it is finished.
+ * `noted` (rpc/witness.h) counts only if the other end is an agent. */
 bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted);
 
-/* The arguments of a call that came: with defaults, and where they came from. */
+/* The arguments of a call that came: decoded, and where they came from. */
 int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r, struct err *err);
 
 /* bodies.c: replies are maps, but for a few that are one value. */

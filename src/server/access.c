@@ -7,6 +7,7 @@
 #include "rpc/gate.h"
 #include "server/server_parts.h"
 #include "server/signing.h"
+#include "server/subject.h"
 
 enum { KNOWN_MAX = 10000 };
 
@@ -192,7 +193,8 @@ static void name_caller(struct rpc_call *call, const struct acl_token *t)
 
 /* A node's agent asks for services with its secret. All nodes are looked at only for those who were
  * not seen before. */
-static bool is_node(struct access_cache *c, const struct snap *snap, const struct uuid *secret)
+static const struct node *node_of_secret(struct access_cache *c, const struct snap *snap,
+                                         const struct uuid *secret)
 {
     struct state_iter it;
     const struct node *n;
@@ -201,7 +203,7 @@ static bool is_node(struct access_cache *c, const struct snap *snap, const struc
     struct uuid id = k ? k->id : (struct uuid){{0}};
     pthread_mutex_unlock(&c->lock);
     if (k && (n = state_get_node(snap, &id)) && uuid_eq(&n->secret_id, secret))
-        return true;
+        return n;
     state_iter_all(&it, snap, TABLE_NODES);
     while ((n = state_next(&it)) && !uuid_eq(&n->secret_id, secret))
         ;
@@ -236,16 +238,24 @@ int server_policies_of_task(const struct snap *snap, struct arena *a, const stru
     return r;
 }
 
-/* *ret_node: it is a node, and the rest of the call stays as it is. */
+static int take_node(struct rpc_call *call, const struct uuid *id)
+{
+    call->acl = &acl_of_nodes;
+    call->who = "a node";
+    call->node_id = *id;
+    return 0;
+}
+
 static int identify_bearer(struct server *s, const struct snap *snap, struct rpc_call *call,
-                           const char *token, bool *ret_node)
+                           const char *token)
 {
     struct workload w;
     struct objs policies = {0};
     struct err err = {0};
-    int r = server_find_bearer(s, snap, call->arena, str_of(token), &w, ret_node, &err);
-    if (*ret_node)
-        return 0;
+    struct uuid node;
+    int r = server_find_bearer(s, snap, call->arena, str_of(token), &w, &node, &err);
+    if (!uuid_is_zero(&node))
+        return take_node(call, &node);
     if (r == -EACCES || r == -ENOENT) {
         err_set(&call->err, 0, "Permission denied: %s", err.text);
         return 403;
@@ -262,30 +272,20 @@ static int identify_bearer(struct server *s, const struct snap *snap, struct rpc
     return 0;
 }
 
-static int take_node(struct rpc_call *call)
-{
-    call->acl = &acl_of_nodes;
-    call->who = "a node";
-    return 0;
-}
-
 static int identify(struct server *s, const struct snap *snap, struct rpc_call *call)
 {
     const char *text = nonull(rpc_common_of(call)->auth_token);
     const struct acl_token *t = nobody();
     struct uuid secret;
-    if (jwt_is(str_of(text))) {
-        bool node;
-        int r = identify_bearer(s, snap, call, text, &node);
-        return node ? take_node(call) : r;
-    }
+    if (jwt_is(str_of(text)))
+        return identify_bearer(s, snap, call, text);
     if (*text) {
         if (uuid_parse(str_of(text), &secret) < 0)
             return refuse(call, "Permission denied: ACL token is invalid");
         if (!(t = state_get_token_by_secret(snap, &secret))) {
-            if (!is_node(&s->access, snap, &secret))
-                return refuse(call, "Permission denied: ACL token not found");
-            return take_node(call);
+            const struct node *n = node_of_secret(&s->access, snap, &secret);
+            return n ? take_node(call, &n->id)
+                     : refuse(call, "Permission denied: ACL token not found");
         }
         if (is_over(s, t))
             return refuse(call, "Permission denied: ACL token expired");
@@ -298,45 +298,62 @@ static int identify(struct server *s, const struct snap *snap, struct rpc_call *
     return 0;
 }
 
+/* Returns the ID of the node whose secret or identity the call shows, or zero. */
+static struct uuid calling_node(struct server *s, const struct snap *snap, struct rpc_call *call)
+{
+    const struct str token = str_of(nonull(rpc_common_of(call)->auth_token));
+    const struct node *n;
+    struct uuid id = {{0}}, secret;
+    struct workload w;
+    if (jwt_is(token))
+        (void)server_find_bearer(s, snap, call->arena, token, &w, &id, NULL);
+    else if (uuid_parse(token, &secret) == 0 && !uuid_is_zero(&secret) &&
+             (n = node_of_secret(&s->access, snap, &secret)))
+        id = n->id;
+    return id;
+}
+
 void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    const char *text = nonull(rpc_common_of(call)->auth_token);
     const struct acl_token *t = server_token_of(s, snap, call);
-    struct uuid secret;
     *ret = (struct token_name){0};
     if (t) {
         ret->accessor = arena_strdup(call->arena, UUID_Z(&t->accessor_id));
         ret->name = arena_strdup(call->arena, t->name);
-    } else if (jwt_is(str_of(text))) {
-        struct workload w;
-        (void)server_find_bearer(s, snap, call->arena, str_of(text), &w, &ret->node, NULL);
     } else {
-        ret->node = uuid_parse(str_of(text), &secret) == 0 && !uuid_is_zero(&secret) &&
-                    is_node(&s->access, snap, &secret);
+        const struct uuid node = calling_node(s, snap, call);
+        ret->node = !uuid_is_zero(&node);
     }
 }
 
-static bool comes_from_server(const struct server *s, const struct rpc_call *call)
+/* --- the decision --- */
+
+static int admit_server(const struct server *s, struct rpc_call *call)
 {
     const struct net_peer *peer = call->from ? rpc_peer_net(call->from) : NULL;
-    return peer && rpc_wire_is_server(s->o.wire, peer, s->o.region);
+    call->acl = acl_unref(call->acl);
+    return peer && rpc_wire_is_server(s->o.wire, peer, s->o.region)
+               ? 0
+               : refuse(call, "Permission denied: it needs a server's certificate");
 }
 
-static int deny(struct rpc_call *call, const struct subject *about)
+/* Nodes prove themselves with or without access control. The node of the first allocation is tried
+ * first, because the signature of its identity is then verified only once. */
+static int admit_node(struct server *s, struct rpc_call *call)
 {
-    enum capability c = call->method->capability;
-    char need[256];
-    size_t n = (size_t)snprintf(need, sizeof(need), "%s%s", cap_kind(c), cap_name(c));
-    if (streq(about->ns, "*"))
-        snprintf(need + n, sizeof(need) - n, " in some namespace");
-    else if (!isempty(about->ns))
-        snprintf(need + n, sizeof(need) - n, " in namespace \"%s\"", about->ns);
-    else if (!isempty(about->name))
-        snprintf(need + n, sizeof(need) - n, " for \"%s\"", about->name);
-    log_info("acl", "%s may not call %s: it needs %s", nonull(call->who), call->method->name, need);
-    err_set(&call->err, 0, "Permission denied: it needs %s", need);
-    return 403;
+    const enum rpc_subject_kind kind = call->method->subject.kind;
+    if (kind == SUBJECT_NODE_SESSION ||
+        (s->o.legacy_clients && isempty(rpc_common_of(call)->auth_token)))
+        return 0;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct allocation *a =
+        kind == SUBJECT_OWN_ALLOCS ? subject_first_alloc(snap, call) : NULL;
+    const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
+    call->node_id = n && server_is_node(s, call, n) ? n->id : calling_node(s, snap, call);
+    if (uuid_is_zero(&call->node_id))
+        return refuse(call, "Permission denied");
+    return subject_allows_node(snap, call) ? 0 : 403;
 }
 
 /* Without access control everybody may everything, but who says that it is a task has to be one. */
@@ -346,29 +363,42 @@ static int admit_all(struct server *s, struct rpc_call *call)
     if (cap_about(call->method->capability) != ABOUT_VARIABLE || !jwt_is(str_of(token)))
         return 0;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    bool node;
-    int r = identify_bearer(s, snap, call, token, &node);
+    int r = identify_bearer(s, snap, call, token);
     call->acl = acl_unref(call->acl);
     return r;
 }
 
 int server_admit(struct server *s, struct rpc_call *call)
 {
-    enum capability c = call->method->capability;
-    struct subject about;
-    int r = 0;
+    const enum capability c = call->method->capability;
+    call->subject_missing = false;
+    if (c == CAP_NODE_SELF)
+        return admit_node(s, call);
     if (!s->o.acl)
         return admit_all(s, call);
-    if (c == CAP_NONE || c == CAP_NODE_SELF || c == CAP_SERVER) {
-        /* Which node it is, the method looks itself. */
+    if (c == CAP_SERVER)
+        return admit_server(s, call);
+    if (c == CAP_NONE) {
         acl_unref(call->acl);
         call->acl = &acl_of_nobody;
-        return c != CAP_SERVER || comes_from_server(s, call) ? 0 : deny(call, &(struct subject){0});
+        return 0;
     }
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (!call->acl)
-        r = identify(s, snap, call);
+    int r = call->acl ? 0 : identify(s, snap, call);
     if (r)
         return r;
-    return server_allows(snap, call, &about) ? 0 : deny(call, &about);
+    if (call->acl == &acl_of_nodes && call->method->flags & RPC_NODE_TOO)
+        return call->screening || subject_allows_node(snap, call) ? 0 : 403;
+    return (call->screening ? caller_require_anywhere(call) : subject_allows_caller(snap, call))
+               ? 0
+               : 403;
+}
+
+/* The seconds stand for tokens that expire and for tasks that end. */
+uint64_t server_access_epoch(struct server *s)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct state_key tokens = state_key_table(TABLE_ACL_TOKENS);
+    return MAX(rules_index(snap), state_key_index(snap, &tokens)) +
+           (uint64_t)(s->env->mono(s->env) / NSEC_SEC);
 }

@@ -23,6 +23,8 @@ void access_cache_free(struct access_cache *c);
 
 /* For a rpc_gate of an agent that is a server: see `admit` there. */
 int server_admit(struct server *s, struct rpc_call *call);
+/* For the same gate: see `epoch` there. */
+uint64_t server_access_epoch(struct server *s);
 /* What the token allows, with a reference; NULL: memory. */
 struct acl *server_acl_of(struct server *s, const struct snap *snap, const struct acl_token *t);
 /* The names of all policies that the token has, by itself and by its roles. -ENOMEM. */
@@ -44,10 +46,3 @@ struct token_name {
 void server_name_token(struct server *s, struct rpc_call *call, struct token_name *ret);
 /* `object` is of the schema and belongs to a list that the call asks for: the caller may see it. */
 bool server_may_see(const struct rpc_call *call, const struct schema *s, const void *object);
-
-/* subject.c: the caller has the method's capability for all that the call is about. False: `ns` and
- * `name` say for what not. */
-struct subject {
-    const char *ns, *name;
-};
-bool server_allows(const struct snap *snap, const struct rpc_call *call, struct subject *ret);

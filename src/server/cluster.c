@@ -33,6 +33,7 @@ struct server_intro *cluster_introduce(const struct server *s, struct arena *a)
     i->full = raft_host_is_full(s->raft);
     i->command_version = COMMAND_VERSION;
     i->outer_key = s->outer_key;
+    i->distinct_key_ids = true;
     for (size_t k = 0; k < c->n; k++)
         if (uuids_add(a, &i->cluster, &c->servers[k].id) < 0)
             return NULL;
@@ -156,6 +157,10 @@ static void choose_command_version(struct server *s)
     if (s->env->command_version && version != s->env->command_version)
         log_info("server", "log entries are written in version %u", version);
     s->env->command_version = version;
+    bool shares_key_id = false;
+    for (size_t i = 0; i < n; i++)
+        shares_key_id |= !seen[i].said->distinct_key_ids && !seen[i].said->leaving;
+    __atomic_store_n(&s->shares_key_id, shares_key_id, __ATOMIC_RELAXED);
 }
 
 static struct cluster_track *track_of(struct cluster *cl, const struct uuid *id, nsec_t now)

@@ -15,15 +15,27 @@ struct value_reader {
     const char *ns;
 };
 
+static const struct variable *find_parent(const struct value_reader *r, struct arena *a,
+                                          const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    const char *above = slash ? arena_strndup(a, path, (size_t)(slash - path)) : NULL;
+    return above ? state_get_variable(r->snap, r->ns, above) : NULL;
+}
+
+static bool may_read(const struct value_reader *r, const struct variable *v)
+{
+    return !v || !r->call || caller_may(r->call, CAP_READ_VARIABLE, v->ns, v->path);
+}
+
 /* The variable of that path; or the one above, with *ret_item. */
 static const struct variable *find(const struct value_reader *r, struct arena *a, const char *path,
                                    const char **ret_item)
 {
     const struct variable *v = state_get_variable(r->snap, r->ns, path);
-    const char *slash = strrchr(path, '/');
-    const char *above = !v && slash ? arena_strndup(a, path, (size_t)(slash - path)) : NULL;
-    *ret_item = above ? slash + 1 : NULL;
-    return above ? state_get_variable(r->snap, r->ns, above) : v;
+    const struct variable *parent = v ? NULL : find_parent(r, a, path);
+    *ret_item = parent ? strrchr(path, '/') + 1 : NULL;
+    return parent ? parent : v;
 }
 
 static const char *value_of(void *ctx, struct arena *a, const char *path, uint64_t *ret_index,
@@ -36,9 +48,12 @@ static const char *value_of(void *ctx, struct arena *a, const char *path, uint64
     if (!stored)
         return NULL;
     *ret_index = stored->modify_index;
-    if (r->call && !caller_may(r->call, CAP_READ_VARIABLE, stored->ns, stored->path)) {
-        *ret_why = arena_printf(a, "variable \"%s\": permission denied: it needs %s", path,
-                                cap_name(CAP_READ_VARIABLE));
+    /* The parent is followed as soon as the variable itself is deleted. */
+    const struct variable *parent = r->call ? find_parent(r, a, path) : NULL;
+    if (!may_read(r, stored) || !may_read(r, parent)) {
+        *ret_why =
+            arena_printf(a, "variable \"%s\": permission denied: it needs %s",
+                         may_read(r, stored) ? parent->path : path, cap_name(CAP_READ_VARIABLE));
         return NULL;
     }
     struct variable v = *stored;
@@ -59,7 +74,7 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
                           struct strs *errors)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    struct value_reader r = {s, snap, call, isempty(j->ns) ? "default" : j->ns};
+    struct value_reader r = {s, snap, call, j->ns};
     const struct follow_values v = {value_of, &r, state_index(snap)};
     return follow_settle(call->arena, j, &v, errors);
 }

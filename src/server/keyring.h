@@ -18,7 +18,7 @@ struct region_keys;
 
 /* A root key, opened. Immutable and counted. */
 struct ring_key {
-    struct uuid id; /* the `kid` of what it has signed */
+    struct uuid id; /* This is also the `kid` of the RSA key; see signing_key_id(). */
     int64_t create_time;
     uint8_t secret[KEY_SIZE];
     EVP_PKEY *ed25519, *rsa; /* private keys to sign with; rsa, of 2048 bits, may be NULL */

@@ -72,11 +72,9 @@ int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *
 bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err)
 {
     const char *pool = isempty(n->node_pool) ? "default" : n->node_pool;
-    if (!c->introduces) {
-        if (uuid_eq(&c->node_id, &n->id))
-            return true;
+    if (!c->introduces && !uuid_eq(&c->node_id, &n->id)) {
         err_set(err, 0, "the token is the identity of another node");
-    } else if (!streq(c->pool, pool)) {
+    } else if (!streq(isempty(c->pool) ? "default" : c->pool, pool)) {
         err_set(err, 0, "the token introduces nodes of the pool \"%s\", this one is of \"%s\"",
                 c->pool, pool);
     } else if (*c->name && !streq(c->name, n->name)) {

@@ -62,9 +62,9 @@ static bool has_identity(struct server *s, struct rpc_call *call, const struct s
     if (EVP_Digest(token.p, token.n, p.digest, NULL, EVP_sha256(), NULL) != 1)
         return false;
     if (!was_seen(&s->access, &p)) {
-        const char *key = jwt_names_key(call->arena, token);
         if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 || c.introduces ||
-            !uuid_eq(&c.node_id, &n->id) || !key || uuid_parse(str_of(key), &p.key_id) < 0)
+            !uuid_eq(&c.node_id, &n->id) ||
+            signing_root_of(snap, call->arena, token, &p.key_id) < 0)
             return false;
         p.end = c.end;
         keep(&s->access, &p);
@@ -91,38 +91,45 @@ bool server_is_node(struct server *s, struct rpc_call *call, const struct node *
     return differs == 0;
 }
 
-bool server_has_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
-                      const struct uuid *alloc, const struct node **node)
+/* An introduction is for a pool and perhaps a name, so a node that changes either needs another. */
+static bool is_welcome(struct server *s, struct rpc_call *call, const struct snap *snap,
+                       const struct node *n, bool known, struct err *why)
 {
-    const struct allocation *a = state_get_alloc(snap, alloc);
-    if (!a || (*node && uuid_eq(&(*node)->id, &a->node_id)))
-        return true;
-    *node = state_get_node(snap, &a->node_id);
-    return *node && server_is_node(s, call, *node);
+    struct node_claims claims;
+    if (node_shows_identity(call)) {
+        if (server_find_node_claims(s, snap, call->arena, str_of(token_of(call)), &claims, why) < 0)
+            return false;
+        if (!known || claims.introduces)
+            return node_claims_welcome(&claims, n, why);
+    }
+    err_set(why, 0, "it shows no introduction token");
+    return false;
+}
+
+static const char *pool_of(const struct node *n)
+{
+    return isempty(n->node_pool) ? "default" : n->node_pool;
 }
 
 bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct snap *snap,
                           const struct node *n)
 {
+    const struct node *old = state_get_node(snap, &n->id);
     int32_t rule = s->o.introduction.enforcement;
-    struct node_claims claims;
     struct err why = {{0}};
-    if (rule == INTRODUCTION_NONE)
-        return true;
-    if (!node_shows_identity(call))
-        err_set(&why, 0, "it shows no introduction token");
-    else if (server_find_node_claims(s, snap, call->arena, str_of(token_of(call)), &claims, &why) ==
-                 0 &&
-             node_claims_welcome(&claims, n, &why))
+    if (rule == INTRODUCTION_NONE ||
+        (old && streq(old->name, n->name) && streq(pool_of(old), pool_of(n))) ||
+        is_welcome(s, call, snap, n, old, &why))
         return true;
     bool refused = rule == INTRODUCTION_STRICT;
-    log_warn("server", "node \"%s\" (%s) of pool \"%s\" is new and %s: %s", n->name, UUID_Z(&n->id),
-             nonull(n->node_pool), refused ? "was refused" : "was let in all the same", why.text);
+    log_warn("server", "node \"%s\" (%s) of pool \"%s\" %s and %s: %s", n->name, UUID_Z(&n->id),
+             nonull(n->node_pool), old ? "has changed its name or pool" : "is new",
+             refused ? "was refused" : "was let in all the same", why.text);
     if (refused)
         rpc_fail(call, 403,
-                 "Permission denied: this node is new to the servers, and %s. Make a token with "
+                 "Permission denied: this node %s, and %s. Make a token with "
                  "`nomad node intro create` and start the agent with -client-intro-token",
-                 why.text);
+                 old ? "has changed its name or pool" : "is new to the servers", why.text);
     return !refused;
 }
 

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "rpc/gate.h"
 #include "server/apply/named.h"
 #include "server/await.h"
 
@@ -89,6 +90,12 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         rpc_fail(call, 503, "out of memory");
         return true;
     }
+    if (call->subject_missing &&
+        !rpc_still_allowed(s->rpc, call)) { /* This snapshot may have the subject. */
+        state_unpin(snap);
+        rpc_finish(call);
+        return true;
+    }
     call->shared = state_msgpack;
     call->version = state_index(snap);
     uint64_t known = call->known ? call->known(call) : 0;
@@ -133,17 +140,6 @@ static void give_up(struct rpc_call *call)
     rpc_fail(stop_waiting(call->waiter), 503, "agent is shutting down");
 }
 
-/* Tokens end and policies change while somebody waits: what is answered is what the caller may see
- * by then. */
-static bool still_may(struct server *s, struct rpc_call *call)
-{
-    if (!call->acl || call->own)
-        return true;
-    call->acl = acl_unref(call->acl);
-    call->code = server_admit(s, call);
-    return !call->code;
-}
-
 static void look_again(struct waiting *w)
 {
     struct state_key key;
@@ -151,12 +147,12 @@ static void look_again(struct waiting *w)
     server_read_cb read = w->read;
     void (*again)(void *, struct rpc_call *) = w->again;
     struct rpc_call *call = stop_waiting(w);
-    if (again)
-        again(s, call);
-    else if (still_may(s, call))
-        answer(s, call, read, false, &key);
-    else
+    if (!rpc_still_allowed(s->rpc, call)) /* Tokens end and policies change during a wait. */
         rpc_finish(call);
+    else if (again)
+        again(s, call);
+    else
+        answer(s, call, read, false, &key);
 }
 
 /* Nothing the caller asks for is different: goes on waiting. */

@@ -73,18 +73,12 @@ void server_forget_nodes(struct server *s)
 
 /* ---- what a call is about ---- */
 
-static const struct uuid *id_in(const struct rpc_call *call, const char *name)
-{
-    const struct field *f = schema_field(call->method->args, str_of(name));
-    const struct uuid *id = f && f->type == FT_UUID ? field_ptr(f, call->args) : NULL;
-    return id && !uuid_is_zero(id) ? id : NULL;
-}
-
 /* The node a call of a client agent's method is for. 0: none is named; else an HTTP status. */
 static int node_meant(struct server *s, const struct rpc_call *call, struct uuid *ret,
                       struct err *err)
 {
-    const struct uuid *alloc_id = id_in(call, "AllocID"), *node_id = id_in(call, "NodeID");
+    const struct uuid *alloc_id = rpc_subject_id(call, SUBJECT_ALLOC),
+                      *node_id = rpc_subject_id(call, SUBJECT_NODE);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct allocation *a = alloc_id ? state_get_alloc(snap, alloc_id) : NULL;
     if (alloc_id && !a) {
@@ -152,7 +146,7 @@ static bool here(void *ctx, const struct rpc_call *call)
         return true;
     if (!is_ours(s, call))
         return false;
-    bool names_one = call->method->flags & RPC_CLIENT && id_in(call, "NodeID");
+    bool names_one = call->method->flags & RPC_CLIENT && rpc_subject_id(call, SUBJECT_NODE);
     if (call->method->flags & RPC_SELF && !names_one && isempty(server_meant(call)))
         return true;
     if (!isempty(server_meant(call)))
@@ -240,11 +234,15 @@ static void served(void *ctx, const struct rpc_call *call)
 {
     struct server *s = ctx;
     const struct node_register_args *args = call->args;
+    const struct rpc_common *c = call->args;
+    if (call->method->subject.kind != SUBJECT_NODE_SESSION || c->forwarded)
+        return;
     const struct uuid *id = call->method->args == &node_register_args_schema
                                 ? (args->node ? &args->node->id : NULL)
-                                : id_in(call, "NodeID");
-    const struct rpc_common *c = call->args;
-    if (call->method->flags & RPC_NODE && !c->forwarded && id)
+                                : rpc_subject_id(call, SUBJECT_NODE_SESSION);
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    /* A poll for the allocations of an unknown node succeeds without any proof. */
+    if (id && (call->method->flags & RPC_WRITE || state_get_node(snap, id)))
         remember(s, id, call->from);
 }
 

@@ -87,6 +87,7 @@ struct server {
     struct rpc_call *key_call;
     size_t signing; /* calls for identities that other threads work on */
     bool leader, closing;
+    bool shares_key_id;  /* atomic: a server of the region knows no signing_key_id() of Ed25519 */
     bool handing_over;   /* atomic: somebody else is about to lead */
     nsec_t leader_heard; /* atomic; monotonic, INT64_MAX on the leader, 0: nobody leads */
     raft_done_cb handed_over;
@@ -243,10 +244,6 @@ void server_end_waiting(struct server *s);
 /* node_proof.c. The call carries the node's secret or its identity, or comes from an agent too old
  * to send one and such are let in. */
 bool server_is_node(struct server *s, struct rpc_call *call, const struct node *n);
-/* The caller is the node that has the allocation, or nobody knows of that. *node: whom it was found
- * to be; NULL before the first. */
-bool server_has_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
-                      const struct uuid *alloc, const struct node **node);
 /* For read callbacks: sets the error text, returns the code. */
 int read_error(struct rpc_call *call, int code, const char *fmt, ...) printf_like(3, 4);
 

@@ -7,13 +7,40 @@
 #include "server/keyring.h"
 #include "server/server_parts.h"
 
+/* Maps the ID of a root key to that of its Ed25519 key, and back. */
+static struct uuid twin_id(struct uuid id)
+{
+    for (size_t i = 0; i < 4; i++)
+        id.b[i] ^= 0xed;
+    return id;
+}
+
+struct uuid signing_key_id(const struct ring_key *ring, bool ed25519)
+{
+    return ed25519 && ring->rsa ? twin_id(ring->id) : ring->id;
+}
+
+int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret)
+{
+    const char *name = jwt_names_key(a, token);
+    struct uuid id;
+    if (!name || uuid_parse(str_of(name), &id) < 0)
+        return -EINVAL;
+    const struct uuid twin = twin_id(id);
+    *ret = state_get_root_key(snap, &twin) ? twin : id;
+    return 0;
+}
+
 /* A region's own tokens are checked by its servers alone, and Ed25519 costs them least. For others
- * there may be an RSA key: some clouds know nothing else. */
-static int key_of(const struct ring_key *ring, bool own, struct jwt_key **ret, struct err *err)
+ * there may be an RSA key: some clouds know nothing else. Earlier releases gave both keys the root
+ * key's ID (`shared_id`), and their servers accept no other. */
+static int key_of(const struct ring_key *ring, bool own, bool shared_id, struct jwt_key **ret,
+                  struct err *err)
 {
     bool rsa = !own && ring->rsa;
-    return jwt_key_wrap(rsa ? ring->rsa : ring->ed25519, true, rsa ? "RS256" : "EdDSA",
-                        UUID_Z(&ring->id), ret, err);
+    const struct uuid id = signing_key_id(ring, !rsa && !shared_id);
+    return jwt_key_wrap(rsa ? ring->rsa : ring->ed25519, true, rsa ? "RS256" : "EdDSA", UUID_Z(&id),
+                        ret, err);
 }
 
 /* Takes the claims. own: for this API. */
@@ -25,7 +52,7 @@ static int sign_claims(struct server *s, const struct snap *snap, struct arena *
     struct jwt_key *key = NULL;
     int r = claims ? keyring_active(s->keys, snap, &ring, err) : -ENOMEM;
     if (r == 0)
-        r = key_of(ring, own, &key, err);
+        r = key_of(ring, own, __atomic_load_n(&s->shares_key_id, __ATOMIC_RELAXED), &key, err);
     if (r == 0)
         r = jwt_sign(key, NULL, claims, &b);
     const char *jwt = r == 0 ? arena_str(a, buf_str(&b)) : NULL;
@@ -71,13 +98,13 @@ int server_sign_introduction(struct server *s, const struct snap *snap, struct a
     return sign_claims(s, snap, a, claims, true, ret, err);
 }
 
-/* Both of a root key: the token says which one has signed it. */
+/* The RSA key, and the Ed25519 key under both of its IDs: the token says which has signed it. */
 static int keys_of(const struct ring_key *ring, struct jwt_keys *ret, struct err *err)
 {
     int r = 0;
-    for (int own = 0; r == 0 && own < 2; own++) {
+    for (int i = 0; r == 0 && i < 3; i++) {
         struct jwt_key *k = NULL;
-        r = key_of(ring, own, &k, err);
+        r = key_of(ring, i > 0, i > 1, &k, err);
         if (r == 0 && vec_push(ret, k) < 0) {
             jwt_key_unref(k);
             r = -ENOMEM;
@@ -108,8 +135,7 @@ static int check_token(struct server *s, const struct snap *snap, struct arena *
     cleanup_ring_key struct ring_key *ring = NULL;
     cleanup_jwt_keys struct jwt_keys keys = {0};
     struct uuid id;
-    const char *name = jwt_names_key(a, token);
-    if (!name || uuid_parse(str_of(name), &id) < 0)
+    if (signing_root_of(snap, a, token, &id) < 0)
         return err_set(err, -EACCES, "the token is not of this region");
     int r = keyring_find(s->keys, snap, &id, &ring, err);
     if (r == 0)
@@ -138,14 +164,15 @@ int server_find_workload(struct server *s, const struct snap *snap, struct arena
 }
 
 int server_find_bearer(struct server *s, const struct snap *snap, struct arena *a, struct str token,
-                       struct workload *ret, bool *ret_node, struct err *err)
+                       struct workload *ret, struct uuid *ret_node, struct err *err)
 {
     json_t *claims = NULL;
     struct node_claims c;
     int r = check_token(s, snap, a, token, &claims, err);
-    *ret_node = r == 0 && node_claims_read(claims, &c, NULL) == 0 && !c.introduces &&
-                state_get_node(snap, &c.node_id);
-    if (r == 0 && !*ret_node)
+    bool is_node = r == 0 && node_claims_read(claims, &c, NULL) == 0 && !c.introduces &&
+                   state_get_node(snap, &c.node_id);
+    *ret_node = is_node ? c.node_id : (struct uuid){{0}};
+    if (r == 0 && !is_node)
         r = take_workload(snap, a, claims, ret, err);
     json_decref(claims);
     return r;

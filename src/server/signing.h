@@ -23,10 +23,11 @@ int server_sign(struct server *s, const struct snap *snap, struct arena *a,
 int server_find_workload(struct server *s, const struct snap *snap, struct arena *a,
                          struct str token, struct workload *ret, struct err *err);
 
-/* The same of a token that may also be the identity of a node: then *ret_node, and *ret says
- * nothing. The signature, which costs most, is checked once. */
+/* The same of a token that may also be the identity of a node: then *ret_node is its ID, and
+ * *ret is not written. Otherwise *ret_node is zero. The signature, which costs most, is checked
+ * once. */
 int server_find_bearer(struct server *s, const struct snap *snap, struct arena *a, struct str token,
-                       struct workload *ret, bool *ret_node, struct err *err);
+                       struct workload *ret, struct uuid *ret_node, struct err *err);
 
 /* The same for nodes, and for who brings one along. The errors of keyring_active(), or -ENOMEM. */
 int server_sign_node(struct server *s, const struct snap *snap, struct arena *a,
@@ -37,3 +38,11 @@ int server_sign_introduction(struct server *s, const struct snap *snap, struct a
 /* Errors as of server_find_workload(). */
 int server_find_node_claims(struct server *s, const struct snap *snap, struct arena *a,
                             struct str token, struct node_claims *ret, struct err *err);
+
+struct ring_key;
+
+/* Returns the `kid` of one of the root key's two signing keys. The RSA key has the root key's ID,
+ * as in Nomad, and the Ed25519 key beside it has an ID of its own. */
+struct uuid signing_key_id(const struct ring_key *ring, bool ed25519);
+/* Finds the ID of the root key that the token names. Returns -EINVAL if it names no key. */
+int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret);

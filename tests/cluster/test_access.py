@@ -29,7 +29,8 @@ job "%(name)s" {
 """
 DEVELOPER = """
 namespace "default" {
-  policy = "write"
+  policy       = "write"
+  capabilities = ["alloc-node-exec"]
 }
 """
 

@@ -6,6 +6,7 @@ import json
 
 import cluster
 import pytest
+import rpc
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
 from jobs import CONFIG, alloc_path, open_data_dir, purge, ready
@@ -167,6 +168,12 @@ def test_the_audit_log_says_who_did_what(agent):
     told = agent.host.run("journalctl", *fields).stdout.splitlines()
     assert json.loads(json.loads(told[1])["MESSAGE"])["payload"]["response"] == complete["response"]
     assert agent.host.run("stat", "-c", "%a", "/var/log/nomad-audit/audit.log").stdout == "600\n"
+
+
+def test_a_caller_cannot_claim_that_its_call_was_logged(agent):
+    before = len(payloads(agent, operation="RPC"))
+    assert rpc.call(agent.host, "System.GarbageCollect", {}, head={"Noted": True})[0] == ""
+    assert len(payloads(agent, operation="RPC")) == before + 2
 
 
 def test_a_conflict_shows_no_variable_to_the_audit_log(agent):

@@ -8,6 +8,7 @@
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "base/signals.h"
+#include "rpc/gate.h"
 #include "rpc/messages_launch.h"
 #include "rpc/messages_volume.h"
 
@@ -147,15 +148,27 @@ void client_alloc_checks(void *impl, struct rpc_call *call)
         rpc_finish(call);
 }
 
+/* A command beside a task without a root of its own runs on the machine itself. Servers check this,
+ * too. A driver that is unknown here belongs to a client of Nomad, which checks for itself. */
+static bool allows_exec(struct rpc_call *call, const struct allocation *alloc)
+{
+    const struct alloc_exec_args *args = call->args;
+    const struct task_group *g =
+        alloc && alloc->job ? job_find_group(alloc->job, alloc->task_group) : NULL;
+    const struct task *t = g ? group_find_task(g, args->task) : NULL;
+    const struct driver *d = t ? driver_find(t->driver) : NULL;
+    return !d || d->own_root || caller_require(call, CAP_ALLOC_NODE_EXEC, alloc->ns, NULL);
+}
+
 static void client_alloc_exec(void *impl, struct rpc_call *call, struct rpc_stream *stream)
 {
     exec_session_open(&((const struct client *)impl)->allocs, call, stream);
 }
 
-const char *client_alloc_namespace(const struct client *c, const struct uuid *alloc_id)
+const struct allocation *client_alloc(const struct client *c, const struct uuid *alloc_id)
 {
     const struct alloc_runner *ar = client_find(c, alloc_id);
-    return ar ? ar->home.alloc->ns : NULL;
+    return ar ? ar->home.alloc : NULL;
 }
 
 /* ---- the table ---- */
@@ -165,7 +178,7 @@ const char *client_alloc_namespace(const struct client *c, const struct uuid *al
     {                                                                                              \
         .name = "ClientHostVolume." NAME, .client_name = "HostVolume." NAME,                       \
         .args = &node_volume_args_schema, .reply = &node_volume_reply_schema, .flags = RPC_CLIENT, \
-        .capability = CAP_SERVER, .handle = (HANDLE)                                               \
+        .capability = CAP_SERVER, .handle = (HANDLE), ON(NODE, "NodeID")                           \
     }
 
 static const struct rpc_method methods[] = {
@@ -174,120 +187,140 @@ static const struct rpc_method methods[] = {
      .reply = &fs_list_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_READ_FS,
-     .handle = client_fs_list},
+     .handle = client_fs_list,
+     ON(ALLOC, "AllocID")},
     {.name = "FileSystem.Stat",
      .args = &fs_args_schema,
      .reply = &fs_stat_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_READ_FS,
-     .handle = client_fs_stat},
+     .handle = client_fs_stat,
+     ON(ALLOC, "AllocID")},
     {.name = "FileSystem.Stream",
      .args = &fs_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_READ_FS,
-     .open = client_fs_stream},
+     .open = client_fs_stream,
+     ON(ALLOC, "AllocID")},
     {.name = "FileSystem.Snapshot",
      .args = &fs_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_NONE,
-     .open = client_fs_snapshot},
+     .open = client_fs_snapshot,
+     ON(ALLOC, "AllocID")},
     {.name = "FileSystem.Logs",
      .args = &fs_logs_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_READ_LOGS,
-     .open = client_fs_logs},
+     .open = client_fs_logs,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.Restart",
      .server_name = "ClientAllocations.Restart",
      .args = &alloc_restart_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_ALLOC_LIFECYCLE,
-     .handle = client_alloc_restart},
+     .handle = client_alloc_restart,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.SetPauseState",
      .server_name = "ClientAllocations.SetPauseState",
      .args = &pause_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_PAUSE_ALLOC,
-     .handle = set_pause},
+     .handle = set_pause,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.GetPauseState",
      .server_name = "ClientAllocations.GetPauseState",
      .args = &pause_args_schema,
      .reply = &pause_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_READ_JOB,
-     .handle = get_pause},
+     .handle = get_pause,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.Signal",
      .server_name = "ClientAllocations.Signal",
      .args = &alloc_signal_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_ALLOC_LIFECYCLE,
-     .handle = client_alloc_signal},
+     .handle = client_alloc_signal,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.Exec",
      .args = &alloc_exec_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_ALLOC_EXEC,
      .open = client_alloc_exec,
-     .input = &exec_input},
+     .input = &exec_input,
+     ON(ALLOC, "AllocID"),
+     .also = allows_exec},
     {.name = "Allocations.GarbageCollect",
      .server_name = "ClientAllocations.GarbageCollect",
      .args = &alloc_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_GC_ALLOC,
-     .handle = client_alloc_gc},
+     .handle = client_alloc_gc,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.GarbageCollectAll",
      .server_name = "ClientAllocations.GarbageCollectAll",
      .args = &node_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_WRITE,
-     .handle = client_node_gc},
+     .handle = client_node_gc,
+     ON(NODE, "NodeID")},
     {.name = "Allocations.Stats",
      .server_name = "ClientAllocations.Stats",
      .args = &alloc_stats_args_schema,
      .reply = &alloc_stats_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_READ_JOB,
-     .handle = client_alloc_stats},
+     .handle = client_alloc_stats,
+     ON(ALLOC, "AllocID")},
     {.name = "Allocations.Checks",
      .server_name = "ClientAllocations.Checks",
      .args = &alloc_checks_args_schema,
      .reply = &alloc_checks_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_READ_JOB,
-     .handle = client_alloc_checks},
+     .handle = client_alloc_checks,
+     ON(ALLOC, "AllocID")},
     {.name = "ClientStats.Stats",
      .args = &node_args_schema,
      .reply = &host_stats_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_READ,
-     .handle = client_host_stats},
+     .handle = client_host_stats,
+     ON(NODE, "NodeID")},
     {.name = "NodeIdentity.Get",
      .args = &node_identity_args_schema,
      .reply = &node_identity_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_READ,
-     .handle = client_identity_get},
+     .handle = client_identity_get,
+     ON(NODE, "NodeID")},
     {.name = "NodeIdentity.Renew",
      .args = &node_identity_renew_args_schema,
      .reply = &index_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_WRITE,
-     .handle = client_identity_renew},
+     .handle = client_identity_renew,
+     ON(NODE, "NodeID")},
     {.name = "NodeMeta.Read",
      .args = &node_args_schema,
      .reply = &node_meta_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_READ,
-     .handle = client_meta_read},
+     .handle = client_meta_read,
+     ON(NODE, "NodeID")},
     {.name = "NodeMeta.Apply",
      .args = &node_meta_args_schema,
      .reply = &node_meta_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_WRITE,
-     .handle = client_meta_apply},
+     .handle = client_meta_apply,
+     ON(NODE, "NodeID")},
     VOLUME_METHOD("Create", client_volume_create),
     VOLUME_METHOD("Register", client_volume_register),
     VOLUME_METHOD("Delete", client_volume_delete),
@@ -300,7 +333,8 @@ static const struct rpc_method methods[] = {
      .args = &volume_data_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,
      .capability = CAP_NONE,
-     .open = client_volume_data},
+     .open = client_volume_data,
+     ON(NODE, "NodeID")},
 };
 
 void client_register_methods(struct client *c)

@@ -14,13 +14,10 @@ static uint64_t dice(void)
 /* A call about an allocation or a node that is here. */
 static bool is_about_us(const struct client *c, const struct rpc_call *call)
 {
-    const struct field *f = schema_field(call->method->args, str_of("AllocID"));
-    const struct field *g = schema_field(call->method->args, str_of("NodeID"));
-    const struct uuid *alloc = f && f->type == FT_UUID ? field_ptr(f, call->args) : NULL;
-    const struct uuid *node = g && g->type == FT_UUID ? field_ptr(g, call->args) : NULL;
-    if (alloc)
-        return client_find(c, alloc);
-    return !node || uuid_is_zero(node) || uuid_eq(node, &c->env.node_id);
+    const struct uuid *node = rpc_subject_id(call, SUBJECT_NODE);
+    if (call->method->subject.kind == SUBJECT_ALLOC)
+        return client_find(c, rpc_subject_of(call));
+    return !node || uuid_eq(node, &c->env.node_id);
 }
 
 /* What a server asks is not sent back to it. */

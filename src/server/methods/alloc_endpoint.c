@@ -97,25 +97,12 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
                             });
 }
 
-/* A node is to know when the allocation that one of its own replaces has ended, and where its data
- * are. */
-static bool is_followed_here(struct server *s, struct rpc_call *call, const struct snap *snap,
-                             const struct allocation *a)
-{
-    const struct allocation *next = state_get_alloc(snap, &a->next_allocation);
-    const struct node *own = state_get_node(snap, &a->node_id),
-                      *other = next ? state_get_node(snap, &next->node_id) : NULL;
-    return (own && server_is_node(s, call, own)) || (other && server_is_node(s, call, other));
-}
-
 static int read_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
                       struct state_key *ret_key)
 {
     struct alloc_args *args = call->args;
     const struct allocation *a = state_get_alloc(snap, &args->alloc_id);
     *ret_key = state_key_uuid(TABLE_ALLOCS, STATE_BY_ID, &args->alloc_id);
-    if (a && call->acl == &acl_of_nodes && !is_followed_here(s, call, snap, a))
-        return read_error(call, 403, "Permission denied");
     ((struct alloc_reply *)call->reply)->alloc = (struct allocation *)a;
     return 0;
 }
@@ -203,10 +190,8 @@ static int read_allocs(struct server *s, struct rpc_call *call, const struct sna
     for (size_t i = 0; i < args->alloc_ids.n; i++) {
         const struct allocation *a = state_get_alloc(snap, &args->alloc_ids.items[i]);
         const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
-        if (a && (!n || !server_is_node(s, call, n)))
-            return read_error(call, 403, "Permission denied");
         struct allocation *sent = a && n ? for_client(call, a, n) : (struct allocation *)a;
-        if (a && sent && wants_identities(n))
+        if (n && sent && wants_identities(n))
             sent = with_identities(s, call, snap, sent);
         if (a && (!sent || objs_add(call->arena, &reply->allocs, sent) < 0))
             return read_error(call, 503, "out of memory");
@@ -270,12 +255,13 @@ static void handle_stop(void *impl, struct rpc_call *call)
 
 const struct rpc_method alloc_methods[] = {
     {"Alloc.List", &alloc_list_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_list, NULL},
+     handle_list, ON(NAMESPACE)},
     {"Alloc.GetAlloc", &alloc_args_schema, &alloc_reply_schema, READ_FLAGS | RPC_NODE_TOO,
-     CAP_READ_JOB, handle_get, NULL},
-    {"Alloc.GetAllocs", &alloc_ids_args_schema, &full_allocs_reply_schema, READ_FLAGS | RPC_NODE,
-     CAP_NODE_SELF, handle_get_many, NULL},
+     CAP_READ_JOB, handle_get, ON(ALLOC, "AllocID")},
+    {"Alloc.GetAllocs", &alloc_ids_args_schema, &full_allocs_reply_schema,
+     READ_FLAGS | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_get_many,
+     ON(OWN_ALLOCS, "AllocIDs")},
     {"Alloc.Stop", &alloc_stop_args_schema, &eval_id_reply_schema, RPC_WRITE, CAP_ALLOC_LIFECYCLE,
-     handle_stop, NULL},
+     handle_stop, ON(ALLOC, "AllocID")},
 };
 const size_t n_alloc_methods = ARRAY_LEN(alloc_methods);

@@ -130,14 +130,14 @@ ACCESS_READER(read_one)
 
 const struct rpc_method binding_methods[] = {
     {"ACL.UpsertBindingRules", &binding_rules_args_schema, &binding_rules_reply_schema,
-     RPC_WRITE | RPC_GLOBAL, CAP_MANAGEMENT, handle_upsert, NULL},
+     RPC_WRITE | RPC_GLOBAL, CAP_MANAGEMENT, handle_upsert, ON(CLUSTER)},
     {"ACL.DeleteBindingRules", &binding_ids_args_schema, &index_reply_schema,
-     RPC_WRITE | RPC_GLOBAL, CAP_MANAGEMENT, handle_delete, NULL},
+     RPC_WRITE | RPC_GLOBAL, CAP_MANAGEMENT, handle_delete, ON(CLUSTER)},
     {"ACL.ListBindingRules", &empty_args_schema, &binding_rule_list_reply_schema, READ_FLAGS,
-     CAP_MANAGEMENT, handle_read_list, NULL},
+     CAP_MANAGEMENT, handle_read_list, ON(CLUSTER)},
     {"ACL.GetBindingRules", &binding_set_args_schema, &binding_map_reply_schema, READ_FLAGS,
-     CAP_MANAGEMENT, handle_read_set, NULL},
+     CAP_MANAGEMENT, handle_read_set, ON(CLUSTER)},
     {"ACL.GetBindingRule", &binding_id_args_schema, &binding_rule_reply_schema, READ_FLAGS,
-     CAP_MANAGEMENT, handle_read_one, NULL},
+     CAP_MANAGEMENT, handle_read_one, ON(CLUSTER)},
 };
 const size_t n_binding_methods = ARRAY_LEN(binding_methods);

@@ -139,14 +139,14 @@ static void handle_health(void *impl, struct rpc_call *call)
 
 const struct rpc_method deployment_change_methods[] = {
     {"Deployment.Promote", &deployment_change_args_schema, &deployment_change_reply_schema,
-     RPC_WRITE, CAP_PROMOTE_DEPLOYMENT, handle_promote, NULL},
+     RPC_WRITE, CAP_PROMOTE_DEPLOYMENT, handle_promote, ON(DEPLOYMENT, "DeploymentID")},
     {"Deployment.Pause", &deployment_change_args_schema, &deployment_change_reply_schema, RPC_WRITE,
-     CAP_PAUSE_DEPLOYMENT, handle_pause, NULL},
+     CAP_PAUSE_DEPLOYMENT, handle_pause, ON(DEPLOYMENT, "DeploymentID")},
     {"Deployment.Fail", &deployment_change_args_schema, &deployment_change_reply_schema, RPC_WRITE,
-     CAP_FAIL_DEPLOYMENT, handle_fail, NULL},
+     CAP_FAIL_DEPLOYMENT, handle_fail, ON(DEPLOYMENT, "DeploymentID")},
     {"Deployment.Unblock", &deployment_change_args_schema, &deployment_change_reply_schema,
-     RPC_WRITE, CAP_UNBLOCK_DEPLOYMENT, handle_unblock, NULL},
+     RPC_WRITE, CAP_UNBLOCK_DEPLOYMENT, handle_unblock, ON(DEPLOYMENT, "DeploymentID")},
     {"Deployment.SetAllocHealth", &deployment_change_args_schema, &deployment_change_reply_schema,
-     RPC_WRITE, CAP_SET_ALLOC_HEALTH, handle_health, NULL},
+     RPC_WRITE, CAP_SET_ALLOC_HEALTH, handle_health, ON(DEPLOYMENT, "DeploymentID")},
 };
 const size_t n_deployment_change_methods = ARRAY_LEN(deployment_change_methods);

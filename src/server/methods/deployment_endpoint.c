@@ -93,18 +93,18 @@ READ(read_none)
 
 const struct rpc_method deployment_methods[] = {
     {"Deployment.List", &empty_args_schema, &deployments_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_list, NULL},
+     handle_read_list, ON(NAMESPACE)},
     {"Deployment.GetDeployment", &deployment_args_schema, &deployment_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, handle_read_one, NULL},
+     CAP_READ_JOB, handle_read_one, ON(DEPLOYMENT, "DeploymentID")},
     {"Deployment.Allocations", &deployment_args_schema, &allocs_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, handle_read_allocations, NULL},
+     CAP_READ_JOB, handle_read_allocations, ON(DEPLOYMENT, "DeploymentID")},
     {"Job.Deployments", &job_args_schema, &deployments_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_of_job, NULL},
+     handle_read_of_job, ON(NAMESPACE)},
     {"Job.LatestDeployment", &job_args_schema, &deployment_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_latest, NULL},
+     handle_read_latest, ON(NAMESPACE)},
     {"CSIVolume.List", &empty_args_schema, &volumes_reply_schema, READ_FLAGS, CAP_CSI_LIST_VOLUME,
-     handle_read_none, NULL},
+     handle_read_none, ON(NAMESPACE)},
     {"CSIPlugin.List", &empty_args_schema, &plugins_reply_schema, READ_FLAGS, CAP_PLUGIN_LIST,
-     handle_read_none, NULL},
+     handle_read_none, ON(CLUSTER)},
 };
 const size_t n_deployment_methods = ARRAY_LEN(deployment_methods);

@@ -126,14 +126,14 @@ static void handle_allocations(void *impl, struct rpc_call *call)
 
 const struct rpc_method eval_methods[] = {
     {"Eval.GetEval", &eval_args_schema, &eval_reply_schema, READ_FLAGS, CAP_READ_JOB, handle_get,
-     NULL},
+     ON(EVAL, "EvalID")},
     {"Eval.List", &eval_list_args_schema, &evals_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_list, NULL},
+     handle_list, ON(NAMESPACE)},
     {"Eval.Count", &empty_args_schema, &eval_delete_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_count, NULL},
+     handle_count, ON(NAMESPACE)},
     {"Eval.Delete", &eval_delete_args_schema, &eval_delete_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
-     server_delete_evals, NULL},
+     server_delete_evals, ON(CLUSTER)},
     {"Eval.Allocations", &eval_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_allocations, NULL},
+     handle_allocations, ON(EVAL, "EvalID")},
 };
 const size_t n_eval_methods = ARRAY_LEN(eval_methods);

@@ -23,11 +23,8 @@ static int sign_one(struct server *s, struct rpc_call *call, const struct snap *
 {
     struct sign_identities_reply *reply = call->reply;
     const struct allocation *al = state_get_alloc(snap, &of->alloc_id);
-    const struct node *n = al ? state_get_node(snap, &al->node_id) : NULL;
     struct signed_token token;
     struct err err = {0};
-    if (al && (!n || !server_is_node(s, call, n)))
-        return read_error(call, 403, "Permission denied");
     int r = al ? server_sign(s, snap, call->arena, al, of, &token, &err)
                : err_set(&err, -ENOENT, "allocation not found");
     struct signed_identity *x = r == 0 ? arena_new_of(call->arena, struct signed_identity) : NULL;
@@ -224,14 +221,15 @@ static void handle_config(void *impl, struct rpc_call *call)
 
 const struct rpc_method identity_methods[] = {
     {"Alloc.SignIdentities", &sign_identities_args_schema, &sign_identities_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING | RPC_NODE, CAP_NODE_SELF, handle_sign, NULL},
+     RPC_ANY_THREAD | RPC_BLOCKING | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_sign,
+     ON(OWN_ALLOCS, "Identities", "AllocID")},
     {"Keyring.GetConfig", &empty_args_schema, &keyring_config_reply_schema, 0, CAP_NONE,
-     handle_config, NULL},
+     handle_config, ON(CLUSTER)},
     {"ACL.CreateClientIntroductionToken", &introduction_args_schema, &introduction_reply_schema,
-     RPC_ANY_THREAD, CAP_NODE_WRITE, handle_introduction, NULL},
+     RPC_ANY_THREAD | RPC_SECRETS, CAP_NODE_WRITE, handle_introduction, ON(CLUSTER)},
     {"ACL.GetClaimPolicies", &empty_args_schema, &policy_map_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_NONE, handle_policies, NULL},
-    {"ACL.WhoAmI", &empty_args_schema, &whoami_reply_schema, RPC_ANY_THREAD, CAP_NONE,
-     handle_whoami, NULL},
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_NONE, handle_policies, ON(CLUSTER)},
+    {"ACL.WhoAmI", &empty_args_schema, &whoami_reply_schema, RPC_ANY_THREAD | RPC_SECRETS, CAP_NONE,
+     handle_whoami, ON(CLUSTER)},
 };
 const size_t n_identity_methods = ARRAY_LEN(identity_methods);

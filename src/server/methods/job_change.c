@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/deployment.h"
+#include "server/methods/job_submitted.h"
 #include "server/server_parts.h"
 
 static void no_memory(struct rpc_call *call)
@@ -61,7 +62,12 @@ static void handle_revert(void *impl, struct rpc_call *call)
         return;
     }
     j->stable = false;
-    server_register_job(s, call, j, &how);
+    if (job_allows_mounts(call, j)) { /* The gate cannot know the volumes of a stored version. */
+        server_register_job(s, call, j, &how);
+        return;
+    }
+    call->code = 403;
+    rpc_finish(call);
 }
 
 static void handle_stable(void *impl, struct rpc_call *call)
@@ -179,6 +185,12 @@ static void note_event(struct server *s, struct rpc_call *call, struct scaling_e
     c->scaling_event.event = e;
     reply->job_modify_index = job_modify_index;
     server_write(s, call, c, NULL);
+}
+
+static bool allows_scale_override(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    return allows_policy_override(call,
+                                  ((const struct job_scale_args *)call->args)->policy_override);
 }
 
 static void handle_scale(void *impl, struct rpc_call *call)
@@ -343,16 +355,16 @@ static void handle_evaluate(void *impl, struct rpc_call *call)
 
 const struct rpc_method job_change_methods[] = {
     {"Job.Revert", &job_revert_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_REVERT_JOB,
-     handle_revert, NULL},
+     handle_revert, ON(NAMESPACE)},
     {"Job.Stable", &job_stable_args_schema, &index_reply_schema, RPC_WRITE, CAP_STABLE_JOB,
-     handle_stable, NULL},
+     handle_stable, ON(NAMESPACE)},
     {"Job.TagVersion", &job_tag_args_schema, &job_tag_reply_schema, RPC_WRITE, CAP_TAG_JOB_VERSION,
-     handle_tag, NULL},
+     handle_tag, ON(NAMESPACE)},
     {"Job.Scale", &job_scale_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_SCALE_JOB,
-     handle_scale, NULL},
+     handle_scale, ON(NAMESPACE), .also = allows_scale_override},
     {"Job.ScaleStatus", &job_args_schema, &job_scale_reply_schema, RPC_ANY_THREAD | RPC_BLOCKING,
-     CAP_READ_JOB_SCALING, handle_scale_status, NULL},
+     CAP_READ_JOB_SCALING, handle_scale_status, ON(NAMESPACE)},
     {"Job.Evaluate", &job_evaluate_args_schema, &job_register_reply_schema, RPC_WRITE,
-     CAP_EVALUATE_JOB, handle_evaluate, NULL},
+     CAP_EVALUATE_JOB, handle_evaluate, ON(NAMESPACE)},
 };
 const size_t n_job_change_methods = ARRAY_LEN(job_change_methods);

@@ -5,7 +5,7 @@
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
 #include "server/methods/job_regions.h"
-#include "server/methods/job_volumes.h"
+#include "server/methods/job_submitted.h"
 #include "server/methods/plan_endpoint.h"
 #include "rpc/gate.h"
 #include "server/server_parts.h"
@@ -99,10 +99,6 @@ static bool prepare(struct server *s, struct rpc_call *call, struct job *j,
                     const char **ret_warnings)
 {
     struct strs errors = {0}, warnings = {0};
-    if (!j) {
-        rpc_fail(call, 400, "Job must be specified");
-        return false;
-    }
     if (server_check_job(s, call, j, &errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return false;
@@ -125,7 +121,8 @@ static void registered(struct server *s, struct rpc_call *call, const struct fsm
 bool server_takes_jobs(struct server *s, struct rpc_call *call)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (!state_scheduler_config(snap)->reject_job_registration)
+    if (!state_scheduler_config(snap)->reject_job_registration ||
+        (call->acl && acl_is_management(call->acl)))
         return true;
     rpc_fail(call, 403,
              "Job registration, dispatch, and scale are disabled by the scheduler configuration");
@@ -142,8 +139,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
-        (!how->event && !job_may_mount(call, j)))
+    if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings))
         return;
     j->submit_time = server_stamp(s);
     struct evaluation *e =
@@ -182,14 +178,13 @@ static bool check_eval_priority(struct rpc_call *call, int64_t priority)
 }
 
 /* A deploy that is not to undo what others have changed since the last one. */
-static int preserve(struct server *s, struct rpc_call *call, struct registration *how)
+static int preserve(struct server *s, struct rpc_call *call, struct job *j,
+                    struct registration *how)
 {
     const struct job_register_args *args = call->args;
-    const char *ns = isempty(args->job->ns) ? "default" : args->job->ns;
     struct snap *snap = state_pin(s->state);
-    const struct job *old = args->job->id ? state_get_job(snap, ns, args->job->id) : NULL;
-    int r = old ? job_preserve(call->arena, args->job, old, args->preserve_counts,
-                               args->preserve_resources)
+    const struct job *old = j->id ? state_get_job(snap, j->ns, j->id) : NULL;
+    int r = old ? job_preserve(call->arena, j, old, args->preserve_counts, args->preserve_resources)
                 : 0;
     if (!args->enforce_index) {
         how->job_modify_index = old ? old->job_modify_index : 0;
@@ -226,9 +221,14 @@ static void handle_register(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     struct job_register_args *args = call->args;
-    if (!check_eval_priority(call, args->eval_priority))
+    struct job *j =
+        check_eval_priority(call, args->eval_priority) ? job_take_submitted(s, call) : NULL;
+    if (!j)
         return;
-    if (job_spans_regions(args->job) && !args->this_region) {
+    if (!job_spans_regions(j) || !args->this_region)
+        j->version = 0; /* Only the server that registers a job in all regions chooses one. */
+    if (job_spans_regions(j) && !args->this_region) {
+        args->job = j;
         register_in_regions(s, call);
         return;
     }
@@ -237,15 +237,20 @@ static void handle_register(void *impl, struct rpc_call *call)
         .eval_priority = args->eval_priority,
         .trigger = TRIGGER_JOB_REGISTER,
         .submission = args->submission,
-        .joint = args->joint,
+        .joint = args->joint && args->this_region,
     };
     drop_large_source(impl, call, &how);
-    if (job_settle_region(call->arena, args->job, s->o.region) < 0 ||
-        ((args->preserve_counts || args->preserve_resources) && args->job &&
-         preserve(impl, call, &how) < 0))
+    if (job_settle_region(call->arena, j, s->o.region) < 0 ||
+        ((args->preserve_counts || args->preserve_resources) && preserve(s, call, j, &how) < 0))
         rpc_fail(call, 503, "out of memory");
     else
-        server_register_job(impl, call, args->job, &how);
+        server_register_job(s, call, j, &how);
+}
+
+static bool allows_purge(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    const struct job_deregister_args *args = call->args;
+    return !args->purge || caller_require(call, CAP_PURGE_JOB, args->c.ns, NULL);
 }
 
 static void deregistered(struct server *s, struct rpc_call *call, const struct fsm_result *res)
@@ -260,10 +265,6 @@ static void handle_deregister(void *impl, struct rpc_call *call)
     struct job_deregister_args *args = call->args;
     if (!check_eval_priority(call, args->eval_priority))
         return;
-    if (args->purge && !caller_may(call, CAP_PURGE_JOB, rpc_common_of(call)->ns, NULL)) {
-        rpc_fail(call, 403, "Permission denied: it needs %s", cap_name(CAP_PURGE_JOB));
-        return;
-    }
     struct job_register_reply *reply = rpc_reply(call);
     struct command *c = command_new(call->arena, CMD_JOB_DEREGISTER);
     struct snap *snap = state_pin(s->state);
@@ -305,12 +306,11 @@ static void handle_validate(void *impl, struct rpc_call *call)
     struct job_validate_args *args = call->args;
     struct job_validate_reply *reply = rpc_reply(call);
     struct strs warnings = {0};
-    if (!reply || !args->job) {
-        rpc_fail(call, reply ? 400 : 503, reply ? "Job must be specified" : "out of memory");
+    struct job *j = job_take_submitted(impl, call);
+    if (!j)
         return;
-    }
-    if (job_settle_region(call->arena, args->job, args->c.region) < 0 ||
-        server_check_job(impl, call, args->job, &reply->validation_errors, &warnings) < 0) {
+    if (!reply || job_settle_region(call->arena, j, args->c.region) < 0 ||
+        server_check_job(impl, call, j, &reply->validation_errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
@@ -555,34 +555,40 @@ READ(read_summary)
 READ(read_versions)
 READ(read_submission)
 
+static bool allows_pool(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    const struct job_list_args *args = call->args;
+    return caller_require(call, CAP_READ_NODE_POOL, NULL, nonull(args->node_pool));
+}
+
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
 
 const struct rpc_method job_methods[] = {
     {"Job.Register", &job_register_args_schema, &job_register_reply_schema, RPC_WRITE,
-     CAP_REGISTER_JOB, handle_register, NULL},
+     CAP_REGISTER_JOB, handle_register, ON(SUBMITTED, "Job"), .also = job_allows_submission},
     {"Job.Deregister", &job_deregister_args_schema, &job_register_reply_schema, RPC_WRITE,
-     CAP_DEREGISTER_JOB, handle_deregister, NULL},
+     CAP_DEREGISTER_JOB, handle_deregister, ON(NAMESPACE), .also = allows_purge},
     {"Job.Validate", &job_validate_args_schema, &job_validate_reply_schema, RPC_ANY_THREAD,
-     CAP_READ_JOB, handle_validate, NULL},
+     CAP_READ_JOB, handle_validate, ON(SUBMITTED, "Job")},
     {"Job.Plan", &job_plan_args_schema, &job_plan_reply_schema, RPC_WRITE, CAP_PLAN_JOB,
-     handle_plan, NULL},
+     handle_plan, ON(SUBMITTED, "Job"), .also = job_allows_plan},
     {"Job.List", &job_list_args_schema, &job_list_reply_schema, READ_FLAGS, CAP_LIST_JOBS,
-     handle_read_list, NULL},
+     handle_read_list, ON(NAMESPACE)},
     {"NodePool.ListJobs", &pool_jobs_args_schema, &job_list_reply_schema, READ_FLAGS, CAP_LIST_JOBS,
-     handle_read_list, NULL},
+     handle_read_list, ON(NAMESPACE), .also = allows_pool},
     {"Job.GetJob", &job_args_schema, &job_reply_schema, READ_FLAGS, CAP_READ_JOB, handle_read_job,
-     NULL},
+     ON(NAMESPACE)},
     {"Job.Allocations", &job_args_schema, &allocs_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_allocations, NULL},
+     handle_read_allocations, ON(NAMESPACE)},
     {"Job.Evaluations", &job_args_schema, &evals_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_evaluations, NULL},
+     handle_read_evaluations, ON(NAMESPACE)},
     {"Job.Summary", &job_args_schema, &job_summary_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_summary, NULL},
+     handle_read_summary, ON(NAMESPACE)},
     {"Job.GetJobVersions", &job_args_schema, &job_versions_reply_schema, READ_FLAGS, CAP_READ_JOB,
-     handle_read_versions, NULL},
+     handle_read_versions, ON(NAMESPACE)},
     {"Job.GetJobSubmission", &submission_args_schema, &submission_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, handle_read_submission, NULL},
+     CAP_READ_JOB, handle_read_submission, ON(NAMESPACE)},
     {"Job.Statuses", &job_statuses_args_schema, &job_statuses_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, server_job_statuses, NULL},
+     CAP_READ_JOB, server_job_statuses, ON(NAMESPACE)},
 };
 const size_t n_job_methods = ARRAY_LEN(job_methods);

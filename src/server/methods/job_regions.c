@@ -29,7 +29,7 @@ static struct region_round *new_round(struct server *s, struct rpc_call *call,
 static struct region_round *next_round(struct server *s, struct registering *g, const char *method)
 {
     const struct job *j = g->args->job;
-    return new_round(s, g->call, j->multiregion, method, isempty(j->ns) ? "default" : j->ns);
+    return new_round(s, g->call, j->multiregion, method, j->ns);
 }
 
 /* Then the call has, too. */

@@ -5,6 +5,7 @@
 #include <openssl/x509.h>
 
 #include "server/server_parts.h"
+#include "server/signing.h"
 
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
 
@@ -33,7 +34,7 @@ static int add_public(struct rpc_call *call, const struct ring_key *k, EVP_PKEY 
         return 0;
     if (!p || objs_add(call->arena, &reply->keys, p) < 0)
         return -ENOMEM;
-    p->id = k->id;
+    p->id = signing_key_id(k, key == k->ed25519);
     p->algorithm = algorithm;
     p->use = "sig";
     p->create_time = k->create_time;
@@ -252,19 +253,19 @@ READ(read_list)
 
 const struct rpc_method keyring_methods[] = {
     {"Keyring.ListPublic", &empty_args_schema, &public_keys_reply_schema, READ_FLAGS, CAP_NONE,
-     handle_read_public, NULL},
+     handle_read_public, ON(CLUSTER)},
     {"Keyring.List", &empty_args_schema, &root_keys_reply_schema, READ_FLAGS, CAP_KEYRING_READ,
-     handle_read_list, NULL},
+     handle_read_list, ON(CLUSTER)},
     {"Keyring.Rotate", &key_rotate_args_schema, &root_key_reply_schema, RPC_WRITE,
-     CAP_KEYRING_ROTATE, handle_rotate, NULL},
+     CAP_KEYRING_ROTATE, handle_rotate, ON(CLUSTER)},
     {"Keyring.Delete", &key_delete_args_schema, &index_reply_schema, RPC_WRITE, CAP_KEYRING_DELETE,
-     handle_delete, NULL},
+     handle_delete, ON(CLUSTER)},
     {"Keyring.FindOuter", &key_delete_args_schema, &empty_reply_schema, RPC_WRITE, CAP_SERVER,
-     handle_find, NULL},
+     handle_find, ON(CLUSTER)},
     /* Nothing is written, but nobody should read it who may not write. */
-    {"Keyring.ExportOuter", &empty_args_schema, &outer_key_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
-     handle_export, NULL},
+    {"Keyring.ExportOuter", &empty_args_schema, &outer_key_reply_schema, RPC_WRITE | RPC_SECRETS,
+     CAP_MANAGEMENT, handle_export, ON(CLUSTER)},
     {"Keyring.ImportOuter", &outer_key_args_schema, &empty_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
-     handle_import, NULL},
+     handle_import, ON(CLUSTER)},
 };
 const size_t n_keyring_methods = ARRAY_LEN(keyring_methods);

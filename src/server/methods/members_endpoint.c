@@ -155,14 +155,14 @@ static void handle_join(void *impl, struct rpc_call *call)
 
 const struct rpc_method members_methods[] = {
     {"Status.Members", &empty_args_schema, &members_reply_schema, RPC_SELF, CAP_NODE_READ,
-     handle_members, NULL},
+     handle_members, ON(CLUSTER)},
     {"Server.Hello", &server_hello_args_schema, &server_hello_reply_schema, RPC_SELF, CAP_SERVER,
-     handle_hello, NULL},
+     handle_hello, ON(CLUSTER)},
     {"Server.TakeKey", &outer_key_args_schema, &empty_reply_schema, RPC_SELF, CAP_SERVER,
-     server_take_key, NULL},
+     server_take_key, ON(CLUSTER)},
     {"Server.Leave", &server_hello_args_schema, &empty_reply_schema, RPC_WRITE, CAP_SERVER,
-     server_take_leave, NULL},
+     server_take_leave, ON(CLUSTER)},
     {"Server.Join", &join_args_schema, &join_reply_schema, RPC_AGENT, CAP_AGENT_WRITE, handle_join,
-     NULL},
+     ON(CLUSTER)},
 };
 const size_t n_members_methods = ARRAY_LEN(members_methods);

@@ -228,22 +228,23 @@ static void handle_delete(void *impl, struct rpc_call *call)
 
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
 
-#define READS(NAME, ARGS, REPLY, CAPABILITY, HANDLE)                                               \
+#define READS(NAME, ARGS, REPLY, CAPABILITY, HANDLE, ...)                                          \
     {                                                                                              \
-        NAME, &(ARGS), &(REPLY), READ_FLAGS, CAPABILITY, HANDLE, NULL                              \
+        NAME, &(ARGS), &(REPLY), READ_FLAGS, CAPABILITY, HANDLE, ON(__VA_ARGS__)                   \
     }
-#define WRITES(NAME, ARGS, CAPABILITY, HANDLE)                                                     \
+#define WRITES(NAME, ARGS, CAPABILITY, HANDLE, FIELD)                                              \
     {                                                                                              \
-        NAME, &(ARGS), &index_reply_schema, RPC_WRITE | RPC_GLOBAL, CAPABILITY, HANDLE, NULL       \
+        NAME, &(ARGS), &index_reply_schema, RPC_WRITE | RPC_GLOBAL, CAPABILITY, HANDLE,            \
+            ON(NAMED, FIELD)                                                                       \
     }
-
 const struct rpc_method named_methods[] = {
 #define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, Names, read,    \
              write, erase, ...)                                                                    \
-    READS(Service "." List, empty_args_schema, type##_list_reply_schema, read, handle_list),       \
-        READS(Service ".Get" One, named_args_schema, type##_reply_schema, read, handle_get),       \
-        WRITES(Service ".Upsert" Many, type##_upsert_args_schema, write, handle_upsert),           \
-        WRITES(Service ".Delete" Many, type##_delete_args_schema, erase, handle_delete),
+    READS(Service "." List, empty_args_schema, type##_list_reply_schema, read, handle_list, ROWS), \
+        READS(Service ".Get" One, named_args_schema, type##_reply_schema, read, handle_get, NAMED, \
+              "Name"),                                                                             \
+        WRITES(Service ".Upsert" Many, type##_upsert_args_schema, write, handle_upsert, Many),     \
+        WRITES(Service ".Delete" Many, type##_delete_args_schema, erase, handle_delete, Names),
     NAMED_KINDS(KIND)
 #undef KIND
 };

@@ -77,8 +77,7 @@ static void handle_register(void *impl, struct rpc_call *call)
     struct command *c = command_new(call->arena, CMD_NODE_REGISTER);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct node *old = args->node ? state_get_node(snap, &args->node->id) : NULL;
-    if (!check_node(s, call, args->node, old) ||
-        (!old && !server_welcomes_node(s, call, snap, args->node)))
+    if (!check_node(s, call, args->node, old) || !server_welcomes_node(s, call, snap, args->node))
         return;
     if (!reply || !c || fill_servers(s, call, reply) < 0) {
         rpc_fail(call, 503, "out of memory");
@@ -384,6 +383,14 @@ static void handle_eligibility(void *impl, struct rpc_call *call)
     server_write(s, call, c, node_changed);
 }
 
+/* A node drains itself before it shuts down, but it cannot undo what an operator has decided. */
+static bool allows_drain(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    const struct node_drain_args *args = call->args;
+    return (args->strategy && !args->mark_eligible) ||
+           caller_require(call, CAP_NODE_WRITE, NULL, NULL);
+}
+
 static void handle_drain(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -438,32 +445,40 @@ static void handle_deregister(void *impl, struct rpc_call *call)
     server_write(s, call, c, node_purged);
 }
 
+static bool allows_pool(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    const struct node_list_args *args = call->args;
+    return caller_require(call, CAP_READ_NODE_POOL, NULL, nonull(args->node_pool));
+}
+
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
 
 const struct rpc_method node_methods[] = {
-    {"Node.Register", &node_register_args_schema, &node_update_reply_schema, RPC_WRITE | RPC_NODE,
-     CAP_NODE_SELF, handle_register, NULL},
-    {"Node.UpdateStatus", &node_status_args_schema, &node_update_reply_schema, RPC_WRITE | RPC_NODE,
-     CAP_NODE_SELF, handle_status, NULL},
-    {"Node.GetClientAllocs", &node_args_schema, &client_allocs_reply_schema, READ_FLAGS | RPC_NODE,
-     CAP_NODE_SELF, handle_client_allocs, NULL},
+    {"Node.Register", &node_register_args_schema, &node_update_reply_schema,
+     RPC_WRITE | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_register, ON(NODE_SESSION, "Node")},
+    {"Node.UpdateStatus", &node_status_args_schema, &node_update_reply_schema,
+     RPC_WRITE | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_status, ON(NODE_SESSION, "NodeID")},
+    {"Node.GetClientAllocs", &node_args_schema, &client_allocs_reply_schema,
+     READ_FLAGS | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_client_allocs,
+     ON(NODE_SESSION, "NodeID")},
     {"Node.UpdateAlloc", &alloc_update_args_schema, &index_reply_schema, RPC_WRITE | RPC_NODE,
-     CAP_NODE_SELF, server_take_report, NULL},
+     CAP_NODE_SELF, server_take_report, ON(OWN_ALLOCS, "Alloc", "ID")},
     {"Node.UpdateEligibility", &node_eligibility_args_schema, &node_change_reply_schema, RPC_WRITE,
-     CAP_NODE_WRITE, handle_eligibility, NULL},
-    {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema, RPC_WRITE,
-     CAP_NODE_WRITE, handle_drain, NULL},
+     CAP_NODE_WRITE, handle_eligibility, ON(NODE, "NodeID")},
+    {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema,
+     RPC_WRITE | RPC_NODE_TOO, CAP_NODE_WRITE, handle_drain, ON(NODE, "NodeID"),
+     .also = allows_drain},
     {"Node.Deregister", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
-     handle_deregister, NULL},
+     handle_deregister, ON(NODE, "NodeID")},
     {"Node.Evaluate", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
-     handle_evaluate, NULL},
+     handle_evaluate, ON(NODE, "NodeID")},
     {"Node.GetNode", &node_args_schema, &node_reply_schema, READ_FLAGS | RPC_NODE_TOO,
-     CAP_NODE_READ, handle_get, NULL},
+     CAP_NODE_READ, handle_get, ON(NODE, "NodeID")},
     {"Node.List", &node_list_args_schema, &node_list_reply_schema, READ_FLAGS, CAP_NODE_READ,
-     handle_list, NULL},
+     handle_list, ON(CLUSTER)},
     {"NodePool.ListNodes", &pool_nodes_args_schema, &node_list_reply_schema, READ_FLAGS,
-     CAP_NODE_READ, handle_list, NULL},
+     CAP_NODE_READ, handle_list, ON(CLUSTER), .also = allows_pool},
     {"Node.GetAllocs", &node_args_schema, &full_allocs_reply_schema, READ_FLAGS, CAP_NODE_READ,
-     handle_allocs, NULL},
+     handle_allocs, ON(NODE, "NodeID")},
 };
 const size_t n_node_methods = ARRAY_LEN(node_methods);

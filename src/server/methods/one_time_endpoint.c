@@ -87,11 +87,11 @@ static void handle_expire(void *impl, struct rpc_call *call)
 }
 
 const struct rpc_method one_time_methods[] = {
-    {"ACL.UpsertOneTimeToken", &empty_args_schema, &one_time_reply_schema, RPC_WRITE, CAP_SIGNED_IN,
-     handle_make, NULL},
-    {"ACL.ExchangeOneTimeToken", &one_time_args_schema, &one_time_exchange_reply_schema, RPC_WRITE,
-     CAP_NONE, handle_exchange, NULL},
+    {"ACL.UpsertOneTimeToken", &empty_args_schema, &one_time_reply_schema, RPC_WRITE | RPC_SECRETS,
+     CAP_SIGNED_IN, handle_make, ON(CLUSTER)},
+    {"ACL.ExchangeOneTimeToken", &one_time_args_schema, &one_time_exchange_reply_schema,
+     RPC_WRITE | RPC_SECRETS, CAP_NONE, handle_exchange, ON(CLUSTER)},
     {"ACL.ExpireOneTimeTokens", &empty_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
-     handle_expire, NULL},
+     handle_expire, ON(CLUSTER)},
 };
 const size_t n_one_time_methods = ARRAY_LEN(one_time_methods);

@@ -116,12 +116,12 @@ static void handle_set_autopilot(void *impl, struct rpc_call *call)
 
 const struct rpc_method operator_methods[] = {
     {"Operator.SchedulerGetConfiguration", &empty_args_schema, &scheduler_config_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_OPERATOR_READ, handle_get_config, NULL},
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_OPERATOR_READ, handle_get_config, ON(CLUSTER)},
     {"Operator.SchedulerSetConfiguration", &scheduler_config_args_schema, &updated_reply_schema,
-     RPC_WRITE, CAP_OPERATOR_WRITE, handle_set_config, NULL},
+     RPC_WRITE, CAP_OPERATOR_WRITE, handle_set_config, ON(CLUSTER)},
     {"Operator.AutopilotGetConfiguration", &empty_args_schema, &autopilot_config_reply_schema,
-     RPC_ANY_THREAD | RPC_BARE, CAP_OPERATOR_READ, handle_get_autopilot, NULL},
+     RPC_ANY_THREAD | RPC_BARE, CAP_OPERATOR_READ, handle_get_autopilot, ON(CLUSTER)},
     {"Operator.AutopilotSetConfiguration", &autopilot_config_args_schema, &updated_reply_schema,
-     RPC_WRITE | RPC_BARE, CAP_OPERATOR_WRITE, handle_set_autopilot, NULL},
+     RPC_WRITE | RPC_BARE, CAP_OPERATOR_WRITE, handle_set_autopilot, ON(CLUSTER)},
 };
 const size_t n_operator_methods = ARRAY_LEN(operator_methods);

@@ -4,6 +4,7 @@
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
 #include "model/multiregion.h"
+#include "server/methods/job_submitted.h"
 #include "server/server_parts.h"
 
 static void planned(void *ctx, const struct plan_answer *answer)
@@ -41,12 +42,10 @@ void handle_plan(void *impl, struct rpc_call *call)
     struct job_plan_args *args = call->args;
     struct job_plan_reply *reply = rpc_reply(call);
     struct strs errors = {0}, warnings = {0};
-    struct job *j = args->job;
-    if (!reply || !j) {
-        rpc_fail(call, reply ? 400 : 503, reply ? "Job must be specified" : "out of memory");
+    struct job *j = job_take_submitted(s, call);
+    if (!j)
         return;
-    }
-    if (job_settle_region(call->arena, j, s->o.region) < 0 ||
+    if (!reply || job_settle_region(call->arena, j, s->o.region) < 0 ||
         server_check_job(s, call, j, &errors, &warnings) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;

@@ -97,8 +97,8 @@ static void handle_all(void *impl, struct rpc_call *call)
 
 const struct rpc_method quota_methods[] = {
     {"Quota.GetQuotaUsage", &named_args_schema, &quota_usage_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_one, NULL},
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_one, ON(CLUSTER)},
     {"Quota.ListQuotaUsages", &empty_args_schema, &quota_usages_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_all, NULL},
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_QUOTA_READ, handle_all, ON(CLUSTER)},
 };
 const size_t n_quota_methods = ARRAY_LEN(quota_methods);

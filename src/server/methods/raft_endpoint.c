@@ -212,15 +212,15 @@ static void handle_health(void *impl, struct rpc_call *call)
 
 const struct rpc_method raft_methods[] = {
     {"Operator.RaftGetConfiguration", &empty_args_schema, &raft_members_reply_schema, 0,
-     CAP_MANAGEMENT, handle_configuration, NULL},
+     CAP_MANAGEMENT, handle_configuration, ON(CLUSTER)},
     {"Operator.RaftRemovePeerByID", &raft_peer_args_schema, &empty_reply_schema, RPC_WRITE,
-     CAP_MANAGEMENT, handle_remove, NULL},
+     CAP_MANAGEMENT, handle_remove, ON(CLUSTER)},
     {"Operator.RaftRemovePeerByAddress", &raft_peer_args_schema, &empty_reply_schema, RPC_WRITE,
-     CAP_MANAGEMENT, handle_remove, NULL},
+     CAP_MANAGEMENT, handle_remove, ON(CLUSTER)},
     {"Operator.TransferLeadershipToPeer", &raft_peer_args_schema, &empty_reply_schema, RPC_WRITE,
-     CAP_MANAGEMENT, handle_transfer, NULL},
+     CAP_MANAGEMENT, handle_transfer, ON(CLUSTER)},
     /* The leader alone knows, also for those whom an old answer would do. */
     {"Operator.ServerHealth", &empty_args_schema, &servers_health_reply_schema, RPC_WRITE,
-     CAP_OPERATOR_READ, handle_health, NULL},
+     CAP_OPERATOR_READ, handle_health, ON(CLUSTER)},
 };
 const size_t n_raft_methods = ARRAY_LEN(raft_methods);

@@ -272,28 +272,12 @@ void server_end_reports(struct server *s)
 
 /* --- the call --- */
 
-/* The caller is the node of all of them. */
-static bool may_report(struct server *s, struct rpc_call *call)
-{
-    const struct alloc_update_args *args = call->args;
-    cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct node *node = NULL;
-    OBJS_FOR (const struct allocation, u, args->allocs)
-        if (!server_has_alloc(s, call, snap, &u->id, &node))
-            return false;
-    return true;
-}
-
 void server_take_report(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     struct report *x = arena_new_of(call->arena, struct report);
     if (!rpc_reply(call) || !x) {
         rpc_fail(call, 503, "out of memory");
-        return;
-    }
-    if (!may_report(s, call)) {
-        rpc_fail(call, 403, "Permission denied");
         return;
     }
     x->call = call;

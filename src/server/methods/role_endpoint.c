@@ -135,16 +135,16 @@ ACCESS_READER(read_one)
 
 const struct rpc_method role_methods[] = {
     {"ACL.UpsertRoles", &roles_args_schema, &roles_reply_schema, RPC_WRITE | RPC_GLOBAL,
-     CAP_MANAGEMENT, handle_upsert, NULL},
+     CAP_MANAGEMENT, handle_upsert, ON(CLUSTER)},
     {"ACL.DeleteRolesByID", &role_ids_args_schema, &index_reply_schema, RPC_WRITE | RPC_GLOBAL,
-     CAP_MANAGEMENT, handle_delete, NULL},
+     CAP_MANAGEMENT, handle_delete, ON(CLUSTER)},
     {"ACL.ListRoles", &empty_args_schema, &roles_reply_schema, READ_FLAGS, CAP_SIGNED_IN,
-     handle_read_list, NULL},
+     handle_read_list, ON(CLUSTER)},
     {"ACL.GetRolesByID", &role_ids_args_schema, &role_map_reply_schema, READ_FLAGS, CAP_SIGNED_IN,
-     handle_read_set, NULL},
+     handle_read_set, ON(CLUSTER)},
     {"ACL.GetRoleByID", &role_id_args_schema, &role_reply_schema, READ_FLAGS, CAP_SIGNED_IN,
-     handle_read_one, NULL},
+     handle_read_one, ON(CLUSTER)},
     {"ACL.GetRoleByName", &role_name_args_schema, &role_reply_schema, READ_FLAGS, CAP_SIGNED_IN,
-     handle_read_one, NULL},
+     handle_read_one, ON(CLUSTER)},
 };
 const size_t n_role_methods = ARRAY_LEN(role_methods);

@@ -16,15 +16,18 @@ static bool too_old(const struct server *s, struct rpc_call *call)
     return true;
 }
 
-/* The caller is the node of all of them. */
-static bool may_tell(struct server *s, struct rpc_call *call, const struct snap *snap)
+/* The gate has checked the allocations. An ID must not take the place of another node's. */
+static bool replaces_anothers(const struct rpc_call *call, const struct snap *snap)
 {
     const struct services_upsert_args *args = call->args;
-    const struct node *node = NULL;
-    OBJS_FOR (const struct service_registration, r, args->services)
-        if (!server_has_alloc(s, call, snap, &r->alloc_id, &node))
-            return false;
-    return true;
+    OBJS_FOR (const struct service_registration, r, args->services) {
+        const struct allocation *a = state_get_alloc(snap, &r->alloc_id);
+        const struct service_registration *old =
+            a ? state_get_service(snap, a->ns, nonull(r->id)) : NULL;
+        if (old && !uuid_eq(&old->node_id, &a->node_id))
+            return true;
+    }
+    return false;
 }
 
 /* Agents say all of it again when they have doubts: what is known costs no entry. */
@@ -45,11 +48,11 @@ static void handle_upsert(void *impl, struct rpc_call *call)
     if (!c)
         return;
     struct snap *snap = state_pin(s->state);
-    bool allowed = may_tell(s, call, snap);
+    bool allowed = !replaces_anothers(call, snap);
     int r = take_news(call, snap, &c->services.stored);
     state_unpin(snap);
     if (!allowed)
-        rpc_fail(call, 403, "Permission denied");
+        rpc_fail(call, 403, "Permission denied: another node has registered the service");
     else if (r < 0)
         rpc_fail(call, 503, "out of memory");
     else if (c->services.stored.n)
@@ -67,27 +70,10 @@ static int delete_one(struct rpc_call *call, struct command *c, const char *ns, 
     return ref->ns && ref->id ? objs_add(call->arena, &c->services.deleted, ref) : -ENOMEM;
 }
 
-/* A node may take away what it has registered, and nothing else. */
-static bool is_anothers(struct server *s, struct rpc_call *call)
-{
-    const struct service_id_args *args = call->args;
-    if (call->acl != &acl_of_nodes)
-        return false;
-    cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct service_registration *r =
-        state_get_service(snap, nonull(args->c.ns), nonull(args->id));
-    const struct node *n = r ? state_get_node(snap, &r->node_id) : NULL;
-    return n && !server_is_node(s, call, n);
-}
-
 static void handle_delete(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct service_id_args *args = call->args;
-    if (is_anothers(s, call)) {
-        rpc_fail(call, 403, "Permission denied: another node has registered the service");
-        return;
-    }
     struct command *c = too_old(s, call) ? NULL : server_command(s, call, CMD_SERVICES);
     if (!c)
         return;
@@ -282,18 +268,18 @@ READ(read_of_job)
 
 const struct rpc_method service_methods[] = {
     {"ServiceRegistration.Upsert", &services_upsert_args_schema, &index_reply_schema,
-     RPC_WRITE | RPC_NODE, CAP_NODE_SELF, handle_upsert, NULL},
-    {"ServiceRegistration.DeleteByID", &service_id_args_schema, &index_reply_schema, RPC_WRITE,
-     CAP_DELETE_SERVICE, handle_delete, NULL},
+     RPC_WRITE | RPC_NODE, CAP_NODE_SELF, handle_upsert, ON(OWN_ALLOCS, "Services", "AllocID")},
+    {"ServiceRegistration.DeleteByID", &service_id_args_schema, &index_reply_schema,
+     RPC_WRITE | RPC_NODE_TOO, CAP_DELETE_SERVICE, handle_delete, ON(SERVICE, "ID")},
     {"ServiceRegistration.DeleteByNodeID", &services_of_node_args_schema, &index_reply_schema,
-     RPC_WRITE, CAP_NODE_WRITE, handle_delete_of_node, NULL},
+     RPC_WRITE, CAP_NODE_WRITE, handle_delete_of_node, ON(NODE, "NodeID")},
     {"ServiceRegistration.List", &empty_args_schema, &services_list_reply_schema, READ_FLAGS,
-     CAP_READ_SERVICES, handle_read_list, NULL},
+     CAP_READ_SERVICES, handle_read_list, ON(NAMESPACE)},
     {"ServiceRegistration.GetService", &service_name_args_schema, &services_reply_schema,
-     READ_FLAGS, CAP_READ_SERVICES, handle_read_service, NULL},
+     READ_FLAGS, CAP_READ_SERVICES, handle_read_service, ON(NAMESPACE)},
     {"Alloc.GetServiceRegistrations", &alloc_args_schema, &services_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, handle_read_of_alloc, NULL},
+     CAP_READ_JOB, handle_read_of_alloc, ON(ALLOC, "AllocID")},
     {"Job.GetServiceRegistrations", &job_args_schema, &services_reply_schema, READ_FLAGS,
-     CAP_READ_JOB, handle_read_of_job, NULL},
+     CAP_READ_JOB, handle_read_of_job, ON(NAMESPACE)},
 };
 const size_t n_service_methods = ARRAY_LEN(service_methods);

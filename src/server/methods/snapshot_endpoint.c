@@ -310,10 +310,11 @@ const struct rpc_method snapshot_methods[] = {
      .args = &empty_args_schema,
      .flags = RPC_STREAM,
      .capability = CAP_SNAPSHOT_SAVE,
-     .open = open_save},
+     .open = open_save,
+     ON(CLUSTER)},
     {"Operator.SnapshotRestore", &snapshot_restore_args_schema, &index_reply_schema, RPC_SELF,
-     CAP_MANAGEMENT, handle_restore, NULL},
+     CAP_MANAGEMENT, handle_restore, ON(CLUSTER)},
     {"Operator.SnapshotRestorePart", &restore_part_args_schema, &index_reply_schema, RPC_WRITE,
-     CAP_SERVER, handle_part, NULL},
+     CAP_SERVER, handle_part, ON(CLUSTER)},
 };
 const size_t n_snapshot_methods = ARRAY_LEN(snapshot_methods);

@@ -61,15 +61,16 @@ static void handle_regions(void *impl, struct rpc_call *call)
 }
 
 const struct rpc_method status_methods[] = {
-    {"Status.Ping", &empty_args_schema, &empty_reply_schema, RPC_SELF, CAP_NONE, handle_ping, NULL},
+    {"Status.Ping", &empty_args_schema, &empty_reply_schema, RPC_SELF, CAP_NONE, handle_ping,
+     ON(CLUSTER)},
     {"Status.Leader", &empty_args_schema, &text_reply_schema, RPC_BARE | RPC_SELF | RPC_ANY_THREAD,
-     CAP_NONE, handle_leader, NULL},
+     CAP_NONE, handle_leader, ON(CLUSTER)},
     {"Status.Peers", &empty_args_schema, &texts_reply_schema, RPC_BARE | RPC_SELF, CAP_NONE,
-     handle_peers, NULL},
+     handle_peers, ON(CLUSTER)},
     {"Status.HasNodeConn", &node_args_schema, &node_conn_reply_schema, RPC_SELF, CAP_NONE,
-     handle_has_node, NULL},
+     handle_has_node, ON(CLUSTER)},
     {"Region.List", &empty_args_schema, &texts_reply_schema, RPC_BARE | RPC_SELF, CAP_NONE,
-     handle_regions, NULL},
+     handle_regions, ON(CLUSTER)},
 };
 const size_t n_status_methods = ARRAY_LEN(status_methods);
 

@@ -35,8 +35,8 @@ static void handle_summaries(void *impl, struct rpc_call *call)
 
 const struct rpc_method system_methods[] = {
     {"System.GarbageCollect", &empty_args_schema, &index_reply_schema, RPC_WRITE, CAP_MANAGEMENT,
-     handle_gc, NULL},
+     handle_gc, ON(CLUSTER)},
     {"System.ReconcileJobSummaries", &empty_args_schema, &index_reply_schema, RPC_WRITE,
-     CAP_MANAGEMENT, handle_summaries, NULL},
+     CAP_MANAGEMENT, handle_summaries, ON(CLUSTER)},
 };
 const size_t n_system_methods = ARRAY_LEN(system_methods);

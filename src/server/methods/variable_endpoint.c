@@ -9,14 +9,6 @@
 
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
 
-static bool may(struct rpc_call *call, enum capability c, const char *ns, const char *path)
-{
-    if (caller_may(call, c, ns, path))
-        return true;
-    rpc_fail(call, 403, "Permission denied");
-    return false;
-}
-
 /* A copy for an answer. Who knows the ID of a lock could end it. */
 static struct variable *copy_of(struct rpc_call *call, const struct variable *stored)
 {
@@ -123,7 +115,6 @@ static struct variable *take_variable(struct server *s, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return NULL;
     }
-    variable_complete(call, v);
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (!isempty(v->path) && keyring_open_variable(s->keys, snap, call->arena, v, &err) < 0) {
         rpc_fail(call, 500, "%s", err.text);
@@ -142,9 +133,6 @@ static bool is_refused(struct server *s, struct rpc_call *call, int op, struct v
         rpc_fail(call, 400, "unknown operation \"%s\"", nonull(args->op));
         return true;
     }
-    bool deletes = op == VARIABLE_DELETE || op == VARIABLE_DELETE_CAS;
-    if (!may(call, deletes ? CAP_DESTROY_VARIABLE : CAP_WRITE_VARIABLE, v->ns, v->path))
-        return true;
     env_uuid(s->env, &id);
     int r = variable_check(call->arena, (enum variable_op)op, v, &id, &err);
     if (r < 0)
@@ -187,8 +175,6 @@ static void handle_renew(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct variable_args *args = call->args;
-    if (!may(call, CAP_WRITE_VARIABLE, args->c.ns, nonull(args->path)))
-        return;
     struct variable_reply *reply = rpc_reply(call);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct variable *v = state_get_variable(snap, args->c.ns, nonull(args->path));
@@ -263,9 +249,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
 
 static void handle_read(void *impl, struct rpc_call *call)
 {
-    const struct variable_read_args *args = call->args;
-    if (may(call, CAP_READ_VARIABLE, args->c.ns, nonull(args->path)))
-        server_read_news(impl, call, read_one, digest_one);
+    server_read_news(impl, call, read_one, digest_one);
 }
 
 static void handle_list(void *impl, struct rpc_call *call)
@@ -275,12 +259,12 @@ static void handle_list(void *impl, struct rpc_call *call)
 
 const struct rpc_method variable_methods[] = {
     {"Variables.Apply", &variable_apply_args_schema, &variable_apply_reply_schema, RPC_WRITE,
-     CAP_WRITE_VARIABLE, handle_apply, NULL},
+     CAP_WRITE_VARIABLE, handle_apply, ON(SUBMITTED, "Var")},
     {"Variables.RenewLock", &variable_renew_args_schema, &variable_renew_reply_schema, RPC_WRITE,
-     CAP_WRITE_VARIABLE, handle_renew, NULL},
+     CAP_WRITE_VARIABLE, handle_renew, ON(VARIABLE, "Path")},
     {"Variables.Read", &variable_args_schema, &variable_reply_schema, READ_FLAGS, CAP_READ_VARIABLE,
-     handle_read, NULL},
+     handle_read, ON(VARIABLE, "Path")},
     {"Variables.List", &empty_args_schema, &variables_reply_schema, READ_FLAGS, CAP_LIST_VARIABLE,
-     handle_list, NULL},
+     handle_list, ON(ROWS)},
 };
 const size_t n_variable_methods = ARRAY_LEN(variable_methods);

@@ -10,13 +10,6 @@ void variable_forget_seal(struct variable *v)
     v->sealed = (struct str){0};
 }
 
-void variable_complete(const struct rpc_call *call, struct variable *v)
-{
-    const char *ns = ((const struct rpc_common *)call->args)->ns;
-    if (isempty(v->ns))
-        v->ns = isempty(ns) ? "default" : ns;
-}
-
 /* NULL: the call is about no variable's items. */
 static struct uuid *answer_key(struct rpc_call *call)
 {
@@ -43,7 +36,6 @@ void server_seal_call(void *ctx, struct rpc_call *call)
         return;
     if (call->method->args == &variable_apply_args_schema) {
         struct variable *v = ((struct variable_apply_args *)call->args)->var;
-        variable_complete(call, v);
         if (v->items.n && !isempty(v->path)) {
             if (keyring_seal_variable_with(s->keys, snap, call->arena, &k->id, v, &err) < 0)
                 return;

@@ -6,8 +6,6 @@
 
 /* As it is for callers: neither key nor sealed text. */
 void variable_forget_seal(struct variable *v);
-/* Its namespace, from the call's if it says none. */
-void variable_complete(const struct rpc_call *call, struct variable *v);
 /* For an answer, of a variable that is open: seals it if another server asks for that. On failure
  * it says nothing secret. */
 int variable_close(struct server *s, struct rpc_call *call, const struct snap *snap,

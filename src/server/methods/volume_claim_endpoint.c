@@ -60,8 +60,8 @@ static void handle_delete(void *impl, struct rpc_call *call)
 
 const struct rpc_method volume_claim_methods[] = {
     {"TaskGroupHostVolumeClaim.List", &volume_claims_args_schema, &volume_claims_reply_schema,
-     RPC_ANY_THREAD | RPC_BLOCKING, CAP_HOST_VOLUME_READ, handle_list, NULL},
+     RPC_ANY_THREAD | RPC_BLOCKING, CAP_HOST_VOLUME_READ, handle_list, ON(NAMESPACE)},
     {"TaskGroupHostVolumeClaim.Delete", &volume_claim_args_schema, &volume_claim_reply_schema,
-     RPC_WRITE, CAP_HOST_VOLUME_DELETE, handle_delete, NULL},
+     RPC_WRITE, CAP_HOST_VOLUME_DELETE, handle_delete, ON(NAMESPACE)},
 };
 const size_t n_volume_claim_methods = ARRAY_LEN(volume_claim_methods);

@@ -5,6 +5,7 @@
 #include "rpc/gate.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
+#include "server/methods/job_submitted.h"
 #include "server/volume_work.h"
 
 /* --- reads --- */
@@ -161,11 +162,8 @@ static struct volume *take_volume(struct server *s, struct rpc_call *call)
         rpc_fail(call, 400, "volumes are made once all servers of the region are upgraded");
     else if (!v || !rpc_reply(call))
         rpc_fail(call, 503, "out of memory");
-    else {
-        if (isempty(v->ns))
-            v->ns = isempty(args->c.ns) ? "default" : args->c.ns;
+    else
         return v;
-    }
     return NULL;
 }
 
@@ -190,6 +188,12 @@ static void write_volume(struct server *s, struct rpc_call *call, bool registers
         fail(call, r, &err);
     else
         volume_work(s, call, v, &o, show);
+}
+
+static bool allows_override(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    return allows_policy_override(call,
+                                  ((const struct volume_write_args *)call->args)->policy_override);
 }
 
 static void handle_create(void *impl, struct rpc_call *call)
@@ -343,22 +347,22 @@ static void handle_restore(void *impl, struct rpc_call *call)
 
 const struct rpc_method volume_methods[] = {
     {"HostVolume.List", &volume_list_args_schema, &volume_list_reply_schema, READ_FLAGS,
-     CAP_HOST_VOLUME_READ, handle_list, NULL},
+     CAP_HOST_VOLUME_READ, handle_list, ON(NAMESPACE)},
     {"HostVolume.Get", &volume_args_schema, &volume_reply_schema, READ_FLAGS, CAP_HOST_VOLUME_READ,
-     handle_get, NULL},
+     handle_get, ON(NAMESPACE)},
     {"HostVolume.Create", &volume_create_args_schema, &volume_create_reply_schema, RPC_WRITE,
-     CAP_HOST_VOLUME_CREATE, handle_create, NULL},
+     CAP_HOST_VOLUME_CREATE, handle_create, ON(SUBMITTED, "Volume"), .also = allows_override},
     {"HostVolume.Register", &volume_register_args_schema, &volume_register_reply_schema, RPC_WRITE,
-     CAP_HOST_VOLUME_REGISTER, handle_register, NULL},
+     CAP_HOST_VOLUME_REGISTER, handle_register, ON(SUBMITTED, "Volume"), .also = allows_override},
     {"HostVolume.Delete", &volume_delete_args_schema, &volume_delete_reply_schema, RPC_WRITE,
-     CAP_HOST_VOLUME_DELETE, handle_delete, NULL},
+     CAP_HOST_VOLUME_DELETE, handle_delete, ON(NAMESPACE)},
     {"HostVolume.Usage", &volume_args_schema, &node_volume_reply_schema, 0, CAP_HOST_VOLUME_READ,
-     handle_usage, NULL},
+     handle_usage, ON(NAMESPACE)},
     {"HostVolume.Snapshot", &volume_snapshot_args_schema, &volume_create_reply_schema, RPC_WRITE,
-     CAP_HOST_VOLUME_CREATE, handle_snapshot, NULL},
+     CAP_HOST_VOLUME_CREATE, handle_snapshot, ON(NAMESPACE)},
     {"HostVolume.SnapshotDelete", &volume_snapshot_args_schema, &volume_create_reply_schema,
-     RPC_WRITE, CAP_HOST_VOLUME_DELETE, handle_snapshot_delete, NULL},
+     RPC_WRITE, CAP_HOST_VOLUME_DELETE, handle_snapshot_delete, ON(NAMESPACE)},
     {"HostVolume.Restore", &volume_snapshot_args_schema, &volume_create_reply_schema, RPC_WRITE,
-     CAP_HOST_VOLUME_CREATE, handle_restore, NULL},
+     CAP_HOST_VOLUME_CREATE, handle_restore, ON(NAMESPACE)},
 };
 const size_t n_volume_methods = ARRAY_LEN(volume_methods);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "rpc/gate.h"
 #include "rpc/table.h"
 
 static struct region_keys *the_keys; /* all servers have the outer key */
@@ -49,12 +50,20 @@ static void nothing(uv_prepare_t *h)
 {
 }
 
+/* The simulated users have no tokens, but nodes have to prove themselves. */
+static int admit_nodes(void *ctx unused_arg, struct rpc_call *call)
+{
+    return call->method->capability == CAP_NODE_SELF ? server_admit(call->impl, call) : 0;
+}
+
 struct rpc_table *world_table(void)
 {
+    static const struct rpc_gate gate = {.admit = admit_nodes};
     if (the_table)
         return the_table;
     uv_loop_init(&the_loop);
     the_table = rpc_table_new(&the_loop);
+    rpc_table_guard(the_table, &gate);
     uv_prepare_init(&the_loop, &awake);
     uv_prepare_start(&awake, nothing); /* else the loop sees nothing to do */
     rpc_register(the_table, job_methods, n_job_methods, NULL);

@@ -214,10 +214,56 @@ static void an_old_policy_may_have_keys_that_nobody_knows(void **state)
     assert_int_equal(rules.n, 1);
 }
 
+static void of_two_equally_close_patterns_the_deny_wins(void **state)
+{
+    static const char *const pairs[][2] = {
+        {"namespace \"a\" { variables { path \"w/*\" { capabilities = [\"deny\"] } } }",
+         "namespace \"a\" { variables { path \"*/x\" { capabilities = [\"read\"] } } }"},
+        {"namespace \"w*\" { policy = \"deny\" }", "namespace \"*x\" { policy = \"read\" }"},
+        {"node_pool \"w*\" { policy = \"deny\" }", "node_pool \"*x\" { policy = \"read\" }"},
+    };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(pairs); i++) {
+        struct acl *a = made(NULL, pairs[i / 2][i % 2], pairs[i / 2][1 - i % 2], END);
+        assert_false(acl_may(a, CAP_READ_VARIABLE, "a", "w/x"));
+        assert_false(acl_may(a, CAP_READ_JOB, "wx", NULL));
+        assert_false(acl_may(a, CAP_READ_NODE_POOL, NULL, "wx"));
+        acl_unref(a);
+    }
+}
+
+static void the_order_of_policies_decides_nothing(void **state)
+{
+    static const char *const rules[] = {"namespace \"w*\" { policy = \"write\" }",
+                                        "namespace \"*x\" { policy = \"read\" }"};
+    for (size_t i = 0; i < 2; i++) {
+        struct acl *a = made(NULL, rules[i], rules[1 - i], END);
+        assert_true(acl_may(a, CAP_READ_JOB, "wx", NULL));
+        assert_false(acl_may(a, CAP_SUBMIT_JOB, "wx", NULL));
+        acl_unref(a);
+    }
+}
+
+static void a_denied_namespace_hides_its_variables(void **state)
+{
+    struct acl *a =
+        made(NULL, "namespace \"*\" { variables { path \"*\" { capabilities = [\"read\"] } } }",
+             "namespace \"a\" { policy = \"deny\" }", END);
+    assert_false(acl_may(a, CAP_READ_VARIABLE, "a", "x"));
+    assert_true(acl_may(a, CAP_READ_VARIABLE, "b", "x"));
+    acl_unref(a);
+    a = made(NULL, "namespace \"a\" { variables { path \"*\" { capabilities = [\"read\"] } } }",
+             "namespace \"*\" { policy = \"deny\" }", END);
+    assert_true(acl_may(a, CAP_READ_VARIABLE, "a", "x"));
+    acl_unref(a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_policy_allows_what_it_names),
+        cmocka_unit_test(of_two_equally_close_patterns_the_deny_wins),
+        cmocka_unit_test(the_order_of_policies_decides_nothing),
+        cmocka_unit_test(a_denied_namespace_hides_its_variables),
         cmocka_unit_test(submit_job_includes_what_is_finer),
         cmocka_unit_test(a_deny_wins_over_other_policies),
         cmocka_unit_test(the_closest_name_counts),

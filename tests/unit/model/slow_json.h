@@ -230,9 +230,10 @@ static void slow_field(struct json_writer *w, const struct field *f, const void 
 
 static bool is_left_out(const struct json_writer *w, const struct field *f, const void *obj)
 {
+    bool hidden = f->flags & FF_SECRET && !(w->flags & JSONF_SECRETS);
     return f->flags & (FF_LOCAL | FF_OMIT) &&
            ((f->flags & FF_LOCAL && !(w->flags & JSONF_LOCAL)) ||
-            (f->flags & FF_OMIT && !f->def && field_is_empty(f, obj)));
+            (f->flags & FF_OMIT && !f->def && (hidden || field_is_empty(f, obj))));
 }
 
 static void slow_obj(struct json_writer *w, const struct schema *s, const void *obj)

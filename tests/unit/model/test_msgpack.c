@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "model/msgpack.h"
+#include "model/msgpack_head.h" /* MOVE */
 #include "model/table.h"
 
 struct heartbeat {
@@ -123,7 +124,7 @@ static void every_field_survives_msgpack(void **state)
         struct err err = {{0}};
         void *obj = filled(s, a, 0, 0), *back = NULL;
         each_field(s, obj, drop_local);
-        model_msgpack(s, obj, &b);
+        model_msgpack_secrets(s, obj, NULL, &b);
         struct reader r = reader_of(b.p, b.n);
         if (model_from_msgpack(s, c, &r, &back, &err) < 0)
             fail_msg("%s: %s", s->name, err.text);

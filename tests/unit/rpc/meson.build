@@ -35,3 +35,8 @@ test(
   ),
   suite: 'unit',
 )
+test(
+  'stream-guard',
+  executable('test-stream-guard', 'test_stream_guard.c', dependencies: [rpc, cmocka]),
+  suite: 'unit',
+)

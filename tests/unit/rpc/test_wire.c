@@ -157,6 +157,9 @@ static void open_stream(void *impl, struct rpc_call *call, struct rpc_stream *s)
 static const struct rpc_method methods[] = {
     {.name = "T.Count", &args_schema, &reply_schema, RPC_ANY_THREAD, CAP_NONE, handle_count},
     {.name = "T.Write", &args_schema, &reply_schema, RPC_WRITE, CAP_NONE, handle_count},
+    {.name = "T.Register", &args_schema, &reply_schema, RPC_WRITE, CAP_NODE_SELF, handle_count},
+    {.name = "T.Poll", &args_schema, &reply_schema, 0, CAP_NODE_SELF, handle_count},
+    {.name = "T.Restore", &args_schema, &reply_schema, RPC_WRITE, CAP_SERVER, handle_count},
     {.name = "T.Fail", &args_schema, &reply_schema, 0, CAP_NONE, handle_fail},
     {.name = "T.Late", &args_schema, &reply_schema, 0, CAP_NONE, handle_late},
     {.name = "T.Wait", &args_schema, &reply_schema, RPC_BLOCKING, CAP_NONE, handle_wait},
@@ -190,8 +193,11 @@ static void start_agent(struct world *w, struct agent *a, const char *name, stru
     a->name = name;
     a->table = rpc_table_new(&w->rig.loop);
     rpc_register(a->table, methods, ARRAY_LEN(methods), a);
-    a->wire = rpc_wire_new(&(struct rpc_wire_options){
-        .net = w->rig.net, .table = a->table, .tls = tls, .verify_server_hostname = true});
+    a->wire = rpc_wire_new(&(struct rpc_wire_options){.net = w->rig.net,
+                                                      .table = a->table,
+                                                      .tls = tls,
+                                                      .verify_server_hostname = true,
+                                                      .region = "west"});
 }
 
 static void start_listening(struct world *w)
@@ -496,7 +502,13 @@ static void test_a_change_is_noted_once_on_its_way(void **state)
     assert_string_equal(book.text, "");
     assert_int_equal(said(w, "T.Write"), 0);
     assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
-    rpc_table_witness(w->client.table, &log); /* who calls has noted it */
+    rpc_table_witness(w->client.table, &log); /* A stranger says that it has noted the call. */
+    *book.text = '\0';
+    assert_int_equal(said(w, "T.Poll"), 0);
+    assert_int_equal(said(w, "T.Write"), 0);
+    assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
+
+    assert_int_equal(said(w, "T.Register"), 0); /* From now on it is known to be an agent. */
     assert_int_equal(said(w, "T.Write"), 0);
     assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
     rpc_table_witness(w->client.table, NULL);

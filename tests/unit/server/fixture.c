@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/server/fixture.h"
 
+#include "server/server_parts.h"
 #include "tests/unit/cmocka_all.h"
 
 int fx_setup(void **state)
@@ -163,4 +164,21 @@ struct command *fx_plan(struct fx *f, unsigned eval, const char *job)
     c->plan.job_modify_index = j ? j->job_modify_index : 0;
     objs_add(f->a, &c->evals, e);
     return c;
+}
+
+static int admit(void *server, struct rpc_call *call)
+{
+    return server_admit(server, call);
+}
+
+static uint64_t epoch(void *server)
+{
+    return server_access_epoch(server);
+}
+
+void fx_guard(struct server *s, struct rpc_gate *gate)
+{
+    access_cache_init(&s->access);
+    *gate = (struct rpc_gate){.ctx = s, .admit = admit, .epoch = epoch};
+    rpc_table_guard(s->rpc, gate);
 }

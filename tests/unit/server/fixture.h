@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Small objects for tests of the server, all in one arena, and a state to apply commands to. */
 #pragma once
+#include "rpc/gate.h"
 #include "server/apply/fsm.h"
 #include "tests/support/server/venv.h"
 
@@ -13,6 +14,10 @@ struct fx {
     uint64_t index;
     struct fsm_result *r; /* of the last fx_apply() */
 };
+struct server;
+/* Puts the server's gate before the methods of s->rpc, as the agent does. */
+void fx_guard(struct server *s, struct rpc_gate *gate);
+
 int fx_setup(void **state);
 int fx_teardown(void **state);
 

@@ -42,6 +42,15 @@ test(
   suite: 'unit',
 )
 test(
+  'server-subjects',
+  executable(
+    'test-server-subjects',
+    'test_subjects.c', 'fixture.c', 'served.c',
+    dependencies: [server_test, agent, net_test, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'server-golden',
   executable('test-server-golden', 'test_golden.c', dependencies: [server_test, cmocka]),
   args: [meson.project_source_root() / 'tests' / 'golden'],

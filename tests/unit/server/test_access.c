@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Who may call what: every method of the table, asked by callers of each kind. access.txt holds
  * what comes out, for people to read and for this test to compare. */
+#include "jwt/jwt.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <stdio.h>
@@ -68,6 +69,16 @@ static void add_caller(struct fx *f, unsigned i)
     assert_int_equal(fx_apply(f, cmd)->code, 0);
 }
 
+enum { OTHER_NODE = 7 };
+
+/* The fixture's nodes have the same secrets as the tokens of this file. */
+static struct node *node_with_own_secret(struct fx *f, unsigned n)
+{
+    struct node *node = fx_node(f, n);
+    node->secret_id = fx_id('S', n);
+    return node;
+}
+
 static int open_srv(void **state)
 {
     struct srv *x = calloc(1, sizeof(*x));
@@ -82,11 +93,16 @@ static int open_srv(void **state)
     access_cache_init(&x->s.access);
     server_declare_methods(x->rpc);
     client_declare_methods(x->rpc);
-    fx_add_node(x->f, fx_node(x->f, 1));
+    fx_add_node(x->f, node_with_own_secret(x->f, 1));
+    fx_add_node(x->f, node_with_own_secret(x->f, OTHER_NODE));
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     struct command *plan = fx_plan(x->f, 1, "web");
     objs_add(x->f->a, &plan->plan.placed, fx_alloc(x->f, 1, "web", 1, 0));
     assert_int_equal(fx_apply(x->f, plan)->code, 0);
+    struct command *services = fx_command(x->f, CMD_SERVICES);
+    struct service_registration web = {.id = "web-1", .name = "web", .alloc_id = fx_id('a', 1)};
+    objs_add(x->f->a, &services->services.stored, &web);
+    assert_int_equal(fx_apply(x->f, services)->code, 0);
     for (unsigned i = 0; i < ARRAY_LEN(callers); i++)
         add_caller(x->f, i);
     *state = x;
@@ -114,6 +130,27 @@ static void set_id(struct rpc_call *call, const char *name, struct uuid id)
         *(struct uuid *)field_ptr(f, call->args) = id;
 }
 
+/* The arguments of the methods that nodes call about their allocations and themselves. */
+static void fill_subject(struct rpc_call *call)
+{
+    const struct rpc_subject *s = &call->method->subject;
+    const struct uuid alloc = fx_id('a', 1), node = fx_id('n', 1);
+    if (s->kind == SUBJECT_OWN_ALLOCS && s->item) {
+        void *item = model_new(call->subject->sub, call->arena);
+        *(struct uuid *)field_ptr(schema_field(call->subject->sub, str_of(s->item)), item) = alloc;
+        objs_add(call->arena, rpc_subject_of(call), item);
+    } else if (s->kind == SUBJECT_OWN_ALLOCS) {
+        uuids_add(call->arena, rpc_subject_of(call), &alloc);
+    } else if (s->kind == SUBJECT_OWN_NODE) {
+        omap_set(call->arena, rpc_subject_of(call), arena_strdup(call->arena, UUID_Z(&node)), NULL);
+    } else if (s->kind == SUBJECT_SERVICE) {
+        *(const char **)rpc_subject_of(call) = "web-1";
+    } else if (call->method->args == &node_drain_args_schema) {
+        ((struct node_drain_args *)call->args)->strategy =
+            model_new(&drain_strategy_schema, call->arena);
+    }
+}
+
 /* About what is in the namespace "default". */
 static int ask_as(struct srv *x, const char *method, const char *secret,
                   const struct acl_task *task)
@@ -125,6 +162,8 @@ static int ask_as(struct srv *x, const char *method, const char *secret,
     rpc_common_of(call)->auth_token = secret;
     set_id(call, "AllocID", fx_id('a', 1));
     set_id(call, "EvalID", fx_id('e', 1));
+    set_id(call, "NodeID", fx_id('n', 1));
+    fill_subject(call);
     if (name && name->type == FT_STR)
         *(const char **)field_ptr(name, call->args) = "default";
     const struct field *pools = schema_field(call->method->args, str_of("NodePools")),
@@ -147,27 +186,48 @@ static int ask(struct srv *x, const char *method, const char *secret)
     return ask_as(x, method, secret, NULL);
 }
 
+static const char *const subjects[SUBJECT_KIND_MAX] = {
+    [SUBJECT_CLUSTER] = "cluster",
+    [SUBJECT_NAMESPACE] = "namespace",
+    [SUBJECT_ROWS] = "each-row",
+    [SUBJECT_SUBMITTED] = "submitted",
+    [SUBJECT_NAMED] = "named",
+    [SUBJECT_VARIABLE] = "variable",
+    [SUBJECT_SERVICE] = "service",
+    [SUBJECT_ALLOC] = "allocation",
+    [SUBJECT_EVAL] = "evaluation",
+    [SUBJECT_DEPLOYMENT] = "deployment",
+    [SUBJECT_NODE] = "node",
+    [SUBJECT_NODE_SESSION] = "own-node",
+    [SUBJECT_OWN_ALLOCS] = "own-allocs",
+    [SUBJECT_OWN_NODE] = "own-node",
+};
+
 static void add_line(void *ctx, const struct rpc_method *m)
 {
     static const struct acl_task task = {"default", "web", "g", "main"};
     struct srv *x = ctx;
-    char marks[2 * ARRAY_LEN(callers) + 5] = "", need[64];
+    char marks[64] = "", need[64];
     strcat(marks, ask(x, m->name, NULL) ? " -" : " +");
     for (unsigned i = 0; i < ARRAY_LEN(callers); i++) {
         struct uuid secret = fx_id('s', i);
         strcat(marks, ask(x, m->name, UUID_Z(&secret)) ? " -" : " +");
     }
     strcat(marks, ask_as(x, m->name, NULL, &task) ? " -" : " +");
+    for (unsigned n = 1; n <= OTHER_NODE; n += OTHER_NODE - 1) {
+        struct uuid secret = fx_id('S', n);
+        strcat(marks, ask(x, m->name, UUID_Z(&secret)) ? " -" : " +");
+    }
     snprintf(need, sizeof(need), "%s%s", cap_kind(m->capability),
              m->capability == CAP_NONE       ? "(everybody)"
              : m->capability == CAP_FILTERED ? "(everybody sees their own)"
                                              : cap_name(m->capability));
-    /* The method looks which node it is, and at the variable's path. */
-    if (m->capability == CAP_NODE_SELF || cap_about(m->capability) == ABOUT_VARIABLE)
-        strcpy(marks, "");
+    if (m->subject.kind == SUBJECT_NODE_SESSION)
+        strcpy(marks, " (the method checks the secret)");
     strs_add(x->f->a, &x->lines,
-             arena_printf(x->f->a, "%-40s %s%*s%s\n", m->name, need,
-                          *marks ? 28 - (int)strlen(need) : 0, "", marks));
+             arena_printf(x->f->a, "%-40s %-28s %-11s%s%s\n", m->name, need,
+                          subjects[m->subject.kind], marks,
+                          m->flags & RPC_SECRETS ? "  replies with secrets" : ""));
 }
 
 static int by_text(const void *a, const void *b)
@@ -205,7 +265,10 @@ static void each_caller_may_what_the_table_says(void **state)
     buf_addz(&all, "Who may call what is in the namespace \"default\": without a token");
     for (size_t i = 0; i < ARRAY_LEN(callers); i++)
         buf_printf(&all, "; %s", callers[i].name);
-    buf_addz(&all, "; a task of it.\n\n");
+    buf_addz(
+        &all,
+        "; a task of it; the node that runs the task; another node.\n"
+        "The columns before the marks are the RPC method, its capability and its subject.\n\n");
     rpc_each(x->rpc, add_line, x);
     qsort(x->lines.items, x->lines.n, sizeof(*x->lines.items), by_text);
     for (size_t i = 0; i < x->lines.n; i++)
@@ -228,10 +291,11 @@ static void each_caller_may_what_the_table_says(void **state)
 static void take_out(void *ctx, const struct rpc_method *m)
 {
     struct srv *x = ctx;
-    assert_int_equal(ask(x, m->name, NULL), 0);
+    bool of_node = m->subject.kind > SUBJECT_NODE_SESSION;
+    assert_int_equal(ask(x, m->name, NULL), of_node ? 403 : 0);
 }
 
-static void without_access_control_nobody_is_refused(void **state)
+static void without_access_control_only_nodes_prove_themselves(void **state)
 {
     struct srv *x = *state;
     x->s.o.acl = false;
@@ -367,20 +431,26 @@ static void a_one_time_token_goes_with_its_token(void **state)
 
 /* --- nodes --- */
 
-static struct region_keys *add_keys(struct srv *x)
+static const uint8_t outer[KEY_SIZE] = {1};
+
+static void add_root_key(struct srv *x)
 {
-    static const uint8_t outer[KEY_SIZE] = {1};
     struct command *c = fx_command(x->f, CMD_ROOT_KEYS);
     struct root_key *k = model_new(&root_key_schema, x->f->a);
     struct uuid id = fx_id('k', 1), outer_id = outer_key_id(outer);
     struct err err;
-    x->s.keys = keyring_new(false);
     x->s.o.region = "eu";
     assert_int_equal(keyring_add_outer(x->s.keys, outer), 0);
     assert_int_equal(keyring_make(x->s.keys, x->f->a, &id, &outer_id, k, &err), 0);
     k->state = ROOT_KEY_ACTIVE;
     objs_add(x->f->a, &c->root_keys.stored, k);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
+}
+
+static struct region_keys *add_keys(struct srv *x)
+{
+    x->s.keys = keyring_new(false);
+    add_root_key(x);
     return x->s.keys;
 }
 
@@ -451,13 +521,93 @@ static void who_lets_new_nodes_in_is_a_setting(void **state)
     keyring_free(keys);
 }
 
+static int welcomes(struct srv *x, const struct node *n, const char *token)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.Register");
+    rpc_common_of(call)->auth_token = token;
+    call->done = answered;
+    bool welcome = server_welcomes_node(&x->s, call, fx_snap(x->f), n);
+    rpc_call_free(call);
+    return welcome;
+}
+
+static void an_introduction_binds_later_registrations_too(void **state)
+{
+    struct srv *x = *state;
+    struct region_keys *keys = add_keys(x);
+    struct node *n = fx_node(x->f, 1), *purged = fx_node(x->f, 3);
+    const char *identity, *old_identity, *for_prod;
+    struct err err;
+    x->s.o.introduction.enforcement = INTRODUCTION_STRICT;
+    assert_int_equal(server_sign_node(&x->s, fx_snap(x->f), x->f->a, n, NSEC_MIN, &identity, &err),
+                     0);
+    assert_int_equal(
+        server_sign_node(&x->s, fx_snap(x->f), x->f->a, purged, NSEC_MIN, &old_identity, &err), 0);
+    assert_int_equal(server_sign_introduction(&x->s, fx_snap(x->f), x->f->a, "", "prod", NSEC_MIN,
+                                              &for_prod, &err),
+                     0);
+    assert_true(welcomes(x, n, ""));
+    assert_true(welcomes(x, purged, old_identity));
+    n->name = "other";
+    assert_false(welcomes(x, n, identity));
+    n->name = "node-1";
+    n->node_pool = purged->node_pool = "prod";
+    assert_false(welcomes(x, n, ""));
+    assert_false(welcomes(x, n, identity));
+    assert_false(welcomes(x, purged, old_identity));
+    assert_true(welcomes(x, n, for_prod));
+    keyring_free(keys);
+}
+
+static void a_node_reads_what_its_allocations_migrate_from(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid other = fx_id('S', OTHER_NODE);
+    const char *secret = arena_strdup(x->f->a, UUID_Z(&other));
+    assert_int_equal(ask(x, "Node.GetNode", secret), 403);
+    fx_add_job(x->f, fx_job(x->f, "web", 2), 2);
+    struct command *plan = fx_plan(x->f, 2, "web");
+    struct allocation *next = fx_alloc(x->f, 2, "web", OTHER_NODE, 1);
+    next->previous_allocation = fx_id('a', 1);
+    objs_add(x->f->a, &plan->plan.placed, next);
+    assert_int_equal(fx_apply(x->f, plan)->code, 0);
+    assert_int_equal(ask(x, "Node.GetNode", secret), 0);
+    assert_int_equal(ask(x, "Alloc.GetAlloc", secret), 0);
+    assert_int_equal(ask(x, "Node.UpdateDrain", secret), 403);
+    assert_int_equal(ask(x, "Alloc.SignIdentities", secret), 403);
+}
+
+/* The servers of earlier releases sign with the root key's ID, and accept no other. */
+static void the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid root = fx_id('k', 1);
+    const struct node *n = fx_node(x->f, 1);
+    struct node_claims claims;
+    struct err err;
+    x->s.keys = keyring_new(true);
+    add_root_key(x);
+    for (int upgraded = 0; upgraded < 2; upgraded++) {
+        const char *token;
+        x->s.shares_key_id = !upgraded;
+        assert_int_equal(server_sign_node(&x->s, fx_snap(x->f), x->f->a, n, NSEC_MIN, &token, &err),
+                         0);
+        assert_int_equal(streq(jwt_names_key(x->f->a, str_of(token)), UUID_Z(&root)), !upgraded);
+        x->s.shares_key_id = false;
+        assert_int_equal(
+            server_find_node_claims(&x->s, fx_snap(x->f), x->f->a, str_of(token), &claims, &err),
+            0);
+    }
+    keyring_free(x->s.keys);
+}
+
 int main(int argc, char **argv)
 {
     wanted_file = argc > 1 ? argv[1] : "access.txt";
 #define T(f) cmocka_unit_test_setup_teardown(f, open_srv, close_srv)
     const struct CMUnitTest tests[] = {
         T(each_caller_may_what_the_table_says),
-        T(without_access_control_nobody_is_refused),
+        T(without_access_control_only_nodes_prove_themselves),
         T(a_changed_policy_counts_at_once),
         T(there_is_one_first_token),
         T(a_token_says_at_once_whose_it_is),
@@ -465,6 +615,9 @@ int main(int argc, char **argv)
         T(a_one_time_token_goes_with_its_token),
         T(a_node_proves_itself_by_what_the_region_has_signed),
         T(who_lets_new_nodes_in_is_a_setting),
+        T(an_introduction_binds_later_registrations_too),
+        T(a_node_reads_what_its_allocations_migrate_from),
+        T(the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,7 +89,6 @@ static void what_goes_to_the_leader_and_back_is_sealed(void **state)
     server_seal_call(&s, call); /* there is no key yet */
     assert_true(says(call->method->args, args, "horse"));
     add_root(f, s.keys, 1);
-    args->var->ns = NULL;
     server_seal_call(&s, call);
     assert_false(says(call->method->args, args, "horse"));
     add_root(f, s.keys, 2); /* the leader has a newer one */

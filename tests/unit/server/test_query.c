@@ -158,11 +158,6 @@ static void a_wait_ends_at_its_deadline_with_what_there_is(void **state)
     assert_true(a.done);
 }
 
-static int admit(void *ctx, struct rpc_call *call)
-{
-    return server_admit(ctx, call);
-}
-
 /* Three tokens: the first ends in time, the second is deleted, the third's policy is. */
 static void close_to_most(struct srv *x)
 {
@@ -184,7 +179,6 @@ static void close_to_most(struct srv *x)
     }
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     x->s.o.acl = true;
-    access_cache_init(&x->s.access);
 }
 
 static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
@@ -193,9 +187,9 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     struct answer a[3], sure;
     struct uuid secret, dead = fx_id('t', 1);
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
-    const struct rpc_gate gate = {.ctx = &x->s, .admit = admit};
+    struct rpc_gate gate;
     close_to_most(x);
-    rpc_table_guard(x->rpc, &gate);
+    fx_guard(&x->s, &gate);
     for (unsigned i = 0; i < 3; i++) {
         secret = fx_id('s', i);
         reader = arena_strdup(x->f->a, UUID_Z(&secret));

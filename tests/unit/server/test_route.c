@@ -12,6 +12,7 @@ struct world {
     struct fx *f;
     struct venv v;
     struct server s;
+    struct rpc_gate gate;
     struct rig rig;
     struct rpc_table *table, *client; /* the client agent is node 1 */
     struct rpc_wire *wire, *client_wire;
@@ -41,13 +42,15 @@ static const struct rpc_method client_methods[] = {
      &fs_list_reply_schema,
      RPC_CLIENT,
      CAP_NONE,
-     list_there},
+     list_there,
+     ON(ALLOC, "AllocID")},
     {.name = "ClientFiles.List",
      &fs_args_schema,
      &fs_list_reply_schema,
      RPC_CLIENT,
      CAP_NONE,
      list_there,
+     ON(ALLOC, "AllocID"),
      .client_name = "Node.UpdateStatus"}, /* which is another method of servers */
 };
 
@@ -65,6 +68,7 @@ static void start_server(struct world *w)
                            .o = {.region = "global", .rpc_addr = "10.0.0.1:4647"}};
     list_init(&w->s.waiting);
     list_init(&w->s.reports);
+    fx_guard(&w->s, &w->gate);
     w->s.heartbeat = heartbeat_new(w->s.env, &ho, server_node_expired, &w->s);
     rpc_register(w->table, node_methods, n_node_methods, &w->s);
     rpc_register(w->table, alloc_methods, n_alloc_methods, &w->s);
@@ -123,6 +127,7 @@ static int close_world(void **state)
     server_forget_nodes(&w->s);
     server_end_waiting(&w->s);
     heartbeat_free(w->s.heartbeat);
+    access_cache_free(&w->s.access);
     venv_free(&w->v);
     rpc_table_free(w->client);
     rpc_table_free(w->table);
@@ -466,6 +471,7 @@ static struct answer delete_token(struct world *w, unsigned token)
     struct uuid id = fx_id('t', token);
     struct rpc_call *call = rpc_call_new(w->table, "ACL.DeleteTokens");
     uuids_add(call->arena, &((struct token_ids_args *)call->args)->ids, &id);
+    call->acl = &acl_management;
     call->done = on_done;
     call->ctx = &a;
     rpc_invoke(w->table, call);

@@ -11,6 +11,7 @@ struct world {
     struct rpc_table *rpc;
     struct venv v;
     struct server s;
+    struct rpc_gate gate;
 };
 
 /* Allocations `eval` and `eval` + 2 on these nodes; 0: none. */
@@ -43,6 +44,7 @@ static int set_up(void **state)
     w->v.leading = true;
     w->s = (struct server){.env = &w->v.env, .state = w->f->st, .rpc = w->rpc, .leader = true};
     list_init(&w->s.waiting);
+    fx_guard(&w->s, &w->gate);
     rpc_register(w->rpc, service_methods, n_service_methods, &w->s);
     *state = w;
     return 0;
@@ -53,6 +55,7 @@ static int tear_down(void **state)
     struct world *w = *state;
     void *f = w->f;
     server_end_waiting(&w->s);
+    access_cache_free(&w->s.access);
     venv_free(&w->v);
     rpc_table_free(w->rpc);
     uv_run(&w->loop, UV_RUN_DEFAULT);
@@ -285,10 +288,20 @@ static void only_its_own_node_speaks_for_an_allocation(void **state)
         objs_add(call->arena, &args->services, instance(call->arena, "web", 1));
         struct uuid secret = fx_id('s', 3 - i);
         args->c.auth_token = arena_strdup(call->arena, UUID_Z(&secret));
-        asked_for(w, call, i == 1 ? "Permission denied" : "");
+        asked_for(w, call, i == 1 ? "Permission denied: it belongs to another node" : "");
     }
     assert_int_equal(count(w), 1);
-    struct rpc_call *call = call_of(w, "ServiceRegistration.DeleteByID", &a);
+
+    /* The other node has an allocation of its own, but the ID is taken. */
+    struct rpc_call *call = call_of(w, "ServiceRegistration.Upsert", &a);
+    struct service_registration *same_id = instance(call->arena, "web", 3);
+    struct uuid secret = fx_id('s', 2);
+    same_id->id = "_nomad-task-1-web";
+    objs_add(call->arena, &((struct services_upsert_args *)call->args)->services, same_id);
+    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&secret));
+    asked_for(w, call, "Permission denied: another node has registered the service");
+
+    call = call_of(w, "ServiceRegistration.DeleteByID", &a);
     ((struct service_id_args *)call->args)->id = "_nomad-task-1-web";
     asked_for(w, call, "");
     assert_int_equal(count(w), 0);
@@ -339,6 +352,8 @@ static void nothing_is_registered_while_a_server_cannot_read_it(void **state)
     struct answer a;
     w->v.env.command_version = 3;
     struct rpc_call *call = call_of(w, "ServiceRegistration.Upsert", &a);
+    struct uuid secret = fx_id('s', 1);
+    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&secret));
     asked_for(w, call, "services are registered once all servers of the region are upgraded");
 }
 

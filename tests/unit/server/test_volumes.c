@@ -2,7 +2,7 @@
 /* Volumes that nodes make, from the call to the state. The node is a mock. */
 #include "rpc/messages_volume.h"
 #include "server/duties/drain.h"
-#include "server/methods/job_volumes.h"
+#include "server/methods/job_submitted.h"
 #include "server/volume_work.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"
@@ -221,15 +221,16 @@ static void a_job_needs_a_policy_for_what_it_mounts(void **state)
     const struct objs policies = {items, 1};
     struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.List");
     call->acl = acl_of_policies(&policies, NULL, true);
-    call->done = answered;
-    call->ctx = x;
     q->read_only = true;
-    assert_true(job_may_mount(call, j));
+    assert_true(job_allows_mounts(call, j));
     q->read_only = false;
-    assert_false(job_may_mount(call, j));
-    assert_int_equal(x->code, 403);
-    assert_string_equal(x->text,
+    assert_false(job_allows_mounts(call, j));
+    assert_string_equal(call->err.text,
                         "Permission denied: it needs host_volume:mount-readwrite for \"data\"");
+    q->read_only = true;
+    q->source = "*"; /* This is the name of a volume, not a pattern. */
+    assert_false(job_allows_mounts(call, j));
+    rpc_call_free(call);
 }
 
 static void a_volume_in_use_stays(void **state)

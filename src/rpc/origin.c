@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Checks what a call may claim by the connection on which it arrives. This has to happen on the
+ * first server: once that has sent the call on, the next one sees a server as the caller. */
+#include <stdio.h>
+
+#include "rpc/entrance.h"
+#include "rpc/table.h"
+#include "rpc/wire_impl.h"
+
+static bool has_role(const struct rpc_wire *w, const struct net_peer *peer, const char *role)
+{
+    char name[256];
+    snprintf(name, sizeof(name), "%s.%s.nomad", role, nonull(w->o.region));
+    return tls_peer_is(peer, name);
+}
+
+static bool has_agent_certificate(const struct rpc_wire *w, const struct net_peer *peer)
+{
+    return has_role(w, peer, "client") || has_role(w, peer, "server");
+}
+
+void rpc_peer_note_success(struct rpc_peer *peer, const struct rpc_call *call)
+{
+    /* Any node ID may be polled for allocations, so only a node's writes are a proof. */
+    const struct rpc_method *m = call->method;
+    if (m->capability == CAP_SERVER || (m->capability == CAP_NODE_SELF && m->flags & RPC_WRITE))
+        peer->is_agent = true;
+}
+
+/* The other end has proved it by its certificate or by a call, or this agent has dialled it. */
+static bool is_agent(const struct rpc_wire *w, const struct rpc_peer *peer,
+                     const struct net_stream *s)
+{
+    return (peer && (peer->is_agent || peer->address)) || has_agent_certificate(w, s->peer) ||
+           tls_peer_is_server(s->peer);
+}
+
+size_t rpc_request_max(const struct rpc_wire *w, const struct rpc_peer *peer,
+                       const struct net_stream *s)
+{
+    return is_agent(w, peer, s) ? RPC_MESSAGE_MAX : RPC_STRANGER_MAX;
+}
+
+/* Returns NULL if the connection may make the call, or else the certificate that it lacks. */
+static const char *missing_role(const struct rpc_wire *w, const struct net_peer *peer,
+                                const struct rpc_method *m, bool from_server)
+{
+    if (m->capability == CAP_SERVER && !from_server)
+        return "server";
+    if (m->capability == CAP_NODE_SELF && w->o.verify_server_hostname && peer->tls &&
+        !has_agent_certificate(w, peer))
+        return "client";
+    return NULL;
+}
+
+static struct net_owner *find_owner(const struct rpc_visitor *v, const struct cgroup_tree *cgroups)
+{
+    const struct net_stream *s = v->ctx;
+    return net_peer_owner(s->peer, cgroups);
+}
+
+bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call *call, bool noted)
+{
+    const struct rpc_visitor v = {
+        .address = s->peer->text, .agents = true, .owner = find_owner, .ctx = (void *)(uintptr_t)s};
+    const bool from_server = rpc_wire_is_server(w, s->peer, nonull(w->o.region));
+    const char *role = missing_role(w, s->peer, call->method, from_server);
+    rpc_normalize(call, from_server);
+    if (role) {
+        rpc_fail(call, 403, "Permission denied: it needs a certificate for %s.%s.nomad", role,
+                 nonull(w->o.region));
+        return false;
+    }
+    if (((noted && is_agent(w, call->from, s)) || rpc_note(w->o.table, call, &v)) &&
+        rpc_enter(w->o.table, call, &v))
+        return true;
+    rpc_finish(call);
+    return false;
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/methods/job_submitted.h"
+
+#include "server/server_parts.h"
+
+/* A launched job has the identity of its parent. A caller may stop and start it, but with any other
+ * change it becomes a job of its own. */
+static void detach_if_changed(struct job *j, const struct job *stored)
+{
+    struct job same = *j;
+    same.stop = stored->stop;
+    if (model_equal(&job_schema, &same, stored, false))
+        return;
+    j->parent_id = j->idempotency_token = NULL;
+    j->dispatched = false;
+}
+
+struct job *job_take_submitted(struct server *s, struct rpc_call *call)
+{
+    const struct job *given = *(struct job **)rpc_subject_of(call);
+    struct job *j = given ? model_copy(&job_schema, call->arena, given) : NULL;
+    if (!j) {
+        rpc_fail(call, given ? 503 : 400, given ? "out of memory" : "Job must be specified");
+        return NULL;
+    }
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
+    model_keep_echoes(&job_schema, j, stored);
+    if (stored && (!isempty(j->parent_id) || j->dispatched))
+        detach_if_changed(j, stored);
+    return j;
+}
+
+static bool is_shared_both_ways(const struct task_group *g, const char *volume)
+{
+    OBJS_FOR (const struct task, t, g->tasks)
+        OBJS_FOR (const struct volume_mount, m, t->volume_mounts)
+            if (streq(m->propagation_mode, "bidirectional") && streq(m->volume, volume))
+                return true;
+    return false;
+}
+
+static bool allows_mount(struct rpc_call *call, const struct task_group *g,
+                         const struct okv *volume)
+{
+    const struct volume_request *q = volume->value;
+    const char *source = nonull(q->source);
+    if (streq(q->type, "csi"))
+        return caller_require(call, CAP_CSI_MOUNT_VOLUME, rpc_common_of(call)->ns, NULL) &&
+               caller_require(call, CAP_PLUGIN_READ, NULL, NULL);
+    if (!streq(q->type, "host") || caller_may(call, CAP_MOUNT_READWRITE, NULL, source))
+        return true;
+    bool reads = q->read_only && !is_shared_both_ways(g, volume->key);
+    return caller_require(call, reads ? CAP_MOUNT_READONLY : CAP_MOUNT_READWRITE, NULL, source);
+}
+
+bool job_allows_mounts(struct rpc_call *call, const struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        for (size_t i = 0; i < g->volumes.n; i++)
+            if (!allows_mount(call, g, &g->volumes.items[i]))
+                return false;
+    return true;
+}
+
+bool allows_policy_override(struct rpc_call *call, bool override)
+{
+    return !override || caller_require(call, CAP_SENTINEL_OVERRIDE, rpc_common_of(call)->ns, NULL);
+}
+
+bool job_allows_submission(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    const struct job_register_args *args = call->args;
+    return allows_policy_override(call, args->policy_override) &&
+           (!args->job || job_allows_mounts(call, args->job));
+}
+
+bool job_allows_plan(struct rpc_call *call, const struct allocation *alloc unused_arg)
+{
+    return allows_policy_override(call,
+                                  ((const struct job_plan_args *)call->args)->policy_override);
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds the declared subject of a call (rpc/subject.h) in the state and checks the caller's rights
+ * for it. Each function returns false with the reason in call->err. */
+#pragma once
+#include "rpc/rpc.h"
+#include "state/state.h"
+
+/* The caller is identified already: call->acl is set. */
+bool subject_allows_caller(const struct snap *snap, struct rpc_call *call);
+
+/* The caller is the node call->node_id. It may act on itself, its allocations and its services, and
+ * read the allocations that its own replace, and their nodes, in order to migrate their data. */
+bool subject_allows_node(const struct snap *snap, struct rpc_call *call);
+
+/* For SUBJECT_OWN_ALLOCS: returns the first of the allocations that exists, or NULL. */
+const struct allocation *subject_first_alloc(const struct snap *snap, const struct rpc_call *call);

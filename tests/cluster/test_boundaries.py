@@ -1,0 +1,312 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What limited tokens, nodes and certificates cannot do, tried over RPC as well as over HTTP."""
+
+import base64
+import json
+import re
+import ssl
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+import cluster
+import fleet
+import pytest
+import rpc
+from cluster import wait_until
+from jobs import job
+from test_access import new_token
+from test_tls import TLS, Authority
+
+CLOSED = TLS.replace("http                   = true", "") + "acl {\n enabled = true\n token_ttl = \"1s\"\n}\n"
+WRITE_A = 'namespace "a" { policy = "write" }'
+TICKS = "while :; do echo tick; sleep 0.1; done"
+IN_ARTIFACT = 'artifact {\n source = "http://127.0.0.1:9/%s"\n}'
+
+
+class Cluster:
+    """Two servers and a client with TLS between them. The job "web" runs in "default"."""
+
+    def __init__(self, machines, path):
+        self.ca = Authority(path / "ca")
+        for host, role in zip(machines, ("server", "server", "client")):
+            self.ca.install(host, role)
+        servers = [fleet.server(host, self.joined(machines), CLOSED) for host in machines[:2]]
+        self.client = fleet.client(machines[2], machines[:2], more=CLOSED)
+        self.agents = [*servers, self.client]
+        for agent in self.agents:
+            agent.start()
+        self.leader = fleet.wait_leader(servers)
+        self.follower = next(one for one in servers if one is not self.leader)
+        self.root = self.leader.put("/v1/acl/bootstrap")["SecretID"]
+        for agent in self.agents:
+            agent.token = self.root
+        self.leader.wait_nodes()
+        self.leader.put("/v1/namespace/a", {"Name": "a"})
+        self.leader.run_job(job("web", TICKS))
+        self.alloc = self.leader.wait_allocs("web")[0]
+        self.writer = new_token(self.leader, "writer", WRITE_A)
+        self.node_tls = self.certificate("client")
+
+    @staticmethod
+    def joined(machines):
+        return f'bootstrap_expect = 2\nserver_join {{\n retry_join = ["{machines[0].address}"]\n}}'
+
+    def certificate(self, role, region="global"):
+        stem = self.ca.path / f"{region}-{role}-nomad"
+        for old in self.ca.path.glob(f"{stem.name}*"):
+            old.unlink()
+        self.ca.tls("cert", "create", f"-{role}", f"-region={region}")
+        context = ssl.create_default_context(cafile=self.ca.path / "nomad-agent-ca.pem")
+        context.load_cert_chain(f"{stem}.pem", f"{stem}-key.pem")
+        return context
+
+    def call(self, method, token, at=None, tls=None, **args):
+        host = (at or self.leader).host
+        return rpc.call(host, method, {"AuthToken": token} | args, tls or self.node_tls)
+
+    def parse(self, text):
+        return self.leader.put("/v1/jobs/parse", {"JobHCL": text, "Canonicalize": True})
+
+    def register_node(self, **more):
+        """Returns the error and the secret of a made-up node."""
+        node = {"ID": str(uuid.uuid4()), "SecretID": str(uuid.uuid4()), "Name": "made-up"}
+        node |= {"Datacenter": "nowhere", "Attributes": {"a": "b"}}
+        return self.call("Node.Register", "", Node=node, **more)[0], node["SecretID"]
+
+
+@pytest.fixture(name="c", scope="module")
+def closed_cluster(module_hosts, tmp_path_factory):
+    return Cluster(module_hosts(3), tmp_path_factory.mktemp("boundaries"))
+
+
+def using(token):
+    return {"X-Nomad-Token": token}
+
+
+def matrix():
+    """Yields each method of access.txt that the gate decides, with its marks."""
+    with open(f"{cluster.ROOT}/tests/unit/server/access.txt", encoding="utf-8") as table:
+        for line in table:
+            if found := re.match(r"(\w+\.\w+) .*?((?: [+-]){9})", line):
+                yield found[1], found[2].split()
+
+
+def test_the_access_matrix_holds_over_rpc(c):
+    """The calls go to the follower, which must not lend them its own certificate."""
+    about = {"AllocID": c.alloc["ID"], "EvalID": c.alloc["EvalID"], "NodeID": c.alloc["NodeID"]}
+    about |= {"DeploymentID": c.leader.get("/v1/job/web/deployment")["ID"], "Namespace": "default"}
+    about |= {"Name": "default", "Names": ["default"]}
+    only_http = {"Server.Join", "Server.ForceLeave", "Server.Keyring"}
+    tried = 0
+    for method, marks in matrix():
+        for token, mark in (("", marks[0]), (c.writer, marks[3])):
+            if mark == "+" or method in only_http:
+                continue
+            error, _ = c.call(method, token, at=c.follower, **about)
+            if "can't find method" in error or "not supported yet" in error:
+                args = {"AuthToken": token} | about
+                error = rpc.open_stream(c.follower.host, method, args, c.node_tls)
+            assert "Permission denied" in error, (method, error)
+            tried += 1
+    assert tried > 250
+
+
+def test_only_agents_of_the_region_are_let_in(c):
+    assert c.call("Status.Ping", "")[0] == ""
+    for role, region in (("cli", "global"), ("client", "other")):
+        assert c.call("Status.Ping", "", tls=c.certificate(role, region))[0] == "connection closed"
+    abroad = c.certificate("server", "other")
+    assert c.call("Status.Ping", "", tls=abroad)[0] == ""
+    assert "certificate for client.global.nomad" in c.register_node(tls=abroad)[0]
+
+
+def test_a_node_gets_no_secret_and_nothing_of_other_nodes(c):
+    node = c.alloc["NodeID"]
+    real = c.client.host.read(f"{c.client.data_dir}/client/secret-id").strip()
+    for token in (c.root, real):
+        error, reply = c.call("Node.GetNode", token, NodeID=node)
+        assert not error and reply["Node"]["ID"] == node and not reply["Node"].get("SecretID")
+    error, made_up = c.register_node()
+    assert not error
+    assert "Permission denied" in c.call("Node.GetNode", made_up, NodeID=node)[0]
+    events = {node: [{"Message": "forged"}]}
+    for token in ("", made_up):
+        assert "Permission denied" in c.call("Node.EmitEvents", token, NodeEvents=events)[0]
+    assert "Permission denied" in c.call("Node.UpdateAlloc", "", Alloc=[{"ID": node}])[0]
+    assert c.call("Node.EmitEvents", real, NodeEvents=events)[0] == ""
+
+
+def test_a_job_is_registered_where_it_was_checked(c):
+    sent = {"ID": "web", "Name": "web", "Namespace": "", "Type": "batch", "Datacenters": ["none"]}
+    task = {"Name": "t", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}
+    sent["TaskGroups"] = [{"Name": "g", "Tasks": [task]}]
+    error, plan = c.call("Job.Plan", c.writer, Namespace="a", Job=sent, Diff=True)
+    assert not error and plan["Diff"]["Type"] == "Added"
+    forged = {"ParentID": "bank", "Dispatched": True, "Stable": True, "Version": 77}
+    assert c.call("Job.Register", c.writer, Namespace="a", Job=sent | forged)[0] == ""
+    assert c.leader.get("/v1/job/web")["Type"] == "service"
+    body = {"Job": sent | forged | {"ID": "other", "Namespace": "a"}, "ThisRegion": True}
+    c.client.put("/v1/jobs", body, headers=using(c.writer))
+    for name in ("web", "other"):
+        stored = c.leader.get(f"/v1/job/{name}?namespace=a")
+        assert [stored[key] for key in forged] == ["", False, False, 0]
+
+
+def test_a_launched_job_keeps_its_parent_only_while_it_is_unchanged(c):
+    text = job("cron", kind="batch", in_job='periodic {\n crons = ["@yearly"]\n}\nnamespace = "a"')
+    c.leader.put("/v1/jobs", {"Job": c.parse(text) | {"Datacenters": ["none"]}})
+    c.leader.put("/v1/job/cron/periodic/force?namespace=a")
+    path = f"/v1/job/{c.leader.get('/v1/jobs?namespace=a&prefix=cron/')[0]['ID']}?namespace=a"
+    c.leader.put(path, {"Job": c.leader.get(path) | {"Stop": True}})
+    assert c.leader.get(path)["ParentID"] == "cron"
+    c.leader.put(path, {"Job": c.leader.get(path) | {"Meta": {"changed": "yes"}}})
+    assert c.leader.get(path)["ParentID"] == ""
+
+
+def test_a_job_follows_only_variables_that_its_submitter_may_read(c):
+    rules = 'namespace "a" {\n policy = "write"\n variables {\n path "mine/*" {\n'
+    token = new_token(c.leader, "mine", rules + ' capabilities = ["read", "write"]\n}\n}\n}')
+    for path in ("ops/root", "mine/x"):
+        c.leader.put(f"/v1/var/{path}?namespace=a", {"Items": {"value": path[-1]}})
+
+    def submit(source, **more):
+        sent = c.parse(job("follows", in_task=IN_ARTIFACT % source))
+        sent |= {"Namespace": "a", "Datacenters": ["none"]} | more
+        return c.leader.http("PUT", "/v1/jobs", {"Job": sent}, headers=using(token))[0]
+
+    def follows():
+        return c.leader.get("/v1/job/follows?namespace=a").get("Follows")
+
+    assert submit("t/x", Follows={"g/t artifact 1": "http://127.0.0.1:9/{{ops/root}}/{{mine/x}}"}) == 200
+    assert not follows()
+    assert submit("{{mine/x}}") == 200
+    written = follows()
+    assert submit("x", Follows=written) == 200 and follows() == written
+    # Once mine/x is deleted, {{mine/x}} would be the item x of this variable.
+    c.leader.put("/v1/var/mine?namespace=a", {"Items": {"x": "secret"}})
+    assert submit("{{mine/x}}") == 400
+
+
+def test_exec_on_the_machine_itself_needs_its_own_capability(c):
+    rules = 'namespace "default" { capabilities = ["read-job", "alloc-exec"%s] }'
+    for more, allowed in (("", False), (', "alloc-node-exec"', True)):
+        token = new_token(c.leader, f"exec-{allowed}", rules % more)
+        for agent in (c.leader, c.client):
+            words = ["alloc", "exec", f"-token={token}", "-t=false", "-i=false", c.alloc["ID"]]
+            done = agent.cli(*words, "id", "-u", check=False)
+            assert done.stdout == "0\n" if allowed else "alloc-node-exec" in done.stderr
+
+
+def answer_to_headers(agent, path, length, token=None):
+    """Returns what the agent answers before it has got any of the body."""
+    head = f"PUT {path} HTTP/1.1\r\nHost: x\r\n{length}\r\n"
+    head += f"X-Nomad-Token: {token}\r\n" if token else ""
+    with rpc.connect(agent.host, 4646) as line:
+        line.settimeout(20)
+        line.sendall(f"{head}\r\n".encode())
+        return b"".join(iter(lambda: line.recv(65536), b"")).decode()
+
+
+def test_the_token_is_checked_before_the_body_is_read(c):
+    huge = "Content-Length: 900000000000000"
+    for agent in c.agents:
+        for length in (huge, "Transfer-Encoding: chunked"):
+            for token in (None, c.writer, str(uuid.uuid4())):
+                assert " 403 " in answer_to_headers(agent, "/v1/operator/snapshot", length, token)
+        assert " 403 " in answer_to_headers(agent, "/v1/jobs", "Content-Length: 10")
+        assert "larger than" in answer_to_headers(agent, "/v1/operator/snapshot", huge, c.root)
+        # A caller that writes its whole body before it reads still gets the answer.
+        assert agent.http("PUT", "/v1/jobs", "x" * 4_000_000, headers=using(""))[0] == 403
+
+
+def test_a_new_policy_counts_at_once_for_a_body(c):
+    token = new_token(c.leader, "growing", 'node { policy = "read" }')
+    body = {"Job": c.parse(job("x"))}
+    for agent in c.agents:
+        assert agent.http("PUT", "/v1/validate/job", body, headers=using(token))[0] == 403
+    c.leader.put("/v1/acl/policy/growing", {"Name": "growing", "Rules": 'namespace "default" { policy = "read" }'})
+    for agent in c.agents:
+        assert agent.http("PUT", "/v1/validate/job", body, headers=using(token))[0] == 200
+
+
+def test_a_blocking_read_of_a_variable_does_not_outlive_the_right(c):
+    rules = 'namespace "default" {\n variables {\n path "w/*" {\n capabilities = ["%s"]\n}\n}\n}'
+    token = new_token(c.leader, "waits", rules % "read")
+    index = c.leader.put("/v1/var/w/x", {"Items": {"k": "old"}})["ModifyIndex"]
+    request = f"GET /v1/var/w/x?index={index} HTTP/1.1\r\nHost: x\r\nX-Nomad-Token: {token}\r\n\r\n"
+    with rpc.connect(c.leader.host, 4646) as line:
+        line.sendall(request.encode())
+        assert c.leader.get("/v1/var/w/x", headers=using(token))["Items"] == {"k": "old"}
+        c.leader.put("/v1/acl/policy/waits", {"Name": "waits", "Rules": rules % "deny"})
+        c.leader.put("/v1/var/w/x", {"Items": {"k": "new"}})
+        assert b" 403 " in line.recv(65536)
+
+
+def test_a_followed_log_ends_with_its_token(c):
+    c.leader.put("/v1/acl/policy/logs", {"Name": "logs", "Rules": 'namespace "default" { policy = "write" }'})
+    path = f"/v1/client/fs/logs/{c.alloc['ID']}?task=t&type=stdout&plain=true&follow=true"
+
+    def follow(agent):
+        token = c.leader.put("/v1/acl/token", {"Type": "client", "Policies": ["logs"]})
+        wait_until(lambda: c.follower.get("/v1/acl/token/self?stale", headers=using(token["SecretID"])))
+        with rpc.connect(agent.host, 4646) as line:
+            head = f"GET {path} HTTP/1.1\r\nHost: x\r\nX-Nomad-Token: {token['SecretID']}\r\n\r\n"
+            line.sendall(head.encode())
+            assert b" 200 " in line.recv(65536)
+            c.leader.http("DELETE", f"/v1/acl/token/{token['AccessorID']}")
+            wait_until(lambda: not line.recv(65536), 30, "the end of the stream")
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(follow, c.agents))
+
+
+def test_the_nodes_and_jobs_of_a_pool_need_the_right_to_read_it(c):
+    rules = 'node { policy = "read" }\nnamespace "*" { policy = "read" }\nnode_pool "*" { policy = "%s" }'
+    for policy, status in (("deny", 403), ("read", 200)):
+        token = new_token(c.leader, f"pool-{policy}", rules % policy)
+        for what in ("nodes", "jobs"):
+            path = f"/v1/node/pool/default/{what}"
+            assert c.leader.http("GET", path, headers=using(token))[0] == status
+
+
+def test_a_management_token_registers_jobs_while_others_are_rejected(c):
+    body = {"Job": c.parse(job("late")) | {"Namespace": "a", "Datacenters": ["none"]}}
+    c.leader.put("/v1/operator/scheduler/configuration", {"RejectJobRegistration": True})
+    statuses = [c.leader.http("PUT", "/v1/jobs", body, headers=using(t))[0] for t in (c.writer, c.root)]
+    c.leader.put("/v1/operator/scheduler/configuration", {"RejectJobRegistration": False})
+    assert statuses == [403, 200]
+
+
+def test_each_published_key_has_its_own_id(c):
+    keys = c.leader.get("/.well-known/jwks.json")["keys"]
+    token = c.leader.put("/v1/acl/identity/client-introduction-token", {})["JWT"]
+    head = json.loads(base64.urlsafe_b64decode(token.split(".")[0] + "=="))
+    assert len(keys) == 2
+    assert [key["alg"] for key in keys if key["kid"] == head["kid"]] == [head["alg"]]
+
+
+def test_snapshots_and_exported_keys_are_private(c):
+    c.leader.host.write("/tmp/state.snap.tmp", "left behind")
+    c.leader.cli("operator", "snapshot", "save", "/tmp/state.snap")
+    export = f"{cluster.NOMAD} operator root keyring export -address=http://{c.leader.host.address}:4646"
+    c.leader.host.run("sh", "-c", f"umask 022; {export} -token={c.root} >/tmp/outer.key")
+    assert c.leader.host.run("stat", "-c%a", "/tmp/state.snap", "/tmp/outer.key").stdout == "600\n600\n"
+
+
+def test_a_request_with_many_parameters_is_answered(c):
+    for count in (320, 1000):
+        query = "&".join(f"topic=Job:j{i}" for i in range(count))
+        assert c.leader.http("GET", f"/v1/jobs?{query}", timeout=20)[0] == 200
+    many = {f"h{i}": "1" for i in range(1000)}
+    assert c.leader.http("GET", "/v1/jobs", headers=many, timeout=20)[0] in (200, 431)
+
+
+def test_a_node_drains_itself_at_shutdown(c):
+    """This is the last test of the file, because the client is gone afterwards."""
+    c.client.stop()
+    drains = 'client {\n drain_on_shutdown {\n deadline = "1s"\n force = true\n}'
+    c.client.config = c.client.config.replace("client {", drains, 1) + "leave_on_interrupt = true\n"
+    c.client.start().wait_client()
+    wait_until(lambda: c.leader.get(f"/v1/client/allocation/{c.alloc['ID']}/stats"), what="the node")
+    c.client.host.run("systemctl", "stop", "--no-block", c.client.unit)
+    wait_until(lambda: c.leader.get(f"/v1/node/{c.alloc['NodeID']}")["LastDrain"], 30, "the drain")
