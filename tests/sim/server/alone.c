@@ -63,6 +63,7 @@ void world_free(struct world *w)
         ;
     if (!done)
         abort(); /* something is in flight for ever */
+    access_cache_free(&the_server.access);
     check_versions(w);
     while (state_reclaim(w->v.state))
         ;

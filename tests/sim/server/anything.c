@@ -233,7 +233,8 @@ static void complete(struct sparse *s, const struct schema *schema, void *obj, c
     const struct field *job = schema_field(schema, str_of("Job")),
                        *node = schema_field(schema, str_of("Node")),
                        *target = schema_field(schema, str_of("Target")),
-                       *spaces = schema_field(schema, str_of("Namespaces"));
+                       *spaces = schema_field(schema, str_of("Namespaces")),
+                       *quotas = schema_field(schema, str_of("QuotaSpecs"));
     if (!venv_roll(s->v, 8))
         return;
     if (job && job->type == FT_OBJ)
@@ -241,6 +242,9 @@ static void complete(struct sparse *s, const struct schema *schema, void *obj, c
     if (spaces && spaces->type == FT_OBJS)
         OBJS_FOR (struct namespace, n, *(struct objs *)field_ptr(spaces, obj))
             *n = (struct namespace){.name = n->name}; /* there are no quotas */
+    if (quotas && quotas->type == FT_OBJS)
+        OBJS_FOR (struct quota, q, *(struct objs *)field_ptr(quotas, obj))
+            *q = (struct quota){.name = "team"}; /* Deletions ask for this name. */
     if (node)
         *(struct node **)field_ptr(node, obj) = some_node(s);
     if (target)
@@ -485,6 +489,19 @@ static bool wants_more(const struct tried *t)
             streq(t->method->name, "Job.TagVersion") || streq(t->method->name, "Eval.Delete"));
 }
 
+/* Chance rarely pauses the broker and sends a valid deletion while the pause lasts. */
+static void delete_complete_evaluations(struct world *w)
+{
+    struct rpc_call *call = world_call("Eval.Delete");
+    people_pause_scheduling(w, true);
+    world_run(w, NSEC_SEC);
+    rpc_common_of(call)->filter = "Status == \"complete\"";
+    call->done = answered;
+    call->ctx = find_tried("Eval.Delete");
+    world_send(w, call);
+    world_run(w, NSEC_SEC);
+}
+
 static bool live(struct seed seeds, void *ctx)
 {
     const uint64_t seed = seeds.scenario;
@@ -528,6 +545,8 @@ static bool live(struct seed seeds, void *ctx)
             call_method(&w, t);
         world_run(&w, (nsec_t)venv_roll(&w.v, 400) * NSEC_MSEC);
     }
+    if (!w.failure[0])
+        delete_complete_evaluations(&w);
     if (w.failure[0])
         printf("seed %llu: %s\n", (unsigned long long)seed, w.failure);
     bool ok = !w.failure[0];

@@ -320,7 +320,7 @@ static void adjust_job(struct world *w)
         ask(w, call);
 }
 
-static void pause_scheduling(struct world *w, bool yes)
+void people_pause_scheduling(struct world *w, bool yes)
 {
     struct rpc_call *call = world_call("Operator.SchedulerSetConfiguration");
     struct scheduler_config *c = model_new(&scheduler_config_schema, call->arena);
@@ -342,7 +342,7 @@ static void configure(struct world *w)
 {
     if (!venv_roll(&w->v, 4))
         set_autopilot(w);
-    pause_scheduling(w, !venv_roll(&w->v, 4));
+    people_pause_scheduling(w, !venv_roll(&w->v, 4));
 }
 
 static void set_drain(struct world *w, const struct uuid *node_id, const struct drain_strategy *d)
@@ -378,7 +378,7 @@ static void end_drains(struct world *w)
 
 void people_rest(struct world *w)
 {
-    pause_scheduling(w, false);
+    people_pause_scheduling(w, false);
     end_drains(w);
     people_lift_quotas(w);
 }

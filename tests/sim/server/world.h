@@ -138,6 +138,7 @@ void people_launch(struct world *w);
 void people_end_launches(struct world *w);
 /* What they have stopped goes on. */
 void people_rest(struct world *w);
+void people_pause_scheduling(struct world *w, bool yes);
 /* The env's `propose`: somebody's change gets into the log just before a plan it makes impossible.
  */
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx);

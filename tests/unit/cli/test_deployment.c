@@ -92,8 +92,6 @@ static void events_and_logs_of_a_task_cannot_control_the_terminal(void **state)
     struct ran r = run_with(list, "deployment status -monitor dddd");
     has(r.out, "11111111 on n1  2J, task \"main\": /no ]0;x  line\n    |  [2Jcleared\n");
     assert_null(strpbrk(r.out, "\033\a\r"));
-    free(r.out);
-    free(r.err);
 }
 
 int main(void)
