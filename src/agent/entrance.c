@@ -9,6 +9,7 @@
 
 #include "agent/parts.h"
 #include "base/log.h"
+#include "jobspec/follow.h"
 #include "jwt/jwt.h"
 #include "rpc/entrance.h"
 #include "rpc/neighbour.h"
@@ -64,6 +65,15 @@ static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, st
              : err_set(err, -ENOMEM, "out of memory");
 }
 
+/* A plan or a validation changes nothing, but its answer can quote the variables that the job
+ * follows. */
+static bool submits_following_job(const struct rpc_call *call)
+{
+    const struct job *const *job =
+        call->subject && call->subject->sub == &job_schema ? rpc_subject_of(call) : NULL;
+    return job && *job && follow_reads_variables(*job);
+}
+
 /* With access control tokens decide, but for the first one: who makes that has all rights. Without,
  * tasks read variables with their identity, which the server checks. */
 static bool matters(const struct agent_entrance *e, struct rpc_call *call)
@@ -73,7 +83,7 @@ static bool matters(const struct agent_entrance *e, struct rpc_call *call)
         return streq(m->name, "ACL.Bootstrap");
     if (m->capability == CAP_READ_VARIABLE)
         return !jwt_is(str_of(nonull(rpc_common_of(call)->auth_token)));
-    return rpc_changes(m);
+    return rpc_changes(m) || submits_following_job(call);
 }
 
 static int enter(void *ctx, struct rpc_call *call, const struct rpc_visitor *v)

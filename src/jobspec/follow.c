@@ -107,10 +107,16 @@ static int look_at(struct look *l, const char *place, const char **text)
     return r < 0 ? r : smap_set(l->a, &l->follows, key, written);
 }
 
-static int look_at_image(struct look *l, struct task *t)
+static const struct val *image_of(const struct task *t)
 {
     const struct val *image = val_get(t->config, str_of("image"));
-    if (!streq(t->driver, "docker") || !image || image->type != VAL_STR)
+    return streq(t->driver, "docker") && image && image->type == VAL_STR ? image : NULL;
+}
+
+static int look_at_image(struct look *l, struct task *t)
+{
+    const struct val *image = image_of(t);
+    if (!image)
         return 0;
     const char *text = image->s.p;
     int r = look_at(l, "image", &text);
@@ -149,6 +155,20 @@ static int look_at_all(struct look *l, struct job *j)
     j->follows = l->follows;
     j->follows_index = l->follows.n ? l->v->index : 0;
     return r;
+}
+
+bool follow_reads_variables(const struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks) {
+            const struct val *image = image_of(t);
+            if (image && text_awaits_value(image->s.p))
+                return true;
+            OBJS_FOR (const struct artifact, x, t->artifacts)
+                if (text_awaits_value(x->source))
+                    return true;
+        }
+    return false;
 }
 
 int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,

@@ -14,6 +14,8 @@ struct follow_values {
     uint64_t index; /* of the state that they are from */
 };
 
+/* Returns whether follow_settle() would read a variable for this job. */
+bool follow_reads_variables(const struct job *j);
 /* Of a job that comes from a user, or is made from a stored one: puts values in, and keeps what it
  * follows already as long as the text is one that could have come of it. What there is no value
  * for goes to `errors`. -ENOMEM. */

@@ -105,6 +105,24 @@ def test_variables_are_read_by_operators_and_by_tasks_that_prove_it(agent):
     assert listed.endswith("200") and "horse" not in listed
 
 
+@pytest.mark.parametrize("route", ["job/x/plan", "validate/job"])
+def test_a_job_that_follows_a_variable_shows_it_to_operators_only(agent, route):
+    wait_until(lambda: agent.cli("var", "put", "-force", "db", "password=horse"), 60, "a root key")
+
+    def submit(user, source):
+        task = {"Name": "t", "Driver": "exec", "Config": {"command": "/bin/true"}}
+        task["Artifacts"] = [{"GetterSource": source}]
+        job = {"ID": "x", "TaskGroups": [{"Name": "g", "Tasks": [task]}]}
+        body = json.dumps({"Job": job, "Diff": True})
+        url = f"http://127.0.0.1:4646/v1/{route}"
+        return run_as(agent, user, f"curl -sS -w '%{{http_code}}' -X PUT {url} -d '{body}'")
+
+    assert submit("operator1", "http://127.0.0.1:9/{{db}}").endswith("200")
+    assert submit("stranger", "http://127.0.0.1:9/plain").endswith("200")
+    said = submit("stranger", "http://127.0.0.1:9/{{db}}")
+    assert said.endswith("403") and "horse" not in said, said
+
+
 def test_the_agents_port_is_roots(agent):
     call = f"python3 /usr/share/nomad-test/call.py {HERE}"
     assert "Permission denied" not in run_as(agent, "root", call)
