@@ -9,7 +9,7 @@ struct tls_options {
     const char *ca_file;              /* who signs our peers; NULL: nobody is verified */
     const char *cert_file, *key_file; /* what we show */
     const char *min_version;          /* "tls10" … "tls13"; NULL: "tls12" */
-    const char *ciphers; /* up to TLS 1.2, standard names, commas between; NULL: OpenSSL's choice */
+    const char *ciphers; /* up to TLS 1.2, standard names, commas between; NULL: ECDHE with AEAD */
     bool prefer_server_ciphers;
 };
 

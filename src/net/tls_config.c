@@ -47,6 +47,8 @@ static int set_version(SSL_CTX *ctx, const char *name, struct err *err)
     return err_set(err, -EINVAL, "version \"%s\" is not known (tls10, tls11, tls12, tls13)", name);
 }
 
+#define DEFAULT_CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20"
+
 /* "TLS_A,TLS_B" as Go and the standards write them; OpenSSL has names of its own. */
 static int set_ciphers(SSL_CTX *ctx, const char *names, struct err *err)
 {
@@ -78,10 +80,16 @@ static int load(SSL_CTX *ctx, const struct tls_options *o, struct err *err)
         return refuse_file(err, o->key_file);
     if (!isempty(o->key_file) && SSL_CTX_check_private_key(ctx) != 1)
         return err_set(err, -EINVAL, "the key %s does not belong to %s", o->key_file, o->cert_file);
-    int r = isempty(o->ciphers) ? 0 : set_ciphers(ctx, o->ciphers, err);
+    int r = set_version(ctx, o->min_version, err);
     if (r < 0)
         return r;
-    return set_version(ctx, o->min_version, err);
+    if (!isempty(o->ciphers))
+        return set_ciphers(ctx, o->ciphers, err);
+    /* Versions before TLS 1.2 have none of the default suites, so OpenSSL's choice stays. */
+    if (SSL_CTX_get_min_proto_version(ctx) >= TLS1_2_VERSION &&
+        SSL_CTX_set_cipher_list(ctx, DEFAULT_CIPHERS) != 1)
+        return refuse(err, DEFAULT_CIPHERS, tls_error_text());
+    return 0;
 }
 
 static int context_new(const struct tls_options *o, SSL_CTX **ret, struct err *err)

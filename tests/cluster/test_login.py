@@ -174,6 +174,7 @@ def test_the_web_interface_signs_in_by_token_link_and_provider(agent):
         page.serve(f"{URL}/auth*", "at the provider")
         page.press("Sign in with web")
         page.see("at the provider")
+        assert len(re.search(r"nonce=([^&]*)", page.evaluate("location.href"))[1].split("-")) == 8
         page.open(provider(agent, "sign-in", PORT, page.evaluate("location.href")))
         page.see("web:ann@example.org")
         assert page.evaluate("location.search") == "" and page.complaints() == []

@@ -8,6 +8,7 @@ import subprocess
 import cluster
 import fleet
 import pytest
+import rpc
 from cluster import wait_until
 from conftest import need_binary
 from jobs import blocks_of, job, main_pid
@@ -233,3 +234,19 @@ def test_only_who_has_a_servers_certificate_shares_the_log(hosts, tmp_path):
     members = one.get("/v1/operator/raft/configuration")["Servers"]
     assert {s["Node"] for s in members} == {"h1.global", "h2.global"}
     assert outsider.get("/v1/status/leader") == ""
+
+
+def test_only_authenticated_ciphers_with_forward_secrecy_are_accepted(secured):
+    def is_accepted(ciphers):
+        context = secured.ca.context()
+        context.check_hostname = False
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        context.set_ciphers(ciphers)
+        try:
+            with context.wrap_socket(rpc.connect(secured.server.host, 4646)):
+                return True
+        except (ssl.SSLError, ConnectionError):
+            return False
+
+    assert is_accepted("ECDHE+AESGCM") and is_accepted("ECDHE+CHACHA20")
+    assert not is_accepted("ALL:!AESGCM:!CHACHA20")

@@ -8,15 +8,26 @@
 
 extern char **environ;
 
-static const char *const env_denylist[] = {"CONSUL_TOKEN",
-                                           "CONSUL_HTTP_TOKEN",
-                                           "VAULT_TOKEN",
-                                           "NOMAD_TOKEN",
-                                           "AWS_ACCESS_KEY_ID",
-                                           "AWS_SECRET_ACCESS_KEY",
-                                           "AWS_SESSION_TOKEN",
-                                           "GOOGLE_APPLICATION_CREDENTIALS",
-                                           NULL};
+static const char *const env_denylist[] = {
+    "AWS_ACCESS_KEY_ID",
+    "AWS_METADATA_URL",
+    "AWS_SECRET_ACCESS_KEY",
+    "AWS_SESSION_TOKEN",
+    "CONSUL_HTTP_TOKEN",
+    "CONSUL_HTTP_TOKEN_FILE",
+    "CONSUL_LICENSE",
+    "CONSUL_LICENSE_PATH",
+    "CONSUL_TOKEN",
+    "GOOGLE_APPLICATION_CREDENTIALS",
+    "GOOGLE_OAUTH_ACCESS_TOKEN",
+    "NOMAD_LICENSE",
+    "NOMAD_LICENSE_PATH",
+    "NOMAD_TOKEN",
+    "VAULT_LICENSE",
+    "VAULT_LICENSE_PATH",
+    "VAULT_TOKEN",
+    NULL,
+};
 
 void attempt_free(struct attempt *at)
 {

@@ -36,7 +36,7 @@ export async function finishSignIn() {
 
 /** @param {string} AuthMethodName */
 async function visitProvider(AuthMethodName) {
-  const ClientNonce = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  const ClientNonce = crypto.getRandomValues(new Uint32Array(8)).join("-");
   const begun = {
     AuthMethodName,
     ClientNonce,
