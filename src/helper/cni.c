@@ -68,6 +68,20 @@ const char *cni_list_name(const json_t *list)
     return text_of(list, "name");
 }
 
+static bool plugin_maps_ports(const json_t *plugin)
+{
+    return json_is_true(json_object_get(json_object_get(plugin, "capabilities"), "portMappings"));
+}
+
+bool cni_list_maps_ports(const json_t *list)
+{
+    const json_t *plugins = json_object_get(list, "plugins");
+    for (size_t i = 0; i < json_array_size(plugins); i++)
+        if (plugin_maps_ports(json_array_get(plugins, i)))
+            return true;
+    return false;
+}
+
 /* ---- records ---- */
 
 /* As the capability "portMappings" wants them. */
@@ -126,8 +140,7 @@ int cni_input(const json_t *record, size_t plugin, struct buf *ret)
         json_object_set(in, "cniVersion", json_object_get(list, "cniVersion"));
     if (result)
         json_object_set(in, "prevResult", result);
-    if (json_array_size(ports) &&
-        json_is_true(json_object_get(json_object_get(of, "capabilities"), "portMappings")))
+    if (json_array_size(ports) && plugin_maps_ports(of))
         json_object_set_new(in, "runtimeConfig", json_pack("{s:O}", "portMappings", ports));
     return json_dump_callback(in, add_text, ret, JSON_COMPACT) < 0 || ret->failed ? -ENOMEM : 0;
 }

@@ -24,6 +24,8 @@ bool cni_name_is_valid(const char *name);
  * is a file's name. -EINVAL */
 int cni_list_read(struct str text, json_t **ret, struct err *err);
 const char *cni_list_name(const json_t *list);
+/* Returns whether a plugin of the list has the capability "portMappings". */
+bool cni_list_maps_ports(const json_t *list);
 
 /* NULL: memory is short. Takes a reference of the list. */
 json_t *cni_record_new(json_t *list, const struct helper_request *q);

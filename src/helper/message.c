@@ -16,6 +16,7 @@ static const struct field port_fields[] = {
     F(1, address, "Address", NULL, FT_STR, N),
     F(2, host, "Host", NULL, FT_INT, N),
     F(3, inside, "Inside", NULL, FT_INT, N),
+    F(4, overrides_listener, "OverridesListener", NULL, FT_BOOL, N),
 };
 static SCHEMA(port_of_schema, "HelperPort", port_fields);
 #undef S
@@ -27,6 +28,7 @@ static const struct field network_fields[] = {
     F(3, address6, "AddressIPv6", NULL, FT_STR, N),
     F(4, ports, "Ports", NULL, FT_OBJS, N, .sub = &port_of_schema),
     F(5, process, "Process", NULL, FT_INT, N),
+    F(6, withdrawn, "Withdrawn", NULL, FT_OBJS, N, .sub = &port_of_schema),
 };
 static SCHEMA(network_schema, "HelperNetwork", network_fields);
 #undef S
@@ -127,6 +129,8 @@ static int check_network(const struct helper_network *n, struct err *err)
     int r = 0;
     for (size_t i = 0; r == 0 && i < n->ports.n; i++)
         r = check_port(n->ports.items[i], err);
+    for (size_t i = 0; r == 0 && i < n->withdrawn.n; i++)
+        r = check_port(n->withdrawn.items[i], err);
     return r;
 }
 
@@ -181,6 +185,8 @@ static int check(const struct helper_request *q, struct err *err)
         return err_set(err, -EINVAL, "this helper does not know request %d", q->verb);
     if (q->verb == HELPER_HIDE || q->verb == HELPER_SHOW)
         return check_directories(q, err);
+    if (q->directories.n)
+        return err_set(err, -EINVAL, "request \"%s\" takes no directories", verbs[q->verb]);
     if (q->verb == HELPER_LIMIT)
         return check_volume(q->volume, err);
     if ((one && q->networks.n != 1) || q->networks.n > HELPER_NETWORKS_MAX)

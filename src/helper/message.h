@@ -30,12 +30,14 @@ enum helper_verb {
 struct helper_port {
     const char *address; /* of the host; "": all of them */
     int64_t host, inside;
+    bool overrides_listener; /* The port is mapped even if a program on the host listens on it. */
 };
 struct helper_network {
     struct uuid alloc;
     int64_t process;                /* HELPER_ADD: whose namespace it is; 0: one is made */
     const char *address, *address6; /* HELPER_KEEP: as they were answered */
     struct objs ports;              /* helper_port */
+    struct objs withdrawn;          /* HELPER_KEEP unmaps these ports (helper_port). */
 };
 struct helper_bridge {
     const char *name, *subnet, *subnet6; /* "172.26.64.0/20"; subnet6 "": IPv4 alone */

@@ -14,6 +14,7 @@
 #include "helper/doors.h"
 #include "helper/forwarding.h"
 #include "helper/links.h"
+#include "helper/listeners.h"
 #include "helper/netns.h"
 #include "helper/nft.h"
 #include "helper/plugins.h"
@@ -128,10 +129,10 @@ static void close_port(struct networks *n, const char *table, const struct helpe
 }
 
 /* Another allocation may have them by now, unless `all` of them are to be closed. */
-static void close_ports(struct networks *n, const char *table, const struct helper_network *w,
+static void close_ports(struct networks *n, const char *table, const struct objs *ports,
                         const struct address *at, bool all)
 {
-    OBJS_FOR (const struct helper_port, p, w->ports) {
+    OBJS_FOR (const struct helper_port, p, *ports) {
         close_port(n, table, p, 4, all ? NULL : at->ip);
         if (*at->ip6)
             close_port(n, table, p, 6, all ? NULL : at->ip6);
@@ -146,7 +147,8 @@ static int open_ports(struct networks *n, const char *table, const struct helper
     int r = run(n, &add, err);
     if (r != -EEXIST)
         return r;
-    close_ports(n, table, w, at, true); /* left by one that is gone: servers give a port once */
+    /* The mapping is a leftover, because the agent maps a port for one allocation at a time. */
+    close_ports(n, table, &w->ports, at, true);
     return run(n, &add, err);
 }
 
@@ -198,7 +200,9 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
     struct nl_sock *in = NULL;
     struct address at = {0};
     struct bridge b;
-    int r = q->bridge ? ensure_bridge(n, q->bridge, &b, err) : 0;
+    int r = q->bridge ? listeners_check(w, NULL, err) : 0;
+    if (r == 0 && q->bridge)
+        r = ensure_bridge(n, q->bridge, &b, err);
     if (r == 0)
         r = netns_open(n->dir, &w->alloc, (int)w->process, &ns, err);
     if (r == 0)
@@ -220,6 +224,7 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
 
 static int disconnect(struct networks *n, const struct helper_request *q, int ns, struct err *err)
 {
+    const struct helper_network *w = q->networks.items[0];
     char ip[INET_ADDRSTRLEN];
     struct nl_sock *in = NULL;
     struct subnet subnet;
@@ -230,7 +235,8 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
     if (q->bridge && links_find(n->host, in, ip) &&
         subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, NULL) == 0) {
         subnet_address(&subnet, ip, &at);
-        close_ports(n, rules_table_of(q->bridge->name).z, q->networks.items[0], &at, false);
+        close_ports(n, rules_table_of(q->bridge->name).z, &w->ports, &at, false);
+        close_ports(n, rules_table_of(q->bridge->name).z, &w->withdrawn, &at, false);
     }
     r = links_remove(in, err);
     nl_socket_free(in);
@@ -336,13 +342,31 @@ static int keep_one(struct networks *n, const struct bridge *b, const struct hel
 {
     struct address at;
     subnet_address(&b->subnet, w->address, &at);
+    close_ports(n, b->table.z, &w->withdrawn, &at, false);
     int r = links_attach(n->host, b->index, link_name_of(at.ip).z, err);
     return r < 0 ? r : open_ports(n, b->table.z, w, &at, err);
 }
 
+/* The mapping of a running allocation stays. Otherwise any user of the host could take its traffic
+ * by listening on the port. */
+static void warn_of_late_listener(const struct helper_request *q, struct arena *a)
+{
+    struct helper_network all = {0};
+    int64_t port;
+    OBJS_FOR (const struct helper_network, w, q->networks)
+        OBJS_FOR (struct helper_port, p, w->ports)
+            if (objs_add(a, &all.ports, p) < 0)
+                return;
+    if (listeners_check(&all, &port, NULL) == -EADDRINUSE)
+        log_warn("helper",
+                 "port %lld stays mapped to a running allocation, so the program that listens on "
+                 "it on the host receives no traffic",
+                 (long long)port);
+}
+
 /* One that cannot be mended keeps no other from it. */
-static int keep(struct networks *n, const struct helper_request *q, struct helper_answer *ret,
-                struct err *err)
+static int keep(struct networks *n, const struct helper_request *q, struct arena *a,
+                struct helper_answer *ret, struct err *err)
 {
     struct bridge b;
     int r = ensure_bridge(n, q->bridge, &b, err);
@@ -353,6 +377,7 @@ static int keep(struct networks *n, const struct helper_request *q, struct helpe
         if (keep_one(n, &b, w, &one) < 0)
             log_warn("helper", "network of allocation %s: %s", UUID_Z(&w->alloc), one.text);
     }
+    warn_of_late_listener(q, a);
     return r;
 }
 
@@ -403,7 +428,7 @@ int networks_do(struct networks *n, const struct helper_request *q, struct arena
     case HELPER_LIST:
         return list(n, q, a, ret, err);
     case HELPER_KEEP:
-        return keep(n, q, ret, err);
+        return keep(n, q, a, ret, err);
     case HELPER_CLEAR:
         return clear(n, q, a, ret, err);
     case HELPER_HIDE:

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "helper/cni_dir.h"
 #include "helper/links.h"
+#include "helper/listeners.h"
 
 #define PATIENCE (25 * NSEC_SEC) /* for a request: the agent's is 30 seconds */
 
@@ -200,6 +201,8 @@ static int connect_to(struct job *j, const struct helper_request *q, ino_t ns, s
         j->record = cni_record_new(list, q);
     if (r == 0 && j->record)
         (void)give_up(j);
+    if (r == 0 && cni_list_maps_ports(list))
+        r = listeners_check(q->networks.items[0], NULL, err);
     if (r == 0)
         r = run_all(j, list, q, ns, err);
     if (r < 0 && j->record)

@@ -194,6 +194,17 @@ static void directories_of_tasks_are_checked(void **state unused_arg)
     assert_int_equal(read_back(&q), -EINVAL);
 }
 
+/* The helper acts on the directories of any request that has some. */
+static void no_other_request_carries_unchecked_directories(void **state unused_arg)
+{
+    void *directories[] = {&(struct helper_directory){.base = "relative", .path = "/x"}};
+    void *networks[] = {&(struct helper_network){.alloc = {{1}}}};
+    struct helper_request q = {.verb = HELPER_REMOVE, .networks = {networks, 1}};
+    assert_int_equal(read_back(&q), 0);
+    q.directories = (struct objs){directories, 1};
+    assert_int_equal(read_back(&q), -EINVAL);
+}
+
 static void a_volume_is_checked(void **state unused_arg)
 {
     static const struct helper_volume good = {"/srv/volumes", "1", 0x40000001, 1 << 20, true};
@@ -222,6 +233,7 @@ int main(void)
         cmocka_unit_test(elements_are_read_back),
         cmocka_unit_test(forwarding_is_closed_only_where_we_opened_it),
         cmocka_unit_test(a_request_is_checked),
+        cmocka_unit_test(no_other_request_carries_unchecked_directories),
         cmocka_unit_test(a_volume_is_checked),
         cmocka_unit_test(directories_of_tasks_are_checked),
     };

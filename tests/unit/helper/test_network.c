@@ -271,6 +271,64 @@ static void no_allocation_reaches_the_loopback_of_the_host(void **state unused_a
     ask(HELPER_REMOVE, &bridge, one);
 }
 
+static int listen_on_host(int type, const char *ip, uint16_t port)
+{
+    bool six = strchr(ip, ':');
+    struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 at = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    int s = socket(six ? AF_INET6 : AF_INET, type | SOCK_CLOEXEC, 0);
+    inet_pton(six ? AF_INET6 : AF_INET, ip, six ? (void *)&at.sin6_addr : &four.sin_addr);
+    assert_int_equal(bind(s, six ? (void *)&at : (void *)&four, six ? sizeof(at) : sizeof(four)),
+                     0);
+    assert_true(type == SOCK_DGRAM || listen(s, 1) == 0);
+    return s;
+}
+
+static void a_listener_of_the_host_is_not_mapped_over(void **state unused_arg)
+{
+    static const struct {
+        int type;
+        const char *listener, *mapped;
+        int error;
+    } rows[] = {
+        {SOCK_STREAM, "127.0.0.53", NULL, -EADDRINUSE},
+        {SOCK_DGRAM, "0.0.0.0", NULL, -EADDRINUSE},
+        {SOCK_STREAM, "::", NULL, -EADDRINUSE},
+        {SOCK_DGRAM, "::1", NULL, -EADDRINUSE},
+        {SOCK_STREAM, "0.0.0.0", "127.0.0.2", -EADDRINUSE},
+        {SOCK_DGRAM, "::", "127.0.0.2", -EADDRINUSE},
+        {SOCK_STREAM, "::ffff:127.0.0.2", "127.0.0.2", -EADDRINUSE},
+        {SOCK_STREAM, "127.0.0.1", "127.0.0.2", 0},
+        {SOCK_STREAM, "0.0.0.0", "fd00:a110:c8::1", 0},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct helper_network *one = network(1, 7100, 80);
+        struct helper_port *p = one->ports.items[0];
+        int s = listen_on_host(rows[i].type, rows[i].listener, 7100);
+        p->address = rows[i].mapped;
+        assert_int_equal(ask(HELPER_ADD, &bridge, one).error, rows[i].error);
+        p->overrides_listener = true;
+        assert_int_equal(ask(HELPER_ADD, &bridge, one).error, 0);
+        ask(HELPER_REMOVE, &bridge, one);
+        close(s);
+    }
+}
+
+static void a_withdrawn_port_is_unmapped(void **state unused_arg)
+{
+    struct helper_network *one = network(1, 20080, 80);
+    one->address = ask(HELPER_ADD, &bridge, one).address;
+    pid_t server = serve(one, 80, 'x');
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 'x');
+    one->withdrawn = one->ports;
+    one->ports = (struct objs){0};
+    assert_int_equal(ask(HELPER_KEEP, &bridge, one).error, 0);
+    assert_int_equal(call(NULL, "127.0.0.1", 20080), 0);
+    assert_int_equal(call(NULL, one->address, 80), 'x');
+    end(server);
+    ask(HELPER_REMOVE, &bridge, one);
+}
+
 static void a_machine_is_left_as_it_was(void **state unused_arg)
 {
     struct helper_network *one = network(1, 20080, 80);
@@ -324,6 +382,8 @@ int main(void)
         cmocka_unit_test(who_may_drop_packets_is_named),
         cmocka_unit_test(a_port_of_the_dead_is_taken_over),
         cmocka_unit_test(no_allocation_reaches_the_loopback_of_the_host),
+        cmocka_unit_test(a_listener_of_the_host_is_not_mapped_over),
+        cmocka_unit_test(a_withdrawn_port_is_unmapped),
         cmocka_unit_test(a_machine_is_left_as_it_was),
         cmocka_unit_test(without_a_bridge_there_is_a_loopback),
     };
