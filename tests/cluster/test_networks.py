@@ -7,7 +7,7 @@ import pytest
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
 from dockerd import containers, docker_host
-from jobs import CONFIG, ready, restart_hard
+from jobs import CONFIG, NO_RETRY, events, ready, restart_hard
 from test_checks import check, wait_status
 
 SERVER = """
@@ -276,6 +276,45 @@ def test_plugins_make_a_network(docked):
     host.run("rm", "/run/moody")
     wait_until(lambda: not left(host), what="nothing of the networks")
     assert not host.run("sh", "-c", "ls /var/lib/cni/networks/own | grep ^10 || true").stdout
+
+
+PUBLISHED = """
+job "published" {
+  group "g" {
+    network {
+      port "http" { static = 7001 }
+    }
+    task "t" {
+      driver = "docker"
+      config {
+        image   = "box:1"
+        command = "/bin/sleep"
+        args    = ["100000"]
+        ports   = ["http"]
+      }
+    }
+  }
+}
+"""
+
+
+def test_plugins_and_dockerd_leave_a_port_of_the_host_alone(docked):
+    agent, host = docked, docked.host
+    host.start_unit("daemon", "/usr/bin/python3", "-m", "http.server", "7001")
+    wait_until(lambda: fetch(host, "127.0.0.1", 7001), what="the host's server")
+    plugged = JOB.replace('"bridge"', '"cni/own"').replace("to = 8080", "static = 7001")
+    plugged %= {"name": "mapped", "count": 1, "driver": "exec"}
+    for name, text, reason in (
+        ("mapped", plugged, "override_host_ports"),
+        ("published", PUBLISHED, ":7001: bind: address"),
+    ):
+        agent.run_job(text.replace("task", NO_RETRY + "task", 1))
+        (failed,) = agent.wait_allocs(name, "failed")
+        said = [event["DisplayMessage"] for event in events(agent, failed)]
+        assert reason in str(said), said
+        agent.cli("job", "stop", "-purge", "-detach", name)
+    assert "Directory listing" in fetch(host, "127.0.0.1", 7001)[0]
+    wait_until(lambda: not left(host) and not containers(host), what="nothing of them")
 
 
 def test_the_words_of_a_plugin_reach_the_user(docked):

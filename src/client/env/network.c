@@ -44,14 +44,71 @@ const char *network_mode_of(const struct task_group *g)
     return w && !isempty(w->mode) ? w->mode : "host";
 }
 
+bool network_is_hosts(const struct task_group *g, const struct task *t)
+{
+    const struct driver *d = driver_find(t->driver);
+    const struct val *mode = val_get(t->config, str_of("network_mode"));
+    if (!d || !d->network)
+        return streq(network_mode_of(g), "host");
+    return mode && mode->type == VAL_STR && str_eqz(mode->s, "host");
+}
+
 bool network_has_files(const struct task_group *g)
 {
     const struct network_resource *w = g && g->networks.n ? g->networks.items[0] : NULL;
     return w && (w->dns || !streq(network_mode_of(g), "host"));
 }
 
+const char *network_agent_port_setting(const struct client_config *cf, int64_t port)
+{
+    return port <= 0                      ? NULL
+           : port == cf->agent_ports.http ? "ports.http"
+           : port == cf->agent_ports.rpc  ? "ports.rpc"
+           : port == cf->agent_ports.serf ? "ports.serf"
+                                          : NULL;
+}
+
+static int add_task_ports(struct arena *a, const struct network_resource *w, struct objs *ret)
+{
+    const struct objs *lists[] = {&w->reserved_ports, &w->dynamic_ports};
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        OBJS_FOR (const struct port, p, *lists[i]) {
+            const struct port_mapping m = {p->label, w->ip, p->value, p->to};
+            struct port_mapping *copy = arena_memdup(a, &m, sizeof(m));
+            if (!copy || objs_add(a, ret, copy) < 0)
+                return -ENOMEM;
+        }
+    return 0;
+}
+
+int network_host_ports(struct arena *a, const struct allocation *alloc, struct objs *ret)
+{
+    const struct allocated_resources *res = alloc->resources;
+    int r = 0;
+    for (size_t i = 0; r == 0 && res && res->shared && i < res->shared->ports.n; i++)
+        r = objs_add(a, ret, res->shared->ports.items[i]);
+    for (size_t i = 0; res && i < res->tasks.n; i++) {
+        const struct allocated_task *t = res->tasks.items[i].value;
+        for (size_t k = 0; r == 0 && k < t->networks.n; k++)
+            r = add_task_ports(a, t->networks.items[k], ret);
+    }
+    return r;
+}
+
+/* The configuration allows blanks between the ranges, which ranges_have() does not. */
+static bool overrides_listener(const struct client_config *cf, struct arena *a, int64_t port)
+{
+    for (const char *p = nonull(cf->override_host_ports); *(p += strspn(p, ", "));) {
+        size_t n = strcspn(p, ", ");
+        if (ranges_have(arena_strndup(a, p, n), (uint64_t)port) > 0)
+            return true;
+        p += n;
+    }
+    return false;
+}
+
 /* Nomad's rule: on all of the host's, unless its configuration tells networks apart. */
-static const char *address_of(const struct client_config *cf, const struct port_mapping *m)
+const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m)
 {
     return cf->host_networks.n ? m->host_ip : NULL;
 }
@@ -67,10 +124,12 @@ struct helper_network *network_of(const struct client_config *cf, struct arena *
     for (size_t i = 0; r && r->shared && i < r->shared->ports.n; i++) {
         const struct port_mapping *m = r->shared->ports.items[i];
         struct helper_port *p = arena_new_of(a, struct helper_port);
-        if (!p || objs_add(a, &w->ports, p) < 0)
+        struct objs *list = network_agent_port_setting(cf, m->value) ? &w->withdrawn : &w->ports;
+        if (!p || objs_add(a, list, p) < 0)
             return NULL;
-        *p = (struct helper_port){arena_strdup(a, address_of(cf, m)), m->value,
-                                  m->to > 0 ? m->to : m->value};
+        *p =
+            (struct helper_port){arena_strdup(a, network_mapped_address(cf, m)), m->value,
+                                 m->to > 0 ? m->to : m->value, overrides_listener(cf, a, m->value)};
     }
     return w;
 }

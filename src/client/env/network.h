@@ -16,6 +16,9 @@ struct task_network *task_network_free(struct task_network *n); /* accepts NULL,
 
 /* Of the group's network; "host" if it says nothing. */
 const char *network_mode_of(const struct task_group *g);
+/* Returns whether the task runs in the host's network namespace. A container does so only if its
+ * `network_mode` is "host", whatever the mode of its group is. */
+bool network_is_hosts(const struct task_group *g, const struct task *t);
 /* Do its tasks see files of their own, "hosts" and "resolv.conf" in <run_dir>/etc/<allocation>? */
 bool network_has_files(const struct task_group *g);
 int network_files_make(const struct client_env *env, const struct uuid *alloc,
@@ -24,6 +27,14 @@ void network_files_remove(const struct client_env *env, const struct uuid *alloc
 /* With a bridge, and the ports of `alloc` mapped to it. In `a`; -ENOMEM. */
 int network_request(const struct client_env *env, struct arena *a, const struct allocation *alloc,
                     enum helper_verb verb, struct helper_request *ret);
+/* Returns the setting that gives this port to the agent, such as "ports.http", or NULL. */
+const char *network_agent_port_setting(const struct client_config *cf, int64_t port);
+/* Returns the one address of the host on which the port is mapped, or NULL for all addresses. */
+const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m);
+/* Adds a port_mapping for each host port of the allocation, including those of single tasks. */
+int network_host_ports(struct arena *a, const struct allocation *alloc, struct objs *ret);
+/* Returns the allocation's network as the helper needs it, or NULL if memory is short. The agent's
+ * own ports are in `withdrawn` instead of `ports`. */
 struct helper_network *network_of(const struct client_config *cf, struct arena *a,
                                   const struct allocation *alloc);
 

@@ -9,6 +9,8 @@
 #include "systemd/socket_unit.h"
 
 #define KEEP_EVERY_MS 2000
+/* A request beyond HELPER_MESSAGE_MAX would restore none of its networks. */
+#define KEEP_PORTS_MAX 1000
 #define SWEEP_EVERY 30 /* looks */
 #define SWEEP_MIN_MS 1000
 #define SWEEP_MAX_MS 60000
@@ -157,13 +159,23 @@ static void on_restored(struct client_env *env, struct network_ask *ask)
         above(env)->networks.state = 0; /* all again */
 }
 
+static size_t count_ports(const struct alloc_runner *ar)
+{
+    const struct allocated_resources *r = ar->home.alloc->resources;
+    return r && r->shared ? r->shared->ports.n : 0;
+}
+
 static void restore_all(struct client *c)
 {
     struct network_ask *ask = NULL;
+    size_t ports = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (!is_kept(ar))
             continue;
+        if (ask && ports + count_ports(ar) > KEEP_PORTS_MAX)
+            send_ask(c, take_ptr(ask));
+        ports = (ask ? ports : 0) + count_ports(ar);
         if (!ask && !(ask = ask_new(c, HELPER_KEEP, on_restored)))
             return;
         if (add_network(ask, ar) < 0 || ask->q.networks.n == HELPER_NETWORKS_MAX) {

@@ -111,6 +111,28 @@ static void fill_identity(const struct client *c, struct node *n)
     n->gc_volumes = cf->gc_volumes;
 }
 
+/* The scheduler treats the agent's ports like those in client.reserved.reserved_ports. */
+static int reserve_agent_ports(const struct client_config *cf, struct arena *a, struct node *n)
+{
+    const int64_t ports[] = {cf->agent_ports.http, cf->agent_ports.rpc, cf->agent_ports.serf};
+    cleanup_buf struct buf list = {0};
+    if (n->reserved && n->reserved->networks)
+        buf_addz(&list, nonull(n->reserved->networks->host_ports));
+    size_t configured = list.n;
+    for (size_t i = 0; i < ARRAY_LEN(ports); i++)
+        if (ports[i] > 0)
+            buf_printf(&list, "%s%lld", list.n ? "," : "", (long long)ports[i]);
+    if (list.failed || list.n == configured)
+        return list.failed ? -ENOMEM : 0;
+    struct reserved_resources *r = n->reserved
+                                       ? model_copy(&reserved_resources_schema, a, n->reserved)
+                                       : model_new(&reserved_resources_schema, a);
+    if (!r || (!r->networks && !(r->networks = model_new(&reserved_networks_schema, a))))
+        return -ENOMEM;
+    n->reserved = r;
+    return (r->networks->host_ports = arena_strdup(a, list.p)) ? 0 : -ENOMEM;
+}
+
 /* Identity, and what the machine is made of. */
 static int build_lasting(struct client *c, const struct fingerprint_input *in, struct err *err)
 {
@@ -119,7 +141,9 @@ static int build_lasting(struct client *c, const struct fingerprint_input *in, s
     if (!n)
         return -ENOMEM;
     fill_identity(c, n);
-    int r = fingerprint_run(in, false, a, n, err);
+    int r = reserve_agent_ports(&c->env.config, a, n);
+    if (r == 0)
+        r = fingerprint_run(in, false, a, n, err);
     if (r < 0)
         return r;
     if (n->resources && c->env.config.min_dynamic_port)
