@@ -31,6 +31,8 @@ void validate_vault(struct findings *f, const struct task *t)
     if (n > CLUSTER_MAX_LEN || v->cluster[n])
         find(f, "vault: the name of a cluster has 1 to %d letters, digits, '-' and '_', not \"%s\"",
              CLUSTER_MAX_LEN, v->cluster);
+    if (has_prefix(nonull(v->role), ".") || strpbrk(nonull(v->role), "/\\?#%"))
+        find(f, "vault: role must be a name, not a path: \"%s\"", v->role);
     bool signal = streq(v->change_mode, "signal");
     if (!signal && !streq(v->change_mode, "noop") && !streq(v->change_mode, "restart"))
         find(f, "vault: change_mode must be noop, signal or restart, not \"%s\"", v->change_mode);

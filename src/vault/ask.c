@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vault/ask.h"
 
+#include <curl/curl.h>
 #include <errno.h>
 
+#include "base/name.h"
 #include "model/json.h"
 
 const struct vault_ask vault_ask_renew_token = {"POST", "/v1/auth/token/renew-self", {"{}", 2}},
@@ -37,6 +39,8 @@ int vault_ask_token(struct arena *a, const char *role, const struct strs *polici
 {
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
+    if (!isempty(role) && (*role == '.' || !name_is_valid(str_of(role), "._-")))
+        return -EINVAL;
     jw_obj_begin(&w);
     if (policies->n) {
         jw_key(&w, "policies");
@@ -88,6 +92,43 @@ static struct str bare(const char *path, const char **ret_query)
     while (n && strchr(" \t\r\n/", path[n - 1]))
         n--;
     return str_n(path, n);
+}
+
+/* Appends the path as Vault's router sees it, with a slash before and after each part. */
+static void add_decoded(struct buf *b, struct str path)
+{
+    char *decoded = path.n ? curl_easy_unescape(NULL, path.p, (int)path.n, NULL) : NULL;
+    b->failed |= path.n && !decoded;
+    buf_printf(b, "/%s", nonull(decoded));
+    while (!b->failed && b->n && b->p[b->n - 1] == '/')
+        b->n--;
+    buf_addz(b, "/");
+    curl_free(decoded);
+}
+
+/* libcurl, a proxy or Vault would resolve these parts and arrive at another endpoint. */
+static bool has_dot_part(struct str path)
+{
+    cleanup_buf struct buf b = {0};
+    add_decoded(&b, path);
+    return b.failed || strstr(b.p, "/./") || strstr(b.p, "/../");
+}
+
+bool vault_namespace_is_valid(const char *ns)
+{
+    for (const char *p = nonull(ns); *p; p++)
+        if ((unsigned char)*p <= ' ' || strchr("?#%", *p))
+            return false;
+    return !has_dot_part(str_of(nonull(ns)));
+}
+
+bool vault_path_is_login(const char *ns, const char *path)
+{
+    cleanup_buf struct buf b = {0};
+    const char *query;
+    add_decoded(&b, str_of(nonull(ns)));
+    add_decoded(&b, bare(path, &query));
+    return b.failed || (strstr(b.p, "/auth/") && has_suffix(b.p, "/login/"));
 }
 
 int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret)
@@ -191,6 +232,9 @@ int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
     struct str name = bare(path, &query);
     if (!name.n)
         return err_set(err, -EINVAL, "the path of a secret is empty");
+    if (has_dot_part(name))
+        return err_set(err, -EINVAL,
+                       "the path of a secret may not have the parts \".\" and \"..\"");
     buf_addz(&b, "/v1/");
     add_secret_path(&b, name, verb, m);
     if (verb == VAULT_READ && *query) {

@@ -17,10 +17,15 @@ struct vault_ask {
 /* By a signed identity; role "": the method's default one. All: -ENOMEM. */
 int vault_ask_login(struct arena *a, const char *method_path, const char *role, const char *jwt,
                     struct vault_ask *ret);
-/* One below the asker's own token; role "" and no policies: as that. */
+/* One below the asker's own token; role "" and no policies: as that. The role becomes part of the
+ * path, so one that is not a name is refused with -EINVAL. */
 int vault_ask_token(struct arena *a, const char *role, const struct strs *policies,
                     struct vault_ask *ret);
 extern const struct vault_ask vault_ask_renew_token, vault_ask_revoke_token; /* the asker's own */
+
+/* Returns whether the text can be sent as a namespace, which Vault puts in front of the path. NULL
+ * and "" are valid. */
+bool vault_namespace_is_valid(const char *ns);
 
 /* ---- secrets ---- */
 
@@ -35,10 +40,13 @@ int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret);
 struct vault_mount vault_mount_of(struct val answer);
 /* path: as templates have it, with a query (`kv/x?version=2`) for VAULT_READ; `data/` and
  * `metadata/` of a KV store with versions are added where they are missing. pairs: "key=value" to
- * write. -EINVAL with text: one is no such pair. */
+ * write. -EINVAL with text: one is no such pair, or the path has a part "." or "..". */
 int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
                      const struct vault_mount *m, const struct strs *pairs, struct vault_ask *ret,
                      struct err *err);
+/* Returns whether a write to this path of a template logs in at an auth method. `ns` may be NULL.
+ */
+bool vault_path_is_login(const char *ns, const char *path);
 int vault_ask_renew_lease(struct arena *a, const char *lease_id, struct vault_ask *ret);
 
 /* ---- answers ---- */

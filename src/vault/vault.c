@@ -18,6 +18,7 @@ static int copy_config(struct arena *a, const struct vault_config *from, struct 
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         if (!(*texts[i] = arena_strdup(a, nonull(*texts[i]))))
             return -ENOMEM;
+    to->has_client_certificate = !isempty(from->there.cert_file);
     to->there = (struct remote_config){0}; /* the remote has its own */
     return 0;
 }

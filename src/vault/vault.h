@@ -7,8 +7,9 @@
 struct vault_config {
     const char *name; /* of the cluster */
     const char *ns, *role, *method_path;
-    const char *token;          /* by which those of tasks are made; NULL or "": by identities */
-    struct remote_config there; /* `address` is set */
+    const char *token;           /* by which those of tasks are made; NULL or "": by identities */
+    bool has_client_certificate; /* vaults_new() sets this from `there`. */
+    struct remote_config there;  /* `address` is set */
 };
 
 struct vaults;

@@ -285,6 +285,19 @@ static int read_key(struct secret_watch *s, const char *key, struct err *err)
                             &s->pairs, &q, err);
 }
 
+/* Every request carries the agent's client certificate, for which Vault's auth method "cert" would
+ * hand the template a token. The path does not show the type of a method. */
+static int check_login(const struct secret_watch *s, const char *ns, struct err *err)
+{
+    bool writes = s->pairs.n || s->what == A_CERTIFICATE;
+    if (!writes || !vault_config_of(s->vault)->has_client_certificate ||
+        !vault_path_is_login(ns, s->path))
+        return 0;
+    return err_set(err, -EPERM,
+                   "a template may not log in to Vault while the agent presents a client "
+                   "certificate there (vault.cert_file)");
+}
+
 static int begin(struct template_watch *w, struct err *err)
 {
     const struct vault_access *access = template_watch_asker(w)->task->vault;
@@ -300,6 +313,8 @@ static int begin(struct template_watch *w, struct err *err)
     *s = (struct secret_watch){
         .of = w, .vault = vault, .arena = arena_new(0), .timer = env_timer_new(w->place->env, s)};
     int r = s->arena && s->timer ? read_key(s, w->key, err) : -ENOMEM;
+    if (r == 0)
+        r = check_login(s, access->ns, err);
     if (r < 0) {
         secret_watch_free(s);
         return r;

@@ -193,8 +193,12 @@ static int ask_for_new(struct task_vault *t, struct arena *a, struct err *err)
     char name[200];
     struct vault_ask q;
     int r;
+    if (!vault_namespace_is_valid(v->ns))
+        return err_set(err, -EINVAL, "\"%s\" is not the name of a namespace", v->ns);
     if (!isempty(cf->token)) {
         r = vault_ask_token(a, role, &v->policies, &q);
+        if (r == -EINVAL)
+            return err_set(err, r, "\"%s\" is not the name of a role", role);
         return r < 0 ? r : vault_send(t->vault, &q, cf->token, v->ns, on_token, t, &t->call);
     }
     snprintf(name, sizeof(name), IDENTITY_VAULT "%s", v->cluster);

@@ -31,6 +31,13 @@ struct vault *vaults_find(const struct vaults *all unused_arg, const char *clust
     return streq(cluster, "default") ? (struct vault *)&seen : NULL;
 }
 
+static struct vault_config config;
+
+const struct vault_config *vault_config_of(const struct vault *v unused_arg)
+{
+    return &config;
+}
+
 int vault_send(struct vault *v unused_arg, const struct vault_ask *q, const char *token,
                const char *ns unused_arg, remote_answer_cb answer, void *user,
                struct remote_call **ret unused_arg)
@@ -285,6 +292,34 @@ static void what_no_try_would_mend_fails_at_once(void **state)
     assert_null(strstr(err.text, "hidden"));
 }
 
+static int try_key(const char *key, const char *ns, struct err *err)
+{
+    struct template_watch w = {.place = &place, .key = key};
+    who = (struct template_asker){
+        .alloc = &(struct allocation){0}, .task = &task, .tokens = &all_tokens};
+    access_block.ns = ns;
+    int r = template_source_vault.begin(&w, err);
+    if (r == 0)
+        template_source_vault.end(&w);
+    access_block.ns = NULL;
+    return r;
+}
+
+static void a_template_does_not_log_in_with_the_agents_certificate(void **state)
+{
+    struct err err = {0};
+    assert_int_equal(try_key("secret auth/cert/login name=web", NULL, &err), 0);
+    config.has_client_certificate = true;
+    assert_int_equal(try_key("secret auth/cert/login name=web", NULL, &err), -EPERM);
+    assert_non_null(strstr(err.text, "vault.cert_file"));
+    assert_int_equal(try_key("pkiCert /team/%61uth/a/b/%6cogin%2f?x", NULL, &err), -EPERM);
+    assert_int_equal(try_key("secret cert/login name=web", "auth", &err), -EPERM);
+    assert_int_equal(try_key("secret kv/auth/login", NULL, &err), 0);
+    assert_int_equal(try_key("secret kv/login a=b", NULL, &err), 0);
+    assert_int_equal(try_key("secret auth/token/create ttl=1h", NULL, &err), 0);
+    config.has_client_certificate = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -293,6 +328,7 @@ int main(void)
         cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
         cmocka_unit_test(what_is_missing_is_said_and_looked_for),
         cmocka_unit_test(names_and_certificates_are_answers_too),
+        cmocka_unit_test(a_template_does_not_log_in_with_the_agents_certificate),
         cmocka_unit_test(what_no_try_would_mend_fails_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

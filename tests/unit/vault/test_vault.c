@@ -38,6 +38,45 @@ static void a_token_of_the_node_makes_those_of_tasks(void **state)
     assert_string_equal(q.path, "/v1/auth/token/create");
 }
 
+static void a_role_is_a_name(void **state)
+{
+    static const char *const roles[] = {"../../../sys/seal",
+                                        "x/../../create-orphan",
+                                        "..",
+                                        ".",
+                                        "%2e%2e%2fcreate",
+                                        "x?y=z",
+                                        "x#",
+                                        "x y"};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct vault_ask q;
+    for (size_t i = 0; i < ARRAY_LEN(roles); i++)
+        assert_int_equal(vault_ask_token(a, roles[i], &(struct strs){0}, &q), -EINVAL);
+    assert_int_equal(vault_ask_token(a, "Web_1.eu-west", &(struct strs){0}, &q), 0);
+}
+
+static void a_namespace_is_a_plain_path(void **state)
+{
+    static const char *const wrong[] = {"..", "a/../b", "a\r\n", " ", "sys/seal?", "a%2f"};
+    for (size_t i = 0; i < ARRAY_LEN(wrong); i++)
+        assert_false(vault_namespace_is_valid(wrong[i]));
+    assert_true(vault_namespace_is_valid(NULL) && vault_namespace_is_valid("/admin/team-1.eu/"));
+}
+
+static void the_path_of_a_secret_stays_below_the_api(void **state)
+{
+    static const char *const paths[] = {"../x",        "kv/../../x", "kv/..",
+                                        "kv/%2e%2E/x", "kv%2f../x",  "kv/./x"};
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct vault_mount m = {0};
+    const struct strs none = {0};
+    struct vault_ask q;
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        assert_int_equal(vault_ask_secret(a, VAULT_READ, paths[i], &m, &none, &q, NULL), -EINVAL);
+    assert_int_equal(vault_ask_secret(a, VAULT_READ, "kv/.a/b../...?x=/../", &m, &none, &q, NULL),
+                     0);
+}
+
 /* Values: consul-template 0.42.1. */
 static void paths_of_a_store_with_versions_get_their_part(void **state)
 {
@@ -216,6 +255,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_task_signs_in_with_its_identity),
         cmocka_unit_test(a_token_of_the_node_makes_those_of_tasks),
+        cmocka_unit_test(a_role_is_a_name),
+        cmocka_unit_test(a_namespace_is_a_plain_path),
+        cmocka_unit_test(the_path_of_a_secret_stays_below_the_api),
         cmocka_unit_test(paths_of_a_store_with_versions_get_their_part),
         cmocka_unit_test(what_is_written_is_in_pairs),
         cmocka_unit_test(a_mount_says_whether_it_has_versions),
