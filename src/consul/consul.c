@@ -64,6 +64,19 @@ int consul_ask(struct consul *c, const char *method, const char *path, struct st
     return consul_begin(c, &r, answer, user, NULL);
 }
 
+bool consul_name_leaves_path(struct str name)
+{
+    for (size_t start = 0, i = 0; name.n && i <= name.n; i++) {
+        if (i < name.n && name.p[i] != '/')
+            continue;
+        struct str part = str_n(name.p + start, i - start);
+        if (str_eqz(part, ".") || str_eqz(part, ".."))
+            return true;
+        start = i + 1;
+    }
+    return false;
+}
+
 void consul_cancel(struct consul_call *k)
 {
     remote_cancel((struct remote_call *)k);

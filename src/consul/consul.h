@@ -48,6 +48,11 @@ void consul_cancel(struct consul_call *k);
 /* From inside `answer`: up to where it knows; 0: it does not say. */
 uint64_t consul_index(const struct consul_call *k);
 
+/* Returns whether a key, name or ID has "." or ".." between slashes. As part of a URL it would lead
+ * to another endpoint, and the request would carry the agent's token and certificate there. Pure.
+ */
+bool consul_name_leaves_path(struct str name);
+
 /* Node attributes from what /v1/agent/self answers: "consul.version", ...; as Nomad has them. Pure.
  * -ENOMEM. */
 int consul_attributes(struct arena *a, struct val self, struct smap *ret);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/base64.h"
+#include "consul/consul.h"
 #include "model/json.h"
 
 enum consul_status { PASSING, WARNING, CRITICAL, MAINTENANCE, N_STATUSES };
@@ -198,6 +199,8 @@ static int read_text(struct reading *r)
                                          : strcspn(s, f->parts));
     if (named && !name.n && (*s || !f->nameless))
         return wrong(r, "its name is missing");
+    if (consul_name_leaves_path(name))
+        return wrong(r, "a name may not have the parts \".\" and \"..\"");
     int e = f->tagged ? take_tag(r, &name) : 0;
     r->q->statuses = 1U << PASSING;
     if (e == 0)

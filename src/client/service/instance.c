@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "consul/consul.h"
+
 /* As Nomad names them: _nomad-task-<allocation>-<task, or group-group>-<service>-<port>. */
 static const char *make_id(struct arena *a, const struct service_home *h, const struct service *s)
 {
@@ -34,6 +36,10 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
     };
     int r = service_address(a, h, s->address, s->address_mode, s->port_label, &i->address, &i->port,
                             &err);
+    if (r == 0 && i->id && streq(i->provider, "consul") && consul_name_leaves_path(str_of(i->id)))
+        r = err_set(
+            &err, -EINVAL,
+            "the names of its service, group and port may not have \".\" or \"..\" after a slash");
     if (r == -EINVAL)
         i->problem = arena_strdup(a, err.text);
     return i->id && (r == 0 || i->problem) ? i : NULL;

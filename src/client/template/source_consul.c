@@ -30,12 +30,14 @@ static void ask(void *user);
 static void scope(const struct template_asker *who, const char *key unused_arg, struct buf *b)
 {
     const struct consul_access *access = task_consul_access(who->alloc, who->task);
-    buf_printf(b, "%s %s", access ? nonull(access->ns) : "",
-               access ? nonull(access->partition) : "");
+    const char *ns = access ? nonull(access->ns) : "";
+    const char *partition = access ? nonull(access->partition) : "";
+    /* Without the lengths, a job could spell the scope of a task that has a token. */
+    buf_printf(b, "%zu:%s%zu:%s", strlen(ns), ns, strlen(partition), partition);
     if (task_consul_identity(who->alloc, who->task))
-        buf_printf(b, " %zu:%s%zu:%s%zu:%s%s", strlen(who->alloc->ns), who->alloc->ns,
+        buf_printf(b, " %zu:%s%zu:%s%zu:%s%zu:%s", strlen(who->alloc->ns), who->alloc->ns,
                    strlen(who->alloc->job_id), who->alloc->job_id, strlen(who->alloc->task_group),
-                   who->alloc->task_group, who->task->name);
+                   who->alloc->task_group, strlen(who->task->name), who->task->name);
 }
 
 /* ---- answers ---- */

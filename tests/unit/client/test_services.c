@@ -224,6 +224,17 @@ static void a_tasks_own_network_has_its_ports(void **state)
     assert_non_null(only(w, false)->problem);
 }
 
+static void an_id_that_would_leave_consuls_path_is_not_registered(void **state)
+{
+    struct world *w = *state;
+    w->service.name = "x/../../../leave";
+    assert_null(only(w, false)->problem);
+    w->service.provider = "consul";
+    assert_non_null(only(w, false)->problem);
+    w->service.name = "x..y";
+    assert_null(only(w, false)->problem);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +245,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_canary_has_tags_and_meta_of_its_own, setup, teardown),
         cmocka_unit_test_setup_teardown(modes_and_ports_give_the_address, setup, teardown),
         cmocka_unit_test_setup_teardown(what_cannot_be_reached_says_why, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_id_that_would_leave_consuls_path_is_not_registered,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_tasks_own_network_has_its_ports, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

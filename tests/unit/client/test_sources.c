@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "client/template/nomad_query.h"
+#include "client/template/source.h"
 #include "rpc/messages.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -100,11 +101,42 @@ static void answers_are_those_of_the_http_api(void **state)
     check_answer("nomadServices", NULL, &(struct services_reply){0}, "[]");
 }
 
+static const char *consul_scope(struct arena *a, const char *consul_ns, const char *partition,
+                                bool has_identity)
+{
+    struct consul_access access = {.cluster = "default", .ns = consul_ns, .partition = partition};
+    struct identity identity = {.name = "consul_default"};
+    struct task task = {.name = "t", .consul = &access};
+    struct task_group group = {.name = "g"};
+    struct job job = {0};
+    const struct allocation alloc = {.ns = "b", .job_id = "bank", .task_group = "g", .job = &job};
+    cleanup_buf struct buf scope = {0};
+    objs_add(a, &job.task_groups, &group);
+    if (has_identity)
+        objs_add(a, &task.identities, &identity);
+    template_source_consul.scope(&(struct template_asker){.alloc = &alloc, .task = &task}, "key k",
+                                 &scope);
+    return arena_strdup(a, scope.p);
+}
+
+/* Tasks with the same scope share responses, which were read with the token of the first. */
+static void no_consul_block_spells_the_scope_of_another_tasks_token(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *victim = consul_scope(a, "", "", true);
+    for (size_t cut = 0; victim[cut]; cut++) {
+        const char *before = arena_strndup(a, victim, cut), *after = victim + cut + 1;
+        assert_string_not_equal(consul_scope(a, before, after, false), victim);
+        assert_string_not_equal(consul_scope(a, "", after, false), victim);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_is_a_question),
         cmocka_unit_test(what_is_no_question_is_named),
+        cmocka_unit_test(no_consul_block_spells_the_scope_of_another_tasks_token),
         cmocka_unit_test(answers_are_those_of_the_http_api),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

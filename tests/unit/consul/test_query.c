@@ -24,6 +24,7 @@ static void a_key_is_a_request(void **state)
     } all[] = {
         {{"key", "app/version"}, "/v1/kv/app/version?stale=", NULL},
         {{"key", "/app/a b|c~d"}, "/v1/kv/app/a%20b%7Cc~d?stale=", NULL},
+        {{"key", ".a/b../%2e%2e"}, "/v1/kv/.a/b../%252e%252e?stale=", NULL},
         {{"key", "/"}, "/v1/kv//?stale=", NULL},
         {{"key", "k?ns=team@dc-2"}, "/v1/kv/k?stale=&dc=dc-2", "team"},
         {{"ls", "app@dc2"}, "/v1/kv/app?stale=&recurse=&dc=dc2", NULL},
@@ -61,6 +62,11 @@ static void what_consul_template_refuses_is_named(void **state)
         const char *words[3], *text;
     } all[] = {
         {{"key", ""}, "key \"\": its name is missing"},
+        {{"key", "../acl/tokens"},
+         "key \"../acl/tokens\": a name may not have the parts \".\" and \"..\""},
+        {{"tree", "a/../..@dc1"},
+         "tree \"a/../..@dc1\": a name may not have the parts \".\" and \"..\""},
+        {{"node", ".."}, "node \"..\": a name may not have the parts \".\" and \"..\""},
         {{"key", "a@"}, "key \"a@\": something is missing"},
         {{"key", "a@dc1?ns=b"}, "key \"a@dc1?ns=b\": not in the form that Consul's functions take"},
         {{"key", "a?token=b"},
