@@ -13,6 +13,11 @@ static void validate_program(struct findings *f, const struct secret_source *s)
              nonull(s->name), nonull(s->provider));
     if (isempty(s->path))
         find(f, "secret \"%s\": path must be there", nonull(s->name));
+    else if (*s->path == '-')
+        find(f,
+             "secret \"%s\": path must not begin with '-', which its provider may take for an "
+             "option",
+             nonull(s->name));
     if (s->config.type == VAL_MAP && s->config.map.n)
         find(f,
              "secret \"%s\": config is for the providers \"nomad\" and \"vault\"; \"%s\" has env",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/template/plugin.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -9,11 +10,75 @@
 #include <unistd.h>
 
 #include "base/hash.h"
+#include "base/name.h"
 #include "base/text.h"
 #include "model/json.h"
 #include "model/provider.h"
 
 #define VERSION_MAX 64
+
+/* ---- requests ---- */
+
+/* Variables by which tools are commonly told what to run, which files to use and where to connect.
+ * No list can know every tool, so the operator can extend it, up to "*". */
+static const char *const steering_variables[] = {
+    "*CMD*,*COMMAND*,*EXEC*,*PROGRAM*,*PROCESS,*SCRIPT,*HELPER*,*PLUGIN*,*MODULE*,*PRELOAD*,*_BIN,"
+    "*BINARY,*SHELL,*EDITOR,*PAGER,*ASKPASS,VISUAL,BROWSER,*OPTS,*OPTIONS,*FLAGS,*ARGS",
+    "*PATH,*FILE,*FILES,*DIR,*DIRS,*DIRECTORY,*HOME,*ROOT,*CONF,*CONFIG*,*RC,*_LIB,*CREDENTIALS,"
+    "TMP,TEMP",
+    "*PROXY*,*ADDR,*ADDRESS,*URL*,*URI,*ENDPOINT*,*HOST,*SERVER,*SOCK,*SOCKET,*CERT,*CERTS,*_CA,"
+    "*_CA_*,*VERIFY*,*INSECURE*",
+    "SOPS_*,GIT_*,GPG*,GNUPG*,SSH_*,SSL*,CURL_*,SYSTEMD_*,DBUS_*,KRB5*,PASSWORD_STORE_*,LESS*,"
+    "DOTNET_*,CORECLR_*,COMPLUS_*,GODEBUG,GEM_*,BUNDLE_*,DENO_*,BUN_*",
+};
+
+static char *copy_upper(struct arena *a, const char *text)
+{
+    char *copy = arena_strdup(a, nonull(text));
+    for (char *p = copy; p && *p; p++)
+        *p = (char)toupper((unsigned char)*p);
+    return copy;
+}
+
+/* Ignores case, because tools also read names such as http_proxy. Returns 1, 0 or -ENOMEM. */
+static int matches_any(const char *patterns, const char *name)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    char *list = a ? copy_upper(a, patterns) : NULL, *upper = a ? copy_upper(a, name) : NULL, *rest;
+    if (!list || !upper)
+        return -ENOMEM;
+    for (char *p = strtok_r(list, ", ", &rest); p; p = strtok_r(NULL, ", ", &rest))
+        if (glob_matches(p, upper))
+            return 1;
+    return 0;
+}
+
+static int check_variable(const char *name, const struct smap *options, struct err *err)
+{
+    if (!provider_takes_variable(name))
+        return err_set(err, -EINVAL, "a job may not set the variable %s of its provider", name);
+    int r = matches_any(smap_get(options, PLUGIN_ENV_ALLOWLIST), name);
+    if (r != 0)
+        return MIN(r, 0);
+    r = matches_any(smap_get(options, PLUGIN_ENV_DENYLIST), name);
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(steering_variables); i++)
+        r = matches_any(steering_variables[i], name);
+    return r <= 0 ? r
+                  : err_set(err, -EINVAL,
+                            "a job may not set the variable %s of its provider, which runs as "
+                            "root; \"" PLUGIN_ENV_ALLOWLIST "\" in client.options allows it",
+                            name);
+}
+
+int plugin_check_request(const struct secret_source *s, const struct smap *options, struct err *err)
+{
+    int r = 0;
+    if (has_prefix(nonull(s->path), "-"))
+        return err_set(err, -EINVAL, "the path of a secret must not begin with '-'");
+    for (size_t i = 0; r == 0 && i < s->env.n; i++)
+        r = check_variable(s->env.items[i].key, options, err);
+    return r;
+}
 
 /* ---- files ---- */
 

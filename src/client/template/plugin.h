@@ -6,9 +6,18 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/strs.h"
+#include "model/job.h"
 
 #define PLUGIN_SECRETS "secrets"
 #define PLUGIN_LIMIT (60 * NSEC_SEC)
+/* Keys of client.options. Each is a list of patterns for names of variables, such as "AWS_*,X". */
+#define PLUGIN_ENV_ALLOWLIST "secret.env.allowlist"
+#define PLUGIN_ENV_DENYLIST "secret.env.denylist"
+
+/* Checks the path and the variables that a job passes to its provider, which runs as root.
+ * `options` is client.options. Returns -EINVAL with a text for the job's author. */
+int plugin_check_request(const struct secret_source *s, const struct smap *options,
+                         struct err *err);
 
 /* The program's path. -ENOENT: there is none; -EPERM: others than root could change what it does;
  * -EACCES: it cannot be run. */

@@ -7,7 +7,6 @@
 #include "client/template/plugin.h"
 #include "client/template/program.h"
 #include "client/template/source.h"
-#include "model/provider.h"
 
 #define RETRY_MS 1000
 #define RETRY_MAX_SHIFT 6
@@ -121,10 +120,9 @@ static void end(struct template_watch *w)
 static int begin(struct template_watch *w, struct err *err)
 {
     const struct secret_source *s = find_block(w);
-    for (size_t i = 0; s && i < s->env.n; i++)
-        if (!provider_takes_variable(s->env.items[i].key))
-            return err_set(err, -EINVAL, "a job may not set the variable %s of its provider",
-                           s->env.items[i].key);
+    int r = s ? plugin_check_request(s, &w->place->env->config.options, err) : 0;
+    if (r < 0)
+        return r;
     struct plugin_watch *p = calloc(1, sizeof(*p));
     if (!p)
         return -ENOMEM;

@@ -145,6 +145,41 @@ static void a_version_is_a_word(void **state)
     assert_true(plugin_read_version(a, str_of("{\"type\":\"secrets\"}"), &version, &err) < 0);
 }
 
+static int check_env(const char *name, const char *allowed, const char *denied, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct secret_source s = {.path = "db"};
+    struct smap options = {0};
+    smap_set(a, &s.env, name, "x");
+    smap_set(a, &options, PLUGIN_ENV_ALLOWLIST, allowed);
+    smap_set(a, &options, PLUGIN_ENV_DENYLIST, denied);
+    return plugin_check_request(&s, &options, err);
+}
+
+static void a_job_does_not_steer_its_provider(void **state)
+{
+    static const char *const steering[] = {"SOPS_AGE_KEY_CMD", "GIT_SSH_COMMAND",
+                                           "AWS_CONFIG_FILE",  "AWS_ENDPOINT_URL_S3",
+                                           "VAULT_ADDR",       "https_proxy",
+                                           "GNUPGHOME",        "SSL_CERT_FILE",
+                                           "KUBECONFIG",       "SYSTEMD_CREDENTIAL_SECRET",
+                                           "TAR_OPTIONS"};
+    static const char *const plain[] = {"AWS_REGION", "API_TOKEN", "STAGE", "DESCRIPTION", "word"};
+    struct err err = {0};
+    for (size_t i = 0; i < ARRAY_LEN(steering); i++) {
+        assert_int_equal(check_env(steering[i], "", "", &err), -EINVAL);
+        assert_non_null(strstr(err.text, "secret.env.allowlist"));
+        assert_int_equal(check_env(steering[i], steering[i], "", &err), 0);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(plain); i++)
+        assert_int_equal(check_env(plain[i], "", "", &err), 0);
+    assert_int_equal(check_env("STAGE", "X, AWS_*", "*", &err), -EINVAL);
+    assert_int_equal(check_env("AWS_REGION", "X, AWS_*", "*", &err), 0);
+    assert_int_equal(check_env("LD_PRELOAD", "*", "", &err), -EINVAL);
+    const struct secret_source option = {.path = "--config=/tmp/x"};
+    assert_int_equal(plugin_check_request(&option, &(struct smap){0}, &err), -EINVAL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -152,6 +187,7 @@ int main(void)
         cmocka_unit_test(a_link_is_as_safe_as_where_it_leads),
         cmocka_unit_test(a_change_of_any_file_is_seen),
         cmocka_unit_test(answers_are_read_and_never_quoted),
+        cmocka_unit_test(a_job_does_not_steer_its_provider),
         cmocka_unit_test(a_version_is_a_word),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
