@@ -61,8 +61,12 @@ struct cgroup_tree agent_cgroups(void)
 static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, struct err *err)
 {
     struct net_owner *o = v->owner(v, &e->cgroups);
-    return o ? neighbour_judge(v->agents ? &e->agents : &e->people, o, err)
-             : err_set(err, -ENOMEM, "out of memory");
+    if (!o)
+        return err_set(err, -ENOMEM, "out of memory");
+    /* A check acts for a task, although its socket is in the control group of an agent. */
+    if (o->uid == OWNER_UID_HEALTH_CHECK)
+        return err_set(err, -EPERM, "Permission denied: a health check may not change anything");
+    return neighbour_judge(v->agents ? &e->agents : &e->people, o, err);
 }
 
 /* A plan or a validation changes nothing, but its answer can quote the variables that the job

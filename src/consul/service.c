@@ -65,6 +65,11 @@ static void put_kind(struct json_writer *w, const struct consul_check *k)
 {
     const struct service_check *c = k->check;
     cleanup_buf struct buf place = {0};
+    bool script = streq(c->type, "script");
+    if (script || k->run_by_client) {
+        put_duration(w, "TTL", c->interval + (script ? CONSUL_TTL_MORE : CONSUL_NETWORK_TTL_MORE));
+        return;
+    }
     put_place(&place, k->address, k->port);
     if (streq(c->type, "http"))
         put_http(w, k);
@@ -74,10 +79,6 @@ static void put_kind(struct json_writer *w, const struct consul_check *k)
         buf_printf(&place, "/%s", nonull(c->grpc_service));
         put_text(w, "GRPC", place.p);
         put_true(w, "GRPCUseTLS", c->grpc_use_tls);
-    }
-    if (streq(c->type, "script")) { /* this agent runs it, and tells */
-        put_duration(w, "TTL", c->interval + CONSUL_TTL_MORE);
-        return;
     }
     put_duration(w, "Interval", c->interval);
     put_duration(w, "Timeout", c->timeout);
@@ -194,6 +195,16 @@ static bool has_all(struct val wanted, struct val there)
     return true;
 }
 
+/* Whether Consul or the client runs a check can change with an upgrade or a setting. Old versions
+ * of Consul do not report the type. */
+static bool check_is_there(struct val wanted, struct val there)
+{
+    struct val type = at(there, "Type");
+    if (type.type != VAL_STR || !type.s.n)
+        return there.type == VAL_MAP;
+    return str_eqz(type.s, "ttl") == !is_nothing(at(wanted, "TTL"));
+}
+
 bool consul_service_is_there(struct val body, struct val there, struct val checks)
 {
     struct val own = at(body, "Checks"), override = at(body, "EnableTagOverride");
@@ -208,7 +219,8 @@ bool consul_service_is_there(struct val body, struct val there, struct val check
     if (is_nothing(override) && !is_same(at(body, "Tags"), at(there, "Tags")))
         return false;
     for (size_t i = 0; own.type == VAL_LIST && i < own.list.n; i++)
-        if (at(checks, nonull(at(own.list.items[i], "CheckID").s.p)).type != VAL_MAP)
+        if (!check_is_there(own.list.items[i],
+                            at(checks, nonull(at(own.list.items[i], "CheckID").s.p))))
             return false;
     return true;
 }

@@ -10,6 +10,9 @@
 #define CONSUL_CHECK_PREFIX "_nomad-check-"
 /* Consul gives a script's result up after its interval and this. */
 #define CONSUL_TTL_MORE (31 * NSEC_SEC)
+/* The same for a network check that the client runs. It is long enough that a restart or an upgrade
+ * of the client takes no service out of Consul. */
+#define CONSUL_NETWORK_TTL_MORE (10 * NSEC_MIN)
 
 struct consul_check {
     const char *id;
@@ -17,6 +20,7 @@ struct consul_check {
     const char *address;
     int64_t port;
     const char *status; /* "passing", ...: how it stood; NULL: what the job says */
+    bool run_by_client; /* Consul gets a TTL check, as it always does for a script. */
 };
 struct consul_service {
     const char *id, *name, *address, *ns; /* ns: NULL or "": the agent's */

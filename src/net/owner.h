@@ -8,6 +8,10 @@
 #include "base/macros.h"
 #include "net/cgroup_find.h"
 
+/* The owner of the sockets of health checks. No account has this ID, because it was -1 when IDs had
+ * 16 bits, and a container with the usual range of 65536 IDs can still represent it. */
+#define OWNER_UID_HEALTH_CHECK 65535
+
 enum owner_place {
     OWNER_REMOTE, /* another machine, or a virtual one */
     OWNER_HERE,

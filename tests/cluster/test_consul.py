@@ -8,6 +8,8 @@ from conftest import need_binary
 from jobs import job, purge, ready, start_agent
 from peer_servers import Consul, make_certificate, require
 from test_checks import SERVER, check, healthy, results
+from test_network_privileges import ADDRESSED, run_bridged, start_daemon
+from test_networks import has_bridge
 
 SERVICE = """
 service {
@@ -69,6 +71,28 @@ def test_a_service_is_in_consul_as_long_as_it_runs(agent, consul):
     assert consul.services("x")
     purge(agent, "web")
     wait_until(lambda: not consul.services("web"), what="the service to be gone")
+
+
+def test_consul_is_not_given_checks_that_reach_more_than_the_task(agent, consul):
+    """The client runs those checks itself and reports their results to Consul."""
+    if not agent.host.units("consul.service"):
+        consul.start()
+    start_daemon(agent.host, 7001)
+    wait_until(lambda: has_bridge(agent), what="bridge networks on the node")
+    checks = check("http", name="own", path="/to//") + check("tcp", name="port")
+    checks += check("http", name="moved", path="/to/http://127.0.0.1:7001/")
+    checks += check("tcp", name="direct", port="7001")
+    run_bridged(agent, "isolated", services=ADDRESSED % ("isolated", "consul", "p", checks))
+
+    def reported():
+        found = consul.call("GET", "agent/checks").values()
+        found = [c for c in found if c["ServiceName"] == "isolated"]
+        return {c["Name"]: (c["Type"], c["Status"], "unrestricted_" in c["Output"]) for c in found}
+
+    wanted = {"own": ("ttl", "passing", False), "port": ("tcp", "passing", False)}
+    wanted |= dict.fromkeys(("moved", "direct"), ("ttl", "critical", True))
+    wait_until(lambda: reported() == wanted, what=f"checks as {wanted}")
+    purge(agent, "isolated")
 
 
 def test_the_agent_itself_is_in_consul(agent, consul):

@@ -1,13 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Checks of services that Consul knows: it runs them, but for scripts, and this agent hears how
- * they stand, for deployments and restarts. */
+/* Checks of services that Consul knows. Consul runs most of them, and this agent reads their status
+ * for deployments and restarts. The others are TTL checks whose results this agent reports. */
 #include <errno.h>
 
+#include "base/name.h"
 #include "client/check/checks_impl.h"
 
 void checks_use_consul(struct checks *cs, struct consul_keeper *k)
 {
     cs->consul = k;
+}
+
+/* Consul connects from the host's network as its own user and follows every redirect. */
+bool check_consul_may_run(const struct check *c)
+{
+    const struct task_home *h = &c->of->ar->home;
+    const struct check_target *to = &c->target;
+    if (streq(c->check->type, "script"))
+        return false;
+    if (h->env->config.unrestricted_checks)
+        return true;
+    if (!check_reach_allows_text(to->reach, to->address, to->port))
+        return false;
+    if (!streq(c->check->type, "http"))
+        return true;
+    /* An address with other characters could name another host and port in the URL. */
+    return (to->reach->scope == CHECK_SCOPE_ANY || streq(network_mode_of(h->group), "host")) &&
+           name_is_valid(str_of(nonull(to->address)), ".-_:") &&
+           !network_agent_port_setting(&h->env->config, to->port);
 }
 
 /* One that Consul does not know yet is asked for again. */
@@ -19,7 +39,7 @@ static void hear(struct check *c)
     const char *text = status ? consul_check_output(k, id.p) : NULL;
     const struct check_finding f = {.status = check_status_of(str_of(status)),
                                     .text = isempty(text) ? "nomad: Consul runs it" : text};
-    c->asks = false;
+    list_del(&c->asking_node);
     if (f.status != CHECK_PENDING) {
         check_found(c, &f);
         return;
@@ -33,17 +53,13 @@ void checks_consul_looked(struct checks *cs, struct allocs *all)
 {
     bool news = cs->had_consul != consul_is_there(cs->consul);
     cs->had_consul = consul_is_there(cs->consul);
-    list_for_each (it, &all->all) {
+    for (struct list *it = all->all.next; news && it != &all->all; it = it->next) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (news && ar->checks) /* they count, or do not count any more */
+        if (ar->checks) /* they count, or do not count any more */
             allocs_soon(all, ar);
-        for (struct list *k = ar->checks ? ar->checks->list.next : NULL;
-             k && k != &ar->checks->list; k = k->next) {
-            struct check *c = list_item(k, struct check, node);
-            if (c->asks)
-                hear(c);
-        }
     }
+    while (!list_empty(&cs->asking))
+        hear(list_item(cs->asking.next, struct check, asking_node));
 }
 
 int checks_consul_body(const struct alloc_runner *ar, const struct service_instance *is,
@@ -64,16 +80,15 @@ int checks_consul_body(const struct alloc_runner *ar, const struct service_insta
                                 .checks = list};
     if (!list)
         return -ENOMEM;
-    for (struct list *k = ar->checks ? ar->checks->list.next : NULL; k && k != &ar->checks->list;
-         k = k->next) {
-        const struct check *c = list_item(k, struct check, node);
+    for (const struct check *c = check_first_of_service(ar, is->id); c; c = c->next_of_service) {
         cleanup_buf struct buf id = {0};
-        if (!streq(c->instance->id, is->id) || c->problem || to.n_checks == s->checks.n)
+        if (c->problem || to.n_checks == s->checks.n)
             continue;
         list[to.n_checks++] = (struct consul_check){.id = arena_strdup(a, check_consul_id(c, &id)),
                                                     .check = c->check,
-                                                    .address = c->address,
-                                                    .port = c->port};
+                                                    .address = c->target.address,
+                                                    .port = c->target.port,
+                                                    .run_by_client = !c->run_by_consul};
     }
     consul_service_write(&to, out);
     return out->failed ? -ENOMEM : 0;

@@ -4,22 +4,29 @@
 #include "base/log.h"
 #include "client/check/checks_impl.h"
 
-enum check_status checks_recall(const char *record, const char *id)
+int checks_index_record(const char *record, struct map *ret)
 {
-    size_t n = strlen(id);
-    for (const char *line = nonull(record); *line;) {
-        size_t end = strcspn(line, "\n");
-        if (end > n && strncmp(line, id, n) == 0 && line[n] == ' ')
-            return check_status_of(str_n(line + n + 1, end - n - 1));
+    int r = 0;
+    for (const char *line = nonull(record); r == 0 && *line;) {
+        size_t end = strcspn(line, "\n"), n = strcspn(line, " \n");
+        if (n < end)
+            r = map_put(ret, str_n(line, n), (void *)(uintptr_t)(line + n + 1), NULL);
         line += end + (line[end] != 0);
     }
-    return CHECK_PENDING;
+    return r;
+}
+
+enum check_status checks_recall(const struct map *index, const char *id)
+{
+    const char *status = map_get(index, str_of(id));
+    return status ? check_status_of(str_n(status, strcspn(status, "\n"))) : CHECK_PENDING;
 }
 
 void checks_remember(struct alloc_checks *ac)
 {
     struct alloc_runner *ar = ac->ar;
     struct buf b = {0};
+    ac->unrecorded = false;
     list_for_each (it, &ac->list) {
         const struct check *c = list_item(it, struct check, node);
         if (c->state.status != CHECK_PENDING)

@@ -59,8 +59,14 @@ static void note_state(struct check *c, bool changed)
     log_debug("client", "alloc_id=%s service=%s: check \"%s\" is %s: %s", UUID_Z(&ar->home.id),
               c->instance->name, nonull(c->check->name), check_status_name(c->state.status),
               nonull(c->text));
-    checks_remember(c->of);
+    c->of->unrecorded = true; /* checks_look() records all changes of one loop iteration. */
     allocs_soon(ar->allocs, ar);
+}
+
+/* Consul takes "429 Too Many Requests" as a warning, and its users rely on that. */
+static enum check_status status_of_finding(const struct check *c, const struct check_finding *f)
+{
+    return c->in_consul && f->http_status == 429 ? CHECK_WARNING : f->status;
 }
 
 void check_found(void *user, const struct check_finding *f)
@@ -72,17 +78,18 @@ void check_found(void *user, const struct check_finding *f)
     c->at = now_wall();
     c->http_status = f->http_status;
     set_text(c, f->text);
-    if (check_is_consuls(c)) { /* which has counted already */
+    if (c->run_by_consul) { /* which has counted already */
         bool changed = c->state.status != f->status;
         c->state.status = f->status;
         note_state(c, changed);
     } else {
-        note_state(c, check_state_add(&c->state, c->check, f->status));
+        note_state(c, check_state_add(&c->state, c->check, status_of_finding(c, f)));
     }
-    if (c->in_consul && !check_is_consuls(c) && c->of->all->consul) {
+    if (c->in_consul && !c->run_by_consul && c->of->all->consul &&
+        c->state.status != CHECK_PENDING) {
         cleanup_buf struct buf id = {0};
-        consul_tell_check(c->of->all->consul, check_consul_id(c, &id), check_status_name(f->status),
-                          f->text);
+        consul_tell_check(c->of->all->consul, check_consul_id(c, &id),
+                          check_status_name(c->state.status), f->text);
     }
     c->due = check_next_due(c->due, c->check->interval, now);
     check_wait(c, now);
@@ -117,7 +124,7 @@ static int run_probe(struct check *c)
     struct checks *cs = c->of->all;
     if (!cs->curl && !(cs->curl = curl_loop_new(cs->env->loop)))
         return -ENOMEM;
-    return check_probe_start(cs->curl, c->check, c->address, c->port, check_found, c, &c->probe);
+    return check_probe_start(cs->curl, c->check, &c->target, check_found, c, &c->probe);
 }
 
 static void on_due(void *user)
@@ -129,8 +136,8 @@ static void on_due(void *user)
         check_wait(c, now_mono());
         return;
     }
-    if (check_is_consuls(c) && !c->problem) {
-        c->asks = true; /* checks_consul_looked() goes on */
+    if (c->run_by_consul && !c->problem) {
+        list_add_tail(&c->of->all->asking, &c->asking_node); /* for checks_consul_looked() */
         consul_look(c->of->all->consul);
         return;
     }
@@ -159,6 +166,7 @@ struct check *check_free(struct check *c)
     if (!c)
         return NULL;
     list_del(&c->node);
+    list_del(&c->asking_node);
     check_probe_cancel(c->probe);
     check_script_cancel(c->script);
     env_timer_free(c->timer);

@@ -15,8 +15,10 @@
 struct checks *checks_new(struct client_env *env)
 {
     struct checks *cs = calloc(1, sizeof(*cs));
-    if (cs)
-        cs->env = env;
+    if (!cs)
+        return NULL;
+    cs->env = env;
+    list_init(&cs->asking);
     return cs;
 }
 
@@ -66,17 +68,32 @@ struct making {
     struct service_home home;
     struct task_runner *tr;
     nsec_t started;
+    const struct check_reach *reach;
     struct list list;
+    struct map by_id, old_by_id; /* the checks of `list`, and those that they replace */
+    struct map recorded;         /* checks_index_record(); empty unless this agent is new */
 };
 
-static struct check *find_check(const struct list *list, const char *id)
+static int index_by_id(const struct list *list, struct map *ret)
 {
     list_for_each (it, list) {
         struct check *c = list_item(it, struct check, node);
-        if (streq(c->id, id))
-            return c;
+        if (map_put(ret, str_of(c->id), c, NULL) < 0)
+            return -ENOMEM;
     }
-    return NULL;
+    return 0;
+}
+
+/* Walks backwards, so that the checks of each service are chained in the job's order. */
+static int index_by_service(const struct list *list, struct map *ret)
+{
+    for (const struct list *it = list->prev; it != list; it = it->prev) {
+        struct check *c = list_item(it, struct check, node);
+        c->next_of_service = map_get(ret, str_of(c->instance->id));
+        if (map_put(ret, str_of(c->instance->id), c, NULL) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }
 
 /* Jobs of before checks were run may say anything. */
@@ -98,11 +115,11 @@ static int find_address(struct check *c, const struct making *m)
                        : isempty(s->address)     ? "host"
                                                  : "auto";
     int r = service_address(a, &m->home, s->address, mode,
-                            isempty(k->port_label) ? s->port_label : k->port_label, &c->address,
-                            &c->port, &err);
+                            isempty(k->port_label) ? s->port_label : k->port_label,
+                            &c->target.address, &c->target.port, &err);
     if (r == -EINVAL)
         c->problem = arena_strdup(a, err.text);
-    else if (r == 0 && c->port == 0)
+    else if (r == 0 && c->target.port == 0)
         c->problem = "nomad: neither the check nor its service has a port";
     return r == -ENOMEM || (r < 0 && !c->problem) ? -ENOMEM : 0;
 }
@@ -122,11 +139,8 @@ static void take_over(struct check *c, struct check *old)
 }
 
 /* old: the same before something has changed; NULL: this agent knows none. */
-static void begin_state(struct check *c, struct check *old)
+static void begin_state(struct check *c, struct check *old, enum check_status recorded)
 {
-    const struct alloc_checks *ac = c->of;
-    enum check_status recorded =
-        ac->seen ? CHECK_PENDING : checks_recall(ac->ar->checks_record, c->id);
     c->state = check_state_begin(c->check);
     if (recorded != CHECK_PENDING)
         c->state.status = recorded;
@@ -148,20 +162,25 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
                         .instance = i,
                         .check = k,
                         .started = m->started,
+                        .target = {.reach = m->reach},
                         .in_consul = streq(i->provider, "consul")};
     list_init(&c->node);
+    list_init(&c->asking_node);
     tame(k);
     c->timer = env_timer_new(cs->env, c);
     int r = c->timer ? check_make_id(m->home.alloc, k, NULL, c->id) : -ENOMEM;
-    if (r == 0 && find_check(&m->list, c->id))
+    if (r == 0 && map_get(&m->by_id, str_of(c->id)))
         r = check_make_id(m->home.alloc, k, i->id, c->id);
     if (r == 0)
         r = find_address(c, m);
+    if (r == 0)
+        r = map_put(&m->by_id, str_of(c->id), c, NULL);
     if (r < 0) {
         check_free(c);
         return r;
     }
-    begin_state(c, find_check(&m->of->list, c->id));
+    c->run_by_consul = c->in_consul && check_consul_may_run(c);
+    begin_state(c, map_get(&m->old_by_id, str_of(c->id)), checks_recall(&m->recorded, c->id));
     list_add_tail(&m->list, &c->node);
     return 0;
 }
@@ -192,7 +211,8 @@ static int add_owner(struct making *m, struct task_runner *tr, nsec_t started)
     m->tr = tr;
     m->started = started;
     m->home = service_home_of(ar, tr ? tr->task : NULL, &env);
-    int r = task_home_env(&ar->home, tr, m->of->arena, &env);
+    m->reach = check_reach_of(m->of->arena, &ar->home, tr ? tr->task : NULL);
+    int r = m->reach ? task_home_env(&ar->home, tr, m->of->arena, &env) : -ENOMEM;
     return r < 0 ? r : add_services(m);
 }
 
@@ -202,25 +222,44 @@ static void free_all(struct list *list)
         check_free(list_item(list->next, struct check, node));
 }
 
+static int add_owners(struct making *m)
+{
+    struct alloc_runner *ar = m->of->ar;
+    int r = index_by_id(&m->of->list, &m->old_by_id);
+    if (r == 0 && !m->of->seen)
+        r = checks_index_record(ar->checks_record, &m->recorded);
+    if (r == 0)
+        r = add_owner(m, NULL, group_started(ar));
+    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        r = add_owner(m, tr, is_checked(tr) ? tr->status.head.started_at : 0);
+    }
+    map_free(&m->by_id);
+    map_free(&m->old_by_id);
+    map_free(&m->recorded);
+    return r;
+}
+
 static int make_anew(struct alloc_checks *ac)
 {
-    struct alloc_runner *ar = ac->ar;
     struct arena *before = ac->arena;
+    struct map by_service = {0};
     struct making m = {.of = ac};
     list_init(&m.list);
     ac->arena = arena_new(0);
-    int r = ac->arena ? add_owner(&m, NULL, group_started(ar)) : -ENOMEM;
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
-        r = add_owner(&m, tr, is_checked(tr) ? tr->status.head.started_at : 0);
-    }
+    int r = ac->arena ? add_owners(&m) : -ENOMEM;
+    if (r == 0)
+        r = index_by_service(&m.list, &by_service);
     if (r < 0) {
+        map_free(&by_service);
         free_all(&m.list);
         arena_free(ac->arena);
         ac->arena = before;
         return r;
     }
     free_all(&ac->list);
+    map_free(&ac->by_service);
+    ac->by_service = by_service;
     arena_free(before);
     while (!list_empty(&m.list)) {
         struct check *c = list_item(m.list.next, struct check, node);
@@ -249,7 +288,7 @@ void checks_look(struct checks *cs, struct alloc_runner *ar)
     int r = !ac ? -ENOMEM : seen == ac->seen ? 0 : make_anew(ac);
     if (r < 0)
         log_error("client", "checks of allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
-    else if (ac->seen != seen) {
+    else if (ac->seen != seen || ac->unrecorded) {
         ac->seen = seen;
         checks_remember(ac);
     }
@@ -260,6 +299,7 @@ void checks_drop(struct alloc_runner *ar)
     if (!ar->checks)
         return;
     free_all(&ar->checks->list);
+    map_free(&ar->checks->by_service);
     arena_free(ar->checks->arena);
     free(ar->checks);
     ar->checks = NULL;
@@ -286,14 +326,8 @@ nsec_t checks_passing_since(const struct alloc_runner *ar)
 enum check_status checks_of_service(const struct alloc_runner *ar, const char *id)
 {
     enum check_status all = CHECK_PASSING;
-    if (!ar->checks)
-        return all;
-    list_for_each (it, &ar->checks->list) {
-        const struct check *c = list_item(it, struct check, node);
-        if (!streq(c->instance->id, id))
-            continue;
+    for (const struct check *c = check_first_of_service(ar, id); c; c = c->next_of_service)
         all = check_worse(all, c->state.status);
-    }
     return all;
 }
 

@@ -13,28 +13,31 @@ struct checks {
     struct client_env *env;
     struct curl_loop *curl; /* NULL: nothing was asked over the network yet */
     struct consul_keeper *consul;
-    bool had_consul; /* when it was asked last */
+    bool had_consul;    /* when it was asked last */
+    struct list asking; /* check.asking_node: they wait for their status from Consul */
 };
 
 /* alloc_runner.checks */
 struct alloc_checks {
     struct checks *all;
     struct alloc_runner *ar;
-    struct arena *arena; /* what the checks borrow */
-    struct list list;    /* check */
-    uint64_t seen;       /* what it was made for */
+    struct arena *arena;   /* what the checks borrow */
+    struct list list;      /* check */
+    struct map by_service; /* service_instance.id -> its first check */
+    uint64_t seen;         /* what it was made for */
+    bool unrecorded;       /* A status has changed since checks_remember(). */
 };
 
 struct check {
-    struct list node;
+    struct list node, asking_node;
+    struct check *next_of_service; /* NULL: this is the last check of its service. */
     struct alloc_checks *of;
     struct task_runner *tr; /* NULL: the group's */
     const struct service_instance *instance;
     const struct service_check *check; /* its texts interpolated */
     char id[CHECK_ID_SIZE];
     nsec_t started; /* the task, or the group's last (wall clock) */
-    const char *address;
-    int64_t port;
+    struct check_target target;
     const char *problem; /* why there is nothing to ask; NULL: there is */
 
     struct client_timer *timer;
@@ -42,7 +45,7 @@ struct check {
     struct check_script *script; /* of a run; NULL both: none is under way */
     nsec_t due;                  /* monotonic */
     bool in_consul;              /* it is registered there, too */
-    bool asks;                   /* Consul, which runs it */
+    bool run_by_consul;          /* Otherwise this agent runs it. */
 
     struct check_state state;
     struct check_restarts restarts;
@@ -52,6 +55,13 @@ struct check {
     char *text; /* NULL: none yet */
 };
 
+/* Returns the first check of the service with this instance ID, or NULL. */
+static inline const struct check *check_first_of_service(const struct alloc_runner *ar,
+                                                         const char *id)
+{
+    return ar->checks ? map_get(&ar->checks->by_service, str_of(id)) : NULL;
+}
+
 /* check_run.c: from now on it runs by itself. */
 void check_begin(struct check *c);
 struct check *check_free(struct check *c); /* accepts NULL, returns NULL */
@@ -60,10 +70,8 @@ struct check *check_free(struct check *c); /* accepts NULL, returns NULL */
 void check_wait(struct check *c, nsec_t now);
 /* A result of its run. */
 void check_found(void *check, const struct check_finding *f);
-static inline bool check_is_consuls(const struct check *c)
-{
-    return c->in_consul && !streq(c->check->type, "script");
-}
+/* check_consul.c: returns whether Consul can run the check without lending the job anything. */
+bool check_consul_may_run(const struct check *c);
 
 /* Without a Consul that answers, its services are nowhere, and nothing waits for them. */
 static inline bool check_counts(const struct check *c)
@@ -76,8 +84,10 @@ const char *check_consul_id(const struct check *c, struct buf *ret);
 
 /* check_record.c: what the next agent must know. A line for each: id, blank, status. */
 void checks_remember(struct alloc_checks *ac);
+/* Indexes the lines of a record by check ID. The map borrows the record. Returns 0 or -ENOMEM. */
+int checks_index_record(const char *record, struct map *ret);
 /* CHECK_PENDING: an earlier agent had not run it. Pure. */
-enum check_status checks_recall(const char *record, const char *id);
+enum check_status checks_recall(const struct map *index, const char *id);
 
 /* check_id.c: Nomad's. `salt`: what tells two apart that are alike to Nomad; NULL: nothing. */
 int check_make_id(const struct allocation *alloc, const struct service_check *c, const char *salt,

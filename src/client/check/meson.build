@@ -8,5 +8,6 @@ client_sources += files(
   'checks.c',
   'grpc_health.c',
   'probe.c',
+  'reach.c',
   'script.c',
 )

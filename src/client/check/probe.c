@@ -2,10 +2,12 @@
 #include "client/check/probe.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <strings.h>
 
 #include "client/check/grpc_health.h"
+#include "net/owner.h"
 
 /* Of an answer; the rest is not waited for. */
 #define TEXT_MAX (3 * 1024)
@@ -16,6 +18,7 @@
 
 struct check_probe {
     const struct service_check *check;
+    const struct check_reach *reach;
     check_found_cb found;
     void *user;
     CURL *h;
@@ -26,6 +29,8 @@ struct check_probe {
     int grpc_status;
     char grpc_message[256];
     char error[CURL_ERROR_SIZE];
+    char refusal[256]; /* why the last attempt to connect was not made; "" if it was */
+    bool attempted;    /* A socket was opened since the last response head. */
 };
 
 static struct check_probe *probe_free(struct check_probe *p)
@@ -46,6 +51,46 @@ struct check_probe *check_probe_cancel(struct check_probe *p)
         return NULL;
     curl_transfer_cancel(p->transfer);
     return probe_free(p);
+}
+
+/* ---- connections ---- */
+
+/* A name may have further addresses. If one of those was tried, its error is the one to report. */
+static curl_socket_t refuse_socket(struct check_probe *p, const struct curl_sockaddr *to)
+{
+    char host[64] = "", port[8] = "";
+    (void)getnameinfo(&to->addr, to->addrlen, host, sizeof(host), port, sizeof(port),
+                      NI_NUMERICHOST | NI_NUMERICSERV);
+    if (!p->attempted)
+        snprintf(p->refusal, sizeof(p->refusal),
+                 "nomad: the check may not connect to %s port %s, because the task's network does "
+                 "not lead there; "
+                 "client.unrestricted_checks in the agent's configuration allows it",
+                 host, port);
+    return CURL_SOCKET_BAD;
+}
+
+/* libcurl calls this with each address that it has resolved, so neither a redirect nor the spelling
+ * of a URL gets around it. Local services that ask the kernel who is calling learn the owner of the
+ * socket. An agent that is not root cannot change that owner, and has no privilege to lend. */
+static curl_socket_t open_socket_cb(void *user, curlsocktype purpose unused_arg,
+                                    struct curl_sockaddr *to)
+{
+    struct check_probe *p = user;
+    p->answered = false; /* The response that redirected here is not the result. */
+    if (!check_reach_allows(p->reach, &to->addr))
+        return refuse_socket(p, to);
+    p->attempted = true;
+    *p->refusal = '\0';
+    cleanup_fd int fd = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+    if (fd < 0)
+        return CURL_SOCKET_BAD;
+    if (fchown(fd, OWNER_UID_HEALTH_CHECK, OWNER_UID_HEALTH_CHECK) == 0 || geteuid() != 0)
+        return take_fd(&fd);
+    snprintf(p->refusal, sizeof(p->refusal),
+             "nomad: the check's socket cannot be given to user %d: %s", OWNER_UID_HEALTH_CHECK,
+             strerror(errno));
+    return CURL_SOCKET_BAD;
 }
 
 /* ---- what comes in ---- */
@@ -78,6 +123,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *user)
     struct str line = str_n(data, size * n), value;
     int64_t status;
     p->answered |= str_eqz(line, "\r\n");
+    p->attempted = false;
     if (header_is(line, "grpc-status", &value) && parse_i64(value, &status) == 0)
         p->grpc_status = (int)status;
     else if (header_is(line, "grpc-message", &value))
@@ -125,6 +171,8 @@ static void on_done(void *user, CURL *h, CURLcode r)
         f.status = judge_http(p, &f);
     else if (streq(c->type, "grpc") && p->answered && r == CURLE_OK)
         f.status = judge_grpc(p, &f);
+    else if (p->refusal[0])
+        f.text = p->refusal;
     else
         f.text = p->error[0] ? p->error : curl_easy_strerror(r);
     if (f.status != CHECK_PASSING && isempty(f.text))
@@ -270,6 +318,8 @@ static void set_common(struct check_probe *p)
     curl_easy_setopt(p->h, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(p->h, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(p->h, CURLOPT_PROXY, "");
+    curl_easy_setopt(p->h, CURLOPT_OPENSOCKETFUNCTION, open_socket_cb);
+    curl_easy_setopt(p->h, CURLOPT_OPENSOCKETDATA, p);
     curl_easy_setopt(p->h, CURLOPT_TIMEOUT_MS, (long)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
     /* A connection that was kept would not show that new ones are taken. */
     curl_easy_setopt(p->h, CURLOPT_FRESH_CONNECT, 1L);
@@ -284,8 +334,9 @@ static void set_common(struct check_probe *p)
     curl_easy_setopt(p->h, CURLOPT_ERRORBUFFER, p->error);
 }
 
-int check_probe_start(struct curl_loop *l, const struct service_check *c, const char *address,
-                      int64_t port, check_found_cb found, void *user, struct check_probe **ret)
+int check_probe_start(struct curl_loop *l, const struct service_check *c,
+                      const struct check_target *to, check_found_cb found, void *user,
+                      struct check_probe **ret)
 {
     static const struct {
         const char *type;
@@ -298,12 +349,13 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c, const 
         return -ENOMEM;
     }
     p->check = c;
+    p->reach = to->reach;
     p->found = found;
     p->user = user;
     p->grpc_status = GRPC_NO_STATUS;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (streq(c->type, kinds[i].type))
-            r = kinds[i].ask(p, address, port);
+            r = kinds[i].ask(p, to->address, to->port);
     set_common(p);
     if (r == 0)
         r = curl_loop_start(l, p->h, on_done, p, &p->transfer);

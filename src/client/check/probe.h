@@ -3,6 +3,7 @@
  * within the check's timeout. */
 #pragma once
 #include "client/check/check_rules.h"
+#include "client/check/reach.h"
 #include "net/curl_loop.h"
 
 /* What a run found. */
@@ -16,9 +17,16 @@ struct check_finding {
 struct check_probe;
 typedef void (*check_found_cb)(void *user, const struct check_finding *f);
 
-/* The check's texts are borrowed until the end, as is the address. `found` comes once, later, and
- * then the probe is gone. -ENOMEM; -EINVAL: nobody asks such a check over the network. */
-int check_probe_start(struct curl_loop *l, const struct service_check *c, const char *address,
-                      int64_t port, check_found_cb found, void *user, struct check_probe **ret);
+struct check_target {
+    const char *address;
+    int64_t port;
+    const struct check_reach *reach; /* It limits every connection, those of redirects too. */
+};
+
+/* The check's texts and the target's members are borrowed until the end. `found` comes once, later,
+ * and then the probe is gone. -ENOMEM; -EINVAL: nobody asks such a check over the network. */
+int check_probe_start(struct curl_loop *l, const struct service_check *c,
+                      const struct check_target *to, check_found_cb found, void *user,
+                      struct check_probe **ret);
 /* Nothing is called any more. Accepts NULL; returns NULL. */
 struct check_probe *check_probe_cancel(struct check_probe *p);

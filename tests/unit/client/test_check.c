@@ -11,6 +11,7 @@
 #include "client/check/checks_impl.h"
 #include "client/check/grpc_health.h"
 #include "client/check/probe.h"
+#include "net/owner.h"
 #include "model/json.h"
 #include "tests/support/net/rig.h"
 
@@ -112,15 +113,24 @@ static void on_update_says_what_a_deployment_overlooks(void **state)
     assert_int_equal(check_worse(CHECK_PASSING, CHECK_WARNING), CHECK_WARNING);
 }
 
+static enum check_status recall(const char *record, const char *id)
+{
+    struct map index = {0};
+    assert_int_equal(checks_index_record(record, &index), 0);
+    enum check_status status = checks_recall(&index, id);
+    map_free(&index);
+    return status;
+}
+
 static void a_record_says_how_checks_stood(void **state)
 {
     static const char record[] = "aa passing\nab critical\nac what\n";
-    assert_int_equal(checks_recall(record, "aa"), CHECK_PASSING);
-    assert_int_equal(checks_recall(record, "ab"), CHECK_CRITICAL);
-    assert_int_equal(checks_recall(record, "ac"), CHECK_PENDING);
-    assert_int_equal(checks_recall(record, "a"), CHECK_PENDING);
-    assert_int_equal(checks_recall("aa", "aa"), CHECK_PENDING);
-    assert_int_equal(checks_recall(NULL, "aa"), CHECK_PENDING);
+    assert_int_equal(recall(record, "aa"), CHECK_PASSING);
+    assert_int_equal(recall(record, "ab"), CHECK_CRITICAL);
+    assert_int_equal(recall(record, "ac"), CHECK_PENDING);
+    assert_int_equal(recall(record, "a"), CHECK_PENDING);
+    assert_int_equal(recall("aa", "aa"), CHECK_PENDING);
+    assert_int_equal(recall(NULL, "aa"), CHECK_PENDING);
 }
 
 /* ---- gRPC's messages ---- */
@@ -153,6 +163,8 @@ struct world {
     struct curl_loop *curl;
     struct MHD_Daemon *server;
     int64_t port;
+    struct check_target target;
+    uid_t caller; /* who owned the socket of the last request */
     bool found;
     enum check_status status;
     int http_status;
@@ -169,6 +181,19 @@ static enum MHD_Result note_header(void *user, enum MHD_ValueKind kind, const ch
     return MHD_YES;
 }
 
+static uid_t owner_of_caller(struct MHD_Connection *c)
+{
+    struct sockaddr_storage ours;
+    socklen_t n = sizeof(ours);
+    struct net_owner owner;
+    getsockname(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                (void *)&ours, &n);
+    net_owner_of_tcp(&(struct cgroup_tree){"/nonexistent", ""},
+                     MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+                     (void *)&ours, &owner);
+    return owner.uid;
+}
+
 static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *url,
                               const char *method, const char *version, const char *upload,
                               size_t *n_upload, void **con)
@@ -177,6 +202,7 @@ static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *
     struct world *w = user;
     if (!*con) { /* the head alone */
         *con = &seen;
+        w->caller = owner_of_caller(c);
         snprintf(w->heard, sizeof(w->heard), "%s %s", method, url);
         MHD_get_connection_values(c, MHD_HEADER_KIND, note_header, w);
         return MHD_YES;
@@ -187,6 +213,7 @@ static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *
         *n_upload = 0;
         return MHD_YES;
     }
+    const char *to = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "to");
     bool moved = streq(url, "/moved");
     unsigned status = moved ? 302 : streq(url, "/busy") ? 503 : streq(url, "/none") ? 204 : 200;
     static char large[100000];
@@ -194,7 +221,7 @@ static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *
     struct MHD_Response *r = MHD_create_response_from_buffer(
         streq(url, "/none") ? 0 : sizeof(large), large, MHD_RESPMEM_PERSISTENT);
     if (moved)
-        MHD_add_response_header(r, "Location", "/busy");
+        MHD_add_response_header(r, "Location", to ? to : "/busy");
     enum MHD_Result ok = MHD_queue_response(c, status, r);
     MHD_destroy_response(r);
     return ok;
@@ -209,6 +236,8 @@ static int set_up(void **state)
     w->server = MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, answer, w,
                                  MHD_OPTION_SOCK_ADDR, &here, MHD_OPTION_END);
     w->port = w->server ? MHD_get_daemon_info(w->server, MHD_DAEMON_INFO_BIND_PORT)->port : 0;
+    static const struct check_reach any = {.scope = CHECK_SCOPE_ANY};
+    w->target = (struct check_target){"127.0.0.1", w->port, &any};
     *state = w;
     return !w->curl || !w->port;
 }
@@ -236,7 +265,7 @@ static enum check_status run(struct world *w, const struct service_check *c)
 {
     struct check_probe *p;
     w->found = false;
-    assert_int_equal(check_probe_start(w->curl, c, "127.0.0.1", w->port, on_found, w, &p), 0);
+    assert_int_equal(check_probe_start(w->curl, c, &w->target, on_found, w, &p), 0);
     rig_wait(&w->rig, w->found);
     return w->status;
 }
@@ -299,6 +328,103 @@ static void a_connection_is_enough_for_tcp(void **state)
     assert_non_null(strstr(w->text, "connect"));
 }
 
+static void a_check_does_not_call_as_root(void **state)
+{
+    struct world *w = *state;
+    const struct service_check c = http_check("/moved?to=/fine");
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_int_equal(w->caller, geteuid() == 0 ? OWNER_UID_HEALTH_CHECK : geteuid());
+}
+
+static void no_spelling_or_redirect_leads_out_of_a_checks_reach(void **state)
+{
+    static const char *const spellings[] = {"127.0.0.1",     "localhost", "2130706433",
+                                            "0x7f.1",        "0",         "::ffff:127.0.0.1",
+                                            "user@127.0.0.1"};
+    static const char *const types[] = {"tcp", "http", "grpc"};
+    struct world *w = *state;
+    struct check_reach reach = {.scope = CHECK_SCOPE_ROUTED};
+    struct service_check c = http_check("/fine");
+    w->target.reach = &reach;
+    for (size_t i = 0; i < ARRAY_LEN(spellings) * ARRAY_LEN(types); i++) {
+        w->target.address = spellings[i / ARRAY_LEN(types)];
+        c.type = types[i % ARRAY_LEN(types)];
+        assert_int_equal(run(w, &c), CHECK_CRITICAL);
+        assert_non_null(strstr(w->text, "client.unrestricted_checks"));
+    }
+    assert_string_equal(w->heard, "");
+
+    void *own[] = {&(struct port_mapping){.host_ip = "127.0.0.1", .value = w->port}};
+    reach.ports = (struct objs){own, 1};
+    w->target.address = "localhost";
+    c = http_check("/moved?to=/fine");
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    c.path = "/moved?to=http://127.0.0.1:1/";
+    assert_int_equal(run(w, &c), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "127.0.0.1 port 1, because"));
+}
+
+/* The allocation has port 25000 of 192.0.2.7. Nothing connects to these addresses. */
+static const struct check_reach *reach_in(struct arena *a, const char *mode, const char *driver,
+                                          const struct client_config *config)
+{
+    struct port_mapping port = {.host_ip = "192.0.2.7", .value = 25000};
+    struct allocated_shared shared = {0};
+    struct allocated_resources resources = {.shared = &shared};
+    struct network_resource network = {.mode = mode};
+    struct task task = {.driver = driver};
+    struct task_group group = {0};
+    struct client_env env = {.config = *config};
+    struct allocation alloc = {.resources = &resources};
+    struct task_network own = {.address = streq(mode, "none") ? "" : "172.26.64.2", .address6 = ""};
+    const struct task_home home = {.env = &env,
+                                   .alloc = &alloc,
+                                   .group = &group,
+                                   .network = streq(mode, "host") ? NULL : &own};
+    objs_add(a, &shared.ports, &port);
+    objs_add(a, &group.networks, &network);
+    objs_add(a, &group.tasks, &task);
+    return check_reach_of(a, &home, NULL);
+}
+
+static void the_reach_of_a_check_follows_from_the_tasks_network(void **state)
+{
+    static const struct {
+        const char *mode, *driver, *address;
+        int64_t port;
+        bool allowed;
+    } rows[] = {
+        {"host", "exec", "127.0.0.1", 8200, true},
+        {"host", "docker", "127.0.0.1", 8200, false},
+        {"host", "docker", "127.0.0.1", 25000, false},
+        {"host", "docker", "192.0.2.7", 25000, true},
+        {"bridge", "exec", "127.0.0.1", 25000, true},
+        {"bridge", "exec", "::1", 25000, false},
+        {"bridge", "exec", "127.0.0.53", 53, false},
+        {"bridge", "exec", "::", 8200, false},
+        {"bridge", "exec", "169.254.1.1", 80, false},
+        {"bridge", "exec", "fe80::1", 80, false},
+        {"bridge", "exec", "198.51.100.1", 80, true},
+        {"bridge", "exec", "2001:db8::1", 80, true},
+        {"cni/unmapped", "exec", "172.26.64.2", 80, true},
+        {"cni/unmapped", "exec", "192.0.2.7", 25000, false},
+        {"cni/unmapped", "exec", "198.51.100.1", 80, false},
+        {"none", "exec", "192.0.2.7", 25000, false},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    struct client_config config = {0};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        if (check_reach_allows_text(reach_in(a, rows[i].mode, rows[i].driver, &config),
+                                    rows[i].address, rows[i].port) != rows[i].allowed)
+            fail_msg("row %zu", i);
+    /* With host networks, the port is mapped on one address only. */
+    omap_set(a, &config.host_networks, "lan", &config);
+    assert_false(
+        check_reach_allows_text(reach_in(a, "bridge", "exec", &config), "127.0.0.1", 25000));
+    config.unrestricted_checks = true;
+    assert_true(check_reach_allows_text(reach_in(a, "none", "exec", &config), "localhost", 8200));
+}
+
 /* Takes connections and never says a word. */
 static int listen_mutely(int64_t *ret_port)
 {
@@ -316,11 +442,11 @@ static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
     struct world *w = *state, other = {0};
     int64_t port;
     int fd = listen_mutely(&port);
+    const struct check_target mute = {"127.0.0.1", port, w->target.reach};
     struct service_check hangs = http_check("/"), fine = http_check("/fine");
     struct check_probe *p;
     hangs.timeout = 300 * NSEC_MSEC;
-    assert_int_equal(check_probe_start(w->curl, &hangs, "127.0.0.1", port, on_found, &other, &p),
-                     0);
+    assert_int_equal(check_probe_start(w->curl, &hangs, &mute, on_found, &other, &p), 0);
     for (int i = 0; i < 5; i++)
         assert_int_equal(run(w, &fine), CHECK_PASSING);
     assert_false(other.found);
@@ -328,11 +454,10 @@ static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
     assert_int_equal(other.status, CHECK_CRITICAL);
     assert_non_null(strstr(other.text, "timed out"));
     hangs.type = "grpc";
-    assert_int_equal(check_probe_start(w->curl, &hangs, "127.0.0.1", port, on_found, &other, &p),
-                     0);
+    assert_int_equal(check_probe_start(w->curl, &hangs, &mute, on_found, &other, &p), 0);
     uv_run(&w->rig.loop, UV_RUN_ONCE);
     check_probe_cancel(p);
-    assert_int_equal(check_probe_start(w->curl, &(struct service_check){.type = "script"}, "", 1,
+    assert_int_equal(check_probe_start(w->curl, &(struct service_check){.type = "script"}, &mute,
                                        on_found, w, &p),
                      -EINVAL);
     close(fd);
@@ -352,6 +477,9 @@ int main(void)
         RUN(an_answer_below_400_is_a_success),
         RUN(a_request_is_as_the_job_says),
         RUN(a_connection_is_enough_for_tcp),
+        RUN(a_check_does_not_call_as_root),
+        RUN(no_spelling_or_redirect_leads_out_of_a_checks_reach),
+        cmocka_unit_test(the_reach_of_a_check_follows_from_the_tasks_network),
         RUN(a_run_that_hangs_ends_in_time_and_holds_no_other_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -104,6 +104,23 @@ static void what_consul_has_lost_or_changed_is_seen(void **state)
     assert_true(consul_service_is_there(read_json(a, override.p), other, all));
 }
 
+static void a_check_that_the_client_runs_replaces_the_one_that_consul_ran(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct consul_check checks[3];
+    const struct consul_service s = example(a, checks);
+    cleanup_buf struct buf b = {0};
+    checks[0].run_by_client = true;
+    consul_service_write(&s, &b);
+    assert_non_null(strstr(b.p, "\"Status\":\"passing\",\"TTL\":\"10m10s\"}"));
+    struct val body = read_json(a, b.p), there = read_json(a, "{" THERE "\"Tags\":[\"a\"]}");
+    const char *others = "\"c2\":{\"Type\":\"ttl\"},\"c3\":{\"Type\":\"grpc\"}";
+    const char *before = arena_printf(a, "{\"c1\":{\"Type\":\"http\"},%s}", others);
+    const char *after = arena_printf(a, "{\"c1\":{\"Type\":\"ttl\"},%s}", others);
+    assert_false(consul_service_is_there(body, there, read_json(a, before)));
+    assert_true(consul_service_is_there(body, there, read_json(a, after)));
+}
+
 static void a_node_says_what_its_consul_is(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -130,6 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_service_is_told_with_its_checks),
         cmocka_unit_test(what_consul_has_lost_or_changed_is_seen),
+        cmocka_unit_test(a_check_that_the_client_runs_replaces_the_one_that_consul_ran),
         cmocka_unit_test(a_node_says_what_its_consul_is),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The destinations to which a health check may connect. Checks run in the host's network namespace,
+ * so without a limit they would reach more than a task that has a network of its own. */
+#pragma once
+#include <sys/socket.h>
+
+#include "client/task/task_runner.h"
+
+enum check_scope {
+    CHECK_SCOPE_OWN,    /* Only the allocation's own addresses and mapped ports are allowed. */
+    CHECK_SCOPE_ROUTED, /* So is every other address that is neither loopback nor link-local. */
+    CHECK_SCOPE_ANY,    /* The task shares the host's network, or the operator lifted the limit. */
+};
+
+struct check_reach {
+    enum check_scope scope;
+    const char *addresses[2]; /* of the allocation's own network; each may be NULL */
+    struct objs ports;        /* port_mapping: the host ports that lead to the allocation */
+    bool on_all_addresses;    /* The ports are mapped on the IPv4 loopback addresses too. */
+};
+
+/* Returns the reach of a task's checks, or of the group's if `task` is NULL. The result is in `a`
+ * and borrows nothing. Returns NULL if memory is short. */
+const struct check_reach *check_reach_of(struct arena *a, const struct task_home *h,
+                                         const struct task *task);
+bool check_reach_allows(const struct check_reach *r, const struct sockaddr *to);
+/* Like check_reach_allows(), for an address as a job gives it. A host name may resolve to anything,
+ * so only CHECK_SCOPE_ANY allows one. */
+bool check_reach_allows_text(const struct check_reach *r, const char *address, int64_t port);

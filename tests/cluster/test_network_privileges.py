@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Port mappings and health checks give a job no more access than its tasks have."""
+
+import pytest
+from cluster import Agent, wait_until
+from conftest import need_binary
+from jobs import CONFIG, NO_RETRY, events, job, main_pid, purge, ready
+from test_checks import check, results, wait_status
+from test_networks import has_bridge
+
+# Responds with its name. A request for /to/URL is redirected to that URL with its method kept.
+SERVER = """
+import http.server, sys
+name, address, port = sys.argv[1:]
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        redirect = self.path.startswith("/to/")
+        self.send_response(307 if redirect else 200)
+        if redirect:
+            self.send_header("Location", self.path[len("/to/"):])
+        self.send_header("Content-Length", str(len(name)))
+        self.end_headers()
+        self.wfile.write(name.encode())
+    do_DELETE = do_GET
+http.server.ThreadingHTTPServer((address, int(port)), Handler).serve_forever()
+"""
+PROGRAM = "/usr/share/nomad-test/redirect.py"
+SETTINGS = 'local_operators = "*"\n' + CONFIG.replace(
+    "client {", 'client {\n override_host_ports = "22, 7002-7003"'
+)
+ADDRESSED = """
+service {
+  name     = "%s"
+  provider = "%s"
+  address  = "127.0.0.1"
+  port     = "%s"
+  %s
+}
+"""
+
+
+def start_daemon(host, port):
+    """Starts a server that belongs to the host and listens on its loopback address."""
+    host.write(PROGRAM, SERVER)
+    host.start_unit(f"daemon{port}", "/usr/bin/python3", PROGRAM, "host", "127.0.0.1", str(port))
+    wait_until(lambda: responder(host, port) == "host", what="the host's server")
+
+
+def responder(host, port):
+    return host.run("curl", "-sS", "--max-time", "5", f"http://127.0.0.1:{port}/").stdout
+
+
+def run_bridged(agent, name, port="", services=""):
+    """Submits a job in bridge mode whose server responds with the job's name."""
+    network = f'network {{\n mode = "bridge"\n port "p" {{\n to = 8000\n {port}\n}}\n}}\n'
+    script = f"exec /usr/bin/python3 {PROGRAM} {name} 0.0.0.0 8000"
+    agent.run_job(job(name, script, in_group=NO_RETRY + network + services, memory=64))
+
+
+def setup_failure(agent, name):
+    (alloc,) = agent.wait_allocs(name, "failed")
+    return events(agent, alloc, "Setup Failure")[0]["DisplayMessage"]
+
+
+def restart_with(agent, config, port=4646):
+    agent.kill()
+    agent.config, agent.port = config, port
+    ready(agent.start())
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    started = ready(Agent(host, args=[], config=SETTINGS).start())
+    for port in (7001, 7002):
+        start_daemon(host, port)
+    wait_until(lambda: has_bridge(started), what="bridge networks on the node")
+    return started
+
+
+def test_a_port_of_the_host_is_mapped_only_if_the_operator_allows_it(agent):
+    run_bridged(agent, "refused", "static = 7001")
+    run_bridged(agent, "allowed", "static = 7002")
+    wait_until(lambda: responder(agent.host, 7002) == "allowed", what="the allowed mapping")
+    message = setup_failure(agent, "refused")
+    assert "port 7001" in message and "client.override_host_ports" in message
+    assert responder(agent.host, 7001) == "host"
+    purge(agent, "refused", "allowed")
+
+
+def test_a_mapped_port_is_not_taken_from_another_allocation(agent):
+    run_bridged(agent, "first", "static = 7010")
+    wait_until(lambda: responder(agent.host, 7010) == "first", what="the first mapping")
+    run_bridged(agent, "second", "static = 7010\n ignore_collision = true")
+    assert "another allocation" in setup_failure(agent, "second")
+    assert responder(agent.host, 7010) == "first"
+    purge(agent, "first", "second")
+
+
+def test_a_check_does_not_change_anything_through_the_agents_api(agent):
+    agent.run_job(job("target"))
+    (target,) = agent.wait_allocs("target")
+    path = "/v1/job/target"
+    direct = check("http", name="direct", path=path, method="DELETE")
+    direct += check("http", name="read", path="/v1/status/leader")
+    moved = check("http", name="moved", path=f"/to/http://127.0.0.1:4646{path}", method="DELETE")
+    services = ADDRESSED % ("api", "nomad", 4646, direct)
+    services += ADDRESSED % ("daemon", "nomad", 7001, moved)
+    agent.run_job(job("checked", in_group=services))
+    (alloc,) = agent.wait_allocs("checked")
+    wait_status(agent, alloc, direct="failure", moved="failure", read="success")
+    found = results(agent, alloc)
+    assert found["direct"]["StatusCode"] == found["moved"]["StatusCode"] == 403
+    assert not agent.get(path)["Stop"] and main_pid(agent, target)
+    purge(agent, "checked", "target")
+
+
+def test_a_check_of_a_bridge_network_stays_off_the_hosts_loopback(agent):
+    own = check("http", name="own", path="/to//")
+    own += check("http", name="moved", path="/to/http://localhost:7001/")
+    direct = check("http", name="direct", path="/") + check("tcp")
+    services = ADDRESSED % ("own", "nomad", "p", own)
+    services += ADDRESSED % ("daemon", "nomad", 7001, direct)
+    run_bridged(agent, "isolated", services=services)
+    (alloc,) = agent.wait_allocs("isolated")
+    wait_status(agent, alloc, own="success", moved="failure", direct="failure", tcp="failure")
+    assert "client.unrestricted_checks" in results(agent, alloc)["direct"]["Output"]
+    restart_with(agent, SETTINGS.replace("client {", "client {\n unrestricted_checks = true"))
+    wait_status(agent, alloc, own="success", moved="success", direct="success", tcp="success")
+    purge(agent, "isolated")
+
+
+def test_the_agents_ports_are_reserved(agent):
+    run_bridged(agent, "placed", "static = 4648")
+    wait_until(
+        lambda: "collision p=4648" in str(agent.get("/v1/job/placed/evaluations")),
+        what="a port collision",
+    )
+    run_bridged(agent, "forced", "static = 4646\n ignore_collision = true")
+    assert "ports.http" in setup_failure(agent, "forced")
+    assert not agent.allocs("placed")
+    purge(agent, "placed", "forced")
+
+
+def test_a_restarted_agent_keeps_mappings_but_takes_its_own_port_back(agent):
+    """An earlier release could map the agent's port. Moving the API gives the same state."""
+    allocs = []
+    for name, port in ("kept", 7020), ("shadow", 7021):
+        run_bridged(agent, name, f"static = {port}")
+        wait_until(lambda n=name, p=port: responder(agent.host, p) == n, what="the mapping")
+        allocs += agent.wait_allocs(name)
+    pids = [main_pid(agent, alloc) for alloc in allocs]
+    agent.host.start_unit("late", "/usr/bin/python3", PROGRAM, "host", "127.0.0.1", "7020")
+    wait_until(lambda: agent.host.run("ss", "-Htln", "sport = 7020").stdout, what="a late listener")
+    restart_with(agent, SETTINGS + "ports {\n http = 7021\n}\n", port=7021)
+    assert [main_pid(agent, alloc) for alloc in allocs] == pids
+    assert responder(agent.host, 7020) == "kept"
+    warning = "port 7020 stays mapped"
+    wait_until(lambda: warning in agent.host.journal("nomad-helper"), what="a warning")
