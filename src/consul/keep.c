@@ -18,7 +18,7 @@
 #define CALLS_MAX 8
 
 struct kept {
-    struct list node;
+    struct list node, queue_node;
     struct consul_keeper *of;
     char *id;
     struct buf body;
@@ -30,6 +30,8 @@ struct consul_keeper {
     struct consul_keeper_options o;
     uv_timer_t timer;
     struct list all;
+    struct list
+        queue; /* kept.queue_node: every service that is wrong and not busy, and maybe more */
     struct map by_id;
     size_t calls;
     bool there, settled, asking, failed;
@@ -57,6 +59,7 @@ static struct kept *kept_free(struct kept *s)
     if (s->id && map_get(&s->of->by_id, str_of(s->id)) == s)
         map_del(&s->of->by_id, str_of(s->id));
     list_del(&s->node);
+    list_del(&s->queue_node);
     free(s->id);
     buf_free(&s->body);
     free(s);
@@ -66,6 +69,13 @@ static struct kept *kept_free(struct kept *s)
 /* ---- telling ---- */
 
 static void push(struct consul_keeper *k);
+
+static void set_wrong(struct kept *s, bool wrong)
+{
+    s->wrong = wrong;
+    if (wrong && list_empty(&s->queue_node))
+        list_add_tail(&s->of->queue, &s->queue_node);
+}
 
 static void on_gone(uv_timer_t *t)
 {
@@ -91,10 +101,11 @@ static void on_told(void *user, int status, struct str body)
             log_warn("consul", "service %s cannot be %s: %d " STR_FMT, s->id,
                      s->going ? "deregistered" : "registered", status, STR_ARG(body));
         k->failed = true;
+        set_wrong(s, s->wrong);
         look_within(k, RETRY_MS);
         return;
     }
-    s->wrong = s->changed;
+    set_wrong(s, s->changed);
     s->changed = false;
     if (s->going && !s->wrong)
         kept_free(s);
@@ -119,13 +130,13 @@ static int tell(struct consul_keeper *k, struct kept *s)
 
 static void push(struct consul_keeper *k)
 {
-    list_for_each (it, &k->all) {
-        struct kept *s = list_item(it, struct kept, node);
-        if (k->calls >= CALLS_MAX || k->failed)
-            return;
+    while (!list_empty(&k->queue) && k->calls < CALLS_MAX && !k->failed) {
+        struct kept *s = list_item(k->queue.next, struct kept, queue_node);
+        list_del(&s->queue_node);
         if (!s->wrong || s->busy)
             continue;
         if (tell(k, s) < 0) {
+            set_wrong(s, true);
             look_within(k, RETRY_MS);
             return;
         }
@@ -158,6 +169,7 @@ static struct kept *add(struct consul_keeper *k, const char *id)
         return NULL;
     s->of = k;
     list_init(&s->node);
+    list_init(&s->queue_node);
     s->id = strdup(id);
     if (!s->id || map_put(&k->by_id, str_of(s->id), s, NULL) < 0)
         return kept_free(s);
@@ -170,12 +182,17 @@ static void find_leftovers(struct consul_keeper *k)
 {
     for (size_t i = 0; k->services.type == VAL_MAP && i < k->services.map.n; i++) {
         const char *id = k->services.map.entries[i].key.p;
+        /* Such an ID cannot be deregistered, and the attempt would hold up all other requests. */
+        if (consul_name_leaves_path(str_of(id)))
+            continue;
         struct kept *s =
             isempty(k->o.prefix) || !has_prefix(id, k->o.prefix) || map_get(&k->by_id, str_of(id))
                 ? NULL
                 : add(k, id);
-        if (s)
-            s->going = s->wrong = true;
+        if (!s)
+            continue;
+        s->going = true;
+        set_wrong(s, true);
     }
 }
 
@@ -187,7 +204,7 @@ static void compare(struct consul_keeper *k)
     list_for_each (it, &k->all) {
         struct kept *s = list_item(it, struct kept, node);
         if (!s->wrong && !s->busy && !s->going)
-            s->wrong = !is_there(k, s);
+            set_wrong(s, !is_there(k, s));
     }
     k->failed = false;
     push(k);
@@ -258,6 +275,7 @@ struct consul_keeper *consul_keeper_new(uv_loop_t *loop, const struct consul_kee
         return NULL;
     k->o = *o;
     list_init(&k->all);
+    list_init(&k->queue);
     uv_timer_init(loop, &k->timer);
     look_within(k, SOON_MS);
     return k;
@@ -290,7 +308,7 @@ int consul_keep(struct consul_keeper *k, const char *id, struct str body)
     buf_reset(&s->body);
     buf_add_str(&s->body, body);
     s->going = false;
-    s->wrong = k->settled; /* before, the first look tells what is there already */
+    set_wrong(s, k->settled); /* before, the first look tells what is there already */
     s->changed = s->busy;
     if (k->there)
         push(k);
@@ -302,7 +320,8 @@ void consul_drop(struct consul_keeper *k, const char *id)
     struct kept *s = map_get(&k->by_id, str_of(id));
     if (!s || s->going)
         return;
-    s->going = s->wrong = true;
+    s->going = true;
+    set_wrong(s, true);
     s->changed = s->busy;
     if (k->there)
         push(k);
@@ -313,7 +332,8 @@ void consul_drop_all(struct consul_keeper *k, void (*gone)(void *user), void *us
     bool told = k->there && !list_empty(&k->all);
     list_for_each (it, &k->all) {
         struct kept *s = list_item(it, struct kept, node);
-        s->going = s->wrong = true;
+        s->going = true;
+        set_wrong(s, true);
         s->changed = s->busy;
     }
     k->gone = gone;

@@ -76,10 +76,14 @@ static int find_instances(struct arena *a, struct alloc_runner *ar, struct objs 
 
 static struct service_entry *find(const struct service_book *b, const char *id)
 {
-    for (size_t i = 0; b && i < b->n; i++)
-        if (streq(b->entries[i].is->id, id))
-            return &b->entries[i];
-    return NULL;
+    return b ? map_get(&b->by_id, str_of(id)) : NULL;
+}
+
+static int add_entry(struct service_book *b, struct service_entry entry)
+{
+    struct service_entry *e = &b->entries[b->n++];
+    *e = entry;
+    return map_put(&b->by_id, str_of(e->is->id), e, NULL);
 }
 
 static void say_problem(struct alloc_runner *ar, const struct service_instance *is)
@@ -91,7 +95,6 @@ static void say_problem(struct alloc_runner *ar, const struct service_instance *
         if (!is->task || streq(is->task, ar->home.tasks[i].task->name))
             task_runner_note(&ar->home.tasks[i],
                              &(struct task_note){.type = NOTE_HOOK_FAILED, .text = nonull(text.p)});
-    alloc_runner_changed(ar);
 }
 
 /* What a provider knows of, and the allocation has no more: it is to be told. */
@@ -108,10 +111,9 @@ static int keep_lost(struct service_book *to, const struct service_book *old)
                                         .name = arena_strdup(to->arena, e->is->name),
                                         .provider = arena_strdup(to->arena, e->is->provider),
                                         .problem = "the job has it no more"};
-        if (!is->id || !is->name || !is->provider)
+        const struct service_entry lost = {.is = is, .wrong = true, .known = true, .busy = e->busy};
+        if (!is->id || !is->name || !is->provider || add_entry(to, lost) < 0)
             return -ENOMEM;
-        to->entries[to->n++] =
-            (struct service_entry){.is = is, .wrong = true, .known = true, .busy = e->busy};
     }
     return 0;
 }
@@ -119,6 +121,7 @@ static int keep_lost(struct service_book *to, const struct service_book *old)
 static int fill(struct service_book *b, const struct service_book *old)
 {
     struct objs found = {0};
+    bool has_new_problem = false;
     int r = find_instances(b->arena, b->ar, &found);
     b->entries = arena_array(b->arena, struct service_entry, found.n + (old ? old->n : 0) + 1);
     if (r < 0 || !b->entries)
@@ -127,16 +130,22 @@ static int fill(struct service_book *b, const struct service_book *old)
         const struct service_entry *before = find(old, is->id);
         if (find(b, is->id)) /* twice the same: one instance */
             continue;
-        b->entries[b->n++] = (struct service_entry){
+        const struct service_entry entry = {
             .is = is,
             .status = before ? before->status : NULL,
             .wrong = true,
             .known = before ? before->known : b->ar->found,
             .busy = before && before->busy,
         };
-        if (is->problem && !(before && before->is->problem))
+        if (add_entry(b, entry) < 0)
+            return -ENOMEM;
+        if (is->problem && !(before && before->is->problem)) {
             say_problem(b->ar, is);
+            has_new_problem = true;
+        }
     }
+    if (has_new_problem) /* This writes the whole job to disk, so it is done once. */
+        alloc_runner_changed(b->ar);
     return keep_lost(b, old);
 }
 
@@ -145,6 +154,7 @@ static void book_free(struct service_book *b)
     if (!b)
         return;
     list_del(&b->node);
+    map_free(&b->by_id);
     arena_free(b->arena);
     free(b);
 }

@@ -23,6 +23,7 @@ struct service_book {
     uint64_t made_from; /* a hash: the allocation may be another now, or elsewhere */
     struct service_entry *entries;
     size_t n;
+    struct map by_id; /* service_instance.id -> service_entry */
 };
 
 struct service_books;

@@ -155,6 +155,27 @@ static void what_checks_say_is_told(void **state)
     assert_true(web(w)->wrong && web(w)->known);
 }
 
+/* With a search through all entries for each service, this runs for minutes and times out. */
+static void many_services_are_registered_updated_and_found(void **state)
+{
+    enum { COUNT = 50000 };
+    struct world *w = *state;
+    struct service *services = arena_array(w->a, struct service, COUNT);
+    for (size_t i = 0; i < COUNT; i++) {
+        services[i] = w->service;
+        services[i].name = arena_printf(w->a, "s%zu", i);
+        objs_add(w->a, &w->group.services, &services[i]);
+    }
+    run(w, 0, true);
+    w->alloc.alloc_modify_index++;
+    run(w, 1, true);
+    assert_int_equal(w->ar.services->n, COUNT + 1);
+    for (size_t i = 0; i < w->ar.services->n; i++) {
+        struct service_entry *e = &w->ar.services->entries[i];
+        assert_true(e->up && service_entry_find(&w->ar, e->is->id) == e);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +184,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_name_that_the_job_has_no_more_is_taken_back, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(an_address_that_changes_is_told, setup, teardown),
+        cmocka_unit_test_setup_teardown(many_services_are_registered_updated_and_found, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(what_checks_say_is_told, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
