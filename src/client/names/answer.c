@@ -4,6 +4,8 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 
+#include "base/name.h"
+
 #define LABELS_MAX 8
 
 /* ---- names ---- */
@@ -73,7 +75,9 @@ static enum name_kind judge(const struct labels *l, struct name_meaning *ret)
     if (l->n == 2 && streq(l->items[0], "addr"))
         return read_address(l->items[1], ret) ? NAME_ADDRESS : NAME_MISSING;
     if (l->n > 1 && streq(l->items[0], "ns")) {
-        if (!take(ret->ns, sizeof(ret->ns), l->items[1]))
+        /* To the servers, "*" would mean all namespaces. */
+        if (!name_is_valid(str_of(l->items[1]), "-_") ||
+            !take(ret->ns, sizeof(ret->ns), l->items[1]))
             return NAME_MISSING;
         at = 2;
     }

@@ -17,6 +17,7 @@ static void a_name_says_service_tag_and_namespace(void **state)
         {"v2.api.service.nomad", NAME_SERVICE, "api", "v2", "default"},
         {"api.service.team-a.ns.nomad", NAME_SERVICE, "api", "", "team-a"},
         {"v2.api.service.team-a.ns.nomad", NAME_SERVICE, "api", "v2", "team-a"},
+        {"api.service.*.ns.nomad", NAME_MISSING, "", "", ""},
         {"_api._tcp.service.nomad", NAME_SERVICE, "api", "", "default"},
         {"_api._v2.service.nomad", NAME_SERVICE, "api", "v2", "default"},
         {"api._tcp.service.nomad", NAME_MISSING, "", "", "default"},
