@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What a job finds where it is to live: a namespace and a node pool, and what the namespace allows.
  */
+#include "server/apply/fsm_home.h"
+
 #include <errno.h>
 
+#include "base/name.h"
 #include "model/constraint.h"
 #include "server/apply/fsm_parts.h"
 
@@ -45,6 +48,70 @@ static int check_capabilities(struct arena *a, const struct namespace_capabiliti
     }
     int r = refuse_all(a, &drivers, "task driver", j->ns, err);
     return r < 0 ? r : refuse_all(a, &modes, "group network mode", j->ns, err);
+}
+
+/* A container's mode may stand for the host's network without saying "host": by joining another
+ * container, by the ID of a network, or by text that a node interpolates. */
+static bool may_mean_host(const char *mode)
+{
+    return !name_is_valid(str_of(mode), "._-") || !mode[strspn(mode, "0123456789abcdef")];
+}
+
+static bool container_mode_allowed(const struct namespace_capabilities *c, const char *mode)
+{
+    const struct strs *enabled = &c->enabled_network_modes, *disabled = &c->disabled_network_modes;
+    if (strs_has(disabled, mode))
+        return false;
+    if (strs_has(enabled, mode) || streq(mode, "none"))
+        return true;
+    return among(enabled, disabled,
+                 streq(mode, "default") ? "bridge"
+                 : may_mean_host(mode)  ? "host"
+                                        : mode);
+}
+
+static int refuse_mode(struct arena *a, const char *use, const char *ns, struct strs *errors)
+{
+    const char *text = use ? arena_printf(a,
+                                          "%s, which is not allowed in namespace \"%s\" "
+                                          "(enabled_network_modes, disabled_network_modes)",
+                                          use, ns)
+                           : NULL;
+    return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
+static int check_group_modes(struct arena *a, const struct namespace_capabilities *c,
+                             const char *ns, const struct task_group *g, struct strs *errors)
+{
+    int r = 0;
+    if (!g->networks.n && !among(&c->enabled_network_modes, &c->disabled_network_modes, "host"))
+        r = refuse_mode(
+            a,
+            arena_printf(a, "group \"%s\" has no network block and so uses network mode \"host\"",
+                         nonull(g->name)),
+            ns, errors);
+    OBJS_FOR (const struct task, t, g->tasks) {
+        const struct val *v = val_get(t->config, str_of("network_mode"));
+        if (!v || v->type == VAL_NULL || (v->type == VAL_STR && isempty(v->s.p)))
+            continue;
+        /* Drivers turn a number into text, and that could be the ID of a network. */
+        const char *mode = v->type == VAL_STR ? v->s.p : "(not a string)";
+        if (r == 0 && !container_mode_allowed(c, mode))
+            r = refuse_mode(
+                a, arena_printf(a, "task \"%s\" uses network_mode \"%s\"", nonull(t->name), mode),
+                ns, errors);
+    }
+    return r;
+}
+
+int fsm_check_implied_networks(const struct snap *snap, struct arena *a, const struct job *j,
+                               struct strs *errors)
+{
+    const struct namespace *ns = state_get_namespace(snap, j->ns);
+    int r = 0;
+    for (size_t i = 0; r == 0 && ns && ns->capabilities && i < j->task_groups.n; i++)
+        r = check_group_modes(a, ns->capabilities, j->ns, j->task_groups.items[i], errors);
+    return r;
 }
 
 static bool any_matches(const struct strs *patterns, const char *name)

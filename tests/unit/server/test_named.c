@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Namespaces and node pools through the method table. */
+#include "server/apply/fsm_home.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -183,13 +184,14 @@ static void a_namespace_chooses_node_pools_and_network_modes(void **state)
     assert_string_equal(x->text, "namespace \"safe\" has nonexistent default node pool \"web\"");
     assert_int_equal(PUT_POOL("web"), 0);
     assert_int_equal(PUT_POOL("web-2"), 0);
-    assert_int_equal(put_rules(x, &caps, &pools, NULL), 0);
+    assert_int_equal(put_rules(x, NULL, &pools, NULL), 0);
     assert_int_equal(run_job(x, "safe", "default", "web"), 400);
     assert_string_equal(x->text, "node pool \"default\" is not allowed in namespace \"safe\"");
     assert_int_equal(run_job(x, "safe", "web-2", "web"), 0);
     assert_int_equal(run_job(x, "safe", NULL, "api"), 0);
     assert_string_equal(state_get_job(fx_snap(x->f), "safe", "api")->node_pool, "web");
 
+    assert_int_equal(put_rules(x, &caps, &pools, NULL), 0);
     struct rpc_call *call = begin(x, "Job.Register");
     struct job *j = fx_job(x->f, "site", 1);
     struct task_group *g = j->task_groups.items[0];
@@ -202,6 +204,47 @@ static void a_namespace_chooses_node_pools_and_network_modes(void **state)
                         "used group network mode \"host\" is not allowed in namespace \"safe\"");
     pools.denied = pools.allowed;
     assert_int_equal(put_rules(x, NULL, &pools, NULL), 400);
+}
+
+/* Returns the first error for a job in namespace "safe" whose one task has this network_mode. */
+static const char *implied_network_error(struct srv *x, const char *group_mode, const char *mode)
+{
+    struct arena *a = x->f->a;
+    struct job *j = fx_job(x->f, "site", 1);
+    struct task_group *g = j->task_groups.items[0];
+    struct network_resource network = {.mode = group_mode};
+    struct val_entry config = {str_of("network_mode"), val_str(str_of(mode))};
+    struct strs errors = {0};
+    j->ns = "safe";
+    if (group_mode)
+        objs_add(a, &g->networks, &network);
+    ((struct task *)g->tasks.items[0])->config = val_map_of(&config, 1);
+    assert_int_equal(fsm_check_implied_networks(fx_snap(x->f), a, j, &errors), 0);
+    return errors.n ? errors.items[0] : NULL;
+}
+
+static void network_modes_hold_without_a_network_block_and_for_containers(void **state)
+{
+    struct srv *x = *state;
+    const char *host[] = {"host"}, *listed[] = {"bridge", "backend"};
+    const char *to_host[] = {"host", "container:other", "${meta.mode}", "3f9a1c"};
+    struct namespace_capabilities disabled = {.disabled_network_modes = {host, 1}},
+                                  enabled = {.enabled_network_modes = {listed, 2}}, all = {0};
+    struct namespace_capabilities *limits[] = {&disabled, &enabled};
+    for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
+        assert_int_equal(put_rules(x, limits[i], NULL, NULL), 0);
+        assert_non_null(strstr(nonull(implied_network_error(x, NULL, "")), "has no network block"));
+        for (size_t k = 0; k < ARRAY_LEN(to_host); k++)
+            assert_non_null(
+                strstr(nonull(implied_network_error(x, "bridge", to_host[k])), to_host[k]));
+        assert_null(implied_network_error(x, "bridge", ""));
+        assert_null(implied_network_error(x, "bridge", "default"));
+        assert_null(implied_network_error(x, "bridge", "none"));
+        assert_null(implied_network_error(x, "bridge", "backend"));
+        assert_true(!implied_network_error(x, "bridge", "other") == (limits[i] == &disabled));
+    }
+    assert_int_equal(put_rules(x, &all, NULL, NULL), 0);
+    assert_null(implied_network_error(x, NULL, "container:other"));
 }
 
 static int put_limit(struct srv *x, const char *region, const char *device)
@@ -322,6 +365,7 @@ int main(void)
         T(a_namespace_goes_when_its_jobs_are_over),
         T(a_namespace_may_refuse_drivers),
         T(a_namespace_chooses_node_pools_and_network_modes),
+        T(network_modes_hold_without_a_network_block_and_for_containers),
         T(a_quota_stays_while_a_namespace_has_it),
         T(a_search_looks_where_it_is_told),
         T(a_node_pool_begins_with_a_node_and_goes_without),

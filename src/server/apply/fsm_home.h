@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Rules of a job's namespace that the leader checks before it proposes the job. Applying an entry
+ * does not check them, because the log has jobs that were accepted without these rules. */
+#pragma once
+#include "state/state.h"
+
+/* Adds an error for each network mode that the namespace forbids and that the job uses without
+ * naming it in a `network` block: the host's network for a group without such a block, and the
+ * `network_mode` of a container. fsm_check_home() checks the blocks. Returns 0 or -ENOMEM. */
+int fsm_check_implied_networks(const struct snap *snap, struct arena *a, const struct job *j,
+                               struct strs *errors);
