@@ -199,7 +199,8 @@ static int check_options(struct arena *a, struct agent_config *c)
         "driver.whitelist",     "driver.blacklist",      "fingerprint.allowlist",
         "fingerprint.denylist", "fingerprint.whitelist", "fingerprint.blacklist",
         "user.denylist",        "user.blacklist",        "user.checked_drivers",
-        "env.denylist",         "env.blacklist",
+        "env.denylist",         "env.blacklist",         "secret.env.allowlist",
+        "secret.env.denylist",
     };
     const struct smap *m = &c->client.options;
     int r = 0;

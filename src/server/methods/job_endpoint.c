@@ -4,6 +4,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
+#include "server/apply/fsm_home.h"
 #include "server/methods/job_regions.h"
 #include "server/methods/job_submitted.h"
 #include "server/methods/plan_endpoint.h"
@@ -80,6 +81,9 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
         check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
         (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
+        return -ENOMEM;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    if (fsm_check_implied_networks(snap, a, j, ret_errors) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
         if (strs_add(a, ret_errors, missing.items[i]) < 0)

@@ -192,6 +192,8 @@ static void a_namespace_chooses_node_pools_and_network_modes(void **state)
     assert_string_equal(state_get_job(fx_snap(x->f), "safe", "api")->node_pool, "web");
 
     assert_int_equal(put_rules(x, &caps, &pools, NULL), 0);
+    assert_int_equal(run_job(x, "safe", NULL, "bare"), 400);
+    assert_non_null(strstr(x->text, "has no network block"));
     struct rpc_call *call = begin(x, "Job.Register");
     struct job *j = fx_job(x->f, "site", 1);
     struct task_group *g = j->task_groups.items[0];
