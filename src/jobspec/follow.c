@@ -65,7 +65,8 @@ static int missing(const struct look *l, const char *place, const char *path, co
 }
 
 /* *ret: with values; NULL: one of them is missing, or none is news. -ENOMEM. */
-static int fill(const struct look *l, const char *place, const char *written, const char **ret)
+static int fill(const struct look *l, const char *place, const char *written, const char *hidden,
+                const char **ret)
 {
     cleanup_buf struct buf b = {0};
     struct str left = str_of(written), before, path;
@@ -73,7 +74,7 @@ static int fill(const struct look *l, const char *place, const char *written, co
     while (next_part(&left, &before, &path)) {
         const char *name = arena_str(l->a, path), *why = NULL;
         uint64_t index = 0;
-        const char *value = name ? l->v->find(l->v->ctx, l->a, name, &index, &why) : NULL;
+        const char *value = name ? l->v->find(l->v->ctx, l->a, name, hidden, &index, &why) : NULL;
         if (!name || (!value && !l->stored && missing(l, place, name, why) < 0))
             return -ENOMEM;
         buf_add_str(&b, before);
@@ -82,9 +83,28 @@ static int fill(const struct look *l, const char *place, const char *written, co
         whole &= value != NULL;
     }
     buf_add_str(&b, before);
+    /* Such a text would later be taken for one that the submitter has written. */
+    left = str_n(nonull(b.p), b.n);
+    if (whole && next_part(&left, &before, &path))
+        return l->stored ? 0 : missing(l, place, NULL, "a value may not name another variable");
     if (whole && news && !b.failed)
         *ret = arena_strndup(l->a, nonull(b.p), b.n);
     return b.failed || (whole && news && !*ret) ? -ENOMEM : 0;
+}
+
+/* Returns the `hidden` of follow_values.find for a submitted text, or NULL if memory is short. */
+static const char *list_unreadable(const struct look *l, const char *written)
+{
+    cleanup_buf struct buf b = {0};
+    struct str left = str_of(written), before, path;
+    while (next_part(&left, &before, &path)) {
+        const char *name = arena_str(l->a, path);
+        const char *hidden = name ? l->v->unreadable(l->v->ctx, l->a, name) : NULL;
+        b.failed |= !name;
+        if (hidden)
+            buf_printf(&b, "%s%s ", b.n ? "" : " ", hidden);
+    }
+    return b.failed ? NULL : arena_strndup(l->a, nonull(b.p), b.n);
 }
 
 /* *text is the job's: of an image or an artifact. */
@@ -92,14 +112,20 @@ static int look_at(struct look *l, const char *place, const char **text)
 {
     const char *key = arena_printf(l->a, "%s %s", l->task, place), *value = NULL;
     const char *known = key ? smap_get(&l->known, key) : NULL;
-    bool fresh = text_awaits_value(*text);
+    bool fresh = !l->stored && text_awaits_value(*text);
     if (!key)
         return -ENOMEM;
     if (!fresh && (!known || !comes_of(known, *text)))
         return 0;
     const char *written = fresh ? *text : known;
+    const char *hidden_key = arena_printf(l->a, "%s except", key);
+    const char *hidden = !hidden_key ? NULL
+                         : fresh     ? list_unreadable(l, written)
+                                     : nonull(smap_get(&l->known, hidden_key));
+    if (!hidden || (*hidden && smap_set(l->a, &l->follows, hidden_key, hidden) < 0))
+        return -ENOMEM;
     /* A job that goes back to an older version keeps that until the next change. */
-    int r = fresh || l->stored ? fill(l, place, written, &value) : 0;
+    int r = fresh || l->stored ? fill(l, place, written, hidden, &value) : 0;
     if (r == 0 && value && !streq(value, *text)) {
         *text = value;
         l->changed = true;

@@ -6,10 +6,14 @@
 #include "model/job.h"
 
 struct follow_values {
-    /* What stands at that path, in `a`; NULL: nothing, and *ret_why may say why. *ret_index: when
-     * it was changed last. */
-    const char *(*find)(void *ctx, struct arena *a, const char *path, uint64_t *ret_index,
-                        const char **ret_why);
+    /* Returns the value at that path, in `a`, or NULL; then *ret_why may give the reason.
+     * *ret_index is the index of its last change. Variables whose paths are in `hidden`, which has
+     * a space before and after each path, count as missing. */
+    const char *(*find)(void *ctx, struct arena *a, const char *path, const char *hidden,
+                        uint64_t *ret_index, const char **ret_why);
+    /* A path names two variables: itself and its parent. Returns the one that the job's submitter
+     * may not read, or NULL. It may not exist yet, and the job must never follow it. */
+    const char *(*unreadable)(void *ctx, struct arena *a, const char *path);
     void *ctx;
     uint64_t index; /* of the state that they are from */
 };

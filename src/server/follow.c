@@ -15,45 +15,47 @@ struct value_reader {
     const char *ns;
 };
 
-static const struct variable *find_parent(const struct value_reader *r, struct arena *a,
-                                          const char *path)
+static const char *parent_of(struct arena *a, const char *path)
 {
     const char *slash = strrchr(path, '/');
-    const char *above = slash ? arena_strndup(a, path, (size_t)(slash - path)) : NULL;
-    return above ? state_get_variable(r->snap, r->ns, above) : NULL;
+    return slash ? arena_strndup(a, path, (size_t)(slash - path)) : NULL;
 }
 
-static bool may_read(const struct value_reader *r, const struct variable *v)
+static bool may_read(const struct value_reader *r, const char *path)
 {
-    return !v || !r->call || caller_may(r->call, CAP_READ_VARIABLE, v->ns, v->path);
+    return !r->call || caller_may(r->call, CAP_READ_VARIABLE, r->ns, path);
 }
 
-/* The variable of that path; or the one above, with *ret_item. */
-static const struct variable *find(const struct value_reader *r, struct arena *a, const char *path,
-                                   const char **ret_item)
+static const char *find_unreadable(void *ctx, struct arena *a, const char *path)
 {
-    const struct variable *v = state_get_variable(r->snap, r->ns, path);
-    const struct variable *parent = v ? NULL : find_parent(r, a, path);
-    *ret_item = parent ? strrchr(path, '/') + 1 : NULL;
-    return parent ? parent : v;
+    const char *parent = parent_of(a, path);
+    return !may_read(ctx, path) ? path : parent && !may_read(ctx, parent) ? parent : NULL;
 }
 
-static const char *value_of(void *ctx, struct arena *a, const char *path, uint64_t *ret_index,
-                            const char **ret_why)
+/* The submitter learns of a variable that it may not read by an error; later it is passed over. */
+static const struct variable *get(const struct value_reader *r, struct arena *a, const char *path,
+                                  const char *hidden)
+{
+    const char *word = path ? arena_printf(a, " %s ", path) : NULL;
+    return word && (r->call || !strstr(hidden, word)) ? state_get_variable(r->snap, r->ns, path)
+                                                      : NULL;
+}
+
+static const char *value_of(void *ctx, struct arena *a, const char *path, const char *hidden,
+                            uint64_t *ret_index, const char **ret_why)
 {
     const struct value_reader *r = ctx;
-    const char *item, *value;
-    const struct variable *stored = find(r, a, path, &item);
+    const char *item = NULL, *value;
+    const struct variable *stored = get(r, a, path, hidden);
     struct err err;
+    if (!stored && (stored = get(r, a, parent_of(a, path), hidden)))
+        item = strrchr(path, '/') + 1;
     if (!stored)
         return NULL;
     *ret_index = stored->modify_index;
-    /* The parent is followed as soon as the variable itself is deleted. */
-    const struct variable *parent = r->call ? find_parent(r, a, path) : NULL;
-    if (!may_read(r, stored) || !may_read(r, parent)) {
-        *ret_why =
-            arena_printf(a, "variable \"%s\": permission denied: it needs %s",
-                         may_read(r, stored) ? parent->path : path, cap_name(CAP_READ_VARIABLE));
+    if (!may_read(r, stored->path)) {
+        *ret_why = arena_printf(a, "variable \"%s\": permission denied: it needs %s", stored->path,
+                                cap_name(CAP_READ_VARIABLE));
         return NULL;
     }
     struct variable v = *stored;
@@ -75,7 +77,7 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct value_reader r = {s, snap, call, j->ns};
-    const struct follow_values v = {value_of, &r, state_index(snap)};
+    const struct follow_values v = {value_of, find_unreadable, &r, state_index(snap)};
     return follow_settle(call->arena, j, &v, errors);
 }
 
@@ -123,7 +125,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
             continue;
         ret->busy = true;
         struct value_reader reader = {s, snap, NULL, j->ns};
-        const struct follow_values v = {value_of, &reader, snap_index(snap)};
+        const struct follow_values v = {value_of, find_unreadable, &reader, snap_index(snap)};
         struct job *fresh;
         r = follow_look(a, j, &v, &fresh);
         if (r == 0 && fresh && is_sound(s, a, fresh)) {

@@ -182,9 +182,21 @@ def test_a_job_follows_only_variables_that_its_submitter_may_read(c):
     assert submit("{{mine/x}}") == 200
     written = follows()
     assert submit("x", Follows=written) == 200 and follows() == written
-    # Once mine/x is deleted, {{mine/x}} would be the item x of this variable.
-    c.leader.put("/v1/var/mine?namespace=a", {"Items": {"x": "secret"}})
+    # Once mine/x is deleted, {{mine/x}} is the item x of "mine", which only root may read.
+    witness = c.leader.get("/v1/job/follows?namespace=a") | {"ID": "witness", "Name": "witness"}
+    witness["TaskGroups"][0]["Tasks"][0]["Artifacts"][0]["GetterSource"] = "http://x/{{mine/x}}"
+    c.leader.put("/v1/jobs", {"Job": witness})
+
+    def history(name):
+        return str(c.leader.get(f"/v1/job/{name}/versions?namespace=a"))
+
+    c.leader.http("DELETE", "/v1/var/mine/x?namespace=a")
+    c.leader.put("/v1/var/mine?namespace=a", {"Items": {"x": "horse"}})
+    wait_until(lambda: "horse" in history("witness"), what="the job of root to follow")
     assert submit("{{mine/x}}") == 400
+    c.leader.put("/v1/var/mine/x?namespace=a", {"Items": {"value": "own"}})
+    wait_until(lambda: "9/own" in history("follows"), what="the job to follow")
+    assert "horse" not in history("follows")
 
 
 def test_exec_on_the_machine_itself_needs_its_own_capability(c):

@@ -25,16 +25,23 @@ static int end(void **state)
 }
 
 static const char *find(void *ctx, struct arena *a unused_arg, const char *path,
-                        uint64_t *ret_index, const char **ret_why unused_arg)
+                        const char *hidden unused_arg, uint64_t *ret_index,
+                        const char **ret_why unused_arg)
 {
     const struct world *w = ctx;
     *ret_index = w->changed;
     return smap_get(&w->values, path);
 }
 
+static const char *unreadable(void *ctx unused_arg, struct arena *a unused_arg,
+                              const char *path unused_arg)
+{
+    return NULL;
+}
+
 static struct follow_values values(struct world *w)
 {
-    return (struct follow_values){find, w, w->index};
+    return (struct follow_values){find, unreadable, w, w->index};
 }
 
 static struct job *job_of(struct world *w, const char *image, const char *source)
@@ -104,6 +111,26 @@ static void a_registered_job_has_the_values(void **state)
     assert_int_equal(j->follows_index, 10);
 }
 
+/* Otherwise whoever writes one variable would make the leader read any other. */
+static void a_value_cannot_name_another_variable(void **state)
+{
+    struct world *w = *state;
+    const struct job *stored = settled(w, "web:1", "http://h/{{ app/version }}");
+    change(w, "{{app/name}}");
+    assert_null(looked_at(w, stored));
+
+    struct job *j = job_of(w, "web:1", "http://h/{{ app/version }}");
+    const struct follow_values v = values(w);
+    struct strs errors = {0};
+    assert_int_equal(follow_settle(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 1);
+    assert_non_null(strstr(errors.items[0], "may not name another variable"));
+
+    struct job *older = job_of(w, "web:1", "http://h/{{app/name}}");
+    older->follows = stored->follows;
+    assert_null(looked_at(w, older));
+}
+
 static void a_missing_value_is_named(void **state)
 {
     struct world *w = *state;
@@ -164,6 +191,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(a_registered_job_has_the_values),
+        T(a_value_cannot_name_another_variable),
         T(a_missing_value_is_named),
         T(a_change_makes_a_new_version_once),
         T(a_value_that_has_gone_stays),
