@@ -30,7 +30,7 @@ install_data(
   'architecture.md', 'certificates.md', 'configuration.md', 'deploying.md', 'differences.md', 'docker.md',
   'exec.md', 'getting-started.md', 'identity.md', 'interoperability.md', 'java.md', 'job-files.md', 'login.md', 'metrics.md', 'networking.md',
   'qemu.md',
-  'raft.md', 'raw_exec.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md', 'variables.md',
+  'raft.md', 'raw_exec.md', 'security.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md', 'variables.md',
   'volumes.md',
   '../README.md', '../CHANGELOG.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
