@@ -162,17 +162,21 @@ static _Noreturn void become(const struct launch_input *in, int input)
     fail(error == ENOENT ? LAUNCH_EXIT_NOT_FOUND : LAUNCH_EXIT_EXEC, "executing", program, error);
 }
 
-int main(void)
+int main(int argc __attribute__((unused)), char **argv)
 {
     struct launch_input in = read_input();
     const uint32_t flags = in.h.flags;
+    if (flags & (LAUNCH_FLAG_SANDBOX | LAUNCH_FLAG_JOIN))
+        host_files_seal_program(argv);
     if (flags & LAUNCH_FLAG_JOIN)
         session_join();
     if (flags & LAUNCH_FLAG_OWN_PIDS)
         main_pid_move(CLONE_NEWPID);
     if (flags & LAUNCH_FLAG_SANDBOX)
         sandbox_enter(&in);
-    int input = flags & LAUNCH_FLAG_SESSION ? session_streams(flags) : open_null();
+    int input = flags & LAUNCH_FLAG_SESSION      ? session_streams(flags)
+                : flags & LAUNCH_FLAG_KEEP_INPUT ? 0
+                                                 : open_null();
     if (*in.cwd && chdir(in.cwd) < 0)
         fail(LAUNCH_EXIT_CHDIR, "entering", in.cwd, errno);
     if (flags & LAUNCH_FLAG_RESET_SIGNALS) {

@@ -37,6 +37,14 @@ void sandbox_enter(const struct launch_input *in);
 void merge_over(int own, int dir);
 /* The same into an empty directory that the task may write to. */
 void merge_into(int own, int dir);
+/* owner_map.c: applies LAUNCH_MOUNT_OWNER, if `kind` has it, to a tree that is not attached yet. */
+void owner_map_apply(int tree, const char *kind);
+/* host_files.c: files of the host that a process refers to from before its sandbox. A task with
+ * the default capabilities could modify them through /proc, although root owns them. */
+/* Executes the launcher again from a read-only mount. Returns if it already runs from one. */
+void host_files_seal_program(char **argv);
+/* In the sandbox: replaces the host's /dev/null on standard output and error with the task's. */
+void host_files_reopen_null(void);
 /* projects.c: neither the task nor what it starts can change which project a file is of. */
 void projects_keep(void);
 /* Keeps only these capabilities, for good. */

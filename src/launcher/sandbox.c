@@ -31,6 +31,10 @@
 #define PLAIN (MS_NOSUID | MS_NODEV)
 #define PLAIN_ATTR (MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV)
 #define DATA (PLAIN | MS_NOEXEC)
+/* Device files work on a read-only mount, but their owner and mode, the host's, cannot change. */
+#define DEVICE_ATTR (MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_RDONLY)
+/* An empty root is mounted here at first: every host has it, and no mount has its source in it. */
+#define EMPTY_ROOT "/sys"
 #define UNREADABLE "/run/systemd/inaccessible/" /* objects of no type's use, made by systemd */
 
 static int root = -1;
@@ -179,7 +183,7 @@ static void make_dev(bool own_ipc)
         int tree = tree_of(AT_FDCWD, path);
         if (tree < 0)
             cannot("opening", path);
-        attach(tree, path, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC);
+        attach(tree, path, DEVICE_ATTR);
     }
     int dev = open_target("/dev", true);
     for (size_t i = 0; i < sizeof(links) / sizeof(*links); i++)
@@ -257,6 +261,7 @@ static void take_volume(struct launch_mount *m)
         cannot("mounting the volume", m->source);
     }
     close(fd);
+    owner_map_apply(m->tree, m->kind);
 }
 
 /* In the task's own root, also where the machine's directories will be over it: so a volume can be
@@ -298,10 +303,11 @@ static void add_mount(const struct launch_mount *m)
     if (tree >= 0 && public)
         hide_owners(tree);
     if (tree >= 0)
+        owner_map_apply(tree, m->kind);
+    if (tree >= 0)
         (read_only ? share : attach)(tree, m->target,
-                                     MOUNT_ATTR_NOSUID |
-                                         (device ? MOUNT_ATTR_NOEXEC : MOUNT_ATTR_NODEV) |
-                                         (read_only ? MOUNT_ATTR_RDONLY : 0));
+                                     device ? DEVICE_ATTR
+                                            : PLAIN_ATTR | (read_only ? MOUNT_ATTR_RDONLY : 0));
     else if (errno != ENOENT || !read_only)
         cannot("mounting", m->source);
 }
@@ -314,6 +320,19 @@ static void become_root(void)
     close(root);
 }
 
+static void open_root(const char *directory)
+{
+    const char *path = *directory ? directory : EMPTY_ROOT;
+    if (mount(NULL, "/", NULL, MS_SLAVE | MS_REC, NULL) < 0 ||
+        (*directory ? mount(path, path, NULL, MS_BIND | MS_REC, NULL)
+                    : mount("tmpfs", path, "tmpfs", 0, "mode=755,size=64k")) < 0 ||
+        mount(NULL, path, NULL, MS_BIND | MS_REMOUNT | PLAIN, NULL) < 0)
+        cannot("preparing the root", path);
+    root = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (root < 0)
+        cannot("opening the root", path);
+}
+
 void sandbox_enter(const struct launch_input *in)
 {
     bool own_ipc = in->h.flags & LAUNCH_FLAG_OWN_IPC;
@@ -322,13 +341,7 @@ void sandbox_enter(const struct launch_input *in)
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         if (is_volume(&in->mounts[i]))
             take_volume(&in->mounts[i]);
-    if (mount(NULL, "/", NULL, MS_SLAVE | MS_REC, NULL) < 0 ||
-        mount(in->root, in->root, NULL, MS_BIND | MS_REC, NULL) < 0 ||
-        mount(NULL, in->root, NULL, MS_BIND | MS_REMOUNT | PLAIN, NULL) < 0)
-        cannot("preparing the root", in->root);
-    root = open(in->root, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    if (root < 0)
-        cannot("opening the root", in->root);
+    open_root(in->root);
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         if (is_volume(&in->mounts[i]))
             make_place(&in->mounts[i]);
@@ -339,6 +352,9 @@ void sandbox_enter(const struct launch_input *in)
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         add_mount(&in->mounts[i]);
     become_root();
+    if (!*in->root && mount(NULL, "/", NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | PLAIN, NULL) < 0)
+        cannot("making the root read-only", "");
+    host_files_reopen_null();
 }
 
 void sandbox_drop_caps(uint64_t keep)

@@ -47,6 +47,7 @@ int launch_encode(const struct launch *l, struct buf *b, struct err *err)
     struct launch_header h = {.magic = LAUNCH_MAGIC, .flags = LAUNCH_FLAG_RESET_SIGNALS};
     h.flags |= l->more_files ? LAUNCH_FLAG_MORE_FILES : 0;
     h.flags |= l->keep_projects ? LAUNCH_FLAG_KEEP_PROJECTS : 0;
+    h.flags |= l->keep_input ? LAUNCH_FLAG_KEEP_INPUT : 0;
     size_t start = b->n;
     buf_add(b, &h, sizeof(h));
     add_text(b, l->cwd);
@@ -100,10 +101,13 @@ int launch_memfd(const struct launch *l, struct err *err, int *ret_fd)
 
 void launch_lend(const struct launch_sandbox *s, struct unit_spec *spec)
 {
+    uint64_t caps = s->caps | LAUNCH_LENT_CAPS;
+    for (size_t i = 0; i < s->n_binds; i++)
+        caps |= strchr(s->binds[i].kind, LAUNCH_MOUNT_OWNER) ? LAUNCH_OWNER_CAPS : 0;
     spec->notify = "main";
     spec->sandbox.no_new_privileges = true;
     spec->sandbox.set_cap_bounding = true;
-    spec->sandbox.cap_bounding = spec->sandbox.cap_ambient = s->caps | LAUNCH_LENT_CAPS;
+    spec->sandbox.cap_bounding = spec->sandbox.cap_ambient = caps;
 }
 
 const char *launch_status_text(int status)

@@ -14,7 +14,7 @@ struct launch_bind {
 
 /* The file system and namespaces of a task; the unit needs launch_lend(). */
 struct launch_sandbox {
-    const char *root; /* host directory that becomes "/" */
+    const char *root; /* host directory that becomes "/"; NULL: an empty one */
     const struct launch_bind *binds;
     size_t n_binds;
     uint64_t caps; /* what the task may do, bits by capability number */
@@ -31,6 +31,7 @@ struct launch {
     const char *const *env;  /* NULL-terminated "NAME=value"; NULL: empty */
     bool keep_projects;      /* no file gets out of the project that counts it */
     bool more_files;         /* than systemd's 1024, as far as the host's hard limit allows */
+    bool keep_input;         /* the program reads what follows the command on descriptor 0 */
 };
 
 /* -EINVAL without argv[0], -E2BIG over 64 MiB. */

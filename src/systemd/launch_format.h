@@ -2,7 +2,8 @@
 /* What the launcher reads from descriptor 0: this header in host byte order, then `size` bytes of
  * NUL-terminated texts:
  *   cwd, path, root, then n_mounts times (kind, source, target), argc arguments, envc variables
- * Empty cwd: stay; empty path: argv[0], looked up in the task's own PATH unless it has a '/'. */
+ * Empty cwd: stay; empty path: argv[0], looked up in the task's own PATH unless it has a '/'.
+ * A sandbox with an empty root gets a new, read-only root directory in memory. */
 #pragma once
 #include <stdint.h>
 
@@ -26,6 +27,7 @@ enum launch_flags {
     LAUNCH_FLAG_TERMINAL = 1 << 6,   /* a terminal's master goes over it, else three pipes' ends */
     LAUNCH_FLAG_MORE_FILES = 1 << 7, /* LAUNCH_FILES may be open, if the hard limit allows */
     LAUNCH_FLAG_KEEP_PROJECTS = 1 << 8, /* files stay in the project that counts them */
+    LAUNCH_FLAG_KEEP_INPUT = 1 << 9,    /* the program reads descriptor 0 after the command */
 };
 
 #define LAUNCH_FILES 65536 /* what tasks of Nomad's package inherit */
@@ -51,10 +53,15 @@ enum launch_flags {
 #define LAUNCH_VOLUME_READ 'r'
 #define LAUNCH_VOLUME_HEAR 's'  /* what the host mounts below it later appears there, too */
 #define LAUNCH_VOLUME_SHARE 'b' /* ... and the other way round */
+/* A kind may end in this character and "uid:gid". Where the file system can map owners, the task
+ * sees the files of that owner as its own, and the files that it creates get that owner. */
+#define LAUNCH_MOUNT_OWNER '='
 
 /* What the launcher needs to make a sandbox, and gives up before the task runs: chown... see
  * capabilities(7): dac_override, setpcap, sys_chroot, sys_admin. */
 #define LAUNCH_LENT_CAPS (1ULL << 1 | 1ULL << 8 | 1ULL << 18 | 1ULL << 21)
+/* LAUNCH_MOUNT_OWNER needs setgid, setuid and setfcap in addition. */
+#define LAUNCH_OWNER_CAPS (1ULL << 6 | 1ULL << 7 | 1ULL << 31)
 
 /* On failure the launcher moves the read position of descriptor 0, which the agent shares, to here.
  */
