@@ -6,10 +6,12 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include "base/vec.h"
 #include "client/fetch/fetch_renew.h"
@@ -86,16 +88,23 @@ static int remember_directory(struct move *m, struct archive_entry *e)
     return r;
 }
 
-/* The innermost first. */
-static int finish_directories(struct move *m, struct err *err)
+/* A later entry of the archive may have replaced the directory, or one above it, with a link. */
+static int finish_directory(const struct directory *d)
 {
-    int r = 0;
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, d->changed};
+    const struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
+                                 .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+    cleanup_fd int fd = (int)syscall(SYS_openat2, AT_FDCWD, d->path, &how, sizeof(how));
+    return fd < 0 || fchmod(fd, d->mode) < 0 || futimens(fd, times) < 0 ? -errno : 0;
+}
+
+/* The innermost first. After a failure, which `r` is, the list is only freed. */
+static int finish_directories(struct move *m, int r, struct err *err)
+{
     while (m->directories.n) {
         struct directory *d = &m->directories.items[--m->directories.n];
-        const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, d->changed};
-        if (r == 0 && (fchmodat(AT_FDCWD, d->path, d->mode, 0) < 0 ||
-                       utimensat(AT_FDCWD, d->path, times, AT_SYMLINK_NOFOLLOW) < 0))
-            r = err_errno(err, -errno, "%s", d->path);
+        if (r == 0 && (r = finish_directory(d)) < 0)
+            err_errno(err, r, "%s", d->path);
         free(d->path);
     }
     vec_free(&m->directories);
@@ -120,6 +129,8 @@ static int unpack(struct archive *in, struct archive *disk, struct move *m, stru
             type != AE_IFLNK && type != AE_IFIFO)
             return err_set(err, -EPERM, "\"%s\" is neither a file nor a directory", path);
         take_owner(m, e);
+        if (type != AE_IFDIR) /* The other node is not trusted to have removed these bits. */
+            archive_entry_set_perm(e, archive_entry_perm(e) & ~(mode_t)(S_ISUID | S_ISGID));
         if (type == AE_IFDIR && remember_directory(m, e) < 0)
             return -ENOMEM;
         int done = m->renewal ? renewal_entry(m->renewal, in, e, err) : 0;
@@ -152,8 +163,7 @@ static int run(struct move *m, struct err *err)
             remember(m, (size_t)n);
     archive_read_free(in);
     archive_write_free(disk);
-    int finished = finish_directories(m, r == 0 ? err : NULL);
-    return r < 0 ? r : finished;
+    return finish_directories(m, r, err);
 }
 
 /* Into the working directory. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Data of an allocation that goes to another node: from a server in this process, over connections
  * that break. */
+#include <archive.h>
+#include <archive_entry.h>
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -284,6 +286,49 @@ static void packing_goes_on_at_any_byte(void **state)
     }
 }
 
+struct hostile_entry {
+    const char *path;
+    mode_t mode;
+    const char *link;
+};
+
+static int move_hostile(const struct hostile_entry *entries, size_t n)
+{
+    struct err err = {0};
+    struct archive *out = archive_write_new();
+    archive_write_set_format_pax_restricted(out);
+    assert_int_equal(archive_write_open_memory(out, packed.p, packed.cap, &packed.n), ARCHIVE_OK);
+    for (size_t i = 0; i < n; i++) {
+        struct archive_entry *e = archive_entry_new();
+        archive_entry_set_pathname(e, entries[i].path);
+        archive_entry_set_mode(e, entries[i].mode);
+        archive_entry_set_symlink(e, entries[i].link);
+        archive_entry_set_size(e, 0);
+        assert_int_equal(archive_write_header(out, e), ARCHIVE_OK);
+        archive_entry_free(e);
+    }
+    archive_write_free(out);
+    return move(&moved, &err);
+}
+
+static void an_archive_changes_no_directory_outside(void **state)
+{
+    static const struct hostile_entry dots[] = {{"../from", S_IFDIR | 0777}};
+    static const struct hostile_entry link[] = {{"d", S_IFDIR | 0777},
+                                                {"d", S_IFLNK | 0777, "../from"}};
+    assert_true(move_hostile(dots, ARRAY_LEN(dots)) < 0);
+    assert_int_equal(look("../from").st_mode & 07777, 0700);
+    assert_true(move_hostile(link, ARRAY_LEN(link)) < 0);
+    assert_int_equal(look("../from").st_mode & 07777, 0700);
+}
+
+static void an_archive_makes_no_set_id_file(void **state)
+{
+    static const struct hostile_entry entries[] = {{"sh", S_IFREG | 06755}};
+    assert_int_equal(move_hostile(entries, ARRAY_LEN(entries)), 0);
+    assert_int_equal(look("sh").st_mode & 07777, 0755);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +342,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(packing_goes_on_at_any_byte, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_archive_changes_no_directory_outside, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_archive_makes_no_set_id_file, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
