@@ -2,9 +2,8 @@
 /* Steps: a task's directory, and the payload that a dispatched job brings. Both go with the
  * allocation's directory. */
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 
+#include "client/env/alloc_file.h"
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
 
@@ -37,24 +36,19 @@ static int write_payload(struct task_runner *tr, struct err *err)
     struct str bytes = tr->home->alloc->job->payload;
     if (!p || isempty(p->file))
         return 0;
-    char rel[1024], dir[1024];
-    snprintf(rel, sizeof(rel), "%s/local/%s", tr->task->name, p->file);
-    snprintf(dir, sizeof(dir), "%s", rel);
-    *strrchr(dir, '/') = 0;
-    int r = alloc_dir_make_path(&tr->home->dir, dir, err);
+    const struct task_root root = {.alloc = tr->home->dir.path, .task = tr->task->name};
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *rel, *path = a ? arena_printf(a, "local/%s", p->file) : NULL;
+    struct user_ids user;
+    int r = path ? task_path(&root, a, path, &rel) : -ENOMEM;
+    if (r == -EXDEV)
+        err_set(err, r, "dispatch_payload: \"%s\" leads out of the task's directory", p->file);
+    if (r == 0)
+        r = user_find(task_runner_user(tr), &user, err);
     if (r < 0)
         return r;
-    cleanup_fd int fd =
-        alloc_dir_open(&tr->home->dir, rel, O_WRONLY | O_CREAT | O_TRUNC, 0666, err);
-    if (fd < 0)
-        return fd;
-    while (bytes.n > 0) {
-        ssize_t n = write(fd, bytes.p, bytes.n);
-        if (n < 0)
-            return err_errno(err, -errno, "cannot write the payload to %s", rel);
-        bytes = str_n(bytes.p + n, bytes.n - (size_t)n);
-    }
-    return 0;
+    const struct alloc_file_owner own = {user.uid, user.gid, 0644};
+    return alloc_file_write(&tr->home->dir, tr->task->name, rel, bytes, &own, err);
 }
 
 static int begin_payload(void *of, struct step_failure *f)

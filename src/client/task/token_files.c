@@ -7,21 +7,31 @@
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
 
+static const char *token_path(struct arena *a, const struct identity *i)
+{
+    if (!isempty(i->filepath))
+        return i->filepath;
+    return streq(i->name, IDENTITY_DEFAULT) ? "secrets/nomad_token"
+                                            : arena_printf(a, "secrets/nomad_%s.jwt", i->name);
+}
+
 int token_write(const struct task_home *h, const char *task, const struct identity *i,
                 const char *jwt, const struct user_ids *user, bool for_all, struct err *err)
 {
-    char rel[4096];
-    if (!isempty(i->filepath))
-        snprintf(rel, sizeof(rel), "%s/%s", task, i->filepath);
-    else if (streq(i->name, IDENTITY_DEFAULT))
-        snprintf(rel, sizeof(rel), "%s/secrets/nomad_token", task);
-    else
-        snprintf(rel, sizeof(rel), "%s/secrets/nomad_%s.jwt", task, i->name);
-    if (has_suffix(rel, "/"))
+    const struct task_root root = {.alloc = h->dir.path, .task = task};
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *rel, *path = a ? token_path(a, i) : NULL;
+    if (!path)
+        return -ENOMEM;
+    if (has_suffix(path, "/"))
         return err_set(err, -EINVAL, "identity \"%s\": filepath \"%s\" names no file", i->name,
-                       i->filepath);
+                       path);
+    int r = task_path(&root, a, path, &rel);
+    if (r < 0)
+        return err_set(err, r, "identity \"%s\": filepath \"%s\" leads out of the task's directory",
+                       i->name, path);
     const struct alloc_file_owner own = {user->uid, user->gid, for_all ? 0644 : 0600};
-    int r = alloc_file_write(&h->dir, NULL, rel, str_of(jwt), &own, err);
+    r = alloc_file_write(&h->dir, task, rel, str_of(jwt), &own, err);
     return r < 0 ? err_wrap(err, r, "cannot write the token of identity \"%s\"", i->name) : 0;
 }
 

@@ -168,6 +168,16 @@ static void tokens_are_in_files_of_the_tasks_alone(void **state)
     check_file(w, "web/local/a/b.jwt", "four", 0600);
     own.filepath = "../../../x";
     assert_true(put(w, &own, "five", false) < 0);
+    own.filepath = "../alloc/data/t";
+    assert_int_equal(put(w, &own, "shared", false), 0);
+    check_file(w, "alloc/data/t", "shared", 0600);
+    assert_int_equal(alloc_dir_make_task(&w->home.dir, "other", 0, 0, NULL), 0);
+    own.filepath = "../other/local/x";
+    assert_int_equal(put(w, &own, "five", false), -EXDEV);
+    cleanup_fd int local = alloc_dir_open(&w->home.dir, "web/local", O_PATH, 0, NULL);
+    assert_int_equal(symlinkat("../../other/local", local, "link"), 0);
+    own.filepath = "local/link/x";
+    assert_int_equal(put(w, &own, "five", false), -EXDEV);
     own.filepath = "local/";
     assert_int_equal(put(w, &own, "five", false), -EINVAL);
 }
