@@ -8,6 +8,7 @@
 #define CAPS_DEFAULT                                                                               \
     (1ULL << 0 | 1ULL << 1 | 1ULL << 3 | 1ULL << 4 | 1ULL << 5 | 1ULL << 6 | 1ULL << 7 |           \
      1ULL << 8 | 1ULL << 10 | 1ULL << 18 | 1ULL << 27 | 1ULL << 29 | 1ULL << 31)
+#define CAPS_CHANGE_USER (UINT64_C(1) << 6 | UINT64_C(1) << 7) /* setgid, setuid */
 
 /* "CHOWN" for 0, and so on; NULL behind the last one. */
 const char *caps_name(unsigned number);

@@ -52,6 +52,9 @@ struct driver_task {
     const struct driver_info *driver; /* as last seen; NULL: this node does not offer it */
     const char *unit;                 /* of this attempt */
     const char *user; /* whom it runs as without `user`; NULL: the driver's default */
+    bool keeps_user;  /* Namespaces have their own users, so the task may not switch to another. */
+    /* The "uid:gid" that stands for the task's user in volumes (LAUNCH_MOUNT_OWNER), or NULL. */
+    const char *volume_owner;
     const struct allocated_task *resources; /* NULL: none */
     const struct node_cpu *node_cpu;        /* of this machine; NULL: not known */
     const char *cpus;                       /* that it runs on, "0-3,7"; NULL: its slice's */
@@ -157,6 +160,12 @@ static inline const char *driver_resolv_conf(struct arena *a)
 {
     char path[4096];
     return realpath("/etc/resolv.conf", path) ? arena_strdup(a, path) : "/etc/resolv.conf";
+}
+
+/* Whether the driver's tasks run in the launcher's sandbox. */
+static inline bool driver_is_sandboxed(const struct driver *d)
+{
+    return d && d->own_root && !d->own_image;
 }
 
 /* For the unit. */

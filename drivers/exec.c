@@ -137,7 +137,14 @@ static bool is_usual(const struct skv *more)
     return false;
 }
 
-static struct launch_bind volume_bind(struct arena *a, const struct driver_mount *m)
+const char *exec_lasting_kind(struct arena *a, const struct driver_task *t, const char *kind)
+{
+    return t->volume_owner ? arena_printf(a, "%s%c%s", kind, LAUNCH_MOUNT_OWNER, t->volume_owner)
+                           : arena_strdup(a, kind);
+}
+
+static struct launch_bind volume_bind(struct arena *a, const struct driver_task *t,
+                                      const struct driver_mount *m)
 {
     char kind[4] = LAUNCH_MOUNT_VOLUME;
     size_t n = strlen(kind);
@@ -147,43 +154,66 @@ static struct launch_bind volume_bind(struct arena *a, const struct driver_mount
         kind[n++] = LAUNCH_VOLUME_HEAR;
     if (streq(m->propagation, "bidirectional"))
         kind[n++] = LAUNCH_VOLUME_SHARE;
-    return (struct launch_bind){arena_strdup(a, kind), m->source, m->target};
+    return (struct launch_bind){exec_lasting_kind(a, t, kind), m->source, m->target};
+}
+
+bool exec_is_host_path(const char *path)
+{
+    for (size_t i = 0; i < ARRAY_LEN(host_dirs); i++)
+        if (streq(path, host_dirs[i]))
+            return true;
+    return below_host_dirs(path);
+}
+
+size_t exec_host_binds(const struct smap *more, struct launch_bind *ret)
+{
+    _Static_assert(ARRAY_LEN(host_dirs) + ARRAY_LEN(secrets) == EXEC_HOST_BINDS, "the count");
+    size_t n = 0;
+    for (size_t i = 0; i < ARRAY_LEN(host_dirs); i++)
+        ret[n++] = (struct launch_bind){streq(host_dirs[i], "/etc") ? LAUNCH_MOUNT_PUBLIC
+                                                                    : LAUNCH_MOUNT_READ,
+                                        host_dirs[i], host_dirs[i]};
+    for (size_t i = 0; more && i < more->n; i++)
+        if (!is_usual(&more->items[i]))
+            ret[n++] =
+                (struct launch_bind){LAUNCH_MOUNT_READ, more->items[i].key, more->items[i].value};
+    for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
+        ret[n++] = (struct launch_bind){LAUNCH_MOUNT_HIDE, NULL, secrets[i]};
+    return n;
+}
+
+void exec_name_binds(struct arena *a, const char *etc_dir, struct launch_bind ret[EXEC_NAME_BINDS])
+{
+    ret[0] =
+        (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/hosts", etc_dir), "/etc/hosts"};
+    ret[1] = (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/resolv.conf", etc_dir),
+                                  driver_resolv_conf(a)};
 }
 
 static int add_binds(const struct driver_host *h, const struct driver_task *t,
                      const struct exec_call *c, struct arena *a, struct launch_sandbox *s)
 {
-    const struct smap *more = h->chroot_env;
-    size_t n = 0, n_more = more ? more->n : 0;
-    struct launch_bind *b = arena_array(a, struct launch_bind,
-                                        ARRAY_LEN(host_dirs) + ARRAY_LEN(secrets) + 4 + n_more +
-                                            c->n_binds + t->n_mounts);
+    const size_t n_more = h->chroot_env ? h->chroot_env->n : 0;
+    struct launch_bind *b =
+        arena_array(a, struct launch_bind,
+                    EXEC_HOST_BINDS + n_more + 2 + EXEC_NAME_BINDS + c->n_binds + t->n_mounts);
     if (!b)
         return -ENOMEM;
-    for (size_t i = 0; i < ARRAY_LEN(host_dirs); i++)
-        b[n++] = (struct launch_bind){streq(host_dirs[i], "/etc") ? LAUNCH_MOUNT_PUBLIC
-                                                                  : LAUNCH_MOUNT_READ,
-                                      host_dirs[i], host_dirs[i]};
-    for (size_t i = 0; i < n_more; i++)
-        if (!is_usual(&more->items[i]))
-            b[n++] =
-                (struct launch_bind){LAUNCH_MOUNT_READ, more->items[i].key, more->items[i].value};
-    for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
-        b[n++] = (struct launch_bind){LAUNCH_MOUNT_HIDE, NULL, secrets[i]};
+    size_t n = exec_host_binds(h->chroot_env, b);
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
     if (t->secrets_dir && !path_is_below(t->secrets_dir, t->task_dir)) /* where its link leads */
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
     if (t->etc_dir) {
-        b[n++] = (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/hosts", t->etc_dir),
-                                      "/etc/hosts"};
-        b[n++] =
-            (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/resolv.conf", t->etc_dir),
-                                 driver_resolv_conf(a)};
+        exec_name_binds(a, t->etc_dir, b + n);
+        n += EXEC_NAME_BINDS;
     }
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
     for (size_t i = 0; i < t->n_mounts; i++)
-        b[n++] = volume_bind(a, &t->mounts[i]);
+        b[n++] = volume_bind(a, t, &t->mounts[i]);
+    for (size_t i = 0; i < n; i++)
+        if (!b[i].kind)
+            return -ENOMEM;
     s->binds = b;
     s->n_binds = n;
     return 0;
@@ -286,6 +316,33 @@ static bool is_host(const char *mode, const char *fallback)
     return streq(isempty(mode) ? fallback : mode, "host");
 }
 
+static int check_host_mode(const char *name, const char *mode, const char *fallback,
+                           const struct strs *allowed, struct err *err)
+{
+    if (!streq(mode, "host") || streq(fallback, "host") || strs_has(allowed, "host"))
+        return 0;
+    return err_set(err, -EPERM,
+                   "%s_mode \"host\" is not allowed on this node (allowed_modes.%s in the agent's "
+                   "configuration of the driver)",
+                   name, name);
+}
+
+static int check_permissions(const struct exec_rules *rules, const struct exec_options *o,
+                             struct err *err)
+{
+    int r = check_host_mode("pid", o->pid_mode, rules->default_pid_mode, &rules->allowed_modes.pid,
+                            err);
+    if (r == 0)
+        r = check_host_mode("ipc", o->ipc_mode, rules->default_ipc_mode, &rules->allowed_modes.ipc,
+                            err);
+    return r < 0 ? r : ulimit_check_realtime(&o->limits.ulimit, rules->allow_realtime, err);
+}
+
+static uint64_t default_caps(const struct driver_task *t)
+{
+    return t->keeps_user ? CAPS_DEFAULT & ~CAPS_CHANGE_USER : CAPS_DEFAULT;
+}
+
 int exec_unit(const struct driver_host *h, const struct driver_task *t, const struct exec_call *c,
               struct arena *a, struct driver_unit *ret, struct err *err)
 {
@@ -294,10 +351,12 @@ int exec_unit(const struct driver_host *h, const struct driver_task *t, const st
     struct launch_sandbox *s = arena_array(a, struct launch_sandbox, 1);
     uint64_t caps;
     int r = s ? find_program(h, t, c, a, &ret->launch, err) : -ENOMEM;
+    if (r == 0 && !t->command) /* A session joins a task that was allowed when it started. */
+        r = check_permissions(rules, o, err);
     if (r == 0)
         r = caps_parse(&rules->allow_caps, "allow_caps", &caps, err);
     if (r == 0)
-        r = caps_of_task(caps ? caps : CAPS_DEFAULT, &o->cap_add, &o->cap_drop, &s->caps, err);
+        r = caps_of_task(caps ? caps : default_caps(t), &o->cap_add, &o->cap_drop, &s->caps, err);
     if (r == 0)
         r = add_binds(h, t, c, a, s);
     if (r < 0)

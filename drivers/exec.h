@@ -26,6 +26,10 @@ struct exec_rules {
     struct strs allow_caps; /* none: Nomad's default set */
     /* Of tasks that do not say: "host" or "private". */
     const char *default_pid_mode, *default_ipc_mode;
+    struct {
+        struct strs pid, ipc;
+    } allowed_modes; /* The modes that tasks may choose in addition to "private" and the default. */
+    bool allow_realtime;
 };
 
 /* Their rows, for a driver's table. */
@@ -39,7 +43,14 @@ struct exec_rules {
         DRIVER_SETTING(default_ipc_mode, "DefaultModeIPC", FT_STR, "private",                      \
                        "Default for `ipc_mode` of tasks: `private`, or `host` to share the "       \
                        "machine's IPC objects"),                                                   \
-        DRIVER_DENIED_IDS(users)
+        DRIVER_SETTING(allowed_modes.pid, "AllowedModes.PID", FT_STRS, NULL,                       \
+                       "With `host`, tasks may set `pid_mode = \"host\"`. Such a task can signal " \
+                       "every process of the machine. Nomad has no such setting"),                 \
+        DRIVER_SETTING(                                                                            \
+            allowed_modes.ipc, "AllowedModes.IPC", FT_STRS, NULL,                                  \
+            "With `host`, tasks may set `ipc_mode = \"host\"`. Such a task can use the "           \
+            "machine's shared memory. Nomad has no such setting"),                                 \
+        DRIVER_ALLOW_REALTIME, DRIVER_DENIED_IDS(users)
 /* The check of them. */
 int exec_rules_check(const void *settings, const void **ret_member, struct err *err);
 
@@ -48,8 +59,23 @@ int exec_options_check(const struct exec_options *o, struct err *err);
 /* False, with the reason in ret: this host cannot run such tasks. */
 bool exec_is_possible(const struct driver_host *h, struct driver_info *ret);
 
+/* The host's programs and configuration, as every sandbox has them, with the best-known secrets
+ * hidden. `more` maps further paths of the host to their places and may be NULL. Writes at most
+ * EXEC_HOST_BINDS + more->n mounts and returns their number. */
+#define EXEC_HOST_BINDS 16
+size_t exec_host_binds(const struct smap *more, struct launch_bind *ret);
+/* Whether every sandbox has that path of the host. */
+bool exec_is_host_path(const char *path);
+/* Writes the mounts of a group's `hosts` and `resolv.conf`, which are in `etc_dir`. */
+#define EXEC_NAME_BINDS 2
+void exec_name_binds(struct arena *a, const char *etc_dir, struct launch_bind ret[EXEC_NAME_BINDS]);
+
 /* The path, as the task sees it, is in a volume or is one. */
 bool exec_has_volume(const struct driver_task *t, const char *path);
+
+/* Returns that kind of mount for a directory whose files outlive the task, with the owner that
+ * stands for the task's user there. NULL: no memory. */
+const char *exec_lasting_kind(struct arena *a, const struct driver_task *t, const char *kind);
 
 struct exec_call {
     const struct exec_rules *rules;

@@ -48,6 +48,19 @@ int ulimit_parse(const struct skv *u, int64_t *ret_soft, int64_t *ret_hard, stru
     return 0;
 }
 
+int ulimit_check_realtime(const struct smap *ulimit, bool allowed, struct err *err)
+{
+    for (size_t i = 0; !allowed && i < ulimit->n; i++) {
+        int64_t soft, hard;
+        const struct skv *u = &ulimit->items[i];
+        if (strcasecmp(u->key, "rtprio") == 0 && ulimit_parse(u, &soft, &hard, NULL) == 0 && hard)
+            return err_set(err, -EPERM,
+                           "ulimit: rtprio is not allowed on this node (allow_realtime in the "
+                           "agent's configuration of the driver)");
+    }
+    return 0;
+}
+
 static int read_ulimit(const struct skv *u, struct unit_rlimit *ret, struct err *err)
 {
     int64_t soft, hard;

@@ -37,3 +37,5 @@ int limit_options_apply_all(const struct limit_options *o, const struct driver_t
 
 /* "2048", or soft and hard as in "2048:4096"; -1: none. -EINVAL names it. */
 int ulimit_parse(const struct skv *u, int64_t *ret_soft, int64_t *ret_hard, struct err *err);
+/* -EPERM: the limits let a task use real-time scheduling, which ignores the weights of cgroups. */
+int ulimit_check_realtime(const struct smap *ulimit, bool allowed, struct err *err);

@@ -29,6 +29,7 @@ static const struct setting rows[] = {
                    "Emulator options allowed in `args` of a job, such as `-smp`; all if empty"),
     DRIVER_SETTING(emulators_allowlist, "EmulatorsAllowList", FT_STRS, NULL,
                    "Architectures that may be emulated, such as `x86_64`; all if empty"),
+    DRIVER_ALLOW_REALTIME,
     DRIVER_ARGS,
 };
 
@@ -198,7 +199,9 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
     static const char *bind_ports[] = {"net_bind_service"}; /* of the host below 1024 */
-    static const struct exec_rules rules = {.allow_caps = {bind_ports, 1}};
+    const struct qemu_options *o = h->own.settings;
+    const struct exec_rules rules = {.allow_caps = {bind_ports, 1},
+                                     .allow_realtime = o->allow_realtime};
     const struct qemu_config *c = config;
     const struct exec_options options = {.limits = c->limits};
     const char *images = NULL, *emulator = NULL;
@@ -220,7 +223,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
         return r;
     call.command = emulator;
     if (images)
-        binds[call.n_binds++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, images, images};
+        binds[call.n_binds++] =
+            (struct launch_bind){exec_lasting_kind(a, t, LAUNCH_MOUNT_WRITE), images, images};
     if (kvm)
         binds[call.n_binds++] = (struct launch_bind){LAUNCH_MOUNT_DEVICE, KVM, KVM};
     if (c->graceful_shutdown) {
@@ -230,7 +234,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
         r = strs_add(a, &args, emulator);
     }
     if (r == 0)
-        r = qemu_arguments(c, t, h->own.settings, kvm, a, &args, err);
+        r = qemu_arguments(c, t, o, kvm, a, &args, err);
     if (r == 0)
         r = exec_unit(h, t, &call, a, ret, err);
     if (r == 0 && kvm)

@@ -27,6 +27,11 @@
         .f = {.hcl = "plugin." DRIVER "." PATH}, .use = (USE), .text = (TEXT)                      \
     }
 #define DRIVER_ARGS DRIVER_KNOWN("args", USE_MOOT, "drivers are part of the agent")
+#define DRIVER_ALLOW_REALTIME                                                                      \
+    DRIVER_SETTING(                                                                                \
+        allow_realtime, "AllowRealtime", FT_BOOL, NULL,                                            \
+        "Allow `rtprio` in the `ulimit` of tasks. Such a task can take the CPUs from all "         \
+        "others. Nomad has no such setting")
 
 /* Whom tasks may not run as. */
 struct user_limits {

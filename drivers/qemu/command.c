@@ -117,7 +117,7 @@ static void add_machine(struct qemu_command *k, bool kvm)
     add(k, "-m", arena_printf(k->a, "%lldM", m ? (long long)m->mb : 128LL));
     add(k, "-drive",
         arena_printf(k->a, "file=%s,if=%s,id=image0", escaped(k->a, c->image_path),
-                     isempty(c->drive_interface) ? "ide" : c->drive_interface));
+                     isempty(c->drive_interface) ? "ide" : escaped(k->a, c->drive_interface)));
     k->failed |= strs_add(k->a, &k->args, "-nographic") < 0;
 }
 
@@ -142,8 +142,9 @@ static int add_ports(struct qemu_command *k)
         if (!p)
             return err_set(k->err, -EINVAL,
                            "Unknown port label \"%s\", check the group's network block", m->key);
-        buf_printf(&b, ",hostfwd=udp::%lld-:%s,hostfwd=tcp::%lld-:%s", (long long)p->value,
-                   m->value, (long long)p->value, m->value);
+        const char *port = escaped(k->a, m->value);
+        buf_printf(&b, ",hostfwd=udp::%lld-:%s,hostfwd=tcp::%lld-:%s", (long long)p->value, port,
+                   (long long)p->value, port);
     }
     if (k->c->port_map.n > 0) {
         add(k, "-netdev", arena_strdup(k->a, b.p));
@@ -177,6 +178,17 @@ static int add_own_args(struct qemu_command *k)
     return 0;
 }
 
+/* After a comma come further properties, such as a kernel to boot, which only `args` may set. */
+static int check_properties(const struct qemu_command *k, const char *name, const char *value,
+                            const char *option)
+{
+    const struct strs *allowed = &k->o->args_allowlist;
+    if (allowed->n == 0 || !strchr(nonull(value), ',') || strs_has(allowed, option))
+        return 0;
+    return err_set(k->err, -EPERM, "%s \"%s\" has properties, and \"%s\" is not in args_allowlist",
+                   name, value, option);
+}
+
 int qemu_arguments(const struct qemu_config *c, const struct driver_task *t,
                    const struct qemu_options *o, bool kvm, struct arena *a, struct strs *to,
                    struct err *err)
@@ -184,7 +196,11 @@ int qemu_arguments(const struct qemu_config *c, const struct driver_task *t,
     struct qemu_command k = {.c = c, .t = t, .o = o, .a = a, .args = *to, .err = err};
     add_machine(&k, kvm);
     add_channels(&k);
-    int r = add_own_args(&k);
+    int r = check_properties(&k, "machine_type", c->machine_type, "-machine");
+    if (r == 0)
+        r = check_properties(&k, "accelerator", c->accelerator, "-accel");
+    if (r == 0)
+        r = add_own_args(&k);
     if (r == 0)
         r = add_ports(&k);
     if (r == 0 && k.failed)

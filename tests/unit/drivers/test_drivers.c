@@ -504,10 +504,11 @@ static void exec_has_its_own_root_and_few_capabilities(void **state)
                          streq(s->binds[i].target, "/alloc"));
     assert_string_equal(bind_at(s, "/etc/shadow")->kind, LAUNCH_MOUNT_HIDE);
     assert_false(s->host_pids || s->host_ipc);
-    c = config_of(a, "command", text("tool"), "pid_mode", text("host"));
+    c = config_of(a, "command", text("tool"), "pid_mode", text("private"));
     assert_int_equal(translate_exec(a, c, &u, &err), 0);
     assert_string_equal(u.launch.path, "/local/tool");
-    assert_true(u.launch.sandbox->host_pids);
+    c = config_of(a, "command", text("tool"), "pid_mode", text("host"));
+    assert_int_equal(translate_exec(a, c, &u, &err), -EPERM);
     c = config_of(a, "command", text("/bin/sh"), "pid_mode", text("shared"));
     assert_int_equal(translate_exec(a, c, &u, &err), -EINVAL);
 }

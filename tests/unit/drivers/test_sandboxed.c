@@ -49,7 +49,7 @@ struct row {
 };
 
 static const struct qemu_options no_options = {0};
-static const struct exec_rules no_rules = {0};
+static struct exec_rules rules;
 static struct allocated_memory memory = {.mb = 256};
 
 /* The unit, or NULL with an error. */
@@ -71,7 +71,7 @@ static struct driver_unit *translate(struct arena *a, const struct driver *d,
         .root = base,
         .systemd = true,
         .is_root = true,
-        .own = {d == &qemu_driver ? (const void *)o : &no_rules, "/usr/libexec/nomad/nomad-qemu"}};
+        .own = {d == &qemu_driver ? (const void *)o : &rules, "/usr/libexec/nomad/nomad-qemu"}};
     struct driver_task t = {.task = &task,
                             .alloc = &alloc,
                             .driver = &there,
@@ -178,8 +178,49 @@ static void the_agent_limits_what_a_machine_may_have(void **state)
         {"{\"image_path\":\"local/a\",\"emulator\":\"arm\",\"args\":[\"-hda\",\"/x\"]}",
          "\"-hda\" is not in args_allowlist"},
         {"{\"image_path\":\"local/a\"}", "'x86_64' is not an allowed emulator"},
+        {"{\"image_path\":\"a\",\"emulator\":\"arm\",\"machine_type\":\"virt,kernel=/x\"}",
+         "\"-machine\" is not in args_allowlist"},
+        {"{\"image_path\":\"a\",\"emulator\":\"arm\",\"accelerator\":\"tcg,thread=multi\"}",
+         "\"-accel\" is not in args_allowlist"},
+        {"{\"image_path\":\"a\",\"emulator\":\"arm\",\"drive_interface\":\"ide,file=${x}\"}",
+         "if=ide,,file=${x},id=image0"},
+        {"{\"image_path\":\"a\",\"emulator\":\"arm\",\"port_map\":{\"http\":\"80,smb=${x}\"}}",
+         "hostfwd=udp::21000-:80,,smb=${x},hostfwd"},
+        {"{\"image_path\":\"a\",\"emulator\":\"arm\",\"ulimit\":{\"rtprio\":\"-1\"}}",
+         "(allow_realtime in"},
     };
     check(&qemu_driver, &o, rows, ARRAY_LEN(rows));
+}
+
+static void the_hosts_processes_and_ipc_need_permission(void **state)
+{
+    static const char *host[] = {"host"};
+    static const char pid[] = "{\"class\":\"Main\",\"pid_mode\":\"host\"}",
+                      ipc[] = "{\"class\":\"Main\",\"ipc_mode\":\"host\"}";
+    static const struct {
+        struct exec_rules rules;
+        const char *config, *error;
+    } rows[] = {
+        {{.allowed_modes.ipc = {host, 1}}, pid, "(allowed_modes.pid in"},
+        {{.allowed_modes.pid = {host, 1}}, ipc, "(allowed_modes.ipc in"},
+        {{.allowed_modes.pid = {host, 1}}, pid, NULL},
+        {{.allowed_modes.ipc = {host, 1}}, ipc, NULL},
+        {{.default_pid_mode = "host"}, pid, NULL},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct err err = {0};
+        rules = rows[i].rules;
+        const struct driver_unit *u = translate(a, &java_driver, NULL, rows[i].config, &err);
+        rules = (struct exec_rules){0};
+        if (rows[i].error) {
+            assert_non_null(strstr(err.text, rows[i].error));
+            continue;
+        }
+        assert_non_null(u);
+        assert_int_equal(u->launch.sandbox->host_pids, rows[i].config == pid);
+        assert_int_equal(u->launch.sandbox->host_ipc, rows[i].config == ipc);
+    }
 }
 
 static const struct launch_bind *bind_at(const struct driver_unit *u, const char *target)
@@ -315,6 +356,7 @@ int main(void)
         cmocka_unit_test(a_java_task_is_a_jvm),
         cmocka_unit_test(a_qemu_task_is_an_emulator),
         cmocka_unit_test(the_agent_limits_what_a_machine_may_have),
+        cmocka_unit_test(the_hosts_processes_and_ipc_need_permission),
         cmocka_unit_test(a_machine_has_kvm_if_its_user_may),
         cmocka_unit_test(a_machine_has_room_for_its_emulator),
         cmocka_unit_test(what_is_installed_is_told),
