@@ -8,6 +8,7 @@
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/dial.h"
 #include "drivers/docker/engine.h"
+#include "drivers/docker/image_access.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/options.h"
 #include "drivers/docker/order.h"
@@ -118,6 +119,11 @@ static const char *image_dir(const struct driver_host *h, struct arena *a)
     return options(h)->gc.image ? arena_printf(a, "%s/docker-images", h->state_dir) : NULL;
 }
 
+static const char *access_dir(const struct driver_host *h, struct arena *a)
+{
+    return arena_printf(a, "%s/docker-image-access", h->state_dir);
+}
+
 /* Asked once a round, and only if there is a container to ask for. */
 struct known_units {
     bool asked;
@@ -152,6 +158,7 @@ static void tidy(const struct driver_host *h)
         containers_tidy(&e, &t);
     units_loaded_free(units.list);
     images_tidy(&e, image_dir(h, a), o->gc.image_delay);
+    image_access_tidy(&e, access_dir(h, a));
 }
 
 static int check_image(const struct docker_config *c, struct err *err)
@@ -273,7 +280,15 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .auth = c->auth,
                             .auth_file = options(h)->auth.config,
                             .auth_helper = options(h)->auth.helper,
-                            .auth_soft_fail = c->auth_soft_fail};
+                            .auth_soft_fail = c->auth_soft_fail,
+                            .ns = t->alloc->ns,
+                            .access_dir = access_dir(h, a)};
+    if (!isempty(c->load) && !options(h)->allow_load && !docker_trusts_jobs(options(h)))
+        return err_set(err, -EPERM,
+                       "load is not allowed on this node (allow_load in the agent's configuration "
+                       "of the driver)");
+    if (!o.access_dir)
+        return -ENOMEM;
     int r = find_dockerd(h, a, &o.socket, err);
     if (r < 0)
         return r;

@@ -38,6 +38,24 @@ static int open_or_make(int root, const char *path)
     return fd;
 }
 
+/* Links stay within the directory of a task, its secrets or the shared directory. A container that
+ * reached what is above these could replace them, and the agent trusts their paths. */
+static int open_source(int root, const char *path, size_t top_length)
+{
+    const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
+                                 .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+    const char *rest = path + top_length + strspn(path + top_length, "/");
+    cleanup_free char *name = strndup(path, top_length);
+    if (!name)
+        return -ENOMEM;
+    if (!strchr(name, '/') && mkdirat(root, name, 0777) < 0 && errno != EEXIST)
+        return -errno;
+    cleanup_fd int top = (int)syscall(SYS_openat2, root, name, &how, sizeof(how));
+    if (top < 0)
+        return errno == ELOOP ? -EXDEV : -errno;
+    return *rest ? open_or_make(top, rest) : take_fd(&top);
+}
+
 static int make_target(const char *path, bool dir)
 {
     char above[4096];
@@ -61,7 +79,9 @@ static int make_one(const struct docker_order *o, int root, size_t i)
     struct stat st;
     snprintf(tree, sizeof(tree), "%s/" SECRETS_TREES "/%s", nonull(o->run_dir), nonull(o->alloc));
     cleanup_fd int secrets = secrets_tree_open(tree, o->sources.items[i]);
-    cleanup_fd int fd = open_or_make(secrets < 0 ? root : secrets, o->sources.items[i]);
+    const char *path = o->sources.items[i];
+    cleanup_fd int fd = secrets < 0 ? open_source(root, path, strcspn(path, "/"))
+                                    : open_source(secrets, path, secrets_part_of(path));
     if (fd < 0 || fstat(fd, &st) < 0)
         return fd < 0 ? fd : -errno;
     docker_mount_path(o->run_dir, o->unit, i, target);

@@ -63,6 +63,24 @@ static const struct setting rows[] = {
     DRIVER_SETTING(allowed_modes.uts, "AllowedModes.UTS", FT_STRS, NULL, "The same for `uts_mode`"),
     DRIVER_SETTING(allowed_modes.userns, "AllowedModes.UserNS", FT_STRS, NULL,
                    "The same for `userns_mode`"),
+    DRIVER_SETTING(allowed_modes.cgroupns, "AllowedModes.CgroupNS", FT_STRS, NULL,
+                   "The same for `cgroupns`. If `pid` has `host`, `host` is allowed here too. "
+                   "Nomad has no such setting"),
+    DRIVER_SETTING(allowed_modes.network, "AllowedModes.Network", FT_STRS, NULL,
+                   "Values of `network_mode` that join a container of another allocation, or "
+                   "patterns such as `container:vpn-*`. Nomad has no such setting"),
+    DRIVER_SETTING(
+        allow_security_opts, "AllowSecurityOpts", FT_STRS, NULL,
+        "Values of `security_opt` that tasks may use in addition to `no-new-privileges`, or "
+        "patterns such as `seccomp=/etc/docker/*`. Nomad has no such setting"),
+    DRIVER_SETTING(allow_logging_drivers, "AllowLoggingDrivers", FT_STRS, NULL,
+                   "Logging drivers that tasks may use with any options, such as `fluentd`, or "
+                   "`*`. dockerd then connects as root to the addresses and sockets that a job "
+                   "names. Nomad has no such setting"),
+    DRIVER_SETTING(allow_load, "AllowLoad", FT_BOOL, NULL,
+                   "Allow `load`. The images of such an archive replace those of the same name for "
+                   "the tasks of all namespaces. Nomad has no such setting"),
+    DRIVER_ALLOW_REALTIME,
     DRIVER_SETTING(pids_limit, "PidsLimit", FT_INT, NULL,
                    "Maximum number of processes in a container; 0 is no limit"),
     DRIVER_SETTING(pull_activity_timeout, "PullActivityTimeout", FT_DUR, "2m",

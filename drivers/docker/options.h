@@ -13,6 +13,7 @@ struct docker_options {
         const char *config, *helper;
     } auth;
     struct strs extra_labels, allow_caps, allow_devices, allow_runtimes;
+    struct strs allow_security_opts, allow_logging_drivers;
     struct {
         bool enabled;
         const char *selinuxlabel;
@@ -22,7 +23,7 @@ struct docker_options {
         struct smap config;
     } logging;
     struct {
-        struct strs pid, ipc, userns, uts;
+        struct strs pid, ipc, userns, uts, cgroupns, network;
     } allowed_modes; /* of the host or of other containers */
     struct {
         bool image, container;
@@ -32,9 +33,15 @@ struct docker_options {
             nsec_t creation_grace;
         } dangling_containers;
     } gc;
-    bool allow_privileged, disable_log_collection;
+    bool allow_privileged, allow_realtime, allow_load, disable_log_collection;
     int64_t pids_limit;
     nsec_t pull_activity_timeout;
 };
 
 extern const struct driver_settings docker_settings;
+
+/* With these settings a job can become root on the host, so lesser permissions protect nothing. */
+static inline bool docker_trusts_jobs(const struct docker_options *o)
+{
+    return o->volumes.enabled || o->allow_privileged;
+}

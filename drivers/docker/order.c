@@ -41,6 +41,8 @@ static const struct field pull_fields[] = {
     F(11, auth_helper, "auth_helper", NULL, FT_STR, CHG_NONE),
     F(12, auth_soft_fail, "auth_soft_fail", NULL, FT_BOOL, CHG_NONE),
     F(13, image_dir, "image_dir", NULL, FT_STR, CHG_NONE),
+    F(14, ns, "ns", NULL, FT_STR, CHG_NONE),
+    F(15, access_dir, "access_dir", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S

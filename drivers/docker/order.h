@@ -41,5 +41,6 @@ struct docker_pull {
     const char *auth_file, *auth_helper;
     bool auth_soft_fail; /* go on without, if there is none */
     const char *image_dir;
+    const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
 };
 extern const struct schema docker_pull_schema;

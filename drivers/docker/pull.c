@@ -12,9 +12,11 @@
 #include "base/hash.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
+#include "drivers/docker/image_access.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/pull_status.h"
 #include "drivers/docker/tidy.h"
+#include "model/json.h"
 
 #define RETRY_MS 250
 #define SAY_EVERY NSEC_SEC
@@ -26,6 +28,8 @@ struct pull {
     struct engine e;
     nsec_t end, said;
     struct pull_status status;
+    const char *id;      /* Of the image that is_here() found last. */
+    bool has_other_tags; /* That image has more than one name. */
 };
 
 static void say(struct pull *p)
@@ -57,15 +61,48 @@ static int lock(struct pull *p, struct err *err)
     return 0;
 }
 
+static int take_image(struct pull *p, struct str json, struct err *err)
+{
+    struct val image = val_null();
+    (void)val_from_json(p->a, json, &image, NULL);
+    const struct val *id = val_get(image, str_of("Id")), *tags = val_get(image, str_of("RepoTags"));
+    if (!id || id->type != VAL_STR || !id->s.n || strchr(id->s.p, '/'))
+        return err_set(err, -EBADMSG, "dockerd's answer about the image has no ID");
+    p->id = id->s.p;
+    p->has_other_tags = tags && tags->type == VAL_LIST && tags->list.n > 1;
+    return 1;
+}
+
 /* 1: there. A daemon that is away is waited for. */
 static int is_here(struct pull *p, struct err *err)
 {
     const char *path = arena_printf(p->a, "/images/%s/json", p->image.name);
+    cleanup_buf struct buf b = {0};
     int r;
-    while (engine_is_away(r = engine_call(&p->e, "GET", path, (struct str){0}, NULL, err)) &&
-           now_mono() < p->end)
+    while (engine_is_away(r = engine_call(&p->e, "GET", path, (struct str){0}, &b, err)) &&
+           now_mono() < p->end) {
+        buf_reset(&b);
         poll(NULL, 0, RETRY_MS);
-    return r < 0 ? r : r == 200 ? 1 : r == 404 ? 0 : -EIO;
+    }
+    return r < 0 ? r : r == 200 ? take_image(p, buf_str(&b), err) : r == 404 ? 0 : -EIO;
+}
+
+/* 1: the image is there, and the task's namespace may use it without asking the registry. */
+static int is_usable(struct pull *p, struct err *err)
+{
+    int r = is_here(p, err);
+    return r == 1 ? image_access_allows(p->o->access_dir, p->id, nonull(p->o->ns)) : r;
+}
+
+/* A job cannot make an image private that the node already had, under this name or another. */
+static int record_access(struct pull *p, const char *earlier_id, struct err *err)
+{
+    int r = is_here(p, err);
+    if (r != 1)
+        return r;
+    const bool make_private =
+        registry_auth_is_set(p->o->auth) && !p->has_other_tags && !streq(p->id, earlier_id);
+    return image_access_grant(p->o->access_dir, p->id, nonull(p->o->ns), make_private, err);
 }
 
 /* However it goes, it ends with image_pull_timeout. */
@@ -102,7 +139,7 @@ static int load(struct pull *p, struct err *err)
     /* The task's directory is the task's: no link of it leads out. */
     const struct open_how how = {.flags = O_RDONLY | O_CLOEXEC,
                                  .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
-    cleanup_fd int dir = open(p->o->dir, O_PATH | O_DIRECTORY | O_CLOEXEC),
+    cleanup_fd int dir = open(p->o->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
                    fd = (int)syscall(SYS_openat2, dir, p->o->load, &how, sizeof(how));
     if (fd < 0 && errno == EXDEV)
         return err_set(err, -EXDEV, "load: %s is not below the task's local directory", p->o->load);
@@ -164,21 +201,22 @@ static int bring(struct pull *p, struct err *err)
     int r = image_ref_parse(p->a, o->image, &p->image, err);
     bool ask = o->force || p->image.latest;
     if (r == 0 && !ask)
-        r = is_here(p, err);
+        r = is_usable(p, err);
     if (r != 0)
         return MIN(r, 0);
     say(p);
     r = lock(p, err);
     if (r == 0 && !ask)
-        r = is_here(p, err);
+        r = is_usable(p, err);
     if (r != 0)
         return MIN(r, 0);
     bool was_here = is_here(p, err) == 1; /* then it is somebody else's, too */
+    const char *earlier_id = was_here ? p->id : NULL;
     while (went_away(r = isempty(o->load) ? fetch(p, err) : load(p, err)) && now_mono() < p->end)
         poll(NULL, 0, RETRY_MS);
     if (r == 0 && !was_here)
         image_downloaded(o->image_dir, p->image.name);
-    return r;
+    return r == 0 && isempty(o->load) ? record_access(p, earlier_id, err) : r;
 }
 
 int pull_run(const void *order)

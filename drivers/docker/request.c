@@ -7,7 +7,6 @@
 #include "base/hash.h"
 #include "drivers/docker/container.h"
 #include "drivers/limit_options.h"
-#include "model/constraint.h"
 #include "model/json.h"
 #include "systemd/unit_name.h"
 
@@ -79,14 +78,6 @@ const char *docker_container_name(struct arena *a, const struct driver_task *t)
     return z && changed ? arena_printf(a, "%s-%08x", z, crc32c(0, name, strlen(name))) : z;
 }
 
-static bool wants_label(const struct request_env *e, const char *name)
-{
-    for (size_t i = 0; i < e->o->extra_labels.n; i++)
-        if (glob_matches(e->o->extra_labels.items[i], name))
-            return true;
-    return false;
-}
-
 static int put_labels(const struct request_env *e)
 {
     const struct allocation *al = e->t->alloc;
@@ -106,7 +97,7 @@ static int put_labels(const struct request_env *e)
     for (size_t i = 0; r == 0 && i < e->c->labels.n; i++)
         r = smap_set(e->a, &all, e->c->labels.items[i].key, e->c->labels.items[i].value);
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(extra); i++)
-        if (wants_label(e, extra[i].name))
+        if (request_is_listed(&e->o->extra_labels, extra[i].name))
             r = smap_set(e->a, &all, arena_printf(e->a, NOMAD_LABEL "%s", extra[i].name),
                          extra[i].value);
     if (r == 0) /* ours last: a job must not pass its containers off as another's */
@@ -205,7 +196,7 @@ static int put_limits(const struct request_env *e, const struct unit_limits *l)
 
 /* ---- the rest of HostConfig ---- */
 
-static void put_logging(const struct request_env *e)
+static int put_logging(const struct request_env *e)
 {
     const struct docker_logging *l = e->c->logging;
     const char *type = l ? isempty(l->type) ? l->driver : l->type : NULL;
@@ -217,12 +208,17 @@ static void put_logging(const struct request_env *e)
         config = e->o->logging.config.n == 0 && list_has("json-file, local", nonull(type))
                      ? &usual
                      : &e->o->logging.config;
+    } else {
+        int r = request_check_logging(e, nonull(type), config);
+        if (r < 0)
+            return r;
     }
     jw_key(e->w, "LogConfig");
     jw_obj_begin(e->w);
     request_put_str(e->w, "Type", type);
     request_put_smap(e->w, "Config", config);
     jw_obj_end(e->w);
+    return 0;
 }
 
 /* "2048" or "2048:4096" */
@@ -265,8 +261,11 @@ static int put_host_config(const struct request_env *e, const struct unit_limits
     if (r == 0)
         r = request_put_rights(e);
     if (r == 0)
+        r = ulimit_check_realtime(&c->ulimit, e->o->allow_realtime, e->err);
+    if (r == 0)
         r = put_ulimits(e);
-    put_logging(e);
+    if (r == 0)
+        r = put_logging(e);
     request_put_true(e->w, "Init", c->init);
     request_put_strs(e->w, "GroupAdd", &c->group_add);
     request_put_smap(e->w, "Sysctls", &c->sysctl);

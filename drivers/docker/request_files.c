@@ -59,6 +59,21 @@ static int put_volume(const struct request_env *e, const char *volume)
     return 0;
 }
 
+/* A container that mounts the task's directory can replace `local` and `secrets` with links. */
+static bool group_mounts_directories(const struct request_env *e)
+{
+    static const char *const options[] = {"volumes", "mount", "mounts"};
+    const struct allocation *al = e->t->alloc;
+    const struct task_group *g = al->job ? job_find_group(al->job, al->task_group) : NULL;
+    for (size_t i = 0; g && i < g->tasks.n; i++) {
+        const struct task *t = g->tasks.items[i];
+        for (size_t k = 0; k < ARRAY_LEN(options); k++)
+            if (val_get(t->config, str_of(options[k])))
+                return true;
+    }
+    return false;
+}
+
 static int put_own(const struct request_env *e)
 {
     const char *const own[][2] = {
@@ -67,7 +82,10 @@ static int put_own(const struct request_env *e)
     int r = 0;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(own); i++) {
         const char *source = own[i][0];
-        if (strchr(source, ':')) /* of the task's name; dockerd would end the path there */
+        const bool replaceable =
+            path_is_below(source, e->t->task_dir) && group_mounts_directories(e);
+        /* A colon is of the task's name; dockerd would end the path there. */
+        if (replaceable || strchr(source, ':'))
             r = find_source(e, source, &source);
         if (r == 0)
             jw_str(e->w, nonull(arena_printf(e->a, "%s:%s%s%s", source, own[i][1],

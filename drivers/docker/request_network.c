@@ -180,6 +180,33 @@ int request_put_exposed(const struct request_env *e)
     return r;
 }
 
+static bool is_own_container(const struct request_env *e, const char *name)
+{
+    const struct driver_task *t = e->t;
+    const struct task_group *g =
+        t->alloc->job ? job_find_group(t->alloc->job, t->alloc->task_group) : NULL;
+    for (size_t i = 0; g && i < g->tasks.n; i++) {
+        const struct driver_task sibling = {.task = g->tasks.items[i], .alloc = t->alloc};
+        if (streq(name, docker_container_name(e->a, &sibling)))
+            return true;
+    }
+    return streq(name, docker_holder_name(e->a, t));
+}
+
+/* Who joins a container's network reaches its loopback, and can take its ports. */
+static int check_mode(const struct request_env *e)
+{
+    const char *mode = nonull(e->c->network_mode);
+    if (!has_prefix(mode, "container:") || is_own_container(e, mode + strlen("container:")) ||
+        request_is_listed(&e->o->allowed_modes.network, mode))
+        return 0;
+    return err_set(
+        e->err, -EPERM,
+        "network_mode \"%s\" names no container of this allocation and is not allowed on "
+        "this node (allowed_modes.network in the agent's configuration of the driver)",
+        mode);
+}
+
 int request_put_network(const struct request_env *e)
 {
     const struct docker_config *c = e->c;
@@ -189,12 +216,15 @@ int request_put_network(const struct request_env *e)
             inet_pton(AF_INET6, c->dns_servers.items[i], &ip) != 1)
             return err_set(e->err, -EINVAL, "dns_servers: \"%s\" is not an IP address",
                            c->dns_servers.items[i]);
+    int r = check_mode(e);
+    if (r < 0)
+        return r;
     request_put_str(e->w, "NetworkMode", mode_of(e));
     if (!isempty(c->network_mode) || !e->t->own_network)
         request_put_names(e->w, e->t, c);
     jw_key(e->w, "PortBindings");
     jw_obj_begin(e->w);
-    int r = for_ports(e, put_binding);
+    r = for_ports(e, put_binding);
     jw_obj_end(e->w);
     return r;
 }

@@ -31,6 +31,20 @@ static int put_caps(const struct request_env *e)
     return 0;
 }
 
+/* The host's processes show more than its cgroups do, so their permission covers both. */
+static int put_cgroupns(const struct request_env *e)
+{
+    const char *mode = e->c->cgroupns;
+    if (!isempty(mode) && !streq(mode, "private") &&
+        !strs_has(&e->o->allowed_modes.cgroupns, mode) && !strs_has(&e->o->allowed_modes.pid, mode))
+        return err_set(e->err, -EPERM,
+                       "cgroupns \"%s\" is not allowed on this node (allowed_modes.cgroupns in the "
+                       "agent's configuration of the driver)",
+                       mode);
+    request_put_str(e->w, "CgroupnsMode", mode);
+    return 0;
+}
+
 static int put_modes(const struct request_env *e)
 {
     const struct docker_config *c = e->c;
@@ -54,8 +68,7 @@ static int put_modes(const struct request_env *e)
         if (!streq(rows[i].mode, "private") || i == 1) /* the others know no word for it */
             request_put_str(e->w, rows[i].key, rows[i].mode);
     }
-    request_put_str(e->w, "CgroupnsMode", c->cgroupns);
-    return 0;
+    return put_cgroupns(e);
 }
 
 /* dockerd wants the profile itself. */
@@ -73,6 +86,20 @@ static int read_profile(const struct request_env *e, const char *path, const cha
     return *ret ? 0 : -ENOMEM;
 }
 
+/* Every other option can replace or turn off a part of the container's confinement. */
+static int check_security_opt(const struct request_env *e, const char *opt)
+{
+    const bool harmless = str_eqz(str_n(opt, strcspn(opt, "=:")), "no-new-privileges");
+    const bool listed = !strstr(opt, "/../") && request_is_listed(&e->o->allow_security_opts, opt);
+    if (harmless || listed || docker_trusts_jobs(e->o))
+        return 0;
+    return err_set(
+        e->err, -EPERM,
+        "security_opt \"%.200s\" is not allowed on this node (allow_security_opts in the "
+        "agent's configuration of the driver)",
+        opt);
+}
+
 static int put_security(const struct request_env *e)
 {
     struct strs all = {0};
@@ -82,7 +109,8 @@ static int put_security(const struct request_env *e)
         const char *value = strpbrk(opt, "=:");
         if (!value && !streq(opt, "no-new-privileges"))
             return err_set(e->err, -EINVAL, "invalid security_opt: \"%s\"", opt);
-        if (has_prefix(opt, "seccomp") && value && value[1] == '/')
+        r = check_security_opt(e, opt);
+        if (r == 0 && has_prefix(opt, "seccomp") && value && value[1] == '/')
             r = read_profile(e, value + 1, &opt);
         if (r == 0)
             r = strs_add(e->a, &all, opt);

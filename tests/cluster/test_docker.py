@@ -336,6 +336,22 @@ def test_no_link_of_a_task_leads_to_the_host(agent):
     purge(agent, "sly")
 
 
+ABOVE = [
+    ("own", ".", "mv /v/local /v/was; ln -s /etc /v/local", "t/local"),
+    ("above", "local/x", "rmdir /local/x; ln -s ../.. /local/x", "t/local/x"),
+]
+
+
+@pytest.mark.parametrize("name, source, script, path", ABOVE)
+def test_a_container_cannot_replace_the_directories_that_are_mounted(agent, name, source, script, path):
+    """Neither its `local` by way of its task's directory, nor that by way of the allocation's."""
+    restart = 'restart {\n attempts = 1\n delay = "1ms"\n interval = "1h"\n mode = "fail"\n }'
+    more = {"status": "failed", "kind": "batch", "in_group": restart + NO_MOVE}
+    alloc = run(agent, name, f"{script}; exit 1", config=f'volumes = ["{source}:/v"]', **more)
+    assert f'volume "{path}" leads out of the allocation\'s directory' in messages(agent, alloc)
+    purge(agent, name)
+
+
 def test_a_command_runs_beside_the_task(agent):
     """`alloc exec`: streams, exit code, and a terminal."""
     alloc = run(agent, "beside", in_task='env {\n COLOUR = "green"\n }')

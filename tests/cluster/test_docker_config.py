@@ -111,6 +111,28 @@ def test_a_registry_wants_to_know_who_asks(agent, registry):
     purge(agent, "stranger")
 
 
+def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, registry):
+    """The node has the image, but another namespace gets it only from the registry."""
+    image = "127.0.0.1:5001/any/box:1"
+    auth = 'auth {\n username = "job"\n password = "secret"\n }'
+    for one in api(agent.host, "/images/json"):
+        if "box:1" not in one["RepoTags"]:
+            api(agent.host, f"/images/{one['Id']}?force=1", "DELETE")
+    agent.put("/v1/namespace/other", {"Name": "other"})
+    run(agent, "owner", image=image, config=auth)
+
+    def in_other_namespace(name, config):
+        more = {"kind": "batch", "in_job": 'namespace = "other"', "in_group": NO_RETRY}
+        agent.run_job(docker_job(name, "true", config, image, **more))
+        found = lambda: {a["ClientStatus"] for a in agent.get(f"/v1/job/{name}/allocations?namespace=other")}
+        return wait_until(lambda: found() & {"complete", "failed"}, what=f"the end of {name}")
+
+    assert in_other_namespace("without", "") == {"failed"}
+    assert in_other_namespace("with", auth) == {"complete"}
+    purge(agent, "owner")
+    api(agent.host, f"/images/{image}", "DELETE")
+
+
 MISSING = [
     ("nothing", "any/nothing:1", "", "Failed to pull"),
     ("stalled", "slow/box:1", 'image_pull_timeout = "5s"', "image_pull_timeout"),

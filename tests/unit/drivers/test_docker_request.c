@@ -24,8 +24,11 @@ static const char *request_of(const char *name, struct arena *a, const struct do
     static struct network_resource own = {.ip = "10.0.0.2", .dynamic_ports = {own_ports, 1}};
     static void *networks[] = {&own};
     static struct allocated_task alone = {.networks = {networks, 1}};
-    static struct job job = {.id = "shop", .name = "shop"};
-    static struct task task = {.name = "we b", .user = "1000"};
+    static struct task task = {.name = "we b", .user = "1000"}, sibling = {.name = "db"};
+    static void *tasks[] = {&task, &sibling};
+    static struct task_group group = {.name = "g", .tasks = {tasks, 2}};
+    static void *groups[] = {&group};
+    static struct job job = {.id = "shop", .name = "shop", .task_groups = {groups, 1}};
     static const struct unit_limits limits = {.cpu_weight = 100, .memory_max = 64 << 20};
     struct allocation alloc = {
         .job = &job, .ns = "default", .task_group = "g", .resources = &resources};
@@ -148,7 +151,7 @@ static void every_option_has_its_place(void **state)
         {"\"ports\":[\"http\"]", "\"80/tcp\":[{\"HostIp\":\"10.0.0.1\",\"HostPort\":\"21000\"}]"},
         {"\"ports\":[\"db\"]", "\"5432/tcp\":[{\"HostPort\":\"5432\"}]"},
         {"\"port_map\":[{\"db\":9}]", "\"9/udp\":[{\"HostPort\":\"5432\"}]"},
-        {"\"ports\":[\"db\"],\"network_mode\":\"container:x\"", "\"PortBindings\":{}"},
+        {"\"ports\":[\"db\"],\"network_mode\":\"container:db-" ID "\"", "\"PortBindings\":{}"},
         {"\"ports\":[\"ssh\"]", "Port \"ssh\" not found, check network block"},
         {"\"port_map\":{\"db\":\"x\"}", "port_map: db = \"x\" is not a port"},
         {"\"network_mode\":\"n\",\"network_aliases\":[\"x\"],\"ipv4_address\":\"10.0.0.7\"",
@@ -214,6 +217,17 @@ static void what_is_not_allowed_is_refused(void **state)
         {"\"uts_mode\":\"host\"", "uts_mode \"host\" is not allowed"},
         {"\"userns_mode\":\"host\"", "userns_mode \"host\" is not allowed"},
         {"\"runtime\":\"runsc\"", "requested runtime \"runsc\" is not allowed"},
+        {"\"network_mode\":\"container:db-other\"", "(allowed_modes.network in"},
+        {"\"cgroupns\":\"host\"", "(allowed_modes.cgroupns in"},
+        {"\"security_opt\":[\"seccomp=unconfined\"]", "(allow_security_opts in"},
+        {"\"security_opt\":[\"seccomp=/etc/nomad.d/a.json\"]", "(allow_security_opts in"},
+        {"\"security_opt\":[\"no-new-privileges\",\"label:disable\"]", "(allow_security_opts in"},
+        {"\"logging\":{\"type\":\"awslogs\"}", "(allow_logging_drivers in"},
+        {"\"logging\":{\"type\":\"syslog\",\"config\":{\"syslog-address\":\"unix:///run/x\"}}",
+         "(allow_logging_drivers in"},
+        {"\"logging\":{\"config\":{\"fluentd-address\":\"localhost\"}}",
+         "(allow_logging_drivers in"},
+        {"\"ulimit\":{\"rtprio\":\"0:1\"}", "(allow_realtime in"},
         {"\"pids_limit\":11", "pids_limit cannot be greater than 10"},
     };
     const struct docker_options o = {.pids_limit = 10};
@@ -230,6 +244,45 @@ static void some_devices_may_be_allowed_alone(void **state)
     };
     static const char *list[] = {"/dev/ze*", "/dev/null"};
     check(&(struct docker_options){.allow_devices = {list, 2}}, rows, ARRAY_LEN(rows));
+}
+
+static void each_permission_allows_what_it_names(void **state)
+{
+    static const struct row rows[] = {
+        {"\"network_mode\":\"container:vpn-1\"", "\"NetworkMode\":\"container:vpn-1\""},
+        {"\"network_mode\":\"container:db\"", "is not allowed"},
+        {"\"cgroupns\":\"host\"", "\"CgroupnsMode\":\"host\""},
+        {"\"security_opt\":[\"apparmor=web\"]", "\"SecurityOpt\":[\"apparmor=web\"]"},
+        {"\"security_opt\":[\"seccomp=/etc/docker/../x\"]", "is not allowed"},
+        {"\"logging\":{\"type\":\"gelf\",\"config\":{\"gelf-address\":\"udp://x\"}}", "udp://x"},
+        {"\"logging\":{\"type\":\"splunk\"}", "is not allowed"},
+        {"\"ulimit\":{\"rtprio\":\"1\"}", "\"Name\":\"rtprio\""},
+    };
+    static const char *networks[] = {"container:vpn-*"}, *modes[] = {"host"}, *loggers[] = {"gelf"},
+                      *opts[] = {"apparmor=web", "seccomp=/etc/docker/*"};
+    const struct docker_options o = {
+        .allowed_modes = {.network = {networks, 1}, .cgroupns = {modes, 1}},
+        .allow_security_opts = {opts, 2},
+        .allow_logging_drivers = {loggers, 1},
+        .allow_realtime = true};
+    check(&o, rows, ARRAY_LEN(rows));
+}
+
+static void an_archive_of_images_needs_permission(void **state)
+{
+    static const struct docker_options rows[] = {
+        {0}, {.allow_load = true}, {.volumes.enabled = true}};
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct allocation alloc = {.ns = "default"};
+    const struct driver_task t = {.alloc = &alloc};
+    const struct docker_config c = {.image = "redis:7", .load = "redis.tar"};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct driver_host h = {.own = {.settings = &rows[i]}, .state_dir = "/d"};
+        struct driver_unit u = {0};
+        struct err err = {0};
+        assert_int_equal(docker_driver.prepare(&h, &t, &c, a, &u, &err), i == 0 ? -EPERM : 0);
+        assert_int_equal(strstr(err.text, "(allow_load in") != NULL, i == 0);
+    }
 }
 
 static void what_the_agent_allows_is_done(void **state)
@@ -284,6 +337,8 @@ int main(void)
         cmocka_unit_test(every_option_has_its_place),
         cmocka_unit_test(what_is_not_allowed_is_refused),
         cmocka_unit_test(some_devices_may_be_allowed_alone),
+        cmocka_unit_test(each_permission_allows_what_it_names),
+        cmocka_unit_test(an_archive_of_images_needs_permission),
         cmocka_unit_test(what_the_agent_allows_is_done),
         cmocka_unit_test(the_allocations_own_files_are_held_by_mounts),
     };

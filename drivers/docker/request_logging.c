@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A container's logging driver. It runs in dockerd, as root and in the host's network, so a job
+ * chooses its destination and credentials only with the operator's permission. */
+#include <errno.h>
+
+#include "drivers/docker/request.h"
+
+/* No option of these names a destination. */
+#define LOCAL_DRIVERS "json-file, local, journald, none"
+/* Without options these write to the host's own log daemon. */
+#define HOST_DRIVERS "syslog, fluentd"
+#define FORMAT_OPTIONS                                                                             \
+    "tag, labels, labels-regex, env, env-regex, mode, max-buffer-size, max-size, max-file, "       \
+    "compress, syslog-facility, syslog-format, fluentd-async, fluentd-sub-second-precision"
+
+int request_check_logging(const struct request_env *e, const char *type, const struct smap *config)
+{
+    if (list_has(LOCAL_DRIVERS, type) || docker_trusts_jobs(e->o) ||
+        request_is_listed(&e->o->allow_logging_drivers, type))
+        return 0;
+    bool allowed = !*type || list_has(HOST_DRIVERS, type) || streq(type, e->o->logging.type);
+    for (size_t i = 0; allowed && i < config->n; i++)
+        allowed = list_has(FORMAT_OPTIONS, config->items[i].key);
+    return allowed ? 0
+                   : err_set(e->err, -EPERM,
+                             "logging driver \"%s\" with these options is not allowed on this node "
+                             "(allow_logging_drivers in the agent's configuration of the driver)",
+                             type);
+}
