@@ -134,7 +134,13 @@ struct agent_config {
             const char *http_max_size, *decompression_size_limit, *cache_size; /* parse_size() */
             const char *set_environment_variables;
             int64_t decompression_file_count_limit;
+            struct strs allowed_paths, filesystem_isolation_extra_paths;
+            bool use_host_network;
         } artifact;
+        struct {
+            bool per_namespace, allow_shared_user;
+            int64_t dynamic_user_min, dynamic_user_max;
+        } users;
         struct {
             struct strs function_denylist;
             bool disable_file_sandbox, use_client_consul_token;

@@ -548,13 +548,35 @@ static const struct setting own[] = {
           "artifacts are always fetched in isolation"),
     KNOWN("client.artifact.disable_artifact_inspection", USE_NEVER,
           "archive entries that lead out of their directory are always refused"),
-    KNOWN("client.artifact.filesystem_isolation_extra_paths", USE_NEVER,
-          "downloads can read only what every user may read"),
+    SETTING(client.artifact.allowed_paths, "Client.Artifact.AllowedPaths", FT_STRS, NULL, USE_START,
+            "Directories whose files the jobs of every namespace may name in `file://` URLs of "
+            "artifacts and checksums; none if empty. Nomad has no such setting"),
+    SETTING(
+        client.artifact.filesystem_isolation_extra_paths,
+        "Client.Artifact.FilesystemIsolationExtraPaths", FT_STRS, NULL, USE_START,
+        "Files and directories outside of `/usr` and `/etc` that downloads need, such as "
+        "`f:r:/opt/ca.pem` or `/opt/git`. They are always read-only, and jobs cannot name them"),
+    SETTING(client.artifact.use_host_network, "Client.Artifact.UseHostNetwork", FT_BOOL, NULL,
+            USE_START,
+            "Download artifacts in the host's network even if the allocation has its own. Every "
+            "job can then read from the host's loopback addresses. Nomad has no such setting"),
     SETTING(client.artifact.set_environment_variables, "Client.Artifact.SetEnvironmentVariables",
             FT_STR, NULL, USE_START,
             "Variables of the agent, separated by commas, that downloads get in addition to those "
             "for proxies"),
-    KNOWN("client.users", USE_LATER, "no dynamic users yet"),
+    SETTING(client.users.per_namespace, "Client.Users.PerNamespace", FT_BOOL, NULL, USE_START,
+            "Run tasks of `exec`, `java` and `qemu` that name no user as a user of their namespace "
+            "(docs/exec.md). The package sets it on a new installation. Nomad has no such setting"),
+    SETTING(client.users.dynamic_user_min, "Client.Users.MinDynamicUser", FT_INT, "80000",
+            USE_START, "Lowest user and group ID that `per_namespace` gives to a new user",
+            .min = -1),
+    SETTING(client.users.dynamic_user_max, "Client.Users.MaxDynamicUser", FT_INT, "89999",
+            USE_START, "Highest user and group ID that `per_namespace` gives to a new user",
+            .min = -1),
+    SETTING(client.users.allow_shared_user, "Client.Users.AllowSharedUser", FT_BOOL, NULL,
+            USE_START,
+            "Let jobs run as `nomad-task` although `per_namespace` is set. Nomad has no such "
+            "setting"),
     KNOWN("client.fingerprint", USE_LATER, "cloud platforms are not detected"),
     KNOWN("client.log_file", USE_MOOT, monitor_export),
     SETTING(client.default_ineligible, "Client.DefaultIneligible", FT_BOOL, NULL, USE_START,

@@ -19,6 +19,9 @@ struct artifact_limits {
     int64_t http_max_size, decompression_size_limit, decompression_file_count_limit;
     const char *variables; /* of the agent, that downloads get too: "A,B" */
     int64_t cache_size;    /* bytes of checked downloads that are kept for the next allocation */
+    struct strs allowed_paths; /* The directories whose files jobs may name. Borrowed. */
+    struct strs extra_paths;   /* Downloads see these: "path" or "d:r:path". Borrowed. */
+    bool host_network;         /* Downloads use it even if their allocation has its own network. */
 };
 /* 30 minutes, 100 GB, 4096 files, 10 GB. */
 extern const struct artifact_limits artifact_limits_default;
@@ -35,6 +38,13 @@ struct template_config {
     bool any_file;      /* they may read files of the host */
     nsec_t wait_min, wait_max, bounds_min, bounds_max;
     bool agents_consul_token; /* is that of tasks without one of their own */
+};
+
+/* The Unix users of isolated tasks whose job names no user. */
+struct task_users_config {
+    bool per_namespace;
+    bool allow_shared_user; /* Jobs may still name USER_OF_TASKS. */
+    int64_t min_id, max_id; /* The range from which new users get their IDs. */
 };
 
 /* When ended allocations make room. */
@@ -83,6 +93,7 @@ struct client_config {
     struct gc_limits gc;
     struct metric_labels_config metric_labels;
     struct template_config templates;
+    struct task_users_config users;
     const char *launcher;        /* absolute path of nomad-launcher */
     const char *renderer;        /* ... of nomad-render, which templates need */
     struct helper_bridge bridge; /* of allocations with a network of their own [no such ones] */
