@@ -64,9 +64,8 @@ static void session_free(struct exec_session *s)
 static void end_with(struct exec_session *s, const struct err *err)
 {
     struct rpc_stream *to = s->to;
-    log_at(s->own ? LOGL_DEBUG : LOGL_INFO, "client",
-           "alloc_id=%s task=%s unit=%s: exec session ended: %s", UUID_Z(&s->tr->home->id),
-           s->tr->task->name, s->name.z, err ? err->text : s->ex.text);
+    task_runner_log(s->tr, s->own ? LOGL_DEBUG : LOGL_INFO, "unit=%s: exec session ended: %s",
+                    s->name.z, err ? err->text : s->ex.text);
     session_free(s);
     to->end(to, err);
 }
@@ -338,8 +337,8 @@ void exec_session_open(const struct allocs *all, struct rpc_call *call, struct r
         rpc_fail(call, 500, "out of memory");
         return;
     }
-    log_info("client", "alloc_id=%s task=%s: exec session: %s%s", UUID_Z(&args->alloc_id),
-             args->task, args->cmd.items[0], args->tty ? " (with a terminal)" : "");
+    task_runner_log(tr, LOGL_INFO, "exec session: %s%s", args->cmd.items[0],
+                    args->tty ? " (with a terminal)" : "");
     rpc_finish(call);
     enter(s);
 }

@@ -19,6 +19,7 @@ client_sources += files(
   'task_metrics.c',
   'task_path.c',
   'task_prepare.c',
+  'task_redact.c',
   'task_runner.c',
   'task_secrets.c',
   'task_start.c',

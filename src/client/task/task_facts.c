@@ -34,7 +34,16 @@ struct task_root task_runner_root(const struct task_runner *tr)
 
 void task_runner_note(struct task_runner *tr, const struct task_note *n)
 {
-    if (task_status_note(&tr->status, n, now_wall()) < 0)
+    cleanup_free char *text = n->text ? strdup(n->text) : NULL;
+    cleanup_free char *detail = n->detail ? strdup(n->detail) : NULL;
+    struct task_note redacted = *n;
+    if (text)
+        task_runner_redact(tr, text);
+    if (detail)
+        task_runner_redact(tr, detail);
+    redacted.text = text;
+    redacted.detail = detail;
+    if (task_status_note(&tr->status, &redacted, now_wall()) < 0)
         log_error("client", "out of memory: event \"%s\" of task %s is lost",
                   task_note_type_name(n->type), tr->task->name);
 }

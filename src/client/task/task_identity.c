@@ -172,8 +172,7 @@ static void on_answer(struct client *c unused_arg, struct rpc_call *call, void *
         return;
     }
     if (write_files(t, &news, &f.err) < 0)
-        log_error("client", "alloc_id=%s task=%s: %s", UUID_Z(&t->tr->home->id), t->tr->task->name,
-                  f.err.text);
+        task_runner_log(t->tr, LOGL_ERROR, "%s", f.err.text);
     (void)task_save(t->tr, NULL);
     wait_for_next(t);
     tell_task(t, &news); /* which may end the attempt */

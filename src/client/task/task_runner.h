@@ -2,6 +2,7 @@
 /* A task of an allocation: its state machine's shell, and what it needs before and while it runs.
  * The allocation is known by what its tasks see of it, struct task_home. */
 #pragma once
+#include "base/log.h"
 #include "client/env/alloc_dir.h"
 #include "client/env/env.h"
 #include "client/env/network.h"
@@ -85,7 +86,7 @@ struct task_home {
     struct allocation *alloc;
     const struct task_group *group;
     struct alloc_dir dir;
-    const char *user; /* task_home_user(); NULL: not asked for yet */
+    const char *user; /* The user that all namespaces share; NULL until it is needed. */
     struct task_runner *tasks;
     size_t n_tasks;
     struct task_network *network; /* NULL: the host's */
@@ -136,6 +137,12 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
 const char *task_home_user(struct task_home *h);
 /* The task's user, else its driver's; NULL: root. */
 const char *task_runner_user(const struct task_runner *tr);
+
+/* task_redact.c: replaces the task's secrets in `text` with "*". */
+void task_runner_redact(const struct task_runner *tr, char *text);
+/* Writes a line about the task to the agent's log, without the task's secrets. */
+void task_runner_log(const struct task_runner *tr, enum log_level level, const char *fmt, ...)
+    printf_like(3, 4);
 
 /* task_dir.c: what is there stays, but for a link in place of its secrets. */
 int task_runner_make_directory(struct task_runner *tr, struct err *err);

@@ -53,8 +53,7 @@ static void on_started(void *user, int r, const struct unit_state *state, const 
 {
     struct task_runner *tr = user;
     if (r < 0) {
-        log_warn("client", "alloc_id=%s task=%s: %s", UUID_Z(&tr->home->id), tr->task->name,
-                 err->text);
+        task_runner_log(tr, LOGL_WARN, "cannot start: %s", err->text);
         if (!start_again(tr, r))
             start_failed(tr, r, err->text);
         return;

@@ -92,8 +92,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
         ev.code = e.code;
         ev.detail = e.text;
     }
-    log_info("client", "alloc_id=%s task=%s unit=%s: %s", UUID_Z(&tr->home->id), tr->task->name,
-             task_runner_unit(tr).z, e.text);
+    task_runner_log(tr, LOGL_INFO, "unit=%s: %s", task_runner_unit(tr).z, e.text);
     steps_undo(&tr->steps, false);
     task_runner_forget_unit(tr);
     if (e.end == UNIT_END_GONE) /* nothing to reap: who has its name now is another */
@@ -117,8 +116,7 @@ static void on_stopped(void *user, int r, const struct err *err)
     struct task_runner *tr = user;
     if (r >= 0 || tr->fsm.state != TFS_STOPPING)
         return; /* the watch tells how it ended */
-    log_warn("client", "alloc_id=%s task=%s: stopping %s: %s", UUID_Z(&tr->home->id),
-             tr->task->name, task_runner_unit(tr).z, err->text);
+    task_runner_log(tr, LOGL_WARN, "cannot stop %s: %s", task_runner_unit(tr).z, err->text);
 }
 
 void task_runner_break_start(struct task_runner *tr)
@@ -159,8 +157,7 @@ static void on_stop_recorded(void *user, int r unused_arg)
     bool deaf = false;
     if (tr->fsm.state != TFS_STOPPING || !tr->attempt)
         return;
-    bool sandboxed = d && d->own_root && !d->own_image;
-    size_t n = sandboxed && sig > 0 ? count_processes(tr, sig, &deaf) : 0;
+    size_t n = driver_is_sandboxed(d) && sig > 0 ? count_processes(tr, sig, &deaf) : 0;
     r = units_stop(tr->home->env->units, task_runner_unit(tr).z, on_stopped, tr);
     if (r >= 0 && deaf)
         (void)units_kill(tr->home->env->units, task_runner_unit(tr).z,

@@ -10,7 +10,7 @@ foreach name : [
   'network_text',
   'node',
   'plugin',
-  'record_store',
+  'record_store', 'redact',
   'servers', 'service_books', 'service_resync', 'services',
   'source_vault',
   'steps',

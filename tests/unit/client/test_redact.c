@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Secrets of a task in the texts of its events. */
+#include "client/task/task_runner.h"
+#include "tests/unit/cmocka_all.h"
+
+static void secrets_are_removed_however_a_text_quotes_them(void **state)
+{
+    static struct skv secrets[] = {{"s.short", "abc"},
+                                   {"s.part", "hunter"},
+                                   {"s.whole", "hunter2-and-more"},
+                                   {"s.key", "-----BEGIN KEY-----\nline two\n"}};
+    static struct skv variables[] = {{"PASSWORD", "more-than-that"}};
+    static const char *const rows[][2] = {
+        {"abc is too short to be a secret", "abc is too short to be a secret"},
+        {"/no/hunter2-and-more/x", "/no/*/x"},
+        {"hunter2-and-more-than-that.", "*."},
+        {"a text that was cut: more-th", "a text that was cut: *"},
+        {"\"-----BEGIN KEY----- line\" was shortened", "\"*\" was shortened"},
+        {"more-or-less stays", "more-or-less stays"},
+    };
+    const struct task_runner tr = {.secrets = {secrets, ARRAY_LEN(secrets)},
+                                   .template_env = {variables, ARRAY_LEN(variables)}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_free char *text = strdup(rows[i][0]);
+        task_runner_redact(&tr, text);
+        assert_string_equal(text, rows[i][1]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(secrets_are_removed_however_a_text_quotes_them),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
