@@ -166,7 +166,7 @@ def test_the_hardened_agent_opens_sessions(installed):
     alloc = installed.http("GET", "/v1/job/web/allocations")[2][0]["ID"]
     assert installed.run("nomad", "alloc", "exec", alloc, "cat", "/proc/1/comm").stdout == "sh\n"
     on_socket = ["env", "NOMAD_ADDR=unix:///run/nomad/http.sock", "nomad", "alloc", "exec", "-t=false"]
-    assert installed.run(*on_socket, alloc, "id", "-un").stdout == "nomad-task\n"
+    assert installed.run(*on_socket, alloc, "id", "-un").stdout == "nomad-ns-default\n"
     assert "stdout.0" in installed.run("nomad", "alloc", "fs", alloc, "alloc/logs/").stdout
 
 
@@ -217,7 +217,7 @@ def test_an_upgrade_keeps_what_the_administrator_has_decided(installed):
     override = ["dpkg-statoverride", "--update", "--add"]
     installed.run(*override, "root", "adm", "0710", "/etc/nomad.d")
     installed.run("chown", "root:adm", "/etc/nomad.d/nomad.hcl")
-    installed.run("rm", "/etc/nomad.d/local_operators.hcl")
+    installed.run("rm", "/etc/nomad.d/local_operators.hcl", "/etc/nomad.d/users.hcl")
     installed.run("dpkg", "-i", "/root/newer.deb")
     installed.run("systemd-tmpfiles", "--create")  # as each boot does
     assert installed.run(*look).stdout == "710 root adm\n640 root adm\n"

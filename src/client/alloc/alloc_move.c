@@ -202,7 +202,7 @@ static void on_moved(void *user, const struct errand_result *result)
 static void take_here(struct alloc_move *m, struct alloc_runner *before)
 {
     struct err err = {0};
-    m->ar->home.user = task_home_user(&before->home);
+    m->ar->home.user = task_home_shared_user(&before->home);
     if (!before->gone)
         again(m, "it is being cleared away");
     else if (alloc_data_take(&before->home.dir, &m->ar->home, &err) < 0)

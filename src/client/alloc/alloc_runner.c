@@ -15,7 +15,7 @@
 
 /* ---- the ones before it ---- */
 
-static bool has_begun(const struct alloc_runner *ar)
+bool alloc_runner_has_begun(const struct alloc_runner *ar)
 {
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (ar->home.tasks[i].status.head.started_at)
@@ -33,7 +33,7 @@ static bool comes_after(const struct alloc_runner *ar, const struct alloc_runner
 {
     const struct alloc_runner *at = one_before(ar);
     while (at && at != before)
-        at = has_begun(at) ? NULL : one_before(at);
+        at = alloc_runner_has_begun(at) ? NULL : one_before(at);
     return at;
 }
 
@@ -43,7 +43,7 @@ struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct u
     for (;;) {
         struct alloc_runner *before = one_before(at);
         *ret = at->home.alloc->previous_allocation;
-        if (!before || has_begun(before) ||
+        if (!before || alloc_runner_has_begun(before) ||
             uuid_is_zero(&before->home.alloc->previous_allocation) ||
             alloc_data_is_there(&before->home.dir, &ar->home))
             return before;
@@ -109,6 +109,7 @@ int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
                                .received_at = ar->received_at,
                                .removed = ar->removed,
                                .timed_out = ar->timed_out,
+                               .namespace_user = *ar->home.namespace_user,
                                .checks = ar->checks_record};
     struct alloc_deployment_status health = {.healthy = (int8_t)ar->health,
                                              .timestamp = ar->health_at};
@@ -353,6 +354,8 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->timed_out = rec->timed_out;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
     }
+    if (rec ? rec->namespace_user : task_home_wants_namespace_user(&ar->home))
+        user_of_namespace(nonull(alloc->ns), ar->home.namespace_user);
     if (rec && rec->network)
         ar->home.network = task_network_new(all->env, &ar->home.id, rec->network);
     all->networks += ar->home.network != NULL;
@@ -450,7 +453,7 @@ static bool previous_runs(const struct alloc_runner *ar)
 {
     const struct alloc_runner *before = one_before(ar);
     while (before && before->gone)
-        before = has_begun(before) ? NULL : one_before(before);
+        before = alloc_runner_has_begun(before) ? NULL : one_before(before);
     return before;
 }
 

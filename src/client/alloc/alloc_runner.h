@@ -24,6 +24,8 @@ struct allocs_ops {
     void (*forget)(struct alloc_runner *ar); /* it and its tasks are about to be freed */
 };
 
+struct user_creation;
+
 struct allocs {
     struct client_env *env;
     const struct allocs_ops *ops;
@@ -78,7 +80,8 @@ struct alloc_runner {
     struct arena *arena;    /* owns home.alloc */
     struct alloc_job *job;  /* what its job is of */
     struct steps steps;
-    struct alloc_move *move; /* of step_alloc_data; NULL: none is under way */
+    struct alloc_move *move;             /* of step_alloc_data; NULL: none is under way */
+    struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
     size_t undoing; /* tasks whose steps are being undone, for step_alloc_tasks */
@@ -136,6 +139,8 @@ void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
 void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);
 /* Its record: record_store_save(). */
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
+/* Whether one of its tasks has ever started. */
+bool alloc_runner_has_begun(const struct alloc_runner *ar);
 /* It wants the disk of the one that it replaces. */
 bool alloc_runner_takes_data(const struct alloc_runner *ar);
 /* Whose data it takes: of the one that it replaces, or if that one never began and has none, of the
@@ -159,6 +164,11 @@ void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
 extern const struct step step_alloc_record, step_alloc_directory, step_alloc_secrets,
     step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
     step_alloc_shares;
+
+/* alloc_user.c: creates the user of the allocation's namespace. */
+extern const struct step step_alloc_user;
+/* alloc_owner.c: gives the data of an earlier allocation to that user. */
+extern const struct step step_alloc_owner;
 
 /* alloc_holder.c: 0: its tasks need none; STEP_WAITS: cb comes, with a process or an error */
 #define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */

@@ -123,7 +123,7 @@ static int take_data(void *of, struct step_failure *f)
         return 0;
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
-    ar->home.user = task_home_user(&before->home); /* to whom the data belongs */
+    ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
     return alloc_data_take(&before->home.dir, &ar->home, &f->err);
 }
 

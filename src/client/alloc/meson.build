@@ -8,8 +8,10 @@ client_sources += files(
   'alloc_job.c',
   'alloc_move.c',
   'alloc_network.c',
+  'alloc_owner.c',
   'alloc_runner.c',
   'alloc_secrets.c',
   'alloc_steps.c',
+  'alloc_user.c',
   'allocs.c',
 )

@@ -16,6 +16,7 @@ struct unit_spec;
 #define ERRAND_IMAGE "image:"
 #define ERRAND_VOLUME "volume:"
 #define ERRAND_SECRET "secret:"
+#define ERRAND_USER "user:"
 
 struct errand_result {
     int error; /* 0 or a negative errno; -ECONNABORTED: it ended without a word, or badly */

@@ -20,5 +20,6 @@ client_sources += files(
   'secrets.c',
   'timer.c',
   'user.c',
+  'user_create.c',
   'work.c',
 )

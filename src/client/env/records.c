@@ -51,6 +51,7 @@ static const struct field alloc_record_fields[] = {
     F(7, network, "Network", NULL, FT_OBJ, N, .sub = &alloc_network_status_schema),
     F(9, checks, "Checks", NULL, FT_STR, N),
     F(10, timed_out, "TimedOut", NULL, FT_BOOL, N),
+    F(11, namespace_user, "NamespaceUser", NULL, FT_BOOL, N),
 };
 SCHEMA(alloc_record_schema, "AllocRecord", alloc_record_fields);
 #undef S

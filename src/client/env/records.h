@@ -51,7 +51,8 @@ struct alloc_record {
     nsec_t received_at;
     bool removed; /* the servers forgot it: only clean-up is left */
     bool timed_out;
-    const char *checks; /* how they stand, in the words of client/check; NULL: there are none */
+    bool namespace_user; /* task_home.namespace_user */
+    const char *checks;  /* how they stand, in the words of client/check; NULL: there are none */
 };
 
 extern const struct schema token_record_schema, task_record_schema, alloc_record_schema;

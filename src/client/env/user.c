@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <openssl/sha.h>
 #include <pwd.h>
 #include <stdio.h>
 
+#include "base/hash.h"
 #include "base/str.h"
 
 int user_find(const char *user, struct user_ids *ret, struct err *err)
@@ -32,6 +34,25 @@ const char *user_without_rights(void)
 {
     struct user_ids u;
     return user_find(USER_OF_TASKS, &u, NULL) == 0 ? USER_OF_TASKS : "nobody";
+}
+
+/* A name that is too long or has other characters is shortened and gets a digest. The underscore
+ * before the digest keeps such names apart from those that are used unchanged. */
+void user_of_namespace(const char *ns, char ret[USER_NAME_SIZE])
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
+    unsigned char d[SHA256_DIGEST_LENGTH];
+    const size_t n = strspn(ns, plain);
+    if (!ns[n] && snprintf(ret, USER_NAME_SIZE, USER_NAMESPACE_PREFIX "%s", ns) < USER_NAME_SIZE)
+        return;
+    SHA256((const unsigned char *)ns, strlen(ns), d);
+    snprintf(ret, USER_NAME_SIZE, USER_NAMESPACE_PREFIX "%.*s_%02x%02x%02x%02x%02x%02x",
+             (int)MIN(n, (size_t)9), ns, d[0], d[1], d[2], d[3], d[4], d[5]);
+}
+
+uid_t user_preferred_id(const char *name, uid_t min, uid_t max)
+{
+    return min + crc32c(0, name, strlen(name)) % (max - min + 1);
 }
 
 const char *user_for_unit(const struct user_ids *u, char buf[16])

@@ -19,6 +19,13 @@ bool user_is_among(const struct user_ids *u, const struct strs *names); /* or nu
  * where that is missing. */
 #define USER_OF_TASKS "nomad-task"
 const char *user_without_rights(void);
+/* Writes the name of a namespace's user, which is the same on every node. Pure. */
+#define USER_NAME_SIZE 32
+#define USER_NAMESPACE_PREFIX "nomad-ns-"
+void user_of_namespace(const char *ns, char ret[USER_NAME_SIZE]);
+/* Returns the ID that a new user of that name gets if it is free. It depends only on the name and
+ * the range, so that nodes usually agree on it. Pure. */
+uid_t user_preferred_id(const char *name, uid_t min, uid_t max);
 /* As a unit is to name them; that of nobody is a number, as systemd warns of the name each time it
  * reads the unit. buf holds it. */
 const char *user_for_unit(const struct user_ids *u, char buf[16]);

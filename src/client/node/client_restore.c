@@ -67,7 +67,7 @@ static void judge(struct client *c, const struct unit_item *it)
         if ((ar && it->state.main_pid == 0) || has_prefix(it->parts.task, HOLDER_UNIT) ||
             has_prefix(it->parts.task, ERRAND_ARTIFACT) ||
             has_prefix(it->parts.task, ERRAND_IMAGE) || has_prefix(it->parts.task, ERRAND_VOLUME) ||
-            has_prefix(it->parts.task, ERRAND_SECRET) ||
+            has_prefix(it->parts.task, ERRAND_SECRET) || has_prefix(it->parts.task, ERRAND_USER) ||
             has_prefix(it->parts.task, EXEC_UNIT_PREFIX))
             (void)units_reap(c->env.units, it->name, ignore_answer, c);
         else if (c->env.config.dev)

@@ -176,6 +176,24 @@ static int find_cores(struct arena *a, const struct node_cpu *all,
     return text.failed || (text.n > 0 && !*ret) ? -ENOMEM : 0;
 }
 
+/* A volume may be older than the namespace's user, and other namespaces may mount it too. Its files
+ * therefore keep belonging to the user that the namespace's has replaced. */
+static int add_user(const struct task_runner *tr, struct attempt *at, struct driver_task *dt,
+                    struct err *err)
+{
+    const char *replaced = task_runner_replaced_user(tr);
+    struct user_ids owner;
+    dt->user = at->user.uid ? user_for_unit(&at->user, at->user_number) : NULL;
+    dt->keeps_user = *tr->home->namespace_user && at->user.uid != 0;
+    if (!replaced)
+        return 0;
+    int r = user_find(replaced, &owner, err);
+    if (r < 0)
+        return r;
+    dt->volume_owner = arena_printf(at->a, "%u:%u", owner.uid, owner.gid);
+    return dt->volume_owner ? 0 : -ENOMEM;
+}
+
 int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method *work,
                       const struct strs *command, struct err *err)
 {
@@ -201,10 +219,11 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     /* What holds the network mounts nothing, and must not fail for a volume that is late. */
     bool is_holder = work && work == d->network;
     r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
+    if (r == 0)
+        r = add_user(tr, at, &dt, err);
     if (r < 0)
         return r;
     dt.terminal = at->terminal;
-    dt.user = at->user.uid ? user_for_unit(&at->user, at->user_number) : NULL;
     if (!work)
         work = d->translate;
     if (command && work == d->translate)

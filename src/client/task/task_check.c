@@ -26,6 +26,33 @@ static int check_ids(const struct driver *d, const struct user_limits *l,
                    a ? nonull(strs_join(a, &l->allowed_users)) : "");
 }
 
+/* Another namespace's user may not exist yet, so its name or number is refused without it. */
+static int check_named_user(const struct task_runner *tr, struct err *err)
+{
+    const struct task_users_config *cf = &tr->home->env->config.users;
+    const char *named = tr->task->user;
+    char own[USER_NAME_SIZE];
+    struct user_ids user;
+    uint64_t id;
+    if (isempty(named) || driver_find(tr->task->driver)->own_image)
+        return 0;
+    const bool exists = user_find(named, &user, NULL) == 0;
+    const bool reserved = !exists && cf->per_namespace && parse_u64(str_of(named), &id) == 0 &&
+                          (uid_t)id >= cf->min_id && (uid_t)id <= cf->max_id;
+    const char *name = exists ? user.name : named;
+    user_of_namespace(nonull(tr->home->alloc->ns), own);
+    if (reserved || (has_prefix(name, USER_NAMESPACE_PREFIX) && !streq(name, own)))
+        return err_set(err, -EPERM,
+                       "running as user \"%s\" is disallowed: it is reserved for another namespace",
+                       named);
+    if (cf->per_namespace && !cf->allow_shared_user && streq(name, USER_OF_TASKS))
+        return err_set(err, -EPERM,
+                       "running as user \"%s\" is disallowed: each namespace has its own user on "
+                       "this node (client.users.allow_shared_user in the agent's configuration)",
+                       named);
+    return 0;
+}
+
 /* As in Nomad, nobody is root in an isolated task unless the node's options say so. */
 static int check_user(struct task_runner *tr, struct err *err)
 {
@@ -33,9 +60,13 @@ static int check_user(struct task_runner *tr, struct err *err)
     const char *drivers = smap_get(&cf->options, "user.checked_drivers");
     const char *denied = env_option(tr->home->env, "user.denylist", "user.blacklist");
     struct user_ids user;
+    int r = check_named_user(tr, err);
+    if (r < 0)
+        return r;
     if (user_find(task_runner_user(tr), &user, err) < 0)
         return 0; /* told when its directory is made */
-    if (isempty(tr->task->user) && streq(user.name, USER_OF_TASKS))
+    if (task_runner_replaced_user(tr) ||
+        (isempty(tr->task->user) && streq(user.name, USER_OF_TASKS)))
         return 0; /* no user of the machine's, whatever its number is */
     if (list_has(drivers ? drivers : DRIVERS_WITHOUT_ROOT, tr->task->driver) &&
         list_has(denied ? denied : "root", user.uid ? user.name : "root"))

@@ -7,6 +7,7 @@
 #include "client/env/env.h"
 #include "client/env/network.h"
 #include "client/env/records.h"
+#include "client/env/user.h"
 #include "client/task/stats.h"
 #include "client/task/task_env.h"
 #include "client/task/task_event.h"
@@ -87,6 +88,7 @@ struct task_home {
     const struct task_group *group;
     struct alloc_dir dir;
     const char *user; /* The user that all namespaces share; NULL until it is needed. */
+    char namespace_user[USER_NAME_SIZE]; /* Replaces the shared user, unless it is empty. */
     struct task_runner *tasks;
     size_t n_tasks;
     struct task_network *network; /* NULL: the host's */
@@ -137,6 +139,13 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
 const char *task_home_user(struct task_home *h);
 /* The task's user, else its driver's; NULL: root. */
 const char *task_runner_user(const struct task_runner *tr);
+/* Whether a new allocation gets the user of its namespace. */
+bool task_home_wants_namespace_user(const struct task_home *h);
+/* Returns the user that its tasks would have if namespaces had no users, as a constant string. */
+const char *task_home_shared_user(struct task_home *h);
+/* For a task that runs as its namespace's user, returns the user that it would have on a node
+ * without such users. Returns NULL for any other task. */
+const char *task_runner_replaced_user(const struct task_runner *tr);
 
 /* task_redact.c: replaces the task's secrets in `text` with "*". */
 void task_runner_redact(const struct task_runner *tr, char *text);

@@ -18,7 +18,7 @@ foreach name : [
   'stream',
   'templates',
   'tokens',
-  'update',
+  'update', 'users',
   'volume_mounts', 'volumes',
   'watch',
 ]

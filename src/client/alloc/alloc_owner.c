@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A step: data that an allocation has taken over from one with a shared user is given to the user
+ * of its namespace. Files of all other users keep their owners. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+
+#include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_runner.h"
+
+#define DEPTH_MAX 512
+
+/* One directory of the allocation, and the user whose files in it change hands. */
+struct owner_change {
+    const char *path;
+    struct user_ids from;
+};
+
+/* Has copies of all that it needs, because the client may go while it runs. */
+struct owner_work {
+    struct env_work work;
+    struct alloc_runner *ar; /* Valid as long as there is an env. */
+    struct arena *a;         /* Holds this struct. */
+    struct alloc_dir dir;
+    struct objs changes; /* owner_change */
+    struct user_ids to;
+    int error;
+    struct err err;
+};
+
+/* ---- on the thread pool ---- */
+
+static int chown_tree(int fd, const struct user_ids *from, const struct user_ids *to, int depth);
+
+static int chown_children(int fd, const struct user_ids *from, const struct user_ids *to, int depth)
+{
+    cleanup_fd int listing = openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = listing < 0 ? NULL : fdopendir(listing);
+    if (!dir)
+        return -errno;
+    take_fd(&listing);
+    int r = 0;
+    for (const struct dirent *e; r == 0 && (e = readdir(dir));) {
+        if (streq(e->d_name, ".") || streq(e->d_name, ".."))
+            continue;
+        cleanup_fd int child = openat(fd, e->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        r = child < 0 ? -errno : chown_tree(child, from, to, depth + 1);
+    }
+    closedir(dir);
+    return r;
+}
+
+static int chown_tree(int fd, const struct user_ids *from, const struct user_ids *to, int depth)
+{
+    struct stat st;
+    if (fstat(fd, &st) < 0)
+        return -errno;
+    if ((st.st_uid == from->uid || st.st_gid == from->gid) &&
+        fchownat(fd, "", st.st_uid == from->uid ? to->uid : st.st_uid,
+                 st.st_gid == from->gid ? to->gid : st.st_gid, AT_EMPTY_PATH) < 0)
+        return -errno;
+    if (!S_ISDIR(st.st_mode))
+        return 0;
+    return depth < DEPTH_MAX ? chown_children(fd, from, to, depth) : -ELOOP;
+}
+
+static void run_owner_work(struct env_work *w)
+{
+    struct owner_work *o = container_of(w, struct owner_work, work);
+    OBJS_FOR (const struct owner_change, c, o->changes) {
+        cleanup_fd int fd = alloc_dir_open(&o->dir, c->path, O_PATH | O_NOFOLLOW, 0, NULL);
+        int r = fd == -ENOENT ? 0 : fd < 0 ? fd : chown_tree(fd, &c->from, &o->to, 0);
+        if (r < 0)
+            o->error = err_errno(&o->err, r, "cannot give %s to the user %s", c->path, o->to.name);
+    }
+}
+
+/* ---- on the loop ---- */
+
+static void on_owner_work_done(struct env_work *w, struct client_env *env)
+{
+    struct owner_work *o = container_of(w, struct owner_work, work);
+    const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = o->err};
+    struct alloc_runner *ar = o->ar;
+    const int r = o->error;
+    arena_free(o->a);
+    if (env)
+        steps_went(&ar->steps, r, &f);
+}
+
+/* The shared directory stays with a user that any task of the group still runs as. */
+static bool is_still_used(const struct task_home *h, const char *user)
+{
+    for (size_t i = 0; i < h->n_tasks; i++)
+        if (streq(h->tasks[i].task->user, user))
+            return true;
+    return false;
+}
+
+static int add_change(struct owner_work *o, const char *path, const char *user)
+{
+    OBJS_FOR (const struct owner_change, c, o->changes)
+        if (streq(c->path, path) && streq(c->from.name, user))
+            return 0;
+    struct owner_change *c = arena_new_of(o->a, struct owner_change);
+    if (!c)
+        return -ENOMEM;
+    c->path = path;
+    return user_find(user, &c->from, NULL) < 0 ? 0 : objs_add(o->a, &o->changes, c);
+}
+
+/* `earlier` is the user of the allocation that left the data, if that is known. */
+static int list_changes(struct owner_work *o, const struct task_home *h, const char *earlier)
+{
+    struct strs roots = {0}; /* The shared directory comes first, then one for each task. */
+    int r = alloc_data_roots(o->a, h, &roots);
+    for (size_t i = 0; r == 0 && i < h->n_tasks; i++) {
+        const char *users[] = {task_runner_replaced_user(&h->tasks[i]), earlier};
+        for (size_t k = 0; r == 0 && k < ARRAY_LEN(users) && users[k]; k++) {
+            r = add_change(o, roots.items[i + 1], users[k]);
+            if (r == 0 && !is_still_used(h, users[k]))
+                r = add_change(o, roots.items[0], users[k]);
+        }
+    }
+    return r;
+}
+
+static int begin_owner(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    struct uuid id;
+    if (!*ar->home.namespace_user || !alloc_runner_takes_data(ar) || alloc_runner_has_begun(ar))
+        return 0;
+    const struct alloc_runner *before = alloc_runner_source(ar, &id);
+    if (before ? *before->home.namespace_user : uuid_is_zero(&id))
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    struct owner_work *o = a ? arena_new_of(a, struct owner_work) : NULL;
+    if (!o)
+        return -ENOMEM;
+    *o = (struct owner_work){.work = {.run = run_owner_work, .done = on_owner_work_done},
+                             .ar = ar,
+                             .a = a,
+                             .dir.path = arena_strdup(a, ar->home.dir.path)};
+    int r = o->dir.path ? user_find(ar->home.namespace_user, &o->to, &f->err) : -ENOMEM;
+    if (r == 0)
+        r = list_changes(o, &ar->home, ar->home.user);
+    if (r < 0)
+        return r;
+    a = NULL;
+    env_work_queue(ar->home.env, &o->work);
+    return STEP_WAITS;
+}
+
+const struct step step_alloc_owner = {.name = "owner", .begin = begin_owner};
