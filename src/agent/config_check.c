@@ -8,7 +8,9 @@
 #include "agent/config_parts.h"
 #include "agent/listen.h"
 #include "agent/log_outputs.h"
+#include "client/fetch/fetch.h"
 #include "client/volume_config.h"
+#include "drivers/command.h"
 #include "drivers/table.h"
 #include "model/cluster.h"
 #include "server/server.h"
@@ -270,6 +272,43 @@ static int check_volumes(const struct agent_config *c, struct err *err)
                : 0;
 }
 
+/* These paths are mounted into the root of a download, which cannot be replaced itself. */
+static int check_download_path(struct arena *a, const struct agent_config *c,
+                               const struct strs *member, const char *path, struct err *err)
+{
+    return *path == '/' && !streq(path_clean(a, path), "/")
+               ? 0
+               : config_refuse(c, member, err, "wants absolute paths below /, found \"%s\"", path);
+}
+
+static int check_artifact_paths(struct arena *a, const struct agent_config *c, struct err *err)
+{
+    const struct strs *allowed = &c->client.artifact.allowed_paths,
+                      *extra = &c->client.artifact.filesystem_isolation_extra_paths;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < allowed->n; i++)
+        r = check_download_path(a, c, allowed, allowed->items[i], err);
+    for (size_t i = 0; r == 0 && i < extra->n; i++)
+        r = check_download_path(a, c, extra, fetch_extra_path(extra->items[i]), err);
+    return r;
+}
+
+static int check_users(struct arena *a, struct agent_config *c, struct err *err)
+{
+    const int64_t *min = &c->client.users.dynamic_user_min,
+                  *max = &c->client.users.dynamic_user_max;
+    const bool has_range = *min >= 0 && agent_config_names(c, "client.users.dynamic_user_");
+    if (!c->client.users.per_namespace)
+        return has_range ? strs_add(a, &c->warnings,
+                                    "client.users: the range has no effect without per_namespace")
+                         : 0;
+    if (*min < 1)
+        return config_refuse(c, min, err, "must be at least 1 with per_namespace");
+    if (*max < *min || *max > INT32_MAX)
+        return config_refuse(c, max, err, "must be between dynamic_user_min and %d", INT32_MAX);
+    return 0;
+}
+
 int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err)
 {
     char host[256];
@@ -292,6 +331,7 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
         (r = check_tls(c, err)) < 0 || (r = check_drivers(c, err)) < 0 ||
         (r = check_options(a, c)) < 0 || (r = check_sizes(c, err)) < 0 ||
         (r = check_audit(c, err)) < 0 || (r = check_volumes(c, err)) < 0 ||
+        (r = check_artifact_paths(a, c, err)) < 0 || (r = check_users(a, c, err)) < 0 ||
         (r = config_check_host(a, c, err)) < 0)
         return r;
     r = check_addresses(a, c, err);

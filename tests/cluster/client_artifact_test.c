@@ -231,7 +231,7 @@ static void the_node_keeps_no_more_than_it_may(struct client_rig *r)
     rig_wait_text(r, rig_path(r, a, "/alloc/logs/web.stdout.0"), "onetwo3000000\n");
     rig_shell("cd /var/lib/client-test/client/artifacts && [ \"$(cat sha* | wc -c)\" = 3 ]");
     rig_agent_stop(r);
-    r->config.artifact = artifact_limits_default;
+    r->config.artifact.cache_size = artifact_limits_default.cache_size;
     rig_agent_start(r);
     rig_shell("systemctl stop kept-server");
 }

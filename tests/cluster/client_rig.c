@@ -105,17 +105,17 @@ static void on_update(void *impl, struct rpc_call *call)
         r->report = call;
         return;
     }
-    OBJS_FOR(struct allocation, u, args->allocs)
-    for (size_t i = 0; i < r->n_allocs; i++) {
-        struct rig_alloc *a = &r->allocs[i];
-        if (!uuid_eq(&a->alloc->id, &u->id))
-            continue;
-        arena_free(a->seen_arena);
-        a->seen_arena = arena_new(0);
-        a->seen = model_copy(&allocation_schema, a->seen_arena, u);
-        a->alloc->client_status = u->client_status;
-        a->n_reports++;
-    }
+    OBJS_FOR (struct allocation, u, args->allocs)
+        for (size_t i = 0; i < r->n_allocs; i++) {
+            struct rig_alloc *a = &r->allocs[i];
+            if (!uuid_eq(&a->alloc->id, &u->id))
+                continue;
+            arena_free(a->seen_arena);
+            a->seen_arena = arena_new(0);
+            a->seen = model_copy(&allocation_schema, a->seen_arena, u);
+            a->alloc->client_status = u->client_status;
+            a->n_reports++;
+        }
     rpc_reply(call);
     rpc_finish(call);
 }
@@ -311,6 +311,8 @@ void rig_open(struct client_rig *r, int argc, char **argv)
         .gc = gc_limits_default,
         .host = {.root = "", .systemd = true, .is_root = true, .all = rig_drivers()},
     };
+    static const char *sources[] = {"/etc", "/srv"};
+    r->config.artifact.allowed_paths = (struct strs){sources, ARRAY_LEN(sources)};
     r->config.gc.max_allocs = RIG_ALLOCS; /* tests look at what ended allocations left */
 }
 
@@ -438,8 +440,8 @@ const char *rig_events(struct rig_alloc *a, const char *task)
 {
     struct buf b = {0};
     buf_addz(&b, "");
-    OBJS_FOR(struct task_event, e, rig_state(a, task)->events)
-    buf_printf(&b, "%s%s", b.n ? "|" : "", e->type);
+    OBJS_FOR (struct task_event, e, rig_state(a, task)->events)
+        buf_printf(&b, "%s%s", b.n ? "|" : "", e->type);
     const char *z = arena_strndup(a->arena, nonull(b.p), b.n);
     buf_free(&b);
     return z;
@@ -453,9 +455,9 @@ const char *rig_path(struct client_rig *r, struct rig_alloc *a, const char *rest
 const char *rig_shown(struct rig_alloc *a, const char *type)
 {
     const char *found = "(none)";
-    OBJS_FOR(struct task_event, e, rig_state(a, "web")->events)
-    if (streq(e->type, type))
-        found = nonull(e->display_message);
+    OBJS_FOR (struct task_event, e, rig_state(a, "web")->events)
+        if (streq(e->type, type))
+            found = nonull(e->display_message);
     return found;
 }
 

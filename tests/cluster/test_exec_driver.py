@@ -3,9 +3,9 @@
 
 import pytest
 import sandbox
-from cluster import ROOT, wait_until
+from cluster import ROOT, Agent, wait_until
 from conftest import need_binary
-from jobs import job, purge, ready, start_agent
+from jobs import CONFIG, job, purge, ready, start_agent
 
 ROWS = sandbox.tables()[0]
 STRANGER = """
@@ -13,6 +13,22 @@ mkdir -p /etc/ssl/private /etc/nomad.d
 echo x | tee /etc/ssl/private/key /etc/nomad.d/key >/dev/shm/of-the-machine
 cp /bin/sleep /run/stranger
 systemd-run --quiet -p User=nobody /run/stranger 100000
+"""
+ALLOWED = """
+client {
+  artifact {
+    allowed_paths = ["/srv/own"]
+  }
+}
+
+plugin "exec" {
+  config {
+    allowed_modes {
+      pid = ["host"]
+      ipc = ["host"]
+    }
+  }
+}
 """
 
 
@@ -40,7 +56,7 @@ def say(agent, name, script, **more):
 def agent(host):
     need_binary()
     host.run("sh", "-c", STRANGER)
-    return start_agent(host)
+    return ready(Agent(host, args=[], config=CONFIG + ALLOWED).start())
 
 
 @pytest.fixture(scope="module")
@@ -102,6 +118,10 @@ def test_the_machine_is_shared_on_request(agent):
     config = 'pid_mode = "host"\nipc_mode = "host"\n'
     script = "pgrep -x nomad >/dev/null && echo there; cat /dev/shm/of-the-machine"
     assert say(agent, "shared", script, config=config) == "there\nx\n"
+
+
+def test_a_task_with_the_shared_user_can_become_another(agent):
+    assert say(agent, "other", "setpriv --reuid=daemon id -un") == "daemon\n"
 
 
 def test_capabilities_are_dropped_and_added(agent):

@@ -5,9 +5,9 @@ import json
 import urllib.parse
 
 import pytest
-from cluster import wait_until
+from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import alloc_path, hexid, main_pid, open_data_dir, start_agent, units, wait_evals
+from jobs import CONFIG, alloc_path, hexid, main_pid, open_data_dir, ready, units, wait_evals
 
 NAMES = [
     "50%n%s%%i",
@@ -42,7 +42,8 @@ def path_of(job):
 @pytest.fixture(scope="module")
 def agent(host):
     need_binary()
-    return start_agent(host)
+    allowed = 'client {\n artifact {\n allowed_paths = ["/etc"]\n }\n}\n'
+    return ready(Agent(host, args=[], config=CONFIG + allowed).start())
 
 
 @pytest.mark.parametrize("name", NAMES)

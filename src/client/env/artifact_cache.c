@@ -226,7 +226,8 @@ static int start_fill(struct cache_entry *e, struct err *err)
         order.max_download = cache->max_bytes;
     e->fill_dir = fresh_path(cache);
     int r = e->fill_dir ? fetch_unit_make_target(e->fill_dir, err) : -ENOMEM;
-    const struct fetch_unit_spec s = {.order = &order, .target = e->fill_dir, .task = "cache"};
+    const struct fetch_unit_spec s = {
+        .order = &order, .target = e->fill_dir, .task = "cache", .network = *first->network};
     return r < 0 ? r : fetch_unit_start(cache->env, &s, &ops, e, &e->fill, err);
 }
 
@@ -238,8 +239,8 @@ bool artifact_cache_takes(const struct artifact_cache *cache, const struct fetch
 }
 
 int artifact_cache_get(struct artifact_cache *cache, const struct fetch_spec *order,
-                       const struct cache_use_ops *ops, void *user, struct cache_use *use,
-                       const char **ret_path, struct err *err)
+                       const struct fetch_network *network, const struct cache_use_ops *ops,
+                       void *user, struct cache_use *use, const char **ret_path, struct err *err)
 {
     char name[FETCH_KEPT_NAME_MAX];
     if (fetch_kept_name(order, name) < 0)
@@ -248,7 +249,8 @@ int artifact_cache_get(struct artifact_cache *cache, const struct fetch_spec *or
     bool fresh = !e;
     if (fresh && !(e = entry_new(cache, name)))
         return -ENOMEM;
-    *use = (struct cache_use){.entry = e, .order = order, .ops = ops, .user = user};
+    *use = (struct cache_use){
+        .entry = e, .order = order, .network = network, .ops = ops, .user = user};
     list_add_tail(&e->uses, &use->node);
     int r = fresh ? start_fill(e, err) : 0;
     if (r < 0) {
@@ -266,13 +268,34 @@ int artifact_cache_get(struct artifact_cache *cache, const struct fetch_spec *or
     return 1;
 }
 
+/* The download runs in the network of the first use, which may be removed once that use has ended.
+ * If no other download can start, the old one goes on and reports its own result. */
+static void restart_fill(struct cache_entry *e)
+{
+    struct fetch_unit *old = take_ptr(e->fill);
+    char *old_dir = take_ptr(e->fill_dir);
+    struct err err = {0};
+    if (start_fill(e, &err) == 0) {
+        fetch_unit_discard(old);
+        free(old_dir);
+        return;
+    }
+    remove_fill_dir(e);
+    e->fill = old;
+    e->fill_dir = old_dir;
+}
+
 void artifact_cache_put(struct cache_use *use)
 {
     struct cache_entry *e = take_ptr(use->entry);
+    const bool lent_network =
+        e && e->fill && e->uses.next == &use->node && use->network->namespace_path;
     if (use->node.next)
         list_del(&use->node);
     if (!e)
         return;
+    if (lent_network && !list_empty(&e->uses) && !e->cache->env->stopping)
+        restart_fill(e);
     settle(e);
 }
 

@@ -15,6 +15,7 @@ struct cache_use {
     struct list node;
     struct cache_entry *entry; /* NULL: none */
     const struct fetch_spec *order;
+    const struct fetch_network *network;
     const struct cache_use_ops *ops;
     void *user;
 };
@@ -32,11 +33,11 @@ struct artifact_cache *artifact_cache_free(struct artifact_cache *cache);
 
 /* Is this kind of artifact kept? */
 bool artifact_cache_takes(const struct artifact_cache *cache, const struct fetch_spec *order);
-/* `order` stays with the caller as long as the use lasts. 1: *ret_path is the content, at once; 0:
- * ready() follows. */
+/* `order` and `network` stay with the caller as long as the use lasts. 1: *ret_path is the content,
+ * at once; 0: ready() follows. */
 int artifact_cache_get(struct artifact_cache *cache, const struct fetch_spec *order,
-                       const struct cache_use_ops *ops, void *user, struct cache_use *use,
-                       const char **ret_path, struct err *err);
+                       const struct fetch_network *network, const struct cache_use_ops *ops,
+                       void *user, struct cache_use *use, const char **ret_path, struct err *err);
 /* Ends a use or the wait for one. */
 void artifact_cache_put(struct cache_use *use);
 /* The content was found to be damaged: nobody gets it any more. */

@@ -228,7 +228,8 @@ static int start_unit(struct errand *e, int order, int out, struct err *err)
     s.node_id = node.z;
     s.stdin_fd = order;
     s.stdout_fd = out;
-    int r = unit_watch_create(e->env->units, e->name.z, e->ops->output, on_exit_seen, e, &e->watch);
+    int r = unit_watch_create(e->env->units, e->name.z, e->ops->output || e->ops->launched,
+                              on_exit_seen, e, &e->watch);
     return r < 0 ? err_errno(err, r, "cannot watch %s", e->label)
                  : units_start(e->env->units, &s, on_started, e, err);
 }

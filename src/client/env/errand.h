@@ -33,6 +33,7 @@ struct errand_ops {
     void (*output)(void *user, struct str bytes);
     /* Once, and not from inside start. The unit has ended and is freed already. */
     void (*done)(void *user, const struct errand_result *result);
+    bool launched; /* It is ours, but the launcher starts it, and may fail before it runs. */
 };
 
 struct errand_spec {

@@ -2,34 +2,30 @@
 #include "client/env/fetch_unit.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "client/env/env.h"
+#include "client/env/fetch_sandbox.h"
 #include "client/env/user.h"
-
-/* chown, dac_override, fowner, fsetid */
-#define KEEPS_OWNERS (1U << 0 | 1U << 1 | 1U << 3 | 1U << 4)
-#define PROGRAM "/mnt/nomad"
-#define TARGET "/mnt/artifact"
-#define CONTENT "/mnt/content"
 
 struct fetch_unit {
     struct client_env *env;
     const struct fetch_unit_ops *ops;
     void *user;
     struct errand *errand;
-    char *target, *content;
+    char *target, *network_path;
     const char *user_name; /* NULL: root, whose rights are some of files; only there it writes */
     struct user_ids as;
     char number[16];
-    struct unit_bind binds[3];
+    uint64_t caps;
 };
 
 static struct fetch_unit *unit_free(struct fetch_unit *u)
 {
     free(u->target);
-    free(u->content);
+    free(u->network_path);
     free(u);
     return NULL;
 }
@@ -66,55 +62,59 @@ static void on_done(void *user, const struct errand_result *result)
     ops->done(owner, result);
 }
 
-/* No RestrictSUIDSGID: its filter refuses openat2(), which unpacking rests on. */
 static void describe(void *user, struct unit_spec *s)
 {
-    static const char *const argv[] = {"nomad", "artifact-fetch", NULL};
-    static const struct unit_pair tmpfs = {"/mnt", "size=64k,mode=0755"};
     const struct fetch_unit *u = user;
     s->description = u->user_name ? "nomad artifact download" : "nomad data of an allocation";
-    s->exec = PROGRAM;
-    s->argv = argv;
+    s->exec = u->env->config.launcher;
     s->user = u->user_name;
+    s->kill_signal = SIGKILL; /* It is process 1 of its namespace, and ignores other signals. */
     s->limits.tasks_max = 64;
-    s->sandbox = (struct unit_sandbox){
-        .binds = u->binds,
-        .n_binds = u->content ? 3 : 2,
-        .tmpfs = &tmpfs,
-        .n_tmpfs = 1,
-        .set_cap_bounding = true,
-        .cap_bounding = u->user_name ? 0 : KEEPS_OWNERS,
-        .no_new_privileges = true,
-        .private_tmp = true,
-        .private_devices = true,
-        .private_ipc = true,
-        .protect_kernel_tunables = true,
-        .protect_kernel_modules = true,
-        .protect_kernel_logs = true,
-        .protect_control_groups = true,
-        .protect_clock = true,
-        .protect_hostname = true,
-        .protect_system = "strict",
-        .protect_proc = "invisible",
-    };
+    s->sandbox.close_devices = true;
+    s->sandbox.network_namespace_path = u->network_path;
+    launch_lend(&(struct launch_sandbox){.caps = u->caps}, s);
+}
+
+/* The launcher's command is followed by the fetcher's request. */
+static int encode_input(struct fetch_unit *u, const struct fetch_unit_spec *spec, struct buf *b,
+                        struct err *err)
+{
+    static const char *const argv[] = {"nomad", "artifact-fetch", NULL};
+    static const char *const env[] = {
+        "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "TMPDIR=/dev/shm",
+        NULL};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct fetch_spec request = *spec->order;
+    struct launch_sandbox sandbox;
+    int r = a ? fetch_sandbox_of(&u->env->config, spec, a, &sandbox) : -ENOMEM;
+    if (r < 0)
+        return r;
+    const struct launch l = {.sandbox = &sandbox,
+                             .path = FETCH_SANDBOX_PROGRAM,
+                             .argv = argv,
+                             .env = env,
+                             .keep_input = true};
+    u->caps = sandbox.caps;
+    request.target = FETCH_SANDBOX_TARGET;
+    if (spec->content)
+        request.local = FETCH_SANDBOX_CONTENT;
+    r = launch_encode(&l, b, err);
+    model_encode(&fetch_spec_schema, &request, b);
+    return r == 0 && b->failed ? -ENOMEM : r;
 }
 
 static int start(struct fetch_unit *u, const struct fetch_unit_spec *spec, struct err *err)
 {
     static const struct errand_ops ops = {
-        .describe = describe, .progress = on_progress, .done = on_done};
-    struct fetch_spec order = *spec->order;
+        .describe = describe, .progress = on_progress, .done = on_done, .launched = true};
     cleanup_buf struct buf b = {0};
     char name[300];
-    order.target = TARGET;
-    if (spec->content)
-        order.local = CONTENT;
-    model_encode(&fetch_spec_schema, &order, &b);
-    if (!u->target || (spec->content && !u->content) || b.failed)
+    if (!u->target || (spec->network.namespace_path && !u->network_path))
         return -ENOMEM;
+    int r = encode_input(u, spec, &b, err);
     snprintf(name, sizeof(name), ERRAND_ARTIFACT "%s", spec->task);
     const struct errand_spec e = {.alloc = spec->alloc, .name = name, .order = buf_str(&b)};
-    return errand_start(u->env, &e, &ops, u, &u->errand, err);
+    return r < 0 ? r : errand_start(u->env, &e, &ops, u, &u->errand, err);
 }
 
 int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
@@ -130,11 +130,7 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     u->ops = ops;
     u->user = user;
     u->target = strdup(spec->target);
-    u->content = spec->content ? strdup(spec->content) : NULL;
-    /* The program may lie where the unit sees nothing: below /tmp or a closed home. */
-    u->binds[0] = (struct unit_bind){.src = env->config.self, .dst = PROGRAM};
-    u->binds[1] = (struct unit_bind){.src = u->target, .dst = TARGET, .writable = true};
-    u->binds[2] = (struct unit_bind){.src = u->content, .dst = CONTENT};
+    u->network_path = spec->network.namespace_path ? strdup(spec->network.namespace_path) : NULL;
     int r = user_find(user_without_rights(), &u->as, err);
     u->user_name = spec->order->moved.n ? NULL : user_for_unit(&u->as, u->number);
     if (r == 0)

@@ -6,12 +6,19 @@
 
 struct fetch_unit;
 
+/* The network of an allocation that a download runs in. All NULL: the host's. */
+struct fetch_network {
+    const char *namespace_path;
+    const char *etc_dir; /* Has its `hosts` and `resolv.conf`. */
+};
+
 struct fetch_unit_spec {
     const struct fetch_spec *order; /* without target and local, which follow from these: */
     const char *target;             /* absolute path of the empty directory it writes to */
     const char *content;            /* absolute path of a file that holds it; NULL: as ordered */
     const struct uuid *alloc;       /* whose slice it runs in; NULL: the node's own */
     const char *task;               /* for its name */
+    struct fetch_network network;
 };
 
 struct fetch_unit_ops {

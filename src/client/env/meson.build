@@ -6,6 +6,7 @@ client_sources += files(
   'artifact_place.c',
   'env.c',
   'errand.c',
+  'fetch_sandbox.c',
   'fetch_unit.c',
   'move_order.c',
   'network.c',

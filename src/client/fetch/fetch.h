@@ -38,6 +38,10 @@ struct fetch_spec {
     int64_t uid, gid;
     const char *ca, *cert, *key; /* PEM; "": none */
     const char *connect_to;      /* as CURLOPT_CONNECT_TO has it; "": where the URL says */
+    struct strs allowed_paths;   /* File URLs may lead only into these directories. */
+    /* The cache keeps downloads of different scopes apart. Empty for the default namespace in the
+     * host's network. */
+    const char *scope;
 };
 extern const struct schema fetch_spec_schema;
 
@@ -48,10 +52,18 @@ struct artifact;
  * -EINVAL, -EOPNOTSUPP (s3::, ...) with a text for the job's author. */
 int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec *ret,
                   struct err *err);
+/* Returns the path of the node's file that a URL names, or NULL if it is no file URL. */
+const char *fetch_local_path(struct arena *a, const char *url);
+/* Returns the path in an entry of filesystem_isolation_extra_paths: "f:r:/opt/x" or "/opt/x". */
+const char *fetch_extra_path(const char *entry);
+/* -EPERM, with the setting that would allow it, unless the path is in one of s->allowed_paths.
+ * Links are not followed here; the fetcher checks the file again once it has opened it. */
+int fetch_check_path(const struct fetch_spec *s, const char *path, struct err *err);
 /* What of an artifact the node may keep: the digest is strong, and the source is remote. */
 bool fetch_is_cacheable(const struct fetch_spec *s);
 /* The name under which it is kept: "sha256-<digest>-<hash of the request>". A digest vouches only
- * for a request whose answer had it, so URL, headers and `insecure` count. Pure. -ENOMEM. */
+ * for a request whose answer had it, so URL, headers, `insecure` and the scope count. Pure.
+ * -ENOMEM. */
 #define FETCH_KEPT_NAME_MAX 240
 int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX]);
 bool fetch_is_kept_name(const char *name);

@@ -32,6 +32,8 @@ int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX])
         add(ctx, s->headers.items[i].key);
         add(ctx, s->headers.items[i].value);
     }
+    if (!isempty(s->scope)) /* Headers come in pairs, so one more text cannot be taken for them. */
+        add(ctx, s->scope);
     EVP_DigestFinal_ex(ctx, sum, &len);
     EVP_MD_CTX_free(ctx);
     int n = snprintf(ret, FETCH_KEPT_NAME_MAX, "%s-%s-", s->digest_type, s->digest);

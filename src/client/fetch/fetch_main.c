@@ -16,6 +16,7 @@ struct fetch_run {
     struct arena *a;
     struct fetch_spec *s;
     int out_fd, dir_fd;
+    int source_fd; /* The file that a file URL names, until it is taken; otherwise -1. */
     int64_t bytes;
 };
 
@@ -73,13 +74,14 @@ static int read_spec(int fd, struct fetch_run *r, struct err *err)
 static int read_checksums(struct fetch_run *r, struct buf *b, struct err *err)
 {
     const char *url = r->s->digest_url;
-    bool here = has_prefix(url, "file:");
+    const char *here = fetch_local_path(r->a, url);
+    char real[PATH_MAX];
     struct fetch_spec small = *r->s;
     small.max_download = CHECKSUMS_MAX;
-    cleanup_fd int fd = here ? open(fetch_path_of(r->a, url), O_RDONLY | O_CLOEXEC)
-                             : memfd_create("checksums", MFD_CLOEXEC);
+    cleanup_fd int fd =
+        here ? fetch_open_local(r->s, here, real, err) : memfd_create("checksums", MFD_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, -errno, "%s", url);
+        return here ? fd : err_errno(err, -errno, "%s", url);
     int e = here ? 0 : fetch_download(&small, url, fd, NULL, NULL, err);
     if (e < 0)
         return err_wrap(err, e, "%s", url);
@@ -130,11 +132,13 @@ static int place(struct fetch_run *r, int fd, struct err *err)
 static int open_body(struct fetch_run *r, struct err *err)
 {
     bool here = !isempty(r->s->local);
+    if (r->source_fd >= 0)
+        return take_fd(&r->source_fd);
     int fd = here ? open(r->s->local, O_RDONLY | O_CLOEXEC)
                   : openat(r->dir_fd, TMP_NAME, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
                            0644);
     return fd < 0 ? err_errno(err, -errno,
-                              here ? "it is read by a user without rights, whose /tmp is another"
+                              here ? "cannot read the cached download"
                                    : "cannot write to the target directory")
                   : fd;
 }
@@ -163,27 +167,36 @@ static int fetch_body(struct fetch_run *r, const struct fetch_limits *l, struct 
                    : place(r, fd, err);
 }
 
+static int fetch_local(struct fetch_run *r, const struct fetch_limits *l, struct err *err)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    r->source_fd = fetch_open_local(r->s, nonull(r->s->local), real, err);
+    if (r->source_fd < 0)
+        return r->source_fd;
+    if (fstat(r->source_fd, &st) < 0 || !S_ISDIR(st.st_mode))
+        return fetch_body(r, l, err);
+    return r->s->mode == FETCH_FILE
+               ? err_set(err, -EINVAL, "mode is \"file\", but the source is a directory")
+               : fetch_copy_tree(real, r->dir_fd, l, err);
+}
+
 static int fetch(struct fetch_run *r, struct err *err)
 {
     const struct fetch_spec *s = r->s;
     const struct fetch_limits l = {s->max_bytes, s->max_files};
-    struct stat st;
     if (s->moved.n)
         return fetch_move(s, r->dir_fd, on_progress, r, err);
     if (s->git)
         return fetch_git(s, s->target, err);
-    if (!isempty(s->local) && stat(s->local, &st) == 0 && S_ISDIR(st.st_mode))
-        return s->mode == FETCH_FILE
-                   ? err_set(err, -EINVAL, "mode is \"file\", but the source is a directory")
-                   : fetch_copy_tree(s->local, r->dir_fd, &l, err);
-    return fetch_body(r, &l, err);
+    return fetch_local_path(r->a, s->url) ? fetch_local(r, &l, err) : fetch_body(r, &l, err);
 }
 
 int fetch_main(int in_fd, int out_fd)
 {
     struct err err = {0};
     cleanup_arena struct arena *a = arena_new(0);
-    struct fetch_run r = {.a = a, .out_fd = out_fd, .dir_fd = -1};
+    struct fetch_run r = {.a = a, .out_fd = out_fd, .dir_fd = -1, .source_fd = -1};
     umask(022);
     leave_no_core();
     int e = a ? read_spec(in_fd, &r, &err) : -ENOMEM;
@@ -193,6 +206,8 @@ int fetch_main(int in_fd, int out_fd)
     }
     if (r.dir_fd >= 0)
         close(r.dir_fd);
+    if (r.source_fd >= 0)
+        close(r.source_fd);
     if (e == 0)
         say(&r, "OK %lld", (long long)r.bytes);
     else

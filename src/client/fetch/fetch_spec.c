@@ -36,6 +36,8 @@ static const struct field fields[] = {
     F(27, cert, "Cert", NULL, FT_STR, CHG_NONE),
     F(28, key, "Key", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
     F(29, connect_to, "ConnectTo", NULL, FT_STR, CHG_NONE),
+    F(30, allowed_paths, "AllowedPaths", NULL, FT_STRS, CHG_NONE),
+    F(31, scope, "Scope", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S
@@ -66,6 +68,13 @@ const char *fetch_unescape(struct arena *a, struct str s)
     if (q)
         *q = 0;
     return out;
+}
+
+const char *fetch_local_path(struct arena *a, const char *url)
+{
+    return has_prefix(nonull(url), "file://")
+               ? nonull(fetch_unescape(a, str_of(url + strlen("file://"))))
+               : NULL;
 }
 
 /* The parameters that are meant for us, not for the server. */
@@ -227,8 +236,7 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
         r = take_options(a, &art->options, &s, err);
     if (r < 0)
         return r;
-    if (has_prefix(s.url, "file:"))
-        s.local = fetch_path_of(a, s.url);
+    s.local = fetch_local_path(a, s.url);
     const char *name = base_name(a, s.url);
     if (isempty(s.archive))
         s.archive = fetch_archive_of(name);

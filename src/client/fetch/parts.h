@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The parts of the fetcher. */
 #pragma once
+#include <limits.h>
+
 #include "client/fetch/fetch.h"
 
 /* "tar.gz" for ".../x.tgz"; NULL: no archive. Pure. */
@@ -19,11 +21,10 @@ int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, stru
 
 /* "a%20b" -> "a b". */
 const char *fetch_unescape(struct arena *a, struct str s);
-/* The path that a file URL names. */
-static inline const char *fetch_path_of(struct arena *a, const char *url)
-{
-    return fetch_unescape(a, str_of(url + strlen("file://")));
-}
+/* Opens the regular file or directory of a file URL, if its links stay in s->allowed_paths.
+ * ret_path gets its path without links. */
+int fetch_open_local(const struct fetch_spec *s, const char *path, char ret_path[PATH_MAX],
+                     struct err *err);
 
 /* "sha256:<hex>", "<hex>" or "file:<url>". -EINVAL. */
 int fetch_digest_parse(struct arena *a, const char *text, struct fetch_spec *s, struct err *err);

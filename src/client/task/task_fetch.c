@@ -18,6 +18,9 @@
 #define AT_A_TIME 3
 #define PROGRESS_EVERY (30 * NSEC_SEC)
 #define DIR_PREFIX ".fetch-"
+#define NETWORK_HINT                                                                               \
+    " (the download runs in the allocation's network, unless the agent's configuration has "       \
+    "client.artifact.use_host_network)"
 
 /* One artifact under way. */
 struct one {
@@ -25,6 +28,7 @@ struct one {
     size_t index;
     struct arena *a;
     struct fetch_spec spec;
+    struct fetch_network network;
     const char *rel; /* destination below the allocation */
     char *target;    /* where the fetcher writes to */
     struct cache_use use;
@@ -92,10 +96,7 @@ static void end(struct task_fetch *f)
 /* A URL may have any of what the task knows. */
 static void hide_secrets(const struct task_runner *tr, char *text)
 {
-    for (size_t i = 0; i < tr->secrets.n; i++)
-        redact_word(text, tr->secrets.items[i].value);
-    OBJS_FOR (const struct token_record, t, tr->tokens.all)
-        redact_word(text, t->jwt);
+    task_runner_redact(tr, text);
     redact_urls(text);
 }
 
@@ -112,8 +113,10 @@ static void fail(struct one *o, int error, const char *text)
         hide_secrets(f->tr, url);
         hide_secrets(f->tr, why);
     }
-    snprintf(f->text, sizeof(f->text), "failed to download artifact \"%.300s\": %.600s",
-             nonull(url), nonull(why));
+    const bool unreachable = error == -EHOSTUNREACH || strstr(nonull(text), "response code: 407");
+    const char *hint = unreachable && o->network.namespace_path ? NETWORK_HINT : "";
+    snprintf(f->text, sizeof(f->text), "failed to download artifact \"%.300s\": %.500s%s",
+             nonull(url), nonull(why), hint);
     f->final = !fetch_may_go_away(error) && error != -ECONNABORTED;
 }
 
@@ -246,6 +249,63 @@ static int add_variables(struct arena *a, const char *names, struct fetch_spec *
     return r;
 }
 
+/* "http://user:password@proxy:3128" becomes "http://proxy:3128". */
+static const char *without_credentials(struct arena *a, const char *proxy)
+{
+    const char *scheme_end = strstr(proxy, "://"), *at = strrchr(proxy, '@');
+    const int scheme = scheme_end && at && scheme_end < at ? (int)(scheme_end + 3 - proxy) : 0;
+    return at ? arena_printf(a, "%.*s%s", scheme, proxy, at + 1) : proxy;
+}
+
+/* A job decides what names and loopback addresses mean in its own network. It can pose as a proxy
+ * there, and with `insecure` as any server that the operator's variables hold credentials for. */
+static int add_environment(struct one *o, const char *variables)
+{
+    const bool own_network = o->network.namespace_path;
+    struct smap *env = &o->spec.env;
+    int r = add_proxies(o->a, &o->spec);
+    if (r == 0 && !(own_network && o->spec.insecure))
+        r = add_variables(o->a, variables, &o->spec);
+    for (size_t i = 0; r == 0 && own_network && i < env->n; i++) {
+        struct skv *v = &env->items[i];
+        if (strcasestr(v->key, "_proxy") && !(v->value = without_credentials(o->a, v->value)))
+            r = -ENOMEM;
+    }
+    return r;
+}
+
+/* Only a download that names files of the node gets to see the allowed directories. */
+static int allow_local_files(struct one *o, const struct artifact_limits *l, struct err *err)
+{
+    const char *const paths[] = {o->spec.local, fetch_local_path(o->a, o->spec.digest_url)};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(paths); i++) {
+        if (!paths[i])
+            continue;
+        o->spec.allowed_paths = l->allowed_paths;
+        r = fetch_check_path(&o->spec, paths[i], err);
+    }
+    return r;
+}
+
+/* A download reaches what its task reaches, and shares the cache only with others that do. */
+static int choose_network(struct one *o)
+{
+    const struct task_home *h = o->f->tr->home;
+    const struct client_config *cf = &h->env->config;
+    const char *mode = cf->artifact.host_network ? "host" : network_mode_of(h->group);
+    const char *ns = nonull(h->alloc->ns);
+    const bool host = streq(mode, "host");
+    o->spec.scope = host && streq(ns, "default") ? "" : arena_printf(o->a, "%s %s", ns, mode);
+    if (host)
+        return o->spec.scope ? 0 : -ENOMEM;
+    if (!h->network)
+        return -EHOSTUNREACH;
+    o->network.namespace_path = arena_strdup(o->a, h->network->namespace_path);
+    o->network.etc_dir = arena_printf(o->a, "%s/etc/%s", cf->run_dir, UUID_Z(&h->id));
+    return o->spec.scope && o->network.namespace_path && o->network.etc_dir ? 0 : -ENOMEM;
+}
+
 static int make_spec(struct one *o, struct err *err)
 {
     struct task_runner *tr = o->f->tr;
@@ -268,9 +328,11 @@ static int make_spec(struct one *o, struct err *err)
     s->max_download = l->http_max_size;
     s->max_bytes = l->decompression_size_limit;
     s->max_files = l->decompression_file_count_limit;
-    r = add_proxies(o->a, s);
+    r = allow_local_files(o, l, err);
     if (r == 0)
-        r = add_variables(o->a, l->variables, s);
+        r = choose_network(o);
+    if (r == 0)
+        r = add_environment(o, l->variables);
     return r < 0 ? r : alloc_dir_make_path(&tr->home->dir, o->rel, err);
 }
 
@@ -332,7 +394,8 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
                                       .target = o->target,
                                       .content = content,
                                       .alloc = &h->id,
-                                      .task = o->f->tr->task->name};
+                                      .task = o->f->tr->task->name,
+                                      .network = o->network};
     return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, o, &o->unit, err);
 }
 
@@ -358,7 +421,7 @@ static int begin(struct one *o, struct err *err)
     o->a = arena_new(0);
     int r = o->a ? make_spec(o, err) : -ENOMEM;
     if (r == 0 && artifact_cache_takes(cache, &o->spec)) {
-        r = artifact_cache_get(cache, &o->spec, &ops, o, &o->use, &path, err);
+        r = artifact_cache_get(cache, &o->spec, &o->network, &ops, o, &o->use, &path, err);
         if (r <= 0)
             return r;
         r = 0;

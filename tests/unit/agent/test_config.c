@@ -221,7 +221,9 @@ static void no_number_may_be_negative(void **state)
         if (!setting_has_value(s) || (s->f.type != FT_INT && s->f.type != FT_DUR))
             continue;
         cleanup_arena struct arena *a = arena_new(0);
-        const char *value = s->f.type == FT_DUR ? "\"-1s\"" : "-1";
+        const char *value = s->f.type == FT_DUR ? "\"-1s\""
+                            : s->min == -1      ? "-2"
+                                                : "-1"; /* Nomad's "off" */
         const char *text = read_text(a, agent_config_new(a), as_blocks(a, s->f.hcl, value));
         if (!text || !strstr(text, s->f.hcl))
             fail_msg("%s = %s: %s", s->f.hcl, value, text ? text : "taken");
@@ -265,6 +267,20 @@ static void what_has_no_effect_is_said(void **state)
     }
 }
 
+static void a_range_of_users_alone_switches_nothing(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct agent_config *c = agent_config_new(a);
+    struct err err = {0};
+    assert_null(read_text(a, c,
+                          "data_dir = \"/d\"\nserver {\n enabled = true\n}\n"
+                          "client {\n users {\n dynamic_user_min = 70000\n }\n}\n"));
+    assert_int_equal(agent_config_finish(a, c, &err), 0);
+    assert_false(c->client.users.per_namespace);
+    assert_true(
+        strs_has(&c->warnings, "client.users: the range has no effect without per_namespace"));
+}
+
 static void each_name_of_a_vault_is_a_cluster(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -303,6 +319,14 @@ static void settings_that_contradict_are_refused(void **state)
         {"server {\n enabled = true\n}\ndata_dir = \"rel\"\n",
          "one.hcl:4:1: data_dir must be an absolute path"},
         {SERVER "client {\n alloc_dir = \"./x\"\n}\n", "client.alloc_dir must be an absolute path"},
+        {SERVER "client {\n artifact {\n allowed_paths = [\"/srv/..\"]\n }\n}\n",
+         "client.artifact.allowed_paths wants absolute paths below /"},
+        {SERVER "client {\n artifact {\n filesystem_isolation_extra_paths = [\"d:r:opt\"]\n }\n}\n",
+         "wants absolute paths below /, found \"opt\""},
+        {SERVER "client {\n users {\n per_namespace = true\n dynamic_user_min = 0\n }\n}\n",
+         "client.users.dynamic_user_min must be at least 1"},
+        {SERVER "client {\n users {\n per_namespace = true\n dynamic_user_max = 9\n }\n}\n",
+         "client.users.dynamic_user_max must be between"},
         {"data_dir = \"/d\"\n", "Must specify either server, client or dev mode"},
         {"data_dir = \"/d\"\nclient {\n enabled = true\n}\n", "client.servers is empty"},
         {"data_dir = \"/d\"\nclient {\n enabled = true\n}\nserver {\n bootstrap_expect = 1\n}\n",
@@ -685,6 +709,7 @@ int main(void)
         cmocka_unit_test(what_is_wrong_is_refused_with_its_place),
         cmocka_unit_test(no_number_may_be_negative),
         cmocka_unit_test(what_has_no_effect_is_said),
+        cmocka_unit_test(a_range_of_users_alone_switches_nothing),
         cmocka_unit_test(each_name_of_a_vault_is_a_cluster),
         cmocka_unit_test(a_missing_file_says_so),
         cmocka_unit_test(settings_that_contradict_are_refused),

@@ -144,6 +144,7 @@ static void a_digest_vouches_only_for_the_request_it_was_checked_with(void **sta
         {.url = "https://x/a", .digest_type = "sha512", .digest = "ab"},
         {.url = "https://x/a", .digest_type = "sha256", .digest = "ab", .insecure = true},
         {.url = "https://x/a", .digest_type = "sha256", .digest = "ab", .headers = {&token, 1}},
+        {.url = "https://x/a", .digest_type = "sha256", .digest = "ab", .scope = "b host"},
     };
     char names[ARRAY_LEN(rows)][FETCH_KEPT_NAME_MAX], same[FETCH_KEPT_NAME_MAX];
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -773,15 +774,47 @@ static void files_and_directories_of_this_machine_are_copied(void **state)
     snprintf(out, sizeof(out), "%s/out", base);
     shell("mkdir -p %1$s/a/b && cd %1$s/a/b && printf text >../f && ln -s ../f l", tree);
     shell("mkdir -p %s", out);
-    struct fetch_spec s = {.url = "file", .local = file, .target = out, .digest_type = "md5"};
+    const struct strs allowed = {(const char *[]){tree}, 1};
+    struct fetch_spec s = {.url = "file:///x",
+                           .local = file,
+                           .target = out,
+                           .digest_type = "md5",
+                           .allowed_paths = allowed};
     s.digest = "1cb251ec0d568de6a929b520c4aed8d1";
     assert_string_equal(run_fetch(&s, 0, NULL, 0), "OK 4\n");
     assert_true(holds("out/got", "text") && holds("tree/a/f", "text"));
-    s = (struct fetch_spec){.url = "file", .local = tree, .target = out};
+    s = (struct fetch_spec){
+        .url = "file:///x", .local = tree, .target = out, .allowed_paths = allowed};
     assert_string_equal(run_fetch(&s, 0, NULL, 0), "OK 0\n");
     assert_true(holds("out/a/b/l", "text"));
     shell("ln -s /etc/passwd %s/out", tree);
     assert_non_null(strstr(run_fetch(&s, 0, NULL, 1), "leads out of the directory"));
+}
+
+static void only_files_in_allowed_directories_are_read(void **state)
+{
+    static const char *const refused[] = {"closed/f", "open-not/f", "open/../closed/f",
+                                          "open/out/f", "open/absolute"};
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct strs allowed = {(const char *[]){arena_printf(a, "%s//open/", base)}, 1};
+    shell("cd %s && mkdir open open-not closed && printf hello >open/f && mkfifo open/fifo && "
+          "echo " HELLO " | tee open-not/f >closed/f && ln -s ../closed open/out && "
+          "ln -s $PWD/closed/f open/absolute",
+          base);
+    const struct fetch_spec good = {
+        .url = "file:///f", .local = arena_printf(a, "%s/open/f", base), .allowed_paths = allowed};
+    for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
+        struct fetch_spec source = good, checksum = good;
+        source.local = arena_printf(a, "%s/%s", base, refused[i]);
+        checksum.digest_url = arena_printf(a, "file://%s", source.local);
+        assert_non_null(strstr(run_fetch(&source, 0, NULL, 1), "client.artifact.allowed_paths"));
+        assert_non_null(strstr(run_fetch(&checksum, 0, NULL, 1), "client.artifact.allowed_paths"));
+    }
+    struct fetch_spec s = good;
+    s.file_name = "allowed";
+    assert_string_equal(run_fetch(&s, 0, NULL, 0), "OK 5\n");
+    s.local = arena_printf(a, "%s/open/fifo", base);
+    assert_non_null(strstr(run_fetch(&s, 0, NULL, 1), "neither a file nor a directory"));
 }
 
 static void repositories_are_cloned(void **state)
@@ -836,6 +869,7 @@ int main(void)
         cmocka_unit_test(what_does_not_fit_is_told_before_it_is_written),
         cmocka_unit_test(checksums_come_from_a_file_of_them),
         cmocka_unit_test(files_and_directories_of_this_machine_are_copied),
+        cmocka_unit_test(only_files_in_allowed_directories_are_read),
         cmocka_unit_test(repositories_are_cloned),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
