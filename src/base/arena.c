@@ -3,13 +3,22 @@
 
 #include <stdio.h>
 
+#include "base/hash.h"
+
 enum { ALIGN = 8, FIRST_ALIGN = 16, BLOCK_MIN = 1024, BLOCK_MAX = 256 * 1024 };
-enum { GROW_MIN = 512, NEAR_BLOCKS = 8 };
+enum { GROW_MIN = 512 };
 
 struct block {
     struct block *next;
     size_t used, cap;
+    struct map *growing; /* Only in `first`, where it fills padding: items -> struct block. */
     _Alignas(FIRST_ALIGN) char data[];
+};
+
+/* The beginning of a block that holds one growing array, whose items follow. */
+struct growing_array {
+    void *items; /* The bytes of this pointer are the block's key in `growing`. */
+    const void *owner;
 };
 
 struct arena {
@@ -35,6 +44,8 @@ struct arena *arena_new(size_t hint)
 /* From b on. */
 static void free_blocks(struct arena *a, struct block *b)
 {
+    map_free(a->first.growing);
+    free(take_ptr(a->first.growing));
     for (struct block *next; b; b = next) {
         next = b->next;
         if (b == &a->first)
@@ -90,52 +101,82 @@ void *arena_alloc(struct arena *a, size_t n)
     return p;
 }
 
-static void *memcpy_of(void *to, const void *from, size_t n)
+static struct growing_array *array_in(struct block *b)
 {
-    return to && n ? memcpy(to, from, n) : to;
+    return (struct growing_array *)(void *)b->data;
 }
 
-/* The block whose last piece is the one that ends at `end`. It comes to the front, so that few
- * blocks lie before one that grows, whatever else is allocated meanwhile. */
-static struct block *block_ending_at(struct arena *a, const char *end)
+/* Returns the block of which `items` is the growing array, or NULL. */
+static struct block *growing_block(const struct arena *a, const void *items)
 {
-    struct block *before = NULL, *b = a->head;
-    for (int i = 0; b && b->data + b->used != end; before = b, b = b->next)
-        if (++i == NEAR_BLOCKS)
-            return NULL;
-    if (b && before && before != a->head) {
-        before->next = b->next;
-        b->next = a->head->next;
-        a->head->next = b;
-    }
-    return b;
+    const struct map *all = a->first.growing;
+    return all ? map_get(all, str_n((const char *)&items, sizeof(items))) : NULL;
 }
 
-static void *grown_copy(struct arena *a, const void *p, size_t n, size_t size)
+/* Allocates an array of `size` bytes. A long one gets a block with as much spare capacity. */
+static void *growing_array_new(struct arena *a, const void *owner, size_t size)
 {
-    struct block *b = NULL;
     if (size < GROW_MIN)
-        return memcpy_of(arena_alloc(a, size), p, n);
-    if (size > SIZE_MAX / 4 || !(b = calloc(1, sizeof(*b) + size * 2)))
+        return arena_alloc(a, size);
+    if (size > SIZE_MAX / 4 ||
+        (!a->first.growing && !(a->first.growing = calloc(1, sizeof(struct map)))))
         return NULL;
-    b->cap = size * 2;
-    b->used = size;
+    size_t cap = sizeof(struct growing_array) + size * 2;
+    struct block *b = calloc(1, sizeof(*b) + cap);
+    if (!b)
+        return NULL;
+    struct growing_array *array = array_in(b);
+    *array = (struct growing_array){array + 1, owner};
+    if (map_put(a->first.growing, str_n((const char *)&array->items, sizeof(void *)), b, NULL) <
+        0) {
+        free(b);
+        return NULL;
+    }
+    b->cap = cap;
+    b->used = sizeof(*array) + size;
     b->next = a->head->next;
     a->head->next = b;
-    a->bytes += sizeof(*b) + b->cap;
+    a->bytes += sizeof(*b) + cap;
     a->used += size;
-    return memcpy_of(b->data, p, n);
+    return array->items;
+}
+
+/* Takes `size` more bytes of the block if its last allocation ends at `end`. */
+static bool extend_in_place(struct arena *a, struct block *b, const char *end, size_t size)
+{
+    if (!b || b->data + b->used != end || b->cap - b->used < size)
+        return false;
+    b->used += size;
+    a->used += size;
+    return true;
 }
 
 void *arena_extend(struct arena *a, void *p, size_t n, size_t size)
 {
-    struct block *b = n ? block_ending_at(a, (char *)p + n) : NULL;
     assert(n % ALIGN == 0 && size % ALIGN == 0 && size > n);
-    if (!b || b->cap - b->used < size - n)
-        return grown_copy(a, p, n, size);
-    b->used += size - n;
-    a->used += size - n;
-    return p;
+    if (n && (extend_in_place(a, a->head, (char *)p + n, size - n) ||
+              (n >= GROW_MIN && extend_in_place(a, growing_block(a, p), (char *)p + n, size - n))))
+        return p;
+    void *copy = growing_array_new(a, NULL, size);
+    return copy && n ? memcpy(copy, p, n) : copy;
+}
+
+void *arena_insert(struct arena *a, const void *owner, void *p, size_t n, size_t offset,
+                   size_t size)
+{
+    assert(owner && n % ALIGN == 0 && size % ALIGN == 0 && offset <= n);
+    if (offset == n)
+        return arena_extend(a, p, n, n + size);
+    struct block *b = n >= GROW_MIN ? growing_block(a, p) : NULL;
+    char *from = p, *to = p;
+    if (!b || array_in(b)->owner != owner || !extend_in_place(a, b, from + n, size)) {
+        if (!(to = growing_array_new(a, owner, n + size)))
+            return NULL;
+        memcpy(to, from, offset);
+    }
+    memmove(to + offset + size, from + offset, n - offset);
+    memset(to + offset, 0, size);
+    return to;
 }
 
 void *arena_calloc(struct arena *a, size_t n, size_t size)

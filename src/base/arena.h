@@ -32,6 +32,12 @@ char *arena_vprintf(struct arena *a, const char *fmt, va_list ap) printf_like(2,
  * as a copy, which leaves room once it is long, so that adding one by one is linear. Who knows the
  * old array by its old length goes on reading it. Both lengths are multiples of 8. */
 void *arena_extend(struct arena *a, void *p, size_t n, size_t size);
+/* Opens a zeroed gap of `size` bytes at `offset` in an array of `n` bytes and returns the array.
+ * `owner` is the address of the variable that holds the array. A long array is shifted in place if
+ * this arena last copied it for the same owner, so memory grows linearly in any order of insertion.
+ * For any other owner it is copied first. All lengths are multiples of 8. */
+void *arena_insert(struct arena *a, const void *owner, void *p, size_t n, size_t offset,
+                   size_t size);
 /* Bytes taken from the system; bytes handed out, rounding included. */
 size_t arena_bytes(const struct arena *a);
 size_t arena_used(const struct arena *a);

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "base/uuid.h"
+
 static uint64_t rotl(uint64_t x, int r)
 {
     return x << r | x >> (64 - r);
@@ -86,11 +88,55 @@ void map_free(struct map *m)
     *m = (struct map){0};
 }
 
+static void sip_round(uint64_t v[4])
+{
+    v[0] += v[1];
+    v[2] += v[3];
+    v[1] = rotl(v[1], 13) ^ v[0];
+    v[3] = rotl(v[3], 16) ^ v[2];
+    v[0] = rotl(v[0], 32) + v[3];
+    v[2] += v[1];
+    v[1] = rotl(v[1], 17) ^ v[2];
+    v[3] = rotl(v[3], 21) ^ v[0];
+    v[2] = rotl(v[2], 32);
+}
+
+static void sip_absorb(uint64_t v[4], uint64_t word)
+{
+    v[3] ^= word;
+    sip_round(v);
+    v[0] ^= word;
+}
+
+/* SipHash-1-3. Unlike hash_bytes(), it has no collisions that can be found without the secret. */
+static uint64_t keyed_hash(struct str key, uint64_t secret)
+{
+    uint64_t v[4] = {secret ^ 0x736f6d6570736575, ~secret ^ 0x646f72616e646f6d,
+                     secret ^ 0x6c7967656e657261, ~secret ^ 0x7465646279746573};
+    const uint8_t *p = (const uint8_t *)key.p;
+    uint64_t last = (uint64_t)key.n << 56;
+    size_t n = key.n;
+    for (; n >= 8; p += 8, n -= 8)
+        sip_absorb(v, load64(p));
+    for (size_t i = 0; i < n; i++)
+        last |= (uint64_t)p[i] << 8 * i;
+    sip_absorb(v, last);
+    v[2] ^= 0xff;
+    for (int i = 0; i < 3; i++)
+        sip_round(v);
+    return v[0] ^ v[1] ^ v[2] ^ v[3];
+}
+
+static size_t home_of(const struct map *m, struct str key)
+{
+    return m->secret ? keyed_hash(key, m->secret) : hash_bytes(key.p, key.n, 0);
+}
+
 /* The key's slot, or the first slot where it may be put. */
-static struct map_slot *find(const struct map *m, struct str key)
+static struct map_slot *find(const struct map *m, struct str key, size_t home)
 {
     struct map_slot *hole = NULL;
-    for (size_t i = hash_bytes(key.p, key.n, 0);; i++) {
+    for (size_t i = home;; i++) {
         struct map_slot *s = &m->slots[i & (m->cap - 1)];
         if (!s->value && !s->key.p)
             return hole ? hole : s;
@@ -103,12 +149,12 @@ static struct map_slot *find(const struct map *m, struct str key)
 
 void *map_get(const struct map *m, struct str key)
 {
-    return m->cap ? find(m, key)->value : NULL;
+    return m->cap ? find(m, key, home_of(m, key))->value : NULL;
 }
 
-static int grow(struct map *m)
+static int rebuild(struct map *m, uint64_t secret)
 {
-    struct map bigger = {.cap = MAX((size_t)16, m->n * 2)};
+    struct map bigger = {.cap = MAX((size_t)16, m->n * 2), .secret = secret};
     while (bigger.cap & (bigger.cap - 1))
         bigger.cap += bigger.cap & -bigger.cap;
     bigger.slots = calloc(bigger.cap, sizeof(*bigger.slots));
@@ -116,11 +162,22 @@ static int grow(struct map *m)
         return -ENOMEM;
     for (size_t i = 0; i < m->cap; i++)
         if (m->slots[i].value)
-            *find(&bigger, m->slots[i].key) = m->slots[i];
+            *find(&bigger, m->slots[i].key, home_of(&bigger, m->slots[i].key)) = m->slots[i];
     bigger.n = bigger.used = m->n;
     free(m->slots);
     *m = bigger;
     return 0;
+}
+
+/* Chance does not put a key this far from its home slot; keys that were chosen to collide do. */
+enum { DISPLACEMENT_MAX = 512 };
+
+/* If memory is short the map stays as it is, and the next insertion tries again. */
+static void switch_to_keyed_hash(struct map *m)
+{
+    struct uuid random;
+    uuid_random(&random);
+    (void)rebuild(m, load64(random.b) | 1);
 }
 
 int map_put(struct map *m, struct str key, void *value, void **ret_old)
@@ -128,9 +185,10 @@ int map_put(struct map *m, struct str key, void *value, void **ret_old)
     assert(value);
     if (key.p == NULL)
         key.p = "";
-    if (m->used * 4 >= m->cap * 3 && grow(m) < 0)
+    if (m->used * 4 >= m->cap * 3 && rebuild(m, m->secret) < 0)
         return -ENOMEM;
-    struct map_slot *s = find(m, key);
+    size_t home = home_of(m, key);
+    struct map_slot *s = find(m, key, home);
     if (ret_old)
         *ret_old = s->value;
     if (!s->value) {
@@ -138,6 +196,8 @@ int map_put(struct map *m, struct str key, void *value, void **ret_old)
         m->used += !s->key.p;
     }
     *s = (struct map_slot){key, value};
+    if (!m->secret && (((size_t)(s - m->slots) - home) & (m->cap - 1)) > DISPLACEMENT_MAX)
+        switch_to_keyed_hash(m);
     return 0;
 }
 
@@ -145,7 +205,7 @@ void *map_del(struct map *m, struct str key)
 {
     if (!m->cap)
         return NULL;
-    struct map_slot *s = find(m, key);
+    struct map_slot *s = find(m, key, home_of(m, key));
     void *old = s->value;
     if (old) {
         s->key = (struct str){"", 0};

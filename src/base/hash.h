@@ -12,6 +12,7 @@ uint32_t crc32c(uint32_t crc, const void *p, size_t n);
 struct map {
     struct map_slot *slots;
     size_t n, used, cap; /* live entries; live + deleted; slots */
+    uint64_t secret;     /* Not 0 once colliding keys have made the map switch to a keyed hash. */
 };
 struct map_slot {
     struct str key;

@@ -39,21 +39,17 @@ static void *grow(struct arena *a, void *items, size_t n, size_t size)
     return arena_extend(a, items, n * size, (n + 1) * size);
 }
 
-/* The item for the key, made if it is not there. What others know as this map's items keeps its
- * order, so anything but the last place takes a copy. */
+/* Returns the item for the key, which is inserted if it is missing. Inserting through a copy of the
+ * map's struct leaves the original as it is; inserting into the original invalidates its copies. */
 static void *map_slot_for(struct arena *a, void **items, size_t *n, size_t size, const char *key)
 {
     bool found;
     size_t i = lower_bound(*items, *n, size, key, &found);
     if (found)
         return (char *)*items + i * size;
-    char *p = i == *n ? grow(a, *items, *n, size) : arena_calloc(a, *n + 1, size);
+    char *p = arena_insert(a, items, *items, *n * size, i * size, size);
     if (!p)
         return NULL;
-    if (i < *n) {
-        memcpy(p, *items, i * size);
-        memcpy(p + (i + 1) * size, (char *)*items + i * size, (*n - i) * size);
-    }
     *items = p;
     ++*n;
     *(const char **)(void *)(p + i * size) = key;
