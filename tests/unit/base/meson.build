@@ -1,3 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 test('base', executable('test-base', 'test_base.c', dependencies: [base, cmocka]), suite: 'unit')
 test('trie', executable('test-trie', 'test_trie.c', dependencies: [base, cmocka, threads]), suite: 'unit')
+test('budget', executable('test-budget', 'test_budget.c', dependencies: [base, cmocka]), suite: 'unit')

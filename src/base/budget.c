@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/budget.h"
+
+enum { POLL_STEPS = 1 << 16, MIB = 1 << 20 };
+
+static bool refuse(struct budget *b, enum budget_state why)
+{
+    if (b->state == BUDGET_OK)
+        b->state = why;
+    b->next_check = 0;
+    return false;
+}
+
+static void schedule_check(struct budget *b)
+{
+    b->next_check = b->steps + POLL_STEPS;
+    if (b->max.steps)
+        b->next_check = MIN(b->next_check, b->max.steps + 1);
+}
+
+struct budget budget_make(struct budget_limits max, const struct arena *arena)
+{
+    struct budget b = {.max = max, .arena = arena, .arena_base = arena ? arena_used(arena) : 0};
+    schedule_check(&b);
+    return b;
+}
+
+bool budget_check(struct budget *b)
+{
+    if (b->state != BUDGET_OK)
+        return false;
+    if (b->max.steps && b->steps > b->max.steps)
+        return refuse(b, BUDGET_OUT_OF_STEPS);
+    if (b->cancel.cancelled && b->cancel.cancelled(b->cancel.ctx))
+        return refuse(b, BUDGET_CANCELLED);
+    schedule_check(b);
+    return true;
+}
+
+bool budget_enter(struct budget *b)
+{
+    if (b->state != BUDGET_OK || (b->max.depth && b->depth == b->max.depth))
+        return refuse(b, BUDGET_TOO_DEEP);
+    b->depth++;
+    return true;
+}
+
+bool budget_fits(struct budget *b, size_t n)
+{
+    size_t used = b->held + (b->arena ? arena_used(b->arena) - b->arena_base : 0);
+    if (b->max.bytes && (used > b->max.bytes || n > b->max.bytes - used))
+        return refuse(b, BUDGET_OUT_OF_MEMORY);
+    return b->state == BUDGET_OK;
+}
+
+bool budget_hold(struct budget *b, size_t n)
+{
+    if (!budget_fits(b, n))
+        return false;
+    b->held += n;
+    return true;
+}
+
+int budget_error(const struct budget *b, struct err *err, int code)
+{
+    const char *subject = b->max.subject;
+    switch (b->state) {
+    case BUDGET_TOO_DEEP:
+        return err_set(err, code, "%s is nested too deeply (the limit is %u levels)", subject,
+                       b->max.depth);
+    case BUDGET_OUT_OF_STEPS:
+        return err_set(err, code, "%s takes too many steps (the limit is %llu)", subject,
+                       (unsigned long long)b->max.steps);
+    case BUDGET_OUT_OF_MEMORY:
+        return err_set(err, code, "%s takes too much memory (the limit is %zu MiB)", subject,
+                       b->max.bytes / MIB);
+    case BUDGET_CANCELLED:
+        return err_set(err, code, "%s was cancelled because the caller has gone", subject);
+    case BUDGET_OK:
+        break;
+    }
+    assert(!"the budget has refused nothing");
+    return code;
+}
