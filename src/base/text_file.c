@@ -27,11 +27,25 @@ bool text_is_json(struct str s)
     return s.n && *s.p == '{';
 }
 
+static size_t line_of(struct str text, const char *at)
+{
+    size_t line = 1;
+    for (const char *p = text.p; p < at; p++)
+        line += *p == '\n';
+    return line;
+}
+
 int text_file_check(const char *name, struct str *text, struct err *err)
 {
     const char *wide = wide_encoding(*text);
     if (wide)
         return err_set(err, -EINVAL, "%s: the file is %s text; save it as UTF-8", name, wide);
+    const char *nul = text->n ? memchr(text->p, 0, text->n) : NULL;
+    if (nul)
+        return err_set(err, -EINVAL,
+                       "%s holds a NUL byte in line %zu: remove it, or encode binary data, as with "
+                       "base64",
+                       name, line_of(*text, nul));
     if (starts(*text, "\xef\xbb\xbf", 3))
         *text = str_n(text->p + 3, text->n - 3);
     bool old_mac = text->n && memchr(text->p, '\r', text->n) && !memchr(text->p, '\n', text->n);

@@ -6,7 +6,7 @@
 
 /* --- api --- */
 
-static const char *read_stdin(struct cli *c)
+static struct str read_stdin(struct cli *c)
 {
     struct buf b = {0};
     for (;;) {
@@ -16,7 +16,7 @@ static const char *read_stdin(struct cli *c)
             break;
         b.n += n;
     }
-    const char *r = arena_strndup(c->arena, nonull(b.p), b.n);
+    struct str r = str_n(arena_strndup(c->arena, nonull(b.p), b.n), b.n);
     buf_free(&b);
     return r;
 }
@@ -42,10 +42,10 @@ static int run_api(struct cli *c)
 {
     const char *method = flag_text(c, "X"), *path = c->args[0], *filter = flag_text(c, "filter");
     bool body = !isatty(0) && !(method && streq(method, "GET"));
-    const char *text = body ? read_stdin(c) : NULL;
+    struct str text = body ? read_stdin(c) : (struct str){0};
     c->headers = flag_list(c, "H");
     if (!method)
-        method = body && *text ? "POST" : "GET";
+        method = text.n ? "POST" : "GET";
     if (filter)
         return fail(c, "not supported yet: -filter");
     if (has_prefix(path, "http://") || has_prefix(path, "https://")) {
@@ -56,10 +56,10 @@ static int run_api(struct cli *c)
     if (path[0] != '/')
         path = arena_printf(c->arena, has_prefix(path, "v1/") ? "/%s" : "/v1/%s", path);
     if (flag_on(c, "dryrun"))
-        return print_curl(c, method, path, text && *text);
+        return print_curl(c, method, path, text.n > 0);
     if (streq(method, "GET")) /* may never end */
         return api_stream(c, path, to_stdout, NULL) ? fail_api(c, "performing request") : 0;
-    struct answer a = api_call(c, method, path, text);
+    struct answer a = api_call_bytes(c, method, path, text);
     if (a.status == 0 || (a.strange && a.status >= 300))
         return fail_api(c, "performing request");
     fwrite(nonull(a.body.p), 1, a.body.n, stdout);

@@ -23,10 +23,6 @@ static const char *value_of(struct cli *c, const char *text)
         fail(c, "Failed to parse K=V data: %s", c->err.text);
         return NULL;
     }
-    if (memchr(s.p, 0, s.n)) {
-        fail(c, "Failed to parse K=V data: %s holds a NUL byte: encode it, as with base64", text);
-        return NULL;
-    }
     return arena_str(c->arena, s);
 }
 

@@ -282,6 +282,7 @@ static void text_files_are_named_as_what_editors_made_of_them(void **state)
         {{"\0j\0o\0b", 6}, "!UTF-16"},
         {{"\xff\xfe\0\0j\0\0\0", 8}, "!UTF-32"},
         {{"a = 1\rb = 2\r", 12}, "!old Macs"},
+        {{"a = 1\n# \0\nb = 2\n", 16}, "!x.hcl holds a NUL byte in line 2"},
         {{"\r{}\r", 4}, "\r{}\r"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -355,6 +356,46 @@ static void names_have_letters_digits_and_what_is_allowed(void **state)
     assert_false(name_is_valid(str_of(NULL), "-"));
 }
 
+static void many_arrays_that_grow_in_turns_take_linear_memory(void **state)
+{
+    enum { ARRAYS = 20, N = 1000 };
+    cleanup_arena struct arena *a = arena_new(0);
+    uint64_t *p[ARRAYS] = {0};
+    for (size_t i = 0; i < N; i++)
+        for (size_t k = 0; k < ARRAYS; k++) {
+            p[k] = arena_extend(a, p[k], i * sizeof(**p), (i + 1) * sizeof(**p));
+            p[k][i] = i + k;
+        }
+    assert_in_range(arena_bytes(a), 0, sizeof(**p) * ARRAYS * N * 8);
+    for (size_t i = 0; i < (size_t)N * ARRAYS; i++)
+        assert_int_equal(p[i % ARRAYS][i / ARRAYS], i / ARRAYS + i % ARRAYS);
+}
+
+static size_t longest_run_of_slots(const struct map *m)
+{
+    size_t longest = 0;
+    for (size_t i = 0, run = 0; i < m->cap; i++) {
+        run = m->slots[i].value ? run + 1 : 0;
+        longest = MAX(longest, run);
+    }
+    return longest;
+}
+
+static void keys_that_were_chosen_to_collide_are_spread(void **state)
+{
+    enum { N = 800, SLOTS = 2048 };
+    static uint64_t keys[N];
+    cleanup_map struct map m = {0};
+    for (uint64_t k = 0, n = 0; n < N; k++)
+        if (hash_bytes(&k, sizeof(k), 0) % SLOTS == 0)
+            keys[n++] = k;
+    for (size_t i = 0; i < N; i++)
+        assert_int_equal(map_put(&m, str_n((char *)&keys[i], sizeof(*keys)), &keys[i], NULL), 0);
+    assert_in_range(longest_run_of_slots(&m), 1, N / 4);
+    for (size_t i = 0; i < N; i++)
+        assert_ptr_equal(map_del(&m, str_n((char *)&keys[i], sizeof(*keys))), &keys[i]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -377,6 +418,8 @@ int main(void)
         cmocka_unit_test(addresses_have_a_host_and_perhaps_a_port),
         cmocka_unit_test(urls_are_shown_without_their_secrets),
         cmocka_unit_test(words_are_taken_out_of_texts),
+        cmocka_unit_test(many_arrays_that_grow_in_turns_take_linear_memory),
+        cmocka_unit_test(keys_that_were_chosen_to_collide_are_spread),
     };
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);
 }
