@@ -29,7 +29,8 @@ enum { MODEL_JSON_DEPTH = 47 };
 /* NULL prints null. Failure is out->failed. */
 void model_json(const struct schema *s, const void *obj, struct buf *out, unsigned flags);
 /* -EINVAL with where ("Job.TaskGroups[0].Count: wants a number, found a string", or line and
- * column of a syntax error), -EMSGSIZE (too large or deep), -ENOMEM. `root` starts every path
+ * column of a syntax error), -EMSGSIZE (too large, too deep, or beyond budget_for_decoding()),
+ * -ENOMEM. `root` starts every path
  * ("Job"; "" or NULL for none). */
 int model_from_json(const struct schema *s, struct arena *a, struct str text, const char *root,
                     unsigned flags, void **ret, struct err *err);

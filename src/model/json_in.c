@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/base64.h"
+#include "base/budget.h"
 #include "model/entry.h"
 #include "model/json.h"
 
@@ -23,7 +24,8 @@ struct in {
     const char *root;
     unsigned flags;
     struct err *err;
-    struct strs *unknown; /* may be NULL */
+    struct strs *unknown;  /* may be NULL */
+    struct budget *budget; /* NULL for a tree that the caller has parsed */
 };
 
 static void add_path(struct buf *b, const struct at *at)
@@ -58,6 +60,14 @@ static int fail(const struct in *in, const struct at *at, int code, const char *
 static int no_memory(const struct in *in)
 {
     return err_set(in->err, -ENOMEM, "out of memory");
+}
+
+/* The budget is checked at each object, which alone takes much more memory than its node in the
+ * tree, and at each unknown field, whose path may be long. */
+static int check_budget(const struct in *in)
+{
+    return !in->budget || budget_fits(in->budget, 0) ? 0
+                                                     : budget_error(in->budget, in->err, -EMSGSIZE);
 }
 
 static const char *type_name(const json_t *j)
@@ -454,7 +464,7 @@ static int note_unknown(const struct in *in, const struct at *at, const struct s
     if (near)
         buf_printf(&b, " (did you mean \"%s\"?)", near);
     const char *text = b.failed ? NULL : arena_str(in->a, buf_str(&b));
-    return text && strs_add(in->a, in->unknown, text) == 0 ? 0 : no_memory(in);
+    return text && strs_add(in->a, in->unknown, text) == 0 ? check_budget(in) : no_memory(in);
 }
 
 const char *json_unknown_text(struct arena *a, const struct strs *unknown)
@@ -489,6 +499,8 @@ static int read_obj(const struct in *in, const struct at *at, const struct schem
         return wants(in, at, "an object", j);
     if (depth >= MODEL_JSON_DEPTH)
         return fail(in, at, -EMSGSIZE, "is nested deeper than %d levels", MODEL_JSON_DEPTH);
+    if (check_budget(in) < 0)
+        return -EMSGSIZE;
     void *obj = model_new(s, in->a);
     if (!obj)
         return no_memory(in);
@@ -514,22 +526,53 @@ static void tree_free(json_t **j)
     json_decref(*j);
 }
 
-static int parse(struct str text, size_t flags, json_t **ret, struct err *err)
+/* Returns the closing quote of the string whose content begins at `p`, or `end`. */
+static const char *string_end(const char *p, const char *end)
 {
+    while (p < end && *p != '"')
+        p += *p == '\\' && p + 1 < end ? 2 : 1;
+    return p;
+}
+
+/* Estimates the memory of jansson's tree, which cannot be limited while it is built. The sizes are
+ * those of its nodes on a 64-bit machine, with the allocator's overhead. */
+static size_t tree_size(struct str text)
+{
+    static const uint8_t sizes[256] = {
+        ['{'] = 224, ['['] = 128, ['"'] = 32, [':'] = 56, [','] = 40};
+    size_t total = text.n;
+    for (const char *p = text.p, *end = p + text.n; p < end; p++) {
+        total += sizes[(unsigned char)*p];
+        if (*p == '"' && (p = string_end(p + 1, end)) == end)
+            break;
+    }
+    return total;
+}
+
+static int parse(const struct in *in, struct str text, size_t flags, json_t **ret)
+{
+    enum { SMALL_TEXT = 16 << 10 }; /* Its tree cannot take more than 4 MiB. */
+    struct err *err = in->err;
     json_error_t e;
     if (text.n > MODEL_JSON_BYTES)
         return err_set(err, -EMSGSIZE, "JSON text of %zu bytes is larger than %zu", text.n,
                        MODEL_JSON_BYTES);
+    *in->budget = budget_make(budget_for_decoding("decoding the JSON text", text.n), in->a);
+    if (text.n > SMALL_TEXT && !budget_hold(in->budget, tree_size(text)))
+        return budget_error(in->budget, err, -EMSGSIZE);
     *ret = json_loadb(text.n ? text.p : "", text.n, flags, &e);
     if (*ret)
         return 0;
-    return err_set(err, -EINVAL, "JSON: line %d, column %d: %s", e.line, e.column, e.text);
+    bool nul = json_error_code(&e) == json_error_null_character ||
+               json_error_code(&e) == json_error_null_byte_in_key;
+    return err_set(err, -EINVAL, "JSON: line %d, column %d: %s", e.line, e.column,
+                   nul ? "a string holds a NUL character (\\u0000)" : e.text);
 }
 
 int model_from_json_tree(const struct schema *s, struct arena *a, const struct json_t *tree,
                          const char *root, unsigned flags, void **ret, struct err *err)
 {
-    struct in in = {a, root, flags, err, NULL};
+    struct in in = {a, root, flags, err, NULL, NULL};
     return read_obj(&in, NULL, s, tree, 0, ret);
 }
 
@@ -544,20 +587,23 @@ int model_from_json_noting(const struct schema *s, struct arena *a, struct str t
                            struct err *err)
 {
     __attribute__((cleanup(tree_free))) json_t *tree = NULL;
-    struct in in = {a, root, flags, err, unknown};
-    int r = parse(text, 0, &tree, err);
+    struct budget budget;
+    struct in in = {a, root, flags, err, unknown, &budget};
+    int r = parse(&in, text, 0, &tree);
     return r < 0 ? r : read_obj(&in, NULL, s, tree, 0, ret);
 }
 
 int val_from_json_tree(struct arena *a, const struct json_t *tree, struct val *ret, struct err *err)
 {
-    struct in in = {a, NULL, 0, err, NULL};
+    struct in in = {a, NULL, 0, err, NULL, NULL};
     return read_val(&in, NULL, tree, 0, ret);
 }
 
 int val_from_json(struct arena *a, struct str text, struct val *ret, struct err *err)
 {
     __attribute__((cleanup(tree_free))) json_t *tree = NULL;
-    int r = parse(text, JSON_DECODE_ANY, &tree, err);
-    return r < 0 ? r : val_from_json_tree(a, tree, ret, err);
+    struct budget budget;
+    struct in in = {a, NULL, 0, err, NULL, &budget};
+    int r = parse(&in, text, JSON_DECODE_ANY, &tree);
+    return r < 0 ? r : read_val(&in, NULL, tree, 0, ret);
 }

@@ -20,7 +20,9 @@ void model_msgpack_shared(const struct schema *s, const void *obj, msgpack_share
                           struct buf *out);
 /* Reads one value and leaves r behind it. nil gives an object of defaults. A wrong type is
  * -EINVAL with the path ("Node.Attributes: wants a map, found an integer"); broken or truncated
- * bytes and too deep nesting -EBADMSG; -ENOMEM. Texts are copied into the arena. */
+ * bytes and too deep nesting -EBADMSG; beyond budget_for_decoding() -EMSGSIZE; -ENOMEM. A NUL byte
+ * in a C string is -EINVAL, except in events, where it becomes a blank. Texts are copied into the
+ * arena. */
 int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r, void **ret,
                        struct err *err);
 

@@ -5,6 +5,7 @@
 #include <snappy-c.h>
 #include <stdio.h>
 
+#include "base/budget.h"
 #include "model/entry.h"
 #include "model/msgpack_head.h"
 
@@ -14,10 +15,24 @@ struct in {
     struct arena *a;
     struct reader *r;
     struct err *err;
-    int depth;
-    bool named;    /* the error text starts with a path */
-    size_t budget; /* items still possible: each takes a byte of its own */
+    struct budget budget;
+    const struct schema *schema; /* of the object that is being read */
+    bool named;                  /* the error text starts with a path */
+    size_t items_left;           /* items still possible: each takes a byte of its own */
 };
+
+static struct in input_of(struct arena *a, struct reader *r, struct err *err)
+{
+    struct budget_limits max = budget_for_decoding("decoding the message", reader_left(r));
+    max.depth = MSGPACK_MAX_DEPTH;
+    return (struct in){
+        .a = a, .r = r, .err = err, .budget = budget_make(max, a), .items_left = reader_left(r)};
+}
+
+static int reserve(struct in *in, size_t bytes)
+{
+    return budget_fits(&in->budget, bytes) ? 0 : budget_error(&in->budget, in->err, -EMSGSIZE);
+}
 
 static int broken(struct in *in)
 {
@@ -51,14 +66,31 @@ static int raw(struct in *in, const struct mp_head *h, struct str *ret)
     return h->n > reader_left(in->r) || reader_bytes(in->r, h->n, ret) < 0 ? broken(in) : 0;
 }
 
+/* Events quote the output of programs. Agents of HashiCorp Nomad pass a NUL byte in it on, and
+ * refusing it would lose the whole status report that the event is part of. */
+static bool is_event(const struct schema *s)
+{
+    return s && (streq(s->name, "TaskEvent") || streq(s->name, "NodeEvent"));
+}
+
+/* A NUL byte would silently end the C string, and drop what follows it. */
+static int copy_text(struct in *in, struct str s, const char **ret)
+{
+    char *copy = arena_str(in->a, s);
+    if (!copy)
+        return -ENOMEM;
+    for (char *nul = copy; (nul = memchr(nul, 0, (size_t)(copy + s.n - nul))); *nul = ' ')
+        if (!is_event(in->schema))
+            return err_set(in->err, -EINVAL, "the text holds a NUL byte");
+    *ret = copy;
+    return 0;
+}
+
 static int text(struct in *in, const struct mp_head *h, const char **ret)
 {
     struct str s;
     int e = raw(in, h, &s);
-    if (e < 0)
-        return e;
-    *ret = arena_str(in->a, s);
-    return *ret ? 0 : -ENOMEM;
+    return e < 0 ? e : copy_text(in, s, ret);
 }
 
 /* Go's net.IP, 4 or 16 bytes, or text of an agent of 0.1.0. */
@@ -79,8 +111,7 @@ static int address(struct in *in, const struct mp_head *h, const char **ret)
         s = str_of(inet_ntop(s.n == 4 ? AF_INET : AF_INET6, s.p, z, sizeof(z)));
     if (has_prefix(z, "::ffff:") && strchr(z, '.')) /* IPv4 in 16 bytes */
         s = str_of(z + strlen("::ffff:"));
-    *ret = arena_str(in->a, s);
-    return *ret ? 0 : -ENOMEM;
+    return copy_text(in, s, ret);
 }
 
 static int integer(struct in *in, const struct mp_head *h, int64_t *ret)
@@ -185,14 +216,14 @@ static int enumeration(struct in *in, const struct field *f, const struct mp_hea
 }
 
 /* Nested counts that promise more items than there are bytes would only cost memory. */
-static int counted(struct in *in, const struct mp_head *h, enum mp_kind kind, const char *what)
+static int counted(struct in *in, const struct mp_head *h, enum mp_kind kind, size_t item_size)
 {
     if (h->kind != kind)
-        return wants(in, what, h->kind);
-    if (h->n > in->budget)
+        return wants(in, kind == MP_MAP ? "a map" : "a list", h->kind);
+    if (h->n > in->items_left)
         return broken(in);
-    in->budget -= h->n;
-    return 0;
+    in->items_left -= h->n;
+    return reserve(in, h->n * item_size);
 }
 
 static int read_value(struct in *in, const struct mp_head *h, struct val *ret);
@@ -200,7 +231,7 @@ static int read_value(struct in *in, const struct mp_head *h, struct val *ret);
 static int read_val_list(struct in *in, const struct mp_head *h, struct val *ret)
 {
     struct val v = {.type = VAL_LIST};
-    int e = counted(in, h, MP_ARRAY, "a list");
+    int e = counted(in, h, MP_ARRAY, sizeof(struct val));
     if (e < 0)
         return e;
     v.list.n = h->n;
@@ -217,7 +248,7 @@ static int read_val_list(struct in *in, const struct mp_head *h, struct val *ret
 
 static int read_val_map(struct in *in, const struct mp_head *h, struct val *ret)
 {
-    int e = counted(in, h, MP_MAP, "a map");
+    int e = counted(in, h, MP_MAP, sizeof(struct val_entry));
     if (e < 0)
         return e;
     struct val_entry *entries = arena_array(in->a, struct val_entry, h->n + 1);
@@ -273,11 +304,10 @@ static int read_value(struct in *in, const struct mp_head *h, struct val *ret)
 {
     if (h->kind != MP_ARRAY && h->kind != MP_MAP)
         return read_scalar(in, h, ret);
-    if (in->depth >= MSGPACK_MAX_DEPTH)
+    if (!budget_enter(&in->budget))
         return broken(in);
-    in->depth++;
     int e = h->kind == MP_MAP ? read_val_map(in, h, ret) : read_val_list(in, h, ret);
-    in->depth--;
+    budget_leave(&in->budget);
     return e;
 }
 
@@ -286,7 +316,7 @@ static int read_obj(struct in *in, const struct schema *s, const struct mp_head 
 static int read_objs(struct in *in, const struct field *f, const struct mp_head *h,
                      struct objs *ret)
 {
-    int e = counted(in, h, MP_ARRAY, "a list");
+    int e = counted(in, h, MP_ARRAY, sizeof(void *) + f->sub->size);
     if (e < 0)
         return e;
     struct objs l = {arena_array(in->a, void *, h->n + 1), h->n};
@@ -309,7 +339,7 @@ static int read_list(struct in *in, const struct field *f, const struct mp_head 
 {
     static const size_t sizes[FT_MAX] = {
         [FT_STRS] = sizeof(char *), [FT_INTS] = sizeof(int64_t), [FT_UUIDS] = sizeof(struct uuid)};
-    int e = counted(in, h, MP_ARRAY, "a list");
+    int e = counted(in, h, MP_ARRAY, sizes[f->type]);
     if (e < 0)
         return e;
     char *items = arena_calloc(in->a, h->n + 1, sizes[f->type]);
@@ -357,7 +387,7 @@ static int read_entry(struct in *in, const struct field *f, const struct mp_head
 
 static int read_map(struct in *in, const struct field *f, const struct mp_head *h, void *p)
 {
-    int e = counted(in, h, MP_MAP, "a map");
+    int e = counted(in, h, MP_MAP, sizeof(union map_entry));
     if (e < 0)
         return e;
     union map_entry *items = arena_array(in->a, union map_entry, h->n + 1);
@@ -399,6 +429,8 @@ static int read_snappy(struct in *in, const struct mp_head *h, struct str *ret)
     int e = read_bytes(in, h, ret);
     if (e < 0 || snappy_uncompressed_length(ret->p, ret->n, &n) != SNAPPY_OK || n > 4 << 20 ||
         snappy_validate_compressed_buffer(ret->p, ret->n) != SNAPPY_OK)
+        return e;
+    if ((e = reserve(in, n)) < 0)
         return e;
     char *plain = arena_alloc(in->a, n + 1);
     if (!plain || snappy_uncompress(ret->p, ret->n, plain, &n) != SNAPPY_OK)
@@ -509,14 +541,18 @@ static int read_obj(struct in *in, const struct schema *s, const struct mp_head 
     int e = 0;
     if (!obj)
         return -ENOMEM;
-    if (h->kind != MP_NIL && (e = counted(in, h, MP_MAP, "a map")) < 0)
+    if (h->kind != MP_NIL && (e = counted(in, h, MP_MAP, 0)) < 0)
         return e;
-    if (in->depth >= MSGPACK_MAX_DEPTH)
+    if (h->kind == MP_NIL && (e = reserve(in, 0)) < 0)
+        return e;
+    if (!budget_enter(&in->budget))
         return broken(in);
-    in->depth++;
+    const struct schema *outer = in->schema;
+    in->schema = s;
     for (size_t i = 0; h->kind == MP_MAP && i < h->n && e == 0; i++)
         e = read_pair(in, s, &hint, obj);
-    in->depth--;
+    in->schema = outer;
+    budget_leave(&in->budget);
     if (e == 0)
         *ret = obj;
     return e;
@@ -525,7 +561,7 @@ static int read_obj(struct in *in, const struct schema *s, const struct mp_head 
 int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r, void **ret,
                        struct err *err)
 {
-    struct in in = {.a = a, .r = r, .err = err, .budget = reader_left(r)};
+    struct in in = input_of(a, r, err);
     struct mp_head h;
     int e = head(&in, &h);
     if (e < 0 || (e = read_obj(&in, s, &h, ret)) == 0)
@@ -535,7 +571,7 @@ int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r
 
 int msgpack_read_val(struct arena *a, struct reader *r, struct val *ret)
 {
-    struct in in = {.a = a, .r = r, .budget = reader_left(r)};
+    struct in in = input_of(a, r, NULL);
     struct mp_head h;
     int e = head(&in, &h);
     return e < 0 ? e : read_value(&in, &h, ret);
