@@ -17,6 +17,7 @@ struct walk {
     const struct thing *root;
     bool check;
     struct err *err; /* of the check */
+    struct budget *budget;
 };
 
 static int eval(const struct walk *w, const struct expr *e, const struct local *locals);
@@ -60,9 +61,15 @@ static int find(const struct walk *w, const struct strs *path, const struct loca
 
 /* ---- one comparison: 1, 0, or -EINVAL when these two cannot be compared ---- */
 
-static int equals(const struct thing *t, const char *value)
+/* Charges a pass over the text. match() notices if that ends the budget. */
+static struct str read_text(const struct walk *w, const struct thing *t, struct uuid_text *scratch)
 {
-    struct str z = str_of(value);
+    struct str text = thing_text(t, scratch);
+    return budget_scan(w->budget, text.n) ? text : str_of("");
+}
+
+static int equals(const struct walk *w, const struct thing *t, struct str z)
+{
     struct uuid_text scratch;
     uint64_t u;
     int64_t i;
@@ -78,7 +85,7 @@ static int equals(const struct thing *t, const char *value)
     case THING_NUM:
         return parse_double(z, &d) < 0 ? -EINVAL : d == t->d;
     case THING_TEXT:
-        return str_eq(thing_text(t, &scratch), z);
+        return str_eq(read_text(w, t, &scratch), z);
     default:
         return -EINVAL;
     }
@@ -93,27 +100,29 @@ static int contains(const struct walk *w, const struct thing *t, const char *val
 {
     struct uuid_text scratch;
     struct thing key, item;
+    struct str wanted = str_of(value);
     if (t->type == THING_TEXT)
-        return has_part(thing_text(t, &scratch), value);
+        return has_part(read_text(w, t, &scratch), value);
     if (t->type != THING_LIST && t->type != THING_MAP)
         return -EINVAL;
     if (w->check && t->type == THING_LIST) {
         item = thing_sample(t);
-        return item.type == THING_NONE ? 0 : equals(&item, value);
+        return item.type == THING_NONE ? 0 : equals(w, &item, wanted);
     }
-    for (size_t i = 0; i < thing_count(t); i++) {
+    size_t steps_per_item = 1 + wanted.n / BUDGET_STEP_BYTES;
+    for (size_t i = 0; i < thing_count(t) && budget_step(w->budget, steps_per_item); i++) {
         item = thing_at(t, i, &key);
-        if (equals(t->type == THING_MAP ? &key : &item, value) > 0)
+        if (equals(w, t->type == THING_MAP ? &key : &item, wanted) > 0)
             return 1;
     }
     return 0;
 }
 
-static int is_empty(const struct thing *t)
+static int is_empty(const struct walk *w, const struct thing *t)
 {
     struct uuid_text scratch;
     if (t->type == THING_TEXT)
-        return thing_text(t, &scratch).n == 0;
+        return read_text(w, t, &scratch).n == 0;
     return t->type == THING_LIST || t->type == THING_MAP ? thing_count(t) == 0 : -EINVAL;
 }
 
@@ -131,13 +140,14 @@ static int compare(const struct walk *w, const struct expr *e, const struct thin
         return e->op == OP_EMPTY || e->op == OP_NIL;
     switch (e->op) {
     case OP_EQUAL:
-        return equals(t, e->value);
+        return equals(w, t, str_of(e->value));
     case OP_CONTAINS:
         return contains(w, t, e->value);
     case OP_MATCHES:
-        return t->type == THING_TEXT ? regexp_matches(e->re, thing_text(t, &scratch)) : -EINVAL;
+        return t->type == THING_TEXT ? regexp_matches(e->re, thing_text(t, &scratch), w->budget)
+                                     : -EINVAL;
     case OP_EMPTY:
-        return is_empty(t);
+        return is_empty(w, t);
     case OP_NIL:
         return is_nil(t);
     }
@@ -170,6 +180,8 @@ static int match(const struct walk *w, const struct expr *e, const struct local 
     if (find(w, &e->path, locals, &t) < 0)
         return -EINVAL;
     int r = compare(w, e, &t);
+    if (w->budget->state != BUDGET_OK)
+        return -E2BIG;
     if (r < 0 && w->check)
         return unfit(w, e, t.type);
     return (r > 0) != e->negated;
@@ -202,8 +214,9 @@ static int each(const struct walk *w, const struct expr *e, const struct local *
     size_t n = t.type == THING_LIST || is_map ? thing_count(&t) : 0;
     for (size_t i = 0; i < n; i++) {
         item = thing_at(&t, i, &key);
-        if (one_item(w, e, locals, is_map, &key, &item) != all)
-            return !all;
+        int r = one_item(w, e, locals, is_map, &key, &item);
+        if (r != all)
+            return r;
     }
     return all;
 }
@@ -211,6 +224,8 @@ static int each(const struct walk *w, const struct expr *e, const struct local *
 static int eval(const struct walk *w, const struct expr *e, const struct local *locals)
 {
     int r;
+    if (!budget_step(w->budget, 1 + e->steps))
+        return -E2BIG;
     switch (e->kind) {
     case EXPR_MATCH:
         return match(w, e, locals);
@@ -235,12 +250,13 @@ int filter_check(const struct filter *f, const struct schema *s, struct err *err
 {
     struct thing root = thing_object(s, NULL);
     struct err local_err;
-    int r = eval(&(struct walk){&root, true, err ? err : &local_err}, f->root, NULL);
-    return MIN(r, 0);
+    int r = eval(&(struct walk){&root, true, err ? err : &local_err, f->budget}, f->root, NULL);
+    return r == -E2BIG ? budget_error(f->budget, err, -EINVAL) : MIN(r, 0);
 }
 
-bool filter_matches(const struct filter *f, const struct schema *s, const void *obj)
+int filter_matches(const struct filter *f, const struct schema *s, const void *obj)
 {
     struct thing root = thing_object(s, obj);
-    return eval(&(struct walk){&root, false, NULL}, f->root, NULL) > 0;
+    f->budget->max.steps += FILTER_STEPS_PER_OBJECT;
+    return eval(&(struct walk){&root, false, NULL, f->budget}, f->root, NULL);
 }

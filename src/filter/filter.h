@@ -12,17 +12,31 @@
  * `not` may stand before in, contains, matches, empty and nil. What is not there, such as a key of
  * a map, is nil and empty, and is equal to nothing. An absent object has all its fields, empty. */
 #pragma once
-#include "base/err.h"
+#include "base/budget.h"
 #include "model/schema.h"
 
 struct filter;
 
-/* Lives in `a`, but for filter_free(). -EINVAL with a text: it does not parse ("1:8 (7): expected
- * …"). -ENOMEM. */
-int filter_parse(struct arena *a, struct str text, struct filter **ret, struct err *err);
+enum {
+    FILTER_BYTES_MAX = 64 << 10,
+    FILTER_DEPTH_MAX = 100,
+    FILTER_STEPS = 10000000,
+    FILTER_STEPS_PER_OBJECT = 200,
+};
+
+/* Returns the budget for all filters of one request. Each object that filter_matches() examines
+ * raises its limit by FILTER_STEPS_PER_OBJECT, so an ordinary filter works on a list of any length.
+ */
+struct budget filter_budget(void);
+/* Lives in `a`, but for filter_free(). All work with the filter is charged to `budget`, which must
+ * outlive it. -EINVAL with a text: it exceeds a limit or does not parse ("1:8 (7): expected …").
+ * -ENOMEM. */
+int filter_parse(struct arena *a, struct str text, struct budget *budget, struct filter **ret,
+                 struct err *err);
 /* Returns NULL; accepts NULL. */
 struct filter *filter_free(struct filter *f);
 /* Whether objects of the type can be asked this: they have the fields, and their types fit the
  * operators and values. -EINVAL with a text. To be called before filter_matches(). */
 int filter_check(const struct filter *f, const struct schema *s, struct err *err);
-bool filter_matches(const struct filter *f, const struct schema *s, const void *obj);
+/* Returns 1 or 0, or -E2BIG when the budget has ended; budget_error() then says why. */
+int filter_matches(const struct filter *f, const struct schema *s, const void *obj);

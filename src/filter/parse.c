@@ -6,12 +6,12 @@
 #include "filter/lex.h"
 #include "filter/parts.h"
 
-enum { DEPTH_MAX = 100 };
+/* A field is found by comparing its name with those of its type. */
+enum { STEPS_PER_PART = 4 };
 
 struct parser {
     struct lexer l;
     struct filter *filter;
-    int depth;
 };
 
 /* What stands on either side of an operator: a selector, a value, or both. */
@@ -112,14 +112,24 @@ static int operand(struct parser *p, struct operand *ret)
     return (ret->value = arena_str(l->arena, number)) ? 0 : -ENOMEM;
 }
 
+static void set_path(struct parser *p, struct expr *e, struct strs path)
+{
+    /* Each enclosing `any` or `all` adds names to compare with the first part. */
+    size_t comparisons = STEPS_PER_PART + p->filter->budget->depth - 1;
+    e->path = path;
+    for (size_t i = 0; i < path.n; i++, comparisons = STEPS_PER_PART)
+        e->steps += comparisons * (1 + strlen(path.items[i]) / 256);
+}
+
 /* ---- one comparison ---- */
 
 static int set_value(struct parser *p, struct expr *e, const char *value)
 {
     e->value = value;
+    e->steps += strlen(value) / BUDGET_STEP_BYTES;
     if (e->op != OP_MATCHES)
         return 0;
-    if (!(e->re = regexp_new(value, p->l.err)))
+    if (!(e->re = regexp_new(value, p->filter->budget, p->l.err)))
         return -EINVAL;
     e->next_re = p->filter->with_re;
     p->filter->with_re = e;
@@ -177,7 +187,7 @@ static int comparison(struct parser *p, struct expr **ret)
     }
     if (r < 0)
         return r;
-    e->path = in ? right.path : left.path;
+    set_path(p, e, in ? right.path : left.path);
     if (!e->path.n) {
         p->l.p = from;
         lex_peek(&p->l);
@@ -208,7 +218,7 @@ static int collection(struct parser *p, enum expr_kind kind, struct expr **ret)
     int r = e ? operand(p, &over) : -ENOMEM;
     if (r < 0)
         return r;
-    e->path = over.path;
+    set_path(p, e, over.path);
     if (!e->path.n || !lex_word(&p->l, "as"))
         return lex_error(&p->l, "\"as\" and a name are expected after the list");
     if ((r = binding(p, &e->one)) < 0)
@@ -257,11 +267,11 @@ static int primary(struct parser *p, struct expr **ret)
 
 static int nested(struct parser *p, struct expr **ret)
 {
-    if (p->depth == DEPTH_MAX)
-        return lex_error(&p->l, "the expression is nested too deeply");
-    p->depth++;
+    struct budget *budget = p->filter->budget;
+    if (!budget_enter(budget))
+        return budget_error(budget, p->l.err, -EINVAL);
     int r = primary(p, ret);
-    p->depth--;
+    budget_leave(budget);
     return r;
 }
 
@@ -296,12 +306,26 @@ static int disjunction(struct parser *p, struct expr **ret)
     return chain(p, EXPR_OR, "or", conjunction, ret);
 }
 
-int filter_parse(struct arena *a, struct str text, struct filter **ret, struct err *err)
+struct budget filter_budget(void)
 {
+    return budget_make(
+        (struct budget_limits){"the filter", .depth = FILTER_DEPTH_MAX, .steps = FILTER_STEPS},
+        NULL);
+}
+
+int filter_parse(struct arena *a, struct str text, struct budget *budget, struct filter **ret,
+                 struct err *err)
+{
+    if (text.n > FILTER_BYTES_MAX)
+        return err_set(err, -EINVAL, "the filter is too long (the limit is %d KiB)",
+                       FILTER_BYTES_MAX >> 10);
     struct err own;
     struct filter *f = arena_new_of(a, struct filter);
-    struct parser p = {{a, text.p, text.p, text.p + text.n, err ? err : &own}, f, 0};
-    int r = f ? disjunction(&p, &f->root) : -ENOMEM;
+    struct parser p = {{a, text.p, text.p, text.p + text.n, err ? err : &own}, f};
+    if (!f)
+        return -ENOMEM;
+    f->budget = budget;
+    int r = disjunction(&p, &f->root);
     if (r == 0 && lex_peek(&p.l))
         r = lex_error(&p.l, "\"and\", \"or\" or the end is expected");
     if (r == 0)

@@ -12,6 +12,7 @@ struct expr {
     struct expr *first; /* what it combines or holds for each item */
     struct expr *next;  /* the next one of its parent */
     struct strs path;   /* the selector's parts */
+    size_t steps;       /* what one evaluation costs, apart from the data it reads */
     /* EXPR_MATCH */
     enum expr_op op;
     bool negated;
@@ -26,6 +27,7 @@ struct expr {
 struct filter {
     struct expr *root;
     struct expr *with_re;
+    struct budget *budget;
 };
 
 enum thing_type {
@@ -48,13 +50,14 @@ struct thing {
         int64_t i;
         uint64_t u;
         double d;
-        struct str s;             /* THING_TEXT without `uuid` */
-        const struct uuid *uuid_; /* THING_TEXT with `uuid` */
-        const void *p;            /* the list or map, or the object, which may be NULL */
+        struct str s;            /* TEXT_COUNTED */
+        const char *z;           /* TEXT_TERMINATED: measured only when it is compared */
+        const struct uuid *uuid; /* TEXT_UUID */
+        const void *p;           /* the list or map, or the object, which may be NULL */
     };
-    bool uuid;
-    enum ftype of;            /* of a list or map: the field's type */
-    const struct schema *sub; /* of objects */
+    enum { TEXT_COUNTED, TEXT_TERMINATED, TEXT_UUID } form; /* of a THING_TEXT */
+    enum ftype of;                                          /* of a list or map: the field's type */
+    const struct schema *sub;                               /* of objects */
 };
 
 struct thing thing_object(const struct schema *s, const void *obj);

@@ -11,7 +11,7 @@ struct thing thing_object(const struct schema *s, const void *obj)
 
 static struct thing text(const char *z)
 {
-    return (struct thing){.type = THING_TEXT, .s = str_of(nonull(z))};
+    return (struct thing){.type = THING_TEXT, .z = nonull(z), .form = TEXT_TERMINATED};
 }
 
 static struct thing number(int64_t i)
@@ -26,7 +26,7 @@ static struct thing boolean(bool b)
 
 static struct thing of_uuid(const struct uuid *u)
 {
-    return (struct thing){.type = THING_TEXT, .uuid_ = u, .uuid = true};
+    return (struct thing){.type = THING_TEXT, .uuid = u, .form = TEXT_UUID};
 }
 
 static struct thing of_val(const struct val *v)
@@ -109,10 +109,10 @@ static struct thing of_field(const struct field *f, const void *p)
 
 struct str thing_text(const struct thing *t, struct uuid_text *scratch)
 {
-    if (!t->uuid)
-        return t->s;
-    *scratch = uuid_text(t->uuid_);
-    return str_of(uuid_is_zero(t->uuid_) ? "" : scratch->z);
+    if (t->form != TEXT_UUID)
+        return t->form == TEXT_COUNTED ? t->s : str_of(t->z);
+    *scratch = uuid_text(t->uuid);
+    return str_of(uuid_is_zero(t->uuid) ? "" : scratch->z);
 }
 
 size_t thing_count(const struct thing *t)
@@ -206,13 +206,19 @@ static int object_part(const struct thing *t, const char *name, struct thing *re
     return 0;
 }
 
+/* Maps are sorted by key. */
 static struct thing map_part(const struct thing *t, const char *name)
 {
-    struct uuid_text scratch;
-    for (size_t i = 0; i < thing_count(t); i++) {
-        struct thing key, item = thing_at(t, i, &key);
-        if (str_eqz(thing_text(&key, &scratch), name))
+    for (size_t low = 0, high = thing_count(t); low < high;) {
+        size_t middle = low + (high - low) / 2;
+        struct thing key, item = thing_at(t, middle, &key);
+        int order = strcmp(key.form == TEXT_COUNTED ? key.s.p : key.z, name);
+        if (order == 0)
             return item;
+        if (order < 0)
+            low = middle + 1;
+        else
+            high = middle;
     }
     return (struct thing){0};
 }

@@ -126,16 +126,17 @@ static int add_names(struct arena *a, const struct binding_rule *r, struct vars 
 }
 
 /* A selector that cannot be read lets nobody in: it is looked at when the rule is stored. */
-static int fits(struct arena *a, const struct binding_rule *r, const struct login_claims *claims)
+static int fits(struct arena *a, const struct binding_rule *r, const struct login_claims *claims,
+                struct budget *budget)
 {
     struct filter *f;
     struct err err;
     if (isempty(r->selector))
         return true;
-    int q = filter_parse(a, str_of(r->selector), &f, &err);
+    int q = filter_parse(a, str_of(r->selector), budget, &f, &err);
     if (q < 0)
         return q == -ENOMEM ? q : false;
-    bool is_so = filter_matches(f, &login_claims_schema, claims);
+    int is_so = filter_matches(f, &login_claims_schema, claims);
     filter_free(f);
     return is_so;
 }
@@ -144,8 +145,13 @@ int login_bind(struct arena *a, const struct objs *rules, const struct auth_meth
                const struct login_claims *claims, struct login_binding *ret, struct err *err)
 {
     struct login_binding out = {0};
+    struct budget budget = filter_budget();
+    budget.max.subject = "the selector";
     OBJS_FOR (const struct binding_rule, r, *rules) {
-        int q = streq(r->method, m->name) ? fits(a, r, claims) : 0;
+        int q = streq(r->method, m->name) ? fits(a, r, claims, &budget) : 0;
+        if (budget.state != BUDGET_OK)
+            return err_wrap(err, budget_error(&budget, err, -EINVAL), "binding rule %s",
+                            UUID_Z(&r->id));
         if (q < 0)
             return err_set(err, q, "out of memory");
         if (q == 0)

@@ -104,11 +104,12 @@ int login_check_method(const struct auth_method *m, nsec_t min_ttl, nsec_t max_t
 static void check_selector(struct faults *f, const char *selector)
 {
     cleanup_arena struct arena *a = arena_new(0);
+    struct budget budget = filter_budget();
     struct filter *filter;
     struct err err = {{0}};
     if (isempty(selector))
         return;
-    int r = a ? filter_parse(a, str_of(selector), &filter, &err) : -ENOMEM;
+    int r = a ? filter_parse(a, str_of(selector), &budget, &filter, &err) : -ENOMEM;
     if (r == 0) {
         r = filter_check(filter, &login_claims_schema, &err);
         filter_free(filter);

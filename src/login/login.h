@@ -23,7 +23,8 @@ struct login_binding {
 int login_read_claims(struct arena *a, const struct auth_config *c, const struct json_t *claims,
                       struct login_claims *ret, struct err *err);
 /* Rules of other methods are passed over. A rule whose name uses a list (${list.x}) binds once for
- * each item. -EINVAL with a text: a name cannot be made; -ENOMEM. */
+ * each item. -EINVAL with a text: a name cannot be made, or the selectors together exceed the
+ * budget of a filter; -ENOMEM. */
 int login_bind(struct arena *a, const struct objs *rules, const struct auth_method *m,
                const struct login_claims *claims, struct login_binding *ret, struct err *err);
 /* The name of a token, by the method's format. Same errors. */

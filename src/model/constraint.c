@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
 #include "model/regexp.h"
 #include "model/version.h"
 
@@ -39,6 +40,15 @@ static const struct {
     {"${node.datacenter}", TGT_DC}, {"${node.class}", TGT_CLASS},
     {"${node.pool}", TGT_POOL},
 };
+
+/* These apply to each compilation and to each match. */
+static const struct budget_limits regexp_limits = {"the regular expression", .steps = 1500000};
+
+static struct regexp *compile_regexp(const char *text, struct err *err)
+{
+    struct budget budget = budget_make(regexp_limits, NULL);
+    return regexp_new(text, &budget, err);
+}
 
 static enum constraint_op find_operator(const char *text)
 {
@@ -114,7 +124,7 @@ int constraint_compile(struct arena *a, const char *ltarget, const char *operand
         return -ENOMEM;
     c.escapes = target_escapes(&c.l) || target_escapes(&c.r);
     if (c.op == COP_REGEXP && c.r.kind == TGT_LITERAL) {
-        c.re = regexp_new(c.r.text, NULL);
+        c.re = compile_regexp(c.r.text, NULL);
         if (!c.re)
             c.op = COP_INVALID;
     }
@@ -130,10 +140,11 @@ void constraint_clear(struct compiled *c)
 
 static bool check_regexp(const struct compiled *c, const char *l, const char *r)
 {
+    struct budget budget = budget_make(regexp_limits, NULL);
     if (c->re)
-        return regexp_matches(c->re, str_of(l));
-    struct regexp *re = regexp_new(r, NULL);
-    bool yes = re && regexp_matches(re, str_of(l));
+        return regexp_matches(c->re, str_of(l), &budget);
+    struct regexp *re = compile_regexp(r, NULL);
+    bool yes = re && regexp_matches(re, str_of(l), &budget);
     regexp_free(re);
     return yes;
 }
@@ -188,11 +199,26 @@ static bool set_has(const char *set, struct str wanted)
     return false;
 }
 
+/* Returns whether `index` holds every element. A short set is cheaper to search than to index. */
+static bool index_long_set(const char *set, struct map *index)
+{
+    enum { LONG_SET_BYTES = 128 };
+    struct str s;
+    if (strnlen(set, LONG_SET_BYTES) < LONG_SET_BYTES)
+        return false;
+    while (next_element(&set, &s))
+        if (map_put(index, s, index, NULL) < 0)
+            return false;
+    return true;
+}
+
 static bool set_contains(const char *set, const char *wanted, bool all)
 {
+    cleanup_map struct map index = {0};
+    bool indexed = strchr(wanted, ',') && index_long_set(set, &index);
     struct str s;
     while (next_element(&wanted, &s))
-        if (set_has(set, s) != all)
+        if ((indexed ? map_get(&index, s) != NULL : set_has(set, s)) != all)
             return !all;
     return all;
 }
@@ -274,7 +300,7 @@ static int validate_value(enum constraint_op op, const char *text, struct err *e
     int64_t n;
     switch (op) {
     case COP_REGEXP: {
-        struct regexp *re = regexp_new(text, err);
+        struct regexp *re = compile_regexp(text, err);
         bool parses = re;
         regexp_free(re);
         return parses ? 0 : -EINVAL;

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Regular expressions by pcre2, with limits on a match's work. `$` only fits at the very end. */
 #pragma once
-#include "base/err.h"
-#include "base/str.h"
+#include "base/budget.h"
 
 struct regexp;
 
-/* NULL with a text that says where it does not parse. */
-struct regexp *regexp_new(const char *text, struct err *err);
+/* Charges the compilation to the budget. Returns NULL with a text that says where the pattern does
+ * not parse, or which limit it exceeds. */
+struct regexp *regexp_new(const char *text, struct budget *budget, struct err *err);
 /* Returns NULL; accepts NULL. */
 struct regexp *regexp_free(struct regexp *re);
-/* Somewhere in the subject. False too for what takes too much work. */
-bool regexp_matches(const struct regexp *re, struct str subject);
+/* Returns whether the pattern occurs anywhere in the subject. The result is false if the budget
+ * ends first, or if PCRE2 reaches its own limits of backtracking. */
+bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget);

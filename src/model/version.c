@@ -4,6 +4,7 @@
 #include "model/version.h"
 
 #define SEGMENTS_MAX 16
+#define VERSION_BYTES_MAX 256
 
 struct version {
     int64_t segments[SEGMENTS_MAX]; /* zero beyond n */
@@ -59,6 +60,8 @@ static bool take_segments(struct str *s, struct version *v)
 static bool version_parse(struct str s, bool semver, struct version *v)
 {
     *v = (struct version){0};
+    if (s.n > VERSION_BYTES_MAX)
+        return false;
     if (s.n && s.p[0] == 'v')
         s = str_n(s.p + 1, s.n - 1);
     if (!take_segments(&s, v))

@@ -168,8 +168,12 @@ static const char *cut(const struct rpc_call *call, struct pages *p, const struc
            (p->reverse ? to_token(p, l->items[i]) > 0 : to_token(p, l->items[i]) < 0))
         i++;
     for (; i < l->n && !more; i++) {
-        if (!server_may_see(call, p->schema, l->items[i]) ||
-            (f && !filter_matches(f, p->schema, l->items[i])))
+        if (!server_may_see(call, p->schema, l->items[i]))
+            continue;
+        int matches = f ? filter_matches(f, p->schema, l->items[i]) : 1;
+        if (matches < 0)
+            break;
+        if (!matches)
             continue;
         if (per_page && kept == per_page)
             more = l->items[i];
@@ -180,12 +184,25 @@ static const char *cut(const struct rpc_call *call, struct pages *p, const struc
     return more ? token_of(p, more) : NULL;
 }
 
-static int read_filter(struct rpc_call *call, const struct schema *s, struct filter **ret)
+static bool call_cancelled_cb(void *call)
+{
+    return __atomic_load_n(&((struct rpc_call *)call)->cancelled, __ATOMIC_RELAXED);
+}
+
+static int refuse_costly_filter(struct rpc_call *call, const struct budget *budget)
+{
+    struct err err;
+    budget_error(budget, &err, -E2BIG);
+    return read_error(call, 400, "failed to read result page: %s", err.text);
+}
+
+static int read_filter(struct rpc_call *call, const struct schema *s, struct budget *budget,
+                       struct filter **ret)
 {
     const char *text = rpc_common_of(call)->filter;
     struct err err = {{0}};
     struct filter *f = NULL;
-    int r = isempty(text) ? 0 : filter_parse(call->arena, str_of(text), &f, &err);
+    int r = isempty(text) ? 0 : filter_parse(call->arena, str_of(text), budget, &f, &err);
     if (r == -EINVAL)
         return read_error(call, 400,
                           "failed to create result paginator: failed to read filter expression: %s",
@@ -218,13 +235,17 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
         p.ns = schema_field(s, str_of("Namespace"));
     if (put_in_order(&p, l) < 0)
         return read_error(call, 503, "out of memory");
-    int code = read_filter(call, s, &f);
+    struct budget budget = filter_budget();
+    budget.cancel = (struct budget_cancel){call_cancelled_cb, call};
+    int code = read_filter(call, s, &budget, &f);
     if (code)
         return code;
     set_start(&p, c->next_token);
     const char *next = cut(call, &p, f, c->per_page > 0 ? (size_t)c->per_page : 0, l);
     filter_free(f);
-    if (next && !(rpc_meta_of(call)->next_token = arena_strdup(call->arena, next)))
+    if (budget.state != BUDGET_OK)
+        code = refuse_costly_filter(call, &budget);
+    else if (next && !(rpc_meta_of(call)->next_token = arena_strdup(call->arena, next)))
         code = read_error(call, 503, "out of memory");
     buf_free(&p.token);
     return code;

@@ -6,11 +6,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct filter *parse(struct arena *a, struct str text)
+enum { FUZZ_STEPS = 200000 }; /* The full budget would slow the search down. */
+
+static struct filter *parse(struct arena *a, struct str text, struct budget *budget)
 {
     struct err err = {{0}};
     struct filter *f = NULL;
-    if (filter_parse(a, text, &f, &err) == 0 && filter_check(f, &job_schema, &err) == 0)
+    if (filter_parse(a, text, budget, &f, &err) == 0 && filter_check(f, &job_schema, &err) == 0)
         return f;
     if (!*err.text)
         abort();
@@ -23,18 +25,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct job *j = model_new(&job_schema, a);
     struct task_group *g = model_new(&task_group_schema, a);
     struct str text = str_n((const char *)data, size);
-    struct filter *f = parse(a, text);
+    struct budget budget = filter_budget();
+    budget_step(&budget, FILTER_STEPS - FUZZ_STEPS);
+    struct filter *f = parse(a, text, &budget);
     if (!f)
         return 0;
     j->id = "web";
     g->name = "a";
     smap_set(a, &j->meta, "a.b", "c");
     strs_add(a, &j->datacenters, "dc1");
+    strs_add(a, &j->datacenters, "dc2");
     objs_add(a, &j->task_groups, g);
     const char *opposite = arena_printf(a, "not (" STR_FMT ")", STR_ARG(text));
-    struct filter *other = memchr(text.p, 0, text.n) ? NULL : parse(a, str_of(opposite));
-    bool yes = filter_matches(f, &job_schema, j);
-    if (other && filter_matches(other, &job_schema, j) == yes)
+    struct filter *other = memchr(text.p, 0, text.n) ? NULL : parse(a, str_of(opposite), &budget);
+    int yes = filter_matches(f, &job_schema, j);
+    if (other && yes >= 0 && filter_matches(other, &job_schema, j) == yes)
         abort();
     filter_free(other);
     filter_free(f);

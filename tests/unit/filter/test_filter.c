@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "../cmocka_all.h"
 
+#include <errno.h>
+
 #include "filter/filter.h"
 #include "model/job.h"
 #include "model/node.h"
+#include "tests/unit/repeat.h"
 
 struct fixture {
     struct arena *a;
@@ -57,10 +60,12 @@ static bool ask(struct fixture *x, const struct schema *s, const void *obj, cons
 {
     struct err err = {{0}};
     struct filter *f;
-    if (filter_parse(x->a, str_of(text), &f, &err) < 0 || filter_check(f, s, &err) < 0)
+    struct budget budget = filter_budget();
+    if (filter_parse(x->a, str_of(text), &budget, &f, &err) < 0 || filter_check(f, s, &err) < 0)
         fail_msg("%s: %s", text, err.text);
-    bool yes = filter_matches(f, s, obj);
+    int yes = filter_matches(f, s, obj);
     filter_free(f);
+    assert_in_range(yes, 0, 1);
     return yes;
 }
 
@@ -68,7 +73,8 @@ static void refused(struct fixture *x, const char *text, const char *why)
 {
     struct err err = {{0}};
     struct filter *f = NULL;
-    int r = filter_parse(x->a, str_of(text), &f, &err);
+    struct budget budget = filter_budget();
+    int r = filter_parse(x->a, str_of(text), &budget, &f, &err);
     if (r == 0)
         r = filter_check(f, &job_schema, &err);
     filter_free(f);
@@ -195,7 +201,8 @@ static void secrets_cannot_be_guessed(void **state)
     struct fixture *x = *state;
     struct err err = {{0}};
     struct filter *f;
-    assert_int_equal(filter_parse(x->a, str_of("SecretID matches \"^9\""), &f, &err), 0);
+    struct budget budget = filter_budget();
+    assert_int_equal(filter_parse(x->a, str_of("SecretID matches \"^9\""), &budget, &f, &err), 0);
     assert_true(filter_check(f, &node_schema, &err) < 0);
     filter_free(f);
 }
@@ -212,6 +219,56 @@ static void nesting_ends(void **state)
     refused(x, text, "nested too deeply");
 }
 
+/* Returns the last result. The fixed part of the budget is a hundredth of the real one. */
+static int filter_rows(struct fixture *x, const char *text, size_t rows)
+{
+    struct budget budget = filter_budget();
+    struct filter *f;
+    assert_true(budget_step(&budget, FILTER_STEPS - FILTER_STEPS / 100));
+    assert_int_equal(filter_parse(x->a, str_of(text), &budget, &f, NULL), 0);
+    int r = filter_check(f, &job_schema, NULL);
+    for (size_t i = 0; r >= 0 && i < rows; i++)
+        r = filter_matches(f, &job_schema, x->job);
+    filter_free(f);
+    return r;
+}
+
+static const char *nested(struct fixture *x, const char *each, const char *inner, size_t n)
+{
+    return arena_printf(x->a, "%s%s%s", repeated(x->a, each, n), inner, repeated(x->a, "}", n));
+}
+
+static void the_steps_of_a_request_are_limited_over_all_rows(void **state)
+{
+    struct fixture *x = *state;
+    const char *all = "all Datacenters as a {", *any = "not any Datacenters as a {";
+    assert_int_equal(filter_rows(x, nested(x, all, "ID != ``", 60), 1), -E2BIG);
+    assert_int_equal(
+        filter_rows(x, arena_printf(x->a, "%s%s}", any, nested(x, all, "ID != ``", 60)), 1),
+        -E2BIG);
+    assert_int_equal(filter_rows(x, nested(x, all, "ID != ``", 8), 1), 1);
+    assert_int_equal(filter_rows(x, nested(x, all, "ID != ``", 8), 1000), -E2BIG);
+}
+
+static void an_ordinary_filter_works_on_a_list_of_any_length(void **state)
+{
+    static const char text[] = "ID matches `^web-[0-9]+$` and `dc2` in Datacenters and "
+                               "any TaskGroups as g { g.Count == 0 and g.Name != front }";
+    assert_int_equal(filter_rows(*state, text, 20000), 1);
+}
+
+static void long_texts_and_regular_expressions_are_charged(void **state)
+{
+    struct fixture *x = *state;
+    x->job->name = repeated(x->a, "a", 100000);
+    assert_int_equal(filter_rows(x, "Name contains b", 1), 0);
+    assert_int_equal(filter_rows(x, "Name contains b", 100), -E2BIG);
+    assert_int_equal(filter_rows(x, "Name matches `a*[bc]`", 1), -E2BIG);
+    x->job->name = x->job->id;
+    refused(x, repeated(x->a, "ID matches `(?i)a-€` or ", 100), "too many steps");
+    refused(x, repeated(x->a, "ID == a or ", 10000), "too long (the limit is 64 KiB)");
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -222,6 +279,9 @@ int main(void)
         T(what_no_object_has_is_refused_without_any_object),
         T(secrets_cannot_be_guessed),
         T(nesting_ends),
+        T(the_steps_of_a_request_are_limited_over_all_rows),
+        T(an_ordinary_filter_works_on_a_list_of_any_length),
+        T(long_texts_and_regular_expressions_are_charged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

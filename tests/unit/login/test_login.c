@@ -8,6 +8,7 @@
 #include "login/login.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
+#include "tests/unit/repeat.h"
 
 static struct arena *a;
 
@@ -173,6 +174,14 @@ static void what_cannot_work_is_not_stored(void **state)
     assert_int_equal(login_check_method(method(), 60 * NSEC_SEC, 24 * NSEC_HOUR, &err), 0);
 }
 
+static void a_selector_that_never_ends_fails_the_login(void **state)
+{
+    const char *rule =
+        arena_printf(a, "\"BindType\":\"management\",\"Selector\":\"%sg != x%s\"",
+                     repeated(a, "all list.groups as g {", 60), repeated(a, "}", 60));
+    assert_non_null(strstr(bound(rule), "the selector takes too many steps"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +189,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(rules_that_fit_give_roles_and_policies, set_up, tear_down),
         cmocka_unit_test_setup_teardown(tokens_are_named_after_who_signs_in, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_cannot_work_is_not_stored, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_selector_that_never_ends_fails_the_login, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
