@@ -5,6 +5,7 @@
 #include "server/server_parts.h"
 
 enum { MATCHES_MAX = 20 };
+enum { SEARCH_BYTES_MAX = 1024 }; /* The text or prefix is compared with every name. */
 
 /* IDs and names of a context that begin with the prefix; one more than are shown. */
 struct matches {

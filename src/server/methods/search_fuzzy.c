@@ -260,6 +260,9 @@ static int read_fuzzy(struct server *s, struct rpc_call *call, const struct snap
     if (strlen(f.text) < TEXT_MIN)
         return read_error(call, 400, "fuzzy search query must be at least %d characters, got %zu",
                           TEXT_MIN, strlen(f.text));
+    if (strlen(f.text) > SEARCH_BYTES_MAX)
+        return read_error(call, 400, "the fuzzy search query is too long (the limit is %d bytes)",
+                          SEARCH_BYTES_MAX);
     if (!r.found || !r.cut || collect(&f, snap, args->context, &r) < 0)
         return read_error(call, 503, "out of memory");
     reply->matches = val_map_of(r.found, r.n_found);

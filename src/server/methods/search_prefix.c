@@ -101,6 +101,9 @@ static int read_search(struct server *s, struct rpc_call *call, const struct sna
     bool all = isempty(args->context) || streq(args->context, "all");
     size_t n = 0;
     *ret_key = state_key_table(TABLE_JOBS);
+    if (strlen(nonull(args->c.prefix)) > SEARCH_BYTES_MAX)
+        return read_error(call, 400, "the search prefix is too long (the limit is %d bytes)",
+                          SEARCH_BYTES_MAX);
     if (!found || !cut)
         return read_error(call, 503, "out of memory");
     for (size_t k = 0; k < ARRAY_LEN(contexts); k++) {
