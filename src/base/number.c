@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/number.h"
 
+#include <float.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -10,7 +11,8 @@ enum { DIGITS_MAX = 17, EXACT_MAX = 21 };
 int number_digits(double d, char ret_digits[32])
 {
     char e[64], *to = ret_digits;
-    for (int n = 0; n < DIGITS_MAX; n++) {
+    /* A normal double that has a form of up to DBL_DIG digits prints as that form and zeros. */
+    for (int n = d >= DBL_MIN ? DBL_DIG - 1 : 0; n < DIGITS_MAX; n++) {
         snprintf(e, sizeof(e), "%.*e", n, d);
         if (strtod(e, NULL) == d)
             break;
@@ -19,6 +21,8 @@ int number_digits(double d, char ret_digits[32])
     for (; *p != 'e'; p++)
         if (*p != '.')
             *to++ = *p;
+    while (to > ret_digits + 1 && to[-1] == '0')
+        to--;
     *to = '\0';
     return atoi(p + 1);
 }

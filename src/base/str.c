@@ -160,7 +160,7 @@ size_t edit_distance(struct str a, struct str b, size_t limit)
 {
     enum { MAXLEN = 128 };
     size_t rows[3][MAXLEN + 1];
-    if (a.n > MAXLEN || b.n > MAXLEN)
+    if (a.n > MAXLEN || b.n > MAXLEN || MAX(a.n, b.n) - MIN(a.n, b.n) > limit)
         return limit + 1;
     for (size_t j = 0; j <= b.n; j++)
         rows[0][j] = j;

@@ -149,3 +149,19 @@ int val_copy(struct arena *a, struct val v, struct val *ret)
     *ret = v;
     return 0;
 }
+
+static bool has_nul(struct str s)
+{
+    return s.n && memchr(s.p, 0, s.n);
+}
+
+bool val_has_nul(struct val v)
+{
+    for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
+        if (val_has_nul(v.list.items[i]))
+            return true;
+    for (size_t i = 0; v.type == VAL_MAP && i < v.map.n; i++)
+        if (has_nul(v.map.entries[i].key) || val_has_nul(v.map.entries[i].value))
+            return true;
+    return v.type == VAL_STR && has_nul(v.s);
+}

@@ -80,5 +80,7 @@ const struct val *val_get(struct val v, struct str key);
 struct val val_map_of(struct val_entry *entries, size_t n);
 /* Deep structural equality; 1 and 1.0 are equal. */
 bool val_eq(struct val a, struct val b);
+/* Returns whether a string or a key anywhere in the value contains a NUL byte. */
+bool val_has_nul(struct val v);
 /* Deep copy into `a`. -ENOMEM. */
 int val_copy(struct arena *a, struct val v, struct val *ret);

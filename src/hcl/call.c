@@ -7,6 +7,9 @@
 
 #include "hcl/type.h"
 
+/* Finding a function and naming its arguments costs more than visiting a node. */
+enum { CALL_STEPS = 8, ELEMENT_STEPS = 2 };
+
 static const struct fn *const tables[] = {
     fn_number, fn_string, fn_format, fn_collection, fn_set,   fn_encode,
     fn_crypto, fn_cidr,   fn_date,   fn_file,       fn_regex,
@@ -98,6 +101,9 @@ int fn_list_text(const struct call *c, size_t i, size_t k, struct str *ret)
 {
     struct site s = arg_site(c, i);
     char what[96];
+    int r = site_work(&s, ELEMENT_STEPS);
+    if (r < 0)
+        return r;
     snprintf(what, sizeof(what), "element %zu of argument %zu of %.32s()", k, i + 1, c->name);
     return site_text(&s, c->args[i].list.items[k], what, ret);
 }
@@ -137,7 +143,10 @@ static int call_convert(const struct site *s, const struct hcl_scope *sc, const 
     if (e->call.n != 2 || e->call.expand)
         return site_fail(s, "convert() takes a value and a type");
     struct site at = {s->c, e->call.args[0]->range, s->err};
-    int r = hcl_type_parse(s->c->a, e->call.args[1], &type, s->err);
+    struct hcl_range type_range = e->call.args[1]->range;
+    int r = hcl_charge(s->c, type_range, type_range.end - type_range.start, s->err);
+    if (r == 0)
+        r = hcl_type_parse(s->c->a, e->call.args[1], &type, s->err);
     if (r == 0)
         r = expr_eval(s->c, sc, e->call.args[0], &v, s->err);
     return r < 0 ? r : hcl_type_convert(&at, type, v, ret);
@@ -179,7 +188,7 @@ static int add_arg(const struct site *s, struct val v, val_list *args)
 {
     if (args->n >= HCL_VALUE_MAX)
         return site_fail(s, "more than %u arguments", HCL_VALUE_MAX);
-    return vec_push(args, v) < 0 ? err_set(s->err, -ENOMEM, "out of memory") : 0;
+    return vec_push(args, v) < 0 ? err_set(s->err, -ENOMEM, "out of memory") : site_work(s, 1);
 }
 
 static int eval_args(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_expr *e,
@@ -219,6 +228,9 @@ int expr_call(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_ex
               struct val *ret, struct err *err)
 {
     struct site s = {c, e->range, err};
+    int r = site_work(&s, CALL_STEPS);
+    if (r < 0)
+        return r;
     if (str_eqz(e->call.name, "try") || str_eqz(e->call.name, "can"))
         return call_try(&s, sc, e, ret);
     if (str_eqz(e->call.name, "convert"))
@@ -227,7 +239,7 @@ int expr_call(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_ex
     if (!f)
         return unknown_fn(c, e, err);
     cleanup_with(val_list_free) val_list args = {0};
-    int r = eval_args(c, sc, e, &args, err);
+    r = eval_args(c, sc, e, &args, err);
     if (r < 0)
         return r;
     struct call call = {.s = s, .name = f->name, .args = args.items, .n = args.n, .e = e};

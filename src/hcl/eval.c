@@ -229,12 +229,11 @@ int expr_eval(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_ex
     int r = site_work(&s, 1);
     if (r < 0)
         return r;
-    if (c->depth >= EVAL_DEPTH_MAX)
-        return site_fail(&s, "locals depend on each other over too many levels");
-    c->depth++;
+    if (!budget_enter(&c->budget))
+        return site_exhausted(&s);
     struct val v;
     r = eval_kind(c, sc, e, &v, err);
-    c->depth--;
+    budget_leave(&c->budget);
     if (r == 0)
         *ret = v;
     return r;
@@ -247,7 +246,7 @@ int hcl_eval_expr(struct hcl_ctx *c, const struct hcl_scope *scope, const struct
     struct val v;
     int r = expr_eval(c, scope, e, &v, err);
     if (r == 0)
-        r = site_weigh(&s, v);
+        r = site_weigh_result(&s, v);
     if (r == 0)
         *ret = v;
     return r;
@@ -255,7 +254,8 @@ int hcl_eval_expr(struct hcl_ctx *c, const struct hcl_scope *scope, const struct
 
 int hcl_eval(struct hcl_ctx *c, const struct hcl_attr *attr, struct val *ret, struct err *err)
 {
-    return hcl_eval_expr(c, attr->scope, attr->expr, ret, err);
+    int r = hcl_charge(c, attr->name_range, attr->name.n / BUDGET_STEP_BYTES, err);
+    return r < 0 ? r : hcl_eval_expr(c, attr->scope, attr->expr, ret, err);
 }
 
 int hcl_check_locals(struct hcl_ctx *c, struct err *err)

@@ -24,8 +24,7 @@ struct hcl_local {
 
 struct hcl_ctx {
     struct arena *a;
-    size_t arena_base; /* arena_bytes() at the start */
-    unsigned steps, depth;
+    struct budget budget;
     int exhausted; /* sticky error of the budget; try() does not catch it */
     bool keep_unknown, allow_fs;
     const char *base_dir, *other_dir;
@@ -48,6 +47,10 @@ enum { EVAL_DEPTH_MAX = 1000, WALK_DEPTH_MAX = 4 * HCL_DEPTH_MAX };
 #define site_fail(s, ...) hcl_error((s)->err, (s)->range, __VA_ARGS__)
 /* Charges n steps. */
 int site_work(const struct site *s, size_t n);
+/* Returns the steps of reading a string or of printing a number; 0 for any other value. */
+size_t scalar_steps(struct val v);
+/* Reports the limit that the budget has reached, and returns the sticky error. */
+int site_exhausted(const struct site *s);
 /* Zeroed memory of the context's arena, or NULL: then return site_oom(s). */
 void *site_alloc(const struct site *s, size_t n, size_t size);
 int site_oom(const struct site *s);
@@ -62,6 +65,9 @@ int site_list(const struct site *s, const struct val *items, size_t n, struct va
 int site_map(const struct site *s, const struct val_entry *entries, size_t n, struct val *ret);
 /* Nodes of v; fails beyond HCL_VALUE_MAX and on a depth beyond HCL_DEPTH_MAX. */
 int site_weigh(const struct site *s, struct val v);
+/* The same for a value that leaves the evaluator. Its strings count as memory each time they occur,
+ * because the caller will copy or print each occurrence. */
+int site_weigh_result(const struct site *s, struct val v);
 /* val_eq() that pays for its work. */
 int site_equal(const struct site *s, struct val a, struct val b, bool *ret);
 

@@ -300,7 +300,7 @@ static int body_value(struct hcl_ctx *c, const struct hcl_body *body, unsigned d
     for (size_t i = 0; i < body->n_attrs && r == 0; i++)
         r = attr_value(c, &body->attrs[i], &e[n++], err);
     for (size_t i = 0; i < body->n_blocks && r == 0; i++) {
-        r = site_work(&s, i / 64 + 1);
+        r = site_work(&s, (i / 64 + 1) * (1 + body->blocks[i].type.n / 64));
         if (r < 0 || seen_before(body, i))
             continue;
         e[n].key = body->blocks[i].type;
@@ -317,7 +317,7 @@ int hcl_body_value(struct hcl_ctx *c, const struct hcl_body *body, struct val *r
     struct val v;
     int r = body_value(c, body, 1, &v, err);
     if (r == 0)
-        r = site_weigh(&s, v);
+        r = site_weigh_result(&s, v);
     if (r == 0)
         *ret = v;
     return r;

@@ -74,6 +74,8 @@ static int fn_compact(const struct call *c, struct val *ret)
     cleanup_with(val_list_free) val_list l = {0};
     struct val list;
     int r = fn_list(c, 0, &list);
+    if (r == 0)
+        r = fn_work(c, list.list.n);
     for (size_t i = 0; r == 0 && i < list.list.n; i++) {
         struct str s;
         if (list.list.items[i].type == VAL_NULL)
@@ -220,7 +222,7 @@ static int fn_length(const struct call *c, struct val *ret)
     else
         return fn_fail(c, 0, "the argument must be a list, a map or a string, not %s",
                        val_type_name(v));
-    return 0;
+    return fn_work(c, scalar_steps(v));
 }
 
 static int fn_lookup(const struct call *c, struct val *ret)
@@ -250,7 +252,7 @@ static int push_entry(const struct call *c, entry_list *l, struct val_entry e)
 {
     if (l->n >= HCL_VALUE_MAX)
         return fn_fail(c, FN_CALL, "this makes a map of more than %u elements", HCL_VALUE_MAX);
-    return vec_push(l, e) < 0 ? err_set(c->s.err, -ENOMEM, "out of memory") : 0;
+    return vec_push(l, e) < 0 ? err_set(c->s.err, -ENOMEM, "out of memory") : fn_work(c, 1);
 }
 
 static int fn_merge(const struct call *c, struct val *ret)

@@ -112,7 +112,14 @@ static int fn_uuidv5(const struct call *c, struct val *ret)
 /* Each step of the cost doubles the work: the budget ends before a machine is busy for long. */
 static int fn_bcrypt(const struct call *c, struct val *ret)
 {
-    enum { COST = 10, COST_MIN = 4, COST_MAX = 31, TEXT_MAX = 72, STEPS_LOG = 7 };
+    enum {
+        COST = 10,
+        COST_MIN = 4,
+        COST_MAX = 31,
+        TEXT_MAX = 72,
+        STEPS_LOG = 7,
+        SERVER_STEPS_LOG = 9
+    };
     char salt[CRYPT_GENSALT_OUTPUT_SIZE];
     struct str s;
     int64_t cost = COST;
@@ -126,7 +133,9 @@ static int fn_bcrypt(const struct call *c, struct val *ret)
     if (s.n > TEXT_MAX || memchr(s.p, 0, s.n))
         return fn_fail(c, 0, "a password has %d bytes at most, and none is zero", TEXT_MAX);
     cost = cost < COST_MIN ? COST : cost;
-    if ((r = fn_work(c, (size_t)1 << (cost + STEPS_LOG))) < 0)
+    /* The command line may spend seconds of its own time; an agent may not. */
+    int steps_log = c->s.c->allow_fs ? STEPS_LOG : SERVER_STEPS_LOG;
+    if ((r = fn_work(c, (size_t)1 << (cost + steps_log))) < 0)
         return r;
     struct crypt_data *d = calloc(1, sizeof(*d));
     const char *hash = NULL;
@@ -141,8 +150,11 @@ static int fn_bcrypt(const struct call *c, struct val *ret)
 /* PKCS #1 v1.5, as the name's other users have it. */
 static int decrypt(const struct call *c, EVP_PKEY *key, struct str secret, struct val *ret)
 {
+    size_t n = (size_t)EVP_PKEY_get_size(key), bounded = MIN(n, (size_t)UINT16_MAX);
+    int r = fn_work(c, bounded * bounded * bounded / 1024); /* The work grows with the cube. */
+    if (r < 0)
+        return r;
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new(key, NULL);
-    size_t n = (size_t)EVP_PKEY_get_size(key);
     unsigned char *plain = site_alloc(&c->s, n + 1, 1);
     bool ready = ctx && plain && EVP_PKEY_decrypt_init(ctx) > 0 &&
                  EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_PADDING) > 0;

@@ -199,8 +199,9 @@ static int add_verb(struct formatter *f, const struct verb *v, struct val value)
     char what[32];
     snprintf(what, sizeof(what), "the argument for %%%c", v->ch);
     if (strchr("xX", v->ch) && value.type == VAL_STR) {
-        add_hex(f, v, value.s);
-        return 0;
+        if ((r = fn_work(f->c, value.s.n)) == 0)
+            add_hex(f, v, value.s);
+        return r;
     }
     if (strchr("dboxXeEfgG", v->ch)) {
         r = site_number(s, value, what, &num);
@@ -238,6 +239,10 @@ static int add_sequence(struct formatter *f, struct str *s)
                        f->next + 1, f->n);
     struct val value = f->args[f->next++];
     f->used = MAX(f->used, f->next);
+    /* Numbers are printed as fractions, with up to `precision` digits. */
+    size_t steps = scalar_steps(val_is_number(value) && v.ch != 'd' ? val_num(0.5) : value);
+    if ((r = fn_work(f->c, steps + (size_t)MAX(v.precision, 0))) < 0)
+        return r;
     return v.ch == 'v' ? add_any(f, &v, value) : add_verb(f, &v, value);
 }
 
@@ -246,7 +251,7 @@ static int format_text(const struct call *c, struct str fmt, const struct val *a
 {
     cleanup_buf struct buf b = {0};
     struct formatter f = {.c = c, .args = args, .n = n, .out = &b};
-    int r = 0;
+    int r = fn_work(c, fmt.n / BUDGET_STEP_BYTES);
     while (fmt.n && r == 0) {
         if (!take(&fmt, '%')) {
             buf_addc(&b, fmt.p[0]);

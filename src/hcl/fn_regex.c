@@ -4,17 +4,19 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
+#include "base/regex_cost.h"
 #include "hcl/fn.h"
 
 enum {
     HEAP_LIMIT_KIB = 16 * 1024,
     PATTERN_MAX = 8192,
     SUBJECT_MAX = 256 * 1024,
+    COMPILE_DISCOUNT = 4, /* A step of HCL is longer than one of a filter or a constraint. */
 };
 
 struct regex {
     const struct call *c;
-    size_t step; /* charged for each item of the pattern tried */
+    struct regex_meter meter;
     int r;
     pcre2_code *code;
     pcre2_match_data *match;
@@ -32,7 +34,8 @@ static void regex_free(struct regex *x)
 static int charge_cb(pcre2_callout_block *block, void *data)
 {
     struct regex *x = data;
-    x->r = fn_work(x->c, x->step);
+    x->r = fn_work(x->c, regex_meter_steps(&x->meter, block->current_position,
+                                           block->pattern_position, block->next_item_length));
     return x->r < 0 ? PCRE2_ERROR_CALLOUT : 0;
 }
 
@@ -42,6 +45,9 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
     size_t at;
     if (pattern.n > PATTERN_MAX)
         return fn_fail(c, 1, "the pattern is longer than %d bytes", PATTERN_MAX);
+    int r = fn_work(c, regex_compile_steps(pattern) / COMPILE_DISCOUNT);
+    if (r < 0)
+        return r;
     x->code =
         pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n,
                       PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
@@ -54,6 +60,9 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
     x->limits = pcre2_match_context_create(NULL);
     if (!x->match || !x->limits)
         return err_set(c->s.err, -ENOMEM, "out of memory");
+    uint32_t backreferences = 0;
+    pcre2_pattern_info(x->code, PCRE2_INFO_BACKREFMAX, &backreferences);
+    x->meter = (struct regex_meter){.pattern = pattern, .has_backreferences = backreferences};
     pcre2_set_callout(x->limits, charge_cb, x);
     pcre2_set_heap_limit(x->limits, HEAP_LIMIT_KIB);
     return 0;
@@ -88,7 +97,7 @@ static void add_group(struct regex *x, struct str subject, struct str name, stru
 
 static void add_replacement(struct regex *x, struct str subject, struct str with, struct buf *b)
 {
-    for (size_t i = 0; i < with.n; i++) {
+    for (size_t i = 0; i < with.n && b->n <= HCL_STRING_MAX; i++) {
         if (with.p[i] != '$' || i + 1 == with.n) {
             buf_addc(b, with.p[i]);
             continue;
@@ -135,6 +144,8 @@ static int replace_all(const struct call *c, struct regex *x, struct str s, stru
         behind = !empty;
         at = empty ? to + MAX(utf8_len(s.p + to, s.n - to), 1u) : to;
         r = site_grown(&c->s, b);
+        if (r == 0)
+            r = fn_work(c, with.n / 4);
     }
     if (r == 0 && done < s.n)
         buf_add(b, s.p + done, s.n - done);
@@ -153,7 +164,7 @@ static int fn_regex_replace(const struct call *c, struct val *ret)
         r = fn_fail(c, 0, "the text is longer than %d KiB", SUBJECT_MAX / 1024);
     if (r == 0)
         r = compile(c, t[1], &x);
-    x.step = 1 + t[0].n / 8192;
+    x.meter.subject_length = t[0].n;
     if (r == 0)
         r = replace_all(c, &x, t[0], t[2], &b);
     return r < 0 ? r : site_buf(&c->s, &b, ret);

@@ -30,7 +30,7 @@ static int member_init(const struct site *s, struct val v, struct member *m)
     struct val text;
     m->v = v;
     if (v.type != VAL_LIST && v.type != VAL_MAP)
-        return site_work(s, 16);
+        return site_work(s, 16 + (v.type == VAL_STR ? scalar_steps(v) : 0));
     int r = hcl_json_write(s, v, &b);
     if (r == 0)
         r = site_buf(s, &b, &text);

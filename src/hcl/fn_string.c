@@ -151,13 +151,16 @@ static int fn_replace(const struct call *c, struct val *ret)
     struct str t[3] = {0};
     int r = fn_texts(c, t);
     for (size_t i = 0; r == 0 && i <= t[0].n;) {
-        bool hit = t[0].n - i >= t[1].n && memcmp(t[0].p + i, t[1].p, t[1].n) == 0;
-        if (hit)
-            buf_add_str(&b, t[2]);
-        size_t step = hit && t[1].n ? t[1].n : utf8_len(t[0].p + i, t[0].n - i);
-        if ((!hit || t[1].n == 0) && i < t[0].n)
-            buf_add(&b, t[0].p + i, step);
-        i += MAX(step, 1u);
+        const char *hit = t[1].n ? memmem(t[0].p + i, t[0].n - i, t[1].p, t[1].n) : t[0].p + i;
+        size_t at = hit ? (size_t)(hit - t[0].p) : t[0].n;
+        buf_add(&b, t[0].p + i, at - i);
+        if (!hit)
+            break;
+        buf_add_str(&b, t[2]);
+        size_t step = t[1].n ? t[1].n : utf8_len(hit, t[0].n - at);
+        if (!t[1].n && at < t[0].n)
+            buf_add(&b, hit, step);
+        i = at + MAX(step, 1u);
         r = site_grown(&c->s, &b);
     }
     return r < 0 ? r : site_buf(&c->s, &b, ret);
@@ -263,7 +266,8 @@ static int fn_trim(const struct call *c, struct val *ret)
     if (r < 0)
         return r;
     struct str s = t[0];
-    r = fn_work(c, s.n / 64 * (1 + t[1].n / 64));
+    if ((r = fn_work(c, s.n * (1 + t[1].n / 64) / BUDGET_STEP_BYTES)) < 0)
+        return r;
     while (s.n) {
         size_t len = utf8_len(s.p, s.n);
         if (!in_set(t[1], s.p, len))
@@ -278,7 +282,7 @@ static int fn_trim(const struct call *c, struct val *ret)
             break;
         s.n = at;
     }
-    return r < 0 ? r : site_str(&c->s, s, ret);
+    return site_str(&c->s, s, ret);
 }
 
 static int fn_trimprefix(const struct call *c, struct val *ret)

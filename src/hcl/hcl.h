@@ -14,8 +14,8 @@
  *
  * No input can crash or hang: see the limits below. Not thread-safe per context and arena. */
 #pragma once
+#include "base/budget.h"
 #include "base/buf.h"
-#include "base/err.h"
 #include "base/value.h"
 
 #define HCL_SOURCE_MAX (8u << 20)  /* bytes of one file */
@@ -23,8 +23,8 @@
 #define HCL_DEPTH_MAX 150u         /* nesting of expressions, of blocks, and of a value */
 #define HCL_STRING_MAX (4u << 20)  /* bytes of one string made while evaluating */
 #define HCL_VALUE_MAX 500000u      /* nodes of one value */
-#define HCL_MEMORY_MAX (64u << 20) /* bytes one context may take from its arena */
-#define HCL_STEPS_MAX 5000000u     /* work of one context: nodes visited, elements, 64-byte runs */
+#define HCL_MEMORY_MAX (64u << 20) /* bytes of one context: its arena and its results */
+#define HCL_STEPS_MAX 5000000u     /* work of one context, as base/budget.h counts it */
 
 struct hcl_source; /* file name + text */
 struct hcl_expr;   /* an expression, to be evaluated */
@@ -98,13 +98,14 @@ struct hcl_options {
     const char *const *env; /* "NOMAD_VAR_name=text", others are skipped; NULL-terminated or NULL */
     const struct hcl_var_file *var_files;
     size_t n_var_files;
-    const char *const *vars; /* "name=text"; NULL-terminated or NULL */
-    bool ignore_undeclared;  /* in vars and var_files (env: always ignored) */
-    bool keep_unknown;       /* every unknown name is a runtime reference */
-    bool allow_fs;           /* file(), fileset(), ...: never on a server */
-    const char *base_dir;    /* what relative paths of those mean; NULL: "." */
-    const char *other_dir;   /* where to look for what is not there; may be NULL */
-    struct buf *notes;       /* may be NULL: a line for each path found in other_dir */
+    const char *const *vars;     /* "name=text"; NULL-terminated or NULL */
+    bool ignore_undeclared;      /* in vars and var_files (env: always ignored) */
+    bool keep_unknown;           /* every unknown name is a runtime reference */
+    bool allow_fs;               /* file(), fileset(), ...: never on a server */
+    const char *base_dir;        /* what relative paths of those mean; NULL: "." */
+    const char *other_dir;       /* where to look for what is not there; may be NULL */
+    struct buf *notes;           /* may be NULL: a line for each path found in other_dir */
+    struct budget_cancel cancel; /* ends the evaluation early; may be empty */
 };
 
 /* Reads the `variable`, `variables` and `locals` blocks of a root body (others are left alone),
@@ -118,6 +119,9 @@ int hcl_check_locals(struct hcl_ctx *c, struct err *err);
 int hcl_eval(struct hcl_ctx *c, const struct hcl_attr *attr, struct val *ret, struct err *err);
 int hcl_eval_expr(struct hcl_ctx *c, const struct hcl_scope *scope, const struct hcl_expr *e,
                   struct val *ret, struct err *err);
+/* Charges work that the caller does with the results to the context's budget, and checks the memory
+ * that it has taken from the context's arena meanwhile. An error points to `range`. */
+int hcl_charge(struct hcl_ctx *c, struct hcl_range range, size_t steps, struct err *err);
 struct hcl_range hcl_expr_range(const struct hcl_expr *e);
 /* The name if the expression is one bare word (`type = string`), else an empty str. */
 struct str hcl_expr_keyword(const struct hcl_expr *e);

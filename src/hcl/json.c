@@ -244,7 +244,7 @@ static void add_text(struct buf *b, struct str s)
 
 static int write_value(const struct site *s, struct val v, unsigned depth, struct buf *b)
 {
-    int r = site_work(s, 1 + (v.type == VAL_STR ? v.s.n / 64 : 0));
+    int r = site_work(s, 1 + scalar_steps(v));
     if (r == 0)
         r = site_grown(s, b);
     if (r == 0 && depth > WALK_DEPTH_MAX)

@@ -6,6 +6,22 @@
 
 static const char *const runtime_roots[] = {"attr", "meta", "node", "env", "device", "secret"};
 
+enum { NEAR_NAME_MAX = 40 }; /* Longer names are never taken for typing errors. */
+
+static size_t scope_depth(const struct hcl_scope *sc)
+{
+    size_t depth = 0;
+    for (; sc; sc = sc->up)
+        depth++;
+    return depth;
+}
+
+/* A name is compared with that of each enclosing loop. */
+static int charge_lookup(const struct site *s, const struct hcl_scope *sc, struct str name)
+{
+    return site_work(s, (1 + scope_depth(sc)) * (1 + name.n / 8) / 8);
+}
+
 static const struct val *scope_get(const struct hcl_scope *sc, struct str name)
 {
     for (; sc; sc = sc->up)
@@ -54,7 +70,7 @@ static struct hcl_local *find_local(const struct hcl_ctx *c, struct str name)
 static bool is_near(struct str name, struct str known)
 {
     size_t limit = name.n >= 6 ? 2 : 1;
-    return name.n >= 3 && name.n <= 40 && known.n <= 40 &&
+    return name.n >= 3 && name.n <= NEAR_NAME_MAX && known.n <= NEAR_NAME_MAX &&
            edit_distance(name, known, limit) <= limit;
 }
 
@@ -119,7 +135,11 @@ static int other_name(const struct site *s, const struct hcl_scope *sc, const st
     struct site at = {s->c, root->range, s->err};
     if (is_runtime(s->c, root->name))
         return runtime_text(s, e, ret);
-    int r = root->in_text ? site_work(s, s->c->vars.map.n + s->c->n_locals) : 0;
+    size_t n = MIN(root->name.n, (size_t)NEAR_NAME_MAX), steps_per_name = 1 + n * n / 64;
+    int r =
+        root->in_text
+            ? site_work(s, (s->c->vars.map.n + s->c->n_locals + scope_depth(sc)) * steps_per_name)
+            : 0;
     if (r < 0)
         return r;
     return root->in_text && !is_misspelt(s->c, sc, root->name, e != root)
@@ -176,14 +196,16 @@ static int all_locals(const struct site *s, struct val *ret)
         if (r < 0)
             return r;
     }
-    *ret = val_map_of(e, n);
-    return 0;
+    return site_map(s, e, n, ret);
 }
 
 int expr_name(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_expr *e,
               struct val *ret, struct err *err)
 {
     struct site s = {c, e->range, err};
+    int r = charge_lookup(&s, sc, e->name);
+    if (r < 0)
+        return r;
     const struct val *bound = scope_get(sc, e->name);
     if (bound) {
         *ret = *bound;
@@ -271,12 +293,17 @@ int expr_access(struct hcl_ctx *c, const struct hcl_scope *sc, const struct hcl_
     const struct hcl_expr *base = e->access.base, *root = e->root;
     struct site s = {c, e->range, err};
     struct val b, key;
+    int r = root ? charge_lookup(&s, sc, root->name) : 0;
+    if (r == 0 && e->kind == EX_ATTR)
+        r = site_work(&s, e->access.name.n / BUDGET_STEP_BYTES);
+    if (r < 0)
+        return r;
     bool bound = root && scope_get(sc, root->name);
     if (root && !bound && !str_eqz(root->name, "var") && !str_eqz(root->name, "local"))
         return other_name(&s, sc, e, ret);
     bool of_local =
         base->kind == EX_VAR && str_eqz(base->name, "local") && !scope_get(sc, base->name);
-    int r = of_local ? 0 : expr_eval(c, sc, base, &b, err);
+    r = of_local ? 0 : expr_eval(c, sc, base, &b, err);
     if (r == 0)
         r = access_key(c, sc, e, &key, err);
     if (r < 0)

@@ -57,8 +57,8 @@ bool number_parse(struct arena *a, struct str s, struct val *ret)
 {
     enum { TEXT_MAX = 512 };
     char z[TEXT_MAX];
-    enum form form = form_of(s);
-    if (s.n >= TEXT_MAX || form == NO_NUMBER)
+    enum form form = s.n < TEXT_MAX ? form_of(s) : NO_NUMBER;
+    if (form == NO_NUMBER)
         return false;
     memcpy(z, s.p, s.n);
     z[s.n] = '\0';

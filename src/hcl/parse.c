@@ -180,6 +180,8 @@ static bool parse_labels(struct parser *p, struct hcl_block *block)
             parser_unexpected(p, t, "\"{\" or another label");
         }
         label.range = parser_range(p, t.start, p->pos);
+        if (p->r == 0 && labels.n == HCL_DEPTH_MAX)
+            (void)parser_fail(p, label.range, "a block has more than %u labels", HCL_DEPTH_MAX);
         if (p->r == 0 && vec_push(&labels, label) < 0)
             parser_fail_memory(p);
         if (p->r < 0)

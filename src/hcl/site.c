@@ -4,36 +4,42 @@
 
 #include "hcl/eval.h"
 
-/* The budget is gone, perhaps inside of a try() that keeps no message. */
-static int again(const struct site *s)
+/* The message is written each time: the first one may have been inside of a try(), which keeps
+ * none. */
+int site_exhausted(const struct site *s)
 {
-    hcl_error(s->err, s->range, "evaluating this file takes too much work or memory");
-    return s->c->exhausted;
+    struct err why;
+    if (s->c->exhausted == -ENOMEM)
+        return err_set(s->err, -ENOMEM, "out of memory");
+    budget_error(&s->c->budget, &why, -EINVAL);
+    return s->c->exhausted = site_fail(s, "%s", why.text);
 }
 
 int site_work(const struct site *s, size_t n)
 {
-    struct hcl_ctx *c = s->c;
-    if (c->exhausted)
-        return again(s);
-    if (n > HCL_STEPS_MAX - c->steps)
-        return c->exhausted = site_fail(s, "evaluating this file takes too many steps");
-    c->steps += (unsigned)n;
-    return 0;
+    return s->c->exhausted || !budget_step(&s->c->budget, n) ? site_exhausted(s) : 0;
+}
+
+size_t scalar_steps(struct val v)
+{
+    enum { FRACTION_STEPS = 32 }; /* The shortest digits are found by trial. */
+    return v.type == VAL_STR ? v.s.n / BUDGET_STEP_BYTES : v.type == VAL_NUM ? FRACTION_STEPS : 0;
+}
+
+int hcl_charge(struct hcl_ctx *c, struct hcl_range range, size_t steps, struct err *err)
+{
+    struct site s = {c, range, err};
+    return budget_fits(&c->budget, 0) ? site_work(&s, steps) : site_exhausted(&s);
 }
 
 void *site_alloc(const struct site *s, size_t n, size_t size)
 {
     struct hcl_ctx *c = s->c;
     size_t bytes;
-    if (c->exhausted) {
-        again(s);
-        return NULL;
-    }
-    if (__builtin_mul_overflow(n, size, &bytes) || bytes > HCL_MEMORY_MAX ||
-        arena_bytes(c->a) - c->arena_base + bytes > HCL_MEMORY_MAX) {
-        c->exhausted = site_fail(s, "evaluating this file takes more than %u MiB of memory",
-                                 HCL_MEMORY_MAX >> 20);
+    if (__builtin_mul_overflow(n, size, &bytes))
+        bytes = SIZE_MAX;
+    if (c->exhausted || !budget_fits(&c->budget, bytes)) {
+        site_exhausted(s);
         return NULL;
     }
     void *p = arena_alloc(c->a, bytes);
@@ -97,7 +103,10 @@ int site_list(const struct site *s, const struct val *items, size_t n, struct va
 
 int site_map(const struct site *s, const struct val_entry *entries, size_t n, struct val *ret)
 {
-    int r = site_work(s, 4 * n + 1);
+    size_t key_bytes = 0;
+    for (size_t i = 0; i < n; i++)
+        key_bytes += entries[i].key.n;
+    int r = site_work(s, 4 * n + 1 + key_bytes / BUDGET_STEP_BYTES);
     if (r < 0)
         return r;
     if (n > HCL_VALUE_MAX)
@@ -111,26 +120,39 @@ int site_map(const struct site *s, const struct val_entry *entries, size_t n, st
     return 0;
 }
 
-static int weigh(const struct site *s, struct val v, unsigned depth, size_t *count)
+struct weight {
+    size_t nodes, text_bytes;
+};
+
+static int weigh(const struct site *s, struct val v, unsigned depth, struct weight *w)
 {
-    int r = site_work(s, 1);
+    int r = site_work(s, 1 + (v.type == VAL_NUM ? scalar_steps(v) : 0));
     if (r < 0)
         return r;
     if (depth > HCL_DEPTH_MAX)
         return site_fail(s, "this value is nested more than %u levels deep", HCL_DEPTH_MAX);
-    if (++*count > HCL_VALUE_MAX)
+    if (++w->nodes > HCL_VALUE_MAX)
         return site_fail(s, "this value has more than %u elements", HCL_VALUE_MAX);
+    w->text_bytes += v.type == VAL_STR ? v.s.n : 0;
     for (size_t i = 0; v.type == VAL_LIST && i < v.list.n && r == 0; i++)
-        r = weigh(s, v.list.items[i], depth + 1, count);
-    for (size_t i = 0; v.type == VAL_MAP && i < v.map.n && r == 0; i++)
-        r = weigh(s, v.map.entries[i].value, depth + 1, count);
+        r = weigh(s, v.list.items[i], depth + 1, w);
+    for (size_t i = 0; v.type == VAL_MAP && i < v.map.n && r == 0; i++) {
+        w->text_bytes += v.map.entries[i].key.n;
+        r = weigh(s, v.map.entries[i].value, depth + 1, w);
+    }
     return r;
 }
 
 int site_weigh(const struct site *s, struct val v)
 {
-    size_t count = 0;
-    return weigh(s, v, 1, &count);
+    return weigh(s, v, 1, &(struct weight){0});
+}
+
+int site_weigh_result(const struct site *s, struct val v)
+{
+    struct weight w = {0};
+    int r = weigh(s, v, 1, &w);
+    return r == 0 && !budget_hold(&s->c->budget, w.text_bytes) ? site_exhausted(s) : r;
 }
 
 static int equal(const struct site *s, struct val a, struct val b, unsigned depth, bool *ret)
@@ -149,7 +171,8 @@ static int equal(const struct site *s, struct val a, struct val b, unsigned dept
         *ret = a.map.n == b.map.n;
         for (size_t i = 0; *ret && i < a.map.n && r == 0; i++) {
             *ret = str_eq(a.map.entries[i].key, b.map.entries[i].key);
-            if (*ret)
+            r = site_work(s, a.map.entries[i].key.n / 64);
+            if (r == 0 && *ret)
                 r = equal(s, a.map.entries[i].value, b.map.entries[i].value, depth + 1, ret);
         }
     } else {
@@ -175,6 +198,9 @@ static int type_error(const struct site *s, struct val v, const char *what, cons
 
 int site_text(const struct site *s, struct val v, const char *what, struct str *ret)
 {
+    int r = site_work(s, scalar_steps(v));
+    if (r < 0)
+        return r;
     if (v.type == VAL_STR) {
         *ret = v.s;
         return 0;
@@ -188,7 +214,7 @@ int site_text(const struct site *s, struct val v, const char *what, struct str *
     cleanup_buf struct buf b = {0};
     struct val text;
     number_add(&b, v);
-    int r = site_buf(s, &b, &text);
+    r = site_buf(s, &b, &text);
     if (r == 0)
         *ret = text.s;
     return r;

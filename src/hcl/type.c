@@ -317,7 +317,7 @@ static int convert_object(const struct place *at, const struct hcl_type *t, stru
 
 static int convert(const struct place *at, const struct hcl_type *t, struct val v, struct val *ret)
 {
-    int r = site_work(at->s, 1);
+    int r = site_work(at->s, 1 + at->key.n / BUDGET_STEP_BYTES);
     if (r < 0)
         return r;
     if (at->depth > WALK_DEPTH_MAX)

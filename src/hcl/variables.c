@@ -421,12 +421,15 @@ int hcl_load_variables(struct arena *a, const struct hcl_body *root, const struc
                        struct hcl_ctx **ret, struct err *err)
 {
     static const struct hcl_options none;
+    static const struct budget_limits limits = {"evaluating this file", EVAL_DEPTH_MAX,
+                                                HCL_STEPS_MAX, HCL_MEMORY_MAX};
     struct hcl_ctx *c = arena_new_of(a, struct hcl_ctx);
     if (!c)
         return err_set(err, -ENOMEM, "out of memory");
     opts = opts ? opts : &none;
     c->a = a;
-    c->arena_base = arena_bytes(a);
+    c->budget = budget_make(limits, a);
+    c->budget.cancel = opts->cancel;
     c->vars.type = VAL_MAP;
     c->allow_fs = opts->allow_fs;
     c->keep_unknown = opts->keep_unknown;

@@ -62,7 +62,7 @@ static int write_list(const struct site *s, struct val v, unsigned depth, bool i
 static int write_value(const struct site *s, struct val v, unsigned depth, bool in_list,
                        struct buf *b)
 {
-    int r = site_work(s, 1 + (v.type == VAL_STR ? v.s.n / 64 : depth / 16));
+    int r = site_work(s, 1 + scalar_steps(v) + depth / 16);
     if (r == 0)
         r = site_grown(s, b);
     if (r == 0 && depth > WALK_DEPTH_MAX)

@@ -174,7 +174,7 @@ typedef VEC(struct val_entry) entries;
 static int merge(struct reader_yaml *y, yaml_mark_t at, struct val from, entries *to)
 {
     if (from.type == VAL_LIST) {
-        int r = 0;
+        int r = site_work(y->s, from.list.n);
         for (size_t i = 0; r == 0 && i < from.list.n; i++)
             r = merge(y, at, from.list.items[i], to);
         return r;
@@ -305,14 +305,27 @@ static int read_document(struct reader_yaml *y, struct val *ret)
     return r;
 }
 
+/* libyaml compares each %TAG directive with the others, and each tag with every directive. */
+static int charge_directives(const struct site *s, struct str text)
+{
+    size_t count = 0;
+    for (const char *p = text.p, *end = p + text.n; (p = memmem(p, (size_t)(end - p), "%TAG", 4));
+         p++)
+        count++;
+    return site_work(s, count * (text.n / BUDGET_STEP_BYTES));
+}
+
 int hcl_yaml_read(const struct site *s, struct str text, struct val *ret)
 {
     struct reader_yaml y = {.s = s};
+    int r = charge_directives(s, text);
+    if (r < 0)
+        return r;
     if (!yaml_parser_initialize(&y.parser))
         return site_oom(s);
     yaml_parser_set_encoding(&y.parser, YAML_UTF8_ENCODING);
     yaml_parser_set_input_string(&y.parser, (const unsigned char *)text.p, text.n);
-    int r = read_document(&y, ret);
+    r = read_document(&y, ret);
     yaml_parser_delete(&y.parser);
     vec_free(&y.anchors);
     return r;

@@ -131,7 +131,7 @@ static void depth_of_values_and_of_locals_is_limited(void **state)
     assert_non_null(strstr(deep.err.text, "levels deep"));
     cleanup_run struct run chain = run_attr_x(c.p, NULL);
     assert_int_equal(chain.r, -EINVAL);
-    assert_non_null(strstr(chain.err.text, "too many levels"));
+    assert_non_null(strstr(chain.err.text, "nested too deeply (the limit is 1000 levels)"));
 }
 
 static void a_great_but_honest_file_is_read(void **state)
@@ -146,6 +146,60 @@ static void a_great_but_honest_file_is_read(void **state)
     assert_int_equal(run.r, 0);
 }
 
+/* Each call reads all of a long argument and returns little. */
+static void functions_pay_for_the_size_of_their_arguments(void **state)
+{
+    static const char *const calls[] = {
+        "strlen(local.text)",
+        "length(local.text)",
+        "lookup({}, local.text, 1)",
+        "format(\"%.0s\", local.text)",
+        "compact(local.nulls)",
+        "regex_replace(\"a\", \"(?i)a-€\", \"\")",
+        "regex_replace(local.text, \"a*[bc]\", \"\")",
+        "trim(local.text, local.text)",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
+        cleanup_buf struct buf b = {0};
+        buf_addz(&b, "locals {\n text = \"");
+        repeat(&b, "aaaaaaaaaa", 20000);
+        buf_addz(&b,
+                 "\"\n nulls = flatten([for i in range(10) : [for k in range(1000) : null]])\n");
+        buf_printf(&b, "}\nx = length([for i in range(1000) : %s])\n", calls[i]);
+        cleanup_run struct run run = run_attr_x(b.p, NULL);
+        check_run(&run, &(struct hcl_case){calls[i], "!too many steps (the limit is 5000000)"});
+    }
+}
+
+static void labels_tag_directives_and_an_agents_bcrypt_are_limited(void **state)
+{
+    cleanup_buf struct buf labels = {0}, tags = {0};
+    repeat(&labels, "a ", 200);
+    buf_addz(&labels, "{}\n");
+    cleanup_run struct run block = run_load(labels.p, NULL);
+    assert_non_null(strstr(block.err.text, "more than 150 labels"));
+    buf_addz(&tags, "x = yamldecode(<<EOT\n");
+    for (int i = 0; i < 5000; i++)
+        buf_printf(&tags, "%%TAG !t%d! x\n", i);
+    buf_addz(&tags, "--- 1\nEOT\n)\n");
+    cleanup_run struct run yaml = run_attr_x(tags.p, NULL);
+    check_run(&yaml, &(struct hcl_case){"%TAG", "!too many steps"});
+    cleanup_run struct run hash = run_attr_x("x = bcrypt(\"a\", 14)\n", NULL);
+    check_run(&hash, &(struct hcl_case){"bcrypt", "!too many steps"});
+}
+
+static bool cancelled_cb(void *ctx)
+{
+    return true;
+}
+
+static void an_evaluation_stops_when_it_is_cancelled(void **state)
+{
+    static const char text[] = "x = length([for a in range(1000) : range(100)])\n";
+    cleanup_run struct run run = run_attr_x(text, &(struct hcl_options){.cancel = {cancelled_cb}});
+    check_run(&run, &(struct hcl_case){text, "!the caller has gone"});
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -156,6 +210,9 @@ int main(void)
         cmocka_unit_test(values_that_share_their_parts_are_weighed),
         cmocka_unit_test(depth_of_values_and_of_locals_is_limited),
         cmocka_unit_test(a_great_but_honest_file_is_read),
+        cmocka_unit_test(functions_pay_for_the_size_of_their_arguments),
+        cmocka_unit_test(labels_tag_directives_and_an_agents_bcrypt_are_limited),
+        cmocka_unit_test(an_evaluation_stops_when_it_is_cancelled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
