@@ -48,15 +48,14 @@ static int invoke_logic(struct run *r, struct any dot, const struct invocation *
     return 0;
 }
 
-static int finish(struct run *r, const struct invocation *i, int q)
+static int finish(struct run *r, const struct invocation *i, const struct call *c, int q)
 {
     if (q >= 0)
         return 0;
     if (q == -ENOMEM)
         return err_set(r->err, q, "template: out of memory");
     struct err inner = *r->err;
-    if (r->world)
-        redact_answers(r->world, &inner);
+    redact_error(r, c->args, c->n, &inner);
     return run_fail(r, i->at, "error calling %s: %s", i->function->name, inner.text);
 }
 
@@ -66,7 +65,7 @@ static int run_function(struct run *r, const struct invocation *i, const struct 
     struct call c = {r->arena, i->function->name, args, n, r};
     *ret = any_nil();
     *r->err->text = '\0';
-    return finish(r, i, i->function->run(&c, ret));
+    return finish(r, i, &c, i->function->run(&c, ret));
 }
 
 int call_invoke(struct run *r, struct any dot, const struct invocation *i, struct any *ret)

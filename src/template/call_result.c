@@ -47,7 +47,5 @@ int call_room(const struct call *c, size_t size, size_t n)
 int call_steps(const struct call *c, size_t n)
 {
     struct run *r = c->run;
-    if (n > r->steps_max || (r->steps += n) > r->steps_max)
-        return call_fail(c, "it takes more than %zu steps", r->steps_max);
-    return 0;
+    return budget_step(&r->budget, n) ? 0 : budget_error(&r->budget, r->err, -EINVAL);
 }

@@ -7,6 +7,9 @@
 #include "template/literal.h"
 #include "template/parser.h"
 
+/* The lexer compares the right delimiter with the text at every token. */
+enum { DELIMITER_BYTES_MAX = 256 };
+
 /* What ended a list of nodes. */
 enum ending { ENDING_TEXT, ENDING_END, ENDING_ELSE };
 
@@ -25,7 +28,7 @@ static int expect_end(struct parser *p, const char *where)
     return t.kind == TOKEN_END ? 0 : parse_unexpected(p, t, where);
 }
 
-/* Blanks only: another definition of the name may take its place. */
+/* Blanks only. */
 static bool is_empty(const struct node *n)
 {
     for (; n; n = n->next)
@@ -39,16 +42,30 @@ static bool is_empty(const struct node *n)
 
 static int add_definition(struct parser *p, struct definition *d, const char *at)
 {
-    struct definition **old = &p->t->first->next;
-    while (*old && !str_eq((*old)->name, d->name))
-        old = &(*old)->next;
-    if (*old && is_empty(d->body))
+    const struct definition *old = map_get(&p->definitions, d->name);
+    d->blank = is_empty(d->body);
+    if (old && d->blank)
         return 0;
-    if (*old && !is_empty((*old)->body))
+    if (old && !old->blank)
         return parse_fail(p, at, "multiple definition of template \"" STR_FMT "\"",
                           STR_ARG(d->name));
-    d->next = *old ? (*old)->next : NULL;
-    *old = d;
+    return map_put(&p->definitions, d->name, d, NULL);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return str_cmp((*(struct definition *const *)a)->name, (*(struct definition *const *)b)->name);
+}
+
+static int sort_definitions(struct parser *p)
+{
+    struct template *t = p->t;
+    const struct map_slot *slot;
+    if (!(t->named = arena_array(p->arena, struct definition *, p->definitions.n)))
+        return -ENOMEM;
+    for (size_t i = 0; (slot = map_next(&p->definitions, &i));)
+        t->named[t->n_named++] = slot->value;
+    qsort(t->named, t->n_named, sizeof(*t->named), by_name);
     return 0;
 }
 
@@ -62,16 +79,20 @@ static int definition(struct parser *p, struct str name, const char *at)
     size_t slot;
     if (!d)
         return -ENOMEM;
+    int r = parse_enter(p, at);
+    if (r < 0)
+        return r;
     d->name = name;
     p->base = p->n_vars;
     p->loops = 0;
-    int r = parse_push(p, str_of("$"), &slot);
+    r = parse_push(p, str_of("$"), &slot);
     r = r < 0 ? r : list(p, &d->body, &ending, &end);
     if (r == 0 && ending != ENDING_END)
         r = parse_fail(p, end.p,
                        ending == ENDING_ELSE ? "unexpected {{else}} in define clause"
                                              : "{{end}} is missing");
-    p->n_vars = outer.n_vars;
+    budget_leave(&p->budget);
+    parse_pop(p, outer.n_vars);
     p->base = outer.base;
     p->loops = outer.loops;
     p->definition = outer.definition;
@@ -156,7 +177,7 @@ static int control_within(struct parser *p, struct node *n, const char *name)
     p->loops -= n->kind == NODE_RANGE;
     if (r < 0 || ending == ENDING_END)
         return r;
-    p->n_vars = inner;
+    parse_pop(p, inner);
     if (ending == ENDING_TEXT)
         return parse_fail(p, at.p, "unexpected end of the text: {{end}} is missing for {{%s}}",
                           name);
@@ -166,12 +187,12 @@ static int control_within(struct parser *p, struct node *n, const char *name)
 static int control(struct parser *p, struct node *n, const char *name)
 {
     size_t outer = p->n_vars;
-    if (p->depth == NESTED_MAX)
-        return parse_fail(p, n->at.p, "nested too deeply");
-    p->depth++;
-    int r = control_within(p, n, name);
-    p->depth--;
-    p->n_vars = outer;
+    int r = parse_enter(p, n->at.p);
+    if (r < 0)
+        return r;
+    r = control_within(p, n, name);
+    budget_leave(&p->budget);
+    parse_pop(p, outer);
     return r;
 }
 
@@ -234,7 +255,7 @@ static int special(struct parser *p, enum ending *ret)
         *ret = ENDING_ELSE;
         return 0;
     }
-    if (str_eqz(t.s, "define") && !p->depth && p->definition == p->t->first) {
+    if (str_eqz(t.s, "define") && !p->budget.depth) {
         token_next(&p->l);
         return define(p, t.s.p);
     }
@@ -246,7 +267,7 @@ static int add_node(struct parser *p, struct node ***tail, struct node **ret)
     struct node *n = *ret = **tail = arena_new_of(p->arena, struct node);
     if (n)
         *tail = &n->next;
-    return n ? 0 : -ENOMEM;
+    return n ? parse_check_memory(p) : -ENOMEM;
 }
 
 static int list(struct parser *p, struct node **ret, enum ending *ret_ending, struct place *ret_at)
@@ -288,6 +309,7 @@ static int whole(struct parser *p)
     r = r < 0 ? r : list(p, &p->definition->body, &ending, &at);
     if (r == 0 && ending != ENDING_TEXT)
         return parse_fail(p, at.p, "unexpected {{%s}}", ending == ENDING_END ? "end" : "else");
+    r = r < 0 ? r : sort_definitions(p);
     for (struct template_use *use = p->uses; r == 0 && use; use = use->next)
         use->node->definition = definition_named(p->t, use->node->text);
     return r;
@@ -301,7 +323,13 @@ static struct str delimiter(const char *z, const char *usual)
 int template_parse_as(struct arena *a, struct str text, const struct template_options *o,
                       struct template **ret, struct err *err)
 {
-    struct parser p = {.arena = a, .options = o, .err = err};
+    if (strlen(nonull(o->left)) > DELIMITER_BYTES_MAX ||
+        strlen(nonull(o->right)) > DELIMITER_BYTES_MAX)
+        return err_set(err, -EINVAL, "template: a delimiter is too long (the limit is %d bytes)",
+                       DELIMITER_BYTES_MAX);
+    struct budget_limits limits = budget_for_decoding("the text", text.n);
+    limits.depth = NESTED_MAX;
+    struct parser p = {.arena = a, .options = o, .err = err, .budget = budget_make(limits, a)};
     struct template *t = *ret = p.t = arena_new_of(a, struct template);
     const char *copy = arena_strndup(a, nonull(text.p), text.n);
     if (!t || !copy)
@@ -313,6 +341,8 @@ int template_parse_as(struct arena *a, struct str text, const struct template_op
     p.l.left = delimiter(o->left, "{{");
     p.l.right = delimiter(o->right, "}}");
     int r = whole(&p);
+    map_free(&p.innermost);
+    map_free(&p.definitions);
     return r == -ENOMEM ? err_set(err, r, "template: out of memory") : r;
 }
 

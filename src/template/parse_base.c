@@ -30,14 +30,45 @@ int parse_push(struct parser *p, struct str name, size_t *ret_slot)
 {
     if (p->n_vars == p->cap_vars) {
         size_t cap = MAX(p->cap_vars * 2, (size_t)8), size = sizeof(*p->vars);
-        struct str *more = arena_extend(p->arena, p->vars, p->cap_vars * size, cap * size);
+        struct variable_name *more =
+            arena_extend(p->arena, p->vars, p->cap_vars * size, cap * size);
         if (!more)
             return -ENOMEM;
         p->vars = more;
         p->cap_vars = cap;
     }
     *ret_slot = p->n_vars - p->base;
-    p->vars[p->n_vars++] = name;
+    void *hidden = NULL;
+    if (map_put(&p->innermost, name, (void *)(p->n_vars + 1), &hidden) < 0)
+        return -ENOMEM;
+    p->vars[p->n_vars++] = (struct variable_name){name, (size_t)hidden};
     p->definition->n_slots = MAX(p->definition->n_slots, p->n_vars - p->base);
     return 0;
+}
+
+void parse_pop(struct parser *p, size_t n)
+{
+    while (p->n_vars > n) {
+        const struct variable_name *v = &p->vars[--p->n_vars];
+        /* If memory is short the outer variable is reported as undefined. */
+        if (!v->hides || map_put(&p->innermost, v->name, (void *)v->hides, NULL) < 0)
+            map_del(&p->innermost, v->name);
+    }
+}
+
+static int over_budget(struct parser *p, const char *at)
+{
+    struct err why;
+    budget_error(&p->budget, &why, -EINVAL);
+    return parse_fail(p, at, "%s", why.text);
+}
+
+int parse_enter(struct parser *p, const char *at)
+{
+    return budget_enter(&p->budget) ? 0 : over_budget(p, at);
+}
+
+int parse_check_memory(struct parser *p)
+{
+    return budget_fits(&p->budget, 0) ? 0 : over_budget(p, p->l.p);
 }

@@ -30,11 +30,11 @@ static struct place place_from(const struct parser *p, const char *from)
 
 static int find_variable(struct parser *p, struct str name, size_t *ret_slot)
 {
-    for (size_t i = p->n_vars; i > p->base; i--)
-        if (str_eq(p->vars[i - 1], name)) {
-            *ret_slot = i - 1 - p->base;
-            return 0;
-        }
+    size_t end = (size_t)map_get(&p->innermost, name);
+    if (end > p->base) {
+        *ret_slot = end - 1 - p->base;
+        return 0;
+    }
     return parse_fail(p, name.p, "undefined variable \"" STR_FMT "\"", STR_ARG(name));
 }
 
@@ -95,6 +95,8 @@ static int fields(struct parser *p, struct expr *e)
             return -ENOMEM;
         if (e->kind < EXPR_DOT)
             return parse_fail(p, t.s.p, "unexpected . after term");
+        if (parse_check_memory(p) < 0)
+            return -EINVAL;
         take(p);
         e->path = path;
         e->path[e->n_path++] = any_str(str_n(t.s.p + 1, t.s.n - 1));
@@ -165,11 +167,11 @@ static int text(struct parser *p, struct token t, struct expr *e)
 static int group(struct parser *p, struct token t, struct expr *e)
 {
     e->kind = EXPR_PIPE;
-    if (p->depth == NESTED_MAX)
-        return parse_fail(p, t.s.p, "nested too deeply");
-    p->depth++;
-    int r = parse_pipe(p, "parenthesized pipeline", TOKEN_CLOSE, &e->pipe);
-    p->depth--;
+    int r = parse_enter(p, t.s.p);
+    if (r < 0)
+        return r;
+    r = parse_pipe(p, "parenthesized pipeline", TOKEN_CLOSE, &e->pipe);
+    budget_leave(&p->budget);
     return r;
 }
 
@@ -208,7 +210,8 @@ static int operand(struct parser *p, struct token t, struct expr **ret)
     struct expr *e = *ret = arena_new_of(p->arena, struct expr);
     if (!e)
         return -ENOMEM;
-    int r = term(p, t, e);
+    int r = parse_check_memory(p);
+    r = r < 0 ? r : term(p, t, e);
     if (r == 0 && t.kind == TOKEN_DOT && token_peek(&p->l).kind == TOKEN_FIELD &&
         !token_peek(&p->l).apart)
         return parse_fail(p, t.s.p, "unexpected . after term \".\"");

@@ -2,6 +2,7 @@
 /* Errors without secrets. */
 #include <errno.h>
 
+#include "template/format.h"
 #include "template/run.h"
 
 static void redact(struct err *err, struct str secret)
@@ -31,7 +32,7 @@ static void redact_value(struct err *err, struct val v)
         redact_value(err, v.map.entries[i].value);
 }
 
-void redact_answers(const struct template_world *w, struct err *err)
+static void redact_answers(const struct template_world *w, struct err *err)
 {
     for (size_t i = 0; w->answers.type == VAL_MAP && i < w->answers.map.n; i++) {
         const struct val_entry *e = &w->answers.map.entries[i];
@@ -42,4 +43,54 @@ void redact_answers(const struct template_world *w, struct err *err)
         else if (str_has_prefix(e->key, "secret ") || str_has_prefix(e->key, "pkiCert "))
             redact_value(err, data ? *data : e->value);
     }
+}
+
+void note_answer_read(struct run *r, const char *function)
+{
+    r->read_secret |= streq(function, "nomadVar") || streq(function, "secret") ||
+                      streq(function, "pkiCert") || streq(function, "file");
+}
+
+/* Any variable that a job sets may hold a ${secret.…} or a line of another template. */
+void note_variable_read(struct run *r, const char *name)
+{
+    static const char *const public_prefixes[] = {"NOMAD_", "attr.", "meta.", "node."};
+    bool is_public = false;
+    for (size_t i = 0; i < ARRAY_LEN(public_prefixes); i++)
+        is_public |= has_prefix(name, public_prefixes[i]);
+    r->read_secret |= !is_public || has_prefix(name, "NOMAD_TOKEN");
+}
+
+bool may_hold_secret(const struct run *r, struct str text)
+{
+    return r->read_secret && text.n && !memmem(r->t->text, strlen(r->t->text), text.p, text.n);
+}
+
+/* Functions show an argument as it is or quoted, and a long one only in part. */
+static void redact_argument(const struct run *r, struct any v, struct err *err)
+{
+    enum { PART_BYTES = 16 };
+    cleanup_buf struct buf text = {0}, quoted = {0};
+    if (!any_is_text(v) && !(v.type && v.type->text))
+        return;
+    any_print(&text, v);
+    if (!text.failed && !may_hold_secret(r, buf_str(&text)))
+        return;
+    quote_add(&quoted, buf_str(&text), '"', false);
+    redact(err, buf_str(&quoted));
+    redact(err, buf_str(&text));
+    char *part = NULL;
+    if (text.n > PART_BYTES && !(part = memmem(err->text, strlen(err->text), text.p, PART_BYTES)))
+        part = quoted.failed ? NULL : memmem(err->text, strlen(err->text), quoted.p, PART_BYTES);
+    if (part || text.failed || quoted.failed)
+        err_set(err, -EINVAL, "[redacted]");
+}
+
+void redact_error(const struct run *r, const struct any *args, size_t n, struct err *err)
+{
+    if (!r->world || r->key_refused || r->budget.state != BUDGET_OK)
+        return;
+    redact_answers(r->world, err);
+    for (size_t i = 0; r->read_secret && i < n; i++)
+        redact_argument(r, args[i], err);
 }

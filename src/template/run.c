@@ -172,7 +172,9 @@ static int run_all(struct run *r, struct any data)
 {
     struct err own = {{0}};
     r->err = r->err ? r->err : &own;
-    r->steps_max = r->world && r->world->steps ? r->world->steps : STEPS_MAX;
+    size_t steps = r->world && r->world->steps ? r->world->steps : STEPS_MAX;
+    r->budget = budget_make(
+        (struct budget_limits){"the template", RUN_DEPTH_MAX, steps, MEMORY_MAX}, r->arena);
     *r->err->text = '\0';
     int q = run_definition(r, r->t->first, data);
     if (q == 0 && r->out->failed)
@@ -191,6 +193,21 @@ int template_render(struct arena *a, const struct template *t, struct val data, 
     return run_all(&r, dot);
 }
 
+static size_t count_answers(const struct template_world *w)
+{
+    return w->answers.type == VAL_MAP ? w->answers.map.n : 0;
+}
+
+static int report_used_keys(const struct run *r)
+{
+    const struct template_world *w = r->world;
+    for (size_t i = 0; w->report && i < count_answers(w); i++)
+        if (r->answer_used[i] &&
+            strs_add(r->keys, &w->report->used, w->answers.map.entries[i].key.p) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
 int template_fill(struct arena *a, const struct template *t, const struct template_world *w,
                   struct buf *out, struct strs *missing, struct err *err)
 {
@@ -199,9 +216,14 @@ int template_fill(struct arena *a, const struct template *t, const struct templa
     r.missing = missing;
     r.missing_key = w->error_on_missing_key ? MISSING_IS_ERROR : MISSING_IS_ZERO;
     *missing = (struct strs){0};
-    if (!own)
+    if (!own || (w->report && !(r.answer_used = arena_array(own, bool, count_answers(w)))))
         return err_set(err, -ENOMEM, "template: out of memory");
     int q = run_all(&r, any_nil());
+    map_free(&r.missing_set);
+    if (report_used_keys(&r) < 0)
+        return err_set(err, -ENOMEM, "template: out of memory");
+    if (r.key_refused)
+        *missing = (struct strs){0};
     /* What goes wrong for want of an answer is no mistake yet. */
     return missing->n && q != -ENOMEM ? 1 : q;
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* One rendering; private to src/template. */
 #pragma once
+#include "base/budget.h"
+#include "base/hash.h"
 #include "template/tree.h"
 
 enum {
@@ -31,12 +33,15 @@ struct run {
     const struct definition *definition;
     struct any *frame; /* variables of `definition` */
     struct stack_part *stack;
-    size_t steps, steps_max;
-    int depth;
+    struct budget budget;
     enum missing_key missing_key;
     const struct template_world *world; /* NULL: data of the command line */
     struct arena *keys;                 /* of `missing` */
     struct strs *missing;
+    struct map missing_set;
+    bool key_refused;  /* A key exceeds a limit, which no answer will change. */
+    bool *answer_used; /* One for each of the world's answers; NULL without a report. */
+    bool read_secret;  /* From now on any computed value may hold a secret. */
     struct any scratch;
 };
 
@@ -47,7 +52,7 @@ int run_step(struct run *r, struct place at);
 int run_enter(struct run *r, struct place at); /* then run_leave() */
 static inline void run_leave(struct run *r)
 {
-    r->depth--;
+    budget_leave(&r->budget);
 }
 /* Room for n values, which are nil. NULL: memory is short. */
 struct any *run_push(struct run *r, size_t n);
@@ -77,5 +82,12 @@ int check_type(struct run *r, struct place at, char type, struct any *v);
 /* What a nil inside of an "anything" is: it has no fields. */
 extern const struct any_type any_type_interface;
 
-/* redact.c. Takes values of secrets out of a text. */
-void redact_answers(const struct template_world *w, struct err *err);
+/* redact.c. Takes the values of secrets, and the arguments that may hold one, out of the error of a
+ * function. */
+void redact_error(const struct run *r, const struct any *args, size_t n, struct err *err);
+/* Returns whether the text may hold a secret: the rendering has read one, and the text is not
+ * written out in the template. */
+bool may_hold_secret(const struct run *r, struct str text);
+/* Notes that the rendering has read the answer of a function, or an environment variable. */
+void note_answer_read(struct run *r, const char *function);
+void note_variable_read(struct run *r, const char *name);

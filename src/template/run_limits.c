@@ -25,24 +25,25 @@ int run_fail(struct run *r, struct place at, const char *fmt, ...)
                    (size_t)shown < at.n ? "…" : "", text);
 }
 
+static int over_budget(struct run *r, struct place at)
+{
+    struct err why;
+    budget_error(&r->budget, &why, -EINVAL);
+    return run_fail(r, at, "%s", why.text);
+}
+
 int run_step(struct run *r, struct place at)
 {
-    if (++r->steps > r->steps_max)
-        return run_fail(r, at, "the template has no end: it took more than %zu steps",
-                        r->steps_max);
+    if (!budget_step(&r->budget, 1) || !budget_fits(&r->budget, 0))
+        return over_budget(r, at);
     if (r->out->n > OUTPUT_MAX)
         return run_fail(r, at, "the output is larger than %d MiB", OUTPUT_MAX >> 20);
-    if (arena_used(r->arena) > MEMORY_MAX)
-        return run_fail(r, at, "the values are larger than %d MiB", MEMORY_MAX >> 20);
     return 0;
 }
 
 int run_enter(struct run *r, struct place at)
 {
-    if (r->depth == RUN_DEPTH_MAX)
-        return run_fail(r, at, "exceeded maximum template depth (%d)", RUN_DEPTH_MAX);
-    r->depth++;
-    return 0;
+    return budget_enter(&r->budget) ? 0 : over_budget(r, at);
 }
 
 struct any *run_push(struct run *r, size_t n)

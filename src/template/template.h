@@ -37,13 +37,25 @@ struct template_options {
     size_t line, column;       /* where the text begins in its file, for errors; 0: 1 */
 };
 
+/* The keys that the templates of one task may read, and the length of each. */
+enum { TEMPLATE_KEYS_MAX = 2000, TEMPLATE_KEY_BYTES_MAX = 16 << 10 };
+
+/* Details of one template_fill(). It starts empty and lives in that function's arena. */
+struct template_report {
+    struct strs used; /* The keys of the answers that were read, borrowed from `answers`. */
+    /* The missing keys that were computed after a secret was read, in the order of `missing`. They
+     * may hold the secret and must not be shown. */
+    struct strs secret_keys;
+};
+
 struct template_world {
     struct val env;     /* map of texts */
     struct val answers; /* map: key to what its source said, as JSON has it; null: there is none */
     nsec_t now;
     const char *zone; /* "Local": the process's own; NULL: UTC */
     bool error_on_missing_key;
-    size_t steps; /* at most; 0: more than a template that ends ever takes */
+    size_t steps;                   /* at most; 0: more than a template that ends ever takes */
+    struct template_report *report; /* may be NULL */
 };
 
 /* Lives in `a`. -EINVAL with line and column. -ENOMEM. */

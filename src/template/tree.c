@@ -13,8 +13,17 @@ void place_find(const struct template *t, const char *p, size_t *ret_line, size_
 
 const struct definition *definition_named(const struct template *t, struct str name)
 {
-    const struct definition *d = t->first;
-    while (d && !str_eq(d->name, name))
-        d = d->next;
-    return d;
+    if (!name.n)
+        return t->first;
+    for (size_t low = 0, high = t->n_named; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        int order = str_cmp(t->named[middle]->name, name);
+        if (order == 0)
+            return t->named[middle];
+        if (order < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return NULL;
 }

@@ -85,10 +85,10 @@ struct node {
 
 /* What `define` and `block` make; the first is the whole text, and has no name. */
 struct definition {
-    struct definition *next;
     struct str name;
     struct node *body;
     size_t n_slots;
+    bool blank; /* Another definition of the name may take its place. */
 };
 
 struct template
@@ -97,6 +97,8 @@ struct template
     const struct function *(*function_named)(struct str name);
     size_t line, column;
     struct definition *first;
+    struct definition **named; /* The others, sorted by name. */
+    size_t n_named;
 };
 
 const struct definition *definition_named(const struct template *t, struct str name);

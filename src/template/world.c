@@ -27,6 +27,8 @@ const char *call_env(const struct call *c, const char *name)
     if (!c->run->world)
         return getenv(name);
     const struct val *v = val_get(c->run->world->env, str_of(name));
+    if (v)
+        note_variable_read(c->run, name);
     return v && v->type == VAL_STR ? v->s.p : NULL;
 }
 
@@ -81,28 +83,53 @@ static void add_key(struct buf *b, const char *function, const struct str *words
     }
 }
 
-static int note_missing(struct run *r, const char *key)
+static bool is_secret_key(const struct run *r, const struct str *words, size_t n)
 {
-    for (size_t i = 0; i < r->missing->n; i++)
-        if (streq(r->missing->items[i], key))
-            return 0;
-    const char *copy = arena_strdup(r->keys, key);
-    return copy ? strs_add(r->keys, r->missing, copy) : -ENOMEM;
+    for (size_t i = 0; i < n; i++)
+        if (may_hold_secret(r, words[i]))
+            return true;
+    return false;
+}
+
+static int note_missing(const struct call *c, struct str key, const struct str *words, size_t n)
+{
+    struct run *r = c->run;
+    if (map_get(&r->missing_set, key))
+        return 0;
+    r->key_refused = r->missing->n == TEMPLATE_KEYS_MAX || key.n > TEMPLATE_KEY_BYTES_MAX;
+    if (r->missing->n == TEMPLATE_KEYS_MAX)
+        return call_fail(c, "the template reads too many keys (the limit is %d)",
+                         TEMPLATE_KEYS_MAX);
+    if (key.n > TEMPLATE_KEY_BYTES_MAX)
+        return call_fail(c, "the arguments are too long (the limit is %d KiB)",
+                         TEMPLATE_KEY_BYTES_MAX >> 10);
+    char *copy = arena_str(r->keys, key);
+    if (!copy || strs_add(r->keys, r->missing, copy) < 0 ||
+        map_put(&r->missing_set, str_n(copy, key.n), copy, NULL) < 0)
+        return -ENOMEM;
+    struct template_report *report = r->world->report;
+    return report && is_secret_key(r, words, n) ? strs_add(r->keys, &report->secret_keys, copy) : 0;
 }
 
 int call_answer(const struct call *c, const char *function, const struct str *words, size_t n,
                 struct val *ret)
 {
     cleanup_buf struct buf key = {0};
+    struct run *r = c->run;
     *ret = val_null();
-    if (!c->run->world)
+    if (!r->world)
         return call_fail(c, "there is nobody to ask here");
     add_key(&key, function, words, n);
     if (key.failed)
         return -ENOMEM;
-    const struct val *v = val_get(c->run->world->answers, buf_str(&key));
+    const struct val *v = val_get(r->world->answers, buf_str(&key));
     if (!v)
-        return note_missing(c->run, key.p);
+        return note_missing(c, buf_str(&key), words, n);
+    if (r->answer_used)
+        r->answer_used[container_of(v, struct val_entry, value) - r->world->answers.map.entries] =
+            true;
+    if (v->type != VAL_NULL)
+        note_answer_read(r, function);
     *ret = *v;
     return 1;
 }
@@ -111,5 +138,5 @@ int call_wait(const struct call *c, const char *function, const struct str *word
 {
     cleanup_buf struct buf key = {0};
     add_key(&key, function, words, n);
-    return key.failed ? -ENOMEM : note_missing(c->run, key.p);
+    return key.failed ? -ENOMEM : note_missing(c, buf_str(&key), words, n);
 }

@@ -31,3 +31,8 @@ test(
   ),
   suite: 'unit',
 )
+test(
+  'template-limits',
+  executable('test-template-limits', 'test_limits.c', dependencies: [template, model, cmocka]),
+  suite: 'unit',
+)

@@ -99,8 +99,7 @@ static void templates_without_end_stop(void **state)
         struct err err = {{0}};
         struct strs missing;
         assert_int_equal(fill(a, str_of(texts[i]), val_null(), &out, &missing, &err), -EINVAL);
-        if (!strstr(err.text, "maximum") && !strstr(err.text, "no end") &&
-            !strstr(err.text, "larger"))
+        if (!strstr(err.text, "(the limit is ") && !strstr(err.text, "larger"))
             fail_msg("%s", err.text);
     }
 }
