@@ -4,7 +4,9 @@
 #include <errno.h>
 
 #include "base/base64.h"
+#include "base/hash.h"
 #include "base/number.h"
+#include "model/diff_match.h"
 
 /* The fields and objects that differ, under construction. */
 struct ctx {
@@ -173,6 +175,12 @@ static void sort_by(struct objs *l, int (*cmp)(const void *, const void *))
         qsort(l->items, l->n, sizeof(*l->items), cmp);
 }
 
+static void index_texts(struct ctx *c, const struct strs *l, struct map *set)
+{
+    for (size_t i = 0; i < l->n; i++)
+        c->failed |= map_put(set, str_of(nonull(l->items[i])), set, NULL) < 0;
+}
+
 /* Lists of texts are sets, as in Nomad; a list that only changed its order shows as one field. */
 static void diff_set(struct ctx *c, const struct field *f, const struct strs *old_list,
                      const struct strs *new_list)
@@ -180,14 +188,17 @@ static void diff_set(struct ctx *c, const struct field *f, const struct strs *ol
     struct strs old = texts_of(c, f, old_list), new = texts_of(c, f, new_list);
     struct ctx in = {.a = c->a, .contextual = c->contextual && !c->top};
     bool added = false, removed = false, same_order = old.n == new.n;
+    cleanup_map struct map old_set = {0}, new_set = {0};
+    index_texts(c, &old, &old_set);
+    index_texts(c, &new, &new_set);
     for (size_t i = 0; i < old.n; i++) {
-        bool stays = strs_has(&new, old.items[i]);
+        bool stays = map_get(&new_set, str_of(nonull(old.items[i])));
         same_order = same_order && streq(old.items[i], new.items[i]);
         removed |= !stays;
         diff_text(&in, &in.fields, f->name, old.items[i], stays ? old.items[i] : "");
     }
     for (size_t i = 0; i < new.n; i++)
-        if (!strs_has(&old, new.items[i])) {
+        if (!map_get(&old_set, str_of(nonull(new.items[i])))) {
             added = true;
             diff_text(&in, &in.fields, f->name, "", new.items[i]);
         }
@@ -238,7 +249,7 @@ static void flatten(struct ctx *c, const char *path, struct val v, struct smap *
     }
     if ((v.type == VAL_LIST && v.list.n == 0) || (v.type == VAL_MAP && v.map.n == 0 && path[0]))
         z = v.type == VAL_LIST ? "[]" : "{}";
-    c->failed |= !path || (z && smap_set(c->a, out, path, z) < 0);
+    c->failed |= !path || (z && smap_push(c->a, out, path, z) < 0);
 }
 
 static void diff_val(struct ctx *c, const struct field *f, const struct val *old,
@@ -251,6 +262,7 @@ static void diff_val(struct ctx *c, const struct field *f, const struct val *old
         flatten(&in, "", *old, &was);
     if (has)
         flatten(&in, "", *new, &is);
+    in.failed |= map_sort(c->a, &was) < 0 || map_sort(c->a, &is) < 0;
     for (size_t i = 0, k = 0; i < was.n || k < is.n;) {
         int cmp = i == was.n ? 1 : k == is.n ? -1 : strcmp(was.items[i].key, is.items[k].key);
         const char *key = cmp <= 0 ? was.items[i].key : is.items[k].key;
@@ -296,54 +308,23 @@ static void diff_object(struct ctx *c, const struct schema *s, const char *name,
     add_object(c, d);
 }
 
-static const struct field *key_field(const struct schema *s)
-{
-    const struct field *key = NULL;
-    for (size_t i = 0; i < s->n_fields; i++)
-        if (s->fields[i].flags & FF_KEY) {
-            if (key)
-                return NULL;
-            key = &s->fields[i];
-        }
-    return key && key->type == FT_STR ? key : NULL;
-}
-
-/* The partner of an item that no other item has yet: same key, or equal where there is no key. */
-static const void *partner(const struct schema *s, const void *obj, const struct objs *l,
-                           bool *taken)
-{
-    const struct field *key = key_field(s);
-    for (size_t i = 0; i < l->n; i++) {
-        if (taken[i])
-            continue;
-        if (key ? streq(*(const char **)field_ptr(key, obj),
-                        *(const char **)field_ptr(key, l->items[i]))
-                : model_equal(s, obj, l->items[i], false)) {
-            taken[i] = true;
-            return l->items[i];
-        }
-    }
-    return NULL;
-}
-
 /* Edited ones first, then deleted, then added ones. */
 static void diff_list(struct ctx *c, const struct schema *s, const char *name,
                       const struct objs *old, const struct objs *new)
 {
-    bool *taken = arena_alloc(c->a, new->n + 1);
-    const void **with = arena_array(c->a, const void *, old->n + 1);
-    if (!taken || !with) {
+    struct matching m;
+    if (diff_match(c->a, s, old, new, &m) < 0) {
         c->failed = true;
         return;
     }
     for (size_t i = 0; i < old->n; i++)
-        if ((with[i] = partner(s, old->items[i], new, taken)))
-            diff_object(c, s, name, old->items[i], with[i]);
+        if (m.partners[i])
+            diff_object(c, s, name, old->items[i], m.partners[i]);
     for (size_t i = 0; i < old->n; i++)
-        if (!with[i])
+        if (!m.partners[i])
             diff_object(c, s, name, old->items[i], NULL);
     for (size_t i = 0; i < new->n; i++)
-        if (!taken[i])
+        if (!m.taken[i])
             diff_object(c, s, name, NULL, new->items[i]);
 }
 
@@ -479,14 +460,19 @@ static struct objs diff_tasks(struct ctx *c, const struct task_group *old,
                               const struct task_group *new)
 {
     static const struct task_group none;
+    struct matching m;
     struct objs l = {0};
     old = old ? old : &none;
     new = new ? new : &none;
-    OBJS_FOR(struct task, t, old->tasks)
-    add_to(c, &l, diff_task(c, t, group_find_task(new, t->name)));
-    OBJS_FOR(struct task, t, new->tasks)
-    if (!group_find_task(old, t->name))
-        add_to(c, &l, diff_task(c, NULL, t));
+    if (diff_match(c->a, &task_schema, &old->tasks, &new->tasks, &m) < 0) {
+        c->failed = true;
+        return l;
+    }
+    for (size_t i = 0; i < old->tasks.n; i++)
+        add_to(c, &l, diff_task(c, old->tasks.items[i], m.partners[i]));
+    for (size_t i = 0; i < new->tasks.n; i++)
+        if (!m.taken[i])
+            add_to(c, &l, diff_task(c, NULL, new->tasks.items[i]));
     if (!c->failed)
         sort_by(&l, by_task);
     return l;
@@ -516,24 +502,22 @@ static int by_group(const void *a, const void *b)
                   nonull((*(struct task_group_diff *const *)b)->name));
 }
 
-/* Mostly at the same place in both. */
-static struct task_group *group_like(const struct job *j, const struct task_group *g, size_t i)
-{
-    struct task_group *same = i < j->task_groups.n ? j->task_groups.items[i] : NULL;
-    return same && streq(same->name, g->name) ? same : job_find_group(j, g->name);
-}
-
 static struct objs diff_groups(struct ctx *c, const struct job *old, const struct job *new)
 {
     static const struct job none;
+    struct matching m;
     struct objs l = {0};
     old = old ? old : &none;
     new = new ? new : &none;
-    OBJS_FOR(struct task_group, g, old->task_groups)
-    add_to(c, &l, diff_group(c, g, group_like(new, g, g_i)));
-    OBJS_FOR(struct task_group, g, new->task_groups)
-    if (!group_like(old, g, g_i))
-        add_to(c, &l, diff_group(c, NULL, g));
+    if (diff_match(c->a, &task_group_schema, &old->task_groups, &new->task_groups, &m) < 0) {
+        c->failed = true;
+        return l;
+    }
+    for (size_t i = 0; i < old->task_groups.n; i++)
+        add_to(c, &l, diff_group(c, old->task_groups.items[i], m.partners[i]));
+    for (size_t i = 0; i < new->task_groups.n; i++)
+        if (!m.taken[i])
+            add_to(c, &l, diff_group(c, NULL, new->task_groups.items[i]));
     if (!c->failed)
         sort_by(&l, by_group);
     return l;

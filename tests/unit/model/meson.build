@@ -6,3 +6,8 @@ foreach name : ['constraint', 'diff', 'json', 'model', 'msgpack', 'multiregion',
     suite: 'unit',
   )
 endforeach
+test(
+  'model-limits',
+  executable('test-model-limits', 'test_limits.c', dependencies: [model, cmocka]),
+  suite: 'unit',
+)
