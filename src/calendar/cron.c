@@ -85,7 +85,10 @@ int64_t timetable_next(const struct timetable *t, int64_t after)
             return CRON_NEVER;
         if (shown - span.offset < span.until)
             return shown - span.offset;
-        from = span.until;
+        /* No offset from UTC is as large as the margin, so the changes of hour that lie well
+         * between `from` and the match cannot bring an earlier one. */
+        const int64_t margin = 2 * DAY_SECONDS;
+        from = span.until - from > margin ? MAX(span.until, shown - margin) : span.until;
     }
 }
 
