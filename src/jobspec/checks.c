@@ -62,6 +62,8 @@ static void wrong(const struct checked *k, const char *fmt, ...)
 {
     cleanup_buf struct buf b = {0};
     va_list ap;
+    if (findings_are_full(k->f))
+        return;
     va_start(ap, fmt);
     buf_vprintf(&b, fmt, ap);
     va_end(ap);
@@ -79,18 +81,6 @@ static bool is_one_of(const char *text, const char *const *list, size_t n)
     is_one_of(text, (const char *const[]){__VA_ARGS__},                                            \
               ARRAY_LEN(((const char *const[]){__VA_ARGS__})))
 
-static bool has_port(const struct task_group *g, const char *label)
-{
-    OBJS_FOR (const struct network_resource, n, g->networks) {
-        const struct objs *lists[] = {&n->reserved_ports, &n->dynamic_ports};
-        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-            OBJS_FOR (const struct port, p, *lists[i])
-                if (streq(p->label, label))
-                    return true;
-    }
-    return false;
-}
-
 /* Labels of tasks' own networks and texts that are filled in on the node are not known here. */
 static void check_port(const struct checked *k)
 {
@@ -102,7 +92,7 @@ static void check_port(const struct checked *k)
         wrong(k, "check requires a port but neither check nor service \"%s\" have a port",
               nonull(k->service->name));
     else if (!isempty(port) && !strstr(port, "${") && parse_i64(str_of(port), &number) < 0 &&
-             k->group->networks.n && !has_port(k->group, port))
+             k->group->networks.n && !map_get(&k->f->group_ports, str_of(port)))
         wrong(k, "port \"%s\" is no label of the group's network and no number", port);
 }
 
@@ -209,7 +199,7 @@ static void check_task(const struct checked *k, const struct task *t)
         return;
     if (t && !streq(name, t->name))
         wrong(k, "may only specify task the check belongs to, got \"%s\"", name);
-    else if (!t && !group_find_task(k->group, name))
+    else if (!t && !map_get(&k->f->group_tasks, str_of(name)))
         wrong(k, "refers to non-existent task %s", name);
 }
 

@@ -6,6 +6,8 @@
 
 #include "base/number.h"
 
+enum { BLOCK_STEPS = 16 };
+
 /* The text form of a scalar, as HCL converts to string; NULL for what has none. */
 static const char *scalar_text(struct arena *a, struct val v)
 {
@@ -201,6 +203,24 @@ static int put_value(struct decode *d, const struct field *f, const struct hcl_a
     }
 }
 
+static int refuse_nul(struct decode *d, struct val v, struct hcl_range range)
+{
+    return val_has_nul(v) ? hcl_error(d->err, range, "a string must not hold a NUL character") : 0;
+}
+
+int decode_eval(struct decode *d, const struct hcl_attr *attr, struct val *ret)
+{
+    struct val v;
+    int r = refuse_nul(d, val_str(attr->name), attr->name_range);
+    if (r == 0)
+        r = hcl_eval(d->ctx, attr, &v, d->err);
+    if (r == 0)
+        r = refuse_nul(d, v, hcl_expr_range(attr->expr));
+    if (r == 0)
+        *ret = v;
+    return r;
+}
+
 int decode_attr(struct decode *d, const struct field *f, const struct hcl_attr *at, void *obj)
 {
     struct val v;
@@ -209,7 +229,7 @@ int decode_attr(struct decode *d, const struct field *f, const struct hcl_attr *
         return hcl_error(d->err, at->name_range,
                          "%.*s is a block: write \"%.*s { … }\" without \"=\"", STR_ARG(at->name),
                          STR_ARG(at->name));
-    int r = hcl_eval(d->ctx, at, &v, d->err);
+    int r = decode_eval(d, at, &v);
     return r < 0 ? r : put_value(d, f, at, v, obj);
 }
 
@@ -234,9 +254,20 @@ static int unknown_name(struct decode *d, const struct schema *s, struct str nam
                      near ? "; did you mean \"" : "", nonull(near), near ? "\"?" : "");
 }
 
+/* Charges an insertion into a sorted map of `n` entries, which shifts those behind it. */
+static int charge_insertion(struct decode *d, struct hcl_range range, size_t n)
+{
+    enum { ENTRIES_PER_STEP = 256 };
+    return hcl_charge(d->ctx, range, n / ENTRIES_PER_STEP, d->err);
+}
+
+/* The first block of a map is sorted once. A repeated one inserts its entries instead, because
+ * sorting the map again would copy it for each block. */
 int decode_smap_block(struct decode *d, const struct field *f, const struct hcl_block *b, void *obj)
 {
     const struct hcl_body *body;
+    struct smap *map = field_ptr(f, obj);
+    const bool repeated = map->n > 0;
     int r = hcl_expand(d->ctx, b->body, &body, d->err);
     if (r < 0)
         return r;
@@ -245,17 +276,19 @@ int decode_smap_block(struct decode *d, const struct field *f, const struct hcl_
                          "%.*s is a map of strings and holds no blocks", STR_ARG(b->type));
     for (size_t i = 0; i < body->n_attrs; i++) {
         struct val v;
-        if ((r = hcl_eval(d->ctx, &body->attrs[i], &v, d->err)) < 0)
+        if ((r = decode_eval(d, &body->attrs[i], &v)) < 0)
             return r;
         if (v.type == VAL_NULL)
             continue;
         const char *text = scalar_text(d->arena, v);
         if (!text)
             return wants(d, &body->attrs[i], "a string", v);
-        if (smap_push(d->arena, field_ptr(f, obj), body->attrs[i].name.p, text) < 0)
+        if (repeated && (r = charge_insertion(d, body->attrs[i].name_range, map->n)) < 0)
+            return r;
+        if ((repeated ? smap_set : smap_push)(d->arena, map, body->attrs[i].name.p, text) < 0)
             return -ENOMEM;
     }
-    return map_sort(d->arena, field_ptr(f, obj));
+    return repeated ? 0 : map_sort(d->arena, map);
 }
 
 static const struct field *label_field(const struct schema *s)
@@ -274,6 +307,10 @@ int decode_block(struct decode *d, const struct schema *s, const struct hcl_bloc
     if (label && b->n_labels != 1)
         return hcl_error(d->err, b->def_range, "%.*s wants one label: %.*s \"name\" { … }",
                          STR_ARG(b->type), STR_ARG(b->type));
+    size_t label_bytes = label ? b->labels[0].text.n : 0;
+    int r = hcl_charge(d->ctx, b->def_range, BLOCK_STEPS + label_bytes / BUDGET_STEP_BYTES, d->err);
+    if (r < 0 || (label && (r = refuse_nul(d, val_str(b->labels[0].text), b->labels[0].range)) < 0))
+        return r;
     if (label)
         *(const char **)field_ptr(label, obj) = b->labels[0].text.p;
     return decode_body(d, s, b->body, obj);
@@ -307,6 +344,8 @@ static int decode_block_field(struct decode *d, const struct field *f, const str
     if (!(fresh = model_new(f->sub, d->arena)))
         return -ENOMEM;
     if ((r = decode_block(d, f->sub, b, fresh)) < 0)
+        return r;
+    if (f->type == FT_OMAP && (r = charge_insertion(d, b->def_range, ((struct omap *)p)->n)) < 0)
         return r;
     if (f->type == FT_OMAP)
         return add_named(d, f, fresh, p);

@@ -13,6 +13,8 @@ struct decode {
 /* A block's labels and body into an object that already holds its defaults. */
 int decode_block(struct decode *d, const struct schema *s, const struct hcl_block *b, void *obj);
 int decode_body(struct decode *d, const struct schema *s, const struct hcl_body *body, void *obj);
+/* Evaluates an attribute whose strings will be used as C strings, so none may hold a NUL. */
+int decode_eval(struct decode *d, const struct hcl_attr *attr, struct val *ret);
 /* One attribute into one field. */
 int decode_attr(struct decode *d, const struct field *f, const struct hcl_attr *attr, void *obj);
 

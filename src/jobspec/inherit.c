@@ -19,15 +19,30 @@ static bool has_secret(const struct task *t, const char *name)
     return false;
 }
 
-static int give(struct arena *a, const struct task_group *g, const struct task *from)
+static int give_secret(struct decode *d, struct hcl_range range, struct task *t,
+                       const struct secret_source *s)
+{
+    size_t steps_per_name = 1 + strlen(nonull(s->name)) / 64;
+    int r = hcl_charge(d->ctx, range, (1 + t->secrets.n / 4) * steps_per_name, d->err);
+    if (r < 0 || has_secret(t, s->name))
+        return r;
+    struct secret_source *copy = model_copy(&secret_schema, d->arena, s);
+    return copy ? objs_add(d->arena, &t->secrets, copy) : -ENOMEM;
+}
+
+/* Each task gets copies, so the cost is the product of tasks and blocks. */
+static int give(struct decode *d, struct hcl_range range, const struct task_group *g,
+                const struct task *from)
 {
     OBJS_FOR (struct task, t, g->tasks) {
-        if (from->vault && !t->vault && !(t->vault = model_copy(&vault_schema, a, from->vault)))
+        int r = hcl_charge(d->ctx, range, 1, d->err);
+        if (r == 0 && from->vault && !t->vault &&
+            !(t->vault = model_copy(&vault_schema, d->arena, from->vault)))
             return -ENOMEM;
-        OBJS_FOR (const struct secret_source, s, from->secrets)
-            if (!has_secret(t, s->name) &&
-                objs_add(a, &t->secrets, model_copy(&secret_schema, a, s)) < 0)
-                return -ENOMEM;
+        for (size_t i = 0; r == 0 && i < from->secrets.n; i++)
+            r = give_secret(d, range, t, from->secrets.items[i]);
+        if (r < 0)
+            return r;
     }
     return 0;
 }
@@ -53,8 +68,8 @@ int inherit_blocks(struct decode *d, const struct schema *s, const struct hcl_bo
         if (inherits_block(s, body->blocks[i].type))
             r = read_block(d, &body->blocks[i], &common);
     if (r < 0 || s == &task_group_schema)
-        return r < 0 ? r : give(d->arena, obj, &common);
+        return r < 0 ? r : give(d, body->range, obj, &common);
     OBJS_FOR (const struct task_group, g, ((const struct job *)obj)->task_groups)
-        r = r == 0 ? give(d->arena, g, &common) : r;
+        r = r == 0 ? give(d, body->range, g, &common) : r;
     return r;
 }

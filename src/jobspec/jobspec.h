@@ -34,11 +34,18 @@ int jobspec_refuse_fields(const struct schema *s, const struct strs *unknown, st
 /* The job as a job file; reading it gives the same job. Defaults are left out. -ENOMEM. */
 int job_print_hcl(const struct job *j, struct buf *out);
 
+/* Checks the size of a job that is being submitted, before any other work is done on it; a job file
+ * is checked when it is read. A stored job is exempt, so that it can still be scaled and stopped.
+ * Accepts NULL. -EINVAL with a text that names the limit. */
+int job_check_limits(const struct job *j, struct err *err);
+
 /* Fills in every default that depends on other fields: names, restart and reschedule policies by
  * job type, inherited update/migrate/restart blocks, artifact destinations. Idempotent. -ENOMEM. */
 int job_canonicalize(struct arena *a, struct job *j);
 
-/* Everything that is wrong with a canonical job, one text each, outermost first. -ENOMEM. */
+/* Everything that is wrong with a canonical job, one text each, outermost first; after 100 texts,
+ * one says that there are more. A job that exceeds the budget for validation gets a text that names
+ * the limit. -ENOMEM. */
 int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors);
 /* The same of its priority, which servers limit. */
 enum { JOB_PRIORITY = 50, JOB_PRIORITY_MAX = 100 }; /* unless they are told otherwise */

@@ -278,6 +278,8 @@ int jobspec_parse_json(struct arena *a, const char *filename, struct str text,
     int r = model_from_json_noting(&job_schema, a, own ? str_of(own) : text, "Job", 0, unknown,
                                    (void **)ret, err);
     free(own);
+    if (r == 0)
+        r = job_check_limits(*ret, err);
     if (r < 0)
         return err_wrap(err, r, "%s", filename);
     drop_unset(inner ? inner : root, "Region", &(*ret)->region);

@@ -9,8 +9,11 @@ static void validate_parameters(struct findings *f, const struct parameterized_c
         !streq(p->payload, "forbidden"))
         find(f, "Unknown payload requirement: \"%s\" (optional, required or forbidden)",
              nonull(p->payload));
+    cleanup_map struct map optional = {0};
+    for (size_t i = 0; i < p->meta_optional.n; i++)
+        first_named(f, &optional, p->meta_optional.items[i], i);
     for (size_t i = 0; i < p->meta_required.n; i++)
-        if (strs_has(&p->meta_optional, p->meta_required.items[i]))
+        if (map_get(&optional, str_of(nonull(p->meta_required.items[i]))))
             find(f, "Required and optional meta keys should be disjoint: \"%s\" is in both",
                  p->meta_required.items[i]);
 }
@@ -31,9 +34,11 @@ void validate_launches(struct findings *f, const struct job *j)
 
 void validate_schedule(struct findings *f, const struct task *t)
 {
+    enum { SCHEDULE_STEPS = 10000 }; /* A time zone is loaded and a calendar searched. */
     struct err err;
     nsec_t until;
-    if (t->schedule && schedule_is_open(f->arena, t->schedule, 0, &until, &err) < 0)
+    if (t->schedule && findings_charge(f, SCHEDULE_STEPS) &&
+        schedule_is_open(f->arena, t->schedule, 0, &until, &err) < 0)
         find(f, "schedule: %s", err.text);
 }
 

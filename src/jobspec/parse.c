@@ -58,6 +58,8 @@ int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
     j->region = j->ns = NULL; /* whoever sends the job chooses them if the file does not */
     if ((r = decode_block(&d, &job_schema, block, j)) < 0)
         return r;
+    if ((r = job_check_limits(j, err)) < 0)
+        return err_wrap(err, r, "%s", filename);
     if (isempty(j->name))
         j->name = j->id;
     *ret = j;

@@ -39,38 +39,28 @@ void validate_service(struct findings *f, const struct task_group *g, const stru
     validate_checks(f, g, t, s);
 }
 
-static bool has_port(const struct objs *networks, const char *label)
-{
-    OBJS_FOR (const struct network_resource, n, *networks) {
-        const struct objs *lists[] = {&n->reserved_ports, &n->dynamic_ports};
-        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-            OBJS_FOR (const struct port, p, *lists[i])
-                if (streq(p->label, label))
-                    return true;
-    }
-    return false;
-}
-
 /* Why nobody could reach it; NULL: somebody can. */
-static const char *flaw_of(struct arena *a, const struct service *s, const struct task_group *g,
-                           const struct task *t)
+static const char *flaw_of(struct findings *f, const struct service *s,
+                           const struct map *task_ports)
 {
     const char *port = nonull(s->port_label);
     int64_t number;
     if (streq(s->address_mode, "driver"))
         return "address_mode = \"driver\" is not supported yet";
     if (!*port || strstr(port, "${") || parse_i64(str_of(port), &number) == 0 ||
-        has_port(&g->networks, port) ||
-        (t && t->resources && has_port(&t->resources->networks, port)))
+        map_get(&f->group_ports, str_of(port)) || map_get(task_ports, str_of(port)))
         return NULL;
-    return arena_printf(a, "its port \"%s\" is no label of the group's network and no number",
-                        port);
+    return arena_printf(f->arena,
+                        "its port \"%s\" is no label of the group's network and no number", port);
 }
 
 void warn_services(struct findings *f, const struct task_group *g, const struct task *t)
 {
+    cleanup_map struct map task_ports = {0};
+    if (t && t->resources)
+        index_ports(f, &t->resources->networks, &task_ports);
     OBJS_FOR (const struct service, s, t ? t->services : g->services) {
-        const char *flaw = flaw_of(f->arena, s, g, t);
+        const char *flaw = flaw_of(f, s, &task_ports);
         if (flaw)
             find(f, "service \"%s\" will not be registered: %s", nonull(s->name), flaw);
     }

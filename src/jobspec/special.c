@@ -83,7 +83,7 @@ static int constraint_attr(struct decode *d, const struct hcl_attr *at, const ch
     for (size_t i = 0; i < ARRAY_LEN(constraint_shorthands); i++) {
         if (!str_eqz(at->name, constraint_shorthands[i]))
             continue;
-        if ((r = hcl_eval(d->ctx, at, &v, d->err)) < 0)
+        if ((r = decode_eval(d, at, &v)) < 0)
             return r;
         if (is_nothing(v))
             return 1;
@@ -94,7 +94,7 @@ static int constraint_attr(struct decode *d, const struct hcl_attr *at, const ch
         return 1;
     }
     if (str_eqz(at->name, "distinct_hosts")) {
-        if ((r = hcl_eval(d->ctx, at, &v, d->err)) < 0)
+        if ((r = decode_eval(d, at, &v)) < 0)
             return r;
         if (v.type == VAL_NULL)
             return 1;
@@ -106,7 +106,7 @@ static int constraint_attr(struct decode *d, const struct hcl_attr *at, const ch
         return 1;
     }
     if (str_eqz(at->name, "distinct_property")) {
-        if ((r = hcl_eval(d->ctx, at, &v, d->err)) < 0)
+        if ((r = decode_eval(d, at, &v)) < 0)
             return r;
         if (is_nothing(v))
             return 1;
@@ -241,7 +241,7 @@ static int no_pools(struct decode *d, const struct hcl_body *body, struct namesp
 {
     const struct hcl_attr *at = hcl_body_attr(body, "allowed");
     struct val v;
-    int r = at && !p->allowed.n ? hcl_eval(d->ctx, at, &v, d->err) : 1;
+    int r = at && !p->allowed.n ? decode_eval(d, at, &v) : 1;
     if (r)
         return MIN(r, 0);
     return v.type == VAL_LIST ? allow_preset_pool(d->arena, p) : 0;
@@ -252,7 +252,8 @@ static int check_template(struct decode *d, const struct hcl_body *body, const s
 {
     const struct hcl_attr *data = hcl_body_attr(body, "data");
     const struct template_text text = {nonull(t->data), t->left_delim, t->right_delim};
-    return data ? template_text_check_at(&text, hcl_expr_range(data->expr), d->err) : 0;
+    int r = data ? hcl_charge(d->ctx, data->range, strlen(text.text) / 2, d->err) : 0;
+    return r == 0 && data ? template_text_check_at(&text, hcl_expr_range(data->expr), d->err) : r;
 }
 
 int special_done(struct decode *d, const struct schema *s, const struct hcl_body *body, void *obj)

@@ -60,9 +60,12 @@ static void check_file(const struct place *p, const struct template *t)
 
 static void check_text(const struct place *p, const struct template *t)
 {
+    enum { STEPS_PER_BYTE = 4 };
     const struct template_text text = {nonull(t->data), t->left_delim, t->right_delim};
     struct err err = {0};
-    int r = template_text_check(&text, &err);
+    int r = findings_charge(p->f, STEPS_PER_BYTE * strlen(text.text))
+                ? template_text_check(&text, &err)
+                : 0;
     p->f->no_memory |= r == -ENOMEM;
     if (r == -EINVAL)
         say(p, "%s", err.text);

@@ -61,7 +61,9 @@ int job_check_priority(struct arena *a, const struct job *j, int64_t max, struct
 
 int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors)
 {
-    struct findings f = {.arena = a};
+    static const struct budget_limits limits = {"validating the job", .steps = 20000000};
+    cleanup_with(findings_free) struct findings f = {.arena = a,
+                                                     .budget = budget_make(limits, NULL)};
     cleanup_map struct map seen = {0};
     validate_identity(&f, j);
     validate_launches(&f, j);
@@ -78,12 +80,12 @@ int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors)
         if (first != i)
             find(&f, "Job task group %zu redefines '%s' from group %zu", i + 1, nonull(g->name),
                  first + 1);
-        f.where = arena_printf(a, "Task group %s", nonull(g->name));
+        findings_enter_group(&f, g, arena_printf(a, "Task group %.256s", nonull(g->name)));
         validate_group(&f, j, g);
         f.where = NULL;
     }
     if (f.texts.n == 0) /* most rules above say more */
-        validate_numbers(&f, &job_schema, j, "");
+        validate_numbers(&f, j);
     if (f.no_memory)
         return -ENOMEM;
     *ret_errors = f.texts;
@@ -152,11 +154,11 @@ static void warn_group(struct findings *f, const struct job *j, const struct tas
 
 int job_warnings(struct arena *a, const struct job *j, struct strs *ret_warnings)
 {
-    struct findings f = {.arena = a};
+    cleanup_with(findings_free) struct findings f = {.arena = a};
     if (j->all_at_once)
         find(&f, "all_at_once is not acted upon yet: what fits is placed");
     OBJS_FOR (struct task_group, g, j->task_groups) {
-        f.where = arena_printf(a, "Group \"%s\"", nonull(g->name));
+        findings_enter_group(&f, g, arena_printf(a, "Group \"%.256s\"", nonull(g->name)));
         warn_group(&f, j, g);
     }
     if (f.no_memory)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Collecting what is wrong. */
 #pragma once
+#include "base/budget.h"
 #include "base/hash.h"
 #include "jobspec/jobspec.h"
 
@@ -9,10 +10,21 @@ struct findings {
     struct strs texts;
     const char *where; /* prefix: "Task group web" */
     bool no_memory;
+    struct budget budget;
+    struct map group_ports, group_tasks; /* The labels and names in the group at hand. */
 };
 
 /* findings.c */
 void find(struct findings *f, const char *fmt, ...) printf_like(2, 3);
+void findings_free(struct findings *f); /* The texts stay in the arena. */
+/* Returns whether further texts are dropped, so that the work of making one can be saved. */
+bool findings_are_full(const struct findings *f);
+/* Charges work that is not linear in the size of the job. False means that it must be left out. */
+bool findings_charge(struct findings *f, uint64_t steps);
+/* Sets `where` and the indexes for the checks of a group. */
+void findings_enter_group(struct findings *f, const struct task_group *g, const char *where);
+/* Adds the labels of the networks' ports to a set. */
+void index_ports(struct findings *f, const struct objs *networks, struct map *labels);
 /* The place of the first one of this name, i if it is the first; `seen` is empty at first. */
 size_t first_named(struct findings *f, struct map *seen, const char *name, size_t i);
 /* Names stand in logs, in units and on terminals. */
@@ -63,6 +75,5 @@ void validate_affinities(struct findings *f, const struct job *j, const struct o
 void validate_spreads(struct findings *f, const struct job *j, const struct objs *spreads);
 /* Labels and numbers of the ports of all these networks. */
 void validate_ports(struct findings *f, const struct objs *networks);
-/* Of the object and of all in it. `path`: where it is, "" for the job. */
-void validate_numbers(struct findings *f, const struct schema *s, const void *obj,
-                      const char *path);
+/* Of the job and of all in it. */
+void validate_numbers(struct findings *f, const struct job *j);

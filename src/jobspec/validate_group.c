@@ -120,7 +120,6 @@ static void validate_networks(struct findings *f, const struct task_group *g)
 void validate_group(struct findings *f, const struct job *j, const struct task_group *g)
 {
     size_t leaders = 0;
-    cleanup_map struct map seen = {0};
     if (isempty(g->name))
         find(f, "Missing task group name");
     validate_name(f, "Task group name", g->name);
@@ -152,7 +151,7 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
     for (size_t i = 0; i < g->tasks.n; i++) {
         const struct task *t = g->tasks.items[i];
         leaders += t->leader;
-        size_t first = first_named(f, &seen, t->name, i);
+        size_t first = first_named(f, &f->group_tasks, t->name, i);
         if (first != i)
             find(f, "Task %zu redefines '%s' from task %zu", i + 1, nonull(t->name), first + 1);
         const char *outer = f->where;

@@ -25,32 +25,47 @@ static int64_t least_of(const struct schema *s, const struct field *f)
     return 0;
 }
 
+/* The way from the job to a field, as a chain through the C stack. */
+struct path {
+    const struct path *above;
+    const struct field *field;
+    const void *obj; /* The field's block on the way; NULL at the end. */
+};
+
 /* As the job file has it: "group app: task main: kill_timeout". */
-static const char *path_of(struct findings *f, const char *above, const struct field *field,
-                           const void *obj)
+static void add_path(struct buf *b, const struct path *p)
 {
-    const struct field *label = field->sub ? &field->sub->fields[0] : NULL;
-    const char *name = nonull(field->hcl ? field->hcl : field->name), *called = "";
-    if (obj && label->type == FT_STR && label->flags & FF_LABEL)
-        called = nonull(*(const char *const *)field_ptr(label, obj));
-    return nonull(arena_printf(f->arena, "%s%s%s%s%s", above, *above ? ": " : "", name,
-                               *called ? " " : "", called));
+    const struct field *label = p->obj ? &p->field->sub->fields[0] : NULL;
+    const char *called = "";
+    if (p->above) {
+        add_path(b, p->above);
+        buf_addz(b, ": ");
+    }
+    if (label && label->type == FT_STR && label->flags & FF_LABEL)
+        called = nonull(*(const char *const *)field_ptr(label, p->obj));
+    buf_printf(b, "%s%s%s", nonull(p->field->hcl ? p->field->hcl : p->field->name),
+               *called ? " " : "", called);
 }
 
-static void check(struct findings *f, const struct schema *s, const struct field *field,
-                  int64_t value, const char *above)
+static void check(struct findings *f, const struct schema *s, const struct path *path,
+                  int64_t value)
 {
+    const struct field *field = path->field;
     int64_t max = field->type == FT_DUR ? DURATION_MAX : NUMBER_MAX;
-    if (value == INT_UNSET && field->flags & FF_OPT)
+    cleanup_buf struct buf where = {0};
+    if ((value == INT_UNSET && field->flags & FF_OPT) ||
+        (value >= least_of(s, field) && value <= max) || findings_are_full(f))
         return;
-    if (value < least_of(s, field))
-        find(f, "%s can't be negative: %lld", path_of(f, above, field, NULL), (long long)value);
-    else if (value > max)
-        find(f, "%s is out of any range: %lld is more than %lld", path_of(f, above, field, NULL),
-             (long long)value, (long long)max);
+    add_path(&where, path);
+    if (value > max)
+        find(f, "%s is out of any range: %lld is more than %lld", nonull(where.p), (long long)value,
+             (long long)max);
+    else
+        find(f, "%s can't be negative: %lld", nonull(where.p), (long long)value);
 }
 
-void validate_numbers(struct findings *f, const struct schema *s, const void *obj, const char *path)
+static void check_object(struct findings *f, const struct schema *s, const void *obj,
+                         const struct path *above)
 {
     for (size_t i = 0; i < s->n_fields; i++) {
         const struct field *field = &s->fields[i];
@@ -58,13 +73,18 @@ void validate_numbers(struct findings *f, const struct schema *s, const void *ob
         if (field->change == CHG_NONE) /* the servers' own */
             continue;
         if (field->type == FT_INT || field->type == FT_DUR) {
-            check(f, s, field, *(const int64_t *)p, path);
+            check(f, s, &(struct path){above, field, NULL}, *(const int64_t *)p);
         } else if (field->type == FT_OBJ && *(void *const *)p) {
             const void *sub = *(void *const *)p;
-            validate_numbers(f, field->sub, sub, path_of(f, path, field, sub));
+            check_object(f, field->sub, sub, &(struct path){above, field, sub});
         } else if (field->type == FT_OBJS) {
             OBJS_FOR (const void, sub, *(const struct objs *)p)
-                validate_numbers(f, field->sub, sub, path_of(f, path, field, sub));
+                check_object(f, field->sub, sub, &(struct path){above, field, sub});
         }
     }
+}
+
+void validate_numbers(struct findings *f, const struct job *j)
+{
+    check_object(f, &job_schema, j, NULL);
 }

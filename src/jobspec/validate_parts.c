@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Rules of what several blocks hold. */
+#include "base/regex_cost.h"
 #include "jobspec/validate.h"
 #include "model/constraint.h"
 
@@ -21,6 +22,14 @@ bool path_escapes(const char *path)
     return false;
 }
 
+/* A constraint that the budget does not cover passes: the job is refused for that already. */
+static int check_constraint(struct findings *f, const char *ltarget, const char *operand,
+                            const char *rtarget, struct err *err)
+{
+    uint64_t steps = streq(operand, "regexp") ? regex_compile_steps(str_of(nonull(rtarget))) : 1;
+    return findings_charge(f, steps) ? constraint_validate(ltarget, operand, rtarget, err) : 0;
+}
+
 void validate_constraints(struct findings *f, const struct objs *list, bool at_task)
 {
     for (size_t i = 0; i < list->n; i++) {
@@ -28,7 +37,7 @@ void validate_constraints(struct findings *f, const struct objs *list, bool at_t
         struct err err = {{0}};
         if (at_task && has_prefix(c->operand, "distinct_"))
             find(f, "Constraint %zu has disallowed operand at task level: %s", i + 1, c->operand);
-        if (constraint_validate(c->ltarget, c->operand, c->rtarget, &err) < 0)
+        if (check_constraint(f, c->ltarget, c->operand, c->rtarget, &err) < 0)
             find(f, "Constraint %zu validation failed: %s", i + 1, err.text);
     }
 }
@@ -43,7 +52,7 @@ void validate_affinities(struct findings *f, const struct job *j, const struct o
         if (has_prefix(c->operand, "distinct_"))
             find(f, "Affinity %zu validation failed: %s is only for constraints", i + 1,
                  c->operand);
-        else if (constraint_validate(c->ltarget, c->operand, c->rtarget, &err) < 0)
+        else if (check_constraint(f, c->ltarget, c->operand, c->rtarget, &err) < 0)
             find(f, "Affinity %zu validation failed: %s", i + 1, err.text);
         if (c->weight == 0 || c->weight > 100 || c->weight < -100)
             find(f, "Affinity %zu validation failed: weight must be within [-100, 100] and not 0",
@@ -57,32 +66,46 @@ void validate_restart_mode(struct findings *f, const struct restart_policy *p)
         find(f, "Unsupported restart mode: \"%s\" (\"delay\" or \"fail\")", nonull(p->mode));
 }
 
-static bool same_host_network(const struct port *a, const struct port *b)
+/* The ports of one network that have been checked. */
+struct seen_ports {
+    struct map labels;
+    struct map numbers; /* "NUMBER HOST_NETWORK" -> the first port that has both */
+};
+
+static void validate_static_port(struct findings *f, struct seen_ports *seen, struct port *p)
 {
-    const char *x = isempty(a->host_network) ? "default" : a->host_network;
-    return streq(x, isempty(b->host_network) ? "default" : b->host_network);
+    const char *key = arena_printf(f->arena, "%lld %s", (long long)p->value,
+                                   isempty(p->host_network) ? "default" : p->host_network);
+    const struct port *first = key ? map_get(&seen->numbers, str_of(key)) : NULL;
+    if (!first)
+        f->no_memory |= !key || map_put(&seen->numbers, str_of(key), p, NULL) < 0;
+    else if (!p->ignore_collision && !streq(p->label, first->label))
+        find(f, "Static port %lld is already reserved by \"%s\"", (long long)p->value,
+             nonull(first->label));
+}
+
+static void validate_port(struct findings *f, struct seen_ports *seen, struct port *p)
+{
+    size_t position = seen->labels.n;
+    if (isempty(p->label))
+        find(f, "Port without a label");
+    if (p->value < 0 || p->value > 65535 || p->to < -1 || p->to > 65535)
+        find(f, "Port \"%s\" is out of range [1, 65535]", nonull(p->label));
+    if (first_named(f, &seen->labels, p->label, position) != position)
+        find(f, "Port label \"%s\" is already in use", nonull(p->label));
+    if (p->value)
+        validate_static_port(f, seen, p);
 }
 
 static void validate_network_ports(struct findings *f, const struct network_resource *n)
 {
-    const struct objs *lists[] = {&n->reserved_ports, &n->dynamic_ports};
-    for (size_t l = 0; l < 2; l++)
-        OBJS_FOR (struct port, p, *lists[l]) {
-            if (isempty(p->label))
-                find(f, "Port without a label");
-            if (p->value < 0 || p->value > 65535 || p->to < -1 || p->to > 65535)
-                find(f, "Port \"%s\" is out of range [1, 65535]", nonull(p->label));
-            for (size_t m = 0; m <= l; m++)
-                for (size_t i = 0; i < (m == l ? p_i : lists[m]->n); i++) {
-                    const struct port *q = lists[m]->items[i];
-                    if (streq(p->label, q->label))
-                        find(f, "Port label \"%s\" is already in use", nonull(p->label));
-                    else if (p->value && p->value == q->value && !p->ignore_collision &&
-                             same_host_network(p, q))
-                        find(f, "Static port %lld is already reserved by \"%s\"",
-                             (long long)p->value, nonull(q->label));
-                }
-        }
+    struct seen_ports seen = {0};
+    OBJS_FOR (struct port, p, n->reserved_ports)
+        validate_port(f, &seen, p);
+    OBJS_FOR (struct port, p, n->dynamic_ports)
+        validate_port(f, &seen, p);
+    map_free(&seen.labels);
+    map_free(&seen.numbers);
 }
 
 void validate_ports(struct findings *f, const struct objs *networks)

@@ -66,9 +66,14 @@ void validate_volumes(struct findings *f, const struct job *j, const struct task
 
 static void find_undefined(struct findings *f, const struct task_group *g, const char *name)
 {
+    enum { NAMES_SHOWN = 20 };
     cleanup_buf struct buf have = {0};
-    for (size_t i = 0; i < g->volumes.n; i++)
+    if (findings_are_full(f))
+        return;
+    for (size_t i = 0; i < MIN(g->volumes.n, (size_t)NAMES_SHOWN); i++)
         buf_printf(&have, "%s\"%s\"", i ? ", " : "", g->volumes.items[i].key);
+    if (g->volumes.n > NAMES_SHOWN)
+        buf_printf(&have, " and %zu more", g->volumes.n - NAMES_SHOWN);
     find(f, "volume_mount: the group has no volume \"%s\"%s%s%s", name, have.n ? " (it has " : "",
          nonull(have.p), have.n ? ")" : "");
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['decode', 'canonical', 'follow', 'json', 'validate']
+foreach name : ['decode', 'canonical', 'follow', 'json', 'limits', 'validate']
   test(
     'jobspec-' + name,
     executable(

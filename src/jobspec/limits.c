@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Limits on the size of a submitted job. They follow the field tables, so a new field is covered
+ * without a line here. The walk ends at the first excess, however large the job is. */
+#include <errno.h>
+
+#include "jobspec/jobspec.h"
+
+enum {
+    BLOCKS_PER_LIST_MAX = 10000,
+    BLOCKS_MAX = 50000,
+    VALUES_PER_LIST_MAX = 50000,
+    VALUES_MAX = 200000,
+    TEXT_BYTES_MAX = 8 << 20,
+    NAME_BYTES_MAX = 512,
+};
+
+/* Each item of these lists costs more than others do: tasks are found by a search of their group,
+ * the job is sent to each region, and each cron expression is searched for its next time. */
+static const struct {
+    const char *field;
+    size_t max;
+} short_lists[] = {{"Tasks", 1000}, {"Regions", 100}, {"Specs", 256}};
+
+/* These fields are repeated in messages and in the defaults of the blocks below them. */
+static const char *const name_fields[] = {"Name", "Namespace",   "TaskName",     "OnUpdate",
+                                          "Mode", "HealthCheck", "DelayFunction"};
+
+struct size {
+    size_t blocks, values, text_bytes;
+    struct err *err;
+};
+
+struct place {
+    const struct schema *schema;
+    const struct field *field;
+};
+
+static int check_totals(const struct size *z)
+{
+    if (z->blocks > BLOCKS_MAX)
+        return err_set(z->err, -EINVAL, "the job has too many blocks (the limit is %d)",
+                       BLOCKS_MAX);
+    if (z->values > VALUES_MAX)
+        return err_set(z->err, -EINVAL,
+                       "the job has too many values in lists and maps (the limit is %d)",
+                       VALUES_MAX);
+    if (z->text_bytes > TEXT_BYTES_MAX)
+        return err_set(z->err, -EINVAL, "the job has too much text (the limit is %d MiB)",
+                       TEXT_BYTES_MAX >> 20);
+    return 0;
+}
+
+static int add_text(struct size *z, const char *text)
+{
+    z->text_bytes += strlen(nonull(text));
+    return check_totals(z);
+}
+
+static int check_length(const struct size *z, struct place at, size_t n, size_t max)
+{
+    for (size_t i = 0; n > 1 && i < ARRAY_LEN(short_lists); i++)
+        if (streq(at.field->name, short_lists[i].field))
+            max = short_lists[i].max;
+    if (n > max)
+        return err_set(z->err, -EINVAL, "%s.%s has too many items: %zu (the limit is %zu)",
+                       at.schema->name, at.field->name, n, max);
+    return check_totals(z);
+}
+
+static int add_values(struct size *z, struct place at, size_t n)
+{
+    z->values += n;
+    return check_length(z, at, n, VALUES_PER_LIST_MAX);
+}
+
+static int add_blocks(struct size *z, struct place at, size_t n)
+{
+    z->blocks += n;
+    return check_length(z, at, n, BLOCKS_PER_LIST_MAX);
+}
+
+static int add_string_field(struct size *z, struct place at, const char *text)
+{
+    size_t n = strlen(nonull(text));
+    for (size_t i = 0; n > NAME_BYTES_MAX && i < ARRAY_LEN(name_fields); i++)
+        if (streq(at.field->name, name_fields[i]))
+            return err_set(z->err, -EINVAL, "%s.%s is too long: %zu bytes (the limit is %d)",
+                           at.schema->name, at.field->name, n, NAME_BYTES_MAX);
+    z->text_bytes += n;
+    return check_totals(z);
+}
+
+/* The diff of a plan names each value by all keys above it, so those count for each. */
+static int add_val(struct size *z, struct place at, struct val v, size_t path_bytes)
+{
+    enum { INDEX_BYTES = 3 };
+    size_t n = v.type == VAL_LIST ? v.list.n : v.type == VAL_MAP ? v.map.n : 0;
+    z->text_bytes += path_bytes + (v.type == VAL_STR ? v.s.n : 0);
+    int r = add_values(z, at, n);
+    for (size_t i = 0; r == 0 && v.type == VAL_LIST && i < n; i++)
+        r = add_val(z, at, v.list.items[i], path_bytes + INDEX_BYTES);
+    for (size_t i = 0; r == 0 && v.type == VAL_MAP && i < n; i++)
+        r = add_val(z, at, v.map.entries[i].value,
+                    path_bytes + INDEX_BYTES + v.map.entries[i].key.n);
+    return r;
+}
+
+static int add_val_field(struct size *z, struct place at, struct val v)
+{
+    int r = add_val(z, at, v, 0);
+    if (r == 0 && val_has_nul(v))
+        return err_set(z->err, -EINVAL, "%s.%s holds a NUL character", at.schema->name,
+                       at.field->name);
+    return r;
+}
+
+static int add_strs(struct size *z, struct place at, const struct strs *l)
+{
+    int r = add_values(z, at, l->n);
+    for (size_t i = 0; r == 0 && i < l->n; i++)
+        r = add_text(z, l->items[i]);
+    return r;
+}
+
+static int add_smap(struct size *z, struct place at, const struct smap *m)
+{
+    int r = add_values(z, at, m->n);
+    for (size_t i = 0; r == 0 && i < m->n; i++)
+        if ((r = add_text(z, m->items[i].key)) == 0)
+            r = add_text(z, m->items[i].value);
+    return r;
+}
+
+static int add_object(struct size *z, const struct schema *s, const void *obj);
+
+static int add_objs(struct size *z, struct place at, const struct objs *l)
+{
+    int r = add_blocks(z, at, l->n);
+    for (size_t i = 0; r == 0 && i < l->n; i++)
+        r = add_object(z, at.field->sub, l->items[i]);
+    return r;
+}
+
+static int add_omap(struct size *z, struct place at, const struct omap *m)
+{
+    int r = add_blocks(z, at, m->n);
+    for (size_t i = 0; r == 0 && i < m->n; i++)
+        if ((r = add_text(z, m->items[i].key)) == 0)
+            r = at.field->type == FT_OLMAP ? add_objs(z, at, m->items[i].value)
+                                           : add_object(z, at.field->sub, m->items[i].value);
+    return r;
+}
+
+static int add_field(struct size *z, struct place at, const void *p)
+{
+    switch ((enum ftype)at.field->type) {
+    case FT_STR:
+        return add_string_field(z, at, *(const char *const *)p);
+    case FT_STRS:
+        return add_strs(z, at, p);
+    case FT_SMAP:
+        return add_smap(z, at, p);
+    case FT_INTS:
+    case FT_UUIDS:
+    case FT_IMAP:
+    case FT_BMAP:
+    case FT_NMAP:
+        return add_values(z, at, ((const struct ints *)p)->n); /* Each of them is {items, n}. */
+    case FT_VAL:
+        return add_val_field(z, at, *(const struct val *)p);
+    case FT_OBJ:
+        return add_object(z, at.field->sub, *(const void *const *)p);
+    case FT_OBJS:
+        return add_objs(z, at, p);
+    case FT_OMAP:
+    case FT_OLMAP:
+        return add_omap(z, at, p);
+    default:
+        return 0;
+    }
+}
+
+static int add_object(struct size *z, const struct schema *s, const void *obj)
+{
+    int r = 0;
+    for (size_t i = 0; obj && r == 0 && i < s->n_fields; i++)
+        if (!field_is_empty(&s->fields[i], obj))
+            r = add_field(z, (struct place){s, &s->fields[i]}, field_ptr(&s->fields[i], obj));
+    return r;
+}
+
+int job_check_limits(const struct job *j, struct err *err)
+{
+    return add_object(&(struct size){.err = err}, &job_schema, j);
+}
