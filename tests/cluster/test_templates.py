@@ -211,3 +211,52 @@ def test_a_program_of_the_operators_gives_secrets(agent):
     assert has["plugins.secrets.creds.version"] == "1.0.0"
     assert "plugins.secrets.creds-broken.version" not in has
     purge(agent, "creds")
+
+
+def test_a_secret_in_a_key_is_in_no_event(agent):
+    put(agent, "hidden", pw="hunter2")
+    text = '{{ with nomadVar "nomad/jobs/hidden" }}{{ nomadVar (print "x/" .pw) }}{{ end }}'
+    agent.run_job(job("hidden", in_task=template(text)))
+    (alloc,) = agent.wait_allocs("hidden", "pending")
+    shown = wait_until(
+        lambda: [m for m in messages(agent, alloc) if "nomad/jobs" not in m], 60, "the second key"
+    )
+    assert shown[0].startswith("waiting for nomadVar [redacted]")
+    purge(agent, "hidden")
+
+
+SERVICES = '{{ range loop %d }}{{ nomadService (print "s" %s "-" .) }}{{ end }}'
+LINES = '{{ sprig_repeat 300000 "K=v\\n" }}'
+
+
+@pytest.mark.parametrize(
+    ("name", "blocks", "limit"),
+    [
+        (
+            "keys",
+            template(SERVICES % (1, 1), "local/a") + template(SERVICES % (2000, 2), "local/b"),
+            "too many keys (the limit is 2000)",
+        ),
+        (
+            "lines",
+            template(LINES, "local/a", "env = true") + template(LINES, "local/b", "env = true"),
+            "too large (the limit is 2 MiB)",
+        ),
+    ],
+    ids=["keys", "lines"],
+)
+def test_the_templates_of_a_task_are_limited_together(agent, name, blocks, limit):
+    agent.run_job(job(name, kind="batch", in_task=blocks, in_group=NO_RETRY))
+    (alloc,) = agent.wait_allocs(name, "failed")
+    assert any(limit in event["DisplayMessage"] for event in events(agent, alloc))
+    purge(agent, name)
+
+
+def test_keys_that_are_no_longer_read_make_room_for_new_ones(agent):
+    put(agent, "moves", n=1)
+    text = '{{ $n := (nomadVar "nomad/jobs/moves").n }}{{ $n }}' + SERVICES % (1100, "$n")
+    agent.run_job(job("moves", in_task=template(text, more='change_mode = "noop"')))
+    (alloc,) = agent.wait_allocs("moves")
+    put(agent, "moves", n=2)
+    wait_until(lambda: read(agent, alloc, "local/x").startswith("2"), 60, "the new file")
+    purge(agent, "moves")

@@ -36,9 +36,9 @@ SCHEMA(render_order_schema, "RenderOrder", order_fields);
 
 #define S struct render_result
 static const struct field result_fields[] = {
-    F(1, missing, "Missing", NULL, FT_STRS, N),
-    F(2, error, "Error", NULL, FT_STR, N),
-    F(3, output, "Output", NULL, FT_BYTES, N),
+    F(1, missing, "Missing", NULL, FT_STRS, N),        F(2, error, "Error", NULL, FT_STR, N),
+    F(3, output, "Output", NULL, FT_BYTES, N),         F(4, used, "Used", NULL, FT_STRS, N),
+    F(5, secret_keys, "SecretKeys", NULL, FT_STRS, N),
 };
 static SCHEMA(result_schema, "RenderResult", result_fields);
 #undef S

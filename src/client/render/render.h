@@ -28,6 +28,7 @@ struct render_result {
     struct strs missing; /* keys without an answer */
     const char *error;
     struct str output;
+    struct strs used, secret_keys; /* as in struct template_report */
 };
 struct render_reply {
     struct objs results; /* as many as templates */

@@ -36,8 +36,12 @@ static int render_text(struct arena *a, const struct render_order *order, struct
 {
     const struct template_options o = {
         .left = t->left, .right = t->right, .denied = &order->denied};
-    struct template_world w = {
-        .env = env, .now = order->now, .zone = zone_local(), .error_on_missing_key = t->strict};
+    struct template_report report = {0};
+    struct template_world w = {.env = env,
+                               .now = order->now,
+                               .zone = zone_local(),
+                               .error_on_missing_key = t->strict,
+                               .report = &report};
     struct template *parsed = NULL;
     cleanup_buf struct buf out = {0};
     int r = template_parse_as(a, t->text, &o, &parsed, err);
@@ -45,6 +49,8 @@ static int render_text(struct arena *a, const struct render_order *order, struct
         r = fill_answers(a, &t->answers, &w.answers, err);
     if (r == 0)
         r = template_fill(a, parsed, &w, &out, &ret->missing, err);
+    ret->used = report.used;
+    ret->secret_keys = report.secret_keys;
     if (r != 0)
         return MIN(r, 0);
     const char *copy = out.failed ? NULL : arena_strndup(a, nonull(out.p), out.n);

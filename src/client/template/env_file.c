@@ -73,6 +73,8 @@ static const char *add_unicode(struct buf *b, struct str s, size_t *at)
         bool pair = c < 0xdc00 && low >= 0xdc00 && low < 0xe000;
         c = pair ? 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00) : 0xfffd;
     }
+    if (c == 0)
+        return "a NUL character in the value";
     add_utf8(b, c);
     return NULL;
 }
@@ -143,7 +145,7 @@ static const char *read_line(struct arena *a, struct str line, struct smap *m, b
     if (why)
         return why;
     const char *key = arena_str(a, name), *text = arena_strndup(a, nonull(b.p), b.n);
-    *ret_full = b.failed || !key || !text || smap_set(a, m, key, text) < 0;
+    *ret_full = b.failed || !key || !text || smap_push(a, m, key, text) < 0;
     return NULL;
 }
 
@@ -158,5 +160,5 @@ int env_file_parse(struct arena *a, struct str text, struct smap *m, struct err 
             return err_set(err, -EINVAL, "line %zu: %s", line, why);
         text = nl ? str_n(nl + 1, text.n - n - 1) : str_n(text.p, 0);
     }
-    return full ? -ENOMEM : 0;
+    return full ? -ENOMEM : map_sort(a, m);
 }

@@ -42,6 +42,8 @@ static int next_word(struct arena *a, const char **at, const char **ret)
     struct str text;
     if (**at == '"' || **at == '`') {
         int r = quoted_text(a, at, *at + strlen(*at), &text, &why);
+        if (r == 0 && memchr(text.p, 0, text.n))
+            return -EINVAL;
         if (r == 0)
             *ret = text.p;
         return r;
@@ -186,6 +188,8 @@ int template_key_use(struct template_keys *all, const char *key, struct key_user
     int r = begin(k, err);
     if (r < 0)
         template_key_drop(u);
+    if (r < 0 && u->secret) /* The source's text may quote the arguments. */
+        return err_errno(err, r, "%.*s [redacted]", (int)strcspn(key, " "), key);
     return r;
 }
 
@@ -221,6 +225,12 @@ const char *template_key_trouble(const struct key_user *u)
 
 void template_key_show(const struct key_user *u, struct buf *b)
 {
+    if (u->secret) { /* A source's error may quote the arguments, too. */
+        buf_printf(b, "%.*s [redacted]", (int)strcspn(u->of->name, " "), u->of->name);
+        if (strcasestr(nonull(u->of->trouble), "permission denied"))
+            buf_addz(b, " (permission denied)");
+        return;
+    }
     buf_addz(b, u->of->name);
     if (u->of->trouble)
         buf_printf(b, " (%s)", u->of->trouble);

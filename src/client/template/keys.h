@@ -15,6 +15,7 @@ struct key_user {
     struct template_key *of;                                 /* NULL: none */
     const struct template_asker *(*who)(struct key_user *u); /* as it is now */
     uint64_t seen;
+    bool secret; /* The key's arguments may hold a secret, and are never shown. */
     void (*news)(struct key_user *u); /* may end any user */
 };
 
@@ -26,7 +27,7 @@ void template_keys_set_consul(struct template_keys *all, struct consul *consul);
 /* Nobody uses any. Accepts NULL, returns NULL. */
 struct template_keys *template_keys_free(struct template_keys *all);
 
-/* u->who and u->news are set. -EOPNOTSUPP: no source of this node answers such keys. */
+/* u->who, u->news and u->secret are set. -EOPNOTSUPP: no source of this node answers such keys. */
 int template_key_use(struct template_keys *all, const char *key, struct key_user *u,
                      struct err *err);
 /* Of one that uses none, too. */
@@ -38,5 +39,5 @@ struct str template_key_answer(const struct key_user *u);
 nsec_t template_key_old_until(const struct key_user *u);
 /* Why there is none, or none newer; "": all is well. */
 const char *template_key_trouble(const struct key_user *u);
-/* Both for people: "nomadVar a/b (permission denied)". */
+/* Both for people: "nomadVar a/b (permission denied)"; for a secret key "nomadVar [redacted]". */
 void template_key_show(const struct key_user *u, struct buf *b);

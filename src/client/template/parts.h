@@ -4,6 +4,7 @@
  *   keys (news) -> round.c (due: render, write) -> act.c (changed: tell the task, after its splay)
  * step.c looks at all of it whenever something has happened or is due. */
 #pragma once
+#include "base/hash.h"
 #include "base/list.h"
 #include "client/task/task_runner.h"
 #include "client/template/changes.h"
@@ -19,17 +20,20 @@ struct need {
     struct list node;
     struct one_template *of;
     bool waits; /* the last rendering has missed it */
+    bool used;  /* The last rendering has read or missed it. */
 };
 
 struct one_template {
     struct task_templates *all;
     struct list needs;
+    struct map needs_by_key;
     nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
     bool due;
     struct render_marks marks; /* of what is in place */
     nsec_t told_until;         /* what the process knows is good (monotonic); 0: nothing ends it */
     struct arena *arena;       /* has: */
     struct smap env;           /* with `env = true` */
+    size_t env_bytes;          /* The size of the file that `env` was read from. */
     char *error;               /* why the last rendering came to nothing; NULL: it did not */
 };
 
@@ -37,6 +41,7 @@ struct task_templates {
     struct task_runner *tr;
     struct one_template *items;
     size_t n;
+    size_t n_needs, env_bytes; /* The sums over all templates. */
     struct template_asker who;
     struct round *round; /* under way; NULL: none */
     struct client_timer *timer;

@@ -7,13 +7,21 @@
 #include "client/template/source.h"
 #include "client/template/spawn.h"
 
-enum { FILE_MAX = 32 << 20, ROUNDS_MAX = 32 };
+enum { FILE_MAX = 32 << 20, INPUTS_MAX = 64 << 20, ROUNDS_MAX = 32 };
+/* A file costs this much beside its bytes, so that the budget also limits how many are opened. */
+enum { FILE_OVERHEAD = 4096 };
+
+struct budget render_input_budget(void)
+{
+    return budget_make(
+        (struct budget_limits){"the input of the task's templates", .bytes = INPUTS_MAX}, NULL);
+}
 
 /* ---- files that templates read ---- */
 
 /* "local/x" as the task's; all else as the host's, where the agent's configuration allows that. */
-static int read_named(struct arena *a, const struct render_job *j, const char *name,
-                      struct buf *out, struct err *err)
+static int read_permitted(struct arena *a, const struct render_job *j, const char *name,
+                          struct buf *out, struct err *err)
 {
     const char *path = name;
     int r = task_path(&j->root, a, name, &path);
@@ -23,6 +31,20 @@ static int read_named(struct arena *a, const struct render_job *j, const char *n
         err_set(err, r, "path \"%s\" leads out of the task's directory", name);
     bool elsewhere = r == -ENOENT || r == -ENOTDIR || r == -EXDEV;
     return j->any_file && elsewhere && *name == '/' ? plain_file_read(name, FILE_MAX, out, err) : r;
+}
+
+static int read_named(struct arena *a, const struct render_job *j, const char *name,
+                      struct buf *out, struct err *err)
+{
+    if (!budget_hold(j->inputs, FILE_OVERHEAD))
+        return budget_error(j->inputs, err, -E2BIG);
+    int r = read_permitted(a, j, name, out, err);
+    /* What was read of a file that turns out too large has taken time as well. */
+    if (!budget_hold(j->inputs, out->n) && r != -EFBIG)
+        return budget_error(j->inputs, err, -E2BIG);
+    return r == -EFBIG
+               ? err_set(err, r, "\"%s\" is too large (the limit is %d MiB)", name, FILE_MAX >> 20)
+               : r;
 }
 
 static int add_file(struct arena *a, struct render_file *f, const char *key, struct str bytes)
@@ -83,12 +105,15 @@ static void finish(struct render_file *f, struct str output)
     f->marks = (struct render_marks){mark(inputs), mark(hash_bytes(output.p, output.n, 1))};
 }
 
-static int ask(struct arena *a, struct render_job *j, struct render_reply **ret, struct err *err)
+static int ask(struct arena *a, struct render_job *j, struct budget *outputs,
+               struct render_reply **ret, struct err *err)
 {
     cleanup_buf struct buf in = {0}, out = {0};
     void *reply = NULL;
     model_encode(&render_order_schema, &j->order, &in);
     int r = in.failed ? -ENOMEM : spawn_and_ask(j->program, buf_str(&in), &out, err);
+    if (r == 0 && !budget_hold(outputs, out.n))
+        return budget_error(outputs, err, -E2BIG);
     struct reader rd = reader_of(out.p, out.n);
     if (r == 0)
         r = model_decode(&render_reply_schema, a, &rd, &reply);
@@ -98,16 +123,35 @@ static int ask(struct arena *a, struct render_job *j, struct render_reply **ret,
     return r < 0 ? err_errno(err, r, "rendering templates") : 0;
 }
 
+/* The usual text quotes the path, which here may hold a secret. */
+static void redact_file_error(int r, struct err *err)
+{
+    if (r != -E2BIG)
+        err_set(err, r, "file [redacted]: %s",
+                r == -EXDEV ? "the path leads out of the task's directory" : strerror(-r));
+}
+
+static int add_missing(struct arena *a, struct render_file *f, const char *key, bool secret)
+{
+    int r = strs_add(a, &f->missing, key);
+    return r == 0 && secret ? strs_add(a, &f->secret_keys, key) : r;
+}
+
 /* Its keys of files are answered; it is open for another round if it has no others. */
 static int take_missing(struct arena *a, const struct render_job *j, struct render_file *f,
-                        const struct strs *keys)
+                        const struct render_result *from)
 {
     int r = 0;
-    for (size_t i = 0; i < keys->n && r >= 0; i++) {
+    for (size_t i = 0, k = 0; i < from->missing.n && r >= 0; i++) {
+        const char *key = from->missing.items[i];
+        const bool secret = k < from->secret_keys.n && streq(from->secret_keys.items[k], key);
         struct err err = {0};
-        r = answer_file(a, j, f, keys->items[i], &err);
+        k += secret;
+        r = answer_file(a, j, f, key, &err);
         if (r == 0)
-            r = strs_add(a, &f->missing, keys->items[i]);
+            r = add_missing(a, f, key, secret);
+        if (r < 0 && secret)
+            redact_file_error(r, &err);
         if (r < 0 && r != -ENOMEM)
             return (f->error = arena_strdup(a, *err.text ? err.text : strerror(-r))) ? 0 : -ENOMEM;
     }
@@ -117,19 +161,21 @@ static int take_missing(struct arena *a, const struct render_job *j, struct rend
 static int take(struct arena *a, const struct render_job *j, struct render_file *f,
                 const struct render_result *from)
 {
+    f->used = from->used;
     if (!isempty(from->error))
         f->error = from->error;
     else if (from->missing.n)
-        return take_missing(a, j, f, &from->missing);
+        return take_missing(a, j, f, from);
     else
         finish(f, from->output);
     return 0;
 }
 
 /* 1: some were open, and perhaps are still. */
-static int render_round(struct arena *a, struct render_job *j, struct err *err)
+static int render_round(struct arena *a, struct render_job *j, struct budget *outputs,
+                        struct err *err)
 {
-    struct render_reply *reply;
+    struct render_reply *reply = NULL;
     size_t at = 0;
     int r = 0;
     j->order.templates = (struct objs){0};
@@ -138,7 +184,10 @@ static int render_round(struct arena *a, struct render_job *j, struct err *err)
             r = objs_add(a, &j->order.templates, &j->files[i].t);
     if (r < 0 || !j->order.templates.n)
         return r;
-    r = ask(a, j, &reply, err);
+    if (now_mono() > j->deadline)
+        return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
+                       RENDER_SECONDS);
+    r = ask(a, j, outputs, &reply, err);
     for (size_t i = 0; i < j->n && r == 0; i++)
         if (is_open(&j->files[i]))
             r = take(a, j, &j->files[i], reply->results.items[at++]);
@@ -169,7 +218,9 @@ static void put(const struct render_job *j, struct arena *a, struct render_file 
         f->marks.output = f->known.output;
     if (!f->marks.output || f->marks.output == f->known.output)
         return;
-    if (alloc_file_write(&j->dir, j->root.task, f->dest, f->output, &f->own, &err) < 0) {
+    struct alloc_file_owner own = f->own;
+    own.mode &= 0777; /* The job chooses both the content and the owner, who may be root. */
+    if (alloc_file_write(&j->dir, j->root.task, f->dest, f->output, &own, &err) < 0) {
         f->marks = (struct render_marks){0};
         f->error = nonull(arena_strdup(a, err.text));
     }
@@ -177,7 +228,12 @@ static void put(const struct render_job *j, struct arena *a, struct render_file 
 
 int render_run(struct arena *a, struct render_job *j, struct err *err)
 {
+    static const struct budget_limits output_limits = {"the output of the task's templates",
+                                                       .bytes = (size_t)RENDER_OUTPUT_MB << 20};
+    struct budget outputs = budget_make(output_limits, NULL);
     int r = 0, rounds = 0;
+    if (!j->deadline)
+        j->deadline = now_mono() + RENDER_SECONDS * NSEC_SEC;
     for (size_t i = 0; i < j->n && r == 0; i++) {
         struct render_file *f = &j->files[i];
         if (!isempty(f->source))
@@ -185,7 +241,7 @@ int render_run(struct arena *a, struct render_job *j, struct err *err)
         if (r == 0 && !f->error && is_plain(&f->t))
             finish(f, f->t.text);
     }
-    while (r == 0 && (r = render_round(a, j, err)) == 1)
+    while (r == 0 && (r = render_round(a, j, &outputs, err)) == 1)
         r = ++rounds < ROUNDS_MAX ? 0 : err_set(err, -ELOOP, "templates read ever more files");
     for (size_t i = 0; i < j->n && r == 0; i++)
         put(j, a, &j->files[i]);

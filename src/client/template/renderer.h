@@ -2,6 +2,7 @@
 /* A task's templates, rendered by a process of their own and written to where they belong.
  * Blocking: for the thread pool. */
 #pragma once
+#include "base/budget.h"
 #include "client/env/alloc_file.h"
 #include "client/render/render.h"
 #include "client/task/task_path.h"
@@ -19,7 +20,9 @@ struct render_file {
     struct alloc_file_owner own;
     struct render_marks known; /* of what is in place: the same is not written again */
     /* What came of it: one of missing, error, and marks with the output. */
-    struct strs missing; /* keys without an answer */
+    struct strs missing;     /* keys without an answer */
+    struct strs secret_keys; /* Those of `missing` that must not be shown, in the same order. */
+    struct strs used;        /* The keys whose answers the last round has read. */
     const char *error;
     struct render_marks marks;
     struct str output;
@@ -33,9 +36,16 @@ struct render_job {
     struct render_order order; /* without templates */
     struct render_file *files;
     size_t n;
+    struct budget *inputs; /* From render_input_budget(); the answers are charged already. */
+    nsec_t
+        deadline; /* Monotonic. No round begins after it; 0 means RENDER_SECONDS from the start. */
 };
+
+/* Returns the budget for all that one job reads: sources, files and answers. */
+struct budget render_input_budget(void);
 
 /* Keys of files ("file /local/x") are answered here, below the task's directory. A template that
  * misses nothing is written; one whose inputs are known counts as unchanged, whatever time and
- * chance make of it. A negative errno with text: nothing came of any. */
+ * chance make of it. A negative errno with text: nothing came of any. The set-user-ID, set-group-ID
+ * and sticky bits of a mode are dropped. */
 int render_run(struct arena *a, struct render_job *j, struct err *err);

@@ -6,6 +6,10 @@
 #include "client/task/attempt.h"
 #include "client/template/env_file.h"
 #include "client/template/parts.h"
+#include "template/template.h"
+
+/* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
+enum { ENV_BYTES_MAX = 2 << 20 };
 
 /* Has all it needs: the task may be called off meanwhile, the allocation stays until it is done. */
 struct round {
@@ -13,6 +17,7 @@ struct round {
     struct task_runner *tr; /* as long as there is an env */
     struct arena *a;
     struct render_job job;
+    struct budget inputs;
     size_t *which; /* template of each file */
     round_cb done;
     int error;
@@ -60,6 +65,9 @@ static void on_news(struct key_user *u)
 
 static void need_free(struct need *n)
 {
+    if (n->user.of)
+        map_del(&n->of->needs_by_key, str_of(template_key_name(&n->user)));
+    n->of->all->n_needs--;
     template_key_drop(&n->user);
     list_del(&n->node);
     free(n);
@@ -69,19 +77,15 @@ void one_template_rest(struct one_template *o)
 {
     list_for_each_safe (it, &o->needs)
         need_free(list_item(it, struct need, node));
+    map_free(&o->needs_by_key);
 }
 
 static struct need *find_need(const struct one_template *o, const char *key)
 {
-    list_for_each (it, &o->needs) {
-        struct need *n = list_item(it, struct need, node);
-        if (streq(template_key_name(&n->user), key))
-            return n;
-    }
-    return NULL;
+    return map_get(&o->needs_by_key, str_of(key));
 }
 
-static int want_key(struct one_template *o, const char *key, struct err *err)
+static int want_key(struct one_template *o, const char *key, bool secret, struct err *err)
 {
     struct need *known = find_need(o, key);
     if (known) {
@@ -91,13 +95,61 @@ static int want_key(struct one_template *o, const char *key, struct err *err)
     struct need *n = calloc(1, sizeof(*n));
     if (!n)
         return -ENOMEM;
-    *n = (struct need){.user = {.who = who_asks, .news = on_news}, .of = o, .waits = true};
+    *n = (struct need){
+        .user = {.who = who_asks, .news = on_news, .secret = secret}, .of = o, .waits = true};
     list_add_tail(&o->needs, &n->node);
+    o->all->n_needs++;
     int r = template_key_use(o->all->tr->home->env->template_keys, key, &n->user, err);
+    if (r == 0)
+        r = map_put(&o->needs_by_key, str_of(template_key_name(&n->user)), n, NULL);
     if (r < 0)
         need_free(n);
     else if (template_key_answer(&n->user).p)
         have_news(o);
+    return r;
+}
+
+/* Returns how many of the keys are not watched yet. */
+static size_t mark_used(struct one_template *o, const struct strs *keys)
+{
+    size_t unknown = 0;
+    for (size_t i = 0; i < keys->n; i++) {
+        struct need *n = find_need(o, keys->items[i]);
+        if (n)
+            n->used = true;
+        unknown += !n;
+    }
+    return unknown;
+}
+
+/* A key that a template no longer reads stays watched, which keeps its lease, until its place is
+ * needed for a new one. */
+static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
+{
+    list_for_each (it, &o->needs)
+        list_item(it, struct need, node)->used = false;
+    const size_t added = mark_used(o, &f->missing);
+    if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
+        return 0;
+    mark_used(o, &f->used);
+    list_for_each_safe (it, &o->needs)
+        if (!list_item(it, struct need, node)->used)
+            need_free(list_item(it, struct need, node));
+    if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
+        return 0;
+    return err_set(err, -E2BIG, "the task's templates read too many keys (the limit is %d)",
+                   TEMPLATE_KEYS_MAX);
+}
+
+static int want_missing_keys(struct one_template *o, const struct render_file *f, struct err *err)
+{
+    int r = make_room_for_keys(o, f, err);
+    for (size_t i = 0, k = 0; r == 0 && i < f->missing.n; i++) {
+        const char *key = f->missing.items[i];
+        const bool secret = k < f->secret_keys.n && streq(f->secret_keys.items[k], key);
+        k += secret;
+        r = want_key(o, key, secret, err);
+    }
     return r;
 }
 
@@ -119,8 +171,10 @@ static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
     return r < 0 ? r : map_sort(a, ret);
 }
 
-static int fill_answers(const struct one_template *o, struct arena *a, struct objs *ret)
+static int fill_answers(const struct one_template *o, struct round *r, struct objs *ret,
+                        struct err *err)
 {
+    struct arena *a = r->a;
     list_for_each (it, &o->needs) {
         const struct need *n = list_item(it, struct need, node);
         struct str json = template_key_answer(&n->user);
@@ -129,6 +183,8 @@ static int fill_answers(const struct one_template *o, struct arena *a, struct ob
             continue;
         if (!x)
             return -ENOMEM;
+        if (!budget_hold(&r->inputs, json.n))
+            return budget_error(&r->inputs, err, -E2BIG);
         x->key = arena_strdup(a, template_key_name(&n->user));
         x->text = str_n(arena_str(a, json), json.n);
         if (!x->key || !x->text.p || objs_add(a, ret, x) < 0)
@@ -158,7 +214,7 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
                               .own = {t->uid >= 0 ? (uid_t)t->uid : geteuid(),
                                       t->gid >= 0 ? (gid_t)t->gid : getegid(), perms & 07777},
                               .known = o->marks};
-    int e = fill_answers(o, r->a, &f->t.answers);
+    int e = fill_answers(o, r, &f->t.answers, err);
     if (e == 0 && !isempty(t->source)) { /* read when it is rendered: as it is written there */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
         e = f->source ? 0 : -ENOMEM;
@@ -171,6 +227,8 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
     struct task_runner *tr = tt->tr;
     const struct client_config *cf = &tr->home->env->config;
     struct task_env host;
+    r->inputs = render_input_budget();
+    r->job.inputs = &r->inputs;
     r->job.program = cf->renderer;
     r->job.any_file = cf->templates.any_file;
     r->job.order = (struct render_order){.now = now_wall(), .denied = cf->templates.denied};
@@ -199,6 +257,10 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
 
 static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
 {
+    const size_t others = o->all->env_bytes - o->env_bytes;
+    if (others + f->output.n > ENV_BYTES_MAX)
+        return err_set(err, -E2BIG, "the task's env templates are too large (the limit is %d MiB)",
+                       ENV_BYTES_MAX >> 20);
     struct arena *a = arena_new(f->output.n);
     struct smap m = {0};
     int r = a ? env_file_parse(a, f->output, &m, err) : -ENOMEM;
@@ -209,6 +271,8 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     arena_free(o->arena);
     o->arena = a;
     o->env = m;
+    o->env_bytes = f->output.n;
+    o->all->env_bytes = others + o->env_bytes;
     return 0;
 }
 
@@ -220,8 +284,8 @@ static void take_file(struct one_template *o, const struct render_file *f)
         list_item(it, struct need, node)->waits = false;
     if (f->error)
         r = err_set(&err, -EINVAL, "%s", f->error);
-    for (size_t i = 0; r == 0 && i < f->missing.n; i++)
-        r = want_key(o, f->missing.items[i], &err);
+    if (r == 0 && f->missing.n)
+        r = want_missing_keys(o, f, &err);
     if (r == 0 && f->marks.output && one_template_job(o)->envvars)
         r = take_env(o, f, &err);
     free(o->error);

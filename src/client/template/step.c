@@ -160,8 +160,10 @@ static int collect_env(struct task_templates *tt)
         for (size_t k = 0; r == 0 && k < tt->items[i].env.n; k++) {
             const struct skv *v = &tt->items[i].env.items[k];
             const char *key = arena_strdup(a, v->key), *value = arena_strdup(a, v->value);
-            r = key && value ? smap_set(a, &all, key, value) : -ENOMEM;
+            r = key && value ? smap_push(a, &all, key, value) : -ENOMEM;
         }
+    if (r == 0)
+        r = map_sort(a, &all);
     if (r < 0) {
         arena_free(a);
         return r;

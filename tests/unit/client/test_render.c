@@ -40,15 +40,24 @@ static struct render_file file(const char *text, const char *dest)
         .t = {.text = str_of(text)}, .dest = dest, .own = {geteuid(), getegid(), 0640}};
 }
 
-static void run(struct arena *a, struct render_file *files, size_t n)
+static int run_until(struct arena *a, struct render_file *files, size_t n, nsec_t deadline,
+                     struct err *err)
 {
-    struct err err = {0};
+    struct budget inputs = render_input_budget();
     struct render_job j = {.program = NOMAD_RENDER,
                            .dir = dir,
                            .root = {.alloc = dir.path, .task = "web"},
                            .files = files,
-                           .n = n};
-    if (render_run(a, &j, &err) < 0)
+                           .n = n,
+                           .inputs = &inputs,
+                           .deadline = deadline};
+    return render_run(a, &j, err);
+}
+
+static void run(struct arena *a, struct render_file *files, size_t n)
+{
+    struct err err = {0};
+    if (run_until(a, files, n, INT64_MAX, &err) < 0)
         fail_msg("%s", err.text);
 }
 
@@ -135,12 +144,79 @@ static void a_renderer_that_fails_says_why(void **state)
     assert_non_null(strstr(err.text, "/nope"));
 }
 
+static void a_file_never_gets_set_id_bits(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_file f = file("#!/bin/sh\n", "web/local/program");
+    f.own.mode = 07755;
+    run(a, &f, 1);
+    check_file("web/local/program", "#!/bin/sh\n", 0755);
+}
+
+static void the_files_of_all_templates_are_limited_together(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_file f[] = {
+        file("", "web/local/copy"),
+        file("{{ file \"local/big\" }}{{ file \"./local/big\" }}", "web/local/x")};
+    put_file("web/local/big", "");
+    assert_int_equal(truncate(path_of("web/local/big"), 22 << 20), 0);
+    f[0].source = "local/big";
+    run(a, f, 2);
+    assert_string_equal(nonull(f[1].error), "the input of the task's templates takes too much "
+                                            "memory (the limit is 64 MiB)");
+}
+
+static void no_round_begins_after_the_deadline(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_file f = file("{{ 1 }}", "web/local/late");
+    struct err err = {0};
+    assert_int_equal(run_until(a, &f, 1, 1, &err), -ETIME);
+}
+
+static void a_key_that_is_computed_from_a_secret_is_marked(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_file f[] = {
+        file("{{ file (file \"local/pw\" | toUpper) }}", "web/local/a"),
+        file("{{ key (print \"v\" 1) }}{{ key (file \"local/pw\") }}{{ key \"plain\" }}",
+             "web/local/b"),
+    };
+    const struct render_answer secret = {"file local/pw", str_of("hunter2"), true};
+    put_file("web/local/pw", "hunter2");
+    objs_add(a, &f[1].t.answers, (void *)&secret);
+    run(a, f, 2);
+    assert_string_equal(nonull(f[0].error), "file [redacted]: No such file or directory");
+    assert_string_equal(strs_join(a, &f[1].missing), "key v1, key hunter2, key plain");
+    assert_string_equal(strs_join(a, &f[1].secret_keys), "key hunter2");
+    assert_string_equal(strs_join(a, &f[1].used), "file local/pw");
+}
+
+static void neither_a_fifo_nor_another_task_is_reached(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_file f[] = {file("{{ file \"local/fifo\" }}", "web/local/a"),
+                              file("{{ file \"../other/local/x\" }}", "web/local/b"),
+                              file("x", "other/local/new"), file("x", "web/local/fifo")};
+    put_file("other/local/x", "hidden");
+    assert_int_equal(mkfifo(path_of("web/local/fifo"), 0666), 0);
+    run(a, f, ARRAY_LEN(f));
+    assert_true(f[0].error && f[1].error && f[2].error);
+    check_file("web/local/fifo", "x", 0640); /* It is replaced, not opened. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(templates_become_files),
         cmocka_unit_test(a_source_is_read_below_the_task_only),
         cmocka_unit_test(a_renderer_that_fails_says_why),
+        cmocka_unit_test(a_file_never_gets_set_id_bits),
+        cmocka_unit_test(the_files_of_all_templates_are_limited_together),
+        cmocka_unit_test(no_round_begins_after_the_deadline),
+        cmocka_unit_test(a_key_that_is_computed_from_a_secret_is_marked),
+        cmocka_unit_test(neither_a_fifo_nor_another_task_is_reached),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

@@ -10,6 +10,7 @@
 #include "client/template/env_file.h"
 #include "client/template/keys.h"
 #include "client/template/turn.h"
+#include "tests/unit/repeat.h"
 
 /* ---- variables ---- */
 
@@ -42,6 +43,7 @@ static const struct {
     {"A=\"b\\\"", "A", NULL},
     {"A=\"\\x\"", "A", NULL},
     {"A=\"\\u12\"", "A", NULL},
+    {"A=\"a\\u0000b\"", "A", NULL},
     {"A=\"\\ud83d\"", "A", NULL},
 };
 
@@ -247,7 +249,34 @@ static void keys_have_words(void **state)
     assert_string_equal(words.items[2], "a b");
     assert_string_equal(words.items[3], "");
     assert_true(template_key_args(a, "say \"x", &(struct strs){0}) < 0);
+    assert_int_equal(template_key_args(a, "say \"a\\x00b\"", &(struct strs){0}), -EINVAL);
     assert_int_equal(template_key_args(a, " ", &(struct strs){0}), -EINVAL);
+}
+
+static void many_variables_take_linear_memory(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct smap m = {0};
+    assert_int_equal(env_file_parse(a, str_of(repeated(a, "K#=v\n", 10000)), &m, NULL), 0);
+    assert_int_equal(m.n, 10000);
+    assert_in_range(arena_bytes(a), 0, 2 << 20);
+}
+
+static void the_arguments_of_a_secret_key_are_never_shown(void **state)
+{
+    cleanup_buf struct buf shown = {0};
+    struct err err = {0};
+    struct template_keys *all = template_keys_new(&(struct template_place){0}, sources);
+    struct asker a = asker("r1");
+    a.user.secret = true;
+    assert_int_equal(template_key_use(all, "say no", &a.user, &err), -EINVAL);
+    assert_string_equal(err.text, "say [redacted]: Invalid argument");
+    assert_int_equal(template_key_use(all, "say hunter2", &a.user, &err), 0);
+    template_watch_trouble(watched, "GET /hunter2: Permission denied");
+    template_key_show(&a.user, &shown);
+    assert_string_equal(shown.p, "say [redacted] (permission denied)");
+    template_key_drop(&a.user);
+    template_keys_free(all);
 }
 
 int main(void)
@@ -262,6 +291,8 @@ int main(void)
         cmocka_unit_test(one_watch_serves_all_who_ask_the_same),
         cmocka_unit_test(what_nobody_answers_is_refused),
         cmocka_unit_test(keys_have_words),
+        cmocka_unit_test(many_variables_take_linear_memory),
+        cmocka_unit_test(the_arguments_of_a_secret_key_are_never_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
