@@ -6,11 +6,14 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
+from gate.fuzz_seeds import write_large_seeds
 from gate.process import ROOT, in_parallel, run
 from gate.results import Results, say_time
 
 SOURCES = ROOT / "tests/fuzz"
-LIMITS = ["-rss_limit_mb=2048", "-timeout=60"]
+# The limits for one input. They are several times what the budgets in docs/limits.md allow under
+# the sanitizers, so they catch work that no budget counts.
+LIMITS = ["-rss_limit_mb=1536", "-malloc_limit_mb=512", "-timeout=30"]
 TIMEOUT = 600
 # The number of inputs in the gate. Slow fuzzers get fewer, so that each takes a few seconds.
 DEFAULT_RUNS = 150000
@@ -61,11 +64,15 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
     findings = build / "fuzz-findings"
     findings.mkdir(exist_ok=True)
     argv = [str(program), *LIMITS, f"-artifact_prefix={findings}/{name}-"]
-    replayed = run([*argv, *(corpus or [Path("/dev/null")])], TIMEOUT)
+    (build / "fuzz-seeds").mkdir(exist_ok=True)
+    large = write_large_seeds(name, build / "fuzz-seeds")
+    replayed = run([*argv, *(corpus + large or [Path("/dev/null")])], TIMEOUT)
     runs = RUNS.get(name, DEFAULT_RUNS) * effort.scale
     if not results.expect(f"fuzz {name}: corpus", replayed, repeat) or not runs:
         say_time(name, replayed.seconds, f"{len(corpus)} corpus files")
         return
+    # The gate only replays the large seeds, because mutating them is slow. The soak run does both.
+    corpus += [] if effort.repeatable else large
     # A list of files fixes their order, which in a directory depends on the file system.
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as listing:
         listing.write(",".join(map(str, corpus)))
