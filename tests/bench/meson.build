@@ -13,6 +13,12 @@ executable(
   dependencies: [http, server, microhttpd],
 )
 executable('bench-json', 'bench_json.c', dependencies: [server])
+executable(
+  'bench-limits',
+  'bench_limits.c', 'limits_cases.c',
+  include_directories: root_inc,
+  dependencies: [client, server],
+)
 # A part of bench_templates.py.
 executable(
   'render-templates',
