@@ -10,7 +10,6 @@
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
 #include "server/access.h"
-#include "client/node/client_methods.h" /* MOVE */
 
 /* --- asking: the token, its roles, their policies --- */
 

@@ -155,8 +155,9 @@ struct client_metrics_options {
 void client_metrics(struct client *c, const struct client_metrics_options *o);
 /* FileSystem.*, Allocations.*, ClientStats.* into the table: once, before client_start(). */
 void client_register_methods(struct client *c);
-/* Of an allocation on this node; NULL: it has none of that ID. Until the loop goes on. */
-const char *client_alloc_namespace(const struct client *c, const struct uuid *alloc_id);
+/* Returns the allocation if it is on this node, or NULL. It is valid until control returns to the
+ * event loop. */
+const struct allocation *client_alloc(const struct client *c, const struct uuid *alloc_id);
 /* For agents without a client: the same methods, answered elsewhere. */
 void client_declare_methods(struct rpc_table *rpc);
 /* The servers it may ask; none when one is in this process. In `a`; -ENOMEM. */

@@ -16,7 +16,7 @@ struct json_t; /* jansson's */
 
 enum json_flags {
     JSONF_PRETTY = 1 << 0,  /* out: four spaces a level, as `?pretty` */
-    JSONF_SECRETS = 1 << 1, /* out: FF_SECRET fields with their value; for our own files only */
+    JSONF_SECRETS = 1 << 1, /* out: FF_SECRET fields with their value; for files and RPC_SECRETS */
     JSONF_LOCAL = 1 << 2,   /* in and out: FF_LOCAL fields too */
     JSONF_AGENT = 1 << 3,   /* out: as Nomad's agents answer: null for no time, and an object of
                                defaults instead of null for FF_THERE */

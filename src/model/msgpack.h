@@ -11,13 +11,17 @@
 
 enum { MSGPACK_MAX_DEPTH = 64 };
 
-/* NULL writes nil. Secrets are written: nodes identify themselves with them. */
+/* NULL writes nil. FF_SECRET fields are left out. */
 void model_msgpack(const struct schema *s, const void *obj, struct buf *out);
 /* The same with bytes from elsewhere for what many objects share (FF_REF fields), so that it is
  * encoded once. Empty: encode it. */
 typedef struct str (*msgpack_shared_cb)(const struct schema *s, const void *shared_object);
 void model_msgpack_shared(const struct schema *s, const void *obj, msgpack_shared_cb shared,
                           struct buf *out);
+/* The same with the FF_SECRET fields, for requests and for methods with RPC_SECRETS. `shared` may
+ * be NULL. */
+void model_msgpack_secrets(const struct schema *s, const void *obj, msgpack_shared_cb shared,
+                           struct buf *out);
 /* Reads one value and leaves r behind it. nil gives an object of defaults. A wrong type is
  * -EINVAL with the path ("Node.Attributes: wants a map, found an integer"); broken or truncated
  * bytes and too deep nesting -EBADMSG; beyond budget_for_decoding() -EMSGSIZE; -ENOMEM. A NUL byte

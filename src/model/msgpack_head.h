@@ -2,9 +2,6 @@
 /* The first byte of a msgpack value and the number behind it: shared by reader and scanner. */
 #pragma once
 #include "model/msgpack.h"
-void model_msgpack_secrets(const struct schema *s, const void *obj, msgpack_shared_cb shared,
-                           struct buf *out); /* MOVE */
-#include "model/msgpack.h"
 
 enum mp_kind { MP_NIL, MP_BOOL, MP_INT, MP_UINT, MP_NUM, MP_RAW, MP_ARRAY, MP_MAP, MP_EXT };
 

@@ -3,7 +3,6 @@
 #include <snappy-c.h>
 
 #include "model/msgpack.h"
-#include "model/msgpack_head.h" /* MOVE */
 
 #include <arpa/inet.h>
 

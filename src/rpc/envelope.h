@@ -5,7 +5,6 @@
  * then messages {Error, Payload} one way and the method's own the other. */
 #pragma once
 #include "model/msgpack.h"
-#include "model/msgpack_head.h" /* MOVE */
 #include "rpc/rpc.h"
 
 #define RPC_MESSAGE_MAX ((size_t)64 << 20) /* bytes of one value */

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The methods a client agent answers; client_methods.c puts them into the table. */
 #pragma once
-struct client;
-struct uuid;
-const struct allocation *client_alloc(const struct client *c,
-                                      const struct uuid *alloc_id); /* MOVE */
 #include "rpc/rpc.h"
 
 void client_fs_list(void *impl, struct rpc_call *call);

@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "model/msgpack.h"
-#include "model/msgpack_head.h" /* MOVE */
 #include "model/table.h"
 
 struct heartbeat {
