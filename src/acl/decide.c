@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "model/access.h"
 
 #define BIT(ID) (1ULL << (CAP_##ID % CAPS_OF_A_KIND))
@@ -26,18 +27,14 @@ struct acl acl_of_nobody = {.caller = BIT(NONE)};
 
 /* --- putting policies together --- */
 
-static struct acl_rule *same_name(struct acl *a, const struct acl_rule *r)
+/* `known` maps subject, name and path to the rule that has them; its keys live in `keys`. */
+static bool add(struct acl *a, const struct acl_rule *r, struct map *known, struct arena *keys)
 {
-    for (size_t i = 0; i < a->n; i++)
-        if (a->rules[i].about == r->about && streq(a->rules[i].name, r->name) &&
-            streq(a->rules[i].path, r->path))
-            return &a->rules[i];
-    return NULL;
-}
-
-static bool add(struct acl *a, const struct acl_rule *r)
-{
-    struct acl_rule *there = same_name(a, r);
+    const char *key =
+        arena_printf(keys, "%d %zu %s%s", (int)r->about, strlen(r->name), r->name, nonull(r->path));
+    if (!key)
+        return false;
+    struct acl_rule *there = map_get(known, str_of(key));
     if (there) {
         there->deny |= r->deny;
         there->caps |= r->caps;
@@ -47,7 +44,8 @@ static bool add(struct acl *a, const struct acl_rule *r)
     *there = *r;
     there->name = arena_strdup(a->arena, r->name);
     there->path = r->path ? arena_strdup(a->arena, r->path) : NULL;
-    return there->name && (there->path || !r->path);
+    return there->name && (there->path || !r->path) &&
+           map_put(known, str_of(key), there, NULL) == 0;
 }
 
 static bool add_task(struct acl *a, const struct acl_task *t)
@@ -66,10 +64,12 @@ struct acl *acl_new(const struct acl_rules *const *policies, size_t n, const str
 {
     size_t rules = 0;
     uint64_t denied = 0;
+    cleanup_map struct map rules_by_key = {0};
+    cleanup_arena struct arena *keys = arena_new(0);
     struct acl *a = calloc(1, sizeof(*a));
     for (size_t i = 0; i < n; i++)
         rules += policies[i]->n;
-    bool ok = a && (a->arena = arena_new(0)) &&
+    bool ok = a && keys && (a->arena = arena_new(0)) &&
               (a->rules = arena_alloc(a->arena, (rules + 1) * sizeof(*a->rules)));
     if (a)
         *a = (struct acl){.refs = 1,
@@ -80,7 +80,7 @@ struct acl *acl_new(const struct acl_rules *const *policies, size_t n, const str
         a->area |= policies[i]->area;
         denied |= policies[i]->area_denied;
         for (size_t k = 0; ok && k < policies[i]->n; k++)
-            ok = add(a, &policies[i]->items[k]);
+            ok = add(a, &policies[i]->items[k], &rules_by_key, keys);
     }
     if (!ok || (task && !add_task(a, task)))
         return acl_unref(a);
@@ -104,10 +104,10 @@ struct acl *acl_of_policies(const struct objs *policies, const struct acl_task *
         int r = acl_parse(a, str_of(nonull(p->rules)), false, &rules[n], NULL);
         if (r == -ENOMEM) /* it may deny something */
             return NULL;
-        if (r == 0) {
-            all[n] = &rules[n];
-            n++;
-        }
+        if (r < 0) /* For the same reason, its holder may do nothing. */
+            return acl_new(NULL, 0, NULL, known);
+        all[n] = &rules[n];
+        n++;
     }
     return acl_new(all, n, task, known);
 }
@@ -130,27 +130,24 @@ struct acl *acl_unref(struct acl *a)
 
 /* --- deciding --- */
 
-/* `*` stands for any text. */
+/* `*` stands for any text. The first occurrence of each part between two stars is as good as any
+ * other, so one pass over the text decides. */
 static bool matches(const char *pattern, const char *text)
 {
-    const char *star = NULL, *from = NULL;
-    while (*text) {
-        if (*pattern == '*') {
-            star = pattern++;
-            from = text;
-        } else if (*pattern == *text) {
-            pattern++;
-            text++;
-        } else if (star) {
-            pattern = star + 1;
-            text = ++from;
-        } else {
+    const char *star = strchr(pattern, '*');
+    if (!star)
+        return streq(pattern, text);
+    if (strncmp(pattern, text, (size_t)(star - pattern)) != 0)
+        return false;
+    text += star - pattern;
+    const char *end = text + strlen(text);
+    for (pattern = star + 1; (star = strchr(pattern, '*')); pattern = star + 1) {
+        size_t n = (size_t)(star - pattern);
+        if (!(text = memmem(text, (size_t)(end - text), pattern, n)))
             return false;
-        }
+        text += n;
     }
-    while (*pattern == '*')
-        pattern++;
-    return !*pattern;
+    return has_suffix(text, pattern);
 }
 
 /* Characters that stars stand for; 0 only for the name itself. */

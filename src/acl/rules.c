@@ -337,6 +337,8 @@ int acl_parse(struct arena *a, struct str text, bool strict, struct acl_rules *r
     struct reading r = {.a = a, .strict = strict, .rules = &rules, .err = err};
     struct val all;
     int q = read_text(&r, text, &all);
+    if (q == 0 && strict && val_has_nul(all))
+        return err_set(err, -EINVAL, "the policy holds a NUL character");
     for (size_t i = 0; q == 0 && i < all.map.n; i++)
         q = read_entry(&r, &all.map.entries[i]);
     if (q == 0 && !all.map.n && strict)

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "acl/acl.h"
+#include "model/access.h"
 
 #define END ((const char *)NULL)
 
@@ -202,6 +203,7 @@ static void mistakes_are_named(void **state)
                    "starts with a '/'");
     assert_refused("namespace \"a\" { variables { } }", "has no path");
     assert_refused("namespace \"a\" {", "policy:1");
+    assert_refused("{\"namespace\": {\"a\\u0000b\": {\"policy\": \"read\"}}}", "NUL");
     assert_refused("", "empty");
 }
 
@@ -212,6 +214,18 @@ static void an_old_policy_may_have_keys_that_nobody_knows(void **state)
     const char *text = "namespace \"web\" { policy = \"read\" colour = \"red\" } flavour = 7";
     assert_int_equal(acl_parse(a, str_of(text), false, &rules, NULL), 0);
     assert_int_equal(rules.n, 1);
+}
+
+static void a_policy_that_cannot_be_read_grants_nothing_beside_it(void **state)
+{
+    struct acl_policy grants = {.rules = "namespace \"*\" { policy = \"read\" }"},
+                      broken = {.rules = "namespace \"a\" { policy = \"deny\""};
+    void *both[] = {&grants, &broken};
+    for (size_t n = 1; n <= 2; n++) {
+        struct acl *a = acl_of_policies(&(struct objs){both, n}, NULL, true);
+        assert_int_equal(acl_may(a, CAP_READ_JOB, "a", NULL), n == 1);
+        acl_unref(a);
+    }
 }
 
 static void of_two_equally_close_patterns_the_deny_wins(void **state)
@@ -261,6 +275,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_policy_allows_what_it_names),
+        cmocka_unit_test(a_policy_that_cannot_be_read_grants_nothing_beside_it),
         cmocka_unit_test(of_two_equally_close_patterns_the_deny_wins),
         cmocka_unit_test(the_order_of_policies_decides_nothing),
         cmocka_unit_test(a_denied_namespace_hides_its_variables),
