@@ -23,7 +23,9 @@ static void handle_parse(void *impl unused_arg, struct rpc_call *call)
 {
     const struct job_parse_args *args = call->args;
     struct hcl_var_file file = {"variables", str_of(nonull(args->variables))};
-    struct hcl_options opts = {.var_files = &file, .n_var_files = !isempty(args->variables)};
+    struct hcl_options opts = {.var_files = &file,
+                               .n_var_files = !isempty(args->variables),
+                               .cancel = {rpc_is_abandoned, call}};
     struct job_reply *reply = rpc_reply(call);
     struct err err = {{0}};
     struct job *job = NULL;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -241,11 +242,26 @@ static enum MHD_Result answer(struct http_exchange *x)
     return respond(x);
 }
 
+/* The exchange whose method this thread is running. Only that thread may use its connection. */
+static _Thread_local struct http_exchange *invoking;
+
+/* Some callers close their side after the request and still read, so short work is completed. */
+static bool caller_left(struct rpc_call *call)
+{
+    if (invoking != call->ctx || now_mono() - invoking->started < 100 * NSEC_MSEC)
+        return false;
+    struct pollfd connection = {.fd = http_fd_of(invoking->conn), .events = POLLRDHUP};
+    return poll(&connection, 1, 0) > 0;
+}
+
 /* A method that runs on this thread and mostly has its answer before it returns. */
 static enum MHD_Result invoke_here(struct http_exchange *x)
 {
     exchange_ref(x); /* the call's; on_done gives it back */
+    x->call->caller_left = caller_left;
+    invoking = x;
     rpc_invoke(x->server->api.rpc, x->call);
+    invoking = NULL;
     pthread_mutex_lock(&x->server->lock);
     bool finished = x->finished;
     bool waits = !finished && exchange_suspend(x);

@@ -20,9 +20,16 @@ struct rpc_call *rpc_call_free(struct rpc_call *call)
 void rpc_cancel(struct rpc_call *call)
 {
     void (*cancel)(struct rpc_call *) = take_ptr(call->cancel);
-    call->cancelled = true;
+    __atomic_store_n(&call->cancelled, true, __ATOMIC_RELAXED);
     if (cancel)
         cancel(call);
+}
+
+bool rpc_is_abandoned(void *rpc_call)
+{
+    struct rpc_call *call = rpc_call;
+    return __atomic_load_n(&call->cancelled, __ATOMIC_RELAXED) ||
+           (call->caller_left && call->caller_left(call));
 }
 
 void *rpc_reply(struct rpc_call *call)

@@ -130,6 +130,8 @@ struct rpc_call {
     bool cancelled;            /* the caller is gone; a waiting handler may give up early */
     bool may_wait;             /* a blocking query, at its first look */
     bool other_name;           /* it leaves under the method's server_name or client_name */
+    /* Set by a caller whose own thread runs the handler, and which therefore cannot cancel it. */
+    bool (*caller_left)(struct rpc_call *call);
     /* Set by a handler while it waits: gives up and finishes the call. On the loop's thread. */
     void (*cancel)(struct rpc_call *call);
     void *waiter; /* the waiting handler's */
@@ -179,6 +181,9 @@ void rpc_invoke_later(struct rpc_table *t, struct rpc_call *call); /* on the loo
 /* The caller does not want the answer any more; `done` still follows, mostly before this returns.
  * On the loop's thread, while the call is not finished. */
 void rpc_cancel(struct rpc_call *call);
+/* Returns whether nobody waits for the call any more. A handler that computes for long polls this,
+ * usually as the callback of a budget (base/budget.h). */
+bool rpc_is_abandoned(void *rpc_call);
 /* Waits for the answer; not on the loop's thread. Returns call->code. */
 int rpc_invoke_sync(struct rpc_table *t, struct rpc_call *call);
 /* Runs fn(arg) on the loop's thread, soon: in the order of these calls, but not all in one turn if

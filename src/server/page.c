@@ -184,11 +184,6 @@ static const char *cut(const struct rpc_call *call, struct pages *p, const struc
     return more ? token_of(p, more) : NULL;
 }
 
-static bool call_cancelled_cb(void *call)
-{
-    return __atomic_load_n(&((struct rpc_call *)call)->cancelled, __ATOMIC_RELAXED);
-}
-
 static int refuse_costly_filter(struct rpc_call *call, const struct budget *budget)
 {
     struct err err;
@@ -236,7 +231,7 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
     if (put_in_order(&p, l) < 0)
         return read_error(call, 503, "out of memory");
     struct budget budget = filter_budget();
-    budget.cancel = (struct budget_cancel){call_cancelled_cb, call};
+    budget.cancel = (struct budget_cancel){rpc_is_abandoned, call};
     int code = read_filter(call, s, &budget, &f);
     if (code)
         return code;

@@ -37,6 +37,8 @@ struct fixture {
 
 static void handle_list(void *impl, struct rpc_call *call)
 {
+    while (streq(rpc_common_of(call)->prefix, "endless") && !rpc_is_abandoned(call))
+        poll(NULL, 0, 1);
     struct job_list_reply *r = rpc_reply(call);
     struct job_stub *b = model_new(&job_stub_schema, call->arena);
     b->id = "one-of-many";
@@ -853,6 +855,22 @@ static void who_comes_again_is_served_again(void **state)
     free(c.reply.body);
 }
 
+static void ask_for_endless_work(struct client *c)
+{
+    fetch(c, "GET", "/v1/jobs?prefix=endless", NULL, &c->reply);
+}
+
+/* Each request would otherwise keep one of the server's two threads for ever. */
+static void work_stops_when_its_caller_hangs_up(void **state)
+{
+    struct client patient = {.timeout_ms = 60000};
+    for (int i = 0; i < 3; i++)
+        run(&(struct client){.timeout_ms = 200}, *state, ask_for_endless_work);
+    run(&patient, *state, get_list);
+    assert_int_equal(patient.reply.status, 200);
+    free(patient.reply.body);
+}
+
 static void leaving_and_stopping_are_noticed_through_tls(void **state)
 {
     struct fixture *f = *state;
@@ -903,6 +921,8 @@ int main(void)
         TLS_TEST(bodies_too_large_or_broken_are_refused),
         TLS_TEST(a_stream_arrives_whole_and_its_errors_have_a_code),
         TLS_TEST(a_port_with_tls_serves_nobody_without),
+        cmocka_unit_test_setup_teardown(work_stops_when_its_caller_hangs_up, setup, teardown),
+        TLS_TEST(work_stops_when_its_caller_hangs_up),
         TLS_TEST(leaving_and_stopping_are_noticed_through_tls),
         cmocka_unit_test_setup_teardown(who_shows_no_certificate_is_refused_where_one_is_wanted,
                                         setup_mutual_tls, teardown),
