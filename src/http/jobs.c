@@ -26,6 +26,9 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
     const char *region = uri_param(&req->uri, "region"), *ns = uri_param(&req->uri, "namespace");
     if (!j)
         return http_error(resp, 400, "Job must be specified");
+    struct err err;
+    if (job_check_limits(j, &err) < 0)
+        return http_error(resp, 400, "%s", err.text);
     if (!has_priority(req))
         j->priority = 0;
     if (isempty(region) && !isempty(j->region) && !streq(j->region, "global"))

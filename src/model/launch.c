@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/date.h"
+#include "base/hash.h"
 
 int periodic_timetable(struct arena *a, const struct periodic_config *p, struct timetable *ret,
                        struct err *err)
@@ -57,13 +58,23 @@ int schedule_is_open(struct arena *a, const struct task_schedule *s, nsec_t now,
     return timetable_next(&starts, ended - 1) <= at;
 }
 
+static bool add_keys(struct map *set, const struct strs *keys)
+{
+    for (size_t i = 0; i < keys->n; i++)
+        if (map_put(set, str_of(nonull(keys->items[i])), set, NULL) < 0)
+            return false;
+    return true;
+}
+
 static int check_meta(const struct parameterized_config *p, const struct smap *meta,
                       struct err *err)
 {
     cleanup_buf struct buf keys = {0};
+    cleanup_map struct map permitted = {0};
+    if (!add_keys(&permitted, &p->meta_required) || !add_keys(&permitted, &p->meta_optional))
+        return err_set(err, -EINVAL, "out of memory");
     for (size_t i = 0; i < meta->n; i++)
-        if (!strs_has(&p->meta_required, meta->items[i].key) &&
-            !strs_has(&p->meta_optional, meta->items[i].key))
+        if (!map_get(&permitted, str_of(meta->items[i].key)))
             buf_printf(&keys, " %s", meta->items[i].key);
     if (keys.n)
         return err_set(err, -EINVAL, "Dispatch request included unpermitted metadata keys: [%s]",
@@ -117,9 +128,9 @@ struct job *job_child(struct arena *a, const struct job *parent, const char *id,
     OBJS_FOR (struct task_group, g, j->task_groups)
         g->count = d->count ? d->count : g->count;
     for (size_t i = 0; i < d->meta.n; i++)
-        if (smap_set(a, &j->meta, d->meta.items[i].key, d->meta.items[i].value) < 0)
+        if (smap_push(a, &j->meta, d->meta.items[i].key, d->meta.items[i].value) < 0)
             return NULL;
-    return j;
+    return map_sort(a, &j->meta) < 0 ? NULL : j;
 }
 
 enum run_outcome outcome_of(int32_t desired, int32_t client, const char *client_description)

@@ -31,9 +31,9 @@ int job_settle_region(struct arena *a, struct job *j, const char *region)
         if (g->count == 0)
             g->count = r->count;
     for (size_t i = 0; i < r->meta.n; i++)
-        if (smap_set(a, &j->meta, r->meta.items[i].key, r->meta.items[i].value) < 0)
+        if (smap_push(a, &j->meta, r->meta.items[i].key, r->meta.items[i].value) < 0)
             return -ENOMEM;
-    return 0;
+    return map_sort(a, &j->meta);
 }
 
 const struct deployment *multiregion_peer(const struct objs *theirs, const struct deployment *ours)

@@ -210,7 +210,8 @@ bool imap_get(const struct imap *m, const char *key, int64_t *ret);
 void *omap_get(const struct omap *m, const char *key);
 bool strs_has(const struct strs *l, const char *z);
 const char *strs_join(struct arena *a, const struct strs *l); /* "x, y" */
-/* Building in an arena, keeping order and uniqueness; -ENOMEM. Keys and texts are borrowed. */
+/* Building in an arena, keeping order and uniqueness; -ENOMEM. Keys and texts are borrowed. A new
+ * key shifts the entries behind it, and invalidates copies of the map's struct. */
 int smap_set(struct arena *a, struct smap *m, const char *key, const char *value);
 int imap_set(struct arena *a, struct imap *m, const char *key, int64_t value);
 int imap_add(struct arena *a, struct imap *m, const char *key, int64_t delta);

@@ -56,3 +56,11 @@ def test_the_body_of_operator_api_is_not_cut_at_a_nul_byte(agent):
     body = '{"Prefix": "x", "Context": "jobs"}\0 and more'
     done = agent.cli("operator", "api", "-X", "PUT", "/v1/search", stdin=body, check=False)
     assert done.returncode == 1 and "JSON: line 1" in done.stdout
+
+
+@pytest.mark.parametrize("path", ["/v1/jobs", "/v1/job/small/plan", "/v1/validate/job"])
+def test_a_job_with_too_many_ports_is_refused(agent, path):
+    job = small_job()
+    ports = [{"Label": f"p{i}"} for i in range(60000)]
+    job["TaskGroups"][0]["Networks"] = [{"DynamicPorts": ports}]
+    assert_refused(agent.http("PUT", path, {"Job": job}), "the limit is 10000")

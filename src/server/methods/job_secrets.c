@@ -5,26 +5,36 @@
 #include "model/provider.h"
 #include "server/server_parts.h"
 
-static int want_nodes(struct arena *a, struct task_group *g, const char *provider)
+/* `constrained` has the attributes that the group's constraints name. */
+static int want_nodes(struct arena *a, struct task_group *g, struct map *constrained,
+                      const char *provider)
 {
     const char *attribute = arena_printf(a, "${attr." PROVIDER_ATTRIBUTE "}", provider);
     struct constraint *c = model_new(&constraint_schema, a);
-    if (!attribute || !c)
+    void *known = NULL;
+    if (!attribute || !c || map_put(constrained, str_of(attribute), c, &known) < 0)
         return -ENOMEM;
-    OBJS_FOR (const struct constraint, x, g->constraints)
-        if (streq(x->ltarget, attribute))
-            return 0;
     *c = (struct constraint){.ltarget = attribute, .operand = "is_set"};
-    return objs_add(a, &g->constraints, c);
+    return known ? 0 : objs_add(a, &g->constraints, c);
+}
+
+static int settle_group(struct arena *a, struct task_group *g)
+{
+    cleanup_map struct map constrained = {0};
+    int r = 0;
+    OBJS_FOR (struct constraint, c, g->constraints)
+        r = r == 0 ? map_put(&constrained, str_of(nonull(c->ltarget)), c, NULL) : r;
+    OBJS_FOR (const struct task, t, g->tasks)
+        OBJS_FOR (const struct secret_source, s, t->secrets)
+            if (r == 0 && provider_is_program(s->provider))
+                r = want_nodes(a, g, &constrained, s->provider);
+    return r;
 }
 
 int server_settle_secrets(struct arena *a, struct job *j)
 {
     int r = 0;
     OBJS_FOR (struct task_group, g, j->task_groups)
-        OBJS_FOR (const struct task, t, g->tasks)
-            OBJS_FOR (const struct secret_source, s, t->secrets)
-                if (r == 0 && provider_is_program(s->provider))
-                    r = want_nodes(a, g, s->provider);
+        r = r == 0 ? settle_group(a, g) : r;
     return r;
 }

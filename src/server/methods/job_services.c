@@ -16,13 +16,19 @@ static void keep_here(const struct objs *services)
             s->provider = "nomad";
 }
 
-/* "a", "b" */
+/* "a", "b"; a long list ends with an ellipsis. */
 static int name_them(struct arena *a, const struct objs *services, const char **names)
 {
-    OBJS_FOR (const struct service, s, *services)
-        if (means_consul(s) &&
-            !(*names = arena_printf(a, "%s%s\"%s\"", *names, **names ? ", " : "", nonull(s->name))))
+    enum { SHOWN_BYTES = 1024 };
+    OBJS_FOR (const struct service, s, *services) {
+        if (!means_consul(s) || has_suffix(*names, "…"))
+            continue;
+        *names = strlen(*names) > SHOWN_BYTES
+                     ? arena_printf(a, "%s, …", *names)
+                     : arena_printf(a, "%s%s\"%s\"", *names, **names ? ", " : "", nonull(s->name));
+        if (!*names)
             return -ENOMEM;
+    }
     return 0;
 }
 

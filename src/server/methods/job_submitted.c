@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/methods/job_submitted.h"
 
+#include "jobspec/jobspec.h"
 #include "server/server_parts.h"
 
 /* A launched job has the identity of its parent. A caller may stop and start it, but with any other
@@ -18,6 +19,11 @@ static void detach_if_changed(struct job *j, const struct job *stored)
 struct job *job_take_submitted(struct server *s, struct rpc_call *call)
 {
     const struct job *given = *(struct job **)rpc_subject_of(call);
+    struct err err;
+    if (given && job_check_limits(given, &err) < 0) {
+        rpc_fail(call, 400, "%s", err.text);
+        return NULL;
+    }
     struct job *j = given ? model_copy(&job_schema, call->arena, given) : NULL;
     if (!j) {
         rpc_fail(call, given ? 503 : 400, given ? "out of memory" : "Job must be specified");
