@@ -5,7 +5,6 @@
 #include <string.h>
 
 #define URL_END " \"'<>"
-#define WORD_MIN 4
 
 struct copy {
     char *to;
@@ -49,20 +48,6 @@ void redact_urls(char *text)
                     (url - c.from >= 5 && !memcmp(url - 5, "https", 5));
         keep(&c, (size_t)(url + 3 - c.from));
         copy_url(&c, http);
-    }
-    keep(&c, strlen(c.from) + 1);
-}
-
-void redact_word(char *text, const char *secret)
-{
-    struct copy c = {text, text};
-    const size_t n = secret ? strlen(secret) : 0;
-    if (n < WORD_MIN)
-        return;
-    for (const char *found; (found = strstr(c.from, secret));) {
-        keep(&c, (size_t)(found - c.from));
-        *c.to++ = '*';
-        c.from += n;
     }
     keep(&c, strlen(c.from) + 1);
 }

@@ -6,6 +6,3 @@
  * "ssh://me:@host/x?sshkey=&ref=". Over HTTP the user goes, too: some servers take a token there.
  */
 void redact_urls(char *text);
-/* Has "*" in place of each of those words; short ones stay, which say nothing and are in every
- * text. */
-void redact_word(char *text, const char *secret);

@@ -105,8 +105,7 @@ static void failed(struct task_consul *t, int r, const char *why)
     }
     snprintf(text, sizeof(text), "waiting for Consul: %s", why);
     if (t->failures == 0)
-        log_warn("client", "alloc_id=%s task=%s: %s", UUID_Z(&t->tr->home->id), t->tr->task->name,
-                 text);
+        task_runner_log(t->tr, LOGL_WARN, "%s", text);
     if (t->failures == 0 && t->begins) {
         task_runner_note(t->tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
         task_changed(t->tr);
@@ -138,8 +137,7 @@ static void on_answer(void *user, int status, struct str body)
     }
     (void)task_save(t->tr, NULL);
     if (write_file(t->tr, &f.err) < 0)
-        log_error("client", "alloc_id=%s task=%s: %s", UUID_Z(&t->tr->home->id), t->tr->task->name,
-                  f.err.text);
+        task_runner_log(t->tr, LOGL_ERROR, "%s", f.err.text);
 }
 
 static void ask(void *user)

@@ -107,8 +107,7 @@ static void fail(struct task_templates *tt, const char *text, bool final)
         steps_went(&tt->tr->steps, err_set(&f.err, -EINVAL, "Template failed: %s", text), &f);
         return;
     }
-    log_error("client", "alloc_id=%s task=%s: templates: %s", UUID_Z(&tt->tr->home->id),
-              tt->tr->task->name, text);
+    task_runner_log(tt->tr, LOGL_ERROR, "templates: %s", text);
     for (size_t i = 0; i < tt->n; i++)
         if (!one_template_job(&tt->items[i])->once || !tt->items[i].marks.output)
             tt->items[i].first_news = tt->items[i].last_news = later;

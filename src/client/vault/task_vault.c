@@ -99,8 +99,7 @@ static void failed(struct task_vault *t, int r, const struct err *err)
     }
     if (t->failures == 0) {
         snprintf(text, sizeof(text), "waiting for Vault \"%s\": %s", cluster, err->text);
-        log_warn("client", "alloc_id=%s task=%s: %s", UUID_Z(&t->tr->home->id), t->tr->task->name,
-                 text);
+        task_runner_log(t->tr, LOGL_WARN, "%s", text);
         if (t->begins) {
             task_runner_note(t->tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
             task_changed(t->tr);
@@ -146,8 +145,7 @@ static void on_token(void *user, int status, struct str body)
         return;
     }
     if (write_file(t, &f.err) < 0)
-        log_error("client", "alloc_id=%s task=%s: %s", UUID_Z(&t->tr->home->id), t->tr->task->name,
-                  f.err.text);
+        task_runner_log(t->tr, LOGL_ERROR, "%s", f.err.text);
     (void)task_save(t->tr, NULL);
     wait_for_due(t);
     tell_task(t);
@@ -164,8 +162,7 @@ static void on_renewed(void *user, int status, struct str body)
     t->call = NULL;
     int r = a ? vault_read(a, status, body, &x, &err) : -ENOMEM;
     if (r < 0 && r != -EAGAIN && r != -ENOMEM) {
-        log_info("client", "alloc_id=%s task=%s: its token of Vault's is not renewed: %s",
-                 UUID_Z(&t->tr->home->id), t->tr->task->name, err.text);
+        task_runner_log(t->tr, LOGL_INFO, "its token of Vault's is not renewed: %s", err.text);
         t->last = true;
         ask(t);
         return;

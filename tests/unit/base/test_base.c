@@ -228,17 +228,6 @@ static void urls_are_shown_without_their_secrets(void **state)
     }
 }
 
-static void words_are_taken_out_of_texts(void **state)
-{
-    char text[] = "a s3cret and s3crets3cret, not s3cre";
-    redact_word(text, "s3cret");
-    assert_string_equal(text, "a * and **, not s3cre");
-    redact_word(text, "a");
-    redact_word(text, "");
-    redact_word(text, NULL);
-    assert_string_equal(text, "a * and **, not s3cre");
-}
-
 static void sizes_are_read_and_written(void **state)
 {
     static const struct {
@@ -417,7 +406,6 @@ int main(void)
         cmocka_unit_test(names_have_letters_digits_and_what_is_allowed),
         cmocka_unit_test(addresses_have_a_host_and_perhaps_a_port),
         cmocka_unit_test(urls_are_shown_without_their_secrets),
-        cmocka_unit_test(words_are_taken_out_of_texts),
         cmocka_unit_test(many_arrays_that_grow_in_turns_take_linear_memory),
         cmocka_unit_test(keys_that_were_chosen_to_collide_are_spread),
     };
