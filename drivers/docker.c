@@ -283,7 +283,7 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .auth_soft_fail = c->auth_soft_fail,
                             .ns = t->alloc->ns,
                             .access_dir = access_dir(h, a)};
-    if (!isempty(c->load) && !options(h)->allow_load && !docker_trusts_jobs(options(h)))
+    if (!isempty(c->load) && h->acl && !options(h)->allow_load && !docker_trusts_jobs(options(h)))
         return err_set(err, -EPERM,
                        "load is not allowed on this node (allow_load in the agent's configuration "
                        "of the driver)");

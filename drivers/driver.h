@@ -22,6 +22,7 @@ struct driver_host {
     bool systemd;     /* PID 1 is systemd */
     bool is_root;
     bool dev;                  /* `nomad agent -dev` */
+    bool acl;                  /* ACLs are enabled, so namespaces are boundaries. */
     const char *only, *except; /* drivers by name, "a,b"; NULL or "": all, none */
     const char *path;          /* the agent's PATH; NULL: none */
     const char *launcher;      /* absolute path of nomad-launcher */

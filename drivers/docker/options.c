@@ -77,9 +77,10 @@ static const struct setting rows[] = {
                    "Logging drivers that tasks may use with any options, such as `fluentd`, or "
                    "`*`. dockerd then connects as root to the addresses and sockets that a job "
                    "names. Nomad has no such setting"),
-    DRIVER_SETTING(allow_load, "AllowLoad", FT_BOOL, NULL,
-                   "Allow `load`. The images of such an archive replace those of the same name for "
-                   "the tasks of all namespaces. Nomad has no such setting"),
+    DRIVER_SETTING(
+        allow_load, "AllowLoad", FT_BOOL, NULL,
+        "Allow `load` although ACLs are enabled. The images of such an archive replace those of "
+        "the same name for the tasks of all namespaces. Nomad has no such setting"),
     DRIVER_ALLOW_REALTIME,
     DRIVER_SETTING(pids_limit, "PidsLimit", FT_INT, NULL,
                    "Maximum number of processes in a container; 0 is no limit"),

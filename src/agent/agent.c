@@ -261,6 +261,7 @@ static struct client_config client_config_of(struct agent *a)
                  .is_root = geteuid() == 0,
                  .path = getenv("PATH"),
                  .dev = c->dev,
+                 .acl = c->acl.enabled,
                  .options = &c->client.options,
                  .all = drivers_own(a->arena, c)},
         .max_kill_timeout = c->client.max_kill_timeout,

@@ -350,7 +350,9 @@ static const struct setting own[] = {
             "commas. `fingerprint.allowlist`, `fingerprint.denylist`: the same for fingerprints. "
             "`user.denylist` (`root`): users that tasks may not run as, with the drivers in "
             "`user.checked_drivers` (`" DRIVERS_WITHOUT_ROOT
-            "`). `env.denylist`: variables of the agent that tasks do not get. `" DRIVERS_OPTION
+            "`). `env.denylist`: variables of the agent that tasks do not get. "
+            "`secret.env.allowlist`, `secret.env.denylist`: patterns for the variables that jobs "
+            "may give a secret provider (docs/templates.md). `" DRIVERS_OPTION
             "`: allow that driver"),
     SETTING(client.network_interface, "Client.NetworkInterface", FT_STR, NULL, USE_START,
             "Interface whose address tasks get; that of the default route if empty",

@@ -271,13 +271,14 @@ static void each_permission_allows_what_it_names(void **state)
 static void an_archive_of_images_needs_permission(void **state)
 {
     static const struct docker_options rows[] = {
-        {0}, {.allow_load = true}, {.volumes.enabled = true}};
+        {0}, {.allow_load = true}, {.volumes.enabled = true}, {0} /* without ACLs */};
     cleanup_arena struct arena *a = arena_new(0);
     const struct allocation alloc = {.ns = "default"};
     const struct driver_task t = {.alloc = &alloc};
     const struct docker_config c = {.image = "redis:7", .load = "redis.tar"};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        const struct driver_host h = {.own = {.settings = &rows[i]}, .state_dir = "/d"};
+        const struct driver_host h = {
+            .own = {.settings = &rows[i]}, .state_dir = "/d", .acl = i < 3};
         struct driver_unit u = {0};
         struct err err = {0};
         assert_int_equal(docker_driver.prepare(&h, &t, &c, a, &u, &err), i == 0 ? -EPERM : 0);
