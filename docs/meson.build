@@ -29,7 +29,7 @@ install_data(
   'access.md', 'batch.md', 'from-cron.md', 'namespaces.md', 'web.md',
   'architecture.md', 'certificates.md', 'configuration.md', 'deploying.md', 'differences.md', 'docker.md',
   'exec.md', 'getting-started.md', 'identity.md', 'interoperability.md', 'java.md', 'job-files.md', 'login.md', 'metrics.md', 'networking.md',
-  'qemu.md',
+  'limits.md', 'qemu.md',
   'raft.md', 'raw_exec.md', 'security.md', 'servers.md', 'services.md', 'templates.md', 'troubleshooting.md', 'updates.md', 'variables.md',
   'volumes.md',
   '../README.md', '../CHANGELOG.md',
