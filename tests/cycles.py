@@ -19,7 +19,7 @@ ALLOWED = {
     "src/client/task": 3,
     "src/gossip": 8,
     "src/hcl": 20,
-    "src/http": 5,
+    "src/http": 4,
     "src/jobspec": 3,
     "src/launcher": 2,
     "src/net": 5,

@@ -11,6 +11,18 @@
 #include "http/exchange.h"
 #include "rpc/entrance.h"
 
+struct http_server *server_unref(struct http_server *s)
+{
+    if (__atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) == 0) {
+        answers_clear(&s->answers);
+        arena_free(s->headers_arena);
+        pthread_cond_destroy(&s->ended);
+        pthread_mutex_destroy(&s->lock);
+        free(s);
+    }
+    return NULL;
+}
+
 struct http_exchange *exchange_new(struct http_server *s, struct MHD_Connection *conn,
                                    const char *raw_uri)
 {

@@ -24,18 +24,6 @@
  * left. */
 #define NO_LIMIT ((unsigned)INT_MAX)
 
-struct http_server *server_unref(struct http_server *s)
-{
-    if (__atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) == 0) {
-        answers_clear(&s->answers);
-        arena_free(s->headers_arena);
-        pthread_cond_destroy(&s->ended);
-        pthread_mutex_destroy(&s->lock);
-        free(s);
-    }
-    return NULL;
-}
-
 /* The address is parsed from our copy of the raw text. The library would put a record for each
  * parameter into the connection's memory, and never answer once that is full, so its own copy of
  * the query is emptied before it gets there. */

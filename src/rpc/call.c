@@ -1,9 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The life of a call after it is made. */
+/* Creates, copies, finishes and frees calls. */
 #include <stdio.h>
 
 #include "acl/acl.h"
 #include "rpc/table.h"
+
+struct rpc_call *rpc_call_of(const struct rpc_entry *e)
+{
+    struct rpc_call *call = e ? calloc(1, sizeof(*call)) : NULL;
+    if (!call)
+        return NULL;
+    call->method = e->method;
+    call->impl = e->impl;
+    call->subject = e->subject;
+    call->declared = e->declared;
+    call->arena = arena_new(0);
+    call->args = call->arena ? model_new(e->method->args, call->arena) : NULL;
+    return call->args ? call : rpc_call_free(call);
+}
+
+struct rpc_call *rpc_call_copy(const struct rpc_call *call)
+{
+    struct rpc_call *copy =
+        rpc_call_of(&(struct rpc_entry){call->method, call->impl, call->subject, call->declared});
+    if (!copy || model_copy_into(call->method->args, copy->arena, copy->args, call->args) < 0)
+        return rpc_call_free(copy);
+    copy->normalized = call->normalized;
+    return copy;
+}
 
 struct rpc_call *rpc_call_free(struct rpc_call *call)
 {

@@ -74,7 +74,7 @@ static int judge(struct rpc_table *t, struct rpc_call *call)
     }
     int r = g->admit(g->ctx, call);
     if (r == 0 && call->stream && call->acl && call->method->capability != CAP_NONE &&
-        !rpc_guard_stream(t, call)) {
+        !rpc_guard_stream(t, call, rpc_check)) {
         err_set(&call->err, 0, "out of memory");
         return 503;
     }

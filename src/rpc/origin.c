@@ -14,6 +14,19 @@ static bool has_role(const struct rpc_wire *w, const struct net_peer *peer, cons
     return tls_peer_is(peer, name);
 }
 
+bool rpc_wire_is_server(const struct rpc_wire *w, const struct net_peer *peer, const char *region)
+{
+    return peer && (!w->o.verify_server_hostname || rpc_wire_proves_server(w, peer, region));
+}
+
+bool rpc_wire_proves_server(const struct rpc_wire *w, const struct net_peer *peer,
+                            const char *region)
+{
+    char name[256];
+    snprintf(name, sizeof(name), "server.%s.nomad", region);
+    return peer && (!w->o.tls || tls_peer_is(peer, name));
+}
+
 static bool has_agent_certificate(const struct rpc_wire *w, const struct net_peer *peer)
 {
     return has_role(w, peer, "client") || has_role(w, peer, "server");

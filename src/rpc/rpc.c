@@ -6,13 +6,6 @@
 
 #include "rpc/table.h"
 
-struct entry {
-    const struct rpc_method *method;
-    void *impl;
-    const struct field *subject;
-    bool declared;
-};
-
 static void on_async(uv_async_t *h)
 {
     rpc_drain(h->data);
@@ -71,12 +64,12 @@ struct rpc_table *rpc_table_free(struct rpc_table *t)
 
 static void add(struct map *to, const char *name, const struct rpc_method *m, void *impl)
 {
-    struct entry *e = malloc(sizeof(*e));
+    struct rpc_entry *e = malloc(sizeof(*e));
     void *old = NULL;
     if (!e || map_put(to, str_of(name), e, &old) < 0)
         abort(); /* at start only */
     assert(!old);
-    *e = (struct entry){.method = m, .impl = impl};
+    *e = (struct rpc_entry){.method = m, .impl = impl};
     e->declared = rpc_subject_resolve(m, &e->subject);
 }
 
@@ -93,7 +86,7 @@ void rpc_register(struct rpc_table *t, const struct rpc_method *methods, size_t 
 
 const struct rpc_method *rpc_find(const struct rpc_table *t, const char *method)
 {
-    const struct entry *e = map_get(&t->methods, str_of(method));
+    const struct rpc_entry *e = map_get(&t->methods, str_of(method));
     return e ? e->method : NULL;
 }
 
@@ -103,46 +96,22 @@ void rpc_each(const struct rpc_table *t, void (*fn)(void *ctx, const struct rpc_
     size_t i = 0;
     struct map_slot *slot;
     while ((slot = map_next(&t->methods, &i))) {
-        const struct entry *e = slot->value;
+        const struct rpc_entry *e = slot->value;
         if (str_eqz(slot->key, e->method->name))
             fn(ctx, e->method);
     }
 }
 
-static struct rpc_call *call_of(const struct entry *e)
-{
-    struct rpc_call *call = e ? calloc(1, sizeof(*call)) : NULL;
-    if (!call)
-        return NULL;
-    call->method = e->method;
-    call->impl = e->impl;
-    call->subject = e->subject;
-    call->declared = e->declared;
-    call->arena = arena_new(0);
-    call->args = call->arena ? model_new(e->method->args, call->arena) : NULL;
-    return call->args ? call : rpc_call_free(call);
-}
-
 struct rpc_call *rpc_call_new(struct rpc_table *t, const char *method)
 {
-    return call_of(map_get(&t->methods, str_of(method)));
-}
-
-struct rpc_call *rpc_call_copy(const struct rpc_call *call)
-{
-    struct rpc_call *copy =
-        call_of(&(struct entry){call->method, call->impl, call->subject, call->declared});
-    if (!copy || model_copy_into(call->method->args, copy->arena, copy->args, call->args) < 0)
-        return rpc_call_free(copy);
-    copy->normalized = call->normalized;
-    return copy;
+    return rpc_call_of(map_get(&t->methods, str_of(method)));
 }
 
 struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method)
 {
-    const struct entry *e = map_get(&t->methods, str_of(method)),
-                       *client = map_get(&t->of_client, str_of(method));
-    return call_of(client && client->impl && !(e && e->impl) ? client : e);
+    const struct rpc_entry *e = map_get(&t->methods, str_of(method)),
+                           *client = map_get(&t->of_client, str_of(method));
+    return rpc_call_of(client && client->impl && !(e && e->impl) ? client : e);
 }
 
 void rpc_run(struct rpc_table *t, struct rpc_call *call)

@@ -11,6 +11,7 @@ struct stream_guard {
     struct rpc_call *request; /* A copy of the call, for the gate. */
     void (*done)(struct rpc_call *call);
     void *done_ctx;
+    rpc_again_fn check;
     uint64_t epoch;
     unsigned refs; /* The open stream, the call, a check and a posted revocation have one each. */
     bool checking, revoked;
@@ -80,7 +81,7 @@ static bool guard_allows(struct stream_guard *g)
     g->refs++;
     request->done = on_checked;
     request->ctx = g;
-    rpc_check(g->table, request);
+    g->check(g->table, request);
     return !g->revoked;
 }
 
@@ -145,7 +146,7 @@ static void on_done(struct rpc_call *call)
     call->done(call);
 }
 
-bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call)
+bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn check)
 {
     if (call->done == on_done)
         return true;
@@ -157,6 +158,7 @@ bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call)
     }
     *g = (struct stream_guard){
         .table = t,
+        .check = check,
         .inner = {.write = on_write, .more = on_more, .end = on_end, .ctx = g},
         .outer = call->stream,
         .request = request,

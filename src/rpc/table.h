@@ -33,6 +33,15 @@ void rpc_each(const struct rpc_table *t, void (*fn)(void *ctx, const struct rpc_
 /* A call that has come from another agent: where no server is, the client's methods have their
  * client_name. */
 struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method);
+/* A method as the table has it. */
+struct rpc_entry {
+    const struct rpc_method *method;
+    void *impl;
+    const struct field *subject;
+    bool declared;
+};
+/* Returns a call of that method with default arguments, or NULL without an entry or memory. */
+struct rpc_call *rpc_call_of(const struct rpc_entry *e);
 /* Returns a new call with the same method and a copy of the arguments, or NULL without memory. */
 struct rpc_call *rpc_call_copy(const struct rpc_call *call);
 /* post.c: does what is posted, in slices, for the loop has others to listen to. What is called may
@@ -49,9 +58,9 @@ typedef void (*rpc_again_fn)(struct rpc_table *t, struct rpc_call *call);
 bool rpc_admit(struct rpc_table *t, struct rpc_call *call, rpc_again_fn again);
 /* Finishes the call with the gate's decision instead of running it. */
 void rpc_check(struct rpc_table *t, struct rpc_call *call);
-/* stream_guard.c: from now on the gate is consulted while the stream lasts. Returns false if there
- * is no memory. */
-bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call);
+/* stream_guard.c: while the stream lasts, copies of its call are passed to `check`, and the stream
+ * ends when one is refused. Returns false if there is no memory. */
+bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn check);
 /* witness.c: a call that came from another agent, and that nobody has noted. False: it may go
  * nowhere and has its error. */
 bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_visitor *v);

@@ -143,19 +143,6 @@ void rpc_wire_hang_up(struct rpc_wire *w, const char *address)
         forget(p);
 }
 
-bool rpc_wire_is_server(const struct rpc_wire *w, const struct net_peer *peer, const char *region)
-{
-    return peer && (!w->o.verify_server_hostname || rpc_wire_proves_server(w, peer, region));
-}
-
-bool rpc_wire_proves_server(const struct rpc_wire *w, const struct net_peer *peer,
-                            const char *region)
-{
-    char name[256];
-    snprintf(name, sizeof(name), "server.%s.nomad", region);
-    return peer && (!w->o.tls || tls_peer_is(peer, name));
-}
-
 const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *address)
 {
     return rpc_peer_net(map_get(&w->by_address, str_of(address)));

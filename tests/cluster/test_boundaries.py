@@ -17,7 +17,9 @@ from jobs import job
 from test_access import new_token
 from test_tls import TLS, Authority
 
-CLOSED = TLS.replace("http                   = true", "") + "acl {\n enabled = true\n token_ttl = \"1s\"\n}\n"
+ACL = 'acl {\n enabled = true\n token_ttl = "1s"\n}\n'
+CLOSED = TLS.replace("http                   = true", "") + ACL
+DEFAULT = 'namespace "default" { policy = "%s" }'
 WRITE_A = 'namespace "a" { policy = "write" }'
 TICKS = "while :; do echo tick; sleep 0.1; done"
 IN_ARTIFACT = 'artifact {\n source = "http://127.0.0.1:9/%s"\n}'
@@ -177,7 +179,8 @@ def test_a_job_follows_only_variables_that_its_submitter_may_read(c):
     def follows():
         return c.leader.get("/v1/job/follows?namespace=a").get("Follows")
 
-    assert submit("t/x", Follows={"g/t artifact 1": "http://127.0.0.1:9/{{ops/root}}/{{mine/x}}"}) == 200
+    forged = {"g/t artifact 1": "http://127.0.0.1:9/{{ops/root}}/{{mine/x}}"}
+    assert submit("t/x", Follows=forged) == 200
     assert not follows()
     assert submit("{{mine/x}}") == 200
     written = follows()
@@ -236,7 +239,7 @@ def test_a_new_policy_counts_at_once_for_a_body(c):
     body = {"Job": c.parse(job("x"))}
     for agent in c.agents:
         assert agent.http("PUT", "/v1/validate/job", body, headers=using(token))[0] == 403
-    c.leader.put("/v1/acl/policy/growing", {"Name": "growing", "Rules": 'namespace "default" { policy = "read" }'})
+    c.leader.put("/v1/acl/policy/growing", {"Name": "growing", "Rules": DEFAULT % "read"})
     for agent in c.agents:
         assert agent.http("PUT", "/v1/validate/job", body, headers=using(token))[0] == 200
 
@@ -255,12 +258,13 @@ def test_a_blocking_read_of_a_variable_does_not_outlive_the_right(c):
 
 
 def test_a_followed_log_ends_with_its_token(c):
-    c.leader.put("/v1/acl/policy/logs", {"Name": "logs", "Rules": 'namespace "default" { policy = "write" }'})
+    c.leader.put("/v1/acl/policy/logs", {"Name": "logs", "Rules": DEFAULT % "write"})
     path = f"/v1/client/fs/logs/{c.alloc['ID']}?task=t&type=stdout&plain=true&follow=true"
 
     def follow(agent):
         token = c.leader.put("/v1/acl/token", {"Type": "client", "Policies": ["logs"]})
-        wait_until(lambda: c.follower.get("/v1/acl/token/self?stale", headers=using(token["SecretID"])))
+        headers = using(token["SecretID"])
+        wait_until(lambda: c.follower.get("/v1/acl/token/self?stale", headers=headers))
         with rpc.connect(agent.host, 4646) as line:
             head = f"GET {path} HTTP/1.1\r\nHost: x\r\nX-Nomad-Token: {token['SecretID']}\r\n\r\n"
             line.sendall(head.encode())
@@ -273,7 +277,8 @@ def test_a_followed_log_ends_with_its_token(c):
 
 
 def test_the_nodes_and_jobs_of_a_pool_need_the_right_to_read_it(c):
-    rules = 'node { policy = "read" }\nnamespace "*" { policy = "read" }\nnode_pool "*" { policy = "%s" }'
+    rules = 'node { policy = "read" }\nnamespace "*" { policy = "read" }\n'
+    rules += 'node_pool "*" { policy = "%s" }'
     for policy, status in (("deny", 403), ("read", 200)):
         token = new_token(c.leader, f"pool-{policy}", rules % policy)
         for what in ("nodes", "jobs"):
@@ -284,7 +289,8 @@ def test_the_nodes_and_jobs_of_a_pool_need_the_right_to_read_it(c):
 def test_a_management_token_registers_jobs_while_others_are_rejected(c):
     body = {"Job": c.parse(job("late")) | {"Namespace": "a", "Datacenters": ["none"]}}
     c.leader.put("/v1/operator/scheduler/configuration", {"RejectJobRegistration": True})
-    statuses = [c.leader.http("PUT", "/v1/jobs", body, headers=using(t))[0] for t in (c.writer, c.root)]
+    tokens = (c.writer, c.root)
+    statuses = [c.leader.http("PUT", "/v1/jobs", body, headers=using(t))[0] for t in tokens]
     c.leader.put("/v1/operator/scheduler/configuration", {"RejectJobRegistration": False})
     assert statuses == [403, 200]
 
@@ -300,9 +306,11 @@ def test_each_published_key_has_its_own_id(c):
 def test_snapshots_and_exported_keys_are_private(c):
     c.leader.host.write("/tmp/state.snap.tmp", "left behind")
     c.leader.cli("operator", "snapshot", "save", "/tmp/state.snap")
-    export = f"{cluster.NOMAD} operator root keyring export -address=http://{c.leader.host.address}:4646"
+    address = f"http://{c.leader.host.address}:4646"
+    export = f"{cluster.NOMAD} operator root keyring export -address={address}"
     c.leader.host.run("sh", "-c", f"umask 022; {export} -token={c.root} >/tmp/outer.key")
-    assert c.leader.host.run("stat", "-c%a", "/tmp/state.snap", "/tmp/outer.key").stdout == "600\n600\n"
+    modes = c.leader.host.run("stat", "-c%a", "/tmp/state.snap", "/tmp/outer.key").stdout
+    assert modes == "600\n600\n"
 
 
 def test_a_request_with_many_parameters_is_answered(c):
@@ -319,6 +327,7 @@ def test_a_node_drains_itself_at_shutdown(c):
     drains = 'client {\n drain_on_shutdown {\n deadline = "1s"\n force = true\n}'
     c.client.config = c.client.config.replace("client {", drains, 1) + "leave_on_interrupt = true\n"
     c.client.start().wait_client()
-    wait_until(lambda: c.leader.get(f"/v1/client/allocation/{c.alloc['ID']}/stats"), what="the node")
+    stats = f"/v1/client/allocation/{c.alloc['ID']}/stats"
+    wait_until(lambda: c.leader.get(stats), what="the node")
     c.client.host.run("systemctl", "stop", "--no-block", c.client.unit)
     wait_until(lambda: c.leader.get(f"/v1/node/{c.alloc['NodeID']}")["LastDrain"], 30, "the drain")
