@@ -78,7 +78,8 @@ bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call 
         .address = s->peer->text, .agents = true, .owner = find_owner, .ctx = (void *)(uintptr_t)s};
     const bool from_server = rpc_wire_is_server(w, s->peer, nonull(w->o.region));
     const char *role = missing_role(w, s->peer, call->method, from_server);
-    rpc_normalize(call, from_server);
+    /* Servers of other regions relay requests, too. */
+    rpc_normalize(call, from_server || tls_peer_is_server(s->peer));
     if (role) {
         rpc_fail(call, 403, "Permission denied: it needs a certificate for %s.%s.nomad", role,
                  nonull(w->o.region));

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One job file in two regions, with access control: in turns, and what a failure in one does."""
+"""One job file in two regions, with ACLs and TLS: in turns, and what a failure in one does."""
 
 import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jobs import job
+from test_tls import TLS, Authority
 
 TOKEN = "7d1c6136-0000-4000-8000-000000000001"
 AGENT = """
@@ -50,10 +51,14 @@ FAILS_EAST = '[ -z "$NOMAD_META_shore" ] || { echo no harbour; exit 1; }'
 
 
 @pytest.fixture(scope="module")
-def regions(module_hosts):
+def regions(module_hosts, tmp_path_factory):
     need_binary()
-    made = zip(module_hosts(2), ("west", "east"))
-    west, east = (fleet.client(h, [h], more=AGENT % (name, TOKEN)) for h, name in made)
+    made = list(zip(module_hosts(2), ("west", "east")))
+    ca = Authority(tmp_path_factory.mktemp("regions") / "ca")
+    for host, name in made:
+        ca.install(host, "server", name)
+    tls = TLS.replace("http                   = true", "")
+    west, east = (fleet.client(h, [h], more=AGENT % (name, TOKEN) + tls) for h, name in made)
     west.start().wait_leader()
     west.put("/v1/acl/bootstrap", {"BootstrapSecret": TOKEN})
     east.start().wait_leader()

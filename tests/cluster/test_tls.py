@@ -40,16 +40,16 @@ class Authority:
     def tls(self, *args):
         subprocess.run([cluster.NOMAD, "tls", *args], cwd=self.path, check=True, capture_output=True)
 
-    def issue(self, role):
+    def issue(self, role, region="global"):
         """(certificate, key) as text; a new one at every call."""
-        names = [self.path / f"global-{role}-nomad{end}.pem" for end in ("", "-key")]
+        names = [self.path / f"{region}-{role}-nomad{end}.pem" for end in ("", "-key")]
         for name in names:
             name.unlink(missing_ok=True)
-        self.tls("cert", "create", f"-{role}")
+        self.tls("cert", "create", f"-{role}", f"-region={region}")
         return [name.read_text() for name in names]
 
-    def install(self, host, role):
-        cert, key = self.issue(role)
+    def install(self, host, role, region="global"):
+        cert, key = self.issue(role, region)
         host.write(f"{DIR}/ca.pem", (self.path / "nomad-agent-ca.pem").read_text())
         host.write(f"{DIR}/cert.pem", cert)
         host.write(f"{DIR}/key.pem", key, "0600")
