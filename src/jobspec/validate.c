@@ -71,8 +71,12 @@ int job_validate(struct arena *a, const struct job *j, struct strs *ret_errors)
         validate_regions(&f, j->multiregion);
     if (j->task_groups.n == 0)
         find(&f, "Missing job task groups");
+    const uint64_t steps_before = f.budget.steps;
     validate_constraints(&f, &j->constraints, false);
     validate_affinities(&f, j, &j->affinities);
+    /* The scheduler compiles the job's rules again for each further group. */
+    if (j->task_groups.n > 1 && !f.budget.state)
+        (void)findings_charge(&f, (f.budget.steps - steps_before) * (j->task_groups.n - 1));
     validate_spreads(&f, j, &j->spreads);
     for (size_t i = 0; i < j->task_groups.n; i++) {
         const struct task_group *g = j->task_groups.items[i];

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Rules of what several blocks hold. */
-#include "base/regex_cost.h"
 #include "jobspec/validate.h"
 #include "model/constraint.h"
 
@@ -26,7 +25,7 @@ bool path_escapes(const char *path)
 static int check_constraint(struct findings *f, const char *ltarget, const char *operand,
                             const char *rtarget, struct err *err)
 {
-    uint64_t steps = streq(operand, "regexp") ? regex_compile_steps(str_of(nonull(rtarget))) : 1;
+    uint64_t steps = constraint_compile_steps(ltarget, operand, rtarget);
     return findings_charge(f, steps) ? constraint_validate(ltarget, operand, rtarget, err) : 0;
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "base/regex_cost.h"
 #include "model/regexp.h"
 #include "model/version.h"
 
@@ -132,6 +133,32 @@ int constraint_compile(struct arena *a, const char *ltarget, const char *operand
     return 0;
 }
 
+struct budget constraint_budget(size_t n_nodes)
+{
+    const struct budget_limits limits = {"checking the constraints and affinities",
+                                         .steps = 20000000 + 50000 * (uint64_t)n_nodes};
+    return budget_make(limits, NULL);
+}
+
+uint64_t constraint_compile_steps(const char *ltarget, const char *operand, const char *rtarget)
+{
+    enum { BASE_STEPS = 60 };
+    const struct str right = str_of(nonull(rtarget));
+    return BASE_STEPS + (strlen(nonull(ltarget)) + right.n) / BUDGET_STEP_BYTES +
+           (streq(operand, "regexp") ? regex_compile_steps(right) : 0);
+}
+
+int constraint_compile_within(struct arena *a, struct budget *budget, const char *ltarget,
+                              const char *operand, const char *rtarget, struct compiled *ret)
+{
+    if (!budget_step(budget, constraint_compile_steps(ltarget, operand, rtarget)))
+        return -E2BIG;
+    int r = constraint_compile(a, ltarget, operand, rtarget, ret);
+    if (r == 0)
+        ret->budget = budget;
+    return r;
+}
+
 void constraint_clear(struct compiled *c)
 {
     if (c)
@@ -141,12 +168,20 @@ void constraint_clear(struct compiled *c)
 static bool check_regexp(const struct compiled *c, const char *l, const char *r)
 {
     struct budget budget = budget_make(regexp_limits, NULL);
-    if (c->re)
-        return regexp_matches(c->re, str_of(l), &budget);
-    struct regexp *re = compile_regexp(r, NULL);
+    struct regexp *own = c->re ? NULL : compile_regexp(r, NULL), *re = c->re ? c->re : own;
     bool yes = re && regexp_matches(re, str_of(l), &budget);
-    regexp_free(re);
+    regexp_free(own);
+    if (c->budget)
+        (void)budget_step(c->budget, MIN(budget.steps, regexp_limits.steps) +
+                                         (c->re ? 0 : regex_compile_steps(str_of(r))));
     return yes;
+}
+
+/* Lists and versions are parsed for each check; other texts are only compared. */
+static uint64_t check_steps(const struct compiled *c, const char *l, const char *r)
+{
+    const bool parses = c->op >= COP_VERSION && c->op <= COP_SET_ANY;
+    return 2 + (parses ? strlen(nonull(l)) + strlen(nonull(r)) : 0);
 }
 
 enum { NEITHER = 2 }; /* not a number */
@@ -227,6 +262,8 @@ bool constraint_check(const struct compiled *c, const struct node *n)
 {
     struct uuid_text lid, rid;
     const char *l = target_value(&c->l, n, &lid), *r = target_value(&c->r, n, &rid);
+    if (c->budget && !budget_step(c->budget, check_steps(c, l, r)))
+        return false;
     switch (c->op) {
     case COP_DISTINCT_HOSTS:
     case COP_DISTINCT_PROPERTY:

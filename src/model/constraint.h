@@ -13,7 +13,7 @@
  *
  * All but != and is_not_set want both values to be there. */
 #pragma once
-#include "base/err.h"
+#include "base/budget.h"
 #include "base/name.h" /* datacenter patterns */
 #include "model/node.h"
 
@@ -57,7 +57,15 @@ struct compiled {
     bool escapes;      /* names something unique to a node: the computed class cannot decide it */
     const char *text;  /* "${attr.kernel.name} = linux", as metrics show it */
     struct regexp *re; /* when the right side is a literal regexp */
+    /* Pays for each check, or is NULL. Once it is used up every check is false, so its owner must
+     * discard the results. */
+    struct budget *budget;
 };
+
+/* Returns the budget for checking the constraints of one job or volume against that many nodes. */
+struct budget constraint_budget(size_t n_nodes);
+/* Returns the steps that compiling a constraint costs. */
+uint64_t constraint_compile_steps(const char *ltarget, const char *operand, const char *rtarget);
 
 /* What a job file may not say: an unknown operator or target, a missing value, a regexp or version
  * that does not parse. -EINVAL with a text. */
@@ -67,6 +75,10 @@ int constraint_validate(const char *ltarget, const char *operand, const char *rt
 /* Texts live in `a`; the regexp needs constraint_clear(). -ENOMEM. */
 int constraint_compile(struct arena *a, const char *ltarget, const char *operand,
                        const char *rtarget, struct compiled *ret);
+/* The same for a constraint whose compilation and checks `budget` pays for. Returns -E2BIG if that
+ * is used up. */
+int constraint_compile_within(struct arena *a, struct budget *budget, const char *ltarget,
+                              const char *operand, const char *rtarget, struct compiled *ret);
 void constraint_clear(struct compiled *c);
 bool constraint_check(const struct compiled *c, const struct node *n);
 

@@ -53,8 +53,10 @@ static int add_constraints(struct feasible *f, const struct objs *list, bool who
 {
     OBJS_FOR (const struct constraint, x, *list) {
         struct compiled c;
-        if (constraint_compile(f->arena, x->ltarget, x->operand, x->rtarget, &c) < 0)
-            return -ENOMEM;
+        int e =
+            constraint_compile_within(f->arena, f->budget, x->ltarget, x->operand, x->rtarget, &c);
+        if (e < 0)
+            return e;
         if (c.op == COP_DISTINCT_HOSTS || c.op == COP_DISTINCT_PROPERTY) {
             if (add_distinct(f, x, c.op, whole_job) < 0)
                 return -ENOMEM;
@@ -72,8 +74,10 @@ static int add_affinities(struct feasible *f, const struct objs *list)
 {
     OBJS_FOR (const struct affinity, x, *list) {
         struct weighted *w = &f->affinities[f->n_affinities];
-        if (constraint_compile(f->arena, x->ltarget, x->operand, x->rtarget, &w->c) < 0)
-            return -ENOMEM;
+        int e = constraint_compile_within(f->arena, f->budget, x->ltarget, x->operand, x->rtarget,
+                                          &w->c);
+        if (e < 0)
+            return e;
         w->weight = (double)x->weight;
         f->n_affinities++;
     }
@@ -200,8 +204,8 @@ static bool network_by_node(const struct feasible *f)
     return false;
 }
 
-int feasible_new(const struct job *j, const struct task_group *g, struct err *err,
-                 struct feasible **ret)
+int feasible_new(const struct job *j, const struct task_group *g, struct budget *budget,
+                 struct err *err, struct feasible **ret)
 {
     int e = check_supported(g, err);
     if (e < 0)
@@ -213,7 +217,7 @@ int feasible_new(const struct job *j, const struct task_group *g, struct err *er
         return err_set(err, -ENOMEM, "out of memory");
     }
     size_t n = count_constraints(j, g);
-    *f = (struct feasible){.arena = a, .job = j, .group = g};
+    *f = (struct feasible){.arena = a, .budget = budget, .job = j, .group = g};
     f->by_class = arena_array(a, struct compiled, n + 1);
     f->by_node = arena_array(a, struct compiled, n + 1);
     f->distinct = arena_array(a, struct distinct_property, n + 1);
@@ -221,7 +225,8 @@ int feasible_new(const struct job *j, const struct task_group *g, struct err *er
     if (!f->by_class || !f->by_node || !f->distinct || !f->affinities || compile_all(f) < 0 ||
         collect_drivers(f) < 0 || collect_networks(f) < 0 || make_reasons(f) < 0) {
         feasible_free(f);
-        return err_set(err, -ENOMEM, "out of memory");
+        return budget->state ? budget_error(budget, err, -E2BIG)
+                             : err_set(err, -ENOMEM, "out of memory");
     }
     f->needs_node = f->n_by_node || g->volumes.n || network_by_node(f);
     *ret = f;
@@ -269,7 +274,7 @@ size_t feasible_class(const struct feasible *f, const struct node *n)
 {
     if (!node_in_pool(n, f->job->node_pool))
         return FEAS_OTHER_POOL;
-    if (!in_datacenters(f->job, n))
+    if (!budget_step(f->budget, f->job->datacenters.n) || !in_datacenters(f->job, n))
         return FEAS_OTHER_DC;
     for (size_t i = 0; i < f->n_drivers; i++)
         if (!has_driver(n, f->drivers[i], f->driver_keys[i]))

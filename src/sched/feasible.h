@@ -27,6 +27,7 @@ struct distinct_property {
 
 struct feasible {
     struct arena *arena;
+    struct budget *budget;
     const struct job *job; /* borrowed: strings and groups */
     const struct task_group *group;
     struct compiled *by_class, *by_node; /* constraints */
@@ -47,9 +48,10 @@ struct feasible {
 };
 
 /* Borrows the job, which must outlive the result. -ENOMEM, -EOPNOTSUPP for what this scheduler
- * does not place (CSI volumes). */
-int feasible_new(const struct job *j, const struct task_group *g, struct err *err,
-                 struct feasible **ret);
+ * does not place (CSI volumes). All work is charged to `budget` (constraint_budget()), which is
+ * borrowed too. Once that is used up this returns -E2BIG, and checks give wrong results. */
+int feasible_new(const struct job *j, const struct task_group *g, struct budget *budget,
+                 struct err *err, struct feasible **ret);
 struct feasible *feasible_free(struct feasible *f);
 
 /* Is the node in one of the job's datacenters and in its pool? */

@@ -511,7 +511,13 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
     c.out->stop_descriptions = arena_array(a, const char *, most);
     c.blank = make_blank(&c);
     bool ok = c.out->allocs.items && c.out->stops.items && c.out->stop_descriptions && c.blank;
+    p->x.budget = constraint_budget(p->l->n);
     int e = ok ? place_all(&c) : -ENOMEM;
+    if (p->x.budget.state) {
+        e = budget_error(&p->x.budget, err, -E2BIG);
+        for (size_t i = 0; i < CLASS_MEMOS; i++) /* They may hold wrong results. */
+            p->x.memos[i].used_at = 0;
+    }
     if (c.running)
         run_end(&c.run);
     if (e < 0 || in->dry_run)

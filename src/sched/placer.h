@@ -49,7 +49,7 @@ struct place_result {
 };
 
 /* 0 also when nothing could be placed. -ENOMEM; -EOPNOTSUPP with text for what is asked of nodes
- * and not scheduled yet (CSI volumes). On error nothing
- * stays claimed. The result lives in `a` and borrows from the input. */
+ * and not scheduled yet (CSI volumes); -E2BIG with text beyond constraint_budget(). On error
+ * nothing stays claimed. The result lives in `a` and borrows from the input. */
 int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
                  struct place_result **ret);

@@ -320,6 +320,7 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .batch = j && j->type == JOB_BATCH,
         .everywhere = j && job_runs_everywhere(j),
         .seed = {in->seed[0], in->seed[1]},
+        .budget = constraint_budget(in->n_nodes + in->n_allocs),
     };
     rollout_init(&r);
     bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&
@@ -329,6 +330,8 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     map_free(&r.surplus);
     map_free(&r.taken);
     map_free(&r.held);
+    if (r.budget.state)
+        return budget_error(&r.budget, err, -E2BIG);
     if (!ok)
         return err_set(err, -ENOMEM, "out of memory");
     *ret = r.out;

@@ -3,6 +3,7 @@
 #pragma once
 #include <errno.h>
 
+#include "base/budget.h"
 #include "base/hash.h"
 #include "sched/names.h"
 #include "sched/sched.h"
@@ -64,6 +65,7 @@ struct reconciler {
     const struct job *memo_job;
     const struct task_group *memo_group;
     enum change memo_change;
+    struct budget budget;     /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
 };

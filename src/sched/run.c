@@ -732,7 +732,10 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
               const struct place_input *in, struct task_group *g, struct err *err)
 {
     *r = (struct run){.l = l, .x = x, .in = in, .group = g, .a = a};
-    int e = feasible_new(in->job, g, err, &r->f);
+    /* Each spread looks at every node. */
+    if (!budget_step(&x->budget, (in->job->spreads.n + g->spreads.n) * 4 * (l->n + 16)))
+        return budget_error(&x->budget, err, -E2BIG);
+    int e = feasible_new(in->job, g, &x->budget, err, &r->f);
     if (e < 0)
         return e;
     r->affinity_by_node = affinities_escape(r->f);

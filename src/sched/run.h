@@ -69,7 +69,8 @@ struct scratch {
     VEC(uint32_t) touched; /* slots with count, hosts, extra or inv_k other than 0, 0, 0, 1 */
     struct class_memo memos[CLASS_MEMOS];
     uint64_t memo_clock;
-    uint32_t *class_n; /* ready nodes by class */
+    struct budget budget; /* of the current call of the placer */
+    uint32_t *class_n;    /* ready nodes by class */
     const struct node **class_node;
     float *class_affinity;
     float *packed, *rest;

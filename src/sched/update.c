@@ -43,7 +43,7 @@ struct feasible *group_checker(struct reconciler *r, const struct task_group *g)
     struct feasible *f = NULL;
     r->checker = feasible_free(r->checker);
     r->checker_group = NULL;
-    if (feasible_new(r->in->job, g, NULL, &f) < 0)
+    if (feasible_new(r->in->job, g, &r->budget, NULL, &f) < 0)
         return NULL;
     r->checker_group = g;
     return r->checker = f;

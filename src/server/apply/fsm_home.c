@@ -135,6 +135,29 @@ static bool pool_allowed(const struct namespace_pools *p, const char *preset, co
            (!any_matches(&p->denied, pool) && (!p->allowed.n || any_matches(&p->allowed, pool)));
 }
 
+bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node *n)
+{
+    const struct namespace *home = state_get_namespace(snap, ns);
+    const struct namespace_pools *p = home ? home->node_pools : NULL;
+    const char *preset = fsm_preset_pool(snap, ns);
+    return !p || pool_allowed(p, preset, isempty(n->node_pool) ? "default" : n->node_pool) ||
+           streq(preset, "all") || any_matches(&p->allowed, "all");
+}
+
+int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
+                        struct strs *errors)
+{
+    const struct namespace *ns = state_get_namespace(snap, j->ns);
+    if (!streq(j->node_pool, "all") || !ns || !ns->node_pools || !ns->node_pools->denied.n ||
+        streq(fsm_preset_pool(snap, j->ns), "all"))
+        return 0;
+    const char *text = arena_printf(a,
+                                    "node pool \"all\" is not allowed in namespace \"%s\", because "
+                                    "it includes the pools in node_pool_config.denied",
+                                    j->ns);
+    return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
 int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err)
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);

@@ -9,3 +9,11 @@
  * `network_mode` of a container. fsm_check_home() checks the blocks. Returns 0 or -ENOMEM. */
 int fsm_check_implied_networks(const struct snap *snap, struct arena *a, const struct job *j,
                                struct strs *errors);
+
+/* Adds an error if the job uses the pool "all" to reach pools that its namespace denies. Returns 0
+ * or -ENOMEM. */
+int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
+                        struct strs *errors);
+
+/* Returns whether jobs of the namespace can name a pool that includes the node. */
+bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node *n);

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/constraint.h"
+#include "server/apply/fsm_home.h"
 
 /* --- what is asked for --- */
 
@@ -58,6 +59,8 @@ static int check_spec(const struct volume *v, struct err *err)
                        "volume validation failed: invalid name \"%s\": at most 128 characters, and "
                        "no slash",
                        v->name);
+    if (v->constraints.n > 100)
+        return err_set(err, -EINVAL, "volume validation failed: more than 100 constraints");
     if (v->capacity_min < 0 || v->capacity_max < 0 || v->capacity < 0)
         return err_set(err, -EINVAL, "volume validation failed: a capacity is below 0");
     if (v->capacity_max < v->capacity_min)
@@ -77,6 +80,9 @@ static int check_change(const struct volume *v, const struct volume *old, struct
         why = "node ID cannot be updated";
     else if (!isempty(v->node_pool) && !streq(v->node_pool, old->node_pool))
         why = "node pool cannot be updated";
+    else if (!isempty(v->plugin_id) && !isempty(old->plugin_id) &&
+             !streq(v->plugin_id, old->plugin_id))
+        why = "plugin cannot be updated";
     else if (!streq(v->name, old->name))
         why = "name cannot be updated: jobs ask for it";
     else if (!isempty(old->unfinished))
@@ -180,6 +186,7 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 /* --- where --- */
 
 struct candidates {
+    struct budget budget;
     struct compiled *constraints; /* the plugin's first */
     size_t n;
     const struct node *best;
@@ -197,8 +204,10 @@ static int compile(struct arena *a, const struct volume *v, struct candidates *c
         return -ENOMEM;
     c->n++;
     OBJS_FOR (const struct constraint, x, v->constraints) {
-        if (constraint_compile(a, x->ltarget, x->operand, x->rtarget, &c->constraints[c->n]) < 0)
-            return -ENOMEM;
+        int r = constraint_compile_within(a, &c->budget, x->ltarget, x->operand, x->rtarget,
+                                          &c->constraints[c->n]);
+        if (r < 0)
+            return r;
         c->n++;
     }
     return 0;
@@ -238,7 +247,8 @@ static int64_t room_of(const struct snap *snap, const struct node *n)
 static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
                     struct candidates *c)
 {
-    if (!isempty(v->node_pool) && !node_in_pool(n, v->node_pool))
+    if ((!isempty(v->node_pool) && !node_in_pool(n, v->node_pool)) ||
+        !fsm_may_use_node(snap, v->ns, n))
         return;
     bool taken = has_name(snap, n, v->name), feasible = !taken && is_feasible(c, n);
     int64_t room = feasible ? room_of(snap, n) : 0;
@@ -256,6 +266,9 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     const struct node *n;
     if (!uuid_is_zero(&v->node_id)) {
         c->best = state_get_node(snap, &v->node_id);
+        if (c->best && !fsm_may_use_node(snap, v->ns, c->best))
+            return err_set(err, -EINVAL, "node pool \"%s\" is not allowed in namespace \"%s\"",
+                           nonull(c->best->node_pool), v->ns);
         if (!c->best || !is_feasible(c, c->best))
             return err_set(err, -EINVAL,
                            "could not place volume \"%s\": node %s is not feasible for volume: it "
@@ -278,9 +291,11 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
 
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err)
 {
-    struct candidates c = {0};
+    struct candidates c = {.budget = constraint_budget(0)};
     int r =
         compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory") : choose(snap, v, &c, err);
+    if (c.budget.state)
+        r = budget_error(&c.budget, err, -EINVAL);
     for (size_t i = 0; i < c.n; i++)
         constraint_clear(&c.constraints[i]);
     return r;

@@ -29,7 +29,8 @@ static bool has_member(const struct snap *snap, const struct node *n, const stru
 static bool fits(const struct job *j, const struct task_group *g, const struct node *n)
 {
     struct feasible *f = NULL;
-    if (feasible_new(j, g, NULL, &f) < 0)
+    struct budget budget = constraint_budget(1);
+    if (feasible_new(j, g, &budget, NULL, &f) < 0)
         abort();
     bool ok = feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
     feasible_free(f);

@@ -31,6 +31,24 @@ static void port(struct world *w, struct objs *to, const char *label, int64_t va
     objs_add(w->a, to, p);
 }
 
+/* Each match stays within the limit of one regular expression. */
+static void the_checks_of_a_placement_have_a_common_limit(void **state)
+{
+    WORLD(w, 3, 1);
+    feed(w);
+    ask_count(w, 1);
+    constrain(w, &w->job->constraints, "${node.datacenter}", "!=", "elsewhere");
+    const struct objs plain = w->job->constraints;
+    for (int i = 0; i < 1000; i++)
+        constrain(w, &w->job->constraints, "${node.unique.id}", "regexp", "^(.?){14}\\d{99}|.");
+    assert_int_equal(place_from(w, 0, false), -E2BIG);
+    assert_non_null(strstr(w->err.text, "too many steps"));
+    assert_int_equal(ledger_claims(w->ledger), 0);
+    w->job->constraints = plain;
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
+}
+
 static void a_placement_is_complete(void **state)
 {
     WORLD(w, 3, 1);
@@ -1110,6 +1128,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_placement_is_complete),
+        cmocka_unit_test(the_checks_of_a_placement_have_a_common_limit),
         cmocka_unit_test(the_algorithm_says_whether_full_or_empty_nodes_come_first),
         cmocka_unit_test(what_does_not_fit_says_which_dimension),
         cmocka_unit_test(the_fleet_fills_exactly),
