@@ -13,6 +13,7 @@ struct look {
     bool stored;    /* and only news counts */
     uint64_t since; /* of a stored job */
     bool changed;
+    size_t n_paths; /* in the texts so far */
 };
 
 static struct str trimmed(struct str s)
@@ -107,6 +108,15 @@ static const char *list_unreadable(const struct look *l, const char *written)
     return b.failed ? NULL : arena_strndup(l->a, nonull(b.p), b.n);
 }
 
+static size_t count_paths(const char *written)
+{
+    struct str left = str_of(written), before, path;
+    size_t n = 0;
+    while (next_part(&left, &before, &path))
+        n++;
+    return n;
+}
+
 /* *text is the job's: of an image or an artifact. */
 static int look_at(struct look *l, const char *place, const char **text)
 {
@@ -118,6 +128,13 @@ static int look_at(struct look *l, const char *place, const char **text)
     if (!fresh && (!known || !comes_of(known, *text)))
         return 0;
     const char *written = fresh ? *text : known;
+    const size_t earlier = l->n_paths;
+    l->n_paths += count_paths(written);
+    if (fresh && l->n_paths > FOLLOW_PATHS_MAX)
+        return earlier > FOLLOW_PATHS_MAX
+                   ? 0
+                   : missing(l, place, NULL,
+                             "the job names variables too often (the limit is 1000)");
     const char *hidden_key = arena_printf(l->a, "%s except", key);
     const char *hidden = !hidden_key ? NULL
                          : fresh     ? list_unreadable(l, written)
@@ -125,7 +142,9 @@ static int look_at(struct look *l, const char *place, const char **text)
     if (!hidden || (*hidden && smap_set(l->a, &l->follows, hidden_key, hidden) < 0))
         return -ENOMEM;
     /* A job that goes back to an older version keeps that until the next change. */
-    int r = fresh || l->stored ? fill(l, place, written, hidden, &value) : 0;
+    int r = fresh || (l->stored && l->n_paths <= FOLLOW_PATHS_MAX)
+                ? fill(l, place, written, hidden, &value)
+                : 0;
     if (r == 0 && value && !streq(value, *text)) {
         *text = value;
         l->changed = true;

@@ -5,6 +5,9 @@
 #pragma once
 #include "model/job.h"
 
+/* The most places in one job that name a variable, and the most bytes of one value. */
+enum { FOLLOW_PATHS_MAX = 1000, FOLLOW_VALUE_MAX = 4096 };
+
 struct follow_values {
     /* Returns the value at that path, in `a`, or NULL; then *ret_why may give the reason.
      * *ret_index is the index of its last change. Variables whose paths are in `hidden`, which has

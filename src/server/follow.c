@@ -32,44 +32,54 @@ static const char *find_unreadable(void *ctx, struct arena *a, const char *path)
     return !may_read(ctx, path) ? path : parent && !may_read(ctx, parent) ? parent : NULL;
 }
 
-/* The submitter learns of a variable that it may not read by an error; later it is passed over. */
 static const struct variable *get(const struct value_reader *r, struct arena *a, const char *path,
                                   const char *hidden)
 {
     const char *word = path ? arena_printf(a, " %s ", path) : NULL;
-    return word && (r->call || !strstr(hidden, word)) ? state_get_variable(r->snap, r->ns, path)
-                                                      : NULL;
+    return word && !strstr(hidden, word) && may_read(r, path)
+               ? state_get_variable(r->snap, r->ns, path)
+               : NULL;
+}
+
+/* Returns the item, or the variable's only value. Both the result and *ret_why are in `a`. */
+static const char *open_value(const struct value_reader *r, struct arena *a, struct variable v,
+                              const char *item, const char **ret_why)
+{
+    cleanup_arena struct arena *opened = arena_new(0);
+    struct err err = {"out of memory"};
+    if (!opened || keyring_open_variable(r->s->keys, r->snap, opened, &v, &err) < 0) {
+        *ret_why = arena_strdup(a, err.text);
+        return NULL;
+    }
+    const char *value = !item && v.items.n == 1 ? v.items.items[0].value
+                                                : smap_get(&v.items, item ? item : "value");
+    if (!value && !item)
+        *ret_why =
+            arena_printf(a, "variable \"%s\" has several items, and none is \"value\"", v.path);
+    if (value && strlen(value) > FOLLOW_VALUE_MAX) {
+        *ret_why =
+            arena_printf(a, "the value of variable \"%s\" is too long (the limit is %d bytes)",
+                         v.path, FOLLOW_VALUE_MAX);
+        return NULL;
+    }
+    return value ? arena_strdup(a, value) : NULL;
 }
 
 static const char *value_of(void *ctx, struct arena *a, const char *path, const char *hidden,
                             uint64_t *ret_index, const char **ret_why)
 {
     const struct value_reader *r = ctx;
-    const char *item = NULL, *value;
+    const char *item = NULL;
     const struct variable *stored = get(r, a, path, hidden);
-    struct err err;
     if (!stored && (stored = get(r, a, parent_of(a, path), hidden)))
         item = strrchr(path, '/') + 1;
+    if (!stored && !may_read(r, path)) /* The answer does not tell whether it exists. */
+        *ret_why = arena_printf(a, "variable \"%s\": permission denied: it needs %s", path,
+                                cap_name(CAP_READ_VARIABLE));
     if (!stored)
         return NULL;
     *ret_index = stored->modify_index;
-    if (!may_read(r, stored->path)) {
-        *ret_why = arena_printf(a, "variable \"%s\": permission denied: it needs %s", stored->path,
-                                cap_name(CAP_READ_VARIABLE));
-        return NULL;
-    }
-    struct variable v = *stored;
-    if (keyring_open_variable(r->s->keys, r->snap, a, &v, &err) < 0) {
-        *ret_why = arena_strdup(a, err.text);
-        return NULL;
-    }
-    if (item)
-        return smap_get(&v.items, item);
-    value = v.items.n == 1 ? v.items.items[0].value : smap_get(&v.items, "value");
-    if (!value)
-        *ret_why =
-            arena_printf(a, "variable \"%s\" has several items, and none is \"value\"", path);
-    return value;
+    return open_value(r, a, *stored, item, ret_why);
 }
 
 int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
