@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <openssl/sha.h>
 
 #include "model/job.h"
 
@@ -23,15 +24,34 @@ static json_t *complete(json_t *what, const char *subject, nsec_t now, nsec_t tt
     return all;
 }
 
+static struct uuid digest_of_secret(const struct node *n)
+{
+    unsigned char all[SHA256_DIGEST_LENGTH];
+    struct uuid digest;
+    SHA256(n->secret_id.b, sizeof(n->secret_id.b), all);
+    memcpy(digest.b, all, sizeof(digest.b));
+    return digest;
+}
+
+bool node_claims_identify(const struct node_claims *c, const struct node *n)
+{
+    const struct uuid digest = digest_of_secret(n);
+    return !c->introduces && uuid_eq(&c->node_id, &n->id) &&
+           (isempty(c->secret_digest) || streq(c->secret_digest, UUID_Z(&digest)));
+}
+
 json_t *node_identity_claims(const struct node *n, const char *region, nsec_t now, nsec_t ttl)
 {
     cleanup_buf struct buf sub = {0};
     buf_printf(&sub, "node:%s:%s:%s:default", region, nonull(n->node_pool), UUID_Z(&n->id));
     if (sub.failed)
         return NULL;
-    json_t *j = json_pack("{s:s, s:s, s:s, s:s}", "nomad_node_id", UUID_Z(&n->id),
-                          "nomad_node_pool", nonull(n->node_pool), "nomad_node_class",
-                          nonull(n->node_class), "nomad_node_datacenter", nonull(n->datacenter));
+    const struct uuid digest = digest_of_secret(n);
+    json_t *j =
+        json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "nomad_node_id", UUID_Z(&n->id),
+                  "nomad_node_name", nonull(n->name), "nomad_node_secret_digest", UUID_Z(&digest),
+                  "nomad_node_pool", nonull(n->node_pool), "nomad_node_class",
+                  nonull(n->node_class), "nomad_node_datacenter", nonull(n->datacenter));
     return j ? complete(j, sub.p, now, ttl) : NULL;
 }
 
@@ -58,6 +78,7 @@ int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *
         .introduces = has_prefix(text_of(claims, "sub"), "node-introduction:"),
         .pool = text_of(claims, "nomad_node_pool"),
         .name = text_of(claims, "nomad_node_name"),
+        .secret_digest = text_of(claims, "nomad_node_secret_digest"),
         .end = json_integer_value(json_object_get(claims, "exp")) * NSEC_SEC,
     };
     bool identity = has_prefix(text_of(claims, "sub"), "node:") &&
@@ -72,7 +93,7 @@ int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *
 bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err)
 {
     const char *pool = isempty(n->node_pool) ? "default" : n->node_pool;
-    if (!c->introduces && !uuid_eq(&c->node_id, &n->id)) {
+    if (!c->introduces && !node_claims_identify(c, n)) {
         err_set(err, 0, "the token is the identity of another node");
     } else if (!streq(isempty(c->pool) ? "default" : c->pool, pool)) {
         err_set(err, 0, "the token introduces nodes of the pool \"%s\", this one is of \"%s\"",

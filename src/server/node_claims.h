@@ -11,8 +11,9 @@ struct node_claims {
     bool introduces;     /* a node to come; else it is the identity of one */
     struct uuid node_id; /* of an identity */
     const char *pool;
-    const char *name; /* of an introduction; "": whatever it is called */
-    nsec_t end;       /* 0: never */
+    const char *name;          /* "": whatever it is called */
+    const char *secret_digest; /* of an identity; "" in one from an earlier release */
+    nsec_t end;                /* 0: never */
 };
 
 /* New ones, for json_decref(); NULL: memory. */
@@ -26,3 +27,7 @@ int node_claims_read(const struct json_t *claims, struct node_claims *ret, struc
 /* It lets this node in: an introduction of its pool and name, or its own identity from before it
  * was forgotten. Else *err says why not. */
 bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err);
+
+/* Returns whether the claims are the identity of this node, and not of an earlier one with its ID.
+ */
+bool node_claims_identify(const struct node_claims *c, const struct node *n);

@@ -10,6 +10,7 @@ const struct enum_def introduction_texts = {(const char *const[]){"none", "warn"
 
 /* The identity that a node has shown last: a signature is checked once. */
 struct proof {
+    struct uuid node_secret;
     struct uuid node_id, key_id; /* key_id: while the region has that root key */
     uint8_t digest[32];          /* of the token */
     nsec_t end;
@@ -30,7 +31,8 @@ static bool was_seen(struct access_cache *c, struct proof *p)
 {
     pthread_mutex_lock(&c->lock);
     const struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
-    bool same = k && memcmp(k->digest, p->digest, sizeof(p->digest)) == 0;
+    bool same = k && uuid_eq(&k->node_secret, &p->node_secret) &&
+                memcmp(k->digest, p->digest, sizeof(p->digest)) == 0;
     if (same)
         *p = *k;
     pthread_mutex_unlock(&c->lock);
@@ -56,14 +58,14 @@ static bool has_identity(struct server *s, struct rpc_call *call, const struct s
                          const struct node *n, nsec_t *ret_end)
 {
     struct str token = str_of(token_of(call));
-    struct proof p = {.node_id = n->id};
+    struct proof p = {.node_id = n->id, .node_secret = n->secret_id};
     struct node_claims c;
     struct err err;
     if (EVP_Digest(token.p, token.n, p.digest, NULL, EVP_sha256(), NULL) != 1)
         return false;
     if (!was_seen(&s->access, &p)) {
-        if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 || c.introduces ||
-            !uuid_eq(&c.node_id, &n->id) ||
+        if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 ||
+            !node_claims_identify(&c, n) ||
             signing_root_of(snap, call->arena, token, &p.key_id) < 0)
             return false;
         p.end = c.end;
@@ -139,8 +141,9 @@ static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct 
 {
     const struct node *old = state_get_node(snap, &n->id);
     nsec_t end;
-    return has_identity(s, call, snap, n, &end) && old && streq(old->node_pool, n->node_pool) &&
-           streq(old->node_class, n->node_class) && streq(old->datacenter, n->datacenter) &&
+    return has_identity(s, call, snap, n, &end) && old && streq(old->name, n->name) &&
+           streq(old->node_pool, n->node_pool) && streq(old->node_class, n->node_class) &&
+           streq(old->datacenter, n->datacenter) &&
            end - s->env->now(s->env) > NODE_IDENTITY_TTL / 3;
 }
 

@@ -169,8 +169,9 @@ int server_find_bearer(struct server *s, const struct snap *snap, struct arena *
     json_t *claims = NULL;
     struct node_claims c;
     int r = check_token(s, snap, a, token, &claims, err);
-    bool is_node = r == 0 && node_claims_read(claims, &c, NULL) == 0 && !c.introduces &&
-                   state_get_node(snap, &c.node_id);
+    const struct node *n =
+        r == 0 && node_claims_read(claims, &c, NULL) == 0 ? state_get_node(snap, &c.node_id) : NULL;
+    bool is_node = n && node_claims_identify(&c, n);
     *ret_node = is_node ? c.node_id : (struct uuid){{0}};
     if (r == 0 && !is_node)
         r = take_workload(snap, a, claims, ret, err);
@@ -186,7 +187,7 @@ int server_find_node_claims(struct server *s, const struct snap *snap, struct ar
     int r = check_token(s, snap, a, token, &claims, err);
     if (r == 0)
         r = node_claims_read(claims, &c, err);
-    const char **texts[] = {&c.pool, &c.name};
+    const char **texts[] = {&c.pool, &c.name, &c.secret_digest};
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(texts); i++)
         if (!(*texts[i] = arena_strdup(a, *texts[i])))
             r = -ENOMEM;

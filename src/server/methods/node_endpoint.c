@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/address.h"
+#include "base/name.h"
 #include "model/moving.h"
 #include "rpc/gate.h"
 #include "rpc/move_token.h"
@@ -64,6 +65,9 @@ static bool check_node(struct server *s, struct rpc_call *call, const struct nod
         return node_error(call, 400, "missing node secret ID for client registration");
     if (streq(n->node_pool, "all"))
         return node_error(call, 400, "node is not allowed to register in node pool \"all\"");
+    if (!isempty(n->node_pool) && !name_is_valid(str_of(n->node_pool), "-_") &&
+        !(old && streq(old->node_pool, n->node_pool)))
+        return node_error(call, 400, "invalid node pool: a name has letters, digits, '-' and '_'");
     if (old && !uuid_eq(&old->secret_id, &n->secret_id))
         return node_error(call, 403, "node secret ID does not match. Not registering node.");
     return true;

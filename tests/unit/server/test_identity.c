@@ -194,6 +194,13 @@ static void a_node_is_let_in_by_what_introduces_it(void **state)
     assert_int_equal(node_claims_read(j, &c, &err), 0);
     assert_true(node_claims_welcome(&c, n, &err));
     assert_false(node_claims_welcome(&c, other, &err));
+    struct node renamed = *n, successor = *n;
+    renamed.name = "db-1";
+    successor.secret_id.b[0] ^= 1;
+    assert_false(node_claims_welcome(&c, &renamed, &err));
+    assert_false(node_claims_identify(&c, &successor));
+    c.secret_digest = ""; /* as in an identity of an earlier release */
+    assert_true(node_claims_identify(&c, n));
     json_object_set_new(j, "nomad_allocation_id", json_string("a task's"));
     assert_int_equal(node_claims_read(j, &c, &err), -EACCES);
     json_decref(j);
