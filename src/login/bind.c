@@ -97,6 +97,9 @@ static int add_name(struct arena *a, const struct binding_rule *r, const struct 
     int q = expand(a, nonull(r->bind_name), v, &name, err);
     if (q < 0)
         return err_wrap(err, q, "binding rule %s", UUID_Z(&r->id));
+    /* A list of groups may have items that are meant for other services. */
+    if (v->item && !name_is_valid(str_of(name), "-"))
+        return 0;
     if (!name_is_valid(str_of(name), "-"))
         return err_set(err, -EINVAL, "binding rule %s: \"%s\" is no name of a %s", UUID_Z(&r->id),
                        name, r->bind_type);

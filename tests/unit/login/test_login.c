@@ -97,6 +97,7 @@ static void rules_that_fit_give_roles_and_policies(void **state)
         {"\"BindType\":\"role\",\"BindName\":\"dev\"", "dev|"},
         {"\"BindType\":\"policy\",\"BindName\":\"team-${value.team}\"", "|team-ops"},
         {"\"BindType\":\"role\",\"BindName\":\"r-${list.groups}\"", "r-dev, r-qa|"},
+        {"\"BindType\":\"role\",\"BindName\":\"${list.one}_x\"", "|"},
         {"\"Selector\":\"value.team == Ops\",\"BindType\":\"role\",\"BindName\":\"x\"", "x|"},
         {"\"Selector\":\"value.team == ops\",\"BindType\":\"role\",\"BindName\":\"x\"", "|"},
         {"\"Selector\":\"qa in list.groups\",\"BindType\":\"role\",\"BindName\":\"x\"", "x|"},
