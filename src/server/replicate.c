@@ -105,12 +105,9 @@ static bool is_same(const struct schema *s, const void *own, void *o)
     return own && model_equal(s, own, o, true);
 }
 
-static bool is_in(const struct copied *k, const struct objs *all, const void *own)
+static struct str key_of(const struct copied *k, const void *o)
 {
-    for (size_t i = 0; i < all->n; i++)
-        if (k->own ? uuid_eq(all->items[i], own) : streq(name_of(all->items[i]), name_of(own)))
-            return true;
-    return false;
+    return k->own ? uuid_key(o) : str_of(nonull(name_of(o)));
 }
 
 static bool is_fixed(const struct copier *c, const void *own)
@@ -171,10 +168,13 @@ static int take(struct copier *c, struct rpc_call *call, const struct objs *all,
     struct objs *fresh = cmd ? (void *)((char *)cmd + k->fresh) : NULL;
     for (size_t i = 0; r == 0 && i < all->n; i++)
         r = compare(c, snap, call->arena, all->items[i], fresh, err);
+    cleanup_map struct map listed = {0};
+    for (size_t i = 0; r == 0 && i < all->n; i++)
+        r = map_put(&listed, key_of(k, all->items[i]), all->items[i], NULL);
     size_t changes = fresh ? fresh->n : 0;
     state_iter_all(&it, snap, k->table);
     while (r == 0 && (own = state_next(&it)))
-        if (!is_fixed(c, own) && !is_in(k, all, own)) {
+        if (!is_fixed(c, own) && !map_get(&listed, key_of(k, own))) {
             r = add_key(k, call->arena, (char *)cmd + k->dead, own);
             changes++;
         }

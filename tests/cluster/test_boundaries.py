@@ -55,9 +55,7 @@ class Cluster:
 
     def certificate(self, role, region="global"):
         stem = self.ca.path / f"{region}-{role}-nomad"
-        for old in self.ca.path.glob(f"{stem.name}*"):
-            old.unlink()
-        self.ca.tls("cert", "create", f"-{role}", f"-region={region}")
+        self.ca.issue(role, region)
         context = ssl.create_default_context(cafile=self.ca.path / "nomad-agent-ca.pem")
         context.load_cert_chain(f"{stem}.pem", f"{stem}-key.pem")
         return context
@@ -138,6 +136,29 @@ def test_a_node_gets_no_secret_and_nothing_of_other_nodes(c):
     assert c.call("Node.EmitEvents", real, NodeEvents=events)[0] == ""
 
 
+def test_a_node_gets_each_allocation_once_and_names_no_invalid_pool(c):
+    secret = c.client.host.read(f"{c.client.data_dir}/client/secret-id").strip()
+    assert len(c.call("Alloc.GetAllocs", secret, AllocIDs=[c.alloc["ID"]] * 3)[1]["Allocs"]) == 1
+    node = {"ID": str(uuid.uuid4()), "SecretID": str(uuid.uuid4()), "Name": "n", "NodePool": "a/*"}
+    node |= {"Datacenter": "nowhere", "Attributes": {"a": "b"}}
+    assert "invalid node pool" in c.call("Node.Register", "", Node=node)[0]
+
+
+def test_a_namespace_does_not_reach_a_denied_pool_by_all_or_by_a_volume(c):
+    c.leader.put("/v1/node/pool/only", {"Name": "only"})
+    pools = {"Default": "only", "Denied": ["default"]}
+    c.leader.put("/v1/namespace/p", {"Name": "p", "NodePoolConfiguration": pools})
+    sent = c.parse(job("everywhere")) | {"Namespace": "p", "NodePool": "all"}
+    assert "includes the pools" in c.leader.http("PUT", "/v1/jobs", {"Job": sent})[2]
+    for more in ({}, {"NodeID": c.alloc["NodeID"]}):
+        volume = {"Name": "v", "Namespace": "p", "PluginID": "mkdir"} | more
+        assert c.leader.http("PUT", "/v1/volume/host/create", {"Volume": volume})[0] == 400
+    volume["Namespace"] = "a"
+    made = c.leader.put("/v1/volume/host/create", {"Volume": volume})["Volume"]
+    changed = c.leader.http("PUT", "/v1/volume/host/create", {"Volume": made | {"PluginID": "x"}})
+    assert "plugin cannot be updated" in changed[2]
+
+
 def test_a_job_is_registered_where_it_was_checked(c):
     sent = {"ID": "web", "Name": "web", "Namespace": "", "Type": "batch", "Datacenters": ["none"]}
     task = {"Name": "t", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}
@@ -145,13 +166,14 @@ def test_a_job_is_registered_where_it_was_checked(c):
     error, plan = c.call("Job.Plan", c.writer, Namespace="a", Job=sent, Diff=True)
     assert not error and plan["Diff"]["Type"] == "Added"
     forged = {"ParentID": "bank", "Dispatched": True, "Stable": True, "Version": 77}
+    forged["Region"] = "global:b:bank"
     assert c.call("Job.Register", c.writer, Namespace="a", Job=sent | forged)[0] == ""
     assert c.leader.get("/v1/job/web")["Type"] == "service"
-    body = {"Job": sent | forged | {"ID": "other", "Namespace": "a"}, "ThisRegion": True}
+    body = {"Job": sent | forged | {"ID": "other", "Namespace": "a", "Region": ""}, "ThisRegion": True}
     c.client.put("/v1/jobs", body, headers=using(c.writer))
     for name in ("web", "other"):
         stored = c.leader.get(f"/v1/job/{name}?namespace=a")
-        assert [stored[key] for key in forged] == ["", False, False, 0]
+        assert [stored[key] for key in forged] == ["", False, False, 0, "global"]
 
 
 def test_a_launched_job_keeps_its_parent_only_while_it_is_unchanged(c):
@@ -182,6 +204,7 @@ def test_a_job_follows_only_variables_that_its_submitter_may_read(c):
     forged = {"g/t artifact 1": "http://127.0.0.1:9/{{ops/root}}/{{mine/x}}"}
     assert submit("t/x", Follows=forged) == 200
     assert not follows()
+    assert submit("{{ops/root}}") == submit("{{ops/none}}") == 400
     assert submit("{{mine/x}}") == 200
     written = follows()
     assert submit("x", Follows=written) == 200 and follows() == written

@@ -4,7 +4,8 @@
 from urllib.parse import quote
 
 import pytest
-from cluster import Agent
+import rpc
+from cluster import Agent, wait_until
 from conftest import need_binary
 from jobs import CONFIG, ready
 
@@ -12,7 +13,7 @@ from jobs import CONFIG, ready
 @pytest.fixture(scope="module")
 def agent(host):
     need_binary()
-    return ready(Agent(host, args=[], config=CONFIG).start())
+    return ready(Agent(host, args=[], config=CONFIG.replace('"127.0.0.1"', '"0.0.0.0"')).start())
 
 
 def small_job(**task):
@@ -64,3 +65,51 @@ def test_a_job_with_too_many_ports_is_refused(agent, path):
     ports = [{"Label": f"p{i}"} for i in range(60000)]
     job["TaskGroups"][0]["Networks"] = [{"DynamicPorts": ports}]
     assert_refused(agent.http("PUT", path, {"Job": job}), "the limit is 10000")
+
+
+def test_the_rules_of_a_job_count_once_for_each_group(agent):
+    job = small_job()
+    job["TaskGroups"] = [job["TaskGroups"][0] | {"Name": f"g{i}"} for i in range(1000)]
+    rule = {"LTarget": "${attr.kernel.name}", "Operand": "!="}
+    for count, status in ((20, 200), (1000, 400)):
+        job["Constraints"] = [rule | {"RTarget": f"x{i}"} for i in range(count)]
+        answer = agent.http("PUT", "/v1/job/small/plan", {"Job": job})
+        assert answer[0] == status
+    assert_refused(answer, "too many steps")
+
+
+def test_the_variables_that_a_job_follows_are_limited(agent):
+    def submit(source):
+        job = small_job(Artifacts=[{"GetterSource": f"http://127.0.0.1:9/{source}"}])
+        return agent.http("PUT", "/v1/jobs", {"Job": job})
+
+    items = {"Items": {"short": "x", "long": "x" * 4097}}
+    wait_until(lambda: agent.http("PUT", "/v1/var/v", items)[0] == 200, what="a root key")
+    assert submit("{{v/short}}" * 1000)[0] == 200
+    assert_refused(submit("{{v/short}}" * 1001), "the limit is 1000")
+    assert_refused(submit("{{v/long}}"), "the limit is 4096 bytes")
+
+
+def test_a_region_that_is_listed_twice_is_refused(agent):
+    job = small_job() | {"Multiregion": {"Regions": [{"Name": "global"}] * 2}}
+    assert_refused(agent.http("PUT", "/v1/jobs", {"Job": job}), "listed twice")
+
+
+def test_an_event_stream_has_a_limited_number_of_keys(agent):
+    topics = {"Job": [str(i) for i in range(2001)]}
+    error = rpc.open_stream(agent.host, "Event.Stream", {"Topics": topics}, None)
+    assert "the limit is 2000" in error
+
+
+def test_services_with_many_tags_are_listed(agent):
+    def service(i):
+        tags = [f"{i}-{k}" for k in range(49000)] + ["shared"]
+        return {"Name": "tagged", "Provider": "nomad", "PortLabel": f"p{i}", "Tags": tags}
+
+    job = small_job(Driver="raw_exec", Config={"command": "/bin/sleep", "args": ["1000"]})
+    ports = [{"Label": f"p{i}"} for i in range(4)]
+    group = {"Count": 1, "Networks": [{"DynamicPorts": ports}]}
+    job["TaskGroups"][0] |= group | {"Services": [service(i) for i in range(4)]}
+    agent.put("/v1/jobs", {"Job": job | {"ID": "tagged", "Datacenters": ["*"]}})
+    wait_until(lambda: len(agent.get("/v1/service/tagged")) == 4, what="the services")
+    assert len(agent.get("/v1/services")[0]["Services"][0]["Tags"]) == 4 * 49000 + 1

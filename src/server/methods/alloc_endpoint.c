@@ -180,15 +180,21 @@ static struct allocation *with_identities(struct server *s, struct rpc_call *cal
     return copy;
 }
 
-/* What a client fetches: those of the wanted ones that exist. */
+/* What a client fetches: those of the wanted ones that exist, each once. */
 static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
 {
     struct alloc_ids_args *args = call->args;
     struct full_allocs_reply *reply = call->reply;
+    cleanup_map struct map seen = {0};
     *ret_key = state_key_table(TABLE_ALLOCS);
     for (size_t i = 0; i < args->alloc_ids.n; i++) {
         const struct allocation *a = state_get_alloc(snap, &args->alloc_ids.items[i]);
+        void *repeated = NULL;
+        if (a && map_put(&seen, uuid_key(&a->id), &seen, &repeated) < 0)
+            return read_error(call, 503, "out of memory");
+        if (repeated)
+            continue;
         const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
         struct allocation *sent = a && n ? for_client(call, a, n) : (struct allocation *)a;
         if (n && sent && wants_identities(n))

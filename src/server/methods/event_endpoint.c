@@ -27,6 +27,17 @@ int server_new_events(struct server *s)
     return 0;
 }
 
+/* Each event is compared with each key. */
+static bool has_too_many_keys(struct val topics)
+{
+    size_t n = 0;
+    for (size_t i = 0; topics.type == VAL_MAP && i < topics.map.n; i++) {
+        const struct val keys = topics.map.entries[i].value;
+        n += keys.type == VAL_LIST ? MAX(keys.list.n, (size_t)1) : 1;
+    }
+    return n > 2000;
+}
+
 static void open_stream(void *impl, struct rpc_call *call, struct rpc_stream *stream)
 {
     struct server *s = impl;
@@ -41,6 +52,8 @@ static void open_stream(void *impl, struct rpc_call *call, struct rpc_stream *st
     enum capability lacks = event_filter_lacks(&f);
     if (!s->events) {
         rpc_fail(call, 500, "EventBroker not configured: server.enable_event_broker is false");
+    } else if (has_too_many_keys(args->topics)) {
+        rpc_fail(call, 400, "too many topics and keys (the limit is 2000)");
     } else if (lacks != CAP_NONE) {
         rpc_fail(call, 403, "Permission denied: it needs %s%s", cap_kind(lacks), cap_name(lacks));
     } else if (event_feed_read(s->events, a, &f, args->c.auth_token, args->index, stream) < 0) {

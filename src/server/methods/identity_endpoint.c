@@ -48,6 +48,8 @@ static int read_signed(struct server *s, struct rpc_call *call, const struct sna
 {
     const struct sign_identities_args *args = call->args;
     int code = args->identities.n ? 0 : read_error(call, 400, "no identities requested");
+    if (args->identities.n > 10000)
+        code = read_error(call, 400, "too many identities requested (the limit is 10000)");
     *ret_key = state_key_table(TABLE_ALLOCS);
     OBJS_FOR (const struct identity_handle, of, args->identities)
         code = code ? code : sign_one(s, call, snap, of);

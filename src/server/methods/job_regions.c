@@ -131,6 +131,13 @@ void register_in_regions(struct server *s, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
+    const struct multiregion *m = args->job->multiregion;
+    for (size_t i = 0; i < m->regions.n; i++) /* Each entry would cost a copy of the job. */
+        if (multiregion_find(m, multiregion_name(m, i)) != (int)i) {
+            rpc_fail(call, 400, "multiregion: region \"%s\" is listed twice",
+                     nonull(multiregion_name(m, i)));
+            return;
+        }
     *g = (struct registering){.call = call, .args = args, .indexes = indexes};
     struct region_round *r = next_round(s, g, "Job.GetJob");
     if (!r)

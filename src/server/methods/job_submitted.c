@@ -2,6 +2,7 @@
 #include "server/methods/job_submitted.h"
 
 #include "jobspec/jobspec.h"
+#include "model/multiregion.h"
 #include "server/server_parts.h"
 
 /* A launched job has the identity of its parent. A caller may stop and start it, but with any other
@@ -29,6 +30,8 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call)
         rpc_fail(call, given ? 503 : 400, given ? "out of memory" : "Job must be specified");
         return NULL;
     }
+    if (!job_spans_regions(j)) /* It is the first part of the subject of the tasks' identities. */
+        j->region = s->o.region;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
     model_keep_echoes(&job_schema, j, stored);

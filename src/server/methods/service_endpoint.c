@@ -121,16 +121,21 @@ static bool is_everywhere(const char *ns)
     return streq(ns, "*");
 }
 
-static int add_tags(struct arena *a, struct strs *to, const struct strs *from)
+/* `known` has the tags of `to`. */
+static int add_tags(struct arena *a, struct strs *to, struct map *known, const struct strs *from)
 {
-    for (size_t i = 0; i < from->n; i++)
-        if (!strs_has(to, from->items[i]) && strs_add(a, to, from->items[i]) < 0)
+    for (size_t i = 0; i < from->n; i++) {
+        void *old = NULL;
+        if (map_put(known, str_of(nonull(from->items[i])), to, &old) < 0 ||
+            (!old && strs_add(a, to, from->items[i]) < 0))
             return -ENOMEM;
+    }
     return 0;
 }
 
 /* They come by namespace and name. */
-static int add_to_list(struct arena *a, struct objs *list, const struct service_registration *r)
+static int add_to_list(struct arena *a, struct objs *list, struct map *tags,
+                       const struct service_registration *r)
 {
     struct namespace_services *of = list->n ? list->items[list->n - 1] : NULL;
     if (!of || !streq(of->ns, r->ns)) {
@@ -143,8 +148,9 @@ static int add_to_list(struct arena *a, struct objs *list, const struct service_
         if (!(stub = arena_new_of(a, struct service_stub)) || objs_add(a, &of->services, stub) < 0)
             return -ENOMEM;
         stub->name = r->name;
+        map_free(tags);
     }
-    return add_tags(a, &stub->tags, &r->tags);
+    return add_tags(a, &stub->tags, tags, &r->tags);
 }
 
 static int read_list(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -154,12 +160,13 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     struct services_reply *reply = call->reply;
     struct state_iter it;
     const struct service_registration *r;
+    cleanup_map struct map tags = {0};
     *ret_key = state_key_table(TABLE_SERVICES);
     state_services_by_prefix(&it, snap, is_everywhere(c->ns) ? NULL : c->ns, nonull(c->prefix));
     while ((r = state_next(&it)))
         if (has_prefix(r->name, nonull(c->prefix)) &&
             caller_may(call, CAP_READ_SERVICES, r->ns, NULL) &&
-            add_to_list(call->arena, &reply->services, r) < 0)
+            add_to_list(call->arena, &reply->services, &tags, r) < 0)
             return read_error(call, 503, "out of memory");
     return 0;
 }
