@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A step: data that an allocation has taken over from one with a shared user is given to the user
  * of its namespace. Files of all other users keep their owners. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
-
-#define DEPTH_MAX 512
+#include "client/env/tree_walk.h"
 
 /* One directory of the allocation, and the user whose files in it change hands. */
 struct owner_change {
@@ -30,38 +28,35 @@ struct owner_work {
 
 /* ---- on the thread pool ---- */
 
-static int chown_tree(int fd, const struct user_ids *from, const struct user_ids *to, int depth);
+struct owner_pair {
+    const struct user_ids *from, *to;
+};
 
-static int chown_children(int fd, const struct user_ids *from, const struct user_ids *to, int depth)
-{
-    cleanup_fd int listing = openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = listing < 0 ? NULL : fdopendir(listing);
-    if (!dir)
-        return -errno;
-    take_fd(&listing);
-    int r = 0;
-    for (const struct dirent *e; r == 0 && (e = readdir(dir));) {
-        if (streq(e->d_name, ".") || streq(e->d_name, ".."))
-            continue;
-        cleanup_fd int child = openat(fd, e->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-        r = child < 0 ? -errno : chown_tree(child, from, to, depth + 1);
-    }
-    closedir(dir);
-    return r;
-}
-
-static int chown_tree(int fd, const struct user_ids *from, const struct user_ids *to, int depth)
+static int change_owner(int fd, const struct owner_pair *p)
 {
     struct stat st;
     if (fstat(fd, &st) < 0)
         return -errno;
-    if ((st.st_uid == from->uid || st.st_gid == from->gid) &&
-        fchownat(fd, "", st.st_uid == from->uid ? to->uid : st.st_uid,
-                 st.st_gid == from->gid ? to->gid : st.st_gid, AT_EMPTY_PATH) < 0)
-        return -errno;
-    if (!S_ISDIR(st.st_mode))
+    const uid_t uid = st.st_uid == p->from->uid ? p->to->uid : st.st_uid;
+    const gid_t gid = st.st_gid == p->from->gid ? p->to->gid : st.st_gid;
+    if (uid == st.st_uid && gid == st.st_gid)
         return 0;
-    return depth < DEPTH_MAX ? chown_children(fd, from, to, depth) : -ELOOP;
+    return fchownat(fd, "", uid, gid, AT_EMPTY_PATH) < 0 ? -errno : 0;
+}
+
+static int change_entry_cb(void *ctx, int dir, const char *name, bool is_directory unused_arg)
+{
+    cleanup_fd int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    return fd < 0 ? -errno : change_owner(fd, ctx);
+}
+
+static int chown_tree(int fd, const struct user_ids *from, const struct user_ids *to)
+{
+    struct owner_pair pair = {from, to};
+    int r = change_owner(fd, &pair);
+    if (r == 0)
+        r = tree_walk(fd, change_entry_cb, &pair);
+    return r == -ENOTDIR ? 0 : r;
 }
 
 static void run_owner_work(struct env_work *w)
@@ -69,7 +64,7 @@ static void run_owner_work(struct env_work *w)
     struct owner_work *o = container_of(w, struct owner_work, work);
     OBJS_FOR (const struct owner_change, c, o->changes) {
         cleanup_fd int fd = alloc_dir_open(&o->dir, c->path, O_PATH | O_NOFOLLOW, 0, NULL);
-        int r = fd == -ENOENT ? 0 : fd < 0 ? fd : chown_tree(fd, &c->from, &o->to, 0);
+        int r = fd == -ENOENT ? 0 : fd < 0 ? fd : chown_tree(fd, &c->from, &o->to);
         if (r < 0)
             o->error = err_errno(&o->err, r, "cannot give %s to the user %s", c->path, o->to.name);
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/env/alloc_dir.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,9 +9,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "client/env/tree_walk.h"
 #include "drivers/secrets_tree.h"
-
-#define DEPTH_MAX 512
 
 int alloc_dir_of(const char *base, const char *run_dir, const struct uuid *alloc,
                  struct alloc_dir *ret)
@@ -241,57 +239,17 @@ int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, con
     return err_errno(err, -errno, "cannot take over %s/%s from %s", dir, name, from->path);
 }
 
-static int remove_tree(int parent, const char *name, dev_t dev, int depth);
-
-static int remove_children(int fd, dev_t dev, int depth)
+static int remove_entry(void *ctx unused_arg, int dir, const char *name, bool is_directory)
 {
-    DIR *dir = fdopendir(fd);
-    if (!dir) {
-        int r = -errno;
-        close(fd);
-        return r;
-    }
-    int first = 0;
-    struct dirent *e;
-    while ((e = readdir(dir))) {
-        if (streq(e->d_name, ".") || streq(e->d_name, ".."))
-            continue;
-        int r = remove_tree(dirfd(dir), e->d_name, dev, depth + 1);
-        if (r < 0 && first == 0)
-            first = r;
-    }
-    closedir(dir);
-    return first;
-}
-
-static int remove_tree(int parent, const char *name, dev_t dev, int depth)
-{
-    if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
-        return 0;
-    if (errno != EISDIR && errno != EPERM)
-        return -errno;
-    if (depth > DEPTH_MAX)
-        return -ELOOP;
-    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0)
-        return -errno;
-    struct stat st;
-    if (fstat(fd, &st) < 0 || st.st_dev != dev) {
-        close(fd);
-        return -EBUSY; /* something is mounted here: not ours to empty */
-    }
-    int r = remove_children(fd, dev, depth);
-    if (unlinkat(parent, name, AT_REMOVEDIR) < 0 && errno != ENOENT && r == 0)
-        r = -errno;
-    return r;
+    return unlinkat(dir, name, is_directory ? AT_REMOVEDIR : 0) < 0 ? -errno : 0;
 }
 
 static int remove_all(const char *path, struct err *err)
 {
-    struct stat st;
-    if (lstat(path, &st) < 0)
-        return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
-    int r = remove_tree(AT_FDCWD, path, st.st_dev, 0);
+    cleanup_fd int fd = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int r = fd < 0 ? 0 : tree_walk(fd, remove_entry, NULL);
+    if (r == 0 && remove(path) < 0 && errno != ENOENT)
+        r = -errno;
     return r < 0 ? err_errno(err, r, "cannot remove allocation directory %s", path) : 0;
 }
 

@@ -20,6 +20,7 @@ client_sources += files(
   'records.c',
   'secrets.c',
   'timer.c',
+  'tree_walk.c',
   'user.c',
   'user_create.c',
   'work.c',

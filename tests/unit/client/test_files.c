@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -123,6 +126,50 @@ static void nothing_is_reached_or_removed_through_links(void **state)
     assert_int_equal(alloc_dir_destroy(&d, NULL), 0);
     snprintf(link, sizeof(link), "%s/keep", outside);
     assert_int_equal(access(link, F_OK), 0);
+    alloc_dir_free(&d);
+}
+
+static void a_removal_does_not_enter_a_bind_mount(void **state)
+{
+    char outside[128], kept[160], inside[8192], other[8192];
+    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+        skip();
+    struct alloc_dir d = made_dir(41);
+    snprintf(outside, sizeof(outside), "%s/bound", base);
+    snprintf(kept, sizeof(kept), "%s/keep", outside);
+    snprintf(inside, sizeof(inside), "%s/alloc/data", d.path);
+    snprintf(other, sizeof(other), "%s/web", d.path);
+    assert_int_equal(mkdir(outside, 0755), 0);
+    write_file(kept, "x", "w");
+    assert_int_equal(mount(outside, inside, NULL, MS_BIND, NULL), 0);
+    const int r = alloc_dir_destroy(&d, NULL);
+    assert_int_equal(umount(inside), 0);
+    assert_int_equal(access(kept, F_OK), 0);
+    assert_int_equal(r, -EBUSY);
+    assert_int_equal(access(other, F_OK), -1);
+    assert_int_equal(alloc_dir_destroy(&d, NULL), 0);
+    alloc_dir_free(&d);
+}
+
+static void a_tree_of_any_depth_is_removed_with_few_descriptors(void **state)
+{
+    struct alloc_dir d = made_dir(42);
+    struct rlimit before;
+    int at = alloc_dir_open(&d, "web/local", O_RDONLY | O_DIRECTORY, 0, NULL);
+    for (int i = 0; i < 3000; i++) {
+        assert_int_equal(mkdirat(at, "deep", 0755), 0);
+        assert_int_equal(mkdirat(at, "flat", 0755), 0);
+        int next = openat(at, "deep", O_RDONLY | O_DIRECTORY);
+        close(at);
+        at = next;
+    }
+    close(at);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){64, before.rlim_max}), 0);
+    const int r = alloc_dir_destroy(&d, NULL);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(r, 0);
+    assert_int_equal(access(d.path, F_OK), -1);
     alloc_dir_free(&d);
 }
 
@@ -593,6 +640,8 @@ int main(void)
         cmocka_unit_test(directories_have_nomads_layout_and_modes),
         cmocka_unit_test(an_allocation_directory_may_be_as_deep_as_the_system_takes),
         cmocka_unit_test(nothing_is_reached_or_removed_through_links),
+        cmocka_unit_test(a_removal_does_not_enter_a_bind_mount),
+        cmocka_unit_test(a_tree_of_any_depth_is_removed_with_few_descriptors),
         cmocka_unit_test(secrets_stay_secret_also_through_links),
         cmocka_unit_test(only_plain_files_are_opened),
         cmocka_unit_test(a_device_is_not_even_opened),
