@@ -10,6 +10,13 @@
      1ULL << 8 | 1ULL << 10 | 1ULL << 18 | 1ULL << 27 | 1ULL << 29 | 1ULL << 31)
 #define CAPS_CHANGE_USER (UINT64_C(1) << 6 | UINT64_C(1) << 7) /* setgid, setuid */
 
+/* Mounts propagate to the host only from a task for which this is true. For any other task the only
+ * mounts that could propagate are those made to set it up, and they must stay in the task. */
+static inline bool caps_may_mount(uint64_t caps)
+{
+    return caps >> 21 & 1; /* sys_admin */
+}
+
 /* "CHOWN" for 0, and so on; NULL behind the last one. */
 const char *caps_name(unsigned number);
 /* "chown", "CAP_CHOWN" or "all", in any case, as bits by number. -EINVAL names `option`. */

@@ -192,6 +192,30 @@ static int encode(const struct schema *s, const void *order, struct arena *a, st
     return ret->p ? 0 : -ENOMEM;
 }
 
+static int check_load(const struct driver_host *h, const struct docker_config *c, struct err *err)
+{
+    if (isempty(c->load) || !h->acl || options(h)->allow_load || docker_trusts_jobs(options(h)))
+        return 0;
+    return err_set(err, -EPERM,
+                   "load is not allowed on this node (allow_load in the agent's configuration "
+                   "of the driver)");
+}
+
+static int add_volumes(const struct driver_task *t, struct arena *a, struct docker_order *o)
+{
+    char path[4096];
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < t->n_mounts; i++) {
+        r = strs_add(a, &o->volumes, t->mounts[i].source);
+        if (r == 0 && t->mounts[i].read_only) {
+            docker_volume_path(o->run_dir, o->unit, i, path);
+            const char *copy = arena_strdup(a, path);
+            r = copy ? strs_add(a, &o->read_only, copy) : -ENOMEM;
+        }
+    }
+    return r;
+}
+
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
@@ -207,11 +231,15 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .stop_signal = t->task->kill_signal,
                              .run_dir = h->run_dir,
                              .image_dir = image_dir(h, a),
+                             .ns = t->alloc->ns,
+                             .access_dir = isempty(c->load) ? access_dir(h, a) : "",
                              .tty = c->tty,
                              .no_logs = options(h)->disable_log_collection,
                              .keep = !options(h)->gc.container};
     const struct limit_options limits = {.cpu_hard_limit = c->cpu_hard_limit};
-    int r = find_dockerd(h, a, &o.socket, err);
+    int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
+    if (r == 0)
+        r = find_dockerd(h, a, &o.socket, err);
     if (r == 0)
         r = limit_options_apply(&limits, t, &ret->spec.limits, err);
     if (r == 0)
@@ -224,8 +252,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     o.image = image.name;
     o.create = q.create;
     o.sources = q.sources;
-    for (size_t i = 0; r == 0 && i < t->n_mounts; i++)
-        r = strs_add(a, &o.volumes, t->mounts[i].source);
+    r = add_volumes(t, a, &o);
     if (r < 0)
         return r;
     o.alloc_path = arena_strndup(a, t->alloc_dir, strlen(t->alloc_dir) - strlen("/alloc"));
@@ -283,13 +310,9 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .auth_soft_fail = c->auth_soft_fail,
                             .ns = t->alloc->ns,
                             .access_dir = access_dir(h, a)};
-    if (!isempty(c->load) && h->acl && !options(h)->allow_load && !docker_trusts_jobs(options(h)))
-        return err_set(err, -EPERM,
-                       "load is not allowed on this node (allow_load in the agent's configuration "
-                       "of the driver)");
-    if (!o.access_dir)
-        return -ENOMEM;
-    int r = find_dockerd(h, a, &o.socket, err);
+    int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
+    if (r == 0)
+        r = find_dockerd(h, a, &o.socket, err);
     if (r < 0)
         return r;
     ret->spec.exec = h->own.program;

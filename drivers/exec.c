@@ -144,7 +144,7 @@ const char *exec_lasting_kind(struct arena *a, const struct driver_task *t, cons
 }
 
 static struct launch_bind volume_bind(struct arena *a, const struct driver_task *t,
-                                      const struct driver_mount *m)
+                                      const struct driver_mount *m, uint64_t caps)
 {
     char kind[4] = LAUNCH_MOUNT_VOLUME;
     size_t n = strlen(kind);
@@ -153,7 +153,7 @@ static struct launch_bind volume_bind(struct arena *a, const struct driver_task 
     if (streq(m->propagation, "host-to-task"))
         kind[n++] = LAUNCH_VOLUME_HEAR;
     if (streq(m->propagation, "bidirectional"))
-        kind[n++] = LAUNCH_VOLUME_SHARE;
+        kind[n++] = caps_may_mount(caps) ? LAUNCH_VOLUME_SHARE : LAUNCH_VOLUME_HEAR;
     return (struct launch_bind){exec_lasting_kind(a, t, kind), m->source, m->target};
 }
 
@@ -210,7 +210,7 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
     for (size_t i = 0; i < t->n_mounts; i++)
-        b[n++] = volume_bind(a, t, &t->mounts[i]);
+        b[n++] = volume_bind(a, t, &t->mounts[i], s->caps);
     for (size_t i = 0; i < n; i++)
         if (!b[i].kind)
             return -ENOMEM;

@@ -16,6 +16,7 @@
 
 #include "base/signals.h"
 #include "drivers/docker/container.h"
+#include "drivers/docker/image_access.h"
 #include "drivers/docker/mounts.h"
 #include "drivers/docker/output.h"
 #include "drivers/docker/scope.h"
@@ -184,10 +185,29 @@ static int try_create(struct attendant *t, struct err *err)
     return r < 0 ? r : err_wrap(err, r == 400 ? -EINVAL : -EIO, "dockerd");
 }
 
+/* The pull has checked a name, but a template or another pull may since have changed which image
+ * the task names. */
+static int check_image(struct attendant *t, struct err *err)
+{
+    const struct docker_order *o = t->order;
+    struct container *c = NULL;
+    if (isempty(o->access_dir) || (access(o->access_dir, F_OK) < 0 && errno == ENOENT))
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    int r = a ? container_get(&t->e, a, t->id, &c, err) : -ENOMEM;
+    if (r < 0 || image_access_allows(o->access_dir, nonull(c->image), nonull(o->ns)))
+        return r;
+    return err_set(err, -EIO,
+                   "the image \"%s\" belongs to another namespace and has to be pulled again",
+                   o->image);
+}
+
 static int start(struct attendant *t, struct err *err)
 {
     char path[512];
-    int a = output_attach(&t->out, err);
+    int a = check_image(t, err);
+    if (a == 0)
+        a = output_attach(&t->out, err);
     if (a < 0)
         return a;
     snprintf(path, sizeof(path), "/containers/%s/start", t->id);

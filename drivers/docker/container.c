@@ -36,6 +36,7 @@ static const struct field fields[] = {
     F(2, state, "State", NULL, FT_OBJ, CHG_NONE, .sub = &state_schema),
     F(3, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &config_schema),
     F(4, host, "HostConfig", NULL, FT_OBJ, CHG_NONE, .sub = &host_schema),
+    F(5, image, "Image", NULL, FT_STR, CHG_NONE),
 };
 static SCHEMA(schema, "Container", fields);
 #undef S

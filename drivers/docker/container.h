@@ -24,6 +24,7 @@ struct container_host {
 };
 struct container {
     const char *id;
+    const char *image; /* its ID */
     struct container_state *state;
     struct container_config *config;
     struct container_host *host;

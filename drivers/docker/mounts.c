@@ -90,17 +90,32 @@ static int make_one(const struct docker_order *o, int root, size_t i)
     return r < 0 ? r : mount(source, target, NULL, MS_BIND, NULL) < 0 ? -errno : 0;
 }
 
+/* dockerd makes only the top mount of a volume read-only, and it may have to relabel that first. */
+static int protect_submounts(int tree)
+{
+    struct mount_attr all = {.attr_set = MOUNT_ATTR_RDONLY}, top = {.attr_clr = MOUNT_ATTR_RDONLY};
+    if (mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &all, sizeof(all)) < 0)
+        return -errno;
+    (void)mount_setattr(tree, "", AT_EMPTY_PATH, &top, sizeof(top));
+    return 0;
+}
+
 static int make_volume(const struct docker_order *o, size_t i)
 {
-    char target[4096], source[64];
+    char target[4096];
     struct stat st;
     cleanup_fd int fd = volume_open(o->volumes.items[i]);
     if (fd < 0 || fstat(fd, &st) < 0)
         return fd < 0 ? fd : -errno;
     docker_volume_path(o->run_dir, o->unit, i, target);
-    int r = make_target(target, S_ISDIR(st.st_mode));
-    snprintf(source, sizeof(source), "/proc/self/fd/%d", fd);
-    return r < 0 ? r : mount(source, target, NULL, MS_BIND | MS_REC, NULL) < 0 ? -errno : 0;
+    cleanup_fd int tree =
+        open_tree(fd, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE);
+    int r = tree < 0 ? -errno : make_target(target, S_ISDIR(st.st_mode));
+    if (r == 0 && strs_has(&o->read_only, target))
+        r = protect_submounts(tree);
+    if (r < 0)
+        return r;
+    return move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH) < 0 ? -errno : 0;
 }
 
 int mounts_make(const struct docker_order *o, struct err *err)

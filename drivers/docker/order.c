@@ -22,6 +22,9 @@ static const struct field fields[] = {
     F(13, image, "image", NULL, FT_STR, CHG_NONE),
     F(14, image_dir, "image_dir", NULL, FT_STR, CHG_NONE),
     F(15, volumes, "volumes", NULL, FT_STRS, CHG_NONE),
+    F(16, read_only, "read_only", NULL, FT_STRS, CHG_NONE),
+    F(17, ns, "ns", NULL, FT_STR, CHG_NONE),
+    F(18, access_dir, "access_dir", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S

@@ -20,7 +20,10 @@ struct docker_order {
     const char *alloc_path;  /* the allocation's directory, for */
     struct strs sources;     /* what of it is mounted; see request.h */
     struct strs volumes;     /* likewise, behind them: for volume_open() */
+    struct strs
+        read_only; /* those of `volumes` that are mounted read-only, by docker_volume_path() */
     const char *run_dir;
+    const char *ns, *access_dir;   /* for image_access.h; "": the image is not checked */
     const char *image, *image_dir; /* its name, and where its use is recorded: tidy.h */
     bool tty, no_logs, keep;       /* keep: it stays when it has ended */
 };

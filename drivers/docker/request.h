@@ -52,6 +52,7 @@ void request_put_names(struct json_writer *w, const struct driver_task *t,
 int request_put_network(const struct request_env *e); /* request_network.c */
 int request_put_exposed(const struct request_env *e); /* likewise */
 int request_put_rights(const struct request_env *e);  /* request_rights.c */
+bool request_may_mount(const struct request_env *e);  /* See caps_may_mount(). */
 
 /* Left out where there is nothing. */
 void request_put_str(struct json_writer *w, const char *key, const char *z);

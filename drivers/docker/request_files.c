@@ -35,6 +35,21 @@ static int find_source(const struct request_env *e, const char *source, const ch
     return 0;
 }
 
+/* Returns dockerd's mount options with "shared" and "rshared" reduced to "slave" and "rslave",
+ * unless the container may mount. Returns NULL when memory is short. */
+static const char *limit_propagation(const struct request_env *e, const char *options)
+{
+    const char *shared = strstr(options, "shared");
+    if (!shared || request_may_mount(e))
+        return options;
+    cleanup_buf struct buf b = {0};
+    for (; shared; shared = strstr(options, "shared")) {
+        buf_printf(&b, "%.*sslave", (int)(shared - options), options);
+        options = shared + strlen("shared");
+    }
+    return b.failed ? NULL : arena_printf(e->a, "%s%s", b.p, options);
+}
+
 /* "source:/target" or "source:/target:mode" */
 static int put_volume(const struct request_env *e, const char *volume)
 {
@@ -50,10 +65,13 @@ static int put_volume(const struct request_env *e, const char *volume)
         if (r < 0)
             return r;
     }
-    bool has_mode = strchr(target + 1, ':');
-    jw_str(e->w, nonull(arena_printf(e->a, "%s%s%s%s", source, target,
+    const int target_length = 1 + (int)strcspn(target + 1, ":");
+    const char *mode = limit_propagation(e, target + target_length);
+    if (!mode)
+        return -ENOMEM;
+    jw_str(e->w, nonull(arena_printf(e->a, "%s%.*s%s%s%s", source, target_length, target, mode,
                                      isempty(label) ? ""
-                                     : has_mode     ? ","
+                                     : *mode        ? ","
                                                     : ":",
                                      nonull(label))));
     return 0;
@@ -116,13 +134,14 @@ static int put_job_volume(const struct request_env *e, size_t i)
     if (strchr(m->target, ':'))
         return err_set(e->err, -EINVAL, "volume_mount: dockerd takes no \":\" in \"%s\"",
                        m->target);
+    const char *propagation = streq(m->propagation, "host-to-task")     ? "rslave"
+                              : !streq(m->propagation, "bidirectional") ? "rprivate"
+                              : request_may_mount(e)                    ? "rshared"
+                                                                        : "rslave";
     docker_volume_path(e->host->run_dir, e->t->unit, i, at);
     jw_str(e->w,
            nonull(arena_printf(e->a, "%s:%s:%s,%s%s%s", at, m->target, m->read_only ? "ro" : "rw",
-                               streq(m->propagation, "host-to-task")    ? "rslave"
-                               : streq(m->propagation, "bidirectional") ? "rshared"
-                                                                        : "rprivate",
-                               isempty(label) ? "" : ",", nonull(label))));
+                               propagation, isempty(label) ? "" : ",", nonull(label))));
     return 0;
 }
 
@@ -156,10 +175,14 @@ static int put_bind(const struct request_env *e, const struct docker_mount *m)
     int r = find_source(e, m->source, &source);
     if (r < 0)
         return r;
+    const char *propagation =
+        limit_propagation(e, m->bind_options ? nonull(m->bind_options->propagation) : "");
+    if (!propagation)
+        return -ENOMEM;
     request_put_str(e->w, "Source", source);
     jw_key(e->w, "BindOptions");
     jw_obj_begin(e->w);
-    request_put_str(e->w, "Propagation", m->bind_options ? m->bind_options->propagation : NULL);
+    request_put_str(e->w, "Propagation", propagation);
     jw_obj_end(e->w);
     return 0;
 }

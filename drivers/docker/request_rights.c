@@ -9,16 +9,27 @@
 
 #define PROFILE_MAX 262144
 
+static int find_caps(const struct request_env *e, uint64_t *ret, struct err *err)
+{
+    uint64_t allowed = CAPS_DEFAULT;
+    int r = 0;
+    if (e->o->allow_caps.n > 0)
+        r = caps_parse(&e->o->allow_caps, "allow_caps", &allowed, err);
+    return r < 0 ? r : caps_of_task(allowed, &e->c->cap_add, &e->c->cap_drop, ret, err);
+}
+
+bool request_may_mount(const struct request_env *e)
+{
+    uint64_t caps;
+    return e->c->privileged || (find_caps(e, &caps, NULL) == 0 && caps_may_mount(caps));
+}
+
 /* Exactly these, whatever dockerd's own default is. */
 static int put_caps(const struct request_env *e)
 {
     static const char *all[] = {"ALL"};
-    uint64_t allowed = CAPS_DEFAULT, caps;
-    int r = 0;
-    if (e->o->allow_caps.n > 0)
-        r = caps_parse(&e->o->allow_caps, "allow_caps", &allowed, e->err);
-    if (r == 0)
-        r = caps_of_task(allowed, &e->c->cap_add, &e->c->cap_drop, &caps, e->err);
+    uint64_t caps;
+    int r = find_caps(e, &caps, e->err);
     if (r < 0)
         return r;
     request_put_strs(e->w, "CapDrop", &(struct strs){all, 1});

@@ -133,6 +133,40 @@ def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, reg
     api(agent.host, f"/images/{image}", "DELETE")
 
 
+def test_an_image_name_that_changes_during_the_download_is_checked_again(agent, registry):
+    """A template turns the name into that of another namespace's private image."""
+    host, private, slow = agent.host, "box:1", f"{registry}/slow/box:9"
+    image_id = api(host, f"/images/{private}/json")["Id"]
+    access = f"{agent.data_dir}/client/docker-image-access/{image_id}"
+    host.write(access, "default\n")  # The registry has no second image to make private.
+    agent.put("/v1/namespace/other", {"Name": "other"})
+    variable = "/v1/var/nomad/jobs/turns?namespace=other"
+    agent.put(variable, {"Items": {"image": slow}})
+    template = """template {
+      env         = true
+      change_mode = "noop"
+      destination = "local/env"
+      data        = "IMG={{ with nomadVar \\"nomad/jobs/turns\\" }}{{ .image }}{{ end }}"
+    }"""
+    more = {"kind": "batch", "in_job": 'namespace = "other"', "in_group": NO_RETRY}
+    host.run("rm", "-f", "/run/asked", "/run/answer")
+    agent.run_job(docker_job("turns", "true", "", "${IMG}", in_task=template, **more))
+    wait_until(lambda: "asked" in host.run("ls", "/run").stdout.split(), what="the pull")
+
+    def alloc():
+        return agent.get("/v1/job/turns/allocations?namespace=other")[0]
+
+    agent.put(variable, {"Items": {"image": private}})
+    rendered = f"/v1/client/fs/cat/{alloc()['ID']}?path=t/local/env&namespace=other"
+    wait_until(lambda: f"IMG={private}" in host.http("GET", rendered)[2], what="the new name")
+    host.run("touch", "/run/answer")
+    wait_until(lambda: alloc()["ClientStatus"] in ("complete", "failed"), what="the task's end")
+    host.run("rm", "-f", "/run/asked", "/run/answer", access)
+    assert alloc()["ClientStatus"] == "failed"
+    assert "belongs to another namespace" in json.dumps(alloc()["TaskStates"])
+    api(host, f"/images/{slow}", "DELETE")
+
+
 MISSING = [
     ("nothing", "any/nothing:1", "", "Failed to pull"),
     ("stalled", "slow/box:1", 'image_pull_timeout = "5s"', "image_pull_timeout"),

@@ -242,6 +242,53 @@ def test_mounts_are_passed_on_as_the_job_says(agent):
         host.run("umount", "/srv/one/sub")
 
 
+def mounts_below(host, text):
+    """Returns the host's mount points whose path contains the text."""
+    return [line for line in host.run("findmnt", "-rno", "TARGET").stdout.split() if text in line]
+
+
+@pytest.mark.parametrize("driver", ["exec", "docker"])
+def test_a_mount_below_a_bidirectional_volume_stays_in_the_task(agent, driver):
+    mounts = mount("data", "/x", 'propagation_mode = "bidirectional"')
+    mounts += mount("fixed", "/x/nested")
+    volumes = volume("data") + volume("fixed", more="read_only = true")
+    name = f"nested-{driver}"
+    agent.run_job(group(name, volumes, *tasks("cat /x/nested/it; " + SLEEP, mounts, [driver])))
+    (alloc,) = agent.wait_allocs(name, status="running")
+    wait_until(lambda: log(agent, alloc, driver), what="the task's output")
+    assert log(agent, alloc, driver) == "fixed\n"
+    assert mounts_below(agent.host, "/nested") == []
+    purge(agent, name)
+
+
+def test_a_containers_mounts_do_not_propagate_to_the_host(agent):
+    """The job asks for shared propagation on a node that allows no task to mount."""
+    config = {"image": "box:1", "network_mode": "host", "volumes": ["../alloc/data:/x:rshared"]}
+    script = ["-c", "until [ -e /alloc/go ]; do sleep .1; done; cat /x/inside/it 2>&1; " + SLEEP]
+    inside = mount("fixed", "/x/inside")
+    one = task("t", "docker", None, inside, command="/bin/sh", args=script, **config)
+    agent.run_job(group("shares", volume("fixed", more="read_only = true"), one))
+    (alloc,) = agent.wait_allocs("shares", status="running")
+    wait_until(lambda: not mounts_below(agent.host, "/inside"), what="no mount on the host")
+    # A mount that had propagated would have been removed from the container, too.
+    agent.host.run("touch", f"{agent.data_dir}/alloc/{alloc['ID']}/alloc/go")
+    assert wait_until(lambda: log(agent, alloc, "t"), what="the task's output") == "fixed\n"
+    purge(agent, "shares")
+
+
+def test_a_read_only_volume_is_read_only_with_all_its_mounts(agent):
+    host = agent.host
+    host.run("sh", "-c", "mkdir -p /srv/fixed/more && mount -t tmpfs none /srv/fixed/more")
+    script = "touch /fixed/more/$DRIVER && echo writable || echo read-only"
+    parts = tasks(script, mount("fixed", "/fixed"), ["exec", "docker"])
+    agent.run_job(group("recursive", volume("fixed", more="read_only = true"), *parts))
+    (alloc,) = agent.wait_allocs("recursive", status="complete")
+    said = [wait_until(lambda d=d: log(agent, alloc, d), what=d) for d in ["exec", "docker"]]
+    purge(agent, "recursive")
+    host.run("sh", "-c", "umount /srv/fixed/more && rmdir /srv/fixed/more")
+    assert said == ["read-only\n"] * 2
+
+
 MADE = """
 type      = "host"
 name      = "shelf"

@@ -299,6 +299,12 @@ static void what_the_agent_allows_is_done(void **state)
          "\"Devices\":[{\"PathOnHost\":\"/dev/x\",\"PathInContainer\":\"/dev/x\","
          "\"CgroupPermissions\":\"rwm\"}]"},
         {"\"privileged\":true", "\"Privileged\":true"},
+        {"\"volumes\":[\"/a:/shared:ro,rshared\"]", "\"/a:/shared:ro,rslave,z\""},
+        {"\"volumes\":[\"/a:/x:shared\"],\"privileged\":true", "\"/a:/x:shared,z\""},
+        {"\"volumes\":[\"/a:/x:rshared\"],\"cap_add\":[\"sys_admin\"]", "\"/a:/x:rshared,z\""},
+        {"\"mount\":[{\"type\":\"bind\",\"source\":\"/a\",\"target\":\"/x\","
+         "\"bind_options\":{\"propagation\":\"rshared\"}}]",
+         "\"Propagation\":\"rslave\""},
         {"\"pid_mode\":\"host\"", "\"PidMode\":\"host\""},
         {"\"cap_add\":[\"net_admin\"]", "CAP_NET_ADMIN"},
         {"", "\"com.hashicorp.nomad.job_id\":\"shop\""},
