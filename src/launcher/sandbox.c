@@ -9,6 +9,7 @@
  * The root belongs to the task, which may have left anything in it before a restart: no link in it
  * is followed. All of it is mounted without device files, so the few devices of /dev are all there
  * are. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -155,17 +156,50 @@ static void mount_fs(const char *type, const char *target, unsigned long flags, 
     close(at);
 }
 
+static void hide(const char *target)
+{
+    struct stat st;
+    if (fstatat(root, target + strspn(target, "/"), &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+        S_ISLNK(st.st_mode))
+        return;
+    int tree = tree_of(AT_FDCWD, S_ISDIR(st.st_mode) ? UNREADABLE "dir" : UNREADABLE "reg");
+    if (tree < 0)
+        cannot("hiding", target);
+    attach(tree, target, MOUNT_ATTR_RDONLY);
+}
+
+/* `proc` is still read-only, and a bind mount inherits that. */
+static void protect_proc_entry(int proc, const char *name)
+{
+    char target[NAME_MAX + 8];
+    struct stat st;
+    snprintf(target, sizeof(target), "/proc/%s", name);
+    if (fstatat(proc, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || S_ISLNK(st.st_mode))
+        return;
+    if (!(st.st_mode & S_IROTH) || strcmp(name, "keys") == 0)
+        hide(target);
+    else if (mount(name, name, NULL, MS_BIND, NULL) < 0)
+        cannot("mounting", target);
+}
+
+/* Only the directories of processes are the task's. All other entries are the host's, and with its
+ * default capabilities a task could write to them, change their modes, or read those that are for
+ * root. The kernel lists them before the processes. */
 static void make_proc(void)
 {
-    static const char *const fixed[] = {"/sys", "/sysrq-trigger", "/irq", "/bus", "/fs"};
-    char target[40];
+    struct mount_attr writable = {.attr_clr = MOUNT_ATTR_RDONLY};
     mount_fs("proc", "/proc", DATA, NULL);
-    for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++) {
-        snprintf(target, sizeof(target), "/proc%s", fixed[i]);
-        int tree = tree_of(root, target + 1);
-        if (tree >= 0)
-            attach(tree, target, MOUNT_ATTR_RDONLY);
-    }
+    int proc = openat(root, "proc", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *list = proc < 0 ? NULL : fdopendir(proc);
+    if (!list || fchdir(proc) < 0 ||
+        mount(NULL, ".", NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | DATA, NULL) < 0)
+        cannot("mounting", "/proc");
+    for (const struct dirent *e; (e = readdir(list)) && (*e->d_name < '0' || *e->d_name > '9');)
+        if (*e->d_name != '.')
+            protect_proc_entry(proc, e->d_name);
+    if (mount_setattr(proc, "", AT_EMPTY_PATH, &writable, sizeof(writable)) < 0 || chdir("/") < 0)
+        cannot("mounting", "/proc");
+    closedir(list);
 }
 
 static void make_dev(bool own_ipc)
@@ -214,18 +248,8 @@ static void make_sys(void)
 {
     mount_fs("sysfs", "/sys", DATA | MS_RDONLY, NULL);
     mount_fs("cgroup2", "/sys/fs/cgroup", DATA | MS_RDONLY, NULL);
-}
-
-static void hide(const char *target)
-{
-    struct stat st;
-    if (fstatat(root, target + strspn(target, "/"), &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-        S_ISLNK(st.st_mode))
-        return;
-    int tree = tree_of(AT_FDCWD, S_ISDIR(st.st_mode) ? UNREADABLE "dir" : UNREADABLE "reg");
-    if (tree < 0)
-        cannot("hiding", target);
-    attach(tree, target, MOUNT_ATTR_RDONLY);
+    hide("/sys/firmware");
+    hide("/sys/devices/virtual/powercap");
 }
 
 /* The task's own files in a directory of the machine's are seen there, too. */
