@@ -123,8 +123,9 @@ def test_everything_goes_over_tls_and_nothing_without(secured):
 
 
 def test_data_move_over_tls(secured):
-    """Each node shows the other its certificate."""
-    secured.ca.install(secured.third, "client")
+    """Each node shows the other its certificate, which is a client's on one and a server's on the
+    other. The data move there and back."""
+    secured.ca.install(secured.third, "server")
     other = fleet.client(secured.third, [secured.server.host], more=TLS)
     other.tls = secured.far.tls
     script = "cat $NOMAD_ALLOC_DIR/data/x || echo kept > $NOMAD_ALLOC_DIR/data/x; exec sleep 100000"
@@ -136,6 +137,10 @@ def test_data_move_over_tls(secured):
     assert secured.cli("node", "drain", "-enable", "-yes", alloc["NodeID"]).returncode == 0
     after = next(a for a in secured.server.wait_allocs("moves") if a["NodeID"] != alloc["NodeID"])
     wait_until(lambda: secured.cli("alloc", "logs", after["ID"]).stdout == "kept\n", 60, "the data")
+    assert secured.cli("node", "eligibility", "-enable", alloc["NodeID"]).returncode == 0
+    assert secured.cli("node", "drain", "-enable", "-yes", after["NodeID"]).returncode == 0
+    back = next(a for a in secured.server.wait_allocs("moves") if a["NodeID"] == alloc["NodeID"])
+    wait_until(lambda: secured.cli("alloc", "logs", back["ID"]).stdout == "kept\n", 60, "the data")
 
 
 def test_a_stranger_does_not_become_a_node(secured, tmp_path):

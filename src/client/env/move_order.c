@@ -44,6 +44,8 @@ int move_order_of(const struct client_env *env, struct arena *a, const struct mo
     ret->uid = tasks.uid;
     ret->gid = tasks.gid;
     ret->url = arena_printf(a, "%s://%s%s", from->tls ? "https" : "http", nonull(host), from->path);
+    if (from->tls) /* The other agent may be a server, too. */
+        ret->other_name_url = arena_printf(a, "https://server.%s.nomad%s", cf->region, from->path);
     if (r < 0)
         return r;
     return ret->url && host && token ? smap_set(a, &ret->headers, "X-Nomad-Token", token) : -ENOMEM;

@@ -38,6 +38,7 @@ struct fetch_spec {
     int64_t uid, gid;
     const char *ca, *cert, *key; /* PEM; "": none */
     const char *connect_to;      /* as CURLOPT_CONNECT_TO has it; "": where the URL says */
+    const char *other_name_url;  /* replaces `url` if the certificate is not for that host name */
     struct strs allowed_paths;   /* File URLs may lead only into these directories. */
     /* The cache keeps downloads of different scopes apart. Empty for the default namespace in the
      * host's network. */

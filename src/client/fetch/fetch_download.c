@@ -269,6 +269,11 @@ static int try_once(struct transfer *t, nsec_t left)
         t->done = 0;
         r = -EHOSTUNREACH;
     }
+    if (code == CURLE_PEER_FAILED_VERIFICATION && !isempty(t->spec->other_name_url) &&
+        t->url != t->spec->other_name_url) {
+        t->url = t->spec->other_name_url;
+        r = -EHOSTUNREACH;
+    }
     curl_slist_free_all(headers);
     curl_slist_free_all(to);
     curl_easy_cleanup(t->curl);

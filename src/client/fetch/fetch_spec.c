@@ -38,6 +38,7 @@ static const struct field fields[] = {
     F(29, connect_to, "ConnectTo", NULL, FT_STR, CHG_NONE),
     F(30, allowed_paths, "AllowedPaths", NULL, FT_STRS, CHG_NONE),
     F(31, scope, "Scope", NULL, FT_STR, CHG_NONE),
+    F(32, other_name_url, "OtherNameUrl", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S
