@@ -169,7 +169,8 @@ def test_a_job_is_registered_where_it_was_checked(c):
     forged["Region"] = "global:b:bank"
     assert c.call("Job.Register", c.writer, Namespace="a", Job=sent | forged)[0] == ""
     assert c.leader.get("/v1/job/web")["Type"] == "service"
-    body = {"Job": sent | forged | {"ID": "other", "Namespace": "a", "Region": ""}, "ThisRegion": True}
+    other = sent | forged | {"ID": "other", "Namespace": "a", "Region": ""}
+    body = {"Job": other, "ThisRegion": True}
     c.client.put("/v1/jobs", body, headers=using(c.writer))
     for name in ("web", "other"):
         stored = c.leader.get(f"/v1/job/{name}?namespace=a")
