@@ -17,7 +17,9 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     if (!t)
         return NULL;
     t->async = calloc(1, sizeof(*t->async));
-    if (!t->async || uv_async_init(loop, t->async, on_async) < 0) {
+    t->guard_timer = calloc(1, sizeof(*t->guard_timer));
+    if (!t->async || !t->guard_timer || uv_async_init(loop, t->async, on_async) < 0) {
+        free(t->guard_timer);
         free(t->async);
         free(t);
         return NULL;
@@ -25,6 +27,10 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     t->loop = loop;
     t->async->data = t;
     uv_unref((uv_handle_t *)t->async);
+    uv_timer_init(loop, t->guard_timer);
+    t->guard_timer->data = t;
+    uv_unref((uv_handle_t *)t->guard_timer);
+    list_init(&t->guards);
     t->loop_thread = pthread_self();
     pthread_mutex_init(&t->lock, NULL);
     list_init(&t->posted);
@@ -53,6 +59,9 @@ struct rpc_table *rpc_table_free(struct rpc_table *t)
     t->closing = true;
     rpc_drain(t); /* queued calls see `closing` and fail */
     uv_close((uv_handle_t *)t->async, free_handle);
+    uv_close((uv_handle_t *)t->guard_timer, free_handle);
+    while (!list_empty(&t->guards))
+        list_del(t->guards.next);
     free_entries(&t->methods);
     free_entries(&t->of_client);
     pthread_mutex_destroy(&t->lock);

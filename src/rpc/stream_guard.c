@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A stream outlives the check that opened it. The guard stands between the handler and the caller,
- * repeats the check before data pass in either direction, and ends the stream once the caller has
- * lost the right to it. Everything here runs on the loop. */
+ * repeats the check every second and before data pass in either direction, and ends the stream once
+ * the caller has lost the right to it. Everything here runs on the loop. */
 #include "rpc/table.h"
 
+enum { RECHECK_MS = 1000 };
+
 struct stream_guard {
+    struct list node; /* in rpc_table.guards */
     struct rpc_table *table;
     struct rpc_stream inner;  /* The handler uses this one. */
     struct rpc_stream *outer; /* The caller's stream; NULL once it has ended. */
@@ -22,6 +25,7 @@ static void guard_unref(struct stream_guard *g)
 {
     if (--g->refs > 0)
         return;
+    list_del(&g->node);
     rpc_call_free(g->request);
     free(g);
 }
@@ -83,6 +87,30 @@ static bool guard_allows(struct stream_guard *g)
     request->ctx = g;
     g->check(g->table, request);
     return !g->revoked;
+}
+
+/* A client agent has to ask the servers, and data pass until they answer. So an idle stream must
+ * not wait for its next data. Event streams are many, and only servers answer them. */
+static void recheck_cb(uv_timer_t *timer)
+{
+    struct rpc_table *t = timer->data;
+    list_for_each_safe (it, &t->guards) {
+        struct stream_guard *g = list_item(it, struct stream_guard, node);
+        if (g->outer)
+            (void)guard_allows(g);
+    }
+    if (list_empty(&t->guards))
+        uv_timer_stop(timer);
+}
+
+static void recheck_regularly(struct rpc_table *t, struct stream_guard *g)
+{
+    list_init(&g->node);
+    if (g->request->method->flags & RPC_EVENTS)
+        return;
+    list_add_tail(&t->guards, &g->node);
+    if (!uv_is_active((uv_handle_t *)t->guard_timer))
+        uv_timer_start(t->guard_timer, recheck_cb, RECHECK_MS, RECHECK_MS);
 }
 
 /* ---- from the handler to the caller ---- */
@@ -166,6 +194,7 @@ bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn c
         .done_ctx = call->ctx,
         .refs = 2,
     };
+    recheck_regularly(t, g);
     g->outer->producer = g;
     g->outer->resume = on_resume;
     g->outer->input = on_input;

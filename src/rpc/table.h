@@ -18,6 +18,8 @@ struct rpc_table {
     pthread_mutex_t lock;
     struct list posted; /* under lock */
     struct list due;    /* the loop's: taken from there */
+    struct list guards; /* stream_guard.c: the streams that guard_timer checks */
+    uv_timer_t *guard_timer;
     const struct rpc_router *router;
     const struct rpc_gate *gate;
     const struct rpc_entrance *entrance;

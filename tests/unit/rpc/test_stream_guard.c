@@ -6,6 +6,7 @@
 
 #include "rpc/gate.h"
 #include "rpc/messages.h"
+#include "rpc/table.h"
 
 struct world {
     uv_loop_t loop;
@@ -136,6 +137,12 @@ static void change_rights(struct world *w, int verdict)
     w->epoch++;
 }
 
+static void recheck_now(struct world *w)
+{
+    assert_true(uv_is_active((uv_handle_t *)w->table->guard_timer));
+    w->table->guard_timer->timer_cb(w->table->guard_timer);
+}
+
 static void the_gate_is_consulted_only_after_a_change(void **state)
 {
     struct world *w = *state;
@@ -171,6 +178,20 @@ static void input_after_a_revocation_ends_the_stream(void **state)
     w->reader.input(&w->reader, "x", 1);
     settle(w);
     assert_true(w->cancelled == 1 && w->ended == 1 && w->bytes_in == 1);
+}
+
+static void an_idle_stream_ends_after_a_revocation(void **state)
+{
+    struct world *w = *state;
+    start(w, false);
+    change_rights(w, -EAGAIN);
+    recheck_now(w);
+    assert_non_null(w->asked);
+    w->asked->code = 403;
+    w->learned(w->learned_arg);
+    w->reader.input(&w->reader, "x", 1);
+    settle(w);
+    assert_true(w->cancelled == 1 && w->ended == 1 && w->bytes_in == 0);
 }
 
 static void a_stream_that_lost_output_does_not_end_cleanly(void **state)
@@ -226,6 +247,7 @@ int main(void)
         T(the_gate_is_consulted_only_after_a_change),
         T(output_after_a_revocation_ends_the_stream),
         T(input_after_a_revocation_ends_the_stream),
+        T(an_idle_stream_ends_after_a_revocation),
         T(a_stream_that_lost_output_does_not_end_cleanly),
         T(a_stream_continues_while_the_servers_are_away),
         T(the_caller_may_leave_while_the_servers_are_asked),
