@@ -12,6 +12,8 @@ enum {
     VALUES_MAX = 200000,
     TEXT_BYTES_MAX = 8 << 20,
     NAME_BYTES_MAX = 512,
+    INHERITED_BYTES_MAX = 16 << 20,
+    INHERITED_BYTES_PER_ITEM = 32,
 };
 
 /* Each item of these lists costs more than others do: tasks are found by a search of their group,
@@ -189,7 +191,27 @@ static int add_object(struct size *z, const struct schema *s, const void *obj)
     return r;
 }
 
+/* The scheduler goes through these fields for each group, and quotes them in each group's metrics.
+ */
+static int check_inherited(const struct job *j, struct err *err)
+{
+    const struct job rules = {.datacenters = j->datacenters,
+                              .constraints = j->constraints,
+                              .affinities = j->affinities,
+                              .spreads = j->spreads};
+    struct size z = {.err = err};
+    int r = add_object(&z, &job_schema, &rules);
+    const uint64_t bytes = z.text_bytes + (z.blocks + z.values) * INHERITED_BYTES_PER_ITEM;
+    if (r < 0 || bytes * j->task_groups.n <= INHERITED_BYTES_MAX)
+        return r;
+    return err_set(err, -EINVAL,
+                   "the job's datacenters, constraints, affinities and spreads are too large for "
+                   "%zu groups, because they count once for each (the limit is %d MiB)",
+                   j->task_groups.n, INHERITED_BYTES_MAX >> 20);
+}
+
 int job_check_limits(const struct job *j, struct err *err)
 {
-    return add_object(&(struct size){.err = err}, &job_schema, j);
+    int r = add_object(&(struct size){.err = err}, &job_schema, j);
+    return r < 0 || !j ? r : check_inherited(j, err);
 }

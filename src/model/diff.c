@@ -11,6 +11,7 @@
 /* The fields and objects that differ, under construction. */
 struct ctx {
     struct arena *a;
+    struct budget *budget; /* NULL: there is no limit. */
     bool contextual;
     bool top; /* job, group, task: only what changed, and no names */
     int32_t type;
@@ -298,11 +299,15 @@ static const char *item_name(struct ctx *c, const char *name)
     return name;
 }
 
+static int diff_within(struct ctx c, const struct schema *s, const char *name, const void *old,
+                       const void *new, struct object_diff **ret);
+
 static void diff_object(struct ctx *c, const struct schema *s, const char *name, const void *old,
                         const void *new)
 {
     struct object_diff *d = NULL;
-    if (model_diff(c->a, s, name, old, new, c->contextual, &d) < 0)
+    const struct ctx inner = {.a = c->a, .budget = c->budget, .contextual = c->contextual};
+    if (diff_within(inner, s, name, old, new, &d) < 0)
         c->failed = true;
     c->changed |= d != NULL;
     add_object(c, d);
@@ -404,21 +409,22 @@ static bool is_parts(const struct ctx *c, const struct field *f)
 static void diff_all(struct ctx *c, const struct schema *s, const char *name, const void *old,
                      const void *new)
 {
-    for (size_t i = 0; i < s->n_fields; i++) {
+    c->failed |= c->budget && !budget_fits(c->budget, 0);
+    for (size_t i = 0; !c->failed && i < s->n_fields; i++) {
         const struct field *f = &s->fields[i];
         if (f->change == CHG_NONE || f->flags & FF_REF || is_identity(c, f) || is_parts(c, f) ||
             is_noise(c, f, name))
             continue;
         diff_field(c, f, old, new);
     }
-    sort_by(&c->fields, by_field);
+    if (!c->failed)
+        sort_by(&c->fields, by_field);
     c->type = !old ? DIFF_ADDED : !new ? DIFF_DELETED : c->changed ? DIFF_EDITED : DIFF_NONE;
 }
 
-int model_diff(struct arena *a, const struct schema *s, const char *name, const void *old,
-               const void *new, bool contextual, struct object_diff **ret)
+static int diff_within(struct ctx c, const struct schema *s, const char *name, const void *old,
+                       const void *new, struct object_diff **ret)
 {
-    struct ctx c = {.a = a, .contextual = contextual};
     *ret = NULL;
     if (old && new &&model_equal(s, old, new, false))
         return 0;
@@ -432,9 +438,15 @@ int model_diff(struct arena *a, const struct schema *s, const char *name, const 
     return 0;
 }
 
+int model_diff(struct arena *a, const struct schema *s, const char *name, const void *old,
+               const void *new, bool contextual, struct object_diff **ret)
+{
+    return diff_within((struct ctx){.a = a, .contextual = contextual}, s, name, old, new, ret);
+}
+
 static struct task_diff *diff_task(struct ctx *up, const struct task *old, const struct task *new)
 {
-    struct ctx c = {.a = up->a, .contextual = up->contextual, .top = true};
+    struct ctx c = {.a = up->a, .budget = up->budget, .contextual = up->contextual, .top = true};
     struct task_diff *d = model_new(&task_diff_schema, c.a);
     diff_all(&c, &task_schema, "Task", old, new);
     if (d) {
@@ -481,7 +493,7 @@ static struct objs diff_tasks(struct ctx *c, const struct task_group *old,
 static struct task_group_diff *diff_group(struct ctx *up, const struct task_group *old,
                                           const struct task_group *new)
 {
-    struct ctx c = {.a = up->a, .contextual = up->contextual, .top = true};
+    struct ctx c = {.a = up->a, .budget = up->budget, .contextual = up->contextual, .top = true};
     struct task_group_diff *d = model_new(&task_group_diff_schema, c.a);
     struct objs tasks = diff_tasks(&c, old, new);
     diff_all(&c, &task_group_schema, "TaskGroup", old, new);
@@ -523,10 +535,15 @@ static struct objs diff_groups(struct ctx *c, const struct job *old, const struc
     return l;
 }
 
-struct job_diff *job_diff(struct arena *a, const struct job *old, const struct job *new,
-                          bool contextual)
+struct budget diff_budget(const struct arena *a)
 {
-    struct ctx c = {.a = a, .contextual = contextual, .top = true};
+    return budget_make((struct budget_limits){"the diff", .bytes = 32 << 20}, a);
+}
+
+struct job_diff *job_diff(struct arena *a, const struct job *old, const struct job *new,
+                          bool contextual, struct budget *budget)
+{
+    struct ctx c = {.a = a, .budget = budget, .contextual = contextual, .top = true};
     struct job_diff *d = model_new(&job_diff_schema, a);
     if (!d || (!old && !new))
         return d;

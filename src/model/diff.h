@@ -5,6 +5,7 @@
  * changed is one deleted and one added. Differs from Nomad: an object on both sides is Edited
  * even if fields were only added, and unchanged fields that are empty are not shown. */
 #pragma once
+#include "base/budget.h"
 #include "model/eval.h"
 
 enum diff_type { DIFF_NONE, DIFF_ADDED, DIFF_DELETED, DIFF_EDITED, DIFF_TYPE_MAX };
@@ -42,10 +43,13 @@ extern const struct enum_def diff_type_texts;
 extern const struct schema field_diff_schema, object_diff_schema, task_diff_schema,
     task_group_diff_schema, job_diff_schema;
 
+/* Returns the budget for all diffs of one request, which are built in `a`. */
+struct budget diff_budget(const struct arena *a);
 /* `contextual` lists the unchanged fields of objects that changed, too. One job may be NULL. The
- * result shares no memory with the jobs. NULL when memory is short. */
+ * result shares no memory with the jobs. NULL when memory is short or `budget`, which may be
+ * NULL, is used up. */
 struct job_diff *job_diff(struct arena *a, const struct job *old, const struct job *new,
-                          bool contextual);
+                          bool contextual, struct budget *budget);
 /* Any two objects of one type, one may be NULL. *ret is NULL when they are alike. -ENOMEM. */
 int model_diff(struct arena *a, const struct schema *s, const char *name, const void *old,
                const void *new, bool contextual, struct object_diff **ret);

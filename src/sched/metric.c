@@ -183,8 +183,9 @@ static int finish_tallies(struct run *r, struct tallies *t)
 /* Where no node could be asked, the datacenters that the job names are what one looks at first. */
 static int name_empty_datacenters(struct run *r, struct alloc_metric *m)
 {
+    enum { NAMED_MAX = 100 }; /* Each group has a metric of its own. */
     const struct strs *dcs = &r->f->job->datacenters;
-    for (size_t i = 0; i < dcs->n; i++)
+    for (size_t i = 0; i < MIN(dcs->n, (size_t)NAMED_MAX); i++)
         if (!streq(dcs->items[i], "*") && imap_add(r->a, &m->nodes_available, dcs->items[i], 0) < 0)
             return -ENOMEM;
     return 0;

@@ -434,6 +434,13 @@ void login_begin(void *server, struct rpc_call *call)
     const char *const need[][2] = {{args->method, "auth method name"},
                                    {args->nonce, "client nonce"},
                                    {args->redirect, "redirect URI"}};
+    /* Anybody may begin a login, and both texts are kept until it ends. */
+    if (MAX(strlen(nonull(args->nonce)), strlen(nonull(args->redirect))) > 2048) {
+        rpc_fail(call, 400,
+                 "invalid OIDC auth-url request: the client nonce or the redirect URI is "
+                 "too long (the limit is 2048 bytes)");
+        return;
+    }
     struct login *l =
         has_all(call, "OIDC auth-url", need, ARRAY_LEN(need)) ? begin(s, call, "OIDC") : NULL;
     if (!l)

@@ -71,7 +71,7 @@ static int run_diff(struct arena *a, struct str text)
     if (decode_job(a, text, &old) < 0 || decode_job(a, str_of(other), &new) < 0 ||
         job_check_limits(new, NULL) < 0)
         return -EINVAL;
-    return job_diff(a, old, new, true) ? 0 : -ENOMEM;
+    return job_diff(a, old, new, true, NULL) ? 0 : -ENOMEM;
 }
 
 static int run_job_file(struct arena *a, struct str text)

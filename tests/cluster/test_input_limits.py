@@ -70,12 +70,57 @@ def test_a_job_with_too_many_ports_is_refused(agent, path):
 def test_the_rules_of_a_job_count_once_for_each_group(agent):
     job = small_job()
     job["TaskGroups"] = [job["TaskGroups"][0] | {"Name": f"g{i}"} for i in range(1000)]
-    rule = {"LTarget": "${attr.kernel.name}", "Operand": "!="}
-    for count, status in ((20, 200), (1000, 400)):
+    rule = {"LTarget": "${attr.kernel.name}", "Operand": "regexp"}
+    for count, status in ((20, 200), (200, 400)):
         job["Constraints"] = [rule | {"RTarget": f"x{i}"} for i in range(count)]
         answer = agent.http("PUT", "/v1/job/small/plan", {"Job": job})
         assert answer[0] == status
     assert_refused(answer, "too many steps")
+
+
+def with_groups(job, count):
+    return job | {"TaskGroups": [job["TaskGroups"][0] | {"Name": f"g{i}"} for i in range(count)]}
+
+
+TARGETS = [{"Value": f"dc{i}", "Percent": 0} for i in range(1500)]
+INHERITED = {
+    "Datacenters": [f"dc{i}" for i in range(1500)],
+    "Constraints": [{"LTarget": "${node.class}", "Operand": "=", "RTarget": "x" * 60000}],
+    "Spreads": [{"Attribute": "${node.datacenter}", "Weight": 1, "SpreadTarget": TARGETS}],
+}
+
+
+@pytest.mark.parametrize("field", INHERITED)
+def test_what_all_groups_inherit_counts_once_for_each(agent, field):
+    job = small_job() | {field: INHERITED[field]}
+    agent.put("/v1/job/small/plan", {"Job": with_groups(job, 10)})
+    answer = agent.http("PUT", "/v1/job/small/plan", {"Job": with_groups(job, 1500)})
+    assert_refused(answer, "too large for 1500 groups")
+
+
+def test_a_diff_has_a_limited_size(agent):
+    def plan(groups, diff):
+        job = with_groups(small_job() | {"ID": "wide"}, groups)
+        return agent.http("PUT", "/v1/job/wide/plan", {"Job": job, "Diff": diff})
+
+    assert plan(1000, True)[0] == plan(9000, False)[0] == 200
+    assert_refused(plan(9000, True), "the diff takes too much memory")
+    for groups in (1, 9000):
+        agent.put("/v1/jobs", {"Job": with_groups(small_job() | {"ID": "wide"}, groups)})
+    answer = agent.http("GET", "/v1/job/wide/versions?diffs=true")
+    agent.http("DELETE", "/v1/job/wide?purge=true")
+    assert_refused(answer, "the diff takes too much memory")
+
+
+def test_texts_that_the_servers_keep_are_limited(agent):
+    agent.put("/v1/jobs", {"Job": small_job()})
+    answer = agent.http("PUT", f"/v1/job/small/versions/{'x' * 513}/tag", {"Version": 0})
+    assert_refused(answer, "the limit is 512 bytes")
+    for more in ({"Message": "x" * 70000}, {"Meta": {"key": "x" * 70000}}):
+        answer = agent.http("PUT", "/v1/job/small/scale", {"Target": {"Group": "g"}} | more)
+        assert_refused(answer, "the limit is 64 KiB")
+    begin = {"AuthMethodName": "m", "RedirectURI": "http://localhost/", "ClientNonce": "x" * 2049}
+    assert_refused(agent.http("PUT", "/v1/acl/oidc/auth-url", begin), "the limit is 2048 bytes")
 
 
 def test_the_variables_that_a_job_follows_are_limited(agent):

@@ -18,13 +18,14 @@ void scheduling_free(struct scheduling *s, void (*freed_cb)(void *), void *ctx);
 /* `job plan`: what would happen if this (canonical) job were registered; nothing is changed. */
 struct plan_answer {
     struct plan_annotations *annotations;
-    struct omap failed;  /* alloc_metric by group */
-    struct objs created; /* evaluation: what would be left for later */
+    struct omap failed;    /* alloc_metric by group */
+    struct objs created;   /* evaluation: what would be left for later */
+    struct job_diff *diff; /* against the stored job; NULL unless it was asked for */
     int code;
     struct err err;
 };
 typedef void (*scheduling_plan_cb)(void *ctx, const struct plan_answer *answer);
-void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job,
+void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
                         scheduling_plan_cb cb, void *ctx);
 
 struct scheduling_stats {

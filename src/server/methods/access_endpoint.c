@@ -153,6 +153,12 @@ static void handle_upsert(void *impl, struct rpc_call *call)
         rpc_fail(call, 400, "must specify as least one token");
         return;
     }
+    /* The first token has decided which region answers. */
+    OBJS_FOR (const struct acl_token, t, args->tokens)
+        if (t->global != ((const struct acl_token *)args->tokens.items[0])->global) {
+            rpc_fail(call, 400, "cannot upsert mixed global and non-global tokens");
+            return;
+        }
     struct command *c = server_command(s, call, CMD_ACCESS);
     if (!c)
         return;

@@ -2,7 +2,32 @@
 /* `job plan`: the same reconcile and the same placer, undone and never proposed. */
 #include <errno.h>
 
+#include "model/diff.h"
 #include "server/duties/scheduling_parts.h"
+
+struct dry_run {
+    struct eval_run run;
+    const struct job *submitted; /* NULL: no diff is wanted. */
+    struct job_diff *diff;
+};
+
+/* Runs on a worker, because the diff of a large job takes too long for the event loop. */
+static void compare_and_reconcile(void *ctx)
+{
+    struct eval_run *r = ctx;
+    struct dry_run *d = container_of(r, struct dry_run, run);
+    const struct job *j = d->submitted;
+    struct budget budget = diff_budget(r->arena);
+    if (j)
+        d->diff = job_diff(r->arena, state_get_job(r->snap, j->ns, j->id), j, true, &budget);
+    if (budget.state)
+        r->code = err_wrap(&r->err, budget_error(&budget, &r->err, -E2BIG),
+                           "plan this job without its diff (-diff=false)");
+    else if (j && !d->diff)
+        r->code = err_set(&r->err, -ENOMEM, "out of memory");
+    else
+        run_reconcile(r);
+}
 
 static int add_created(struct eval_run *r, struct objs *ret)
 {
@@ -20,20 +45,22 @@ static int add_created(struct eval_run *r, struct objs *ret)
 static void answer(struct eval_run *r)
 {
     struct scheduling *s = r->s;
-    struct plan_answer a = {.err = r->err};
-    a.code = !run_is_current(r) ? 503 : r->code < 0 ? 500 : 0;
+    struct dry_run *d = container_of(r, struct dry_run, run);
+    struct plan_answer a = {.diff = d->diff, .err = r->err};
+    a.code = !run_is_current(r) ? 503 : r->code == -E2BIG ? 400 : r->code < 0 ? 500 : 0;
     if (a.code == 503)
         err_set(&a.err, 0, "No cluster leader");
     if (a.code == 0) {
         a.annotations = reconcile_annotations(r->arena, r->todo);
         if (r->placed)
             a.failed = r->placed->failed;
-        if (add_created(r, &a.created) < 0)
+        if (add_created(r, &a.created) < 0 ||
+            (a.diff && job_diff_annotate(r->arena, a.diff, a.annotations) < 0))
             a.code = 503, err_set(&a.err, 0, "out of memory");
     }
     r->plan_cb(r->plan_ctx, &a);
     state_unpin(r->snap);
-    free(r); /* the arena is the caller's */
+    free(d); /* the arena is the caller's */
     s->n_runs--;
     scheduling_landed(s);
 }
@@ -81,18 +108,20 @@ static struct evaluation *plan_eval(struct arena *a, const struct job *j)
     return e;
 }
 
-void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job,
+void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
                         scheduling_plan_cb cb, void *ctx)
 {
-    struct eval_run *r = calloc(1, sizeof(*r));
+    struct dry_run *d = calloc(1, sizeof(*d));
     struct evaluation *e = plan_eval(a, job);
-    if (!r || !e || !s->lead) {
+    if (!d || !e || !s->lead) {
         struct plan_answer none = {.code = s->lead ? 500 : 503};
         err_set(&none.err, 0, "%s", s->lead ? "out of memory" : "No cluster leader");
-        free(r);
+        free(d);
         cb(ctx, &none);
         return;
     }
+    struct eval_run *r = &d->run;
+    d->submitted = with_diff ? job : NULL;
     env_uuid(s->env, &e->id);
     *r = (struct eval_run){.s = s, .lead = s->lead, .arena = a, .eval = e, .job = job};
     r->lead_serial = s->lead->serial;
@@ -104,5 +133,5 @@ void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job,
     r->seed[1] = s->env->random(s->env);
     s->n_runs++;
     s->in_flight++;
-    s->env->work(s->env, run_reconcile, after_reconcile, r);
+    s->env->work(s->env, compare_and_reconcile, after_reconcile, r);
 }

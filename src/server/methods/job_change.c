@@ -94,6 +94,8 @@ static void handle_tag(void *impl, struct rpc_call *call)
                  (unsigned long long)args->version);
     else if (isempty(args->tag ? args->tag->name : args->name))
         rpc_fail(call, 400, "a tag needs a name");
+    else if (args->tag && strlen(args->tag->name) > 512)
+        rpc_fail(call, 400, "a tag's name is too long (the limit is 512 bytes)");
     else if (args->tag && strlen(nonull(args->tag->description)) > 1000)
         rpc_fail(call, 400, "a tag's description has at most 1000 characters");
     else if (s->env->command_version < 5)
@@ -120,6 +122,15 @@ static void handle_tag(void *impl, struct rpc_call *call)
 
 /* --- scale --- */
 
+/* Each group keeps its last events. */
+static bool event_is_too_large(const struct job_scale_args *args)
+{
+    cleanup_buf struct buf b = {0};
+    model_encode(&scaling_event_schema,
+                 &(struct scaling_event){.message = args->message, .meta = args->meta}, &b);
+    return b.failed || b.n > 64 << 10;
+}
+
 static bool may_scale(struct rpc_call *call, const struct job *j, const struct task_group *g)
 {
     const struct job_scale_args *args = call->args;
@@ -129,6 +140,8 @@ static bool may_scale(struct rpc_call *call, const struct job *j, const struct t
     else if (!g)
         rpc_fail(call, 400, "task group \"%s\" specified for scaling does not exist in job",
                  nonull(smap_get(&args->target, "Group")));
+    else if (event_is_too_large(args))
+        rpc_fail(call, 400, "the message and the metadata are too large (the limit is 64 KiB)");
     else if (args->count == INT_UNSET)
         return true;
     else if (args->count < 0)

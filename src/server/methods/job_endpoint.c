@@ -508,9 +508,15 @@ static int read_diffs(struct rpc_call *call, struct job_versions_reply *reply)
         return read_error(call, 404, "tag \"%s\" not found", args->diff_tag);
     if (!base && args->diff_version != INT_UNSET)
         return read_error(call, 404, "version %lld not found", (long long)args->diff_version);
+    struct budget budget = diff_budget(call->arena);
+    struct err why;
     for (size_t i = 0; i + !base < reply->versions.n; i++) {
         struct job_diff *d = job_diff(call->arena, base ? base : reply->versions.items[i + 1],
-                                      reply->versions.items[i], true);
+                                      reply->versions.items[i], true, &budget);
+        if (budget.state) {
+            budget_error(&budget, &why, -E2BIG);
+            return read_error(call, 400, "%s", why.text);
+        }
         if (!d || objs_add(call->arena, &reply->diffs, d) < 0)
             return read_error(call, 503, "out of memory");
     }

@@ -2,7 +2,6 @@
 #include "server/methods/plan_endpoint.h"
 
 #include "jobspec/jobspec.h"
-#include "model/diff.h"
 #include "model/multiregion.h"
 #include "server/methods/job_submitted.h"
 #include "server/server_parts.h"
@@ -18,10 +17,7 @@ static void planned(void *ctx, const struct plan_answer *answer)
     reply->annotations = answer->annotations;
     reply->failed_tg_allocs = answer->failed;
     reply->created_evals = answer->created;
-    if (reply->diff && job_diff_annotate(call->arena, reply->diff, reply->annotations) < 0) {
-        rpc_fail(call, 503, "out of memory");
-        return;
-    }
+    reply->diff = answer->diff;
     rpc_finish(call);
 }
 
@@ -68,12 +64,6 @@ void handle_plan(void *impl, struct rpc_call *call)
     reply->next_periodic_launch = job_next_launch(call->arena, j, s->env->now(s->env));
     reply->m.index = snap_index(snap);
     reply->m.known_leader = s->leader;
-    if (args->diff)
-        reply->diff = job_diff(call->arena, old, j, true);
     state_unpin(snap);
-    if (args->diff && !reply->diff) {
-        rpc_fail(call, 503, "out of memory");
-        return;
-    }
-    scheduling_dry_run(s->scheduling, call->arena, j, planned, call);
+    scheduling_dry_run(s->scheduling, call->arena, j, args->diff, planned, call);
 }

@@ -48,7 +48,7 @@ static void no_field_of_job_group_or_task_is_missing_from_the_jobs_diff(void **s
             struct job *old = a_job(a), *new = model_copy(&job_schema, a, old);
             struct task_group *g = new->task_groups.items[0];
             field_set_default(f, i == 0 ? (void *)new : i == 1 ? (void *)g : g->tasks.items[0]);
-            struct job_diff *d = job_diff(a, old, new, true);
+            struct job_diff *d = job_diff(a, old, new, true, NULL);
             if (d->type != DIFF_EDITED)
                 fail_msg("%s.%s: the diff does not show it", levels[i]->name, f->name);
             arena_free(a);
@@ -70,7 +70,7 @@ static void equal_jobs_differ_in_nothing_and_groups_are_still_listed(void **stat
     struct job *old = a_job(a), *new = model_copy(&job_schema, a, old);
     new->version = 7; /* bookkeeping */
     assert_string_equal(
-        printed(a, job_diff(a, old, new, true)),
+        printed(a, job_diff(a, old, new, true, NULL)),
         "{\"Type\":\"None\",\"ID\":\"web\",\"Fields\":null,\"Objects\":null,\"TaskGroups\":["
         "{\"Type\":\"None\",\"Name\":\"cache\",\"Fields\":null,\"Objects\":null,\"Tasks\":["
         "{\"Type\":\"None\",\"Name\":\"redis\",\"Fields\":null,\"Objects\":null,"
@@ -88,7 +88,7 @@ static void a_count_change_is_annotated_with_what_the_scheduler_will_do(void **s
     u->place = 2;
     u->in_place = 1;
     omap_set(a, &plan->desired_tg_updates, "cache", u);
-    struct job_diff *d = job_diff(a, old, new, true);
+    struct job_diff *d = job_diff(a, old, new, true, NULL);
     assert_int_equal(job_diff_annotate(a, d, plan), 0);
     const char *z = printed(a, d);
     assert_non_null(strstr(z, "{\"Type\":\"Edited\",\"Name\":\"Count\",\"Old\":\"1\",\"New\":\"3\","
@@ -108,15 +108,15 @@ static void a_tasks_annotation_agrees_with_the_change_decision(void **state)
     struct job *old = a_job(a), *new = model_copy(&job_schema, a, old);
     struct task *t = ((struct task_group *)new->task_groups.items[0])->tasks.items[0];
     t->kill_timeout = 9 * NSEC_SEC;
-    struct job_diff *d = job_diff(a, old, new, true);
+    struct job_diff *d = job_diff(a, old, new, true, NULL);
     job_diff_annotate(a, d, NULL);
     assert_string_equal(task_of(d)->annotations.items[0], "forces in-place update");
     smap_set(a, &t->env, "NEW", "1");
-    d = job_diff(a, old, new, true);
+    d = job_diff(a, old, new, true, NULL);
     job_diff_annotate(a, d, NULL);
     assert_string_equal(task_of(d)->annotations.items[0], "forces create/destroy update");
     assert_string_equal(((struct field_diff *)task_of(d)->fields.items[0])->name, "Env[NEW]");
-    d = job_diff(a, NULL, new, true);
+    d = job_diff(a, NULL, new, true, NULL);
     job_diff_annotate(a, d, NULL);
     assert_int_equal(d->type, DIFF_ADDED);
     assert_string_equal(task_of(d)->annotations.items[0], "forces create");

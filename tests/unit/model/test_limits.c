@@ -204,7 +204,7 @@ static void the_diff_of_long_arguments_takes_linear_memory(void **state)
     const char *text =
         arena_printf(a, "{\"TaskGroups\":[{\"Tasks\":[{\"Config\":{\"args\":[%s1]}}]}]}",
                      repeated(a, "#,", 5000));
-    assert_non_null(job_diff(result, NULL, job_of(a, text), true));
+    assert_non_null(job_diff(result, NULL, job_of(a, text), true, NULL));
     assert_in_range(arena_bytes(result), 0, 4 * MIB);
 }
 
@@ -215,7 +215,7 @@ static void equal_blocks_are_paired_one_to_one_in_any_order(void **state)
                                       "{\"RTarget\":\"a\"},{\"RTarget\":\"a\"}]}");
     const struct job *new = job_of(a, "{\"Constraints\":[{\"RTarget\":\"b\"},{\"RTarget\":\"a\"},"
                                       "{\"LTarget\":\"a\"},{\"RTarget\":\"a\"}]}");
-    const struct job_diff *d = job_diff(a, old, new, false);
+    const struct job_diff *d = job_diff(a, old, new, false, NULL);
     assert_int_equal(d->objects.n, 2);
     assert_int_equal(((struct object_diff *)d->objects.items[0])->type, DIFF_DELETED);
     assert_int_equal(((struct object_diff *)d->objects.items[1])->type, DIFF_ADDED);
