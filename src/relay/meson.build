@@ -9,7 +9,7 @@ relay_lib = static_library(
 relay_dep = declare_dependency(link_with: relay_lib, include_directories: root_inc, dependencies: [base])
 relay = executable(
   'nomad-relay',
-  'relay.c',
+  'relay.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [relay_dep],

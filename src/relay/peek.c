@@ -8,8 +8,8 @@
 
 #define SCRATCH_SIZE 65536
 
-static int scratch[2] = {-1, -1};
-static int null_fd = -1;
+static _Thread_local int scratch[2] = {-1, -1};
+static _Thread_local int null_fd = -1;
 
 static int open_scratch(void)
 {
@@ -33,7 +33,7 @@ int peek_any(int pipe_fd)
 
 ssize_t peek_data(int pipe_fd, const char **ret)
 {
-    static char data[SCRATCH_SIZE];
+    static _Thread_local char data[SCRATCH_SIZE];
     int r = open_scratch();
     if (r < 0)
         return r;

@@ -6,8 +6,8 @@
 
 /* 1: bytes are there; 0: end of the stream; -EAGAIN: empty. */
 int peek_any(int pipe_fd);
-/* A copy of what is there, 64 KiB at most, good until the next call. Bytes, 0 at the end of the
- * stream, -EAGAIN. */
+/* A copy of what is there, 64 KiB at most, good until this thread's next call. Bytes, 0 at the end
+ * of the stream, -EAGAIN. */
 ssize_t peek_data(int pipe_fd, const char **ret);
 /* How many bytes to take to reach a line's end: up to and with the first newline, or all that is
  * there (at least 1). -EAGAIN: empty; -ENODATA: end of the stream. */

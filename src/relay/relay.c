@@ -18,20 +18,12 @@
 #include "relay/fd_pass.h"
 #include "relay/notify_fd.h"
 #include "relay/stream.h"
-
-#define EVENTS 64
+#include "relay/workers.h"
 
 struct relay {
     struct streams streams;
     int socket_fd;
 };
-
-static volatile sig_atomic_t stop_wanted;
-
-static void on_stop(int sig unused_arg)
-{
-    stop_wanted = 1;
-}
 
 static bool fifo_id(const char *name, char id[RELAY_ID_LEN + 1])
 {
@@ -128,6 +120,12 @@ static int open_dir(const char *path, int *ret, struct err *err)
     return 0;
 }
 
+static int await_socket(struct relay *r, int operation)
+{
+    struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = NULL};
+    return epoll_ctl(r->streams.epoll_fd, operation, r->socket_fd, &e);
+}
+
 static int set_up(struct relay *r, const char *path, struct err *err)
 {
     int e = open_dir(path, &r->streams.dir_fd, err);
@@ -139,39 +137,30 @@ static int set_up(struct relay *r, const char *path, struct err *err)
     adopt(r);
     if (r->socket_fd < 0)
         return err_set(err, -ENOTCONN, "no socket: %s starts this program", RELAY_SOCKET_UNIT);
-    struct epoll_event ev = {.events = EPOLLIN, .data.ptr = NULL};
-    if (fcntl(r->socket_fd, F_SETFL, O_NONBLOCK) < 0 ||
-        epoll_ctl(r->streams.epoll_fd, EPOLL_CTL_ADD, r->socket_fd, &ev) < 0)
+    if (fcntl(r->socket_fd, F_SETFL, O_NONBLOCK) < 0 || await_socket(r, EPOLL_CTL_ADD) < 0)
         return err_errno(err, -errno, "socket");
     scan(r);
     return 0;
 }
 
-/* Whoever stops us gets the streams back, so from the first moment on SIGTERM arrives only while we
- * wait: with the mask returned. */
+/* Whoever stops us gets the streams back, so SIGTERM is blocked from the first moment on. */
 static sigset_t hold_stop(void)
 {
-    sigset_t term, before;
+    sigset_t term;
     sigemptyset(&term);
     sigaddset(&term, SIGTERM);
-    sigprocmask(SIG_BLOCK, &term, &before);
-    sigaction(SIGTERM, &(struct sigaction){.sa_handler = on_stop}, NULL);
-    return before;
+    sigprocmask(SIG_BLOCK, &term, NULL);
+    return term;
 }
 
-static void run(struct relay *r, const sigset_t *waiting)
+static void on_event(void *ctx, void *stream)
 {
-    struct epoll_event events[EVENTS];
-    while (!stop_wanted) {
-        int n = epoll_pwait(r->streams.epoll_fd, events, EVENTS, -1, waiting);
-        for (int i = 0; i < n; i++) {
-            if (events[i].data.ptr)
-                stream_ready(events[i].data.ptr);
-            else
-                take_handed(r);
-        }
-        stream_bury(&r->streams);
+    if (stream) {
+        (void)stream_ready(stream);
+        return;
     }
+    take_handed(ctx);
+    (void)await_socket(ctx, EPOLL_CTL_MOD);
 }
 
 /* Many fit into one connection; a full one is followed by the next. */
@@ -197,13 +186,11 @@ static void hand_back_all(struct relay *r)
     (void)getsockname(r->socket_fd, (struct sockaddr *)&to.un, &to.len);
     for (size_t i = 0; (slot = map_next(&r->streams.by_id, &i));) {
         struct stream *s = slot->value;
-        stream_ready(s);
-        if (s->fd < 0)
+        if (!stream_ready(s))
             continue;
         lost += hand_back(&to, &connection, s) < 0;
         stream_leave(s);
     }
-    stream_bury(&r->streams);
     map_free(&r->streams.by_id);
     if (lost)
         log_warn("relay",
@@ -222,7 +209,8 @@ static void raise_descriptor_limit(void)
 
 int main(int argc, char **argv)
 {
-    struct relay r = {.streams = {.dir_fd = -1}, .socket_fd = -1};
+    struct relay r = {.streams = {.dir_fd = -1, .lock = PTHREAD_MUTEX_INITIALIZER},
+                      .socket_fd = -1};
     struct err err;
     const char *dir = RELAY_DIR;
     if (argc == 3 && streq(argv[1], "--dir"))
@@ -231,9 +219,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: nomad-relay [--dir DIRECTORY]\n");
         return 2;
     }
-    const sigset_t waiting = hold_stop();
+    const sigset_t stop_signals = hold_stop();
     list_init(&r.streams.targets);
-    list_init(&r.streams.dead);
     signal(SIGPIPE, SIG_IGN);
     raise_descriptor_limit();
     if (set_up(&r, dir, &err) < 0) {
@@ -241,6 +228,9 @@ int main(int argc, char **argv)
         return 1;
     }
     notify_fd_text("READY=1");
-    run(&r, &waiting);
+    int e = workers_run(r.streams.epoll_fd, &stop_signals, on_event, &r);
+    if (e < 0)
+        log_error("relay", "cannot start a worker: %s", strerror(-e));
     hand_back_all(&r);
+    return e < 0;
 }

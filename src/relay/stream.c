@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 
 #include "base/log.h"
@@ -82,17 +83,29 @@ static int open_fifo(struct streams *all, const char *id)
     return S_ISFIFO(st.st_mode) ? take_fd(&fd) : -EINVAL;
 }
 
-static int attach(struct stream *s)
+static bool is_known(struct streams *all, const char *id)
 {
-    struct epoll_event e = {.events = EPOLLIN, .data.ptr = s};
-    int r = map_put(&s->all->by_id, str_of(s->id), s, NULL);
-    if (r < 0)
-        return r;
-    if (epoll_ctl(s->all->epoll_fd, EPOLL_CTL_ADD, s->fd, &e) == 0)
-        return 0;
-    r = -errno;
-    map_del(&s->all->by_id, str_of(s->id));
+    pthread_mutex_lock(&all->lock);
+    const bool known = map_get(&all->by_id, str_of(id));
+    pthread_mutex_unlock(&all->lock);
+    return known;
+}
+
+static int add_to_streams(struct stream *s, const struct descriptor *d)
+{
+    pthread_mutex_lock(&s->all->lock);
+    int r = target_get(&s->all->targets, d, &s->target);
+    if (r == 0)
+        r = map_put(&s->all->by_id, str_of(s->id), s, NULL);
+    pthread_mutex_unlock(&s->all->lock);
     return r;
+}
+
+/* From here on another worker may have the stream. */
+static int await_event(struct stream *s, int operation, int fd)
+{
+    struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = s};
+    return epoll_ctl(s->all->epoll_fd, operation, fd, &e) < 0 ? -errno : 0;
 }
 
 static int fail_open(int fd, const char *id, int r, const struct err *err)
@@ -107,7 +120,7 @@ int stream_open(struct streams *all, const char *id, int fd, bool stored)
 {
     struct descriptor d;
     struct err err;
-    if (map_get(&all->by_id, str_of(id))) {
+    if (is_known(all, id)) {
         if (fd >= 0)
             close(fd);
         return 0;
@@ -125,38 +138,40 @@ int stream_open(struct streams *all, const char *id, int fd, bool stored)
         return fail_open(fd, id, r, &err);
     if (fd < 0 && (fd = open_fifo(all, id)) < 0)
         return fail_open(-1, id, fd, (err_errno(&err, fd, "fifo"), &err));
-    struct stream *s = calloc(1, sizeof(*s));
-    if (!s || target_get(&all->targets, &d, &s->target) < 0) {
-        free(s);
+    struct stream *s = malloc(sizeof(*s));
+    if (!s)
         return fail_open(fd, id, -ENOMEM, (err_errno(&err, -ENOMEM, "stream"), &err));
-    }
-    s->all = all;
-    s->fd = fd;
+    *s = (struct stream){.all = all,
+                         .fd = fd,
+                         .first_turn_fd = eventfd(1, EFD_CLOEXEC),
+                         .is_new = !stored,
+                         .max_files = d.max_files,
+                         .max_file_size = d.max_file_size,
+                         .dropped = read_dropped(all, id)};
     strcpy(s->id, id);
-    s->dropped = read_dropped(all, id);
-    list_init(&s->node);
-    r = attach(s);
-    if (r < 0) {
-        target_unref(s->target);
-        free(s);
-        return fail_open(fd, id, r, (err_errno(&err, r, "epoll"), &err));
-    }
-    if (!stored) {
-        target_begin(s->target);
+    r = s->first_turn_fd < 0 ? -EMFILE : add_to_streams(s, &d);
+    if (r == 0 && !stored)
         notify_fd_store(id, fd);
-    }
-    stream_ready(s); /* an ended stream would never become ready by itself */
-    return 0;
+    if (r == 0)
+        r = await_event(s, EPOLL_CTL_ADD, s->first_turn_fd);
+    if (r == 0)
+        return 0;
+    stream_leave(s);
+    return fail_open(-1, id, r, (err_errno(&err, r, "stream"), &err));
 }
 
 void stream_leave(struct stream *s)
 {
+    pthread_mutex_lock(&s->all->lock);
     map_del(&s->all->by_id, str_of(s->id));
+    target_unref(s->target);
+    pthread_mutex_unlock(&s->all->lock);
     /* Closing alone would leave the registration: the fd store holds the same open file. */
     epoll_ctl(s->all->epoll_fd, EPOLL_CTL_DEL, s->fd, NULL);
-    close(take_fd(&s->fd));
-    s->target = target_unref(s->target);
-    list_add_tail(&s->all->dead, &s->node);
+    close(s->fd);
+    if (s->first_turn_fd >= 0)
+        close(s->first_turn_fd);
+    free(s);
 }
 
 static void end_stream(struct stream *s)
@@ -165,8 +180,8 @@ static void end_stream(struct stream *s)
         log_warn("relay", "%s/%s: %llu bytes were dropped in all", s->target->d.dir,
                  s->target->d.prefix, (unsigned long long)s->dropped);
     remove_files(s->all, s->id);
-    stream_leave(s);
     notify_fd_remove(s->id);
+    stream_leave(s);
 }
 
 static void drop(struct stream *s, int reason)
@@ -183,28 +198,45 @@ static void drop(struct stream *s, int reason)
     write_dropped(s);
 }
 
-void stream_ready(struct stream *s)
+/* The limits of the newest stream hold for all streams of a target. */
+static void take_first_turn(struct stream *s)
 {
-    if (s->fd < 0)
-        return;
+    close(take_fd(&s->first_turn_fd));
+    s->target->d.max_files = s->max_files;
+    s->target->d.max_file_size = s->max_file_size;
+    if (s->is_new)
+        target_begin(s->target);
+}
+
+/* Returns false at the end of the stream. */
+static bool move_share(struct stream *s)
+{
     ssize_t n = target_move(s->target, s->fd, SHARE);
     if (n == -EAGAIN || n == -EINTR)
-        return;
+        return true;
     if (n < 0) {
         drop(s, (int)n);
         n = peek_any(s->fd);
     } else {
         s->dropping = false;
     }
-    if (n == 0)
-        end_stream(s);
+    return n != 0;
 }
 
-void stream_bury(struct streams *all)
+bool stream_ready(struct stream *s)
 {
-    while (!list_empty(&all->dead)) {
-        struct stream *s = list_item(all->dead.next, struct stream, node);
-        list_del(&s->node);
-        free(s);
+    const bool is_first = s->first_turn_fd >= 0;
+    pthread_mutex_lock(&s->target->lock);
+    if (is_first)
+        take_first_turn(s);
+    const bool goes_on = move_share(s);
+    pthread_mutex_unlock(&s->target->lock);
+    if (!goes_on) {
+        end_stream(s);
+        return false;
     }
+    int r = await_event(s, is_first ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, s->fd);
+    if (r < 0)
+        log_error("relay", "stream %s: epoll: %s", s->id, strerror(-r));
+    return true;
 }

@@ -7,15 +7,22 @@
 
 struct streams {
     int dir_fd, epoll_fd;
+    pthread_mutex_t lock; /* It guards the members below, and is never held while a FIFO is used. */
     struct map by_id;
-    struct list targets, dead; /* dead: freed after the current batch of events */
+    struct list targets;
 };
 
+/* Only the worker that has received a stream's event uses the stream. */
 struct stream {
-    struct list node;
     struct streams *all;
     char id[RELAY_ID_LEN + 1];
-    int fd; /* read end, -1 once dead */
+    int fd; /* read end */
+    /* An event that is always ready, or -1 after the first turn. A stream that has ended may never
+     * become ready by itself. */
+    int first_turn_fd;
+    bool is_new; /* No earlier relay has had it. */
+    unsigned max_files;
+    uint64_t max_file_size;
     struct target *target;
     uint64_t dropped;
     bool dropping;
@@ -25,9 +32,8 @@ bool stream_id_is_valid(const char *id);
 /* fd: its read end, consumed in every case, or -1: opens <id>.fifo. `stored`: systemd keeps a copy
  * already. Known streams are left alone, and one that has ended is cleared away. */
 int stream_open(struct streams *all, const char *id, int fd, bool stored);
-/* On readiness: move a fair share, drop what cannot be written, remove the stream at its end. */
-void stream_ready(struct stream *s);
-/* Somebody else will go on with it. Memory stays until stream_bury(): later events of this batch
- * may point here. */
+/* Moves a fair share, drops what cannot be written, and waits for the next event. At the end of the
+ * stream it frees the stream and returns false. */
+bool stream_ready(struct stream *s);
+/* Frees a stream that somebody else will go on with. */
 void stream_leave(struct stream *s);
-void stream_bury(struct streams *all);

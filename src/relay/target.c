@@ -109,7 +109,7 @@ static int open_current(struct target *t)
         return next_file(t, 0);
     r = open_file(t, h.number, 0);
     if (r < 0)
-        return r == -EEXIST || r == -ELOOP || r == -ENXIO || r == -EISDIR
+        return r == -EEXIST || r == -ELOOP || r == -ENXIO || r == -EISDIR || r == -EWOULDBLOCK
                    ? next_file(t, h.number + 1)
                    : r;
     use_file(t, r, h.number);
@@ -145,7 +145,6 @@ int target_get(struct list *targets, const struct descriptor *d, struct target *
     list_for_each (it, targets) {
         struct target *t = list_item(it, struct target, node);
         if (streq(t->d.dir, d->dir) && streq(t->d.prefix, d->prefix)) {
-            t->d = *d;
             t->refs++;
             *ret = t;
             return 0;
@@ -154,7 +153,8 @@ int target_get(struct list *targets, const struct descriptor *d, struct target *
     struct target *t = calloc(1, sizeof(*t));
     if (!t)
         return -ENOMEM;
-    *t = (struct target){.d = *d, .refs = 1, .dir_fd = -1, .fd = -1};
+    *t = (struct target){
+        .d = *d, .refs = 1, .lock = PTHREAD_MUTEX_INITIALIZER, .dir_fd = -1, .fd = -1};
     list_add_tail(targets, &t->node);
     *ret = t;
     return 0;

@@ -3,6 +3,8 @@
  * from the files alone (highest N, its end), so a relay killed anywhere goes on where the kernel
  * stopped. The directory may belong to a task: nothing in it is followed or trusted. */
 #pragma once
+#include <pthread.h>
+
 #include "base/list.h"
 #include "relay/descriptor.h"
 
@@ -10,12 +12,13 @@ struct target {
     struct list node;
     struct descriptor d;
     unsigned refs;
+    pthread_mutex_t lock; /* It guards the limits in `d` and the members below. */
     int dir_fd, fd;
     unsigned number;
     uint64_t gap; /* bytes dropped since something was last written */
 };
 
-/* Shared by (dir, prefix); limits of the newest descriptor hold. */
+/* Shared by (dir, prefix). An existing target keeps its limits. */
 int target_get(struct list *targets, const struct descriptor *d, struct target **ret);
 struct target *target_unref(struct target *t);
 
