@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sys/ioctl.h>
 
+#include "client/session/pipe_bridge.h"
 #include "model/json.h"
 #include "relay/fd_pass.h"
 #include "systemd/launch_format.h"
@@ -218,6 +219,8 @@ static void take(struct exec_streams *s, const char *name, int fd)
     s->tty |= terminal;
     if (terminal)
         s->in = wire_open(s, fcntl(fd, F_DUPFD_CLOEXEC, 3));
+    else
+        fd = pipe_bridge_open(fd, streq(name, LAUNCH_STREAM_IN));
     if (terminal || streq(name, LAUNCH_STREAM_OUT))
         s->outs[0] = wire_open(s, fd);
     else if (streq(name, LAUNCH_STREAM_ERR))

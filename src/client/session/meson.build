@@ -3,4 +3,5 @@ client_sources += files(
   'exec_session.c',
   'exec_streams.c',
   'namespaces.c',
+  'pipe_bridge.c',
 )
