@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 
+#include "drivers/table.h"
 #include "helper/cni_dir.h"
 
 /* ---- the reach of an allocation ---- */
@@ -15,6 +16,23 @@ static bool shares_host_network(const struct task_group *g, const struct task *t
         return network_is_hosts(g, task);
     OBJS_FOR (const struct task, t, g->tasks)
         if (streq(network_mode_of(g), "host") && network_is_hosts(g, t))
+            return true;
+    return false;
+}
+
+static bool has_no_network(const struct task *t)
+{
+    const struct driver *d = driver_find(t->driver);
+    const struct val *mode = d && d->network ? val_get(t->config, str_of("network_mode")) : NULL;
+    return mode && mode->type == VAL_STR && str_eqz(mode->s, "none");
+}
+
+static bool has_routes(const struct task_group *g, const struct task *task)
+{
+    if (task)
+        return !has_no_network(task);
+    OBJS_FOR (const struct task, t, g->tasks)
+        if (!has_no_network(t))
             return true;
     return false;
 }
@@ -71,6 +89,10 @@ const struct check_reach *check_reach_of(struct arena *a, const struct task_home
     struct check_reach *r = arena_new_of(a, struct check_reach);
     if (!r)
         return NULL;
+    if (streq(mode, "host") && !has_routes(h->group, task)) {
+        r->scope = CHECK_SCOPE_OWN;
+        return r;
+    }
     /* The agent cannot tell where the routes of a CNI network lead. */
     r->scope = streq(mode, "host") || streq(mode, "bridge") ? CHECK_SCOPE_ROUTED : CHECK_SCOPE_OWN;
     if (h->network && (!(r->addresses[0] = arena_strdup(a, h->network->address)) ||

@@ -372,7 +372,10 @@ static const struct check_reach *reach_in(struct arena *a, const char *mode, con
     struct allocated_shared shared = {0};
     struct allocated_resources resources = {.shared = &shared};
     struct network_resource network = {.mode = mode};
+    struct val_entry unplugged = {str_of("network_mode"), val_str(str_of("none"))};
     struct task task = {.driver = driver};
+    if (streq(driver, "unplugged docker"))
+        task = (struct task){.driver = "docker", .config = val_map_of(&unplugged, 1)};
     struct task_group group = {0};
     struct client_env env = {.config = *config};
     struct allocation alloc = {.resources = &resources};
@@ -398,6 +401,7 @@ static void the_reach_of_a_check_follows_from_the_tasks_network(void **state)
         {"host", "docker", "127.0.0.1", 8200, false},
         {"host", "docker", "127.0.0.1", 25000, false},
         {"host", "docker", "192.0.2.7", 25000, true},
+        {"host", "unplugged docker", "192.0.2.7", 25000, false},
         {"bridge", "exec", "127.0.0.1", 25000, true},
         {"bridge", "exec", "::1", 25000, false},
         {"bridge", "exec", "127.0.0.53", 53, false},
