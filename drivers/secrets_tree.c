@@ -30,5 +30,7 @@ int secrets_tree_open(const char *tree, const char *rel)
         return -ENOENT;
     snprintf(part, sizeof(part), "%.*s", (int)n, rel);
     cleanup_fd int fd = open(tree, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    return fd < 0 || fstatat(fd, part, &st, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : take_fd(&fd);
+    if (fd < 0 || fstatat(fd, part, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return -errno;
+    return S_ISDIR(st.st_mode) ? take_fd(&fd) : -ENOENT;
 }

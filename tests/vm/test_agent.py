@@ -172,6 +172,17 @@ def test_a_child_over_the_memory_takes_the_whole_task_with_it(run_job):
     assert event["Signal"] == 9 and event["Details"]["oom_killed"] == "true", json.dumps(event)
 
 
+def test_a_user_namespace_does_not_let_a_task_raise_its_limits(agent, run_job):
+    """The outer shell keeps dac_override, and reaches a writable mount of its cgroup."""
+    script = (
+        "unshare -UrmC sh -c 'mount -t cgroup2 none /local && exec sleep 1000' & "
+        "until [ -e /proc/$!/root/local/memory.max ]; do sleep 0.1; done; "
+        "for f in memory.max pids.max; do echo max >/proc/$!/root/local/$f && exit 1; done; exit 0"
+    )
+    alloc = run_job("raises", ["complete", "failed"], "/bin/sh", "-c", script, driver="exec")
+    assert alloc["ClientStatus"] == "complete", json.dumps(alloc["TaskStates"])
+
+
 def test_a_task_cannot_have_more_processes_than_its_limit(agent, run_job):
     script = "for i in 1 2 3 4 5 6 7 8 9 10 11 12; do sleep 1000 & done; sleep 1000"
     alloc = run_job("forks", ["failed", "running", "complete"], "sh", "-c", script,

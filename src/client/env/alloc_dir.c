@@ -181,6 +181,15 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
     return fd < 0 ? err_errno(err, fd, "path \"%s/%s\"", dir, rel) : fd;
 }
 
+int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flags, struct err *err)
+{
+    rel += strspn(rel, "/");
+    const size_t secrets = secrets_part_of(rel), n = secrets ? secrets : strcspn(rel, "/");
+    const char *rest = rel + n + strspn(rel + n, "/");
+    cleanup_free char *part = strndup(rel, n);
+    return part ? alloc_dir_open_in(d, part, *rest ? rest : ".", flags, err) : -ENOMEM;
+}
+
 int plain_file_open(int path_fd, struct stat *ret)
 {
     char link[40];
@@ -190,7 +199,7 @@ int plain_file_open(int path_fd, struct stat *ret)
     if (!S_ISREG(st.st_mode))
         return -EINVAL;
     snprintf(link, sizeof(link), "/proc/self/fd/%d", path_fd);
-    int fd = open(link, O_RDONLY | O_CLOEXEC);
+    int fd = open(link, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* A task may hold a lease. */
     if (fd < 0)
         return -errno;
     *ret = st;
@@ -211,7 +220,8 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
             continue;
         if (streq(part, ".."))
             return err_set(err, -EXDEV, "path \"%s\" leads out of the allocation directory", rel);
-        if (mkdirat(at, part, 0777) == 0 ? fchmodat(at, part, 0777, 0) < 0 : errno != EEXIST)
+        const bool is_new = mkdirat(at, part, 0777) == 0;
+        if (!is_new && errno != EEXIST)
             return err_errno(err, -errno, "path \"%s\" of the allocation", rel);
         int next = openat(at, part, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         if (next < 0)
@@ -219,6 +229,8 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
                            part);
         close(at);
         at = next;
+        if (is_new && fchmod(at, 0777) < 0) /* By now the name may be a task's link. */
+            return err_errno(err, -errno, "path \"%s\" of the allocation", rel);
     }
     return 0;
 }
@@ -227,7 +239,8 @@ int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, con
                    const char *name, struct err *err)
 {
     cleanup_fd int source = alloc_dir_open(from, dir, O_RDONLY | O_DIRECTORY, 0, NULL);
-    if (source < 0)
+    struct stat st;
+    if (source < 0 || fstatat(source, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISDIR(st.st_mode))
         return 0;
     int r = alloc_dir_make_path(to, dir, err);
     cleanup_fd int target = r < 0 ? r : alloc_dir_open(to, dir, O_RDONLY | O_DIRECTORY, 0, err);

@@ -35,12 +35,16 @@ int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t
 /* The same for what is below a directory of it, whose links may not lead out of that either. */
 int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *rel, int flags,
                       struct err *err);
+/* The same for a path whose links may not lead out of the part of the allocation in which it
+ * begins: a task's directory, its secrets, or the shared directory. The agent writes only to paths
+ * that were opened like this, because it trusts the directories above these parts. */
+int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flags, struct err *err);
 /* Reading what an O_PATH descriptor stands for. Tasks may leave anything in their directories, and
  * with a device or a FIFO the opening alone does something: -EINVAL for all but plain files. */
 int plain_file_open(int path_fd, struct stat *ret);
 /* Makes each missing directory of rel (0777), beneath. */
 int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *err);
-/* Moves <dir>/<name> from one allocation to another. What is not there, or there already with
+/* Moves <dir>/<name> from one allocation to another. What is no directory, or there already with
  * something in it, stays as it is. */
 int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,
                    const char *name, struct err *err);

@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "base/write.h"
-#include "drivers/secrets_tree.h"
 
 /* The directory may be the task's: what lies there is not followed. */
 static int replace_file(int dir, const char *name, struct str bytes,
@@ -28,39 +27,23 @@ static int replace_file(int dir, const char *name, struct str bytes,
     return r;
 }
 
-/* The part of the allocation that is the task's world: "web/secrets", "web", "alloc". */
-static int find_part(const char *task, const char *rel, size_t *ret)
-{
-    size_t n = strlen(task), part = strcspn(rel, "/");
-    bool own = part == n && strncmp(rel, task, n) == 0;
-    if (!own && !(part == 5 && has_prefix(rel, "alloc")))
-        return -EXDEV;
-    size_t secrets = own ? secrets_part_of(rel) : 0;
-    *ret = secrets ? secrets : part;
-    return 0;
-}
-
 static int open_own(const struct alloc_dir *d, const char *task, const char *rel, int flags,
                     struct err *err)
 {
-    size_t n;
-    if (find_part(task, rel, &n) < 0)
+    const struct str top = str_n(rel, strcspn(rel, "/"));
+    if (task && !str_eqz(top, task) && !str_eqz(top, "alloc"))
         return err_set(err, -EXDEV, "path \"%s\" leads out of the task's directory", rel);
-    cleanup_free char *part = strndup(rel, n);
-    const char *rest = rel + n + strspn(rel + n, "/");
-    return part ? alloc_dir_open_in(d, part, *rest ? rest : ".", flags, err) : -ENOMEM;
+    return alloc_dir_open_confined(d, rel, flags, err);
 }
 
 static int open_dir(const struct alloc_dir *d, const char *task, const char *rel, struct err *err)
 {
     const int flags = O_RDONLY | O_DIRECTORY;
-    int fd = task ? open_own(d, task, rel, flags, err) : alloc_dir_open(d, rel, flags, 0, err);
+    int fd = open_own(d, task, rel, flags, err);
     if (fd != -ENOENT)
         return fd;
     int r = alloc_dir_make_path(d, rel, err);
-    return r < 0  ? r
-           : task ? open_own(d, task, rel, flags, err)
-                  : alloc_dir_open(d, rel, flags, 0, err);
+    return r < 0 ? r : open_own(d, task, rel, flags, err);
 }
 
 int alloc_file_write(const struct alloc_dir *d, const char *task, const char *rel, struct str bytes,

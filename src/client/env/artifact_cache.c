@@ -168,9 +168,12 @@ static int take_in(struct cache_entry *e)
     char from[4200];
     struct stat st;
     snprintf(from, sizeof(from), "%s/%s", e->fill_dir, FILE_NAME);
-    if (chown(from, 0, 0) < 0 || chmod(from, 0444) < 0 || lstat(from, &st) < 0 ||
-        !S_ISREG(st.st_mode) || rename(from, e->path) < 0)
-        return errno ? -errno : -EINVAL;
+    if (lstat(from, &st) < 0)
+        return -errno;
+    if (!S_ISREG(st.st_mode))
+        return -EINVAL;
+    if (chown(from, 0, 0) < 0 || chmod(from, 0444) < 0 || rename(from, e->path) < 0)
+        return -errno;
     e->size = st.st_size;
     e->ready = true;
     e->cache->bytes += e->size;

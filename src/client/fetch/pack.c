@@ -189,8 +189,12 @@ static int begin_entry(struct pack *p, struct err *err)
     cleanup_fd int fd = open_below(p, p->path.p, O_PATH | O_NOFOLLOW);
     if (fd == -EXDEV || (fd == -ENOENT && p->levels.n == 1))
         return 0;
+    if (fd == -ENAMETOOLONG)
+        return err_errno(err, fd, "%.200s…", p->path.p);
     if (fd < 0 || fstat(fd, &st) < 0)
         return err_errno(err, fd < 0 ? fd : -errno, "%s", p->path.p);
+    if (p->levels.n == 1 && !S_ISDIR(st.st_mode)) /* A task has replaced one of the roots. */
+        return 0;
     if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode) && !S_ISLNK(st.st_mode) &&
         !S_ISFIFO(st.st_mode))
         return 0;
@@ -198,7 +202,7 @@ static int begin_entry(struct pack *p, struct err *err)
     if (r == 0 && S_ISDIR(st.st_mode))
         return enter(p, err);
     if (r == 0 && p->file_left) {
-        p->file = open_below(p, p->path.p, O_RDONLY);
+        p->file = open_below(p, p->path.p, O_RDONLY | O_NONBLOCK); /* A task may hold a lease. */
         r = p->file < 0 ? err_errno(err, p->file, "%s", p->path.p) : 0;
     }
     return r;

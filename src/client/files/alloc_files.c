@@ -145,6 +145,8 @@ static int stat_entry(const struct alloc_dir *d, const char *path, int dir, cons
     return fd < 0 ? 0 : fstat(fd, ret);
 }
 
+enum { LISTED_MAX = 100000 }; /* A directory is listed on the event loop. */
+
 static int by_name(const void *x, const void *y)
 {
     const struct file_info *const *a = x, *const *b = y;
@@ -167,6 +169,11 @@ int alloc_files_list(const struct alloc_dir *d, struct arena *a, const char *pat
     int r = 0;
     while (r == 0 && (e = readdir(dir))) {
         struct stat st;
+        if (list.n > LISTED_MAX) {
+            r = err_set(err, -EINVAL, "\"%s\" has too many entries (the limit is %d)", path,
+                        LISTED_MAX);
+            break;
+        }
         if (streq(e->d_name, ".") || streq(e->d_name, "..") ||
             stat_entry(d, path, dirfd(dir), e->d_name, &st) < 0)
             continue;

@@ -12,11 +12,6 @@
 
 #define BLOCK 65536 /* looked at in one step back */
 
-struct log_files {
-    int64_t *items;
-    size_t n, cap;
-};
-
 static int by_number(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
@@ -24,8 +19,9 @@ static int by_number(const void *a, const void *b)
 }
 
 /* The numbers N of files <prefix>.<N>, ascending. */
-static int list_files(const struct log_reader *r, struct log_files *ret)
+static int list_files(struct log_reader *r)
 {
+    struct log_files *ret = &r->files;
     cleanup_fd int fd = openat(r->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     if (!dir)
@@ -34,16 +30,29 @@ static int list_files(const struct log_reader *r, struct log_files *ret)
     size_t n = strlen(r->prefix);
     int e = 0;
     struct dirent *d;
-    while (e == 0 && (d = readdir(dir))) {
+    ret->n = 0;
+    for (size_t seen = 0; e == 0 && (d = readdir(dir)); seen++) {
         int64_t number;
-        if (strncmp(d->d_name, r->prefix, n) == 0 && d->d_name[n] == '.' &&
-            parse_i64(str_of(d->d_name + n + 1), &number) == 0 && number >= 0)
+        if (seen > LOG_ENTRIES_MAX)
+            e = -E2BIG;
+        else if (strncmp(d->d_name, r->prefix, n) == 0 && d->d_name[n] == '.' &&
+                 parse_i64(str_of(d->d_name + n + 1), &number) == 0 && number >= 0)
             e = vec_push(ret, number);
     }
     closedir(dir);
-    if (e == 0 && ret->n > 1)
+    if (ret->n > 1)
         qsort(ret->items, ret->n, sizeof(*ret->items), by_number);
     return e;
+}
+
+int log_reader_check(int dir_fd, struct err *err)
+{
+    struct log_reader r = {.dir_fd = dir_fd};
+    const int e = list_files(&r);
+    vec_free(&r.files);
+    return e == -E2BIG ? err_set(err, e, "alloc/logs has too many entries (the limit is %d)",
+                                 LOG_ENTRIES_MAX)
+                       : 0;
 }
 
 static int open_file(const struct log_reader *r, int64_t number, int64_t *ret_size)
@@ -120,9 +129,9 @@ int log_reader_open(int dir_fd, const char *prefix, const struct log_place *plac
                     struct log_reader *ret)
 {
     struct log_reader r = {.dir_fd = dir_fd, .fd = -1, .number = -1, .lines = -1};
-    struct log_files f = {0};
     snprintf(r.prefix, sizeof(r.prefix), "%s", prefix);
-    int e = list_files(&r, &f);
+    int e = list_files(&r);
+    const struct log_files f = r.files;
     if (e == 0 && !place->follow)
         bound(&r, &f);
     if (e == 0 && place->lines > 0) {
@@ -133,7 +142,6 @@ int log_reader_open(int dir_fd, const char *prefix, const struct log_place *plac
         int64_t offset = MAX(place->offset, 0);
         e = place->from_end ? seek_end(&r, &f, offset) : seek_start(&r, &f, offset);
     }
-    vec_free(&f);
     if (e < 0) {
         log_reader_close(&r);
         return e;
@@ -149,42 +157,51 @@ void log_reader_close(struct log_reader *r)
     if (r->dir_fd >= 0)
         close(r->dir_fd);
     r->fd = r->dir_fd = -1;
+    vec_free(&r->files);
 }
 
-/* 1: moved on, 0: there is no higher file, -errno. */
-static int next_file(struct log_reader *r)
+/* Returns the position of the first listed file whose number is above `number`. */
+static size_t first_above(const struct log_files *f, int64_t number)
 {
-    struct log_files f = {0};
-    int e = list_files(r, &f);
-    for (size_t i = 0; e == 0 && i < f.n; i++) {
+    size_t low = 0;
+    for (size_t high = f->n; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (f->items[middle] > number)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
+/* Returns false if no higher file can be opened. The list then has none either. */
+static bool next_file(struct log_reader *r)
+{
+    const size_t first = first_above(&r->files, r->number);
+    for (size_t i = first; i < r->files.n; i++) {
         int64_t size;
-        if (f.items[i] <= r->number)
-            continue;
-        int fd = open_file(r, f.items[i], &size);
+        int fd = open_file(r, r->files.items[i], &size);
         if (fd < 0)
             continue;
-        use_file(r, fd, f.items[i], 0);
-        e = 1;
+        use_file(r, fd, r->files.items[i], 0);
+        return true;
     }
-    vec_free(&f);
-    return e;
+    r->files.n = first;
+    return false;
 }
 
-/* 1: at the end of the file before, 0: there is none, -errno. */
+/* 1: at the end of the file before, 0: there is none. */
 static int previous_file(struct log_reader *r)
 {
-    struct log_files f = {0};
-    int e = list_files(r, &f);
-    for (size_t i = f.n; e == 0 && i-- > 0;) {
+    for (size_t i = first_above(&r->files, r->number - 1); i-- > 0;) {
         int64_t size;
-        int fd = f.items[i] < r->number ? open_file(r, f.items[i], &size) : -1;
+        int fd = open_file(r, r->files.items[i], &size);
         if (fd < 0)
             continue;
-        use_file(r, fd, f.items[i], size);
-        e = 1;
+        use_file(r, fd, r->files.items[i], size);
+        return 1;
     }
-    vec_free(&f);
-    return e;
+    return 0;
 }
 
 /* Looks at the block before the current place. 1: go on, 0: in place, -errno. */
@@ -242,12 +259,9 @@ static ssize_t read_here(struct log_reader *r, void *buf, size_t n, int64_t *ret
     return got;
 }
 
-static bool higher_exists(struct log_reader *r)
+static bool lists_higher(const struct log_reader *r)
 {
-    struct log_files f = {0};
-    bool yes = list_files(r, &f) == 0 && f.n > 0 && f.items[f.n - 1] > r->number;
-    vec_free(&f);
-    return yes;
+    return first_above(&r->files, r->number) < r->files.n;
 }
 
 ssize_t log_reader_read(struct log_reader *r, void *buf, size_t n, int64_t *ret_number,
@@ -259,16 +273,16 @@ ssize_t log_reader_read(struct log_reader *r, void *buf, size_t n, int64_t *ret_
             return e < 0 ? e : -EAGAIN;
         r->lines = -1;
     }
-    for (;;) {
-        ssize_t got = read_here(r, buf, n, ret_number, ret_offset);
-        if (got != 0 || wanted(r, n) == 0 || !higher_exists(r))
-            return got;
-        /* The writer is past this file now: what it wrote last is there. */
-        got = read_here(r, buf, n, ret_number, ret_offset);
-        if (got != 0)
-            return got;
-        int e = next_file(r);
-        if (e <= 0)
-            return e;
-    }
+    ssize_t got = read_here(r, buf, n, ret_number, ret_offset);
+    if (got != 0 || wanted(r, n) == 0)
+        return got;
+    const bool was_listed = lists_higher(r);
+    int e = was_listed ? 0 : list_files(r);
+    if (e < 0 || !lists_higher(r))
+        return e;
+    /* The writer is past this file now: what it wrote last is there. */
+    got = read_here(r, buf, n, ret_number, ret_offset);
+    if (got != 0)
+        return got;
+    return next_file(r) || was_listed ? -EAGAIN : 0;
 }

@@ -176,10 +176,14 @@ static int send_log(struct client *c, struct alloc_runner *ar, const struct fs_l
                                   .is_complete = args->plain_text ? log_is_complete : NULL,
                                   .user = o,
                                   .fd = -1};
-    int r = alloc_dir_open(&ar->home.dir, "alloc/logs", O_RDONLY | O_DIRECTORY, 0, err);
+    int r = alloc_dir_open_confined(&ar->home.dir, "alloc/logs", O_RDONLY | O_DIRECTORY, err);
     if (r < 0)
         return r;
     spec.log.dir_fd = r;
+    if ((r = log_reader_check(spec.log.dir_fd, err)) < 0) {
+        log_reader_close(&spec.log);
+        return r;
+    }
     r = fs_stream_start(c->env.loop, &spec, stream);
     if (r < 0) {
         log_reader_close(&spec.log);

@@ -77,7 +77,7 @@ static int open_secrets(const struct task_runner *tr, struct err *err)
 {
     char rel[300];
     snprintf(rel, sizeof(rel), "%s/secrets", tr->task->name);
-    return alloc_dir_open(&tr->home->dir, rel, O_RDONLY | O_DIRECTORY, 0, err);
+    return alloc_dir_open_confined(&tr->home->dir, rel, O_RDONLY | O_DIRECTORY, err);
 }
 
 static int serve(struct task_runner *tr, struct err *err)

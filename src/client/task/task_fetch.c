@@ -137,7 +137,7 @@ struct placement {
 static void run_placement(struct env_work *w)
 {
     struct placement *p = container_of(w, struct placement, work);
-    cleanup_fd int to = alloc_dir_open(&p->root, p->rel, O_RDONLY | O_DIRECTORY, 0, &p->err);
+    cleanup_fd int to = alloc_dir_open_confined(&p->root, p->rel, O_RDONLY | O_DIRECTORY, &p->err);
     p->error = to < 0 ? to : artifact_place(p->from, p->subdir, to, p->uid, p->gid, &p->err);
 }
 

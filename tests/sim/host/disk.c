@@ -325,6 +325,11 @@ int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t
     return err_errno(err, -ENOENT, "%s", rel);
 }
 
+int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flags, struct err *err)
+{
+    return alloc_dir_open(d, rel, flags, 0, err);
+}
+
 int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *rel, int flags,
                       struct err *err)
 {

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a task does with its own files and streams reaches neither the host nor other tasks."""
+
+import json
+import subprocess
+
+import pytest
+from cluster import Agent, wait_until
+from conftest import need_binary
+from jobs import CONFIG, LIFE, NO_RETRY, alloc_path, events, purge, ready, task
+from test_alloc_exec import argv
+from test_exec_driver import exec_job, output, say
+
+# It writes a line and then holds the lock of its standard output until it is killed.
+HOLD_PIPE = """
+import os, socket, threading, time
+open("/alloc/ready", "w").close()
+while not os.path.exists("/alloc/go"):
+    time.sleep(0.02)
+os.write(1, b"line\\n")
+idle, other = socket.socketpair()
+holder = threading.Thread(target=os.splice, args=(idle.fileno(), 1, 1))
+holder.start()
+while "unix" not in open(f"/proc/self/task/{holder.native_id}/wchan").read():
+    time.sleep(0.02)
+open("/alloc/held", "w").close()
+"""
+HOLD_LEASE = """
+import fcntl, os, signal
+signal.signal(signal.SIGIO, signal.SIG_IGN)
+fcntl.fcntl(os.open("/alloc/leased", os.O_RDWR | os.O_CREAT), fcntl.F_SETLEASE, fcntl.F_WRLCK)
+open("/alloc/held", "w").close()
+signal.pause()
+"""
+# While it answers, it turns the artifact's destination into a link to the top of the secrets.
+REDIRECT = """
+import http.server, os
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        os.rmdir("/secrets/x")
+        os.symlink("../..", "/secrets/x")
+        self.send_response(200)
+        self.end_headers()
+http.server.HTTPServer(("127.0.0.1", 7100), Handler).serve_forever()
+"""
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return ready(Agent(host, args=[], config=CONFIG).start())
+
+
+def python_task(name, code, more=""):
+    return task(name, "exec", None, more, command="/usr/bin/python3", args=["-c", code])
+
+
+def start(agent, name, *tasks):
+    inner = "\n".join(tasks)
+    agent.run_job(f'job "{name}" {{\n type = "batch"\n group "g" {{\n {NO_RETRY}\n {inner}\n }}\n }}')
+    return wait_until(lambda: agent.allocs(name), what="the allocation")[0]
+
+
+def wait_for_file(agent, alloc, name):
+    path = alloc_path(agent, alloc, f"alloc/{name}")
+    wait_until(lambda: agent.host.run("test", "-e", path, check=False).returncode == 0, what=name)
+
+
+def take_lock_before(agent, alloc, unit):
+    """The reader is stopped until the lock is held, so it meets the lock for certain."""
+    wait_for_file(agent, alloc, "ready")
+    kill = ["systemctl", "kill", "--kill-whom=main", unit, "--signal"]
+    agent.host.run(*kill, "STOP")
+    try:
+        agent.host.run("touch", alloc_path(agent, alloc, "alloc/go"))
+        wait_for_file(agent, alloc, "held")
+    finally:
+        agent.host.run(*kill, "CONT")
+
+
+def test_an_artifact_follows_no_link_out_of_a_tasks_secrets(agent):
+    block = 'artifact {\n source = "http://127.0.0.1:7100/planted"\n destination = "../u/secrets/x"\n}'
+    server = python_task("u", REDIRECT, LIFE % ("prestart", "true"))
+    alloc = start(agent, "plants", server, task("t", "exec", "true", block))
+    (alloc,) = wait_until(
+        lambda: [a for a in agent.allocs("plants") if a["ClientStatus"] in ("failed", "complete")],
+        what="the job's end",
+    )
+    assert "leads out of the task's directory" in json.dumps(events(agent, alloc))
+    assert agent.host.run("find", "/run/nomad/secrets", "-name", "planted").stdout == ""
+
+
+def test_a_task_that_locks_its_output_stops_no_other_log(agent):
+    alloc = start(agent, "locks", python_task("t", HOLD_PIPE))
+    take_lock_before(agent, alloc, "nomad-relay.service")
+    say(agent, "bystander", "true")
+    agent.cli("alloc", "signal", "-s", "KILL", alloc["ID"])
+    wait_until(lambda: output(agent, alloc) == "line\n", what="the line")
+    purge(agent, "locks")
+
+
+def test_a_command_that_locks_its_output_does_not_stop_the_agent(agent):
+    agent.run_job(exec_job("entered", "exec sleep 100000"))
+    (alloc,) = agent.wait_allocs("entered")
+    command = argv(agent, alloc, "python3", "-c", HOLD_PIPE)
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as session:
+        try:
+            take_lock_before(agent, alloc, agent.unit)
+            say(agent, "neighbour", "true")
+            purge(agent, "entered")
+        finally:
+            session.terminate()
+
+
+def test_a_leased_file_is_not_waited_for(agent):
+    alloc = start(agent, "leases", python_task("t", HOLD_LEASE))
+    wait_for_file(agent, alloc, "held")
+    status, _, text = agent.http("GET", f"/v1/client/fs/cat/{alloc['ID']}?path=alloc/leased")
+    assert status != 200 and "temporarily unavailable" in text
+    purge(agent, "leases")
+
+
+def test_a_log_directory_has_a_limited_number_of_entries(agent):
+    def fill(name, count):
+        files = f"cd /alloc/logs; seq -f t.stdout.%g 2 2 {2 * count} | xargs touch"
+        agent.run_job(exec_job(name, f"{files}; echo last >t.stdout.99999", kind="batch"))
+        (alloc,) = agent.wait_allocs(name, status="complete")
+        return agent.cli("alloc", "logs", alloc["ID"], check=False)
+
+    assert fill("many", 19000).stdout == "last\n"
+    assert "the limit is 20000" in fill("more", 21000).stderr
+
+
+def test_a_link_in_place_of_sticky_data_is_not_taken_over(agent):
+    disk = "ephemeral_disk {\n sticky = true\n}"
+
+    def deploy(script):
+        agent.run_job(exec_job("sticky", script + "; exec sleep 100000", in_group=disk))
+
+    deploy("rm -r /local; ln -s /etc /local; touch /alloc/linked")
+    (first,) = agent.wait_allocs("sticky")
+    wait_for_file(agent, first, "linked")
+    deploy("test -L /local || echo plain")
+    (after,) = wait_until(lambda: [a for a in agent.allocs("sticky") if a["ID"] != first["ID"]])
+    wait_until(lambda: output(agent, after) == "plain\n", what="the successor's output")
+    purge(agent, "sticky")
