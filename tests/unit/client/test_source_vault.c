@@ -296,7 +296,7 @@ static int try_key(const char *key, const char *ns, struct err *err)
 {
     struct template_watch w = {.place = &place, .key = key};
     who = (struct template_asker){
-        .alloc = &(struct allocation){0}, .task = &task, .tokens = &all_tokens};
+        .alloc = &(struct allocation){.ns = "default"}, .task = &task, .tokens = &all_tokens};
     access_block.ns = ns;
     int r = template_source_vault.begin(&w, err);
     if (r == 0)
