@@ -388,7 +388,7 @@ def test_last_words_outlive_task_agent_and_relay(agent):
     for alloc in found:
         tell(agent, alloc, "now")
         wait_until(lambda alloc=alloc: ended_unit(agent, alloc), 60, "the end of a task")
-    agent.host.run("umount", relay)
+    agent.host.run("umount", "--lazy", relay)  # systemd may be starting it just now.
     agent.start()
     ready(agent)
     expected = "first\n" + "".join(f"{n}\n" for n in range(1, 1001))

@@ -23,6 +23,9 @@ static const struct driver_mount mounts[] = {
 static const struct exec_rules exec_rules = {.default_pid_mode = "private",
                                              .default_ipc_mode = "private"};
 
+static const char *all_caps[] = {"all"};
+static const struct exec_rules mounting_rules = {.allow_caps = {all_caps, 1}};
+
 static int translate(struct arena *a, const struct driver *d, const void *settings,
                      const char *user, const struct driver_mount *m, size_t n,
                      struct driver_unit *ret, struct err *err)
@@ -40,14 +43,16 @@ static int translate(struct arena *a, const struct driver *d, const void *settin
                             .task_dir = "/a/t",
                             .mounts = m,
                             .n_mounts = n};
-    const char *config = "{\"command\":\"/bin/true\"}";
+    const char *config = settings == &mounting_rules
+                             ? "{\"command\":\"/bin/true\",\"cap_add\":[\"sys_admin\"]}"
+                             : "{\"command\":\"/bin/true\"}";
     assert_int_equal(val_from_json(a, str_of(config), &t.config, err), 0);
     return driver_translate(d, &h, &t, a, ret, err);
 }
 
 static void exec_gives_them_to_its_launcher(void **state)
 {
-    static const char *const kinds[] = {"v", "vrs", "vb"};
+    static const char *const kinds[] = {"v", "vrs", "vs"}; /* The task may not mount. */
     cleanup_arena struct arena *a = arena_new(0);
     struct driver_unit u;
     struct err err = {0};
@@ -60,6 +65,10 @@ static void exec_gives_them_to_its_launcher(void **state)
         assert_string_equal(b->source, mounts[i].source);
         assert_string_equal(b->target, mounts[i].target);
     }
+    struct driver_unit mounting;
+    assert_int_equal(
+        translate(a, &exec_driver, &mounting_rules, "nobody", mounts, 3, &mounting, &err), 0);
+    assert_string_equal(mounting.launch.sandbox->binds[s->n_binds - 1].kind, "vb");
 }
 
 static void raw_exec_gives_them_to_systemd(void **state)
@@ -112,7 +121,7 @@ static void docker_gets_them_by_mounts_of_roots(void **state)
     assert_int_equal(docker_request(&h, &t, &limits, c, a, &q, &err), 0);
     assert_non_null(strstr(q.create, "\"/run/nomad/mounts/t.service/volume0:/data:rw,rprivate,z\","
                                      "\"/run/nomad/mounts/t.service/volume1:/keys:ro,rslave,z\","
-                                     "\"/run/nomad/mounts/t.service/volume2:/all:rw,rshared,Z\"]"));
+                                     "\"/run/nomad/mounts/t.service/volume2:/all:rw,rslave,Z\"]"));
 }
 
 /* The operator's own links are followed, those in another volume are not. */
