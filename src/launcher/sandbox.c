@@ -156,16 +156,16 @@ static void mount_fs(const char *type, const char *target, unsigned long flags, 
     close(at);
 }
 
-static void hide(const char *target)
+/* Covers a file or directory of the kernel, if it exists, with an empty one. */
+static void mask(const char *target)
 {
     struct stat st;
-    if (fstatat(root, target + strspn(target, "/"), &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-        S_ISLNK(st.st_mode))
+    if (fstatat(root, target + 1, &st, AT_SYMLINK_NOFOLLOW) < 0)
         return;
-    int tree = tree_of(AT_FDCWD, S_ISDIR(st.st_mode) ? UNREADABLE "dir" : UNREADABLE "reg");
-    if (tree < 0)
-        cannot("hiding", target);
-    attach(tree, target, MOUNT_ATTR_RDONLY);
+    if (S_ISDIR(st.st_mode))
+        mount_fs("tmpfs", target, DATA | MS_RDONLY, "size=4k");
+    else
+        attach(tree_of(AT_FDCWD, "/dev/null"), target, DEVICE_ATTR);
 }
 
 /* `proc` is still read-only, and a bind mount inherits that. */
@@ -177,7 +177,7 @@ static void protect_proc_entry(int proc, const char *name)
     if (fstatat(proc, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || S_ISLNK(st.st_mode))
         return;
     if (!(st.st_mode & S_IROTH) || strcmp(name, "keys") == 0)
-        hide(target);
+        mask(target);
     else if (mount(name, name, NULL, MS_BIND, NULL) < 0)
         cannot("mounting", target);
 }
@@ -248,8 +248,20 @@ static void make_sys(void)
 {
     mount_fs("sysfs", "/sys", DATA | MS_RDONLY, NULL);
     mount_fs("cgroup2", "/sys/fs/cgroup", DATA | MS_RDONLY, NULL);
-    hide("/sys/firmware");
-    hide("/sys/devices/virtual/powercap");
+    mask("/sys/firmware");
+    mask("/sys/devices/virtual/powercap");
+}
+
+static void hide(const char *target)
+{
+    struct stat st;
+    if (fstatat(root, target + strspn(target, "/"), &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+        S_ISLNK(st.st_mode))
+        return;
+    int tree = tree_of(AT_FDCWD, S_ISDIR(st.st_mode) ? UNREADABLE "dir" : UNREADABLE "reg");
+    if (tree < 0)
+        cannot("hiding", target);
+    attach(tree, target, MOUNT_ATTR_RDONLY);
 }
 
 /* The task's own files in a directory of the machine's are seen there, too. */
@@ -352,7 +364,7 @@ static void open_root(const char *directory)
                     : mount("tmpfs", path, "tmpfs", 0, "mode=755,size=64k")) < 0 ||
         mount(NULL, path, NULL, MS_BIND | MS_REMOUNT | PLAIN, NULL) < 0)
         cannot("preparing the root", path);
-    root = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    root = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (root < 0)
         cannot("opening the root", path);
 }
