@@ -3,10 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <limits.h>
 #include <stdio.h>
 
+#include "client/env/tree_walk.h"
 #include "drivers/secrets_tree.h"
 
 #define MB (1 << 20)
@@ -124,18 +124,22 @@ int secrets_link(const struct alloc_dir *d, const char *task, const struct user_
     return r < 0 ? err_errno(err, r, "%s/%s/secrets", d->secrets, task) : 0;
 }
 
+bool secrets_exist(const struct alloc_dir *d, const char *task)
+{
+    char rel[300];
+    snprintf(rel, sizeof(rel), "%s/secrets", task);
+    cleanup_fd int fd = secrets_tree_open(d->secrets, rel);
+    return fd >= 0;
+}
+
 bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb)
 {
     char path[PATH_MAX];
-    int64_t bytes = 0;
+    const struct tree_usage max = {.entries = mb * MB / FILE_BYTES, .bytes = mb * MB};
+    struct tree_usage used;
     snprintf(path, sizeof(path), "%s/%s/secrets", d->secrets, task);
-    FTS *walk = fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
-    for (FTSENT *e; walk && bytes <= mb * MB && (e = fts_read(walk));)
-        if (e->fts_info != FTS_DP && e->fts_info != FTS_NS)
-            bytes += FILE_BYTES + (int64_t)e->fts_statp->st_blocks * 512;
-    if (walk)
-        fts_close(walk);
-    return bytes > mb * MB;
+    (void)tree_measure(path, &max, &used); /* What was counted until an error is a lower bound. */
+    return used.bytes + used.entries * FILE_BYTES > mb * MB;
 }
 
 const char *secrets_top_of(const struct alloc_dir *d, const char *rel)

@@ -19,7 +19,9 @@ void secrets_remove_place(const struct client_env *env); /* where it was mounted
  * mounted or has files since an earlier agent stays. for_all: as alloc_dir_close_task(). */
 int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
                  bool for_all, struct err *err);
-/* What earlier attempts have left there counts as no task's any more. */
+bool secrets_exist(const struct alloc_dir *d, const char *task);
+/* What earlier attempts have left there counts as no task's any more. Call it on the thread pool.
+ */
 bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb);
 /* Below which path `rel` is, of the allocation's two. */
 const char *secrets_top_of(const struct alloc_dir *d, const char *rel);

@@ -29,7 +29,7 @@ struct walk {
 
 static void note_result(struct walk *w, int r)
 {
-    if (r < 0 && r != -ENOENT && w->error == 0)
+    if (r == -ECANCELED || (r < 0 && r != -ENOENT && w->error == 0))
         w->error = r;
 }
 
@@ -66,7 +66,7 @@ static int read_directory(struct walk *w)
     if (!list)
         return -errno;
     take_fd(&fd);
-    for (const struct dirent *e; (e = readdir(list));)
+    for (const struct dirent *e; w->error != -ECANCELED && (e = readdir(list));)
         if (!streq(e->d_name, ".") && !streq(e->d_name, ".."))
             note_result(w, is_directory(w->dir, e) ? add_pending(w, e->d_name)
                                                    : w->visit(w->ctx, w->dir, e->d_name, false));
@@ -121,7 +121,7 @@ int tree_walk(int root, tree_visit_cb *visit, void *ctx)
 {
     struct walk w = {.visit = visit, .ctx = ctx, .dir = -1};
     int r = descend(&w, root, ".");
-    while (r == 0 && w.pending.n > 0)
+    while (r == 0 && w.error != -ECANCELED && w.pending.n > 0)
         r = step(&w);
     while (w.pending.n > 0)
         free(w.pending.items[--w.pending.n]);
@@ -130,4 +130,31 @@ int tree_walk(int root, tree_visit_cb *visit, void *ctx)
     if (w.dir >= 0)
         close(w.dir);
     return r < 0 ? r : w.error;
+}
+
+struct measurement {
+    const struct tree_usage *max;
+    struct tree_usage *sum;
+};
+
+static int measure_entry(void *ctx, int dir, const char *name, bool is_directory unused_arg)
+{
+    struct measurement *m = ctx;
+    struct stat st;
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return -errno;
+    m->sum->entries++;
+    m->sum->bytes += (int64_t)st.st_blocks * 512;
+    return m->sum->entries > m->max->entries || m->sum->bytes > m->max->bytes ? -ECANCELED : 0;
+}
+
+int tree_measure(const char *path, const struct tree_usage *max, struct tree_usage *ret)
+{
+    struct measurement m = {max, ret};
+    *ret = (struct tree_usage){0};
+    cleanup_fd int fd = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int r = fd < 0 ? -errno : measure_entry(&m, fd, ".", true);
+    if (r == 0)
+        r = tree_walk(fd, measure_entry, &m);
+    return r == -ENOENT || r == -EBUSY ? 0 : r;
 }

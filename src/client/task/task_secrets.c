@@ -52,29 +52,74 @@ static int ask_own(struct task_runner *tr, const struct user_ids *user)
 
 /* ---- in the node's ---- */
 
-/* While a task writes, its own limit holds. One that begins again and again gets a new one each
- * time, and could fill the memory of all. */
-static int check_size(const struct task_runner *tr, struct err *err)
+static int link_shared(struct task_runner *tr, struct err *err)
 {
-    const struct resources *res = tr->task->resources;
-    int64_t mb = res ? MAX(res->memory_mb, res->memory_max_mb) : 0;
-    return mb > 0 && secrets_exceed(&tr->home->dir, tr->task->name, mb)
-               ? err_set(err, -EDQUOT,
-                         "secrets/ is in memory and holds more than the task's %lld MB",
-                         (long long)mb)
-               : 0;
+    struct user_ids user = {0};
+    int r = user_find(task_runner_user(tr), &user, err);
+    return r < 0 ? r : secrets_link(&tr->home->dir, tr->task->name, &user, is_for_all(tr), err);
+}
+
+/* While a task writes, its own limit holds. One that begins again and again gets a new one each
+ * time, and could fill the memory of all. The check has copies of what it needs, because the client
+ * may go while it runs. */
+struct size_check {
+    struct env_work work;
+    struct task_runner *tr; /* Valid as long as there is an env. */
+    struct arena *a;        /* Holds this struct. */
+    struct alloc_dir dir;
+    const char *task;
+    int64_t mb;
+    bool exceeds;
+};
+
+static void run_size_check(struct env_work *w)
+{
+    struct size_check *c = container_of(w, struct size_check, work);
+    c->exceeds = secrets_exceed(&c->dir, c->task, c->mb);
+}
+
+static void on_size_checked(struct env_work *w, struct client_env *env)
+{
+    const struct size_check c = *container_of(w, struct size_check, work);
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    arena_free(c.a);
+    if (!env)
+        return;
+    int r = c.exceeds ? err_set(&f.err, -EDQUOT,
+                                "secrets/ is in memory and holds more than the task's %lld MB",
+                                (long long)c.mb)
+                      : link_shared(c.tr, &f.err);
+    steps_went(&c.tr->steps, r, &f);
+}
+
+static int check_size(struct task_runner *tr, int64_t mb)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct size_check *c = a ? arena_new_of(a, struct size_check) : NULL;
+    if (!c)
+        return -ENOMEM;
+    *c = (struct size_check){.work = {.run = run_size_check, .done = on_size_checked},
+                             .tr = tr,
+                             .a = a,
+                             .dir.secrets = arena_strdup(a, tr->home->dir.secrets),
+                             .task = arena_strdup(a, tr->task->name),
+                             .mb = mb};
+    if (!c->dir.secrets || !c->task)
+        return -ENOMEM;
+    a = NULL;
+    env_work_queue(tr->home->env, &c->work);
+    return STEP_WAITS;
 }
 
 /* Without it the link that may be there since before a reboot becomes a directory again. */
 static int place(struct task_runner *tr, struct err *err)
 {
-    struct user_ids user = {0};
+    const struct resources *res = tr->task->resources;
+    const int64_t mb = res ? MAX(res->memory_mb, res->memory_max_mb) : 0;
     if (!secrets_are_shared(tr->home->env))
         return task_runner_make_directory(tr, err);
-    int r = check_size(tr, err);
-    if (r == 0)
-        r = user_find(task_runner_user(tr), &user, err);
-    return r < 0 ? r : secrets_link(&tr->home->dir, tr->task->name, &user, is_for_all(tr), err);
+    return mb > 0 && secrets_exist(&tr->home->dir, tr->task->name) ? check_size(tr, mb)
+                                                                   : link_shared(tr, err);
 }
 
 static void on_shared(struct client_env *env, struct network_ask *ask)
@@ -89,7 +134,8 @@ static void on_shared(struct client_env *env, struct network_ask *ask)
         struct step_failure f = {.note = NOTE_SETUP_FAILURE};
         list_del(&tr->secrets_node);
         int r = place(tr, &f.err);
-        steps_went(&tr->steps, r, &f);
+        if (r != STEP_WAITS)
+            steps_went(&tr->steps, r, &f);
     }
 }
 

@@ -4,10 +4,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+
+#include "client/env/tree_walk.h"
 
 #define GARBAGE ".removed-"
 #define FILES_MAX 100000 /* looked at */
@@ -136,18 +137,9 @@ int64_t volume_dir_used(const char *path)
     int64_t of_mount = used_of_mount(path);
     if (of_mount >= 0)
         return of_mount;
-    int64_t bytes = 0, files = 0;
-    FTS *walk =
-        fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
-    for (FTSENT *e; walk && files <= FILES_MAX && (e = fts_read(walk));) {
-        if (e->fts_info == FTS_DP || e->fts_info == FTS_NS)
-            continue;
-        bytes += (int64_t)e->fts_statp->st_blocks * 512;
-        files++;
-    }
-    if (walk)
-        fts_close(walk);
-    return walk && files <= FILES_MAX ? bytes : -1;
+    const struct tree_usage max = {.entries = FILES_MAX, .bytes = INT64_MAX};
+    struct tree_usage used;
+    return tree_measure(path, &max, &used) < 0 ? -1 : used.bytes;
 }
 
 bool volume_dir_is_empty(const char *path)

@@ -406,6 +406,11 @@ int secrets_link(const struct alloc_dir *d, const char *task, const struct user_
     return box_refuses(box_here()) ? fail(err, "cannot make the secrets of a task") : 0;
 }
 
+bool secrets_exist(const struct alloc_dir *d, const char *task)
+{
+    return false;
+}
+
 bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb)
 {
     return false;
