@@ -7,9 +7,10 @@ import subprocess
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, LIFE, NO_RETRY, alloc_path, events, purge, ready, task
+from jobs import CONFIG, LIFE, alloc_path, purge, ready, task
 from test_alloc_exec import argv
 from test_exec_driver import exec_job, output, say
+from test_volumes import group
 
 # It writes a line and then holds the lock of its standard output until it is killed.
 HOLD_PIPE = """
@@ -43,6 +44,28 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 http.server.HTTPServer(("127.0.0.1", 7100), Handler).serve_forever()
 """
+# It serves an archive whose only entry, "d/link", leads to the directory above the archive's.
+SERVE_LINK = """
+import http.server, os, tarfile
+os.chdir("/local")
+with tarfile.open("link.tar", "w") as archive:
+    entry = tarfile.TarInfo("d/link")
+    entry.type, entry.linkname = tarfile.SYMTYPE, ".."
+    archive.addfile(entry)
+http.server.test(http.server.SimpleHTTPRequestHandler, port=7101, bind="127.0.0.1")
+"""
+# The paths of its files are longer than the kernel accepts. Its first attempt fails.
+DEEP_SECRETS = """
+import os
+os.chdir("/secrets")
+for level in range(3000):
+    os.mkdir("d")
+    os.chdir("d")
+open("file", "w").close()
+for i in range(70000):
+    os.link("file", str(i))
+raise SystemExit(1)
+"""
 
 
 @pytest.fixture(scope="module")
@@ -56,14 +79,21 @@ def python_task(name, code, more=""):
 
 
 def start(agent, name, *tasks):
-    inner = "\n".join(tasks)
-    agent.run_job(f'job "{name}" {{\n type = "batch"\n group "g" {{\n {NO_RETRY}\n {inner}\n }}\n }}')
+    agent.run_job(group(name, *tasks))
     return wait_until(lambda: agent.allocs(name), what="the allocation")[0]
 
 
 def wait_for_file(agent, alloc, name):
     path = alloc_path(agent, alloc, f"alloc/{name}")
     wait_until(lambda: agent.host.run("test", "-e", path, check=False).returncode == 0, what=name)
+
+
+def events_at_end(agent, name):
+    (alloc,) = wait_until(
+        lambda: [a for a in agent.allocs(name) if a["ClientStatus"] in ("failed", "complete")],
+        what="the job's end",
+    )
+    return json.dumps(alloc["TaskStates"])
 
 
 def take_lock_before(agent, alloc, unit):
@@ -79,15 +109,34 @@ def take_lock_before(agent, alloc, unit):
 
 
 def test_an_artifact_follows_no_link_out_of_a_tasks_secrets(agent):
-    block = 'artifact {\n source = "http://127.0.0.1:7100/planted"\n destination = "../u/secrets/x"\n}'
+    source = "http://127.0.0.1:7100/planted"
+    block = f'artifact {{\n source = "{source}"\n destination = "../u/secrets/x"\n}}'
     server = python_task("u", REDIRECT, LIFE % ("prestart", "true"))
-    alloc = start(agent, "plants", server, task("t", "exec", "true", block))
-    (alloc,) = wait_until(
-        lambda: [a for a in agent.allocs("plants") if a["ClientStatus"] in ("failed", "complete")],
-        what="the job's end",
-    )
-    assert "leads out of the task's directory" in json.dumps(events(agent, alloc))
+    start(agent, "plants", server, task("t", "exec", "true", block))
+    assert "leads out of the task's directory" in events_at_end(agent, "plants")
     assert agent.host.run("find", "/run/nomad/secrets", "-name", "planted").stdout == ""
+
+
+def test_an_artifact_puts_no_link_beside_the_directories_of_tasks(agent):
+    source = "http://127.0.0.1:7101/link.tar//d"
+    block = f'artifact {{\n source = "{source}"\n destination = ".."\n}}'
+    server = python_task("u", SERVE_LINK, LIFE % ("prestart", "true"))
+    alloc = start(agent, "beside", server, task("t", "exec", "true", block))
+    assert "cannot be placed beside" in events_at_end(agent, "beside")
+    agent.host.run("test", "!", "-L", alloc_path(agent, alloc, "link"))
+
+
+@pytest.mark.parametrize("prefix", [".fetch-", ".nomad-moved-"])
+def test_a_task_is_not_named_like_a_directory_that_the_agent_removes(agent, prefix):
+    start(agent, "named" + prefix, task(prefix + "t", "exec", "true"))
+    assert "is reserved for the agent" in events_at_end(agent, "named" + prefix)
+
+
+def test_secrets_of_any_depth_count_against_the_memory_of_a_restarted_task(agent):
+    restart = 'restart {\n attempts = 1\n delay = "1s"\n mode = "fail"\n}'
+    start(agent, "deep", python_task("t", DEEP_SECRETS, restart))
+    assert "holds more than the task's 64 MB" in events_at_end(agent, "deep")
+    purge(agent, "deep")
 
 
 def test_a_task_that_locks_its_output_stops_no_other_log(agent):

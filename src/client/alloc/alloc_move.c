@@ -19,8 +19,6 @@
 
 #define AGAIN_MS 2000
 #define AFTER_FAILURE_MS 10000
-/* And a name of its own for each try: others may still be on their way out. */
-#define ASIDE ".nomad-moved-"
 #define ASK_MAX_TIME (5 * NSEC_MIN)
 #define TELL_EVERY (3 * NSEC_SEC)
 
@@ -233,9 +231,9 @@ static int fetch(struct alloc_move *m, struct err *err)
     struct task_home *h = &m->ar->home;
     if (!m->failing_since)
         tell_size(m, 0);
-    struct uuid name;
+    struct uuid name; /* Each try has its own, because others may still be on their way out. */
     uuid_random(&name);
-    if (asprintf(&m->aside.path, "%s/" ASIDE "%s", h->dir.path, UUID_Z(&name)) < 0)
+    if (asprintf(&m->aside.path, "%s/" ALLOC_DIR_MOVE_PREFIX "%s", h->dir.path, UUID_Z(&name)) < 0)
         return -ENOMEM;
     int r = fetch_unit_make_target(m->aside.path, err);
     const struct fetch_unit_spec s = {
@@ -352,7 +350,7 @@ static void clear_away(const struct alloc_runner *ar)
     DIR *dir = opendir(ar->home.dir.path);
     for (const struct dirent *e; dir && (e = readdir(dir));) {
         char *path = NULL;
-        if (has_prefix(e->d_name, ASIDE) &&
+        if (has_prefix(e->d_name, ALLOC_DIR_MOVE_PREFIX) &&
             asprintf(&path, "%s/%s", ar->home.dir.path, e->d_name) >= 0)
             env_remove_later(ar->home.env, path);
     }

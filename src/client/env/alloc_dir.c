@@ -127,6 +127,9 @@ int alloc_dir_check_task_name(const char *task, struct err *err)
     if (streq(task, "alloc"))
         return err_set(err, -EINVAL,
                        "task name \"alloc\" is taken by the directory the tasks share");
+    if (has_prefix(task, ALLOC_DIR_FETCH_PREFIX) || has_prefix(task, ALLOC_DIR_MOVE_PREFIX))
+        return err_set(err, -EINVAL, "task name \"%s\" is reserved for the agent's directories",
+                       task);
     return 0;
 }
 

@@ -4,12 +4,17 @@
  *   <base>/<id>/<task>/{local,tmp}         0777
  *   <base>/<id>/<task>/secrets             0700, the task user's; in memory: env/secrets.h
  * Whatever a task can write to is only entered by openat2() beneath the allocation, never through
- * symbolic links that lead out of it. */
+ * symbolic links that lead out of it. The top directory <base>/<id> holds no links, and a task's
+ * directory stays until the allocation goes, so drivers may use these two levels by path. */
 #pragma once
 #include <sys/stat.h>
 
 #include "base/err.h"
 #include "base/uuid.h"
+
+/* The agent's temporary directories beside those of the tasks begin with these names. */
+#define ALLOC_DIR_FETCH_PREFIX ".fetch-"
+#define ALLOC_DIR_MOVE_PREFIX ".nomad-moved-"
 
 struct alloc_dir {
     char *path;    /* absolute: <base>/<id>; the system's calls set its limit, PATH_MAX */

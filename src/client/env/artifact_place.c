@@ -66,10 +66,21 @@ static int merge(int from, const char *name, void *arg, struct err *err)
                      : for_each(open_dir(from, name), merge, &there, err);
 }
 
-int artifact_place(const char *from, const char *subdir, int to, uid_t uid, gid_t gid,
+static int merge_unless_link(int from, const char *name, void *arg, struct err *err)
+{
+    struct stat st;
+    if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return err_errno(err, -errno, "cannot place \"%s\"", name);
+    if (S_ISLNK(st.st_mode))
+        return err_set(err, -EPERM,
+                       "the link \"%s\" cannot be placed beside the tasks' directories", name);
+    return merge(from, name, arg, err);
+}
+
+int artifact_place(const char *from, const char *subdir, const struct artifact_target *to,
                    struct err *err)
 {
-    struct owner o = {uid, gid, 0};
+    struct owner o = {to->uid, to->gid, 0};
     const struct alloc_dir root = {.path = (char *)(uintptr_t)from};
     int r = for_each(open_dir(AT_FDCWD, from), give, &o, err);
     if (r < 0)
@@ -77,5 +88,6 @@ int artifact_place(const char *from, const char *subdir, int to, uid_t uid, gid_
     int fd = alloc_dir_open(&root, nonull(subdir), O_RDONLY | O_DIRECTORY, 0, NULL);
     if (fd < 0)
         return err_set(err, fd, "the artifact has no directory \"%s\"", nonull(subdir));
-    return for_each(fd, merge, &to, err);
+    struct artifact_target target = *to;
+    return for_each(fd, to->refuses_links ? merge_unless_link : merge, &target.dir, err);
 }

@@ -17,7 +17,6 @@
 
 #define AT_A_TIME 3
 #define PROGRESS_EVERY (30 * NSEC_SEC)
-#define DIR_PREFIX ".fetch-"
 #define NETWORK_HINT                                                                               \
     " (the download runs in the allocation's network, unless the agent's configuration has "       \
     "client.artifact.use_host_network)"
@@ -138,7 +137,8 @@ static void run_placement(struct env_work *w)
 {
     struct placement *p = container_of(w, struct placement, work);
     cleanup_fd int to = alloc_dir_open_confined(&p->root, p->rel, O_RDONLY | O_DIRECTORY, &p->err);
-    p->error = to < 0 ? to : artifact_place(p->from, p->subdir, to, p->uid, p->gid, &p->err);
+    const struct artifact_target target = {to, p->uid, p->gid, .refuses_links = !*p->rel};
+    p->error = to < 0 ? to : artifact_place(p->from, p->subdir, &target, &p->err);
 }
 
 static void placement_free(struct placement *p)
@@ -386,7 +386,7 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
     struct task_home *h = o->f->tr->home;
     struct uuid nonce;
     uuid_random(&nonce);
-    if (asprintf(&o->target, "%s/" DIR_PREFIX "%s-%s", secrets_top_of(&h->dir, o->rel),
+    if (asprintf(&o->target, "%s/" ALLOC_DIR_FETCH_PREFIX "%s-%s", secrets_top_of(&h->dir, o->rel),
                  UUID_Z(&nonce), o->f->tr->task->name) < 0) /* from there it can be moved */
         return -ENOMEM;
     int r = fetch_unit_make_target(o->target, err);
@@ -456,9 +456,9 @@ static void remove_leftovers(struct task_runner *tr, const char *top)
     DIR *dir = opendir(top);
     struct dirent *e;
     char *path;
-    size_t task = strlen(DIR_PREFIX) + UUID_TEXT_LEN + 1;
+    size_t task = strlen(ALLOC_DIR_FETCH_PREFIX) + UUID_TEXT_LEN + 1;
     while (dir && (e = readdir(dir)))
-        if (has_prefix(e->d_name, DIR_PREFIX) && strlen(e->d_name) > task &&
+        if (has_prefix(e->d_name, ALLOC_DIR_FETCH_PREFIX) && strlen(e->d_name) > task &&
             streq(e->d_name + task, tr->task->name) &&
             asprintf(&path, "%s/%s", top, e->d_name) >= 0)
             env_remove_later(tr->home->env, path);

@@ -144,7 +144,8 @@ static int place(const char *from, const char *subdir, const char *to, struct er
     snprintf(a, sizeof(a), "%s/%s", base, from);
     snprintf(b, sizeof(b), "%s/%s", base, to);
     cleanup_fd int fd = open(b, O_RDONLY | O_DIRECTORY);
-    return artifact_place(a, subdir, fd, getuid(), getgid(), err);
+    const struct artifact_target target = {.dir = fd, .uid = getuid(), .gid = getgid()};
+    return artifact_place(a, subdir, &target, err);
 }
 
 static void an_artifact_fills_up_what_is_there(void **state)
