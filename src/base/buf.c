@@ -9,7 +9,7 @@
 void buf_reset(struct buf *b)
 {
     b->n = 0;
-    b->failed = false;
+    b->failed = b->is_full = false;
     if (b->p)
         b->p[0] = '\0';
 }
@@ -32,7 +32,10 @@ char *buf_reserve(struct buf *b, size_t n)
     }
     if (b->n + n + 1 > b->cap) {
         size_t cap = MAX(MAX(b->cap * 2, b->n + n + 1), (size_t)64);
-        char *p = realloc(b->p, cap);
+        if (b->max_mib)
+            cap = MIN(cap, (size_t)b->max_mib << 20);
+        b->is_full = b->n + n + 1 > cap;
+        char *p = b->is_full ? NULL : realloc(b->p, cap);
         if (!p) {
             b->failed = true;
             return NULL;

@@ -380,6 +380,9 @@ void http_answer(const struct http_route *route, const struct http_request *req,
         http_error(resp, call->code, "%s", call->err.text);
         return;
     }
+    /* Objects that share a job each repeat it in the text. Lists of summaries do not. */
+    enum { ANSWER_MAX_MIB = 256 };
+    resp->body.max_mib = route->flags & ROUTE_SHARED && !route->more ? 0 : ANSWER_MAX_MIB;
     http_answer_head(call, resp);
     if (route->flags & ROUTE_NO_ANSWER)
         resp->status = 200;
@@ -402,6 +405,9 @@ void http_answer(const struct http_route *route, const struct http_request *req,
     if (route->flags & ROUTE_HEALTH &&
         field_is_empty(schema_field(call->method->reply, str_of("Healthy")), call->reply))
         resp->status = 429;
-    if (resp->body.failed)
+    resp->body.max_mib = 0;
+    if (resp->body.is_full)
+        http_error(resp, 400, "the answer is too large (the limit is %d MiB)", ANSWER_MAX_MIB);
+    else if (resp->body.failed)
         http_error(resp, 500, "out of memory");
 }

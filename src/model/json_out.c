@@ -264,7 +264,7 @@ static char *put_odd_member(struct out *o, char *p, const struct field *f, const
 
 static char *put_obj(struct out *o, char *p, const struct schema *s, const void *obj)
 {
-    if (!obj)
+    if (!obj || o->limit == o->lost)
         return PUT(p, "null");
     *p++ = '{';
     for (const struct field *f = s->fields, *end = f + s->n_fields; f < end; f++) {

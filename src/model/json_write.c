@@ -45,6 +45,8 @@ static void open_with(struct json_writer *w, char c)
 
 static void close_with(struct json_writer *w, char c)
 {
+    if (w->out->failed) /* Other functions have left out their part, so the depth may be wrong. */
+        return;
     assert(w->depth > 0 && !w->keyed);
     w->depth--;
     if (w->filled)
@@ -217,8 +219,11 @@ void jw_time(struct json_writer *w, nsec_t t)
 
 struct buf *jw_compact_begin(struct json_writer *w, struct buf *scratch)
 {
-    if (w->flags & JSONF_PRETTY)
+    if (w->flags & JSONF_PRETTY) {
+        scratch->max_mib = w->out->max_mib;
+        scratch->failed = w->out->failed;
         return scratch;
+    }
     separate(w);
     return w->out;
 }
@@ -236,7 +241,7 @@ static size_t token_len(const char *z)
 /* Of JSON without white space. */
 static void add_indented(struct json_writer *w, const char *z)
 {
-    for (size_t n; *z; z += n) {
+    for (size_t n; *z && !w->out->failed; z += n) {
         n = 1;
         if (*z == '{' || *z == '[') {
             open_with(w, *z);
@@ -258,6 +263,7 @@ void jw_compact_end(struct json_writer *w, struct buf *text)
         return;
     if (text->failed) {
         w->out->failed = true;
+        w->out->is_full |= text->is_full;
         separate(w);
     } else {
         add_indented(w, text->p);

@@ -333,7 +333,7 @@ static void add_struct(struct buf *b, const struct schema *s, const void *obj,
                        const struct options *how)
 {
     size_t n = 0;
-    if (!obj) {
+    if (!obj || b->failed) {
         msgpack_nil(b);
         return;
     }

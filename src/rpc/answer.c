@@ -54,7 +54,7 @@ static void leave(struct answer *a)
 
 static void send_answer(struct answer *a, const struct rpc_call *call, const char *error)
 {
-    cleanup_buf struct buf b = {0};
+    cleanup_buf struct buf b = {.max_mib = RPC_MESSAGE_MAX >> 20};
     char text[ERR_TEXT_MAX + 32] = "";
     if (call && call->code)
         rpc_error_text(call, text, sizeof(text));
@@ -64,6 +64,14 @@ static void send_answer(struct answer *a, const struct rpc_call *call, const cha
         msgpack_map(&b, 0);
     else
         rpc_reply_out(call, &b);
+    if (b.is_full) {
+        struct rpc_call refused = {.code = 400};
+        err_set(&refused.err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %d MiB)", b.max_mib);
+        buf_reset(&b);
+        rpc_error_text(&refused, text, sizeof(text));
+        model_msgpack(&rpc_answer_head_schema, &h, &b);
+        msgpack_map(&b, 0);
+    }
     if (b.failed)
         a->s = net_reset(a->s);
     else

@@ -158,6 +158,8 @@ struct rpc_stream {
     void *producer;
 };
 
+#define RPC_ANSWER_TOO_LARGE "the answer is too large" /* in the error of such a call */
+
 struct rpc_table;
 
 /* The table and its way onto the loop's thread. */

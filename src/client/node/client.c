@@ -472,6 +472,7 @@ struct client *client_free(struct client *c)
         env_timer_free(timers[i]);
     client_gone_keep(c, NULL);
     map_free(&c->gone);
+    vec_free(&c->pull.ids);
     allocs_free(&c->allocs);
     if (c->env.config.wire)
         rpc_table_route(c->rpc, NULL);

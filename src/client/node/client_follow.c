@@ -152,48 +152,78 @@ static void go_on(struct client *c, uint64_t index)
     client_let_go(c);
 }
 
-static void on_allocs(struct client *c, struct rpc_call *call, void *user)
+static void pull_batch(struct client *c);
+
+static void on_allocs(struct client *c, struct rpc_call *call, void *user unused_arg)
 {
     const struct full_allocs_reply *reply = call->reply;
-    bool all = true;
+    const size_t asked = ((const struct alloc_ids_args *)call->args)->alloc_ids.n;
     c->polling = NULL;
+    /* Each allocation comes with its whole job. */
+    if (call->code && asked > 1 && strstr(call->err.text, RPC_ANSWER_TOO_LARGE)) {
+        c->pull.batch = asked / 2;
+        pull_batch(c);
+        return;
+    }
     if (call->code) {
         call_failed(c, call, "cannot read allocations");
         return;
     }
-    if (!listing_has_come(reply, rpc_common_of(call)->min_query_index)) {
+    if (!listing_has_come(reply, c->pull.min_index)) {
         poll_in(c, client_retry_ms(c));
         return;
     }
-    c->asks_at_once = false;
     OBJS_FOR (struct allocation, alloc, reply->allocs)
         if (alloc->job && !c->env.stopping)
-            all &= take(c, alloc);
-    go_on(c, (uint64_t)(uintptr_t)user);
+            c->pull.all_taken &= take(c, alloc);
+    c->pull.ids.n -= asked;
+    if (c->pull.ids.n > 0) {
+        memmove(c->pull.ids.items, c->pull.ids.items + asked, c->pull.ids.n * sizeof(struct uuid));
+        pull_batch(c);
+        return;
+    }
+    c->asks_at_once = false;
+    go_on(c, c->pull.list_index);
     client_watch_silence(c);
     client_gc(c);
-    if (all)
+    if (c->pull.all_taken)
         send_poll(c);
     else
         poll_in(c, LOOK_AGAIN_MS);
 }
 
-static void pull(struct client *c, const struct listing *l, uint64_t index)
+static void pull_batch(struct client *c)
 {
-    struct rpc_call *call = client_call_new(c, "Alloc.GetAllocs");
+    struct rpc_call *call = c->env.stopping ? NULL : client_call_new(c, "Alloc.GetAllocs");
     struct alloc_ids_args *args = call ? call->args : NULL;
-    for (size_t i = 0; args && i < l->fetch.n; i++)
-        if (uuids_add(call->arena, &args->alloc_ids, &l->fetch.items[i]) < 0)
+    for (size_t i = 0; args && i < MIN(c->pull.batch, c->pull.ids.n); i++)
+        if (uuids_add(call->arena, &args->alloc_ids, &c->pull.ids.items[i]) < 0)
             args = NULL;
     if (!args) {
         rpc_call_free(call);
         poll_in(c, client_retry_ms(c));
         return;
     }
-    args->c.allow_stale = !l->other_state && !c->refused;
-    args->c.min_query_index = l->min_index;
+    args->c.allow_stale = c->pull.allow_stale;
+    args->c.min_query_index = c->pull.min_index;
     c->polling = call;
-    client_call_send(c, call, on_allocs, (void *)(uintptr_t)index);
+    client_call_send(c, call, on_allocs, NULL);
+}
+
+static void pull(struct client *c, const struct listing *l, uint64_t index)
+{
+    c->pull.ids.n = 0;
+    for (size_t i = 0; i < l->fetch.n; i++)
+        if (vec_push(&c->pull.ids, l->fetch.items[i]) < 0) {
+            poll_in(c, client_retry_ms(c));
+            return;
+        }
+    c->pull.batch = l->fetch.n;
+    c->pull.min_index = l->min_index;
+    c->pull.list_index = index;
+    c->pull.allow_stale = !l->other_state && !c->refused;
+    c->pull.all_taken = true;
+    pull_batch(c);
 }
 
 /* ---- the list ---- */

@@ -3,6 +3,7 @@
  * and what becomes of all its allocations. */
 #pragma once
 #include "base/pace.h"
+#include "base/vec.h"
 #include "client/check/checks.h"
 #include "drivers/cores.h"
 #include "client/node/client_gc.h"
@@ -83,14 +84,20 @@ struct client {
     unsigned failures;        /* calls to the servers since one went well */
     struct rpc_call *polling; /* client_follow.c: the question under way, or NULL */
     uint64_t allocs_index;    /* of the last list it went by */
-    bool asks_at_once;        /* the next one is not waited for */
-    bool doubts;              /* ... and is one that the leader vouches for */
-    bool refused;             /* a server has, with this identity: the leader is asked */
-    nsec_t orphans_until;     /* the servers have begun anew; 0: they have not */
-    nsec_t last_heartbeat;    /* 0: none yet */
-    nsec_t heartbeat_ttl;     /* as the servers said last; 0: they have not taken this agent yet */
-    nsec_t heard;             /* the servers, or when this agent began to try */
-    char trouble[256];        /* with the heartbeats; "": none */
+    struct {
+        VEC(struct uuid) ids; /* The allocations that are still to be fetched. */
+        size_t batch;         /* How many of them the next request asks for. */
+        uint64_t min_index, list_index;
+        bool allow_stale, all_taken;
+    } pull;
+    bool asks_at_once;     /* the next one is not waited for */
+    bool doubts;           /* ... and is one that the leader vouches for */
+    bool refused;          /* a server has, with this identity: the leader is asked */
+    nsec_t orphans_until;  /* the servers have begun anew; 0: they have not */
+    nsec_t last_heartbeat; /* 0: none yet */
+    nsec_t heartbeat_ttl;  /* as the servers said last; 0: they have not taken this agent yet */
+    nsec_t heard;          /* the servers, or when this agent began to try */
+    char trouble[256];     /* with the heartbeats; "": none */
     bool leaving;
     nsec_t leave_until;
     uint64_t leave_index;

@@ -356,6 +356,40 @@ static void only_the_first_unknown_fields_are_explained(void **state)
     assert_string_equal(unknown.items[10], "Job.Priorityk");
 }
 
+/* Returns whether a list with one extended object fits into the last `room` bytes of a buffer. */
+static bool fits(struct buf *b, size_t room, const void *group, unsigned flags)
+{
+    buf_reset(b);
+    b->n = ((size_t)b->max_mib << 20) - 1 - room;
+    struct json_writer w = json_writer(b, flags);
+    jw_arr_begin(&w);
+    jw_obj(&w, &task_group_schema, group);
+    jw_obj_reopen(&w);
+    jw_key(&w, "More");
+    jw_obj_begin(&w);
+    jw_obj_end(&w);
+    jw_obj_end(&w);
+    jw_arr_end(&w);
+    assert_int_equal(b->failed, b->is_full);
+    return !b->failed;
+}
+
+static void a_buffer_may_reach_its_limit_at_any_byte(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf b = {.max_mib = 1};
+    struct task_group *group = model_new(&task_group_schema, a);
+    objs_add(a, &group->tasks, model_new(&task_schema, a));
+    assert_non_null(buf_reserve(&b, (1 << 20) - 1));
+    for (unsigned pretty = 0; pretty <= JSONF_PRETTY; pretty += JSONF_PRETTY) {
+        size_t room = 0;
+        while (!fits(&b, room, group, pretty))
+            room++;
+        assert_in_range(room, 500, 50000);
+        assert_int_equal(b.p[b.n - 1], ']');
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,6 +398,7 @@ int main(void)
         cmocka_unit_test(every_field_survives_json),
         cmocka_unit_test(the_quick_way_prints_what_the_general_one_prints),
         cmocka_unit_test(an_object_goes_nowhere_once_memory_is_short),
+        cmocka_unit_test(a_buffer_may_reach_its_limit_at_any_byte),
         cmocka_unit_test(numbers_and_dates_are_those_of_the_c_library),
         cmocka_unit_test(objects_print_as_gos_encoder_prints_them),
         cmocka_unit_test(maps_that_nomad_never_leaves_out_are_empty_objects),
