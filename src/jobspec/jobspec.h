@@ -38,6 +38,9 @@ int job_print_hcl(const struct job *j, struct buf *out);
  * is checked when it is read. A stored job is exempt, so that it can still be scaled and stopped.
  * Accepts NULL. -EINVAL with a text that names the limit. */
 int job_check_limits(const struct job *j, struct err *err);
+/* Checks what the allocations of a canonical job will cost the servers and the nodes. -EINVAL with
+ * a text that names the limit. */
+int job_check_cost(const struct job *j, struct err *err);
 
 /* Fills in every default that depends on other fields: names, restart and reschedule policies by
  * job type, inherited update/migrate/restart blocks, artifact destinations. Idempotent. -ENOMEM. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
+#include "model/msgpack.h"
 
 enum {
     BLOCKS_PER_LIST_MAX = 10000,
@@ -208,6 +209,38 @@ static int check_inherited(const struct job *j, struct err *err)
                    "the job's datacenters, constraints, affinities and spreads are too large for "
                    "%zu groups, because they count once for each (the limit is %d MiB)",
                    j->task_groups.n, INHERITED_BYTES_MAX >> 20);
+}
+
+static uint64_t networks_size(const struct objs *networks)
+{
+    enum { BYTES_PER_ITEM = 64 };
+    struct size z = {0};
+    OBJS_FOR (const struct network_resource, w, *networks)
+        (void)add_object(&z, &network_resource_schema, w);
+    return z.text_bytes + (networks->n + z.blocks + z.values) * BYTES_PER_ITEM;
+}
+
+int job_check_cost(const struct job *j, struct err *err)
+{
+    enum { JOB_MIB = 48, NETWORKS_MIB = 64, SYSTEM_COUNT = 64 };
+    cleanup_buf struct buf encoded = {.max_mib = JOB_MIB};
+    double bytes = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        uint64_t each = networks_size(&g->networks);
+        OBJS_FOR (const struct task, t, g->tasks)
+            each += t->resources ? networks_size(&t->resources->networks) : 0;
+        bytes += (double)each * (double)(job_runs_everywhere(j) ? SYSTEM_COUNT : g->count);
+    }
+    if (bytes > NETWORKS_MIB << 20)
+        return err_set(err, -EINVAL,
+                       "the network blocks are too large for the groups' counts, because each "
+                       "allocation has a copy (the limit is %d MiB)",
+                       NETWORKS_MIB);
+    model_msgpack(&job_schema, j, &encoded);
+    return encoded.is_full
+               ? err_set(err, -EINVAL,
+                         "the job is too large to be sent to a node (the limit is %d MiB)", JOB_MIB)
+               : 0;
 }
 
 int job_check_limits(const struct job *j, struct err *err)

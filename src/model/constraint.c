@@ -135,7 +135,7 @@ int constraint_compile(struct arena *a, const char *ltarget, const char *operand
 
 struct budget constraint_budget(size_t n_nodes)
 {
-    const struct budget_limits limits = {"checking the constraints and affinities",
+    const struct budget_limits limits = {"checking the constraints, affinities and ports",
                                          .steps = 20000000 + 50000 * (uint64_t)n_nodes};
     return budget_make(limits, NULL);
 }

@@ -6,6 +6,7 @@
 
 #define MIN_DYNAMIC_PORT 20000
 #define MAX_DYNAMIC_PORT 32000
+#define PROBES_PER_CHARGE 16
 
 static struct allocated_task *task_resources(struct arena *a, const struct task *t)
 {
@@ -112,54 +113,56 @@ uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocatio
     return run_has_cores(r, slot, previous) ? 0 : OUT_CORES;
 }
 
-static bool taken_here(const struct allocated_shared *s, int64_t port)
+/* The ports that the allocation has so far, on whichever address. */
+struct port_set {
+    uint8_t bits[65536 / 8];
+};
+
+static bool port_set_has(const struct port_set *s, int64_t port)
 {
-    OBJS_FOR (const struct port_mapping, m, s->ports)
-        if (m->value == port)
-            return true;
-    return false;
+    return s->bits[(uint16_t)port / 8] >> (uint16_t)port % 8 & 1;
 }
 
-static bool is_static(const struct run *r, int64_t port)
+static void port_set_add(struct port_set *s, int64_t port)
 {
-    for (size_t i = 0; i < r->n_statics; i++)
-        if (r->statics[i].port->value == port)
-            return true;
-    return false;
+    s->bits[(uint16_t)port / 8] |= (uint8_t)(1 << (uint16_t)port % 8);
 }
 
 /* A free port of the node's range; the search starts at a place given by the allocation's id, so
  * a port just given up is not the next one handed out. One that is free on all addresses comes
  * first: many programs listen on all. -EADDRINUSE. */
 static int64_t dynamic_port(const struct run *r, uint32_t slot, const struct uuid *id,
-                            const char *address, const struct allocated_shared *s)
+                            const char *address, size_t position, const struct port_set *own)
 {
     const struct node_resources *nr = r->l->nodes[slot]->resources;
     int64_t lo = nr && nr->min_dynamic_port > 0 ? nr->min_dynamic_port : MIN_DYNAMIC_PORT;
     int64_t hi = nr && nr->max_dynamic_port > 0 ? nr->max_dynamic_port : MAX_DYNAMIC_PORT;
     if (lo > hi || hi > 65535)
         return -EADDRINUSE;
-    uint64_t n = (uint64_t)(hi - lo + 1), at = hash_bytes(id, sizeof(*id), s->ports.n) % n;
+    uint64_t n = (uint64_t)(hi - lo + 1), at = hash_bytes(id, sizeof(*id), position) % n;
     for (uint64_t i = 0; i < 2 * n; i++, at = at + 1 == n ? 0 : at + 1) {
         int64_t port = lo + (int64_t)at;
-        if (!host_ports_has(r->l->ports[slot], i < n ? NULL : address, port) &&
-            !taken_here(s, port) && !is_static(r, port))
+        if (i % PROBES_PER_CHARGE == 0 && !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4))
+            break;
+        if (!port_set_has(own, port) &&
+            !host_ports_has(r->l->ports[slot], i < n ? NULL : address, port))
             return port;
     }
     return -EADDRINUSE;
 }
 
 static int add_mapping(struct run *r, uint32_t slot, struct allocated_shared *s, struct port *p,
-                       const struct uuid *id)
+                       const struct uuid *id, struct port_set *own)
 {
     struct port_mapping *m = arena_new_of(r->a, struct port_mapping);
     const char *address = address_of(r->l->nodes[slot], p->host_network);
     if (!m)
         return -ENOMEM;
     if (id) {
-        p->value = dynamic_port(r, slot, id, address, s);
+        p->value = dynamic_port(r, slot, id, address, s->ports.n, own);
         if (p->value < 0)
             return (int)p->value;
+        port_set_add(own, p->value);
     }
     if (p->to == -1)
         p->to = p->value;
@@ -171,7 +174,8 @@ static int add_mapping(struct run *r, uint32_t slot, struct allocated_shared *s,
 }
 
 static int offer_network(struct run *r, uint32_t slot, const struct uuid *id,
-                         const struct network_resource *ask, struct allocated_shared *s)
+                         const struct network_resource *ask, struct allocated_shared *s,
+                         struct port_set *own)
 {
     struct network_resource *w = model_copy(&network_resource_schema, r->a, ask);
     if (!w || objs_add(r->a, &s->networks, w) < 0)
@@ -180,10 +184,10 @@ static int offer_network(struct run *r, uint32_t slot, const struct uuid *id,
     int e = 0;
     OBJS_FOR (struct port, p, w->reserved_ports)
         if (e == 0)
-            e = add_mapping(r, slot, s, p, NULL);
+            e = add_mapping(r, slot, s, p, NULL, own);
     OBJS_FOR (struct port, p, w->dynamic_ports)
         if (e == 0)
-            e = add_mapping(r, slot, s, p, id);
+            e = add_mapping(r, slot, s, p, id, own);
     return e;
 }
 
@@ -202,14 +206,14 @@ static struct allocated_resources *copy_plain(struct run *r, uint32_t slot)
 
 /* Networks of single tasks, as before Nomad 0.12. `all` has every port of the allocation. */
 static int offer_tasks(struct run *r, uint32_t slot, const struct uuid *id,
-                       struct allocated_resources *x)
+                       struct allocated_resources *x, struct port_set *own)
 {
     struct allocated_shared all = *x->shared;
     int e = 0;
     OBJS_FOR (const struct task, t, r->group->tasks)
         for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++) {
             struct allocated_task *to = omap_get(&x->tasks, t->name);
-            e = offer_network(r, slot, id, t->resources->networks.items[i], &all);
+            e = offer_network(r, slot, id, t->resources->networks.items[i], &all, own);
             if (e == 0)
                 e = objs_add(r->a, &to->networks, all.networks.items[all.networks.n - 1]);
         }
@@ -230,12 +234,15 @@ int run_offer(struct run *r, uint32_t slot, const struct uuid *alloc_id,
     struct allocated_resources *x = copy_plain(r, slot);
     if (!x)
         return -ENOMEM;
+    struct port_set own = {{0}};
+    for (size_t i = 0; i < r->n_statics; i++)
+        port_set_add(&own, r->statics[i].port->value);
     OBJS_FOR (const struct network_resource, w, r->group->networks) {
-        int e = offer_network(r, slot, alloc_id, w, x->shared);
+        int e = offer_network(r, slot, alloc_id, w, x->shared, &own);
         if (e < 0)
             return e;
     }
-    int e = offer_tasks(r, slot, alloc_id, x);
+    int e = offer_tasks(r, slot, alloc_id, x, &own);
     if (e == 0)
         *ret = x;
     return e;

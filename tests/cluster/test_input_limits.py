@@ -112,6 +112,25 @@ def test_a_diff_has_a_limited_size(agent):
     assert_refused(answer, "the diff takes too much memory")
 
 
+def test_a_network_block_counts_once_for_each_allocation(agent):
+    job = small_job()
+    job["TaskGroups"][0]["Networks"] = [{"DNS": {"Searches": ["x" * 100] * 10000}}]
+    for count, status in ((10, 200), (100, 400)):
+        job["TaskGroups"][0]["Count"] = count
+        answer = agent.http("PUT", "/v1/job/small/plan", {"Job": job})
+        assert answer[0] == status
+    assert_refused(answer, "each allocation has a copy")
+
+
+def test_dynamic_ports_are_found_among_many_static_ones(agent):
+    static = [{"Label": f"s{i}", "Value": 20000 + i} for i in range(10000)]
+    dynamic = [{"Label": f"d{i}"} for i in range(1500)]
+    job = small_job() | {"Datacenters": ["*"]}
+    network = {"ReservedPorts": static, "DynamicPorts": dynamic}
+    job["TaskGroups"][0] |= {"Count": 1, "Networks": [network]}
+    assert not agent.put("/v1/job/small/plan", {"Job": job})["FailedTGAllocs"]
+
+
 def test_texts_that_the_servers_keep_are_limited(agent):
     agent.put("/v1/jobs", {"Job": small_job()})
     answer = agent.http("PUT", f"/v1/job/small/versions/{'x' * 513}/tag", {"Version": 0})

@@ -158,6 +158,27 @@ int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct j
     return text ? strs_add(a, errors, text) : -ENOMEM;
 }
 
+int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const struct job *j,
+                               struct strs *errors)
+{
+    const struct quota *q = state_quota_of(snap, j->ns);
+    const struct quota_resources *limits = q ? quota_limits(q, j->region) : NULL;
+    const int64_t limit = limits ? limits->limit.of[QUOTA_MEMORY_MAX] : 0;
+    if (limit == 0 || limit == INT_UNSET)
+        return 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks) {
+            if (!t->resources || t->resources->memory_max_mb != -1)
+                continue;
+            const char *text = arena_printf(a,
+                                            "task \"%s\" has no memory limit (memory_max = -1), "
+                                            "but quota \"%s\" limits memory_max",
+                                            nonull(t->name), q->name);
+            return text ? strs_add(a, errors, text) : -ENOMEM;
+        }
+    return 0;
+}
+
 int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err)
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);

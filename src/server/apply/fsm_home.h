@@ -15,5 +15,10 @@ int fsm_check_implied_networks(const struct snap *snap, struct arena *a, const s
 int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
                         struct strs *errors);
 
+/* Adds an error if a task has memory_max = -1 although the namespace's quota limits memory_max.
+ * Returns 0 or -ENOMEM. */
+int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const struct job *j,
+                               struct strs *errors);
+
 /* Returns whether jobs of the namespace can name a pool that includes the node. */
 bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node *n);

@@ -64,6 +64,15 @@ static int choose_pool(struct server *s, struct arena *a, struct job *j)
     return (j->node_pool = arena_strdup(a, fsm_preset_pool(snap, j->ns))) ? 0 : -ENOMEM;
 }
 
+static int check_cost(struct arena *a, const struct job *j, struct strs *errors)
+{
+    struct err err;
+    if (job_check_cost(j, &err) == 0)
+        return 0;
+    const char *text = arena_strdup(a, err.text);
+    return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
 int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
                      struct strs *ret_errors, struct strs *ret_warnings)
 {
@@ -84,7 +93,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         return -ENOMEM;
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (fsm_check_implied_networks(snap, a, j, ret_errors) < 0 ||
-        fsm_check_all_pools(snap, a, j, ret_errors) < 0)
+        fsm_check_all_pools(snap, a, j, ret_errors) < 0 ||
+        fsm_check_unlimited_memory(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
         if (strs_add(a, ret_errors, missing.items[i]) < 0)
