@@ -37,6 +37,7 @@ struct work {
     void (*done)(struct rpc_call *call, const struct volume *v);
     size_t snapshot;     /* of STEP_FILL: how many are there */
     struct uuid copy_on; /* of STEP_LEAVE; zero: nowhere */
+    int64_t growth;      /* The bytes that the node may add before the quota counts them. */
     enum step step;
     bool noted;
     int code; /* the first thing that went wrong */
@@ -378,6 +379,33 @@ static struct work *new_work(struct server *s, const struct volume *v, const str
     return NULL;
 }
 
+static int64_t growth_of(const struct snap *snap, const struct volume *v)
+{
+    const struct volume *old = state_get_volume(snap, &v->id);
+    if (!old || (v->capacity_min <= old->capacity_min && v->capacity_max <= old->capacity_max))
+        return 0;
+    return MAX(MAX(v->capacity_min, v->capacity_max) - volume_quota_bytes(old), 0);
+}
+
+/* A change is stored, and checked, only after the node has made it, and a volume cannot shrink. */
+static bool quota_allows_growth(struct server *s, struct rpc_call *call, const struct snap *snap,
+                                const struct volume *v, int64_t growth)
+{
+    const struct quota *q = growth ? state_quota_of(snap, v->ns) : NULL;
+    const int64_t limit = q ? quota_volumes_max(q, s->o.region) : INT64_MAX;
+    if (limit == INT64_MAX)
+        return true;
+    int64_t needed = state_quota_sum(snap, q->name).volumes + growth;
+    list_for_each (it, &s->volume_works) {
+        const struct work *other = list_item(it, struct work, link);
+        needed += other->growth && state_quota_of(snap, other->v->ns) == q ? other->growth : 0;
+    }
+    if (needed > limit)
+        rpc_fail(call, 400, "quota \"%s\": host volumes exhausted (%lld MB needed > %lld MB limit)",
+                 q->name, (long long)(needed >> 20), (long long)(limit >> 20));
+    return needed <= limit;
+}
+
 void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
                  const struct volume_order *o,
                  void (*done)(struct rpc_call *call, const struct volume *v))
@@ -387,12 +415,16 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
                                       [VOLUME_REMOVE] = STEP_DOOM,
                                       [VOLUME_ROLLBACK] = STEP_DOOM};
     struct work *w = NULL;
+    struct snap *snap = state_pin(s->state);
+    const int64_t growth = o->job == VOLUME_CHANGE ? growth_of(snap, v) : 0;
     if (is_worked_on(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
-    else if (!(w = new_work(s, v, o)))
+    else if (quota_allows_growth(s, call, snap, v, growth) && !(w = new_work(s, v, o)))
         rpc_fail(call, 503, "out of memory");
+    state_unpin(snap);
     if (!w)
         return;
+    w->growth = growth;
     w->call = call;
     w->done = done;
     w->step = first[o->job];

@@ -159,6 +159,50 @@ def test_a_namespace_does_not_reach_a_denied_pool_by_all_or_by_a_volume(c):
     assert "plugin cannot be updated" in changed[2]
 
 
+def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
+    limit = {"MemoryMaxMB": 200, "Storage": {"HostVolumesMB": 100}}
+    limits = [{"Region": c.leader.get("/v1/regions")[0], "RegionLimit": limit}]
+    c.leader.put("/v1/quota/q", {"Name": "q", "Limits": limits})
+    c.leader.put("/v1/namespace/q", {"Name": "q", "Quota": "q"})
+    sent = c.parse(job("unlimited")) | {"Namespace": "q"}
+    sent["TaskGroups"][0]["Tasks"][0]["Resources"]["MemoryMaxMB"] = -1
+    assert "limits memory_max" in c.leader.http("PUT", "/v1/jobs", {"Job": sent})[2]
+
+    def create(volume, size):
+        body = {"Volume": volume | {"RequestedCapacityMaxBytes": size}}
+        return c.leader.http("PUT", "/v1/volume/host/create", body)
+
+    volume = {"Name": "small", "Namespace": "q", "PluginID": "mkdir"}
+    made = create(volume, 50 << 20)[2]["Volume"]
+    assert "the limit is 8 PiB" in create(volume | {"Name": "huge"}, 2**63 - 1)[2]
+    c.client.host.run("rmdir", made["HostPath"])  # The plugin would make it again.
+    assert "exhausted" in create(made, 500 << 20)[2]
+    c.client.host.run("test", "!", "-e", made["HostPath"])
+
+
+def test_a_node_fetches_allocations_whose_jobs_exceed_one_answer(c):
+    """Each allocation comes with its job of 3.9 MB."""
+    sent = c.parse(job("heavy")) | {"Namespace": "a", "Meta": {"ballast": "x" * 3900000}}
+    group = sent["TaskGroups"][0]
+    group["Count"], group["Tasks"][0]["Resources"] = 70, {"CPU": 1, "MemoryMB": 10}
+    group["EphemeralDisk"] = {"SizeMB": 10}
+    group["Tasks"][0]["LogConfig"] = {"MaxFiles": 1, "MaxFileSizeMB": 1}
+    group["Tasks"][0]["User"] = "there-is-none"
+    group["RestartPolicy"] = {"Attempts": 0, "Mode": "fail"}
+    group["Tasks"][0]["RestartPolicy"] = None
+    group["ReschedulePolicy"] = {"Attempts": 0, "Unlimited": False}
+    c.leader.put("/v1/jobs", {"Job": sent})
+
+    def all_failed():
+        allocs = c.leader.get("/v1/job/heavy/allocations?namespace=a")
+        return [a["ClientStatus"] for a in allocs] == ["failed"] * 70
+
+    wait_until(all_failed, what="the node's reports")
+    status, _, text = c.leader.http("GET", f"/v1/node/{c.alloc['NodeID']}/allocations")
+    c.leader.http("DELETE", "/v1/job/heavy?namespace=a&purge=true")
+    assert status == 400 and "the limit is 256 MiB" in text
+
+
 def test_a_job_is_registered_where_it_was_checked(c):
     sent = {"ID": "web", "Name": "web", "Namespace": "", "Type": "batch", "Datacenters": ["none"]}
     task = {"Name": "t", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}
@@ -346,7 +390,7 @@ def test_a_request_with_many_parameters_is_answered(c):
 
 
 def test_a_node_drains_itself_at_shutdown(c):
-    """This is the last test of the file, because the client is gone afterwards."""
+    """The tests from here on are the last ones, because the job "web" does not run afterwards."""
     c.client.stop()
     drains = 'client {\n drain_on_shutdown {\n deadline = "1s"\n force = true\n}'
     c.client.config = c.client.config.replace("client {", drains, 1) + "leave_on_interrupt = true\n"
@@ -355,3 +399,18 @@ def test_a_node_drains_itself_at_shutdown(c):
     wait_until(lambda: c.leader.get(stats), what="the node")
     c.client.host.run("systemctl", "stop", "--no-block", c.client.unit)
     wait_until(lambda: c.leader.get(f"/v1/node/{c.alloc['NodeID']}")["LastDrain"], 30, "the drain")
+
+
+def test_a_node_does_not_replace_the_operators_drain(c):
+    node = c.alloc["NodeID"]
+    c.client.stop()
+    c.client.start().wait_client()
+    c.leader.run_job(job("lasting", kind="batch"))  # It keeps the drain from completing.
+    c.leader.wait_allocs("lasting")
+    hour = 3600 * 10**9
+    c.leader.put(f"/v1/node/{node}/drain", {"DrainSpec": {"Deadline": hour}})
+    secret = c.client.host.read(f"{c.client.data_dir}/client/secret-id").strip()
+    error, _ = c.call("Node.UpdateDrain", secret, NodeID=node, DrainStrategy={"Deadline": 9 * hour})
+    assert not error
+    assert c.leader.get(f"/v1/node/{node}")["DrainStrategy"]["Deadline"] == hour
+    c.leader.put(f"/v1/node/{node}/drain", {"DrainSpec": {"Deadline": -1}})

@@ -63,6 +63,9 @@ static int check_spec(const struct volume *v, struct err *err)
         return err_set(err, -EINVAL, "volume validation failed: more than 100 constraints");
     if (v->capacity_min < 0 || v->capacity_max < 0 || v->capacity < 0)
         return err_set(err, -EINVAL, "volume validation failed: a capacity is below 0");
+    if (MAX(MAX(v->capacity_min, v->capacity_max), v->capacity) > INT64_C(8) << 50)
+        return err_set(err, -EINVAL,
+                       "volume validation failed: a capacity is too large (the limit is 8 PiB)");
     if (v->capacity_max < v->capacity_min)
         return err_set(err, -EINVAL,
                        "volume validation failed: capacity_max (%lld) must be larger than "

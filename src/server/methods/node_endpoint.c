@@ -399,6 +399,16 @@ static void handle_drain(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     struct node_drain_args *args = call->args;
+    struct snap *snap = state_pin(s->state);
+    const struct node *caller = state_get_node(snap, &call->node_id);
+    const bool keeps_drain = caller && caller->drain;
+    if (keeps_drain && rpc_reply(call))
+        rpc_meta_of(call)->index = snap_index(snap);
+    state_unpin(snap);
+    if (keeps_drain) { /* The node does not replace the drain that it already has. */
+        rpc_finish(call);
+        return;
+    }
     struct command *c = server_command(s, call, CMD_NODE_DRAIN);
     if (!c)
         return;
