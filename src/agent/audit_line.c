@@ -60,8 +60,9 @@ static void put(struct json_writer *w, const char *key, const char *text)
 {
     if (isempty(text))
         return;
+    enum { TEXT_MAX = 4096 }; /* Callers without a token choose some of these texts. */
     jw_key(w, key);
-    jw_str(w, text);
+    jw_strn(w, str_n(text, MIN(strlen(text), (size_t)TEXT_MAX)));
 }
 
 static void write_auth(struct json_writer *w, const struct http_event *e,

@@ -188,6 +188,11 @@ def test_the_audit_log_says_who_did_what(agent):
     assert agent.host.run("stat", "-c", "%a", "/var/log/nomad-audit/audit.log").stdout == "600\n"
 
 
+def test_the_audit_log_cuts_long_texts(agent):
+    rpc.call(agent.host, "System.GarbageCollect", {"Namespace": "x" * 100000})
+    assert payloads(agent, operation="RPC")[-1]["request"]["namespace"]["id"] == "x" * 4096
+
+
 def test_a_caller_cannot_claim_that_its_call_was_logged(agent):
     before = len(payloads(agent, operation="RPC"))
     assert rpc.call(agent.host, "System.GarbageCollect", {}, head={"Noted": True})[0] == ""
