@@ -55,7 +55,8 @@ static const char *opened(void)
     ssize_t n = fd < 0 ? -1 : read(fd, url, sizeof(url) - 1);
     assert_true(n > 0);
     /* Otherwise the next call could meet this writer instead of its own. */
-    assert_int_equal(read(fd, url + n, 1), 0);
+    char rest;
+    assert_int_equal(read(fd, &rest, 1), 0);
     close(fd);
     url[MAX(n, 0)] = '\0';
     const char *port = strrchr(url, ':');
