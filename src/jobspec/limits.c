@@ -220,6 +220,83 @@ static uint64_t networks_size(const struct objs *networks)
     return z.text_bytes + (networks->n + z.blocks + z.values) * BYTES_PER_ITEM;
 }
 
+/* A node's work for an allocation is counted in units of about a microsecond. */
+enum { SETUP_BYTES_PER_UNIT = 128, SETUP_PORT_UNITS = 12, SETUP_FILE_UNITS = 40 };
+
+static uint64_t variables_setup(const struct smap *m)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < m->n; i++)
+        bytes += strlen(m->items[i].key) + strlen(nonull(m->items[i].value));
+    return m->n + bytes / SETUP_BYTES_PER_UNIT;
+}
+
+static uint64_t ports_setup(const struct objs *networks)
+{
+    uint64_t ports = 0;
+    OBJS_FOR (const struct network_resource, w, *networks)
+        ports += w->reserved_ports.n + w->dynamic_ports.n;
+    return ports * SETUP_PORT_UNITS;
+}
+
+/* The file and each directory above it may have to be made. */
+static uint64_t file_setup(const char *path)
+{
+    uint64_t parts = 1;
+    for (const char *p = nonull(path); (p = strchr(p, '/')); p++)
+        parts++;
+    return parts * SETUP_FILE_UNITS;
+}
+
+/* `inherited` is the part of the task's environment that comes from its job and group. */
+static uint64_t task_setup(const struct task *t, uint64_t inherited)
+{
+    struct size config = {0};
+    const struct place at = {&task_schema, schema_field(&task_schema, str_of("Config"))};
+    (void)add_val(&config, at, t->config, 0);
+    uint64_t units = inherited + 2 * variables_setup(&t->meta) + variables_setup(&t->env) +
+                     config.values + config.text_bytes / SETUP_BYTES_PER_UNIT;
+    units *= 1 + t->secrets.n; /* Each provider's options are interpolated anew. */
+    OBJS_FOR (const struct identity, i, t->identities)
+        units += file_setup(i->filepath);
+    return units + (t->identity ? file_setup(t->identity->filepath) : 0) +
+           (t->dispatch_payload ? file_setup(t->dispatch_payload->file) : 0);
+}
+
+/* A key of `meta` gives two variables, and every task sees the ports of all tasks. */
+static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
+{
+    uint64_t units = 0,
+             inherited = of_job + 2 * variables_setup(&g->meta) + ports_setup(&g->networks);
+    OBJS_FOR (const struct task, t, g->tasks)
+        inherited += t->resources ? ports_setup(&t->resources->networks) : 0;
+    OBJS_FOR (const struct task, t, g->tasks)
+        units += task_setup(t, inherited);
+    return units;
+}
+
+static int check_setup(const struct job *j, struct err *err)
+{
+    enum { ALLOC_UNITS = 250000, JOB_UNITS = 4000000, COUNT_PER_NODE = 500 };
+    const uint64_t of_job = 2 * (variables_setup(&j->meta) +
+                                 (j->parameterized ? j->parameterized->meta_optional.n : 0));
+    uint64_t all = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        const uint64_t units = group_setup(g, of_job);
+        if (units > ALLOC_UNITS)
+            return err_set(err, -EINVAL,
+                           "the tasks of group \"%s\" have too many variables and files to set up: "
+                           "%llu units (the limit is %d)",
+                           nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
+        all += units * (uint64_t)MIN(MAX(g->count, 0), COUNT_PER_NODE);
+    }
+    return all <= JOB_UNITS ? 0
+                            : err_set(err, -EINVAL,
+                                      "the tasks have too many variables and files to set up for "
+                                      "their groups' counts: %llu units (the limit is %d)",
+                                      (unsigned long long)all, JOB_UNITS);
+}
+
 int job_check_cost(const struct job *j, struct err *err)
 {
     enum { JOB_MIB = 48, NETWORKS_MIB = 64, SYSTEM_COUNT = 64 };
@@ -236,6 +313,8 @@ int job_check_cost(const struct job *j, struct err *err)
                        "the network blocks are too large for the groups' counts, because each "
                        "allocation has a copy (the limit is %d MiB)",
                        NETWORKS_MIB);
+    if (check_setup(j, err) < 0)
+        return -EINVAL;
     model_msgpack(&job_schema, j, &encoded);
     return encoded.is_full
                ? err_set(err, -EINVAL,

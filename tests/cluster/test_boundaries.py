@@ -182,11 +182,12 @@ def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
 
 def test_a_node_fetches_allocations_whose_jobs_exceed_one_answer(c):
     """Each allocation comes with its job of 3.9 MB."""
-    sent = c.parse(job("heavy")) | {"Namespace": "a", "Meta": {"ballast": "x" * 3900000}}
+    sent = c.parse(job("heavy")) | {"Namespace": "a"}
     group = sent["TaskGroups"][0]
     group["Count"], group["Tasks"][0]["Resources"] = 70, {"CPU": 1, "MemoryMB": 10}
     group["EphemeralDisk"] = {"SizeMB": 10}
     group["Tasks"][0]["LogConfig"] = {"MaxFiles": 1, "MaxFileSizeMB": 1}
+    group["Tasks"][0]["Templates"] = [{"DestPath": "local/x", "EmbeddedTmpl": "x" * 3900000}]
     group["Tasks"][0]["User"] = "there-is-none"
     group["RestartPolicy"] = {"Attempts": 0, "Mode": "fail"}
     group["Tasks"][0]["RestartPolicy"] = None
