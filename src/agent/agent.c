@@ -154,11 +154,11 @@ static void on_host_goes(void *ctx)
         client_leave(a->client, let_host_go, a);
 }
 
-static void serve_task(void *ctx, int fd)
+static void serve_task(void *ctx, int fd, uint32_t task)
 {
     const struct agent *a = ctx;
     if (a->http)
-        http_server_take(a->http, fd);
+        http_server_take(a->http, fd, task);
     else
         close(fd);
 }

@@ -109,8 +109,9 @@ struct client_config {
     struct rpc_wire *wire;       /* the way to the servers; NULL: one is in this process */
     struct strs servers;         /* with a wire: those known at first, "host:port" */
     struct drain_strategy drain; /* before the agent leaves; all zero: none */
-    /* Takes over a connection of a task to the HTTP API, on the loop; NULL: tasks have none. */
-    void (*serve)(void *ctx, int fd);
+    /* Takes over a connection of a task to the HTTP API, on the loop; NULL: tasks have none.
+     * `task` is the same for all connections of one task. */
+    void (*serve)(void *ctx, int fd, uint32_t task);
     void *serve_ctx;
     nsec_t max_kill_timeout; /* 0: none */
     bool disable_remote_exec;

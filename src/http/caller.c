@@ -26,7 +26,11 @@ static const struct sockaddr *address_of(struct MHD_Connection *conn)
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
     const struct sockaddr *sa = info ? info->client_addr : NULL;
-    return sa && (sa->sa_family == AF_INET || sa->sa_family == AF_INET6) ? sa : NULL;
+    const struct sockaddr_in *four = (const void *)sa;
+    if (sa && sa->sa_family == AF_INET)
+        return four->sin_port ? sa
+                              : NULL; /* http_server_take() makes up addresses without a port. */
+    return sa && sa->sa_family == AF_INET6 ? sa : NULL;
 }
 
 int http_fd_of(struct MHD_Connection *conn)

@@ -302,14 +302,15 @@ static struct MHD_Daemon *start_daemon(struct http_server *s, int fd, unsigned t
         HEAD_MAX + HEAD_ROOM, MHD_OPTION_CONNECTION_LIMIT, NO_LIMIT, MHD_OPTION_END);
 }
 
-void http_server_take(struct http_server *s, int fd)
+void http_server_take(struct http_server *s, int fd, uint32_t task)
 {
-    const struct sockaddr sa = {.sa_family = AF_UNIX};
+    /* The library counts by IP address. Port 0 tells caller.c that this is no real address. */
+    const struct sockaddr_in sa = {.sin_family = AF_INET, .sin_addr.s_addr = task};
     if (!s->tasks && !s->stopping)
         __atomic_store_n(&s->tasks, start_daemon(s, -1, TASK_THREADS), __ATOMIC_RELEASE);
     if (!s->tasks)
         close(fd);
-    else if (MHD_add_connection(s->tasks, fd, &sa, sizeof(sa)) != MHD_YES)
+    else if (MHD_add_connection(s->tasks, fd, (const void *)&sa, sizeof(sa)) != MHD_YES)
         log_debug("http", "a task's connection was refused: %m");
 }
 

@@ -37,8 +37,8 @@ struct http_server;
 struct http_server *http_server_start(uv_loop_t *loop, const struct http_config *config,
                                       struct err *err);
 /* A connection that a task has made: each request has to show a token. On the loop's thread; owns
- * the descriptor. */
-void http_server_take(struct http_server *s, int fd);
+ * the descriptor. Connections with the same `task` count as those of one address. */
+void http_server_take(struct http_server *s, int fd, uint32_t task);
 uint16_t http_server_port(const struct http_server *s); /* of the first IP address */
 /* Headers of every answer from now on; copied. Any thread. -ENOMEM. */
 int http_server_set_headers(struct http_server *s, const struct smap *headers);

@@ -122,6 +122,55 @@ def test_a_network_block_counts_once_for_each_allocation(agent):
     assert_refused(answer, "each allocation has a copy")
 
 
+def test_the_setup_of_tasks_is_limited(agent):
+    def plan(count, tasks, variables, **task):
+        job = small_job(**task) | {"Meta": {f"k{i}": "v" for i in range(variables)}}
+        group = job["TaskGroups"][0]
+        group["Tasks"] = [group["Tasks"][0] | {"Name": f"t{i}"} for i in range(tasks)]
+        group["Count"] = count
+        return agent.http("PUT", "/v1/job/small/plan", {"Job": job})
+
+    assert plan(1, 2, 45000)[0] == plan(5000, 5, 500)[0] == plan(1, 1000, 50)[0] == 200
+    assert_refused(plan(1, 100, 45000), "the limit is 250000")
+    assert_refused(plan(100, 1, 45000), "the limit is 4000000")
+    deep = {"Name": "i", "File": True, "Filepath": "local/" + "d/" * 2000 + "token"}
+    assert_refused(plan(1, 4, 0, Identities=[deep]), "the limit is 250000")
+
+
+def run_to_end(agent, name, **task):
+    """Returns the events of a task that is not restarted."""
+    job = small_job(**task) | {"ID": name, "Type": "batch", "Datacenters": ["*"]}
+    policies = {"RestartPolicy": {"Attempts": 0}, "ReschedulePolicy": {"Attempts": 0}}
+    job["TaskGroups"][0] |= {"Count": 1} | policies
+    agent.put("/v1/jobs", {"Job": job})
+    (alloc,) = wait_until(
+        lambda: [a for a in agent.allocs(name) if a["ClientStatus"] in ("failed", "complete")],
+        what="the job's end",
+    )
+    return " ".join(event["DisplayMessage"] for event in alloc["TaskStates"]["t"]["Events"])
+
+
+DOUBLING = {"V00": "x" * 16} | {f"V{i + 1:02}": f"${{V{i:02}}}" * 2 for i in range(20)}
+LARGE = {"Env": {"V": "x" * 100000}}
+EXPANDING = {
+    "env": {"Env": DOUBLING},
+    "meta": {"Meta": {k: v.replace("${", "${NOMAD_META_") for k, v in DOUBLING.items()}},
+    "config": LARGE | {"Config": {"command": "/bin/true", "args": ["${V}"] * 100}},
+    "artifact": LARGE | {"Artifacts": [{"GetterSource": "http://127.0.0.1:9/" + "${V}" * 100}]},
+    "template": LARGE | {"Templates": [{"EmbeddedTmpl": "x", "DestPath": "${V}" * 100}]},
+}
+
+
+@pytest.mark.parametrize("place", EXPANDING)
+def test_references_insert_a_limited_amount_of_text(agent, place):
+    assert "insert too much text" in run_to_end(agent, place, **EXPANDING[place])
+
+
+def test_references_that_are_never_closed_take_linear_time(agent):
+    """A search for the end from each of them took longer than the watchdog allows."""
+    assert "could not be executed" in run_to_end(agent, "unclosed", Env={"V": "${" * 1900000 + "}"})
+
+
 def test_dynamic_ports_are_found_among_many_static_ones(agent):
     static = [{"Label": f"s{i}", "Value": 20000 + i} for i in range(10000)]
     dynamic = [{"Label": f"d{i}"} for i in range(1500)]

@@ -38,7 +38,6 @@ REDIRECT = """
 import http.server, os
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        os.rmdir("/secrets/x")
         os.symlink("../..", "/secrets/x")
         self.send_response(200)
         self.end_headers()
@@ -65,6 +64,31 @@ open("file", "w").close()
 for i in range(70000):
     os.link("file", str(i))
 raise SystemExit(1)
+"""
+SERVE_ZEROS = """
+import gzip, http.server, os
+os.chdir("/local")
+with gzip.open("zeros.gz", "wb") as file:
+    for megabyte in range(%d):
+        file.write(bytes(1 << 20))
+http.server.test(http.server.SimpleHTTPRequestHandler, port=%d, bind="127.0.0.1")
+"""
+# It opens connections to its API socket until the agent closes one.
+FILL_API = """
+import select, signal, socket
+held = [socket.socket(socket.AF_UNIX) for _ in range(110)]
+for connection in held:
+    connection.connect("/secrets/api.sock")
+select.select(held, [], [])
+open("/alloc/held", "w").close()
+signal.pause()
+"""
+ASK_API = """
+import socket
+connection = socket.socket(socket.AF_UNIX)
+connection.connect("/secrets/api.sock")
+connection.sendall(b"GET /v1/jobs HTTP/1.0\\r\\n\\r\\n")
+print(connection.recv(12).decode()[9:])
 """
 
 
@@ -137,6 +161,27 @@ def test_secrets_of_any_depth_count_against_the_memory_of_a_restarted_task(agent
     start(agent, "deep", python_task("t", DEEP_SECRETS, restart))
     assert "holds more than the task's 64 MB" in events_at_end(agent, "deep")
     purge(agent, "deep")
+
+
+@pytest.mark.parametrize("mb, files, port", [(100, "a", 7102), (40, "ab", 7103)])
+def test_artifacts_in_secrets_count_against_the_tasks_memory(agent, mb, files, port):
+    source = f"http://127.0.0.1:{port}/zeros.gz"
+    block = 'artifact {\n source = "%s"\n destination = "secrets/%s"\n}\n'
+    blocks = "".join(block % (source, name) for name in files)
+    server = python_task("u", SERVE_ZEROS % (mb, port), LIFE % ("prestart", "true"))
+    start(agent, f"zeros-{mb}", server, task("t", "exec", "true", blocks))
+    reason = "unpacks to more than 67108864" if mb > 64 else "more than the task's 64 MB"
+    assert reason in events_at_end(agent, f"zeros-{mb}")
+    purge(agent, f"zeros-{mb}")
+
+
+def test_each_task_has_its_own_connections_to_the_api(agent):
+    identity = "identity {\n env = true\n}"
+    wait_for_file(agent, start(agent, "fills", python_task("t", FILL_API, identity)), "held")
+    alloc = start(agent, "asks", python_task("t", ASK_API, identity))
+    events_at_end(agent, "asks")
+    wait_until(lambda: output(agent, alloc) == "401\n", what="the answer")
+    purge(agent, "fills")
 
 
 def test_a_task_that_locks_its_output_stops_no_other_log(agent):

@@ -238,6 +238,19 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
     return 0;
 }
 
+int alloc_dir_open_or_make(const struct alloc_dir *d, const char *rel, struct err *err)
+{
+    const int flags = O_RDONLY | O_DIRECTORY;
+    if (strlen(rel) >= PATH_MAX)
+        return err_set(err, -ENAMETOOLONG, "path \"%.100s...\" is too long (the limit is %d bytes)",
+                       rel, PATH_MAX - 1);
+    int fd = alloc_dir_open_confined(d, rel, flags, err);
+    if (fd != -ENOENT)
+        return fd;
+    int r = alloc_dir_make_path(d, rel, err);
+    return r < 0 ? r : alloc_dir_open_confined(d, rel, flags, err);
+}
+
 int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,
                    const char *name, struct err *err)
 {

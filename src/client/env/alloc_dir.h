@@ -49,6 +49,8 @@ int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flag
 int plain_file_open(int path_fd, struct stat *ret);
 /* Makes each missing directory of rel (0777), beneath. */
 int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *err);
+/* Opens a directory like alloc_dir_open_confined(), and makes it first if it is missing. */
+int alloc_dir_open_or_make(const struct alloc_dir *d, const char *rel, struct err *err);
 /* Moves <dir>/<name> from one allocation to another. What is no directory, or there already with
  * something in it, stays as it is. */
 int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,

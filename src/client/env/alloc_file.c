@@ -27,23 +27,12 @@ static int replace_file(int dir, const char *name, struct str bytes,
     return r;
 }
 
-static int open_own(const struct alloc_dir *d, const char *task, const char *rel, int flags,
-                    struct err *err)
+static int check_own(const char *task, const char *rel, struct err *err)
 {
     const struct str top = str_n(rel, strcspn(rel, "/"));
-    if (task && !str_eqz(top, task) && !str_eqz(top, "alloc"))
-        return err_set(err, -EXDEV, "path \"%s\" leads out of the task's directory", rel);
-    return alloc_dir_open_confined(d, rel, flags, err);
-}
-
-static int open_dir(const struct alloc_dir *d, const char *task, const char *rel, struct err *err)
-{
-    const int flags = O_RDONLY | O_DIRECTORY;
-    int fd = open_own(d, task, rel, flags, err);
-    if (fd != -ENOENT)
-        return fd;
-    int r = alloc_dir_make_path(d, rel, err);
-    return r < 0 ? r : open_own(d, task, rel, flags, err);
+    return task && !str_eqz(top, task) && !str_eqz(top, "alloc")
+               ? err_set(err, -EXDEV, "path \"%s\" leads out of the task's directory", rel)
+               : 0;
 }
 
 int alloc_file_write(const struct alloc_dir *d, const char *task, const char *rel, struct str bytes,
@@ -55,10 +44,11 @@ int alloc_file_write(const struct alloc_dir *d, const char *task, const char *re
     cleanup_free char *path = strndup(rel, (size_t)(slash - rel));
     if (!path)
         return -ENOMEM;
-    cleanup_fd int dir = open_dir(d, task, path, err);
+    int r = check_own(task, path, err);
+    cleanup_fd int dir = r < 0 ? r : alloc_dir_open_or_make(d, path, err);
     if (dir < 0)
         return dir;
-    int r = replace_file(dir, slash + 1, bytes, own);
+    r = replace_file(dir, slash + 1, bytes, own);
     return r < 0 ? err_errno(err, r, "cannot write \"%s\"", rel) : 0;
 }
 
@@ -89,7 +79,8 @@ static int read_path_fd(int at, const char *name, size_t max, struct buf *out, s
 int alloc_file_read(const struct alloc_dir *d, const char *task, const char *rel, size_t max,
                     struct buf *out, struct err *err)
 {
-    cleanup_fd int at = open_own(d, task, rel, O_PATH, err);
+    const int refused = check_own(task, rel, err);
+    cleanup_fd int at = refused ? refused : alloc_dir_open_confined(d, rel, O_PATH, err);
     return at < 0 ? at : read_path_fd(at, rel, max, out, err);
 }
 

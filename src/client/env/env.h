@@ -50,6 +50,7 @@ struct client_env {
     struct list works, sessions, fills; /* fills: client/volume/volume_fill.h */
     struct secrets_wait secrets;
     bool stopping;
+    uint32_t api_sockets;                /* The number of sockets that were made for tasks. */
     struct vaults *vaults;               /* vault/vault.h; NULL: this node knows no Vault */
     struct volume_keeper *volumes;       /* client/volume/volume_keeper.h */
     struct template_keys *template_keys; /* client/template/keys.h */
@@ -73,6 +74,9 @@ struct client_timer *env_timer_free(struct client_timer *t); /* accepts NULL, re
 void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms);
 void env_timer_stop(struct client_timer *t);
 bool env_timer_is_set(const struct client_timer *t);
+/* Returns whether the event loop has been busy for so long since it last polled that work which can
+ * wait should start a timer instead. */
+bool env_loop_is_behind(const struct client_env *env);
 
 /* `run` on the thread pool, then `done` on the loop; env is NULL there when the client is gone:
  * only free what is yours. Embedded in the caller's object, which has both functions set. */
@@ -80,13 +84,20 @@ struct env_work {
     uv_work_t work;
     struct list node; /* env.works */
     struct client_env *env;
-    bool waits; /* not queued yet */
+    bool waits;     /* not queued yet */
+    const char *ns; /* Set by env_work_queue_fairly(). */
     void (*run)(struct env_work *w);
     void (*done)(struct env_work *w, struct client_env *env);
     void (*hurry)(struct env_work *w); /* on the loop: the client is to stop; NULL is fine */
+    void (*turn)(struct env_work *w);  /* on the loop: fair work is to be queued; NULL is fine */
 };
 void env_works_hurry(struct client_env *env);
 void env_work_queue(struct client_env *env, struct env_work *w);
+/* For work whose duration a job chooses. It waits while its namespace, or all namespaces together,
+ * have their share of the pool. `ns` must live as long as the work. Its `done` must call
+ * env_works_continue() while there is an env. */
+void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
+void env_works_continue(struct client_env *env, const struct env_work *ended);
 void env_works_drop(struct client_env *env);
 /* Removes a tree, also one that is not there. Takes over the path; NULL is fine. */
 void env_remove_later(struct client_env *env, char *path);

@@ -10,6 +10,8 @@
 #include "client/env/fetch_sandbox.h"
 #include "client/env/user.h"
 
+enum { FETCHER_MB = 128 };
+
 struct fetch_unit {
     struct client_env *env;
     const struct fetch_unit_ops *ops;
@@ -20,6 +22,7 @@ struct fetch_unit {
     struct user_ids as;
     char number[16];
     uint64_t caps;
+    uint64_t memory_max; /* 0: no limit */
 };
 
 static struct fetch_unit *unit_free(struct fetch_unit *u)
@@ -70,6 +73,7 @@ static void describe(void *user, struct unit_spec *s)
     s->user = u->user_name;
     s->kill_signal = SIGKILL; /* It is process 1 of its namespace, and ignores other signals. */
     s->limits.tasks_max = 64;
+    s->limits.memory_max = u->memory_max;
     s->sandbox.close_devices = true;
     s->sandbox.network_namespace_path = u->network_path;
     launch_lend(&(struct launch_sandbox){.caps = u->caps}, s);
@@ -129,6 +133,9 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     u->env = env;
     u->ops = ops;
     u->user = user;
+    /* The archive and its files are there at once, beside the fetcher itself. */
+    if (spec->target_memory_mb > 0)
+        u->memory_max = (uint64_t)(2 * spec->target_memory_mb + FETCHER_MB) << 20;
     u->target = strdup(spec->target);
     u->network_path = spec->network.namespace_path ? strdup(spec->network.namespace_path) : NULL;
     int r = user_find(user_without_rights(), &u->as, err);

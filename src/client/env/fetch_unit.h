@@ -19,6 +19,7 @@ struct fetch_unit_spec {
     const struct uuid *alloc;       /* whose slice it runs in; NULL: the node's own */
     const char *task;               /* for its name */
     struct fetch_network network;
+    int64_t target_memory_mb; /* What a target that is in memory may hold; 0: no limit. */
 };
 
 struct fetch_unit_ops {

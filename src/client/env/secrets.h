@@ -3,6 +3,8 @@
  * (drivers/secrets_tree.h), which nomad-helper mounts once, or each in a mount of its own, which
  * has a hard limit but makes work for systemd and for each new mount namespace. */
 #pragma once
+#include <errno.h>
+
 #include "client/env/alloc_dir.h"
 #include "client/env/network.h"
 #include "client/env/user.h"
@@ -19,6 +21,18 @@ void secrets_remove_place(const struct client_env *env); /* where it was mounted
  * mounted or has files since an earlier agent stays. for_all: as alloc_dir_close_task(). */
 int secrets_link(const struct alloc_dir *d, const char *task, const struct user_ids *user,
                  bool for_all, struct err *err);
+/* Returns the MB that the task's secrets may hold, or 0 for no limit. */
+static inline int64_t secrets_limit_mb(const struct task *t)
+{
+    return t->resources ? MAX(MAX(t->resources->memory_mb, t->resources->memory_max_mb), 0) : 0;
+}
+
+static inline int secrets_refuse(int64_t mb, struct err *err)
+{
+    return err_set(err, -EDQUOT, "secrets/ is in memory and holds more than the task's %lld MB",
+                   (long long)mb);
+}
+
 bool secrets_exist(const struct alloc_dir *d, const char *task);
 /* What earlier attempts have left there counts as no task's any more. Call it on the thread pool.
  */

@@ -26,6 +26,60 @@ void env_works_drop(struct client_env *env)
     }
 }
 
+/* ---- sharing the pool between namespaces ---- */
+
+/* The pool has four threads, and one stays free for records and Raft. */
+enum { FAIR_WORKS_MAX = 3, FAIR_WORKS_PER_NAMESPACE = 2 };
+
+/* Returns the waiting work whose namespace has the fewest running. Among those, any other namespace
+ * goes before `last`. Returns NULL if none may begin. */
+static struct env_work *next_fair_work(struct client_env *env, const char *last)
+{
+    const char *running[FAIR_WORKS_MAX];
+    size_t n = 0, best_rank = 2 * (size_t)FAIR_WORKS_PER_NAMESPACE;
+    struct env_work *best = NULL;
+    list_for_each (it, &env->works) {
+        const struct env_work *w = list_item(it, struct env_work, node);
+        if (w->ns && !w->waits)
+            running[n++] = w->ns;
+        if (n == FAIR_WORKS_MAX)
+            return NULL;
+    }
+    list_for_each (it, &env->works) {
+        struct env_work *w = list_item(it, struct env_work, node);
+        if (!w->ns || !w->waits)
+            continue;
+        size_t rank = streq(w->ns, last);
+        for (size_t i = 0; i < n; i++)
+            rank += streq(w->ns, running[i]) ? 2 : 0;
+        if (rank < best_rank) {
+            best = w;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+void env_works_continue(struct client_env *env, const struct env_work *ended)
+{
+    for (struct env_work *w; (w = next_fair_work(env, ended->ns));) {
+        list_del(&w->node);
+        w->waits = false;
+        if (w->turn)
+            w->turn(w);
+        env_work_queue(env, w);
+    }
+}
+
+void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns)
+{
+    w->env = env;
+    w->ns = ns;
+    w->waits = true;
+    list_add_tail(&env->works, &w->node);
+    env_works_continue(env, w);
+}
+
 /* ---- removing trees ---- */
 
 struct removal {

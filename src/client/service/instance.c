@@ -20,6 +20,9 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
     struct service_instance *i = arena_new_of(a, struct service_instance);
     struct service *s = task_env_replace_obj(h->env, a, &service_schema, from);
     struct err err;
+    const int replaced = s ? 0 : task_env_explain(task_env_failure(h->env), &err);
+    if (replaced == -E2BIG)
+        s = model_copy(&service_schema, a, from);
     if (!i || !s)
         return NULL;
     bool canary = alloc_is_canary(h->alloc);
@@ -34,8 +37,9 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
         .meta = canary && s->canary_meta.n ? s->canary_meta : s->meta,
         .tagged_addresses = s->tagged_addresses,
     };
-    int r = service_address(a, h, s->address, s->address_mode, s->port_label, &i->address, &i->port,
-                            &err);
+    int r = replaced < 0 ? -EINVAL
+                         : service_address(a, h, s->address, s->address_mode, s->port_label,
+                                           &i->address, &i->port, &err);
     if (r == 0 && i->id && streq(i->provider, "consul") && consul_name_leaves_path(str_of(i->id)))
         r = err_set(
             &err, -EINVAL,

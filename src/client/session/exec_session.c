@@ -343,9 +343,14 @@ void exec_session_open(const struct allocs *all, struct rpc_call *call, struct r
     enter(s);
 }
 
+/* A task may have thousands of scripts that are due at once. */
 static void on_own_turn(void *user)
 {
-    enter(user);
+    struct exec_session *s = user;
+    if (env_loop_is_behind(s->env))
+        env_timer_start(s->timer, on_own_turn, 1);
+    else
+        enter(s);
 }
 
 int exec_session_run(struct task_runner *tr, const struct strs *cmd, struct rpc_stream *to)

@@ -79,8 +79,9 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .templates = &tr->template_env,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
-    if (task_env_build(at->a, &s, &at->env) < 0)
-        return -ENOMEM;
+    int r = task_env_build(at->a, &s, &at->env);
+    if (r < 0)
+        return r;
     dt->env = task_env_list(&at->env, at->a);
     return dt->env ? task_env_replace_val(&at->env, at->a, tr->task->config, &dt->config) : -ENOMEM;
 }
@@ -111,7 +112,7 @@ static int replace_map(const struct task_env *e, struct arena *a, const struct s
     for (size_t i = 0; i < from->n; i++) {
         const char *value = task_env_replace(e, a, nonull(from->items[i].value));
         if (!value || smap_set(a, ret, from->items[i].key, value) < 0)
-            return -ENOMEM;
+            return task_env_failure(e);
     }
     return 0;
 }
@@ -140,6 +141,9 @@ int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct a
     art.source = task_env_replace(&env, a, raw->source);
     art.destination = task_env_replace(&env, a, raw->destination);
     art.mode = task_env_replace(&env, a, raw->mode);
+    if (!art.source != !raw->source || !art.destination != !raw->destination ||
+        !art.mode != !raw->mode)
+        return task_env_failure(&env);
     r = replace_map(&env, a, &raw->options, &art.options);
     if (r == 0)
         r = replace_map(&env, a, &raw->headers, &art.headers);
@@ -215,7 +219,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
         return r;
     r = build_env(tr, at, &dt, d->own_root);
     if (r < 0)
-        return err_errno(err, r, "cannot build the environment");
+        return task_env_explain(err_errno(err, r, "cannot build the environment"), err);
     /* What holds the network mounts nothing, and must not fail for a volume that is late. */
     bool is_holder = work && work == d->network;
     r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);

@@ -90,20 +90,38 @@ static const char *look_up(const struct task_env *e, struct str ref)
     return v ? v : env_value(e, name);
 }
 
+int task_env_failure(const struct task_env *e)
+{
+    return e->inserted && e->inserted->state != BUDGET_OK ? -E2BIG : -ENOMEM;
+}
+
+int task_env_explain(int r, struct err *err)
+{
+    return r != -E2BIG ? r
+                       : err_set(err, r,
+                                 "references such as ${NAME} insert too much text (the limit is %d "
+                                 "MiB for a task, and its share of %d MiB for its group)",
+                                 TASK_ENV_INSERTED_MIB, TASK_ENV_GROUP_INSERTED_MIB);
+}
+
 const char *task_env_replace(const struct task_env *e, struct arena *a, const char *text)
 {
     if (!text || !strstr(text, "${"))
         return text;
     cleanup_buf struct buf b = {0};
+    const char *close = text;
     for (const char *p = text; *p;) {
         const char *open = strstr(p, "${");
-        const char *close = open ? strchr(open, '}') : NULL;
-        if (!close) {
+        if (open && close <= open) /* Otherwise it is still the first one after `open`. */
+            close = strchr(open, '}');
+        if (!open || !close) {
             buf_addz(&b, p);
             break;
         }
         buf_add(&b, p, (size_t)(open - p));
         const char *v = look_up(e, str_n(open + 2, (size_t)(close - open - 2)));
+        if (v && e->inserted && !budget_hold(e->inserted, strlen(v)))
+            return NULL;
         if (v) {
             buf_addz(&b, v);
             p = close + 1;
@@ -119,7 +137,7 @@ static int replace_str(const struct task_env *e, struct arena *a, struct str s, 
 {
     const char *z = task_env_replace(e, a, s.p);
     if (!z && s.p)
-        return -ENOMEM;
+        return task_env_failure(e);
     *ret = str_of(z);
     return 0;
 }
@@ -132,18 +150,18 @@ static int replace_map(const struct task_env *e, struct arena *a, struct val v, 
     for (size_t i = 0; i < v.map.n; i++)
         if (replace_str(e, a, v.map.entries[i].key, &items[i].key) < 0 ||
             task_env_replace_val(e, a, v.map.entries[i].value, &items[i].value) < 0)
-            return -ENOMEM;
+            return task_env_failure(e);
     *ret = val_map_of(items, v.map.n);
     return 0;
 }
 
 int task_env_replace_val(const struct task_env *e, struct arena *a, struct val v, struct val *ret)
 {
-    struct str s;
+    struct str s = {0};
     switch (v.type) {
     case VAL_STR:
         if (replace_str(e, a, v.s, &s) < 0)
-            return -ENOMEM;
+            return task_env_failure(e);
         *ret = val_str(s);
         return 0;
     case VAL_LIST: {
@@ -152,7 +170,7 @@ int task_env_replace_val(const struct task_env *e, struct arena *a, struct val v
             return -ENOMEM;
         for (size_t i = 0; i < v.list.n; i++)
             if (task_env_replace_val(e, a, v.list.items[i], &items[i]) < 0)
-                return -ENOMEM;
+                return task_env_failure(e);
         *ret = (struct val){.type = VAL_LIST, .list = {items, v.list.n}};
         return 0;
     }

@@ -15,6 +15,7 @@
 struct task_api {
     uv_poll_t poll;
     int fd;
+    uint32_t number; /* Each socket has its own limit on connections. */
     const struct client_env *env;
 };
 
@@ -38,7 +39,7 @@ static void on_visitor(uv_poll_t *poll, int status unused_arg, int events unused
     const struct client_config *c = &api->env->config;
     int fd = accept4(api->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd >= 0)
-        c->serve(c->serve_ctx, fd);
+        c->serve(c->serve_ctx, fd, api->number);
 }
 
 /* The directory is the task's, which may have put anything in the socket's place meanwhile. */
@@ -97,6 +98,7 @@ static int serve(struct task_runner *tr, struct err *err)
     }
     api->fd = take_fd(&fd);
     api->env = tr->home->env;
+    api->number = ++tr->home->env->api_sockets;
     tr->api = api;
     (void)uv_poll_start(&api->poll, UV_READABLE, on_visitor);
     return 0;

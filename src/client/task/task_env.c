@@ -278,8 +278,8 @@ static void add_meta(struct build *b, const struct task_env *e, const struct tas
     const struct smap *maps[] = {j ? &j->meta : NULL, g ? &g->meta : NULL,
                                  s->task ? &s->task->meta : NULL};
     for (size_t m = 0; m < ARRAY_LEN(maps); m++)
-        for (size_t i = 0; maps[m] && i < maps[m]->n; i++) {
-            struct task_env now = {.node = e->node, .building = &b->vars};
+        for (size_t i = 0; maps[m] && i < maps[m]->n && !b->failed; i++) {
+            struct task_env now = {.node = e->node, .building = &b->vars, .inserted = e->inserted};
             put_meta(b, task_env_replace(&now, b->a, maps[m]->items[i].key),
                      task_env_replace(&now, b->a, nonull(maps[m]->items[i].value)));
         }
@@ -330,8 +330,8 @@ static void add_host(struct build *b, const struct task_env_spec *s)
 
 static void add_own(struct build *b, const struct task_env *e, const struct task_env_spec *s)
 {
-    for (size_t i = 0; s->task && i < s->task->env.n; i++) {
-        struct task_env now = {.node = e->node, .building = &b->vars};
+    for (size_t i = 0; s->task && i < s->task->env.n && !b->failed; i++) {
+        struct task_env now = {.node = e->node, .building = &b->vars, .inserted = e->inserted};
         put(b, s->task->env.items[i].key,
             task_env_replace(&now, b->a, nonull(s->task->env.items[i].value)));
     }
@@ -354,10 +354,23 @@ static void node_values(struct build *b, const struct task_env_spec *s)
         put_label(b, "secret.", s->secrets->items[i].key, s->secrets->items[i].value);
 }
 
+/* The environments of all tasks of an allocation can be in memory at once. */
+static struct budget budget_for_inserting(const struct task_env_spec *s)
+{
+    const struct job *j = s->alloc->job;
+    const struct task_group *g = j && s->task ? job_find_group(j, s->alloc->task_group) : NULL;
+    const size_t share = ((size_t)TASK_ENV_GROUP_INSERTED_MIB << 20) / MAX(g ? g->tasks.n : 0, 1u);
+    const struct budget_limits limits = {.bytes = MIN(share, (size_t)TASK_ENV_INSERTED_MIB << 20)};
+    return budget_make(limits, NULL);
+}
+
 int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_env *ret)
 {
-    struct task_env e = {0};
+    struct task_env e = {.inserted = arena_new_of(a, struct budget)};
     struct build b = {.a = a};
+    if (!e.inserted)
+        return -ENOMEM;
+    *e.inserted = budget_for_inserting(s);
     node_values(&b, s);
     e.node = take_vars(&b);
     add_ids(&b, s);
@@ -373,8 +386,8 @@ int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_e
     for (size_t i = 0; s->templates && i < s->templates->n; i++)
         put(&b, s->templates->items[i].key, nonull(s->templates->items[i].value));
     e.env = take_vars(&b);
-    if (b.failed)
-        return -ENOMEM;
+    if (b.failed || e.inserted->state != BUDGET_OK)
+        return task_env_failure(&e);
     *ret = e;
     return 0;
 }

@@ -2,7 +2,10 @@
 /* The environment of a task and the interpolation of ${...} in its config, env and artifacts.
  * Names, precedence and clean-up are Nomad's. Pure: everything comes in with the spec. */
 #pragma once
+#include "base/budget.h"
 #include "model/alloc.h"
+
+enum { TASK_ENV_INSERTED_MIB = 4, TASK_ENV_GROUP_INSERTED_MIB = 64 };
 
 struct task_env_spec {
     const struct node *node;
@@ -25,19 +28,25 @@ struct task_env {
     struct smap env;
     struct smap node;           /* "attr.x", "meta.x", "node.datacenter", ... */
     const struct map *building; /* in place of `env` while that is built */
+    struct budget *inserted;    /* Limits the text that all replacements together insert. */
 };
 
+/* -E2BIG: the references in `env` and `meta` insert too much text. -ENOMEM. */
 int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_env *ret);
 /* The name as a shell can read it: in variables named after labels and meta keys, such as
  * NOMAD_PORT_db-admin, other characters become '_'. Both spellings are found in ${...}. */
 const char *task_env_name(struct arena *a, const char *name);
 /* ${NAME}, ${attr.x}, ${meta.x}, ${node.x}, ${env["X"]}, ${attr["x"]}, ${meta["x"]}; what is not
- * known stays as it is. NULL when memory is short; NULL stays NULL. */
+ * known stays as it is. NULL stays NULL. Returns NULL on failure: task_env_failure(). */
 const char *task_env_replace(const struct task_env *e, struct arena *a, const char *text);
-/* Every string in v, keys too. -ENOMEM. */
+/* Returns why a replacement has failed: -E2BIG or -ENOMEM. */
+int task_env_failure(const struct task_env *e);
+/* Returns `r`, and names the limit in `err` if that is -E2BIG. */
+int task_env_explain(int r, struct err *err);
+/* Every string in v, keys too. Returns 0 or task_env_failure(). */
 int task_env_replace_val(const struct task_env *e, struct arena *a, struct val v, struct val *ret);
 /* A copy of the object in which every text is replaced, those of its parts and keys of maps too.
- * NULL when memory is short. */
+ * Returns NULL on failure. */
 void *task_env_replace_obj(const struct task_env *e, struct arena *a, const struct schema *s,
                            const void *obj);
 /* NULL-terminated "NAME=value", sorted. */

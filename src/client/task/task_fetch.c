@@ -12,6 +12,7 @@
 #include "client/env/artifact_cache.h"
 #include "client/env/artifact_place.h"
 #include "client/env/secrets.h"
+#include "client/task/task_env.h"
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
 
@@ -28,8 +29,9 @@ struct one {
     struct arena *a;
     struct fetch_spec spec;
     struct fetch_network network;
-    const char *rel; /* destination below the allocation */
-    char *target;    /* where the fetcher writes to */
+    const char *rel;   /* destination below the allocation */
+    char *target;      /* where the fetcher writes to */
+    int64_t memory_mb; /* The limit of a destination that is in memory; 0: it is on disk. */
     struct cache_use use;
     struct fetch_unit *unit;
     bool fetched;
@@ -129,16 +131,26 @@ struct placement {
     char *from, *rel, *subdir;
     uid_t uid;
     gid_t gid;
+    int64_t memory_mb;
     int error;
     struct err err;
 };
 
+static int check_memory(struct placement *p)
+{
+    cleanup_free char *task = strndup(p->rel, strcspn(p->rel, "/"));
+    if (!task)
+        return -ENOMEM;
+    return secrets_exceed(&p->root, task, p->memory_mb) ? secrets_refuse(p->memory_mb, &p->err) : 0;
+}
+
 static void run_placement(struct env_work *w)
 {
     struct placement *p = container_of(w, struct placement, work);
-    cleanup_fd int to = alloc_dir_open_confined(&p->root, p->rel, O_RDONLY | O_DIRECTORY, &p->err);
+    cleanup_fd int to = alloc_dir_open_or_make(&p->root, p->rel, &p->err);
     const struct artifact_target target = {to, p->uid, p->gid, .refuses_links = !*p->rel};
-    p->error = to < 0 ? to : artifact_place(p->from, p->subdir, &target, &p->err);
+    int r = to < 0 ? to : artifact_place(p->from, p->subdir, &target, &p->err);
+    p->error = r == 0 && p->memory_mb ? check_memory(p) : r;
 }
 
 static void placement_free(struct placement *p)
@@ -184,7 +196,8 @@ static int place(struct task_fetch *f, struct one *o)
                             .rel = strdup(o->rel),
                             .subdir = strdup(nonull(o->spec.subdir)),
                             .uid = f->user.uid,
-                            .gid = f->user.gid};
+                            .gid = f->user.gid,
+                            .memory_mb = o->memory_mb};
     const struct client_config *cf = &h->env->config;
     if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &h->id, &p->root) < 0 || !p->from || !p->rel ||
         !p->subdir) {
@@ -306,6 +319,26 @@ static int choose_network(struct one *o)
     return o->spec.scope && o->network.namespace_path && o->network.etc_dir ? 0 : -ENOMEM;
 }
 
+static int64_t lower_limit(int64_t configured, int64_t limit)
+{
+    return configured > 0 ? MIN(configured, limit) : limit;
+}
+
+/* An artifact in a task's secrets takes no more of the node's memory than that task may. */
+static void limit_to_memory(struct one *o)
+{
+    const struct task_home *h = o->f->tr->home;
+    if (secrets_top_of(&h->dir, o->rel) == h->dir.path)
+        return;
+    for (size_t i = 0; i < h->n_tasks; i++)
+        if (str_eqz(str_n(o->rel, strcspn(o->rel, "/")), h->tasks[i].task->name))
+            o->memory_mb = secrets_limit_mb(h->tasks[i].task);
+    if (o->memory_mb == 0)
+        return;
+    o->spec.max_download = lower_limit(o->spec.max_download, o->memory_mb << 20);
+    o->spec.max_bytes = lower_limit(o->spec.max_bytes, o->memory_mb << 20);
+}
+
 static int make_spec(struct one *o, struct err *err)
 {
     struct task_runner *tr = o->f->tr;
@@ -313,7 +346,8 @@ static int make_spec(struct one *o, struct err *err)
     struct fetch_spec *s = &o->spec;
     const struct task_root root = task_runner_root(tr);
     struct artifact art;
-    int r = task_runner_artifact(tr, o->a, tr->task->artifacts.items[o->index], &art);
+    const struct artifact *raw = tr->task->artifacts.items[o->index];
+    int r = task_env_explain(task_runner_artifact(tr, o->a, raw, &art), err);
     if (r == 0)
         r = fetch_spec_of(o->a, &art, s, err);
     if (r == 0)
@@ -333,7 +367,8 @@ static int make_spec(struct one *o, struct err *err)
         r = choose_network(o);
     if (r == 0)
         r = add_environment(o, l->variables);
-    return r < 0 ? r : alloc_dir_make_path(&tr->home->dir, o->rel, err);
+    limit_to_memory(o);
+    return r;
 }
 
 /* ---- fetching one ---- */
@@ -395,7 +430,8 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
                                       .content = content,
                                       .alloc = &h->id,
                                       .task = o->f->tr->task->name,
-                                      .network = o->network};
+                                      .network = o->network,
+                                      .target_memory_mb = o->memory_mb};
     return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, o, &o->unit, err);
 }
 

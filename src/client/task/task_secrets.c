@@ -85,10 +85,7 @@ static void on_size_checked(struct env_work *w, struct client_env *env)
     arena_free(c.a);
     if (!env)
         return;
-    int r = c.exceeds ? err_set(&f.err, -EDQUOT,
-                                "secrets/ is in memory and holds more than the task's %lld MB",
-                                (long long)c.mb)
-                      : link_shared(c.tr, &f.err);
+    int r = c.exceeds ? secrets_refuse(c.mb, &f.err) : link_shared(c.tr, &f.err);
     steps_went(&c.tr->steps, r, &f);
 }
 
@@ -114,8 +111,7 @@ static int check_size(struct task_runner *tr, int64_t mb)
 /* Without it the link that may be there since before a reboot becomes a directory again. */
 static int place(struct task_runner *tr, struct err *err)
 {
-    const struct resources *res = tr->task->resources;
-    const int64_t mb = res ? MAX(res->memory_mb, res->memory_max_mb) : 0;
+    const int64_t mb = secrets_limit_mb(tr->task);
     if (!secrets_are_shared(tr->home->env))
         return task_runner_make_directory(tr, err);
     return mb > 0 && secrets_exist(&tr->home->dir, tr->task->name) ? check_size(tr, mb)

@@ -58,7 +58,7 @@ static int add(const struct task_runner *tr, const struct task_env *env, struct 
         .read_only = v->read_only || q->read_only || m->read_only,
     };
     if (!ret->source || !ret->target || !ret->propagation)
-        return -ENOMEM;
+        return task_env_explain(task_env_failure(env), err);
     return streq(ret->target, "/")
                ? err_set(err, -EINVAL, "volume \"%s\" cannot be the task's whole root", m->volume)
                : 0;

@@ -20,6 +20,7 @@ struct round {
     struct budget inputs;
     size_t *which; /* template of each file */
     round_cb done;
+    bool is_abandoned; /* It was called off while it waited for its turn. */
     int error;
     struct err err;
 };
@@ -197,7 +198,7 @@ static int find_path(const struct round *r, const struct task_env *host, const c
                      const char **ret, struct err *err)
 {
     const char *path = task_env_replace(host, r->a, raw);
-    int e = path ? task_path(&r->job.root, r->a, path, ret) : -ENOMEM;
+    int e = path ? task_path(&r->job.root, r->a, path, ret) : task_env_failure(host);
     return e == -EXDEV ? err_set(err, e, "template path \"%s\" escapes the alloc directory", path)
                        : e;
 }
@@ -217,7 +218,7 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
     int e = fill_answers(o, r, &f->t.answers, err);
     if (e == 0 && !isempty(t->source)) { /* read when it is rendered: as it is written there */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
-        e = f->source ? 0 : -ENOMEM;
+        e = f->source ? 0 : task_env_failure(host);
     }
     return e < 0 ? e : find_path(r, host, t->dest, &f->dest, err);
 }
@@ -250,7 +251,7 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
         e = fill_file(o, r, &host, &r->job.files[r->job.n++], err);
         o->first_news = o->last_news = 0;
     }
-    return e;
+    return *err->text ? e : task_env_explain(e, err);
 }
 
 /* ---- what comes out ---- */
@@ -302,6 +303,7 @@ static void on_rendered(struct env_work *w, struct client_env *env)
     struct task_runner *tr = env ? r->tr : NULL;
     struct task_templates *tt = tr ? tr->templates : NULL;
     if (tr) {
+        env_works_continue(env, w);
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
     }
@@ -317,7 +319,14 @@ static void on_rendered(struct env_work *w, struct client_env *env)
 static void run(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
-    r->error = render_run(r->a, &r->job, &r->err);
+    if (!r->is_abandoned)
+        r->error = render_run(r->a, &r->job, &r->err);
+}
+
+static void on_turn(struct env_work *w)
+{
+    struct round *r = container_of(w, struct round, work);
+    r->is_abandoned = !r->tr->templates || r->tr->templates->round != r;
 }
 
 int templates_render(struct task_templates *tt, round_cb done, struct err *err)
@@ -325,15 +334,17 @@ int templates_render(struct task_templates *tt, round_cb done, struct err *err)
     struct round *r = calloc(1, sizeof(*r));
     if (!r)
         return -ENOMEM;
-    *r = (struct round){.work = {.run = run, .done = on_rendered}, .tr = tt->tr, .done = done};
+    *r = (struct round){
+        .work = {.run = run, .done = on_rendered, .turn = on_turn}, .tr = tt->tr, .done = done};
     r->a = arena_new(0);
-    int e = r->a ? fill(tt, r, err) : -ENOMEM;
+    const char *ns = r->a ? arena_strdup(r->a, nonull(tt->tr->home->alloc->ns)) : NULL;
+    int e = ns ? fill(tt, r, err) : -ENOMEM;
     if (e < 0) {
         round_free(r);
         return e;
     }
     tt->round = r;
     tt->tr->home->placements++;
-    env_work_queue(tt->tr->home->env, &r->work);
+    env_work_queue_fairly(tt->tr->home->env, &r->work, ns);
     return 0;
 }

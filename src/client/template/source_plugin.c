@@ -67,7 +67,7 @@ static int fill_env(struct arena *a, const struct template_asker *who, const str
         if (streq(v->key, "NOMAD_JOB_ID") || streq(v->key, "NOMAD_NAMESPACE"))
             continue;
         const char *line = value ? arena_printf(a, "%s=%s", v->key, value) : NULL;
-        r = line ? strs_add(a, ret, line) : -ENOMEM;
+        r = line ? strs_add(a, ret, line) : task_env_failure(&e);
     }
     const char *const facts[] = {"CPI_OPERATION=fetch",
                                  arena_printf(a, "NOMAD_JOB_ID=%s", nonull(who->alloc->job_id)),
@@ -87,7 +87,7 @@ static int start(struct plugin_watch *p, const struct secret_source *s, struct e
     int r = a ? plugin_find(a, env->config.common_plugin_dir, s->provider, &program.file, err)
               : -ENOMEM;
     if (r == 0)
-        r = fill_env(a, template_watch_asker(p->of), &s->env, &vars);
+        r = task_env_explain(fill_env(a, template_watch_asker(p->of), &s->env, &vars), err);
     program.env = vars.items;
     return r < 0 ? r : program_start(env, &program, on_answer, p, &p->run, err);
 }

@@ -157,6 +157,11 @@ bool env_timer_is_set(const struct client_timer *t)
     return t->timer;
 }
 
+bool env_loop_is_behind(const struct client_env *env)
+{
+    return false;
+}
+
 /* ---- client/env/pool.c ---- */
 
 struct queued {

@@ -350,6 +350,11 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
     return 0;
 }
 
+int alloc_dir_open_or_make(const struct alloc_dir *d, const char *rel, struct err *err)
+{
+    return alloc_dir_open(d, rel, 0, 0, err);
+}
+
 int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,
                    const char *name, struct err *err)
 {

@@ -20,7 +20,7 @@ foreach name : [
   'tokens',
   'update', 'users',
   'volume_mounts', 'volumes',
-  'watch',
+  'watch', 'work',
 ]
   test(
     'client-' + name,

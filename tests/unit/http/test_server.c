@@ -693,7 +693,7 @@ static void a_task_is_served_if_it_shows_a_token(void **state)
         struct client c = {0};
         int ends[2];
         assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
-        http_server_take(f->server, ends[0]);
+        http_server_take(f->server, ends[0], 1);
         c.fd = ends[1];
         shown = cases[i].header;
         run(&c, f, ask_as_a_task);
