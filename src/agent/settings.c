@@ -124,7 +124,8 @@ static const struct setting own[] = {
 
     SETTING(limits.http_max_conns_per_client, "Limits.HTTPMaxConnsPerClient", FT_INT, "100",
             USE_START,
-            "Maximum number of connections to the HTTP API from one address; 0 is no limit",
+            "Maximum number of connections to the HTTP API from one address, or through one "
+            "task's socket; 0 is no limit",
             .max = 1000000),
     SETTING(limits.https_handshake_timeout, "Limits.HTTPSHandshakeTimeout", FT_DUR, "5s", USE_START,
             "Time limit for the TLS handshake of the HTTP API", .min = SECONDS(1),

@@ -8,6 +8,7 @@ client_sources += files(
   'errand.c',
   'fetch_sandbox.c',
   'fetch_unit.c',
+  'loop_load.c',
   'move_order.c',
   'network.c',
   'network_files.c',

@@ -52,9 +52,3 @@ bool env_timer_is_set(const struct client_timer *t)
 {
     return uv_is_active((const uv_handle_t *)&t->uv);
 }
-
-bool env_loop_is_behind(const struct client_env *env)
-{
-    enum { BUSY_MAX_MS = 20 };
-    return uv_hrtime() / NSEC_MSEC > uv_now(env->loop) + BUSY_MAX_MS;
-}
