@@ -22,9 +22,10 @@ int pick_task(struct cli *c, const struct allocation *a, const char *name, const
         *ret = name;
         return 0;
     }
-    const char *list = "";
+    cleanup_buf struct buf names = {0};
     OBJS_FOR (struct task, t, g->tasks)
-        list = arena_printf(c->arena, "%s\n  * %s", list, t->name);
+        buf_printf(&names, "\n  * %s", t->name);
+    const char *list = nonull(names.p);
     if (name)
         return fail(c, "Failed to validate task: Could not find task named: %s, found:%s", name,
                     list);

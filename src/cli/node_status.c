@@ -100,10 +100,10 @@ int node_list(struct cli *c)
 
 static const char *names(struct cli *c, const struct omap *m)
 {
-    const char *out = "";
+    struct strs all = {0};
     for (size_t i = 0; i < m->n; i++)
-        out = arena_printf(c->arena, "%s%s%s", out, *out ? "," : "", m->items[i].key);
-    return out;
+        strs_add(c->arena, &all, m->items[i].key);
+    return strs_text(c, &all, ",");
 }
 
 static const char *drivers(struct cli *c, const struct node *n)

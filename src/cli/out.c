@@ -45,10 +45,10 @@ const char *colorize(struct cli *c, const char *text)
 
 const char *strs_text(struct cli *c, const struct strs *l, const char *glue)
 {
-    const char *text = "";
+    cleanup_buf struct buf text = {0};
     for (size_t i = 0; i < l->n; i++)
-        text = arena_printf(c->arena, "%s%s%s", text, i ? glue : "", l->items[i]);
-    return text;
+        buf_printf(&text, "%s%s", i ? glue : "", l->items[i]);
+    return arena_strndup(c->arena, nonull(text.p), text.n);
 }
 
 void table_add(struct table *t, const char *const *cells, size_t n)

@@ -10,10 +10,7 @@ static bool everywhere(const struct cli *c)
 /* "[a,b]" */
 static const char *tags_text(struct cli *c, const struct strs *tags)
 {
-    const char *text = "";
-    for (size_t i = 0; i < tags->n; i++)
-        text = arena_printf(c->arena, "%s%s%s", text, i ? "," : "", tags->items[i]);
-    return arena_printf(c->arena, "[%s]", text);
+    return arena_printf(c->arena, "[%s]", strs_text(c, tags, ","));
 }
 
 static int by_text(const void *a, const void *b)

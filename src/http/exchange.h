@@ -104,6 +104,7 @@ struct http_exchange {
     struct rpc_stream stream;
     bool is_stream;
     struct buf data;    /* (lock) bytes on their way out */
+    size_t data_sent;   /* (lock) those of them that have left */
     bool ended, broken; /* (lock) the producer is done; with an error */
     bool paused;        /* (lock) the producer waits for resume */
 };

@@ -21,7 +21,7 @@ static int stream_write(struct rpc_stream *s, const void *p, size_t n)
         buf_add(&x->data, p, n);
     bool failed = x->data.failed && !x->gone;
     x->gone = x->gone || failed;
-    x->paused = x->gone || x->data.n > STREAM_HIGH;
+    x->paused = x->gone || x->data.n - x->data_sent > STREAM_HIGH;
     if (x->finished)
         exchange_resume(x);
     int r = x->paused ? 0 : 1;
@@ -80,10 +80,14 @@ static void resume_posted(void *arg)
 /* With the lock held. */
 static ssize_t take_bytes(struct http_exchange *x, char *to, size_t max, bool *ret_low)
 {
-    size_t n = MIN(max, x->data.n);
-    memcpy(to, x->data.p, n);
-    buf_consume(&x->data, n);
-    *ret_low = x->paused && x->data.n < STREAM_LOW;
+    size_t n = MIN(max, x->data.n - x->data_sent);
+    memcpy(to, x->data.p + x->data_sent, n);
+    x->data_sent += n;
+    if (x->data_sent >= x->data.n / 2) { /* Moving the rest for every part would be quadratic. */
+        buf_consume(&x->data, x->data_sent);
+        x->data_sent = 0;
+    }
+    *ret_low = x->paused && x->data.n - x->data_sent < STREAM_LOW;
     return (ssize_t)n;
 }
 
