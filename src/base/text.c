@@ -135,3 +135,12 @@ struct str text_trim_right(struct str s)
     }
     return s;
 }
+
+const char *text_shorten(struct arena *a, const char *text, size_t max)
+{
+    if (!text || strnlen(text, max + 1) <= max)
+        return text;
+    while (max > 0 && ((unsigned char)text[max] & 0xc0) == 0x80) /* inside a character */
+        max--;
+    return arena_printf(a, "%.*s...", (int)max, text);
+}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* UTF-8, and white space as Unicode has it. */
 #pragma once
+#include "base/arena.h"
 #include "base/buf.h"
 
 /* Length of the well-formed sequence at p (at most n bytes left), 0 if ill-formed or n == 0. */
@@ -20,6 +21,10 @@ size_t utf8_count(struct str s);
 size_t utf8_offset(struct str s, size_t k);
 /* Appends s with ill-formed bytes replaced by '?'. */
 void utf8_add_clean(struct buf *b, struct str s);
+
+/* Returns `text` itself if it has at most `max` bytes, else a copy of its beginning that ends with
+ * "...". NULL stays NULL, and NULL is also returned when memory is short. */
+const char *text_shorten(struct arena *a, const char *text, size_t max);
 
 /* White space as Unicode has it, and texts without it at their ends. */
 bool text_is_space(uint32_t c);

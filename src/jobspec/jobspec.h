@@ -41,6 +41,10 @@ int job_check_limits(const struct job *j, struct err *err);
 /* Checks what the allocations of a canonical job will cost the servers and the nodes. -EINVAL with
  * a text that names the limit. */
 int job_check_cost(const struct job *j, struct err *err);
+/* The same for a child of the job that has this count in each group, unless that is 0, and this
+ * further `meta`. */
+int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
+                         struct err *err);
 
 /* Fills in every default that depends on other fields: names, restart and reschedule policies by
  * job type, inherited update/migrate/restart blocks, artifact destinations. Idempotent. -ENOMEM. */

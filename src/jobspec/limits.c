@@ -275,10 +275,10 @@ static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
     return units;
 }
 
-static int check_setup(const struct job *j, struct err *err)
+static int check_setup(const struct job *j, int64_t count, const struct smap *meta, struct err *err)
 {
     enum { ALLOC_UNITS = 250000, JOB_UNITS = 4000000, COUNT_PER_NODE = 500 };
-    const uint64_t of_job = 2 * (variables_setup(&j->meta) +
+    const uint64_t of_job = 2 * (variables_setup(&j->meta) + variables_setup(meta) +
                                  (j->parameterized ? j->parameterized->meta_optional.n : 0));
     uint64_t all = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
@@ -288,7 +288,7 @@ static int check_setup(const struct job *j, struct err *err)
                            "the tasks of group \"%s\" have too many variables and files to set up: "
                            "%llu units (the limit is %d)",
                            nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
-        all += units * (uint64_t)MIN(MAX(g->count, 0), COUNT_PER_NODE);
+        all += units * (uint64_t)MIN(MAX(count ? count : g->count, 0), COUNT_PER_NODE);
     }
     return all <= JOB_UNITS ? 0
                             : err_set(err, -EINVAL,
@@ -297,23 +297,32 @@ static int check_setup(const struct job *j, struct err *err)
                                       (unsigned long long)all, JOB_UNITS);
 }
 
-int job_check_cost(const struct job *j, struct err *err)
+int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
+                         struct err *err)
 {
-    enum { JOB_MIB = 48, NETWORKS_MIB = 64, SYSTEM_COUNT = 64 };
-    cleanup_buf struct buf encoded = {.max_mib = JOB_MIB};
+    enum { NETWORKS_MIB = 64, SYSTEM_COUNT = 64 };
     double bytes = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         uint64_t each = networks_size(&g->networks);
         OBJS_FOR (const struct task, t, g->tasks)
             each += t->resources ? networks_size(&t->resources->networks) : 0;
-        bytes += (double)each * (double)(job_runs_everywhere(j) ? SYSTEM_COUNT : g->count);
+        bytes += (double)each * (double)(job_runs_everywhere(j) ? SYSTEM_COUNT
+                                         : count                ? count
+                                                                : g->count);
     }
     if (bytes > NETWORKS_MIB << 20)
         return err_set(err, -EINVAL,
                        "the network blocks are too large for the groups' counts, because each "
                        "allocation has a copy (the limit is %d MiB)",
                        NETWORKS_MIB);
-    if (check_setup(j, err) < 0)
+    return check_setup(j, count, meta, err);
+}
+
+int job_check_cost(const struct job *j, struct err *err)
+{
+    enum { JOB_MIB = 48 };
+    cleanup_buf struct buf encoded = {.max_mib = JOB_MIB};
+    if (job_check_child_cost(j, 0, &(struct smap){0}, err) < 0)
         return -EINVAL;
     model_msgpack(&job_schema, j, &encoded);
     return encoded.is_full

@@ -245,6 +245,13 @@ void model_encode(const struct schema *s, const void *obj, struct buf *out)
     }
 }
 
+size_t model_encoded_size(const struct schema *s, const void *obj)
+{
+    cleanup_buf struct buf b = {0};
+    model_encode(s, obj, &b);
+    return b.n;
+}
+
 void model_encode_framed(const struct schema *s, const void *obj, struct buf *out)
 {
     WITH_LENGTH(out, model_encode(s, obj, out));

@@ -175,6 +175,8 @@ enum change model_change(const struct schema *s, const void *a, const void *b);
 /* Positional binary form: every set field as varint(num << 3 | kind) + value; unknown numbers are
  * skipped, so old readers survive new fields. */
 void model_encode(const struct schema *s, const void *obj, struct buf *out);
+/* Returns how many bytes model_encode() writes, which it finds out by encoding the object. */
+size_t model_encoded_size(const struct schema *s, const void *obj);
 /* Decodes exactly r's remaining bytes. -EBADMSG (malformed, too deep), -ENOMEM. */
 int model_decode(const struct schema *s, struct arena *a, struct reader *r, void **ret);
 /* Same with a varint length before it, for sequences. */

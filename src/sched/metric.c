@@ -2,6 +2,7 @@
 /* The numbers behind a placement or its failure, under the names Nomad's users know. */
 #include <errno.h>
 
+#include "base/text.h"
 #include "sched/run.h"
 
 static const char *misfit_dimension(struct run *r, uint32_t slot)
@@ -106,7 +107,7 @@ static int count_slot(struct run *r, struct alloc_metric *m, struct tallies *t, 
     bool exhausted = is_exhausted(why);
     if (!why && r->x->s.key[slot] > SCORE_NONE / 10)
         return 0;
-    const char *text = run_why(r, slot);
+    const char *text = text_shorten(r->a, run_why(r, slot), SCHED_REASON_BYTES);
     const char *class = r->x->class_node[r->l->class_id[slot]]->node_class;
     if (!text)
         return 0;
@@ -137,7 +138,8 @@ static int count_class(struct run *r, struct alloc_metric *m, struct tallies *t,
     m->nodes_filtered += n;
     if (!isempty(node->node_class) && tally_add(r, &t->class_filtered, node->node_class, n) < 0)
         return -ENOMEM;
-    return tally_add(r, &t->filtered, r->f->reasons[why], n);
+    const char *text = text_shorten(r->a, r->f->reasons[why], SCHED_REASON_BYTES);
+    return text ? tally_add(r, &t->filtered, text, n) : -ENOMEM;
 }
 
 static bool counted_by_class(const struct run *r, uint32_t slot)

@@ -15,6 +15,8 @@ struct placer {
     struct scratch x;
 };
 
+#define MEASURE_EVERY 32 /* Placements of one group have about the same size. */
+
 struct call {
     struct placer *p;
     const struct place_input *in;
@@ -28,9 +30,10 @@ struct call {
     struct alloc_metric *metric; /* of the run, shared by its placements */
     struct allocation *blank;    /* what all placements of the call have in common */
     size_t placed_in_run;
-    VEC(struct uuid) claims;        /* allocation ids */
-    struct map failed;              /* out->failed while it grows: metrics by group */
-    const struct quota_room *quota; /* of the job's namespace; NULL: it has none */
+    size_t alloc_bytes, piece_bytes; /* Estimates of the last placement's size, and of all. */
+    VEC(struct uuid) claims;         /* allocation ids */
+    struct map failed;               /* out->failed while it grows: metrics by group */
+    const struct quota_room *quota;  /* of the job's namespace; NULL: it has none */
 };
 
 /* What is special about one request's slots. */
@@ -401,7 +404,9 @@ static int place_one(struct call *c, const struct place_request *q)
     if (vec_push(&c->claims, id) < 0 || ledger_claim(c->p->l, a) < 0)
         return -ENOMEM;
     record(c, q, a);
-    c->placed_in_run++;
+    if (c->placed_in_run++ % MEASURE_EVERY == 0)
+        c->alloc_bytes = model_encoded_size(&allocation_schema, a);
+    c->piece_bytes += c->alloc_bytes;
     exclude_full(&c->run, slot);
     return run_member(&c->run, slot, q->group->name, 1);
 }
@@ -460,6 +465,12 @@ static int sum_up_failures(struct call *c)
     return 0;
 }
 
+static bool piece_has_room(const struct call *c)
+{
+    return c->out->allocs.n < SCHED_PIECE_MAX &&
+           (c->in->dry_run || c->piece_bytes + c->alloc_bytes <= SCHED_PIECE_BYTES);
+}
+
 static int place_all(struct call *c)
 {
     const struct place_input *in = c->in;
@@ -473,7 +484,7 @@ static int place_all(struct call *c)
             return -ENOMEM;
     int e = take_over_failed(c);
     size_t i = in->first;
-    for (; e == 0 && i < in->n_requests && c->out->allocs.n < SCHED_PIECE_MAX; i++) {
+    for (; e == 0 && i < in->n_requests && piece_has_room(c); i++) {
         const struct place_request *q = &in->requests[i];
         if (!q->node && !volumes_by_allocation(q->group) &&
             map_get(&c->failed, str_of(q->group->name))) {

@@ -31,6 +31,10 @@
 #define EVAL_ROLLING_DESC "created for the next step of a rolling update"
 
 #define SCHED_PIECE_MAX 1000 /* placements of one plan entry, and its stops beside them */
+/* The placements of one plan entry take at most half of what the log allows for an entry. */
+#define SCHED_PIECE_BYTES (2 << 20)
+/* A reason in a metric is cut to this length, because every placement repeats it. */
+#define SCHED_REASON_BYTES 512
 
 struct reconcile_input {
     const char *ns, *job_id;

@@ -7,6 +7,8 @@
 
 #define BEAT (10 * NSEC_SEC)
 #define SLICE (5 * NSEC_MSEC)
+/* Beyond this size, the events of one entry continue in the next line. */
+#define LINE_BYTES (8 << 20)
 
 /* Of one entry of the log. */
 struct batch {
@@ -26,6 +28,7 @@ struct event_reader {
     const char *token;
     struct rpc_stream *stream;
     struct batch *next;          /* NULL: it has had all */
+    size_t n_served;             /* of the events of `next` */
     bool paused, beats, doubted; /* doubted: its rights may have changed */
 };
 
@@ -55,6 +58,7 @@ static void move_to(struct event_reader *r, struct batch *b)
 {
     if (r->next)
         r->next->waiting--;
+    r->n_served = 0;
     if ((r->next = b))
         b->waiting++;
 }
@@ -158,12 +162,13 @@ static void serve(struct event_reader *r)
         buf_addz(&line, "{}\n");
         r->beats = false;
     } else {
-        for (size_t i = 0; i < r->next->n; i++)
-            if (event_passes(&r->filter, &r->next->events[i]))
-                add_event(r->feed, r->next, i, &line);
+        for (; r->n_served < r->next->n && line.n < LINE_BYTES; r->n_served++)
+            if (event_passes(&r->filter, &r->next->events[r->n_served]))
+                add_event(r->feed, r->next, r->n_served, &line);
         if (line.n)
             buf_addz(&line, "]}\n");
-        move_to(r, r->next->next);
+        if (r->n_served == r->next->n)
+            move_to(r, r->next->next);
     }
     if (line.failed)
         reader_end(r, "out of memory");

@@ -15,19 +15,18 @@ static bool among(const struct strs *enabled, const struct strs *disabled, const
 }
 
 /* `what`: "task driver". */
-static int refuse_all(struct arena *a, const struct strs *found, const char *what, const char *ns,
-                      struct err *err)
+static int refuse_all(const struct strs *found, const char *what, const char *ns, struct err *err)
 {
-    const char *all = "";
+    cleanup_buf struct buf all = {0};
     if (found->n < 2)
         return !found->n
                    ? 0
                    : err_set(err, -EINVAL, "used %s \"%s\" is not allowed in namespace \"%s\"",
                              what, found->items[0], ns);
-    for (size_t i = 0; i < found->n; i++)
-        all = arena_printf(a, "%s%s\"%s\"", all, i ? " " : "", found->items[i]);
-    return err_set(err, -EINVAL, "used %ss [%s] are not allowed in namespace \"%s\"", what, all,
-                   ns);
+    for (size_t i = 0; i < found->n && all.n < ERR_TEXT_MAX / 2; i++)
+        buf_printf(&all, "%s\"%.100s\"", i ? " " : "", found->items[i]);
+    return err_set(err, -EINVAL, "used %ss [%s] are not allowed in namespace \"%s\"", what,
+                   nonull(all.p), ns);
 }
 
 static int check_capabilities(struct arena *a, const struct namespace_capabilities *c,
@@ -46,8 +45,8 @@ static int check_capabilities(struct arena *a, const struct namespace_capabiliti
                 return -ENOMEM;
         }
     }
-    int r = refuse_all(a, &drivers, "task driver", j->ns, err);
-    return r < 0 ? r : refuse_all(a, &modes, "group network mode", j->ns, err);
+    int r = refuse_all(&drivers, "task driver", j->ns, err);
+    return r < 0 ? r : refuse_all(&modes, "group network mode", j->ns, err);
 }
 
 /* A container's mode may stand for the host's network without saying "host": by joining another

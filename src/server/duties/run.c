@@ -260,6 +260,11 @@ static void propose_plan(struct eval_run *r)
     release_claims(r, NULL);
     if (q == -EBADMSG) /* nor would it be better the next time */
         give_up(r, "the plan cannot be written to the log", false);
+    else if (q == -E2BIG)
+        give_up(r,
+                "an allocation, or the reasons why groups were not placed, take too much room (the "
+                "limit is 4 MiB)",
+                false);
     else
         finished(r, true);
 }

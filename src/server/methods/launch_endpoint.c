@@ -76,7 +76,7 @@ static int check_limits(const struct server *s, const struct job *j,
                 err, -EINVAL,
                 "the ID's prefix has at most %d bytes, and no blanks or control characters",
                 PREFIX_MAX);
-    return 0;
+    return job_check_child_cost(j, args->with.count, &args->with.meta, err);
 }
 
 static void dispatched(struct server *s, struct rpc_call *call, const struct fsm_result *res)
