@@ -1,13 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Requests beyond a limit are refused with its name, and the agent goes on answering."""
 
+import json
+from contextlib import closing
+from http.client import HTTPConnection
 from urllib.parse import quote
 
 import pytest
 import rpc
-from cluster import Agent, wait_until
+from cluster import PATIENCE, Agent, Namespace, wait_until
 from conftest import need_binary
-from jobs import CONFIG, ready
+from jobs import CONFIG, purge, ready
+
+NO_RETRY = {"RestartPolicy": {"Attempts": 0}, "ReschedulePolicy": {"Attempts": 0}}
 
 
 @pytest.fixture(scope="module")
@@ -140,8 +145,7 @@ def test_the_setup_of_tasks_is_limited(agent):
 def run_to_end(agent, name, **task):
     """Returns the events of a task that is not restarted."""
     job = small_job(**task) | {"ID": name, "Type": "batch", "Datacenters": ["*"]}
-    policies = {"RestartPolicy": {"Attempts": 0}, "ReschedulePolicy": {"Attempts": 0}}
-    job["TaskGroups"][0] |= {"Count": 1} | policies
+    job["TaskGroups"][0] |= {"Count": 1} | NO_RETRY
     agent.put("/v1/jobs", {"Job": job})
     (alloc,) = wait_until(
         lambda: [a for a in agent.allocs(name) if a["ClientStatus"] in ("failed", "complete")],
@@ -169,6 +173,81 @@ def test_references_insert_a_limited_amount_of_text(agent, place):
 def test_references_that_are_never_closed_take_linear_time(agent):
     """A search for the end from each of them took longer than the watchdog allows."""
     assert "could not be executed" in run_to_end(agent, "unclosed", Env={"V": "${" * 1900000 + "}"})
+
+
+def test_a_dispatch_is_limited_like_a_job(agent):
+    job = small_job() | {"ID": "parent", "Type": "batch"}
+    job["ParameterizedJob"] = {"MetaOptional": ["m"]}
+    group = job["TaskGroups"][0]
+    group["Networks"] = [{"DNS": {"Searches": ["x" * 100] * 10000}}]
+    group["Tasks"] = [group["Tasks"][0] | {"Name": f"t{i}"} for i in range(100)]
+    agent.put("/v1/jobs", {"Job": job})
+    path = "/v1/job/parent/dispatch"
+    assert_refused(agent.http("PUT", path, {"Count": 100}), "each allocation has a copy")
+    assert_refused(agent.http("PUT", path, {"Meta": {"m": "x" * 1000000}}), "the limit is 250000")
+
+
+def test_many_forbidden_drivers_are_refused_with_the_reason(agent):
+    rules = {"Name": "strict", "Capabilities": {"EnabledTaskDrivers": ["exec"]}}
+    agent.put("/v1/namespace/strict", rules)
+    job = small_job(Driver="x" * 300) | {"Namespace": "strict"}
+    group = job["TaskGroups"][0]
+    group["Tasks"] = [group["Tasks"][0] | {"Name": f"t{i}"} for i in range(100)]
+    _, _, text = agent.http("PUT", "/v1/jobs", {"Job": with_groups(job, 5)})
+    assert 'are not allowed in namespace "strict"' in text
+
+
+def test_a_long_constraint_is_shortened_in_metrics(agent):
+    racks = ",".join(f"rack-{i}" for i in range(700))
+    rule = {"LTarget": "${meta.rack}", "Operand": "set_contains_any", "RTarget": racks}
+    job = with_groups(small_job(), 1000) | {"ID": "racks", "Datacenters": ["*"]}
+    job["TaskGroups"] = [group | {"Count": 1} for group in job["TaskGroups"]]
+    job["Constraints"] = [rule]
+    path = "/v1/evaluation/" + agent.put("/v1/jobs", {"Job": job})["EvalID"]
+    failed = wait_until(lambda: agent.get(path)["FailedTGAllocs"], what="the evaluation's end")
+    purge(agent, "racks")
+    (reason,) = failed["g999"]["ConstraintFiltered"]
+    assert reason.startswith("${meta.rack} set_contains_any rack-0,") and len(reason) == 515
+
+
+def test_large_allocations_are_planned_and_streamed_in_parts(agent):
+    """Twelve of them exceed an entry of the log, and their events exceed a line."""
+    job = small_job(User="there-is-none", Resources={"CPU": 1, "MemoryMB": 10})
+    job |= {"ID": "large", "Type": "batch", "Datacenters": ["*"]}
+    network = {"DNS": {"Searches": ["\1" * 1000] * 500}}
+    later = {"ReschedulePolicy": {"Attempts": 1, "Delay": 3000 * 10**9, "Interval": 10**14}}
+    job["TaskGroups"][0] |= NO_RETRY | later | {"Count": 12, "Networks": [network]}
+    index = agent.put("/v1/jobs", {"Job": job})["Index"]
+    wait_until(lambda: len(agent.allocs("large")) == 12, what="the allocations")
+    planned = {a["ID"] for a in agent.allocs("large")}
+    with closing(HTTPConnection("127.0.0.1", agent.port, timeout=PATIENCE)) as connection:
+        with Namespace(agent.host.leader):
+            connection.request("GET", f"/v1/event/stream?topic=Allocation:large&index={index}")
+        stream = connection.getresponse()
+        while planned:
+            line = stream.readline()
+            assert len(line) < 13 << 20  # The limit, and one event of 3 MB or a little more.
+            planned -= {event["Key"] for event in json.loads(line).get("Events", [])}
+    purge(agent, "large")
+
+
+def test_a_large_service_keeps_no_other_from_being_registered_or_reported(agent):
+    def service(name, tags):
+        return {"Name": name, "Provider": "nomad", "Address": "192.0.2.1", "Tags": tags}
+
+    value = "${NOMAD_META_x}"
+    services = [service("huge", [value] * 30), service(value * 30, []), service("plain", [])]
+    task = {"Config": {"command": "/bin/sleep", "args": ["1000"]}, "Meta": {"x": "x" * 50000}}
+    job = small_job(Services=services, **task) | {"ID": "services", "Datacenters": ["*"]}
+    job["TaskGroups"][0]["Count"] = 3
+    agent.put("/v1/jobs", {"Job": job})
+    wait_until(lambda: len(agent.get("/v1/service/plain") or []) == 3, what="the registrations")
+    alloc, *_ = agent.wait_allocs("services", count=3)
+    events = agent.get(f"/v1/allocation/{alloc['ID']}")["TaskStates"]["t"]["Events"]
+    purge(agent, "services")
+    assert 'service "huge" is not registered: it is too large (the limit is 1 MiB)' in [
+        event["DisplayMessage"] for event in events
+    ]
 
 
 def test_dynamic_ports_are_found_among_many_static_ones(agent):

@@ -9,6 +9,7 @@
 #define REFUSED_MS 30000
 #define RESYNC_MS 30000
 #define UPSERT_MAX 1000
+#define UPSERT_BYTES (1 << 20) /* With one more service, a request still fits into the log. */
 #define DELETES_MAX 64
 
 /* What a call says, for its answer. */
@@ -123,13 +124,15 @@ static void upsert(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "ServiceRegistration.Upsert");
     struct told *t = call ? arena_array(call->arena, struct told, UPSERT_MAX) : NULL;
-    size_t n = 0;
+    const struct services_upsert_args *args = call ? call->args : NULL;
+    size_t n = 0, bytes = 0;
     list_for_each (it, &c->services.all) {
         struct service_book *b = list_item(it, struct service_book, node);
-        for (size_t i = 0; t && i < b->n && n < UPSERT_MAX; i++)
+        for (size_t i = 0; t && i < b->n && n < UPSERT_MAX && bytes < UPSERT_BYTES; i++)
             if (is_ours(&b->entries[i]) && b->entries[i].up && add(call, t, b, &b->entries[i])) {
                 b->entries[i].busy = true;
-                n++;
+                bytes +=
+                    model_encoded_size(&service_registration_schema, args->services.items[n++]);
             }
     }
     if (n == 0) {

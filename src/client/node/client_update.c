@@ -9,6 +9,9 @@
 #define BATCH_MS 200
 #define RETRY_MS 1000
 #define BATCH_MAX 1000
+/* A report becomes one entry of the log, which takes 4 MiB. Every allocation fits into a batch. */
+#define BATCH_BYTES (3 << 20)
+#define EVENTS_BYTES (2 << 20) /* of all tasks of an allocation */
 
 struct sent {
     struct uuid id;
@@ -44,6 +47,9 @@ static int add_states(struct arena *a, struct alloc_runner *ar, struct allocatio
         struct task_state *s = task_status_copy(&tr->status, a);
         /* An update frees the job's texts while the report is on its way. */
         const char *name = arena_strdup(a, tr->task->name);
+        const size_t share = EVENTS_BYTES / ar->home.n_tasks;
+        if (s && tr->status.events.n > share && task_state_shrink(a, s, share) < 0)
+            return -ENOMEM;
         if (!s || !name || omap_push(a, &to->task_states, name, s) < 0)
             return -ENOMEM;
         if (terminal && s->finished_at == 0)
@@ -129,6 +135,48 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
     client_gc(c); /* what has ended may go now */
 }
 
+struct batch {
+    struct rpc_call *call;
+    struct sent *sent;
+    size_t bytes;
+};
+
+/* Returns false if the batch has no room for the allocation. */
+static bool add_to_batch(struct batch *b, struct alloc_runner *ar)
+{
+    struct objs *all = &((struct alloc_update_args *)b->call->args)->allocs;
+    struct allocation *view = all->n < BATCH_MAX ? client_view(b->call->arena, ar) : NULL;
+    if (!view)
+        return false;
+    size_t size = model_encoded_size(&allocation_schema, view);
+    if (size > BATCH_BYTES && view->network_status) {
+        view->network_status->dns = NULL; /* The job has the same. */
+        size = model_encoded_size(&allocation_schema, view);
+    }
+    if ((all->n > 0 && b->bytes + size > BATCH_BYTES) || objs_add(b->call->arena, all, view) < 0)
+        return false;
+    b->bytes += size;
+    b->sent[all->n - 1] = (struct sent){ar->home.id, ar->version};
+    ar->sent_status = view->client_status;
+    return true;
+}
+
+/* A batch begins where the last one was full, so that no allocation waits for ever. */
+static void fill_batch(struct client *c, struct batch *b)
+{
+    struct list *const head = &c->allocs.all;
+    struct alloc_runner *first = client_find(c, &c->update_resumes_at);
+    struct list *const start = first ? &first->node : head, *it = start;
+    c->update_resumes_at = (struct uuid){0};
+    do {
+        struct alloc_runner *ar = it == head ? NULL : list_item(it, struct alloc_runner, node);
+        if (ar && has_news(ar) && !add_to_batch(b, ar)) {
+            c->update_resumes_at = ar->home.id;
+            return;
+        }
+    } while ((it = it->next) != start);
+}
+
 static void send_update(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "Node.UpdateAlloc");
@@ -138,18 +186,9 @@ static void send_update(struct client *c)
         env_timer_start(c->update, client_on_update_timer, RETRY_MS);
         return;
     }
-    struct alloc_update_args *args = call->args;
+    const struct alloc_update_args *args = call->args;
     c->update_awaited = false;
-    list_for_each (it, &c->allocs.all) {
-        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (args->allocs.n >= BATCH_MAX || !has_news(ar))
-            continue;
-        struct allocation *view = client_view(call->arena, ar);
-        if (!view || objs_add(call->arena, &args->allocs, view) < 0)
-            break;
-        sent[args->allocs.n - 1] = (struct sent){ar->home.id, ar->version};
-        ar->sent_status = view->client_status;
-    }
+    fill_batch(c, &(struct batch){.call = call, .sent = sent});
     if (args->allocs.n == 0) {
         rpc_call_free(call);
         return;

@@ -89,7 +89,7 @@ static int add_entry(struct service_book *b, struct service_entry entry)
 static void say_problem(struct alloc_runner *ar, const struct service_instance *is)
 {
     cleanup_buf struct buf text = {0};
-    buf_printf(&text, "service \"%s\" is not registered: %s", is->name, is->problem);
+    buf_printf(&text, "service \"%.200s\" is not registered: %s", is->name, is->problem);
     log_warn("client", "allocation %s: %s", UUID_Z(&ar->home.id), nonull(text.p));
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (!is->task || streq(is->task, ar->home.tasks[i].task->name))

@@ -14,14 +14,26 @@ static const char *make_id(struct arena *a, const struct service_home *h, const 
                         nonull(s->port_label));
 }
 
+/* The servers store a registration in one entry of their log. */
+static int check_size(const struct service *s, struct err *err)
+{
+    enum { SERVICE_MIB = 1 };
+    struct service without_checks = *s;
+    without_checks.checks = (struct objs){0};
+    return streq(s->provider, "nomad") &&
+                   model_encoded_size(&service_schema, &without_checks) > SERVICE_MIB << 20
+               ? err_set(err, -E2BIG, "it is too large (the limit is %d MiB)", SERVICE_MIB)
+               : 0;
+}
+
 static struct service_instance *make_instance(struct arena *a, const struct service_home *h,
                                               const struct service *from)
 {
     struct service_instance *i = arena_new_of(a, struct service_instance);
     struct service *s = task_env_replace_obj(h->env, a, &service_schema, from);
     struct err err;
-    const int replaced = s ? 0 : task_env_explain(task_env_failure(h->env), &err);
-    if (replaced == -E2BIG)
+    const int replaced = s ? check_size(s, &err) : task_env_explain(task_env_failure(h->env), &err);
+    if (!s && replaced == -E2BIG)
         s = model_copy(&service_schema, a, from);
     if (!i || !s)
         return NULL;

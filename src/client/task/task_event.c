@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "base/text.h"
+
 /* The field and the detail that carry a type's text, and the display text without one. */
 struct note_kind {
     const char *name, *detail_key, *plain;
@@ -173,8 +175,12 @@ static void show(struct buf *b, const struct task_note *n)
     }
 }
 
-struct task_event *task_event_new(struct arena *a, const struct task_note *n, nsec_t now)
+struct task_event *task_event_new(struct arena *a, const struct task_note *note, nsec_t now)
 {
+    struct task_note shortened = *note;
+    shortened.text = text_shorten(a, note->text, TASK_EVENT_TEXT_MAX);
+    shortened.detail = text_shorten(a, note->detail, TASK_EVENT_TEXT_MAX);
+    const struct task_note *n = &shortened;
     const struct note_kind *k = &kinds[n->type];
     struct task_event *e = model_new(&task_event_schema, a);
     if (!e)
@@ -244,6 +250,24 @@ struct task_state *task_status_copy(const struct task_status *s, struct arena *a
     *st = s->head;
     st->events = events;
     return st;
+}
+
+int task_state_shrink(struct arena *a, struct task_state *st, size_t max_bytes)
+{
+    for (; st->events.n > 1 && model_encoded_size(&task_state_schema, st) > max_bytes;
+         st->events.n--)
+        st->events.items++;
+    if (st->events.n != 1 || model_encoded_size(&task_state_schema, st) <= max_bytes)
+        return 0;
+    struct task_event *e = st->events.items[0];
+    *e = (struct task_event){.type = e->type,
+                             .time = e->time,
+                             .display_message =
+                                 text_shorten(a, nonull(e->display_message), max_bytes / 2),
+                             .fails_task = e->fails_task,
+                             .exit_code = e->exit_code,
+                             .signal = e->signal};
+    return e->display_message ? 0 : -ENOMEM;
 }
 
 /* What a task waits for is news once, however often its agent begins again: there is room for

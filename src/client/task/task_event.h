@@ -6,6 +6,7 @@
 #include "model/alloc.h"
 
 #define TASK_EVENTS_MAX 10
+#define TASK_EVENT_TEXT_MAX 4096
 
 enum task_note_type {
     NOTE_RECEIVED,
@@ -74,3 +75,6 @@ void task_status_explain(const struct task_status *s, struct buf *b);
 void task_status_forget(struct task_status *s);
 /* Sets started_at and finished_at as the state changes. */
 void task_status_set(struct task_status *s, enum task_run_state state, nsec_t now);
+/* Makes a copy of a status fit into `max_bytes`: drops the oldest events, and then all but the
+ * beginning of the last one's message. -ENOMEM. */
+int task_state_shrink(struct arena *a, struct task_state *st, size_t max_bytes);

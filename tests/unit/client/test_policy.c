@@ -619,9 +619,33 @@ static void a_failure_is_explained_by_its_last_events(void **state)
     task_status_free(&s);
 }
 
+static void a_state_shrinks_to_its_newest_events(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    char *text = memset(arena_alloc(a, 100001), 'x', 100000);
+    struct task_status s;
+    assert_int_equal(task_status_init(&s, NULL), 0);
+    for (nsec_t i = 1; i <= 5; i++)
+        assert_int_equal(
+            task_status_note(&s, &(struct task_note){.type = NOTE_HOOK_FAILED, .text = text}, i),
+            0);
+    struct task_state *st = task_status_copy(&s, a);
+    const struct task_event *last = st->events.items[4];
+    assert_int_equal(strlen(last->message), TASK_EVENT_TEXT_MAX + strlen("..."));
+    assert_int_equal(task_state_shrink(a, st, 30000), 0);
+    assert_int_equal(st->events.n, 2);
+    assert_int_equal(task_state_shrink(a, st, 2000), 0);
+    assert_int_equal(st->events.n, 1);
+    assert_ptr_equal(st->events.items[0], last);
+    assert_int_equal(last->time, 5);
+    assert_in_range(model_encoded_size(&task_state_schema, st), 1000, 2000);
+    task_status_free(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_state_shrinks_to_its_newest_events),
         cmocka_unit_test(restarts_stop_after_the_attempts_of_one_interval),
         cmocka_unit_test(mode_delay_waits_for_the_next_interval),
         cmocka_unit_test(what_is_left_of_a_delay_outlives_the_agent),
