@@ -330,6 +330,7 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     map_free(&r.surplus);
     map_free(&r.taken);
     map_free(&r.held);
+    map_free(&r.newest);
     if (r.budget.state)
         return budget_error(&r.budget, err, -E2BIG);
     if (!ok)

@@ -168,6 +168,33 @@ static int place_lost(struct reconciler *r, struct task_group *g, struct alloc_l
     return 0;
 }
 
+static int index_newest(struct reconciler *r)
+{
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        const struct allocation *other = map_get(&r->newest, str_of(x->name));
+        if ((!other || other->create_index < x->create_index) &&
+            map_put(&r->newest, str_of(x->name), (void *)x, NULL) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* An allocation that is asked to move stops even if its replacement has to wait for a place. Its
+ * ephemeral disk goes to the allocation that takes its name later. */
+static int find_predecessor(struct reconciler *r, struct place_request *p)
+{
+    if (!disk_is_taken_over(p->group->ephemeral_disk))
+        return 0;
+    if (r->newest.n == 0 && index_newest(r) < 0)
+        return -ENOMEM;
+    const struct allocation *x = map_get(&r->newest, str_of(p->name));
+    if (x && x->desired_status != ALLOC_RUN && streq(x->desired_description, STOP_MIGRATING) &&
+        uuid_is_zero(&x->next_allocation) && x->job_create_index == r->in->job->create_index)
+        p->previous = x;
+    return 0;
+}
+
 static int place_new(struct reconciler *r, struct task_group *g, struct name_index *names,
                      int64_t existing, struct reconcile_group *out)
 {
@@ -176,7 +203,7 @@ static int place_new(struct reconciler *r, struct task_group *g, struct name_ind
         if (i < 0)
             break; /* only after duplicate names; the next evaluation finds a free one */
         struct place_request p = {.name = member_name(r, g, i), .group = g};
-        if (!p.name || add_place(r, p, out) < 0)
+        if (!p.name || find_predecessor(r, &p) < 0 || add_place(r, p, out) < 0)
             return -ENOMEM;
         out->updates.place++;
     }

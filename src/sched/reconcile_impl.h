@@ -51,6 +51,7 @@ struct reconciler {
     struct map taken;   /* owned: by value, how many allocations have a distinct place */
     bool taken_known;   /* those of the newest version are in it */
     struct map surplus; /* owned: those that came back and have to yield, or their replacements */
+    struct map newest;  /* owned: by name, ended ones too; filled when it is first needed */
     nsec_t planned;     /* memo: then an evaluation looks at those that are away */
     bool living_known;
     bool doubles; /* some were replaced while they were away: names may live twice */

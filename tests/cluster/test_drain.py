@@ -146,3 +146,18 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
         wait_until(goes_on, what=f"the data of {name}")
     data = three.host.run("sh", "-c", "cd /var/lib/nomad/host_volumes/*/ && sha256sum big")
     assert data.stdout == said["db"]
+
+
+def test_a_replacement_that_has_to_wait_for_a_place_gets_the_data(agents):
+    server, two, three = agents
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    script = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
+    server.run_job(job("keeps", script, in_group=f"{QUICK}\nephemeral_disk {{ migrate = true }}"))
+    first = server.wait_allocs("keeps")[0]["ID"]
+    wait_until(lambda: server.cli("alloc", "logs", first).stdout, what="the first run")
+    drain(server, two, "-detach")
+    wait_until(lambda: server.allocs("keeps")[0]["ClientStatus"] == "complete", what="its end")
+    server.cli("node", "eligibility", "-enable", spare)
+    second = server.wait_allocs("keeps")[0]["ID"]
+    assert wait_until(lambda: server.cli("alloc", "logs", second).stdout) == "run\nrun\n"

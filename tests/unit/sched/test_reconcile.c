@@ -266,6 +266,21 @@ static void drained_allocations_migrate(void **state)
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
 }
 
+static void a_replacement_that_had_to_wait_takes_the_disk_over(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    fill(&w, 2);
+    fx_group(w.job)->ephemeral_disk = model_new(&ephemeral_disk_schema, w.a);
+    fx_group(w.job)->ephemeral_disk->migrate = true;
+    for (size_t i = 0; i < 2; i++) {
+        nth(&w, i)->desired_status = ALLOC_STOP;
+        nth(&w, i)->desired_description = i ? STOP_MIGRATING : STOP_NOT_NEEDED;
+    }
+    expect(run(&w), (struct desired_updates){.place = 2});
+    assert_null(w.r->place[0].previous);
+    assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
+}
+
 /* The next version needs new allocations, and has two canaries. */
 static void update_with_canaries(struct world *w)
 {
@@ -1044,6 +1059,7 @@ int main(void)
         cmocka_unit_test(names_of_lost_allocations_are_not_given_twice),
         cmocka_unit_test(a_stopping_allocation_on_a_lost_node_becomes_lost),
         cmocka_unit_test(drained_allocations_migrate),
+        cmocka_unit_test(a_replacement_that_had_to_wait_takes_the_disk_over),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
         cmocka_unit_test(a_canary_stands_in_for_what_is_left_of_a_purged_job),
