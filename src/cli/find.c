@@ -20,6 +20,21 @@ static int check_prefix(struct cli *c, const char *prefix)
     return 0;
 }
 
+/* A token without `list-jobs` has to give the whole ID. Without `read-job` too, only the ID and the
+ * namespace are known, and the command's own request decides. */
+static int match_whole_id(struct cli *c, const char *id, const struct job_stub **ret)
+{
+    struct job_stub *j = NULL;
+    int r = api_get(c, &job_stub_schema, arena_printf(c->arena, "/v1/job/%s", url_escape(c, id)),
+                    (void **)&j);
+    if (r == 403 && (j = model_new(&job_stub_schema, c->arena))) {
+        j->id = id;
+        j->ns = isempty(c->ns) ? "default" : c->ns;
+    }
+    *ret = j;
+    return j || r == 404 ? 0 : fail_api(c, "querying job");
+}
+
 int match_job(struct cli *c, const char *prefix, const struct job_stub **ret)
 {
     struct objs jobs;
@@ -28,8 +43,10 @@ int match_job(struct cli *c, const char *prefix, const struct job_stub **ret)
     if (isempty(prefix)) /* an unset variable of a script, and every job begins with it */
         return fail(c, "The job's name is empty");
     const char *path = arena_printf(c->arena, "/v1/jobs?prefix=%s", url_escape(c, prefix));
-    if (api_get_list(c, &job_stub_schema, path, &jobs))
-        return fail_api(c, "querying job");
+    const int r = api_get_list(c, &job_stub_schema, path, &jobs);
+    if (r)
+        return r == 403 && !streq(c->ns, "*") ? match_whole_id(c, prefix, ret)
+                                              : fail_api(c, "querying job");
     OBJS_FOR (const struct job_stub, j, jobs) {
         bool same = streq(j->id, prefix);
         exact += same;

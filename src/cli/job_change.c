@@ -6,13 +6,28 @@
 
 /* --- scale --- */
 
-static int pick_group(struct cli *c, const struct job *j, const char **group)
+/* `read-job-scaling` may read this, but not the job. */
+static int find_scale_status(struct cli *c, const char *doing, struct job_scale_status **ret)
 {
-    if (!*group && j->task_groups.n > 1)
+    const struct job_stub *j;
+    int r = find_job_stub(c, c->args[0], &j);
+    if (r)
+        return r;
+    c->ns = j->ns;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/scale", url_escape(c, j->id));
+    return api_get(c, &job_scale_status_schema, path, (void **)ret) || !*ret ? fail_api(c, doing)
+                                                                             : 0;
+}
+
+static int pick_group(struct cli *c, const struct omap *groups, const char **group)
+{
+    if (!*group && groups->n > 1)
         return fail(c, "Group name required");
-    if (!*group && j->task_groups.n)
-        *group = ((const struct task_group *)j->task_groups.items[0])->name;
-    return job_find_group(j, *group) ? 0 : fail(c, "Group %s not found within job", nonull(*group));
+    if (!*group && groups->n)
+        *group = groups->items[0].key;
+    return omap_get(groups, nonull(*group))
+               ? 0
+               : fail(c, "Group %s not found within job", nonull(*group));
 }
 
 static const char *scale_body(struct cli *c, const char *group, int64_t count, uint64_t index)
@@ -43,7 +58,7 @@ static int run_scale(struct cli *c)
 {
     const char *group = c->n_args == 3 ? c->args[1] : NULL, *text = c->args[c->n_args - 1];
     struct job_register_reply *reply;
-    struct job *j;
+    struct job_scale_status *s;
     const char *check = flag_text(c, "check-index");
     uint64_t index = 0;
     int64_t count;
@@ -51,11 +66,10 @@ static int run_scale(struct cli *c)
         return fail(c, "Error parsing check-index value \"%s\": not a number", check);
     if (parse_i64(str_of(text), &count) < 0)
         return fail(c, "Failed to convert count string to int: \"%s\"", text);
-    int r = find_job(c, c->args[0], &j);
-    if (r || (r = pick_group(c, j, &group)))
+    int r = find_scale_status(c, "querying job", &s);
+    if (r || (r = pick_group(c, &s->task_groups, &group)))
         return r;
-    c->ns = j->ns;
-    if (api_send(c, "PUT", arena_printf(c->arena, "/v1/job/%s/scale", url_escape(c, j->id)),
+    if (api_send(c, "PUT", arena_printf(c->arena, "/v1/job/%s/scale", url_escape(c, s->job_id)),
                  scale_body(c, group, count, index), &job_register_reply_schema, (void **)&reply) ||
         !reply)
         return fail_api(c, "submitting scaling request");
@@ -93,19 +107,13 @@ struct shown_event {
 
 static int run_scaling_events(struct cli *c)
 {
-    struct job *j;
     struct job_scale_status *s;
     struct objs all = {0};
     struct table t = {{0}};
     bool verbose = flag_on(c, "verbose");
-    int r = find_job(c, c->args[0], &j);
+    int r = find_scale_status(c, "listing scaling events", &s);
     if (r)
         return r;
-    c->ns = j->ns;
-    if (api_get(c, &job_scale_status_schema,
-                arena_printf(c->arena, "/v1/job/%s/scale", url_escape(c, j->id)), (void **)&s) ||
-        !s)
-        return fail_api(c, "listing scaling events");
     for (size_t i = 0; i < s->task_groups.n; i++) {
         const struct group_scale_status *g = s->task_groups.items[i].value;
         OBJS_FOR (const struct scaling_event, e, g->events) {

@@ -190,6 +190,7 @@ static void flags_reach_the_agent(void **state)
         {"GET", "/v1/jobs", 200, "[{\"ID\":\"web\"}]"},
         {"GET", "/v1/job/web", 200, "{\"ID\":\"web\",\"TaskGroups\":[{\"Name\":\"g\"}]}"},
         {"DELETE", "/v1/job/web", 200, "{\"EvalID\":\"" ID1 "\"}"},
+        {"GET", "/v1/job/web/scale", 200, "{\"JobID\":\"web\",\"TaskGroups\":{\"g\":{}}}"},
         {"PUT", "/v1/job/web/scale", 200, "{\"EvalID\":\"" ID1 "\"}"},
         {"GET", "/v1/job/web/allocations", 200,
          "[{\"ID\":\"" ID1 "\",\"TaskGroup\":\"a\",\"ClientStatus\":\"running\"},{\"ID\":\"" ID2
@@ -871,6 +872,7 @@ static void a_job_is_reverted_and_scaled(void **state)
     static const struct canned list[] = {
         WEB,
         {"PUT", "/v1/job/web/revert", 200, "{\"EvalID\":\"" EVAL "\"}"},
+        {"GET", "/v1/job/web/scale", 200, "{\"JobID\":\"web\",\"TaskGroups\":{\"app\":{}}}"},
         {"PUT", "/v1/job/web/scale", 200, "{\"EvalID\":\"" EVAL "\"}"},
         {NULL},
     };
