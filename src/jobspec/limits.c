@@ -18,11 +18,14 @@ enum {
 };
 
 /* Each item of these lists costs more than others do: tasks are found by a search of their group,
- * the job is sent to each region, and each cron expression is searched for its next time. */
+ * the job is sent to each region, each cron expression is searched for its next time, each volume
+ * is compared with those of a node's other allocations, and systemd reads the whole mount table for
+ * each mount. */
 static const struct {
     const char *field;
     size_t max;
-} short_lists[] = {{"Tasks", 1000}, {"Regions", 100}, {"Specs", 256}};
+} short_lists[] = {
+    {"Tasks", 1000}, {"Regions", 100}, {"Specs", 256}, {"Volumes", 128}, {"VolumeMounts", 256}};
 
 /* These fields are repeated in messages and in the defaults of the blocks below them. */
 static const char *const name_fields[] = {"Name", "Namespace",   "TaskName",     "OnUpdate",
@@ -221,7 +224,12 @@ static uint64_t networks_size(const struct objs *networks)
 }
 
 /* A node's work for an allocation is counted in units of about a microsecond. */
-enum { SETUP_BYTES_PER_UNIT = 128, SETUP_PORT_UNITS = 12, SETUP_FILE_UNITS = 40 };
+enum {
+    SETUP_BYTES_PER_UNIT = 128,
+    SETUP_PORT_UNITS = 12,
+    SETUP_FILE_UNITS = 40,
+    SETUP_CHECK_UNITS = 20
+};
 
 static uint64_t variables_setup(const struct smap *m)
 {
@@ -248,6 +256,19 @@ static uint64_t file_setup(const char *path)
     return parts * SETUP_FILE_UNITS;
 }
 
+/* A check builds its request anew for every run. */
+static uint64_t checks_setup(const struct objs *services)
+{
+    struct size z = {0};
+    uint64_t checks = 0;
+    OBJS_FOR (const struct service, s, *services) {
+        checks += s->checks.n;
+        OBJS_FOR (const struct service_check, c, s->checks)
+            (void)add_object(&z, &service_check_schema, c);
+    }
+    return checks * SETUP_CHECK_UNITS + z.values + z.text_bytes / SETUP_BYTES_PER_UNIT;
+}
+
 /* `inherited` is the part of the task's environment that comes from its job and group. */
 static uint64_t task_setup(const struct task *t, uint64_t inherited)
 {
@@ -259,14 +280,15 @@ static uint64_t task_setup(const struct task *t, uint64_t inherited)
     units *= 1 + t->secrets.n; /* Each provider's options are interpolated anew. */
     OBJS_FOR (const struct identity, i, t->identities)
         units += file_setup(i->filepath);
-    return units + (t->identity ? file_setup(t->identity->filepath) : 0) +
+    return units + checks_setup(&t->services) +
+           (t->identity ? file_setup(t->identity->filepath) : 0) +
            (t->dispatch_payload ? file_setup(t->dispatch_payload->file) : 0);
 }
 
 /* A key of `meta` gives two variables, and every task sees the ports of all tasks. */
 static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
 {
-    uint64_t units = 0,
+    uint64_t units = checks_setup(&g->services),
              inherited = of_job + 2 * variables_setup(&g->meta) + ports_setup(&g->networks);
     OBJS_FOR (const struct task, t, g->tasks)
         inherited += t->resources ? ports_setup(&t->resources->networks) : 0;
@@ -284,17 +306,19 @@ static int check_setup(const struct job *j, int64_t count, const struct smap *me
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         const uint64_t units = group_setup(g, of_job);
         if (units > ALLOC_UNITS)
-            return err_set(err, -EINVAL,
-                           "the tasks of group \"%s\" have too many variables and files to set up: "
-                           "%llu units (the limit is %d)",
-                           nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
+            return err_set(
+                err, -EINVAL,
+                "the tasks of group \"%s\" have too many variables, files and checks to set up: "
+                "%llu units (the limit is %d)",
+                nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
         all += units * (uint64_t)MIN(MAX(count ? count : g->count, 0), COUNT_PER_NODE);
     }
-    return all <= JOB_UNITS ? 0
-                            : err_set(err, -EINVAL,
-                                      "the tasks have too many variables and files to set up for "
-                                      "their groups' counts: %llu units (the limit is %d)",
-                                      (unsigned long long)all, JOB_UNITS);
+    return all <= JOB_UNITS
+               ? 0
+               : err_set(err, -EINVAL,
+                         "the tasks have too many variables, files and checks to set up for "
+                         "their groups' counts: %llu units (the limit is %d)",
+                         (unsigned long long)all, JOB_UNITS);
 }
 
 int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,

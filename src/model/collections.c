@@ -2,6 +2,7 @@
 /* The sorted maps and lists that model objects are made of. */
 #include <errno.h>
 
+#include "base/hash.h"
 #include "model/entry.h"
 
 /* Every map item starts with its key. */
@@ -222,6 +223,21 @@ int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u)
         return -ENOMEM;
     l->items = p;
     l->items[l->n++] = *u;
+    return 0;
+}
+
+int uuids_drop_repeats(struct uuids *l)
+{
+    cleanup_map struct map seen = {0};
+    size_t kept = 0;
+    for (size_t i = 0; i < l->n; i++) {
+        if (map_get(&seen, uuid_key(&l->items[i])))
+            continue;
+        l->items[kept] = l->items[i];
+        if (map_put(&seen, uuid_key(&l->items[kept++]), l, NULL) < 0)
+            return -ENOMEM;
+    }
+    l->n = kept;
     return 0;
 }
 

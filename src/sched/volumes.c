@@ -140,6 +140,7 @@ static void writers_drop(struct ledger_volumes *l, struct volume_writers *w,
 {
     for (size_t i = 0; i < w->all.n; i++)
         if (uuid_eq(&w->all.items[i].alloc, alloc)) {
+            w->n_exclusive -= w->all.items[i].exclusive;
             vec_swap_del(&w->all, i);
             break;
         }
@@ -157,11 +158,28 @@ static const struct task_group *writing_group(const struct allocation *x)
     return g && g->volumes.n ? g : NULL;
 }
 
+static int writers_add(const struct ledger_volumes *l, struct volume_writers *w,
+                       struct volume_writer one, volume_writes *ret)
+{
+    if (w->pass == l->passes) {
+        struct volume_writer *own = &w->all.items[w->all.n - 1];
+        w->n_exclusive += one.exclusive && !own->exclusive;
+        own->exclusive |= one.exclusive;
+        return 0;
+    }
+    if (vec_push(&w->all, one) < 0)
+        return -ENOMEM;
+    w->pass = l->passes;
+    w->n_exclusive += one.exclusive;
+    return ret ? vec_push(ret, w) : 0;
+}
+
 int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret)
 {
     const struct task_group *g = writing_group(x);
     cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
     cleanup_buf struct buf b = {0};
+    l->passes++;
     for (size_t i = 0; g && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = a ? volume_source(a, q, x->name) : NULL;
@@ -170,7 +188,7 @@ int volumes_write(struct ledger_volumes *l, const struct allocation *x, volume_w
         struct str key = name ? place_key(&b, &x->node_id, name) : (struct str){0};
         struct volume_writers *w = key.n ? writers_make(l, key) : NULL;
         struct volume_writer one = {x->id, volume_is_exclusive(q)};
-        if (!w || vec_push(&w->all, one) < 0 || (ret && vec_push(ret, w) < 0))
+        if (!w || writers_add(l, w, one, ret) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -181,13 +199,16 @@ void volumes_end(struct ledger_volumes *l, const struct allocation *x)
     const struct task_group *g = writing_group(x);
     cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
     cleanup_buf struct buf b = {0};
+    l->passes++;
     for (size_t i = 0; g && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = a ? volume_source(a, q, x->name) : NULL;
         struct volume_writers *w =
             name && !q->read_only ? map_get(&l->writers, place_key(&b, &x->node_id, name)) : NULL;
-        if (w)
-            writers_drop(l, w, &x->id);
+        if (!w || w->pass == l->passes)
+            continue;
+        w->pass = l->passes;
+        writers_drop(l, w, &x->id);
     }
 }
 
@@ -208,10 +229,10 @@ static const struct volume_writer *other_writer(const struct ledger_volumes *l,
     const struct volume_writers *w = ask->q->read_only || !l->writers.n
                                          ? NULL
                                          : map_get(&l->writers, place_key(&b, &n->id, ask->name));
-    for (size_t i = 0; w && i < w->all.n; i++) {
+    const bool exclusive = volume_is_exclusive(ask->q);
+    for (size_t i = 0; w && (exclusive || w->n_exclusive) && i < w->all.n; i++) {
         const struct volume_writer *x = &w->all.items[i];
-        if ((x->exclusive || volume_is_exclusive(ask->q)) &&
-            !(replaced && uuid_eq(replaced, &x->alloc)))
+        if ((x->exclusive || exclusive) && !(replaced && uuid_eq(replaced, &x->alloc)))
             return x;
     }
     return NULL;

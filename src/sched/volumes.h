@@ -17,6 +17,7 @@ struct ledger_volumes {
     struct map writers; /* struct volume_writers by node and name */
     struct map claims;  /* struct known_claim by ID */
     struct map claimed; /* the same, by allocation's name and volume's */
+    uint64_t passes;    /* This counts the passes over an allocation's requests. */
 };
 void volumes_clear(struct ledger_volumes *l);
 
@@ -27,6 +28,8 @@ struct volume_writer {
 };
 struct volume_writers {
     VEC(struct volume_writer) all;
+    size_t n_exclusive;
+    uint64_t pass; /* An allocation has one entry, however many of its requests name the volume. */
     size_t key_n;
     char key[];
 };

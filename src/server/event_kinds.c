@@ -140,31 +140,32 @@ enum capability event_filter_lacks(const struct event_filter *f)
     return CAP_NONE;
 }
 
-static bool has_key(const struct event *e, struct str key)
+static bool has_text(const struct val *keys, struct str text)
 {
-    struct uuid_text room;
-    bool found = str_eqz(key, "*");
-    for (size_t i = 0; !found && key.n && i < ARRAY_LEN(e->kind->keys) && e->kind->keys[i]; i++)
-        found = str_eqz(key, text_in(e, e->kind->keys[i], &room));
-    return found;
+    for (size_t i = 0; text.n && i < keys->list.n; i++)
+        if (keys->list.items[i].type == VAL_STR && str_eq(keys->list.items[i].s, text))
+            return true;
+    return false;
 }
 
 static bool is_asked(const struct event_filter *f, const char *topic, const struct event *e)
 {
+    struct uuid_text room;
     const struct val *keys = val_get(f->topics, str_of(topic));
-    for (size_t i = 0; keys && keys->type == VAL_LIST && i < keys->list.n; i++)
-        if (keys->list.items[i].type == VAL_STR && has_key(e, keys->list.items[i].s))
-            return true;
-    return false;
+    if (!keys || keys->type != VAL_LIST)
+        return false;
+    bool found = has_text(keys, str_of("*"));
+    for (size_t i = 0; !found && i < ARRAY_LEN(e->kind->keys) && e->kind->keys[i]; i++)
+        found = has_text(keys, str_of(text_in(e, e->kind->keys[i], &room)));
+    return found;
 }
 
 bool event_passes(const struct event_filter *f, const struct event *e)
 {
     struct uuid_text room;
-    if (!is_asked(f, e->kind->topic, e) && !is_asked(f, "*", e))
-        return false;
     const char *ns = text_in(e, "Namespace", &room);
     return (!*ns || streq(f->ns, "*") || streq(f->ns, ns)) &&
+           (is_asked(f, e->kind->topic, e) || is_asked(f, "*", e)) &&
            (!f->acl || acl_may(f->acl, e->kind->needs, ns, text_in(e, e->kind->keys[0], &room)));
 }
 

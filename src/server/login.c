@@ -399,6 +399,10 @@ void login_with_token(void *server, struct rpc_call *call)
                                    {args->token, "login token"}};
     if (!has_all(call, "login", need, ARRAY_LEN(need)))
         return;
+    if (strlen(args->token) > JWT_MAX) {
+        rpc_fail(call, 400, "the login token is too long (the limit is %d KiB)", JWT_MAX >> 10);
+        return;
+    }
     if (!jwt_is(str_of(args->token))) { /* nobody is asked about it */
         rpc_fail(call, 401, "unable to validate provided token: it is no JSON Web Token");
         return;

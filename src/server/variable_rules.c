@@ -57,6 +57,8 @@ static int check_path(const char *path, struct err *err)
     return check_reserved(path, err);
 }
 
+enum { LOCK_ID_MAX_BYTES = 512 };
+
 static int check_items(const struct variable *v, struct err *err)
 {
     size_t n = 0;
@@ -106,6 +108,9 @@ int variable_check(struct arena *a, enum variable_op op, struct variable *v, con
         return err_set(err, -EINVAL, "variable should not contain lock definition");
     if (sets && !v->items.n)
         return err_set(err, -EINVAL, "empty variables are invalid");
+    if (v->lock && strlen(nonull(v->lock->id)) > LOCK_ID_MAX_BYTES)
+        return err_set(err, -EINVAL, "the lock's ID is too long (the limit is %d bytes)",
+                       LOCK_ID_MAX_BYTES);
     int r = check_items(v, err);
     if (r == 0)
         r = check_path(v->path, err);

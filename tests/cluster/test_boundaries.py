@@ -415,3 +415,21 @@ def test_a_node_does_not_replace_the_operators_drain(c):
     assert not error
     assert c.leader.get(f"/v1/node/{node}")["DrainStrategy"]["Deadline"] == hour
     c.leader.put(f"/v1/node/{node}/drain", {"DrainSpec": {"Deadline": -1}})
+
+
+def test_a_report_names_each_allocation_once(c):
+    secret = c.client.host.read(f"{c.client.data_dir}/client/secret-id").strip()
+    report = {"ID": c.alloc["ID"], "NodeID": c.alloc["NodeID"], "ClientStatus": "running"}
+    assert "more than once" in c.call("Node.UpdateAlloc", secret, Alloc=[report] * 2)[0]
+
+
+def test_a_whole_job_id_needs_no_right_to_list_jobs(c):
+    reader = new_token(c.leader, "reads", 'namespace "default" { capabilities = ["read-job"] }')
+    assert "web" in c.leader.cli("job", "status", f"-token={reader}", "web").stdout
+    done = c.leader.cli("job", "status", f"-token={reader}", "we", check=False)
+    assert "No job(s) with prefix" in done.stderr
+    rules = 'namespace "default" { capabilities = ["scale-job", "read-job-scaling"] }'
+    scaler = new_token(c.leader, "scales", rules)
+    c.leader.cli("job", "scale", f"-token={scaler}", "-detach", "web", "1")
+    done = c.leader.cli("job", "status", f"-token={scaler}", "web", check=False)
+    assert "Permission denied" in done.stderr

@@ -127,6 +127,7 @@ def test_tokens_of_other_parties_are_taken_by_their_keys(agent):
     head, claims, _ = signed(agent).split(".")
     assert "validate" in refused(agent, "ci", f"{head}.{claims}.AAAA")
     assert "no JSON Web Token" in refused(agent, "ci", "hello")
+    assert "the limit is 64 KiB" in refused(agent, "ci", "x" * 70000)
 
 
 def test_a_provider_that_is_away_is_named(agent):

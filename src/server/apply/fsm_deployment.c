@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_parts.h"
+#include "state/by_group.h"
 
 static struct deployment *copy_of(struct fsm_apply *f, const struct deployment *d)
 {
@@ -173,10 +174,17 @@ static void fail(struct fsm_apply *f, struct deployment *d)
 
 /* --- promotion --- */
 
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* fsm_deployment() has sorted the names. */
 static bool is_asked_for(const struct fsm_apply *f, const char *group)
 {
     const struct strs *groups = &f->cmd->deployment.groups;
-    return groups->n == 0 || strs_has(groups, group);
+    return groups->n == 0 ||
+           bsearch(&group, groups->items, groups->n, sizeof(*groups->items), by_text);
 }
 
 static bool is_good_canary(const struct allocation *x)
@@ -184,15 +192,11 @@ static bool is_good_canary(const struct allocation *x)
     return alloc_is_canary(x) && deployment_health_of(x) == 1 && !alloc_terminal(x);
 }
 
-static int64_t count_good_canaries(const struct fsm_apply *f, const struct deployment *d,
-                                   const char *group)
+static int64_t count_good_canaries(struct objs allocs)
 {
-    struct state_iter it;
-    const struct allocation *x;
     int64_t n = 0;
-    state_allocs_by_deployment(&it, f->snap, &d->id);
-    while ((x = state_next(&it)))
-        n += streq(x->task_group, group) && is_good_canary(x);
+    OBJS_FOR (const struct allocation, x, allocs)
+        n += is_good_canary(x);
     return n;
 }
 
@@ -204,11 +208,16 @@ static bool may_promote(struct fsm_apply *f, const struct deployment *d)
                        f->cmd->deployment.groups.items[i]);
             return false;
         }
+    cleanup_map struct map by_group = {0};
+    struct state_iter it;
+    state_allocs_by_deployment(&it, f->snap, &d->id);
+    if (allocs_by_group(&it, f->arena, &by_group) < 0)
+        abort();
     for (size_t i = 0; i < d->task_groups.n; i++) {
         const char *group = d->task_groups.items[i].key;
         const struct deployment_state *s = d->task_groups.items[i].value;
         int64_t good = is_asked_for(f, group) && deployment_waits_for_promotion(s)
-                           ? count_good_canaries(f, d, group)
+                           ? count_good_canaries(allocs_of_group(&by_group, group))
                            : s->desired_canaries;
         if (good >= s->desired_canaries)
             continue;
@@ -303,6 +312,8 @@ static void set_health(struct fsm_apply *f, const struct deployment *d, const st
         const struct allocation *x = state_get_alloc(f->snap, &ids->items[i]);
         if (!x || !uuid_eq(&x->deployment_id, &d->id))
             continue;
+        if (x->modify_index == f->result->index && x->deployment_status->healthy == healthy)
+            continue; /* An earlier release has logged the ID more than once. */
         struct allocation *own = own_alloc(f, x);
         own->deployment_status->healthy = healthy;
         own->deployment_status->timestamp = f->cmd->now;
@@ -371,6 +382,8 @@ void fsm_deployment(struct fsm_apply *f)
         f->result->code = 400;
         return;
     }
+    if (c->deployment.groups.n > 1)
+        qsort(c->deployment.groups.items, c->deployment.groups.n, sizeof(char *), by_text);
     if (!may_happen(f, d))
         return;
     set_health(f, d, &c->deployment.healthy, true);

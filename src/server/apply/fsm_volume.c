@@ -121,31 +121,60 @@ void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n)
 
 /* --- a plan's allocations --- */
 
-/* Two may write only if neither minds. The one that `a` takes the place of ends first. */
-static bool has_other_writer(struct fsm_apply *f, const struct node *n, const char *name,
-                             const struct volume_request *q, const struct allocation *a)
+/* The volumes that an allocation writes to, by name; a value is the strictest request. */
+struct writes {
+    struct map by_name;
+    bool any_exclusive;
+};
+
+static void add_write(struct writes *w, const char *name, const struct volume_request *q)
 {
-    struct state_iter it;
-    const struct allocation *x;
-    if (q->read_only)
-        return false;
-    state_allocs_by_node(&it, f->snap, &n->id);
-    while ((x = state_next(&it))) {
-        if (!volumes_are_used_by(x) || uuid_eq(&x->id, &a->previous_allocation))
+    const bool exclusive = volume_is_exclusive(q);
+    w->any_exclusive |= exclusive;
+    if ((exclusive || !map_get(&w->by_name, str_of(name))) &&
+        map_put(&w->by_name, str_of(name), (void *)q, NULL) < 0)
+        abort();
+}
+
+/* Two may write only if neither minds. */
+static bool collides(struct arena *scratch, const struct writes *w, const struct allocation *x)
+{
+    const struct omap *all = requests_of(x);
+    for (size_t i = 0; i < all->n; i++) {
+        const struct volume_request *other = all->items[i].value;
+        const bool exclusive = volume_is_exclusive(other);
+        if (other->read_only || !(exclusive || w->any_exclusive) || !streq(other->type, "host"))
             continue;
-        const struct volume_request *other = volume_use_of(f->arena, x, name);
-        if (other && !other->read_only && (volume_is_exclusive(q) || volume_is_exclusive(other)))
+        const struct volume_request *q =
+            map_get(&w->by_name, str_of(name_for(scratch, other, x->name)));
+        if (q && (exclusive || volume_is_exclusive(q)))
             return true;
     }
     return false;
 }
 
-static bool one_fits(struct fsm_apply *f, const struct job *j, const struct node *n,
-                     const struct volume_request *q, const struct allocation *a)
+/* The allocation that `a` takes the place of ends first. */
+static bool has_other_writer(struct fsm_apply *f, const struct node *n, const struct writes *w,
+                             const struct allocation *a)
 {
-    const char *name = name_for(f->arena, q, a->name);
+    cleanup_arena struct arena *scratch = arena_new(0);
+    struct state_iter it;
+    const struct allocation *x;
+    if (!scratch)
+        abort();
+    state_allocs_by_node(&it, f->snap, &n->id);
+    while ((x = state_next(&it)))
+        if (volumes_are_used_by(x) && !uuid_eq(&x->id, &a->previous_allocation) &&
+            collides(scratch, w, x))
+            return true;
+    return false;
+}
+
+static bool one_fits(struct fsm_apply *f, const struct job *j, const struct node *n,
+                     const struct volume_request *q, const char *name, const struct allocation *a)
+{
     const struct host_volume *h = omap_get(&n->host_volumes, name);
-    if (!h || has_other_writer(f, n, name, q, a))
+    if (!h)
         return false;
     if (uuid_is_zero(&h->id)) /* a configured one */
         return !q->sticky && (q->read_only || !h->read_only);
@@ -160,12 +189,20 @@ bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node
                      const struct allocation *a)
 {
     const struct task_group *g = job_find_group(j, a->task_group);
-    for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
+    struct writes w = {0};
+    bool fit = true;
+    for (size_t i = 0; fit && g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
-        if (streq(q->type, "host") && !one_fits(f, j, n, q, a))
-            return false;
+        if (!streq(q->type, "host"))
+            continue;
+        const char *name = name_for(f->arena, q, a->name);
+        fit = one_fits(f, j, n, q, name, a);
+        if (!q->read_only)
+            add_write(&w, name, q);
     }
-    return true;
+    fit = fit && !(w.by_name.n && has_other_writer(f, n, &w, a));
+    map_free(&w.by_name);
+    return fit;
 }
 
 /* Every server makes the same ID. */

@@ -5,6 +5,7 @@
 
 #include "sched/sched.h"
 #include "server/duties/places.h"
+#include "state/by_group.h"
 
 struct look {
     struct arena *a;
@@ -36,17 +37,14 @@ static bool may_be_replaced(const struct task_group *g, const struct deployment_
 }
 
 static struct counted count(const struct look *l, const struct task_group *g,
-                            const struct deployment_state *s)
+                            const struct deployment_state *s, struct objs allocs)
 {
-    struct state_iter it;
-    const struct allocation *x;
     struct counted c = {0};
-    state_allocs_by_job(&it, l->snap, l->d->ns, l->d->job_id);
-    while ((x = state_next(&it))) {
+    OBJS_FOR (const struct allocation, x, allocs) {
         const int8_t health = deployment_health_of(x);
         bool stays = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
         bool ours = uuid_eq(&x->deployment_id, &l->d->id);
-        if (!stays || !streq(x->task_group, g->name))
+        if (!stays)
             continue;
         bool good = ours && health == 1 && !alloc_terminal(x);
         c.healthy += good;
@@ -130,16 +128,21 @@ static int look_at(struct look *l)
 {
     bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
     bool shrunk = false;
-    for (size_t i = 0; i < l->d->task_groups.n; i++) {
-        const struct deployment_state *s = l->d->task_groups.items[i].value;
-        const struct task_group *g = job_find_group(l->job, l->d->task_groups.items[i].key);
-        if (!g)
+    cleanup_map struct map by_group = {0};
+    struct state_iter it;
+    state_allocs_by_job(&it, l->snap, l->d->ns, l->d->job_id);
+    if (allocs_by_group(&it, l->a, &by_group) < 0)
+        return -ENOMEM;
+    OBJS_FOR (const struct task_group, g, l->job->task_groups) {
+        const struct deployment_state *s = omap_get(&l->d->task_groups, g->name);
+        if (!s)
             continue;
-        struct counted c = count(l, g, s);
+        const struct objs allocs = allocs_of_group(&by_group, g->name);
+        struct counted c = count(l, g, s, allocs);
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
         bool late_here = !enough && is_late(l, s, c);
         int too_many = !enough && job_runs_everywhere(l->job)
-                           ? places_too_few(l->snap, l->d, l->job, g, s->desired_total)
+                           ? places_too_few(l->snap, l->d, l->job, g, allocs, s->desired_total)
                            : 0;
         if (too_many < 0)
             return too_many;

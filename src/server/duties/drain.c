@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "model/moving.h"
 #include "server/duties/drain_volumes.h"
+#include "state/by_group.h"
 
 struct pass {
     struct arena *a;
@@ -161,35 +162,30 @@ static int look_at_node(struct pass *p, const struct node *n)
 
 /* --- a service --- */
 
-static bool is_of(const struct allocation *x, const struct job *j, const struct task_group *g)
+static bool is_of(const struct allocation *x, const struct job *j)
 {
-    return !alloc_terminal(x) && !is_told(x) && x->job_create_index == j->create_index &&
-           streq(x->task_group, g->name);
+    return !alloc_terminal(x) && !is_told(x) && x->job_create_index == j->create_index;
 }
 
 /* Unhealthy ones count too: a service that never gets well could not move otherwise. */
-static int64_t count_settled(struct pass *p, const struct job *j, const struct task_group *g)
+static int64_t count_settled(const struct job *j, struct objs allocs)
 {
-    struct state_iter it;
-    const struct allocation *x;
     int64_t n = 0;
-    state_allocs_by_job(&it, p->snap, j->ns, j->id);
-    while ((x = state_next(&it)))
-        n += is_of(x, j, g) && x->deployment_status && x->deployment_status->healthy != TRI_UNSET;
+    OBJS_FOR (const struct allocation, x, allocs)
+        n += is_of(x, j) && x->deployment_status && x->deployment_status->healthy != TRI_UNSET;
     return n;
 }
 
-static int move_some(struct pass *p, const struct job *j, const struct task_group *g)
+static int move_some(struct pass *p, const struct job *j, const struct task_group *g,
+                     struct objs allocs)
 {
-    struct state_iter it;
-    const struct allocation *x;
     int64_t parallel = g->migrate ? g->migrate->max_parallel : 1;
-    int64_t room = count_settled(p, j, g) - (g->count - parallel);
+    int64_t room = count_settled(j, allocs) - (g->count - parallel);
     int r = 0;
-    state_allocs_by_job(&it, p->snap, j->ns, j->id);
-    while (r == 0 && room > 0 && (x = state_next(&it))) {
+    for (size_t i = 0; r == 0 && room > 0 && i < allocs.n; i++) {
+        const struct allocation *x = allocs.items[i];
         const struct node *n = state_get_node(p->snap, &x->node_id);
-        if (!is_of(x, j, g) || !n || !n->drain || is_over(n->drain, p->now))
+        if (!is_of(x, j) || !n || !n->drain || is_over(n->drain, p->now))
             continue;
         r = tell(p, x);
         room--;
@@ -204,8 +200,12 @@ static int look_at_services(struct pass *p)
     int r = 0;
     while (r == 0 && (slot = map_next(&p->services, &i))) {
         const struct job *j = slot->value;
+        cleanup_map struct map by_group = {0};
+        struct state_iter it;
+        state_allocs_by_job(&it, p->snap, j->ns, j->id);
+        r = allocs_by_group(&it, p->a, &by_group);
         OBJS_FOR (const struct task_group, g, j->task_groups)
-            r = r < 0 ? r : move_some(p, j, g);
+            r = r < 0 ? r : move_some(p, j, g, allocs_of_group(&by_group, g->name));
     }
     return r;
 }

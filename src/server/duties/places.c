@@ -48,19 +48,18 @@ static int64_t count_places(const struct places *p)
 /* Until there are enough: those of nodes that may be used, then the deployment's allocations that
  * go on where no new one may be placed. */
 static int find_places(struct places *p, const struct snap *snap, const struct deployment *d,
-                       int64_t enough)
+                       struct objs allocs, int64_t enough)
 {
     const struct task_group *g = p->f->group;
     struct state_iter it;
     const struct node *n;
-    const struct allocation *x;
     state_iter_all(&it, snap, TABLE_NODES);
     while (count_places(p) < enough && (n = state_next(&it)))
         if (may_use(p->f, n) && add_places(p, n, g->count) < 0)
             return -ENOMEM;
-    state_allocs_by_deployment(&it, snap, &d->id);
-    while (count_places(p) < enough && (x = state_next(&it))) {
-        if (alloc_terminal(x) || !streq(x->task_group, g->name))
+    for (size_t i = 0; count_places(p) < enough && i < allocs.n; i++) {
+        const struct allocation *x = allocs.items[i];
+        if (alloc_terminal(x) || !uuid_eq(&x->deployment_id, &d->id))
             continue;
         n = state_get_node(snap, &x->node_id);
         if (!node_is_lost(n) && !may_use(p->f, n) && add_places(p, n, 1) < 0)
@@ -70,7 +69,7 @@ static int find_places(struct places *p, const struct snap *snap, const struct d
 }
 
 int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
-                   const struct task_group *g, int64_t wanted)
+                   const struct task_group *g, struct objs allocs, int64_t wanted)
 {
     struct feasible *f = NULL;
     struct budget budget = constraint_budget(0); /* Beyond it there are assumed to be enough. */
@@ -78,7 +77,7 @@ int places_too_few(const struct snap *snap, const struct deployment *d, const st
     if (r < 0)
         return r == -ENOMEM ? r : 0;
     struct places p = {f, 0, arena_array(f->arena, struct values, f->n_distinct + 1)};
-    r = p.by_property ? find_places(&p, snap, d, wanted) : -ENOMEM;
+    r = p.by_property ? find_places(&p, snap, d, allocs, wanted) : -ENOMEM;
     if (r == 0)
         r = !budget.state && count_places(&p) < wanted;
     for (size_t i = 0; p.by_property && i < f->n_distinct; i++)

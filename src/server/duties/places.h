@@ -4,6 +4,6 @@
 #pragma once
 #include "state/state.h"
 
-/* 1: fewer of the group than the deployment wants. 0, -ENOMEM. */
+/* 1: fewer of the group than the deployment wants. 0, -ENOMEM. `allocs` are the group's. */
 int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
-                   const struct task_group *g, int64_t wanted);
+                   const struct task_group *g, struct objs allocs, int64_t wanted);

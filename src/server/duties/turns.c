@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "state/by_group.h"
+
 #define USUAL_DEADLINE (5 * NSEC_MIN)
 #define LONGEST (365 * 24 * NSEC_HOUR) /* jobs may say any number */
 
@@ -115,15 +117,12 @@ static int let_go(struct arena *a, struct turns *t)
 }
 
 static int look_at_group(struct arena *a, const struct snap *snap, struct turns *t,
-                         struct duty_result *out)
+                         struct objs allocs, struct duty_result *out)
 {
-    struct state_iter it;
-    const struct allocation *x;
     int r = 0;
     find_limits(snap, t);
-    state_allocs_by_job(&it, snap, t->of->ns, t->of->job_id);
-    while (r == 0 && (x = state_next(&it)))
-        if (is_same_group(x, t->of))
+    OBJS_FOR (const struct allocation, x, allocs)
+        if (r == 0 && is_same_group(x, t->of))
             r = look_at_alloc(a, t, x, out);
     if (r == 0)
         r = let_go(a, t);
@@ -137,17 +136,39 @@ static int look_at_group(struct arena *a, const struct snap *snap, struct turns 
     return objs_add(a, &out->commands, c);
 }
 
-/* Groups of one job follow each other. */
-static bool was_seen(const struct objs *seen, const struct allocation *x)
+/* The groups of one job, and the first waiting allocation of those that were looked at. */
+struct job_turns {
+    const struct allocation *of;
+    struct map by_group, seen;
+};
+
+static void job_turns_free(struct job_turns *j)
 {
-    for (size_t i = seen->n; i > 0; i--) {
-        const struct allocation *y = seen->items[i - 1];
-        if (is_same_group(x, y))
-            return true;
-        if (!streq(x->job_id, y->job_id) || !streq(x->ns, y->ns))
-            return false;
-    }
-    return false;
+    map_free(&j->by_group);
+    map_free(&j->seen);
+}
+
+static int begin_job(struct arena *a, const struct snap *snap, struct job_turns *j,
+                     const struct allocation *x)
+{
+    struct state_iter it;
+    job_turns_free(j);
+    *j = (struct job_turns){.of = x};
+    state_allocs_by_job(&it, snap, x->ns, x->job_id);
+    return allocs_by_group(&it, a, &j->by_group);
+}
+
+static int look_once(struct arena *a, const struct snap *snap, struct job_turns *j, struct turns *t,
+                     struct duty_result *out)
+{
+    const struct allocation *x = t->of;
+    const char *key =
+        arena_printf(a, "%llu/%s", (unsigned long long)x->job_create_index, nonull(x->task_group));
+    if (key && map_get(&j->seen, str_of(key)))
+        return 0;
+    if (!key || map_put(&j->seen, str_of(key), (void *)x, NULL) < 0)
+        return -ENOMEM;
+    return look_at_group(a, snap, t, allocs_of_group(&j->by_group, x->task_group), out);
 }
 
 static int decide(void *ctx unused_arg, struct arena *a, const struct snap *snap, nsec_t now,
@@ -155,17 +176,19 @@ static int decide(void *ctx unused_arg, struct arena *a, const struct snap *snap
 {
     struct state_iter it;
     const struct allocation *x;
-    struct objs seen = {0};
+    struct job_turns j = {0};
     int r = 0;
-    state_allocs_in_turns(&it, snap);
+    state_allocs_in_turns(&it, snap); /* The allocations of one job follow each other. */
     while (r == 0 && (x = state_next(&it))) {
-        if (!waits(x) || was_seen(&seen, x))
+        if (!waits(x))
             continue;
         ret->busy = true;
-        r = objs_add(a, &seen, (void *)(uintptr_t)x);
+        if (!j.of || !streq(j.of->job_id, x->job_id) || !streq(j.of->ns, x->ns))
+            r = begin_job(a, snap, &j, x);
         if (r == 0)
-            r = look_at_group(a, snap, &(struct turns){.of = x, .now = now}, ret);
+            r = look_once(a, snap, &j, &(struct turns){.of = x, .now = now}, ret);
     }
+    job_turns_free(&j);
     return r;
 }
 

@@ -119,7 +119,11 @@ static bool reverts_for(struct server *s, const struct deployment_change_args *a
 static void handle_health(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
-    const struct deployment_change_args *args = call->args;
+    struct deployment_change_args *args = call->args;
+    if (uuids_drop_repeats(&args->healthy) < 0 || uuids_drop_repeats(&args->unhealthy) < 0) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
     if (!args->healthy.n && !args->unhealthy.n) {
         rpc_fail(call, 400, "must specify at least one healthy/unhealthy allocation ID");
         return;

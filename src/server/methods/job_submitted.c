@@ -40,16 +40,18 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call)
     return j;
 }
 
-static bool is_shared_both_ways(const struct task_group *g, const char *volume)
+/* Returns false when memory is short. */
+static bool find_shared_both_ways(const struct task_group *g, struct map *ret)
 {
     OBJS_FOR (const struct task, t, g->tasks)
-        OBJS_FOR (const struct volume_mount, m, t->volume_mounts)
-            if (streq(m->propagation_mode, "bidirectional") && streq(m->volume, volume))
-                return true;
-    return false;
+        OBJS_FOR (struct volume_mount, m, t->volume_mounts)
+            if (streq(m->propagation_mode, "bidirectional") &&
+                map_put(ret, str_of(nonull(m->volume)), m, NULL) < 0)
+                return false;
+    return true;
 }
 
-static bool allows_mount(struct rpc_call *call, const struct task_group *g,
+static bool allows_mount(struct rpc_call *call, const struct map *shared_both_ways,
                          const struct okv *volume)
 {
     const struct volume_request *q = volume->value;
@@ -59,16 +61,20 @@ static bool allows_mount(struct rpc_call *call, const struct task_group *g,
                caller_require(call, CAP_PLUGIN_READ, NULL, NULL);
     if (!streq(q->type, "host") || caller_may(call, CAP_MOUNT_READWRITE, NULL, source))
         return true;
-    bool reads = q->read_only && !is_shared_both_ways(g, volume->key);
+    bool reads = q->read_only && !map_get(shared_both_ways, str_of(volume->key));
     return caller_require(call, reads ? CAP_MOUNT_READONLY : CAP_MOUNT_READWRITE, NULL, source);
 }
 
 bool job_allows_mounts(struct rpc_call *call, const struct job *j)
 {
-    OBJS_FOR (const struct task_group, g, j->task_groups)
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        cleanup_map struct map shared = {0};
+        if (g->volumes.n && !find_shared_both_ways(g, &shared))
+            return false;
         for (size_t i = 0; i < g->volumes.n; i++)
-            if (!allows_mount(call, g, &g->volumes.items[i]))
+            if (!allows_mount(call, &shared, &g->volumes.items[i]))
                 return false;
+    }
     return true;
 }
 

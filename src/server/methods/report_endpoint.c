@@ -272,6 +272,24 @@ void server_end_reports(struct server *s)
 
 /* --- the call --- */
 
+/* The state machine copies an allocation for each time that it is named. */
+static bool check_repeats(struct rpc_call *call)
+{
+    cleanup_map struct map seen = {0};
+    void *old = NULL;
+    OBJS_FOR (struct allocation, u, ((struct alloc_update_args *)call->args)->allocs) {
+        if (map_put(&seen, uuid_key(&u->id), u, &old) < 0) {
+            rpc_fail(call, 503, "out of memory");
+            return false;
+        }
+        if (old) {
+            rpc_fail(call, 400, "the report names an allocation more than once");
+            return false;
+        }
+    }
+    return true;
+}
+
 void server_take_report(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -280,6 +298,8 @@ void server_take_report(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
+    if (!check_repeats(call))
+        return;
     x->call = call;
     list_add_tail(&s->reports, &x->link);
     if (!s->report_timer)
