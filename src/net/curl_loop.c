@@ -150,6 +150,8 @@ int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *
     *t = (struct curl_transfer){l, h, done, user};
     curl_easy_setopt(h, CURLOPT_PRIVATE, t);
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
+    /* Otherwise libcurl waits for its resolver thread when a transfer ends during a lookup. */
+    curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);
     if (curl_multi_add_handle(l->multi, h) != CURLM_OK) {
         free(t);
         return -ENOMEM;

@@ -187,3 +187,31 @@ def test_a_task_restarts_when_its_check_goes_on_failing(agent):
     wait_status(agent, alloc, http="success")
     assert len(events(agent, alloc, "Started")) == 2
     purge(agent, "sick")
+
+
+def test_a_silent_script_has_no_output(agent):
+    alloc = run(agent, "silent", 8110, check("script", command="/bin/true"))
+    wait_status(agent, alloc, script="success")
+    assert results(agent, alloc)["script"]["Output"] == ""
+    purge(agent, "silent")
+
+
+def test_a_name_server_that_does_not_answer_fails_only_the_check(agent):
+    """The resolver gives up after 150 seconds, for which the agent used to wait."""
+    host = agent.host
+    sink = 'import socket; s = socket.socket(2, 2); s.bind(("127.0.0.77", 53))\nwhile s.recv(9): 0'
+    host.start_unit("sink", "python3", "-c", sink)
+    wait_until(lambda: "127.0.0.77" in host.run("ss", "-uln").stdout, what="the name server")
+    host.write("/tmp/resolv.conf", "nameserver 127.0.0.77\noptions timeout:30 attempts:5\n")
+    host.run("mount", "--bind", "/tmp/resolv.conf", "/etc/resolv.conf")
+    try:
+        restart_hard(agent)
+        service = (SERVICE % ("named", 1, check("tcp"))).replace("127.0.0.1", "db.example.test")
+        agent.run_job(job("named", in_group=service))
+        (alloc,) = agent.wait_allocs("named")
+        wait_status(agent, alloc, tcp="failure")
+        assert "Resolving timed out" in results(agent, alloc)["tcp"]["Output"]
+        purge(agent, "named")
+    finally:
+        host.run("umount", "/etc/resolv.conf")
+        host.run("systemctl", "stop", "sink")

@@ -22,6 +22,8 @@ void check_wait(struct check *c, nsec_t now)
 /* ---- restarts ---- */
 
 /* Like a failure of the task: its restart policy decides. Of a group's service all tasks do. */
+#define BEHIND_MAX_MS 100
+
 static void restart_tasks(struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
@@ -40,7 +42,7 @@ static void restart_tasks(struct check *c)
 
 static void set_text(struct check *c, const char *text)
 {
-    if (streq(c->text, text))
+    if (c->text && streq(c->text, text))
         return;
     free(c->text);
     c->text = strdup(text);
@@ -131,6 +133,10 @@ static void on_due(void *user)
 {
     struct check *c = user;
     struct check_finding f = {.status = CHECK_CRITICAL, .text = c->problem};
+    if (env_loop_is_behind(c->of->all->env)) { /* A job may have thousands that are due at once. */
+        env_timer_start(c->timer, on_due, 1 + (uint64_t)now_mono() % BEHIND_MAX_MS);
+        return;
+    }
     if (!check_counts(c)) {
         c->due = check_next_due(c->due, c->check->interval, now_mono());
         check_wait(c, now_mono());

@@ -12,6 +12,7 @@
 struct checks {
     struct client_env *env;
     struct curl_loop *curl; /* NULL: nothing was asked over the network yet */
+    struct map lookups;     /* namespace -> lookup_quota, which is followed by the key */
     struct consul_keeper *consul;
     bool had_consul;    /* when it was asked last */
     struct list asking; /* check.asking_node: they wait for their status from Consul */

@@ -7,6 +7,7 @@ client_sources += files(
   'check_run.c',
   'checks.c',
   'grpc_health.c',
+  'lookup_quota.c',
   'probe.c',
   'reach.c',
   'script.c',

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/check/probe.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -19,11 +20,14 @@
 struct check_probe {
     const struct service_check *check;
     const struct check_reach *reach;
+    struct lookup_quota *lookups;
+    bool is_numeric; /* The next connection goes to an IP address, which needs no lookup. */
+    bool looks_up;   /* It holds a place of `lookups`. */
     check_found_cb found;
     void *user;
     CURL *h;
     struct curl_transfer *transfer;
-    struct curl_slist *headers, *connect_to;
+    struct curl_slist *headers, *last_header, *connect_to;
     struct buf url, request, answer;
     bool answered; /* a whole head has come */
     int grpc_status;
@@ -33,8 +37,16 @@ struct check_probe {
     bool attempted;    /* A socket was opened since the last response head. */
 };
 
+static void end_lookup(struct check_probe *p, bool is_abandoned)
+{
+    if (p->looks_up)
+        lookup_quota_give_back(p->lookups, is_abandoned, now_mono());
+    p->looks_up = false;
+}
+
 static struct check_probe *probe_free(struct check_probe *p)
 {
+    end_lookup(p, true);
     curl_easy_cleanup(p->h);
     curl_slist_free_all(p->headers);
     curl_slist_free_all(p->connect_to);
@@ -54,6 +66,20 @@ struct check_probe *check_probe_cancel(struct check_probe *p)
 }
 
 /* ---- connections ---- */
+
+/* libcurl calls this for each host that is not in its cache. */
+static int begin_lookup_cb(void *resolver unused_arg, void *reserved unused_arg, void *user)
+{
+    struct check_probe *p = user;
+    p->answered = false;
+    if (p->is_numeric || p->looks_up || (p->looks_up = lookup_quota_take(p->lookups, now_mono())))
+        return 0;
+    snprintf(p->refusal, sizeof(p->refusal),
+             "nomad: the checks of this namespace wait for too many lookups of host names (the "
+             "limit is %d)",
+             LOOKUP_QUOTA_MAX);
+    return 1;
+}
 
 /* A name may have further addresses. If one of those was tried, its error is the one to report. */
 static curl_socket_t refuse_socket(struct check_probe *p, const struct curl_sockaddr *to)
@@ -78,6 +104,8 @@ static curl_socket_t open_socket_cb(void *user, curlsocktype purpose unused_arg,
 {
     struct check_probe *p = user;
     p->answered = false; /* The response that redirected here is not the result. */
+    p->is_numeric = false;
+    end_lookup(p, false);
     if (!check_reach_allows(p->reach, &to->addr))
         return refuse_socket(p, to);
     p->attempted = true;
@@ -163,6 +191,7 @@ static void on_done(void *user, CURL *h, CURLcode r)
     const struct service_check *c = p->check;
     struct check_finding f = {.status = CHECK_CRITICAL, .text = "nomad: tcp ok"};
     long http_status = 0;
+    end_lookup(p, r == CURLE_OPERATION_TIMEDOUT);
     curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &http_status);
     f.http_status = (int)http_status;
     if (streq(c->type, "tcp") && r == CURLE_OK)
@@ -193,6 +222,15 @@ static int add_to(struct curl_slist **list, struct buf *line)
     return 0;
 }
 
+/* libcurl would search for the end of the list for every header. */
+static int add_header_line(struct check_probe *p, struct buf *line)
+{
+    if (add_to(p->last_header ? &p->last_header : &p->headers, line) < 0)
+        return -ENOMEM;
+    p->last_header = p->last_header ? p->last_header->next : p->headers;
+    return 0;
+}
+
 /* A line break would smuggle in a header of its own. */
 static int add_header(struct check_probe *p, const char *name, const char *value)
 {
@@ -200,7 +238,7 @@ static int add_header(struct check_probe *p, const char *name, const char *value
     if (strpbrk(name, "\r\n:") || strpbrk(value, "\r\n"))
         return 0;
     buf_printf(&b, *value ? "%s: %s" : "%s;", name, value);
-    return add_to(&p->headers, &b);
+    return add_header_line(p, &b);
 }
 
 static bool has_header(const struct check_probe *p, const char *name)
@@ -250,7 +288,7 @@ static int set_url(struct check_probe *p, const char *scheme, const char *path, 
     put_host(&to, name, port);
     buf_addc(&to, ':');
     put_host(&to, address, port);
-    int r = has_header(p, "host") ? 0 : add_to(&p->headers, &host);
+    int r = has_header(p, "host") ? 0 : add_header_line(p, &host);
     buf_free(&host);
     r = r < 0 ? r : add_to(&p->connect_to, &to);
     buf_free(&to);
@@ -278,7 +316,7 @@ static int ask_http(struct check_probe *p, const char *address, int64_t port)
         struct buf none = {0};
         buf_addz(&none, "Content-Type:"); /* libcurl would say that it is a form */
         if (r == 0 && !has_header(p, "content-type"))
-            r = add_to(&p->headers, &none);
+            r = add_header_line(p, &none);
         buf_free(&none);
     }
     curl_easy_setopt(p->h, CURLOPT_NOBODY, streq(method, "HEAD") ? 1L : 0L);
@@ -318,6 +356,8 @@ static void set_common(struct check_probe *p)
     curl_easy_setopt(p->h, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(p->h, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(p->h, CURLOPT_PROXY, "");
+    curl_easy_setopt(p->h, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup_cb);
+    curl_easy_setopt(p->h, CURLOPT_RESOLVER_START_DATA, p);
     curl_easy_setopt(p->h, CURLOPT_OPENSOCKETFUNCTION, open_socket_cb);
     curl_easy_setopt(p->h, CURLOPT_OPENSOCKETDATA, p);
     curl_easy_setopt(p->h, CURLOPT_TIMEOUT_MS, (long)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
@@ -350,6 +390,10 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c,
     }
     p->check = c;
     p->reach = to->reach;
+    p->lookups = to->lookups;
+    struct in6_addr ip;
+    p->is_numeric =
+        inet_pton(AF_INET, to->address, &ip) == 1 || inet_pton(AF_INET6, to->address, &ip) == 1;
     p->found = found;
     p->user = user;
     p->grpc_status = GRPC_NO_STATUS;

@@ -3,6 +3,7 @@
  * within the check's timeout. */
 #pragma once
 #include "client/check/check_rules.h"
+#include "client/check/lookup_quota.h"
 #include "client/check/reach.h"
 #include "net/curl_loop.h"
 
@@ -21,6 +22,7 @@ struct check_target {
     const char *address;
     int64_t port;
     const struct check_reach *reach; /* It limits every connection, those of redirects too. */
+    struct lookup_quota *lookups;
 };
 
 /* The check's texts and the target's members are borrowed until the end. `found` comes once, later,

@@ -164,6 +164,7 @@ struct world {
     struct MHD_Daemon *server;
     int64_t port;
     struct check_target target;
+    struct lookup_quota lookups;
     uid_t caller; /* who owned the socket of the last request */
     bool found;
     enum check_status status;
@@ -237,7 +238,7 @@ static int set_up(void **state)
                                  MHD_OPTION_SOCK_ADDR, &here, MHD_OPTION_END);
     w->port = w->server ? MHD_get_daemon_info(w->server, MHD_DAEMON_INFO_BIND_PORT)->port : 0;
     static const struct check_reach any = {.scope = CHECK_SCOPE_ANY};
-    w->target = (struct check_target){"127.0.0.1", w->port, &any};
+    w->target = (struct check_target){"127.0.0.1", w->port, &any, &w->lookups};
     *state = w;
     return !w->curl || !w->port;
 }
@@ -446,7 +447,7 @@ static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
     struct world *w = *state, other = {0};
     int64_t port;
     int fd = listen_mutely(&port);
-    const struct check_target mute = {"127.0.0.1", port, w->target.reach};
+    const struct check_target mute = {"127.0.0.1", port, w->target.reach, &w->lookups};
     struct service_check hangs = http_check("/"), fine = http_check("/fine");
     struct check_probe *p;
     hangs.timeout = 300 * NSEC_MSEC;
@@ -467,10 +468,44 @@ static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
     close(fd);
 }
 
+static void abandoned_lookups_give_their_places_back_slowly(void **state)
+{
+    struct lookup_quota q = {0};
+    const nsec_t now = 100 * NSEC_SEC;
+    for (int i = 0; i < LOOKUP_QUOTA_MAX; i++)
+        assert_true(lookup_quota_take(&q, now));
+    assert_false(lookup_quota_take(&q, now));
+    lookup_quota_give_back(&q, false, now);
+    assert_true(lookup_quota_take(&q, now));
+    for (int i = 0; i < LOOKUP_QUOTA_MAX; i++)
+        lookup_quota_give_back(&q, true, now);
+    assert_false(lookup_quota_take(&q, now));
+    for (int i = 0; i < 4; i++)
+        assert_true(lookup_quota_take(&q, now + NSEC_SEC));
+    assert_false(lookup_quota_take(&q, now + NSEC_SEC));
+}
+
+static void only_names_need_a_place_for_a_lookup(void **state)
+{
+    struct world *w = *state;
+    const struct service_check c = http_check("/fine");
+    w->lookups.running = LOOKUP_QUOTA_MAX;
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    w->target.address = "localhost";
+    assert_int_equal(run(w, &c), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "too many lookups of host names (the limit is 256)"));
+    w->lookups.running--;
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_int_equal(w->lookups.running, LOOKUP_QUOTA_MAX - 1);
+    assert_int_equal(w->lookups.abandoned_until, 0);
+}
+
 int main(void)
 {
 #define RUN(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(abandoned_lookups_give_their_places_back_slowly),
+        RUN(only_names_need_a_place_for_a_lookup),
         cmocka_unit_test(a_check_is_what_its_last_results_say),
         cmocka_unit_test(checks_that_begin_together_run_spread_out),
         cmocka_unit_test(a_check_keeps_its_beat_however_long_a_run_takes),
