@@ -75,6 +75,19 @@ def test_a_service_is_called_by_its_name_while_it_is_well(agent):
     wait_until(lambda: host.run("getent", "hosts", "api.service.nomad", check=False).returncode)
 
 
+def test_many_names_leave_room_for_another(agent):
+    names = [f"s{i}" for i in range(2100)]
+    services = [{"Name": name, "Provider": "nomad", "Address": "192.0.2.1"} for name in names]
+    many = agent.put("/v1/jobs/parse", {"JobHCL": job("many")})
+    many["TaskGroups"][0]["Services"] = services
+    agent.put("/v1/jobs", {"Job": many})
+    listed = "/v1/services"
+    wait_until(lambda: sum(len(x["Services"]) for x in agent.get(listed) or []) == len(names))
+    found = agent.host.run("getent", "ahostsv4", *(f"{name}.service.nomad" for name in names))
+    purge(agent, "many")
+    assert found.stdout.count("STREAM") == len(names)
+
+
 def test_the_domain_is_routed_as_long_as_the_agent_runs(agent):
     def routed():
         return "~nomad" in agent.host.run("resolvectl", "domain", "nomad").stdout

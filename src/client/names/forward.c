@@ -159,7 +159,9 @@ static void read_servers(struct forward *f)
 
 void names_forward(struct names *n, struct names_ask *a)
 {
-    struct forward *f = n->n_forwarded < FORWARDED_MAX ? calloc(1, sizeof(*f)) : NULL;
+    if (n->n_forwarded >= FORWARDED_MAX) /* The oldest is the least likely to get an answer. */
+        end(list_item(n->forwarded.next, struct forward, node), NULL, 0);
+    struct forward *f = calloc(1, sizeof(*f));
     if (f && !(f->timer = env_timer_new(n->env, f))) {
         free(f);
         f = NULL;

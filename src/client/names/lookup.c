@@ -9,6 +9,7 @@
 #define KEPT_EMPTY_MS 10000  /* likewise, of what is not there */
 
 struct lookup {
+    struct list node; /* names.by_age */
     struct names *n;
     char *key;
     struct watcher watcher;
@@ -20,6 +21,7 @@ struct lookup {
 static void lookup_free(struct lookup *l)
 {
     watch_end(&l->watcher);
+    list_del(&l->node);
     list_for_each_safe (it, &l->waiting) {
         list_del(it);
         names_reply(l->n, list_item(it, struct names_ask, node), NULL, ns_r_servfail);
@@ -63,9 +65,12 @@ static struct lookup *lookup_new(struct names *n, const struct name_meaning *m, 
 {
     const struct watch_key what = {"ServiceRegistration.GetService", "ServiceName", m->ns,
                                    m->service};
-    struct lookup *l = n->lookups.n < LOOKUPS_MAX ? calloc(1, sizeof(*l)) : NULL;
+    if (n->lookups.n >= LOOKUPS_MAX) /* Refusing would let one task shut out all others. */
+        lookup_free(list_item(n->by_age.next, struct lookup, node));
+    struct lookup *l = calloc(1, sizeof(*l));
     if (!l)
         return NULL;
+    list_add_tail(&n->by_age, &l->node);
     l->n = n;
     l->watcher.news = on_news;
     l->timer = env_timer_new(n->env, l);
@@ -94,6 +99,8 @@ void names_look_up(struct names *n, struct names_ask *a)
         return;
     }
     l->asked = now_mono();
+    list_del(&l->node);
+    list_add_tail(&n->by_age, &l->node);
     if (found(l))
         names_reply(n, a, found(l), ns_r_noerror);
     else
@@ -102,7 +109,6 @@ void names_look_up(struct names *n, struct names_ask *a)
 
 void names_forget_all(struct names *n)
 {
-    struct map_slot *slot;
-    for (size_t i = 0; (slot = map_next(&n->lookups, &i)); i = 0)
-        lookup_free(slot->value);
+    while (!list_empty(&n->by_age))
+        lookup_free(list_item(n->by_age.next, struct lookup, node));
 }

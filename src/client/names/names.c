@@ -11,6 +11,7 @@ struct names *names_new(const struct names_options *o)
                         .domain = strdup(o->domain),
                         .upstream = strdup(o->upstream),
                         .net = net_new(o->env->loop, 0)};
+    list_init(&n->by_age);
     list_init(&n->forwarded);
     list_init(&n->listeners);
     return n->domain && n->upstream && n->net ? n : names_free(n);

@@ -30,6 +30,7 @@ struct names {
     char *domain, *upstream;
     struct net *net;
     struct map lookups;    /* "namespace\nservice" -> lookup */
+    struct list by_age;    /* The lookups, beginning with the one that was asked for longest ago. */
     struct list forwarded; /* forward.c */
     size_t n_forwarded;
     struct list listeners; /* listen.c */
