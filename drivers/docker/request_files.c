@@ -325,6 +325,10 @@ static int put_devices(const struct request_env *e)
 
 int request_put_files(const struct request_env *e)
 {
+    enum { MOUNTS_MAX = 256 }; /* systemd reads the whole mount table for each mount. */
+    if (e->c->volumes.n + e->c->mount.n + e->c->mounts.n > MOUNTS_MAX)
+        return err_set(e->err, -EINVAL, "too many volumes and mounts (the limit is %d)",
+                       MOUNTS_MAX);
     int r = put_binds(e);
     if (r == 0)
         r = put_mounts(e);

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 
+#include "base/hash.h"
 #include "drivers/docker/request.h"
 #include "model/json.h"
 
@@ -48,37 +49,42 @@ bool request_joins(const struct request_env *e)
 
 typedef void put_port(const struct request_env *e, const struct port_mapping *p, const char *key);
 
-/* Ports that the task has alone, of networks in its own resources. The next one behind *i. */
-static bool own_port(const struct request_env *e, size_t *i, struct port_mapping *ret)
+struct known_port {
+    struct port_mapping mapping;
+    bool is_put;
+};
+
+static int add_port(const struct request_env *e, struct map *by_label, struct port_mapping p)
 {
-    static const struct objs none;
-    size_t n = (*i)++;
-    OBJS_FOR (const struct network_resource, w,
-              e->t->resources ? e->t->resources->networks : none) {
-        size_t fixed = w->reserved_ports.n;
-        if (n < fixed + w->dynamic_ports.n) {
-            const struct port *p =
-                n < fixed ? w->reserved_ports.items[n] : w->dynamic_ports.items[n - fixed];
-            *ret = (struct port_mapping){p->label, w->ip, p->value, p->to};
-            return true;
-        }
-        n -= fixed + w->dynamic_ports.n;
-    }
-    return false;
+    if (map_get(by_label, str_of(nonull(p.label))))
+        return 0;
+    struct known_port *k = arena_new_of(e->a, struct known_port);
+    if (!k)
+        return -ENOMEM;
+    *k = (struct known_port){.mapping = p};
+    return map_put(by_label, str_of(nonull(p.label)), k, NULL);
 }
 
-static bool find_port(const struct request_env *e, const char *label, struct port_mapping *ret)
+/* The ports of networks in the task's own resources come first, and their labels go to *ret_own. */
+static int index_ports(const struct request_env *e, struct map *ret, struct strs *ret_own)
 {
-    const struct allocated_resources *r = e->t->alloc->resources;
-    for (size_t i = 0; own_port(e, &i, ret);)
-        if (streq(ret->label, label))
-            return true;
-    for (size_t i = 0; r && r->shared && i < r->shared->ports.n; i++) {
-        *ret = *(const struct port_mapping *)r->shared->ports.items[i];
-        if (streq(ret->label, label))
-            return true;
+    static const struct objs none;
+    const struct allocated_resources *all = e->t->alloc->resources;
+    OBJS_FOR (const struct network_resource, w,
+              e->t->resources ? e->t->resources->networks : none) {
+        const size_t fixed = w->reserved_ports.n;
+        for (size_t i = 0; i < fixed + w->dynamic_ports.n; i++) {
+            const struct port *p =
+                i < fixed ? w->reserved_ports.items[i] : w->dynamic_ports.items[i - fixed];
+            if (add_port(e, ret, (struct port_mapping){p->label, w->ip, p->value, p->to}) < 0 ||
+                strs_add(e->a, ret_own, nonull(p->label)) < 0)
+                return -ENOMEM;
+        }
     }
-    return false;
+    OBJS_FOR (const struct port_mapping, p, all && all->shared ? all->shared->ports : none)
+        if (add_port(e, ret, *p) < 0)
+            return -ENOMEM;
+    return 0;
 }
 
 /* The port inside: port_map's, the network block's `to`, or the same. */
@@ -91,15 +97,20 @@ static int inside(const struct request_env *e, const struct port_mapping *p, int
     return 0;
 }
 
-static int put_one(const struct request_env *e, const char *label, put_port *put)
+/* Puts a port once, however often it is named. */
+static int put_one(const struct request_env *e, const struct map *by_label, const char *label,
+                   put_port *put)
 {
-    struct port_mapping p;
+    struct known_port *p = map_get(by_label, str_of(label));
     int64_t port;
-    if (!find_port(e, label, &p))
+    if (!p)
         return err_set(e->err, -EINVAL, "Port \"%s\" not found, check network block", label);
-    int r = inside(e, &p, &port);
+    if (p->is_put)
+        return 0;
+    p->is_put = true;
+    int r = inside(e, &p->mapping, &port);
     for (size_t k = 0; r == 0 && k < ARRAY_LEN(protocols); k++)
-        put(e, &p, nonull(arena_printf(e->a, "%lld/%s", (long long)port, protocols[k])));
+        put(e, &p->mapping, nonull(arena_printf(e->a, "%lld/%s", (long long)port, protocols[k])));
     return r;
 }
 
@@ -108,16 +119,17 @@ static int for_ports(const struct request_env *e, put_port *put)
 {
     const struct strs *named = &e->c->ports;
     const struct smap *map = &e->c->port_map;
-    struct port_mapping own;
-    int r = 0;
+    cleanup_map struct map by_label = {0};
+    struct strs own = {0};
     if (request_joins(e)) /* another container, which has its own */
         return 0;
+    int r = index_ports(e, &by_label, &own);
     for (size_t i = 0; r == 0 && i < named->n; i++)
-        r = put_one(e, named->items[i], put);
+        r = put_one(e, &by_label, named->items[i], put);
     for (size_t i = 0; r == 0 && i < map->n; i++)
-        r = strs_has(named, map->items[i].key) ? 0 : put_one(e, map->items[i].key, put);
-    for (size_t i = 0; r == 0 && named->n == 0 && own_port(e, &i, &own);)
-        r = smap_get(map, own.label) ? 0 : put_one(e, own.label, put);
+        r = put_one(e, &by_label, map->items[i].key, put);
+    for (size_t i = 0; r == 0 && named->n == 0 && i < own.n; i++)
+        r = put_one(e, &by_label, own.items[i], put);
     return r;
 }
 

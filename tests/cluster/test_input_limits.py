@@ -2,6 +2,7 @@
 """Requests beyond a limit are refused with its name, and the agent goes on answering."""
 
 import json
+import re
 from contextlib import closing
 from http.client import HTTPConnection
 from urllib.parse import quote
@@ -140,6 +141,64 @@ def test_the_setup_of_tasks_is_limited(agent):
     assert_refused(plan(100, 1, 45000), "the limit is 4000000")
     deep = {"Name": "i", "File": True, "Filepath": "local/" + "d/" * 2000 + "token"}
     assert_refused(plan(1, 4, 0, Identities=[deep]), "the limit is 250000")
+    check = {"Type": "http", "Path": "/", "Interval": 10**9, "Timeout": 10**9}
+    service = {"Name": "s", "Provider": "nomad", "PortLabel": "80", "AddressMode": "driver"}
+    service["Checks"] = [check | {"AddressMode": "driver", "Header": {"X": ["y"] * 40000}}]
+    assert_refused(plan(200, 1, 0, Services=[service]), "the limit is 4000000")
+
+
+def test_volumes_and_their_mounts_are_limited(agent):
+    job = small_job(VolumeMounts=[{"Volume": "v0", "Destination": f"/{i}"} for i in range(257)])
+    job["TaskGroups"][0]["Volumes"] = {"v0": {"Type": "host", "Source": "data"}}
+    assert_refused(agent.http("PUT", "/v1/jobs", {"Job": job}), "the limit is 256")
+    job = small_job()
+    volumes = {f"v{i}": {"Type": "host", "Source": "data"} for i in range(129)}
+    job["TaskGroups"][0]["Volumes"] = volumes
+    assert_refused(agent.http("PUT", "/v1/jobs", {"Job": job}), "the limit is 128")
+
+
+def test_lock_ids_and_lists_of_jobs_are_limited(agent):
+    lock = {"Path": "x", "Lock": {"ID": "x" * 513}}
+    assert_refused(agent.http("PUT", "/v1/var/x?lock-acquire", lock), "the limit is 512 bytes")
+    jobs = {"Jobs": [{"ID": "x", "Namespace": "default"}] * 1001}
+    assert_refused(agent.http("POST", "/v1/jobs/statuses", jobs), "the limit is 1000")
+
+
+def peak_mib(agent):
+    """Returns the agent's highest memory use since the last call."""
+    pid = agent.host.unit("nomad", "MainPID")["MainPID"]
+    peak = re.search(r"VmHWM:\s*(\d+)", agent.host.read(f"/proc/{pid}/status"))[1]
+    agent.host.run("sh", "-c", f"echo 5 > /proc/{pid}/clear_refs")
+    return int(peak) >> 10
+
+
+def test_an_allocation_that_is_named_often_is_copied_once(agent):
+    job = small_job(Config={"command": "/bin/sleep", "args": ["1000"]})
+    job |= {"ID": "often", "Datacenters": ["*"], "Update": {"HealthCheck": "manual"}}
+    job["TaskGroups"][0] |= {"Count": 1, "Networks": [{"DNS": {"Searches": ["x" * 1000] * 500}}]}
+    agent.put("/v1/jobs", {"Job": job})
+    (alloc,) = agent.wait_allocs("often")
+    deployment = agent.get("/v1/job/often/deployment")["ID"]
+    peak_mib(agent)
+    before = peak_mib(agent)
+    health = {"DeploymentID": deployment, "HealthyAllocationIDs": [alloc["ID"]] * 1000}
+    agent.put(f"/v1/deployment/allocation-health/{deployment}", health)
+    assert peak_mib(agent) < before + 100
+    assert agent.get(f"/v1/allocation/{alloc['ID']}")["DeploymentStatus"]["Healthy"]
+    purge(agent, "often")
+
+
+def test_a_group_that_is_named_often_is_promoted(agent):
+    """A search of the names for each group took longer than the watchdog allows."""
+    job = with_groups(small_job(), 10000) | {"ID": "groups"}
+    job["TaskGroups"] = [group | {"Count": 1} for group in job["TaskGroups"]]
+    agent.put("/v1/jobs", {"Job": job})
+    deployment = wait_until(lambda: agent.get("/v1/job/groups/deployment"))["ID"]
+    names = {"DeploymentID": deployment, "Groups": ["g7", "g1"] * 300000}
+    agent.put(f"/v1/deployment/promote/{deployment}", names)
+    groups = agent.get(f"/v1/deployment/{deployment}")["TaskGroups"]
+    purge(agent, "groups")
+    assert {name for name, state in groups.items() if state["Promoted"]} == {"g1", "g7"}
 
 
 def run_to_end(agent, name, **task):
@@ -168,6 +227,32 @@ EXPANDING = {
 @pytest.mark.parametrize("place", EXPANDING)
 def test_references_insert_a_limited_amount_of_text(agent, place):
     assert "insert too much text" in run_to_end(agent, place, **EXPANDING[place])
+
+
+def template(text, **more):
+    return {"Templates": [{"EmbeddedTmpl": text, "DestPath": "local/x"} | more]}
+
+
+def test_templates_write_no_more_secrets_than_the_task_has_memory(agent):
+    large = template("{{ range loop 11000 }}%s{{ end }}" % ("x" * 1000), DestPath="secrets/x")
+    events = run_to_end(agent, "secrets", Resources={"MemoryMB": 10}, **large)
+    assert "would hold more than the task's 10 MB" in events
+
+
+def test_env_templates_have_a_limited_number_of_variables(agent):
+    many = template("{{ range $i := loop 200001 }}V{{ $i }}=\n{{ end }}", Envvars=True)
+    assert "too many variables (the limit is 200000)" in run_to_end(agent, "variables", **many)
+
+
+def test_watched_values_take_a_limited_amount_of_memory(agent):
+    service = {"Name": "big", "Provider": "nomad", "Address": "192.0.2.1", "Tags": ["x" * 900000]}
+    job = small_job(Config={"command": "/bin/sleep", "args": ["1000"]}, Services=[service])
+    job["TaskGroups"][0]["Count"] = 1
+    agent.put("/v1/jobs", {"Job": job | {"ID": "big", "Datacenters": ["*"]}})
+    wait_until(lambda: agent.get("/v1/service/big"), what="the registration")
+    reads = template('{{ range $i := loop 400 }}{{ nomadService 1 (print $i) "no.big" }}{{ end }}')
+    assert "too large (the limit is 256 MiB)" in run_to_end(agent, "watches", **reads)
+    purge(agent, "big")
 
 
 def test_references_that_are_never_closed_take_linear_time(agent):

@@ -132,14 +132,14 @@ bool secrets_exist(const struct alloc_dir *d, const char *task)
     return fd >= 0;
 }
 
-bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb)
+bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int64_t more_bytes)
 {
     char path[PATH_MAX];
     const struct tree_usage max = {.entries = mb * MB / FILE_BYTES, .bytes = mb * MB};
     struct tree_usage used;
     snprintf(path, sizeof(path), "%s/%s/secrets", d->secrets, task);
     (void)tree_measure(path, &max, &used); /* What was counted until an error is a lower bound. */
-    return used.bytes + used.entries * FILE_BYTES > mb * MB;
+    return used.bytes + used.entries * FILE_BYTES + more_bytes > mb * MB;
 }
 
 const char *secrets_top_of(const struct alloc_dir *d, const char *rel)

@@ -34,9 +34,9 @@ static inline int secrets_refuse(int64_t mb, struct err *err)
 }
 
 bool secrets_exist(const struct alloc_dir *d, const char *task);
-/* What earlier attempts have left there counts as no task's any more. Call it on the thread pool.
- */
-bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb);
+/* What earlier attempts have left there counts as no task's any more. `more_bytes` are about to
+ * be written. Call it on the thread pool. */
+bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int64_t more_bytes);
 /* Below which path `rel` is, of the allocation's two. */
 const char *secrets_top_of(const struct alloc_dir *d, const char *rel);
 

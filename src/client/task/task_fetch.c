@@ -141,7 +141,8 @@ static int check_memory(struct placement *p)
     cleanup_free char *task = strndup(p->rel, strcspn(p->rel, "/"));
     if (!task)
         return -ENOMEM;
-    return secrets_exceed(&p->root, task, p->memory_mb) ? secrets_refuse(p->memory_mb, &p->err) : 0;
+    return secrets_exceed(&p->root, task, p->memory_mb, 0) ? secrets_refuse(p->memory_mb, &p->err)
+                                                           : 0;
 }
 
 static void run_placement(struct env_work *w)

@@ -7,46 +7,91 @@
 
 #include "client/task/task_runner.h"
 
-#define SECRET_MIN 4  /* Shorter values occur in every text. */
-#define PREFIX_MIN 16 /* A message may quote only the beginning of a value. */
+#define SECRET_MIN 4      /* Shorter values occur in every text. */
+#define PREFIX_MIN 16     /* A message may quote only the beginning of a value. */
+#define STEPS_MAX 1000000 /* Secrets and texts that repeat themselves take the most steps. */
+#define BUCKET_BITS 10
+
+/* The positions of a text are chained by the hash of their first SECRET_MIN bytes, so that a secret
+ * is compared only where it may begin. Positions count from 1, and 0 ends a chain. */
+struct search {
+    const char *text;
+    size_t first[1 << BUCKET_BITS];
+    struct position {
+        size_t next;
+        size_t hidden; /* The length of the longest secret that begins here. */
+    } * positions;
+    size_t steps;
+};
 
 /* Messages are single lines, so a line break of a secret may have become a space. */
-static size_t match_length(const char *text, const char *secret)
+static unsigned char normal(char c)
+{
+    return isspace((unsigned char)c) ? ' ' : (unsigned char)c;
+}
+
+static size_t bucket_of(const char *text)
+{
+    uint32_t bytes = 0;
+    for (size_t i = 0; i < SECRET_MIN; i++)
+        bytes = bytes << 8 | normal(text[i]);
+    return (bytes * 2654435761U) >> (32 - BUCKET_BITS);
+}
+
+static size_t match_length(const char *text, const char *secret, size_t *steps)
 {
     size_t n = 0;
-    while (secret[n] && (text[n] == secret[n] ||
-                         (isspace((unsigned char)text[n]) && isspace((unsigned char)secret[n]))))
+    while (secret[n] && normal(text[n]) == normal(secret[n]))
         n++;
-    if (n < SECRET_MIN)
-        return 0;
-    const bool whole = !secret[n + strspn(secret + n, "\r\n")];
-    return n >= PREFIX_MIN || whole || !text[n] ? n : 0;
+    const size_t breaks = n < SECRET_MIN ? 0 : strspn(secret + n, "\r\n");
+    *steps += 1 + n + breaks;
+    return n >= PREFIX_MIN || (n >= SECRET_MIN && (!secret[n + breaks] || !text[n])) ? n : 0;
 }
 
-static size_t longest_match(const struct task_runner *tr, const char *text)
+static void find_secret(struct search *s, const char *secret)
+{
+    if (strnlen(secret, SECRET_MIN) < SECRET_MIN)
+        return;
+    for (size_t at = s->first[bucket_of(secret)]; at && s->steps <= STEPS_MAX;
+         at = s->positions[at - 1].next) {
+        const size_t n = match_length(s->text + at - 1, secret, &s->steps);
+        s->positions[at - 1].hidden = MAX(s->positions[at - 1].hidden, n);
+    }
+}
+
+static void find_secrets(struct search *s, const struct task_runner *tr, size_t length)
 {
     const struct smap *const maps[] = {&tr->secrets, &tr->template_env};
-    size_t longest = 0, n;
+    for (size_t i = 0; i + SECRET_MIN <= length; i++) {
+        size_t *first = &s->first[bucket_of(s->text + i)];
+        s->positions[i].next = *first;
+        *first = i + 1;
+    }
     for (size_t k = 0; k < ARRAY_LEN(maps); k++)
         for (size_t i = 0; i < maps[k]->n; i++)
-            if ((n = match_length(text, nonull(maps[k]->items[i].value))) > longest)
-                longest = n;
+            find_secret(s, nonull(maps[k]->items[i].value));
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
-        if ((n = match_length(text, nonull(t->jwt))) > longest)
-            longest = n;
-    return longest;
+        find_secret(s, nonull(t->jwt));
 }
 
-/* All secrets are looked for at each position, so one that overlaps another is removed whole. */
+/* All secrets are found before any is removed, so one that overlaps another is removed whole. */
 void task_runner_redact(const struct task_runner *tr, char *text)
 {
+    const size_t length = strlen(text);
+    cleanup_free struct position *positions = calloc(length + 1, sizeof(*positions));
+    struct search s = {.text = text, .positions = positions};
+    if (positions)
+        find_secrets(&s, tr, length);
+    if (!positions || s.steps > STEPS_MAX) {
+        snprintf(text, length + 1, "* (the text could not be searched for secrets)");
+        return;
+    }
     char *to = text;
     size_t hidden = 0; /* The bytes from here on that belong to a secret. */
-    for (const char *from = text; *from; from++) {
-        const size_t n = longest_match(tr, from);
+    for (size_t i = 0; i < length; i++) {
         if (!hidden)
-            *to++ = n ? '*' : *from;
-        hidden = MAX(hidden, n);
+            *to++ = positions[i].hidden ? '*' : text[i];
+        hidden = MAX(hidden, positions[i].hidden);
         hidden -= hidden > 0;
     }
     *to = '\0';

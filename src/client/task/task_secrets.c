@@ -75,7 +75,7 @@ struct size_check {
 static void run_size_check(struct env_work *w)
 {
     struct size_check *c = container_of(w, struct size_check, work);
-    c->exceeds = secrets_exceed(&c->dir, c->task, c->mb);
+    c->exceeds = secrets_exceed(&c->dir, c->task, c->mb, 0);
 }
 
 static void on_size_checked(struct env_work *w, struct client_env *env)

@@ -9,7 +9,14 @@
 struct template_keys {
     struct template_place place;
     const struct template_source *const *sources;
-    struct map by_id; /* scope and key */
+    struct map by_id;    /* scope and key */
+    struct map accounts; /* namespace -> account */
+};
+
+/* The memory that the keys of one namespace hold. */
+struct account {
+    size_t bytes;
+    char ns[];
 };
 
 struct template_key {
@@ -18,8 +25,10 @@ struct template_key {
     char *id, *name;
     struct list users;
     struct buf answer;
-    uint64_t version; /* 0: no answer yet */
-    bool telling, begun;
+    uint64_t version;        /* 0: no answer yet */
+    struct account *account; /* That of the first user. */
+    size_t source_bytes, charged_bytes;
+    bool telling, begun, is_refused;
     char *trouble; /* NULL: none */
 };
 
@@ -79,8 +88,20 @@ static struct key_user *find_untold(const struct template_key *k)
     return NULL;
 }
 
+static void charge(struct template_key *k, size_t bytes)
+{
+    k->account->bytes += bytes - k->charged_bytes;
+    k->charged_bytes = bytes;
+}
+
+static bool has_room(const struct template_key *k, size_t bytes)
+{
+    return k->account->bytes - k->charged_bytes + bytes <= (size_t)TEMPLATE_WATCHED_MIB << 20;
+}
+
 static void key_free(struct template_key *k)
 {
+    charge(k, 0);
     if (k->begun)
         k->watch.source->end(&k->watch);
     if (k->id)
@@ -92,12 +113,53 @@ static void key_free(struct template_key *k)
     free(k);
 }
 
+static void tell_users(struct template_key *k)
+{
+    k->version++;
+    k->telling = true;
+    for (struct key_user *u; (u = find_untold(k));) {
+        u->seen = k->version;
+        u->news(u);
+    }
+    k->telling = false;
+    if (list_empty(&k->users))
+        key_free(k);
+}
+
+/* Ends the watch, which frees the source's copy too. The next new user begins it again. */
+static void refuse(struct template_key *k)
+{
+    k->watch.source->end(&k->watch);
+    k->begun = false;
+    k->is_refused = true;
+    k->source_bytes = 0;
+    buf_free(&k->answer);
+    charge(k, 0);
+    tell_users(k);
+}
+
+bool template_watch_hold(struct template_watch *w, size_t bytes)
+{
+    struct template_key *k = key_of(w);
+    if (!has_room(k, 2 * bytes)) { /* The answer is about as large again. */
+        refuse(k);
+        return false;
+    }
+    k->source_bytes = bytes;
+    charge(k, bytes + k->answer.n);
+    return true;
+}
+
 void template_watch_answer(struct template_watch *w, struct str json)
 {
     struct template_key *k = key_of(w);
     set_trouble(k, NULL);
-    if (k->version && str_eq(json, buf_str(&k->answer)))
+    if (k->answer.p && str_eq(json, buf_str(&k->answer)))
         return;
+    if (!has_room(k, k->source_bytes + json.n)) {
+        refuse(k);
+        return;
+    }
     struct buf news = {0};
     buf_add_str(&news, json);
     buf_addz(&news, "");
@@ -108,15 +170,8 @@ void template_watch_answer(struct template_watch *w, struct str json)
     }
     buf_free(&k->answer);
     k->answer = news;
-    k->version++;
-    k->telling = true;
-    for (struct key_user *u; (u = find_untold(k));) {
-        u->seen = k->version;
-        u->news(u);
-    }
-    k->telling = false;
-    if (list_empty(&k->users))
-        key_free(k);
+    charge(k, k->source_bytes + news.n);
+    tell_users(k);
 }
 
 void template_watch_trouble(struct template_watch *w, const char *text)
@@ -143,10 +198,23 @@ static const struct template_source *find_source(const struct template_keys *all
     return NULL;
 }
 
-static struct template_key *key_new(struct template_keys *all, const struct template_source *source,
-                                    const char *id, const char *name)
+static struct account *find_account(struct template_keys *all, const char *ns)
 {
-    struct template_key *k = calloc(1, sizeof(*k));
+    struct account *a = map_get(&all->accounts, str_of(ns));
+    const size_t size = strlen(ns) + 1;
+    if (a || !(a = calloc(1, sizeof(*a) + size)))
+        return a;
+    if (map_put(&all->accounts, str_of(memcpy(a->ns, ns, size)), a, NULL) == 0)
+        return a;
+    free(a);
+    return NULL;
+}
+
+static struct template_key *key_new(struct template_keys *all, const struct template_source *source,
+                                    const char *id, const char *name, const char *ns)
+{
+    struct account *account = find_account(all, ns);
+    struct template_key *k = account ? calloc(1, sizeof(*k)) : NULL;
     char *own = strdup(id);
     if (!k || !own || !(k->name = strdup(name)) || map_put(&all->by_id, str_of(own), k, NULL) < 0) {
         free(own);
@@ -155,6 +223,7 @@ static struct template_key *key_new(struct template_keys *all, const struct temp
         return NULL;
     }
     k->all = all;
+    k->account = account;
     k->id = own;
     k->watch = (struct template_watch){.source = source, .place = &all->place, .key = k->name};
     list_init(&k->users);
@@ -165,6 +234,7 @@ static int begin(struct template_key *k, struct err *err)
 {
     int r = k->begun ? 0 : k->watch.source->begin(&k->watch, err);
     k->begun |= r == 0;
+    k->is_refused &= !k->begun;
     return r;
 }
 
@@ -179,7 +249,7 @@ int template_key_use(struct template_keys *all, const char *key, struct key_user
     buf_printf(&id, "\n%s", key);
     struct template_key *k = id.failed ? NULL : map_get(&all->by_id, buf_str(&id));
     if (!k && !id.failed)
-        k = key_new(all, source, id.p, key);
+        k = key_new(all, source, id.p, key, nonull(u->who(u)->alloc->ns));
     if (!k)
         return -ENOMEM;
     u->of = k;
@@ -210,7 +280,12 @@ const char *template_key_name(const struct key_user *u)
 
 struct str template_key_answer(const struct key_user *u)
 {
-    return u->of->version ? buf_str(&u->of->answer) : str_n(NULL, 0);
+    return str_n(u->of->answer.p, u->of->answer.n);
+}
+
+bool template_key_is_refused(const struct key_user *u)
+{
+    return u->of->is_refused;
 }
 
 nsec_t template_key_old_until(const struct key_user *u)
@@ -254,8 +329,13 @@ void template_keys_set_consul(struct template_keys *all, struct consul *consul)
 
 struct template_keys *template_keys_free(struct template_keys *all)
 {
-    if (all)
-        map_free(&all->by_id);
+    if (!all)
+        return NULL;
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&all->accounts, &i));)
+        free(slot->value);
+    map_free(&all->accounts);
+    map_free(&all->by_id);
     free(all);
     return NULL;
 }

@@ -6,6 +6,9 @@
 #include "base/list.h"
 #include "client/template/source.h"
 
+/* The memory that the watched values of one namespace may take on a node. */
+#define TEMPLATE_WATCHED_MIB 256
+
 struct template_keys;
 struct template_key;
 
@@ -35,6 +38,8 @@ void template_key_drop(struct key_user *u);
 const char *template_key_name(const struct key_user *u);
 /* JSON, until the loop goes on; p NULL: there is none yet. */
 struct str template_key_answer(const struct key_user *u);
+/* Returns whether the watch has ended because its value exceeded TEMPLATE_WATCHED_MIB. */
+bool template_key_is_refused(const struct key_user *u);
 /* Until when the answer before is good; 0: nothing ends it. */
 nsec_t template_key_old_until(const struct key_user *u);
 /* Why there is none, or none newer; "": all is well. */

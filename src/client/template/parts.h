@@ -41,7 +41,7 @@ struct task_templates {
     struct task_runner *tr;
     struct one_template *items;
     size_t n;
-    size_t n_needs, env_bytes; /* The sums over all templates. */
+    size_t n_needs, env_bytes, env_variables; /* The sums over all templates. */
     struct template_asker who;
     struct round *round; /* under way; NULL: none */
     struct client_timer *timer;

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "client/env/secrets.h"
 #include "client/template/source.h"
 #include "client/template/spawn.h"
 
@@ -211,12 +212,32 @@ static int read_source(struct arena *a, const struct render_job *j, struct rende
     return 0;
 }
 
+static bool is_changed(const struct render_file *f)
+{
+    return f->marks.inputs != f->known.inputs && f->marks.output &&
+           f->marks.output != f->known.output;
+}
+
+/* The kernel charges what the agent writes to the agent, so the task's limit is checked here. */
+static int check_secrets(const struct render_job *j, struct err *err)
+{
+    int64_t more = 0;
+    for (size_t i = 0; i < j->n && j->secrets_mb; i++)
+        if (is_changed(&j->files[i]) && secrets_top_of(&j->dir, j->files[i].dest) != j->dir.path)
+            more += (int64_t)j->files[i].output.n;
+    return more && secrets_exceed(&j->dir, j->root.task, j->secrets_mb, more)
+               ? err_set(err, -EDQUOT,
+                         "secrets/ is in memory and would hold more than the task's %lld MB",
+                         (long long)j->secrets_mb)
+               : 0;
+}
+
 static void put(const struct render_job *j, struct arena *a, struct render_file *f)
 {
     struct err err = {0};
     if (f->marks.inputs == f->known.inputs)
         f->marks.output = f->known.output;
-    if (!f->marks.output || f->marks.output == f->known.output)
+    if (!is_changed(f))
         return;
     struct alloc_file_owner own = f->own;
     own.mode &= 0777; /* The job chooses both the content and the owner, who may be root. */
@@ -243,6 +264,8 @@ int render_run(struct arena *a, struct render_job *j, struct err *err)
     }
     while (r == 0 && (r = render_round(a, j, &outputs, err)) == 1)
         r = ++rounds < ROUNDS_MAX ? 0 : err_set(err, -ELOOP, "templates read ever more files");
+    if (r == 0)
+        r = check_secrets(j, err);
     for (size_t i = 0; i < j->n && r == 0; i++)
         put(j, a, &j->files[i]);
     return r;

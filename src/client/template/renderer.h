@@ -33,6 +33,7 @@ struct render_job {
     struct alloc_dir dir;
     struct task_root root;
     bool any_file;             /* `file` and `source` may read all of the host */
+    int64_t secrets_mb;        /* What the task's secrets may hold; 0 is no limit. */
     struct render_order order; /* without templates */
     struct render_file *files;
     size_t n;

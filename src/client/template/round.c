@@ -3,13 +3,16 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "client/env/secrets.h"
 #include "client/task/attempt.h"
 #include "client/template/env_file.h"
 #include "client/template/parts.h"
 #include "template/template.h"
 
 /* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
-enum { ENV_BYTES_MAX = 2 << 20 };
+/* The variables count for all tasks of a group, because the checks of each are made anew whenever
+ * one of them starts. */
+enum { ENV_BYTES_MAX = 2 << 20, GROUP_VARIABLES_MAX = 200000 };
 
 /* Has all it needs: the task may be called off meanwhile, the allocation stays until it is done. */
 struct round {
@@ -172,6 +175,22 @@ static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
     return r < 0 ? r : map_sort(a, ret);
 }
 
+/* Drops the refused keys, so that a later rendering asks for them again. */
+static int check_refused_keys(struct task_templates *tt, struct err *err)
+{
+    const size_t before = tt->n_needs;
+    for (size_t i = 0; i < tt->n; i++)
+        list_for_each_safe (it, &tt->items[i].needs)
+            if (template_key_is_refused(&list_item(it, struct need, node)->user))
+                need_free(list_item(it, struct need, node));
+    return tt->n_needs == before
+               ? 0
+               : err_set(err, -E2BIG,
+                         "the values that the namespace's templates watch on this node are too "
+                         "large (the limit is %d MiB)",
+                         TEMPLATE_WATCHED_MIB);
+}
+
 static int fill_answers(const struct one_template *o, struct round *r, struct objs *ret,
                         struct err *err)
 {
@@ -228,9 +247,12 @@ static int fill(struct task_templates *tt, struct round *r, struct err *err)
     struct task_runner *tr = tt->tr;
     const struct client_config *cf = &tr->home->env->config;
     struct task_env host;
+    if (check_refused_keys(tt, err) < 0)
+        return -E2BIG;
     r->inputs = render_input_budget();
     r->job.inputs = &r->inputs;
     r->job.program = cf->renderer;
+    r->job.secrets_mb = secrets_limit_mb(tr->task);
     r->job.any_file = cf->templates.any_file;
     r->job.order = (struct render_order){.now = now_wall(), .denied = cf->templates.denied};
     r->job.files = arena_array(r->a, struct render_file, tt->n);
@@ -265,6 +287,11 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     struct arena *a = arena_new(f->output.n);
     struct smap m = {0};
     int r = a ? env_file_parse(a, f->output, &m, err) : -ENOMEM;
+    const size_t share = GROUP_VARIABLES_MAX / o->all->tr->home->n_tasks;
+    const size_t variables = o->all->env_variables - o->env.n + m.n;
+    if (r == 0 && variables > share)
+        r = err_set(err, -E2BIG,
+                    "the task's env templates have too many variables (the limit is %zu)", share);
     if (r < 0) {
         arena_free(a);
         return err_wrap(err, r, "error parsing env template \"%s\"", one_template_job(o)->dest);
@@ -272,6 +299,7 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     arena_free(o->arena);
     o->arena = a;
     o->env = m;
+    o->all->env_variables = variables;
     o->env_bytes = f->output.n;
     o->all->env_bytes = others + o->env_bytes;
     return 0;

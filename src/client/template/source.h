@@ -61,6 +61,9 @@ const struct template_asker *template_watch_asker(const struct template_watch *w
  * name; copied. The same text as before is no news. Not from inside begin() or end(). Whoever asked
  * may be gone after it, and with the last one the watch: return at once. */
 void template_watch_answer(struct template_watch *w, struct str json);
+/* A source that keeps its own copy of the value calls this before it answers. If it returns false,
+ * there was no room and end() has been called: return at once. */
+bool template_watch_hold(struct template_watch *w, size_t bytes);
 /* Why there is no answer, or none newer: shown to who waits. "": all is well again. */
 void template_watch_trouble(struct template_watch *w, const char *text);
 

@@ -52,6 +52,8 @@ static const char *find_token(struct watcher *w)
 static void tell(struct nomad_watch *n, const void *reply)
 {
     cleanup_buf struct buf b = {0};
+    if (!template_watch_hold(n->of, watch_bytes(&n->watcher)))
+        return;
     if (!reply)
         buf_addz(&b, "[]");
     if (!reply || nomad_query_answer(&n->query, reply, &b) == 0)

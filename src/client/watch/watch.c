@@ -246,6 +246,11 @@ const void *watch_answer(const struct watcher *w)
     return w->watch ? w->watch->answer : NULL;
 }
 
+size_t watch_bytes(const struct watcher *w)
+{
+    return w->watch && w->watch->arena ? arena_used(w->watch->arena) : 0;
+}
+
 const char *watch_trouble(const struct watcher *w)
 {
     return w->watch ? w->watch->trouble : "";

@@ -41,5 +41,7 @@ int watch_begin(struct watches *all, const struct watch_key *key, struct watcher
 void watch_end(struct watcher *w);
 /* The method's reply; NULL: the servers have not answered yet. Valid until the loop goes on. */
 const void *watch_answer(const struct watcher *w);
+/* Returns the memory that the answer takes. */
+size_t watch_bytes(const struct watcher *w);
 /* Why there is no answer, or none newer; "": all is well. */
 const char *watch_trouble(const struct watcher *w);

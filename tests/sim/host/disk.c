@@ -416,7 +416,7 @@ bool secrets_exist(const struct alloc_dir *d, const char *task)
     return false;
 }
 
-bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb)
+bool secrets_exceed(const struct alloc_dir *d, const char *task, int64_t mb, int64_t more_bytes)
 {
     return false;
 }

@@ -27,9 +27,23 @@ static void secrets_are_removed_however_a_text_quotes_them(void **state)
     }
 }
 
+static void a_text_that_takes_too_long_to_search_is_not_shown(void **state)
+{
+    char secret[4000] = "", text[4000] = "x ";
+    struct skv secrets[] = {{"s", memset(secret, 'a', sizeof(secret) - 1)}};
+    const struct task_runner tr = {.secrets = {secrets, 1}};
+    memset(text + 2, 'a', 100);
+    task_runner_redact(&tr, text);
+    assert_string_equal(text, "x *");
+    memset(text + 2, 'a', 3900);
+    task_runner_redact(&tr, text);
+    assert_string_equal(text, "* (the text could not be searched for secrets)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_text_that_takes_too_long_to_search_is_not_shown),
         cmocka_unit_test(secrets_are_removed_however_a_text_quotes_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

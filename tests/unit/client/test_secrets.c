@@ -137,16 +137,17 @@ static void what_attempts_leave_is_limited(void **state)
 {
     struct world *w = *state;
     static const char text[700 << 10];
-    assert_false(secrets_exceed(&w->dir, "web", 1)); /* none yet */
+    assert_false(secrets_exceed(&w->dir, "web", 1, 0)); /* none yet */
     link_web(w);
     for (int i = 0; i < 2; i++) {
-        assert_false(secrets_exceed(&w->dir, "web", 1));
+        assert_false(secrets_exceed(&w->dir, "web", 1, 0));
         cleanup_fd int fd = alloc_dir_open(&w->dir, i ? "web/secrets/b" : "web/secrets/a",
                                            O_WRONLY | O_CREAT, 0600, NULL);
         assert_int_equal(write(fd, text, sizeof(text)), sizeof(text));
     }
-    assert_true(secrets_exceed(&w->dir, "web", 1));
-    assert_false(secrets_exceed(&w->dir, "web", 2));
+    assert_true(secrets_exceed(&w->dir, "web", 1, 0));
+    assert_false(secrets_exceed(&w->dir, "web", 2, 0));
+    assert_true(secrets_exceed(&w->dir, "web", 2, 1 << 20));
 }
 
 /* After a reboot, where nothing can be mounted any more. */

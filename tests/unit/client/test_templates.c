@@ -192,7 +192,9 @@ static void on_news(struct key_user *u)
 
 static struct asker asker(const char *region)
 {
-    return (struct asker){.user = {.who = who_asks, .news = on_news}, .who = {.region = region}};
+    static const struct allocation alloc = {.ns = "a"};
+    return (struct asker){.user = {.who = who_asks, .news = on_news},
+                          .who = {.alloc = &alloc, .region = region}};
 }
 
 static void one_watch_serves_all_who_ask_the_same(void **state)
@@ -279,9 +281,37 @@ static void the_arguments_of_a_secret_key_are_never_shown(void **state)
     template_keys_free(all);
 }
 
+static void the_watched_values_of_a_namespace_are_limited(void **state)
+{
+    const size_t half = (size_t)TEMPLATE_WATCHED_MIB << 19;
+    struct template_keys *all = template_keys_new(&(struct template_place){0}, sources);
+    struct asker a = asker("r1"), b = asker("r1"), other = asker("r2");
+    other.who.alloc = &(struct allocation){.ns = "b"};
+    begun = ended = 0;
+    assert_int_equal(template_key_use(all, "say a", &a.user, NULL), 0);
+    assert_true(template_watch_hold(watched, half));
+    assert_int_equal(template_key_use(all, "say b", &b.user, NULL), 0);
+    template_watch_answer(watched, str_of("1"));
+    assert_false(template_watch_hold(watched, half));
+    assert_true(template_key_is_refused(&b.user) && b.news == 2 && ended == 1);
+    assert_null(template_key_answer(&b.user).p);
+    assert_int_equal(template_key_use(all, "say b", &other.user, NULL), 0);
+    assert_true(template_watch_hold(watched, half));
+    template_key_drop(&a.user);
+    assert_int_equal(template_key_use(all, "say b", &a.user, NULL), 0);
+    assert_true(template_watch_hold(watched, half));
+    assert_false(template_key_is_refused(&b.user));
+    template_key_drop(&a.user);
+    template_key_drop(&b.user);
+    template_key_drop(&other.user);
+    assert_int_equal(ended, begun);
+    template_keys_free(all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_watched_values_of_a_namespace_are_limited),
         cmocka_unit_test(variables_are_read_by_the_rules_of_go_envparse),
         cmocka_unit_test(the_last_of_equal_names_counts_and_errors_name_the_line),
         cmocka_unit_test(changes_within_moments_are_one),

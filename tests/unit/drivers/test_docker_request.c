@@ -234,6 +234,15 @@ static void what_is_not_allowed_is_refused(void **state)
     check(&o, rows, ARRAY_LEN(rows));
 }
 
+static void mounts_are_limited(void **state)
+{
+    cleanup_buf struct buf config = {0};
+    buf_addz(&config, "\"volumes\":[");
+    for (int i = 0; i <= 256; i++)
+        buf_printf(&config, "\"local:/%d\"%c", i, i < 256 ? ',' : ']');
+    check(&(struct docker_options){0}, &(struct row){config.p, "(the limit is 256)"}, 1);
+}
+
 static void some_devices_may_be_allowed_alone(void **state)
 {
     static const struct row rows[] = {
@@ -343,6 +352,7 @@ int main(void)
         cmocka_unit_test(a_tasks_own_ports_are_published_unasked),
         cmocka_unit_test(every_option_has_its_place),
         cmocka_unit_test(what_is_not_allowed_is_refused),
+        cmocka_unit_test(mounts_are_limited),
         cmocka_unit_test(some_devices_may_be_allowed_alone),
         cmocka_unit_test(each_permission_allows_what_it_names),
         cmocka_unit_test(an_archive_of_images_needs_permission),
