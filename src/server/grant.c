@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/text.h"
 #include "login/login.h"
 #include "model/json.h"
 #include "rpc/messages_login.h"
@@ -79,6 +80,9 @@ static int make_token(struct server *s, struct arena *a, const struct auth_metho
         (r = login_token_name(a, m, &read, &t->name, err)) < 0 ||
         (r = fill_token(snap, a, &binding, t)) < 0)
         return r;
+    if (strlen(nonull(t->name)) > TOKEN_NAME_MAX &&
+        !(t->name = text_shorten(a, t->name, TOKEN_NAME_MAX - strlen("..."))))
+        return -ENOMEM;
     return binding.management || t->policies.n || t->roles.n
                ? 0
                : err_set(err, -EINVAL, "no role or policy bindings matched");

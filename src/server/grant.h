@@ -2,6 +2,8 @@
 /* The token for somebody who has shown who they are. */
 #pragma once
 
+enum { TOKEN_NAME_MAX = 256 };
+
 struct auth_method;
 struct json_t;
 struct rpc_call;

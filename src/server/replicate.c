@@ -154,7 +154,8 @@ static int compare(struct copier *c, const struct snap *snap, struct arena *a, v
     return objs_add(a, fresh, o);
 }
 
-/* The difference, through the log. */
+/* The difference, through the log. Returns 1 if one entry had no room for all of it. Deletions have
+ * their own share of the entry, so they never wait for new objects. */
 static int take(struct copier *c, struct rpc_call *call, const struct objs *all, struct err *err)
 {
     struct server *s = c->r->s;
@@ -166,25 +167,32 @@ static int take(struct copier *c, struct rpc_call *call, const struct objs *all,
     int r = cmd ? 0 : -ENOMEM;
     err_set(err, r, "out of memory");
     struct objs *fresh = cmd ? (void *)((char *)cmd + k->fresh) : NULL;
-    for (size_t i = 0; r == 0 && i < all->n; i++)
+    enum { FRESH_BYTES_MAX = 2 << 20, DEAD_MAX = 5000 };
+    size_t bytes = 0, dead = 0;
+    bool more = false;
+    for (size_t i = 0; r == 0 && !more && i < all->n; i++) {
+        const size_t before = fresh->n;
         r = compare(c, snap, call->arena, all->items[i], fresh, err);
+        bytes += fresh->n > before ? model_encoded_size(k->schema, all->items[i]) : 0;
+        if ((more = fresh->n > before && before > 0 && bytes > FRESH_BYTES_MAX))
+            fresh->n = before;
+    }
     cleanup_map struct map listed = {0};
     for (size_t i = 0; r == 0 && i < all->n; i++)
         r = map_put(&listed, key_of(k, all->items[i]), all->items[i], NULL);
-    size_t changes = fresh ? fresh->n : 0;
     state_iter_all(&it, snap, k->table);
-    while (r == 0 && (own = state_next(&it)))
+    while (r == 0 && dead < DEAD_MAX && (own = state_next(&it)))
         if (!is_fixed(c, own) && !map_get(&listed, key_of(k, own))) {
             r = add_key(k, call->arena, (char *)cmd + k->dead, own);
-            changes++;
+            dead++;
         }
-    if (r < 0 || !changes)
+    if (r < 0 || fresh->n + dead == 0)
         return r;
     cmd->now = server_stamp(s);
     if (k->command == CMD_ACCESS)
         cmd->access.copied = true;
     r = server_write_own(s, cmd);
-    return r < 0 ? err_set(err, r, "%s", strerror(-r)) : 0;
+    return r < 0 ? err_set(err, r, "%s", strerror(-r)) : more || dead == DEAD_MAX;
 }
 
 /* --- asking --- */
@@ -237,14 +245,17 @@ static bool came_back(struct copier *c, struct rpc_call *call)
 static void finish(struct copier *c, struct rpc_call *call, const struct objs *all)
 {
     struct err err;
-    if (take(c, call, all, &err) < 0) {
+    const int r = take(c, call, all, &err);
+    if (r != 0) /* What is left must not wait for the next change over there. */
+        c->seen = 0;
+    if (r < 0) {
         fail(c, err.text);
     } else {
         if (c->failed)
             log_info("server", "the %s of region %s are copied again", c->what->text,
                      c->r->s->o.authoritative_region);
         c->failed = false;
-        look_later(c, 0);
+        look_later(c, r > 0 ? 200 * NSEC_MSEC : 0);
     }
     rpc_call_free(call);
 }

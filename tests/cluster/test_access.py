@@ -234,6 +234,19 @@ def region(host, name, more="", in_acl="", beside=""):
     return agent
 
 
+def test_a_region_catches_up_on_more_than_one_log_entry_holds(hosts):
+    one, two = hosts(2)
+    home = region(one, "eu", 'authoritative_region = "eu"')
+    home.token = home.put("/v1/acl/bootstrap")["SecretID"]
+    rules = f"# {'x' * 900000}\n{DEVELOPER}"
+    for i in range(6):
+        home.put(f"/v1/acl/policy/p{i}", {"Name": f"p{i}", "Rules": rules})
+    joins = 'authoritative_region = "eu"\nserver_join {\n retry_join = ["10.99.0.1:4648"]\n}'
+    there = region(two, "us", joins, f'replication_token = "{home.token}"')
+    there.token = home.token
+    wait_until(lambda: len(there.get("/v1/acl/policies")) == 6, what="all policies")
+
+
 def test_what_regions_share_is_made_in_one(hosts):
     """Policies, roles, global tokens and namespaces of the authoritative region are copied; a token
     of one region alone stays there."""

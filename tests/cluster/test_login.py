@@ -130,6 +130,12 @@ def test_tokens_of_other_parties_are_taken_by_their_keys(agent):
     assert "the limit is 64 KiB" in refused(agent, "ci", "x" * 70000)
 
 
+def test_a_long_claim_makes_no_long_token_name(agent):
+    add_method(agent, "long", "jwt", {"JWKSURL": f"{URL}/jwks"}, ["-bind-type=management"])
+    token = json.loads(login(agent, "long", signed(agent, email="x" * 1000)).stdout)
+    assert token["Name"] == "long:" + "x" * 248 + "..."
+
+
 def test_a_provider_that_is_away_is_named(agent):
     add_method(agent, "gone", "jwt", {"OIDCDiscoveryURL": "http://127.0.0.1:9/x"})
     assert "http://127.0.0.1:9/x/.well-known/openid-configuration" in refused(

@@ -6,9 +6,8 @@
 #include "rpc/gate.h"
 #include "rpc/messages_access.h"
 #include "server/methods/access_reads.h"
+#include "server/grant.h"
 #include "server/server_parts.h"
-
-enum { TOKEN_NAME_MAX = 256 };
 
 bool access_is_on(const struct server *s, struct rpc_call *call)
 {
