@@ -8,6 +8,8 @@ struct variable_lock {
     const char *id; /* who knows it holds the lock */
     nsec_t ttl, delay;
 };
+enum { VARIABLE_PATH_MAX = 128 };
+
 struct variable {
     const char *path, *ns;
     struct variable_lock *lock; /* NULL: nobody holds it */

@@ -4,16 +4,28 @@
 #include <errno.h>
 
 #include "jobspec/follow.h"
+#include "raft/types.h"
 #include "rpc/gate.h"
 #include "server/keyring.h"
 #include "server/server_parts.h"
+
+enum { OPENED_MIB_MAX = 8 };
 
 struct value_reader {
     struct server *s;
     const struct snap *snap;
     struct rpc_call *call; /* who has to be allowed to read it; NULL: it is stored already */
     const char *ns;
+    struct arena *arena; /* It holds the decrypted variables. */
+    struct map opened;   /* These are indexed by path, so that each is decrypted once. */
+    size_t opened_bytes;
 };
+
+static void reader_free(struct value_reader *r)
+{
+    map_free(&r->opened);
+    arena_free(r->arena);
+}
 
 static const char *parent_of(struct arena *a, const char *path)
 {
@@ -29,37 +41,61 @@ static bool may_read(const struct value_reader *r, const char *path)
 static const char *find_unreadable(void *ctx, struct arena *a, const char *path)
 {
     const char *parent = parent_of(a, path);
-    return !may_read(ctx, path) ? path : parent && !may_read(ctx, parent) ? parent : NULL;
+    const char *found = !may_read(ctx, path)               ? path
+                        : parent && !may_read(ctx, parent) ? parent
+                                                           : NULL;
+    /* A longer path never names a variable, and would only make the list slow to search. */
+    return found && strlen(found) <= VARIABLE_PATH_MAX ? found : NULL;
 }
 
 static const struct variable *get(const struct value_reader *r, struct arena *a, const char *path,
                                   const char *hidden)
 {
-    const char *word = path ? arena_printf(a, " %s ", path) : NULL;
-    return word && !strstr(hidden, word) && may_read(r, path)
-               ? state_get_variable(r->snap, r->ns, path)
+    const struct variable *v = path ? state_get_variable(r->snap, r->ns, path) : NULL;
+    const char *word = v ? arena_printf(a, " %s ", path) : NULL;
+    return word && !strstr(hidden, word) && may_read(r, path) ? v : NULL;
+}
+
+static const struct variable *open_once(struct value_reader *r, const struct variable *stored,
+                                        struct err *err)
+{
+    struct variable *v = map_get(&r->opened, str_of(stored->path));
+    if (v)
+        return v;
+    if ((r->opened_bytes += stored->sealed.n) > OPENED_MIB_MAX << 20) {
+        err_set(err, -E2BIG,
+                "the variables that the job follows are too large (the limit is %d MiB)",
+                OPENED_MIB_MAX);
+        return NULL;
+    }
+    if (!r->arena && !(r->arena = arena_new(0)))
+        return NULL;
+    v = arena_memdup(r->arena, stored, sizeof(*v));
+    return v && keyring_open_variable(r->s->keys, r->snap, r->arena, v, err) >= 0 &&
+                   map_put(&r->opened, str_of(stored->path), v, NULL) == 0
+               ? v
                : NULL;
 }
 
 /* Returns the item, or the variable's only value. Both the result and *ret_why are in `a`. */
-static const char *open_value(const struct value_reader *r, struct arena *a, struct variable v,
-                              const char *item, const char **ret_why)
+static const char *open_value(struct value_reader *r, struct arena *a,
+                              const struct variable *stored, const char *item, const char **ret_why)
 {
-    cleanup_arena struct arena *opened = arena_new(0);
     struct err err = {"out of memory"};
-    if (!opened || keyring_open_variable(r->s->keys, r->snap, opened, &v, &err) < 0) {
+    const struct variable *v = open_once(r, stored, &err);
+    if (!v) {
         *ret_why = arena_strdup(a, err.text);
         return NULL;
     }
-    const char *value = !item && v.items.n == 1 ? v.items.items[0].value
-                                                : smap_get(&v.items, item ? item : "value");
+    const char *value = !item && v->items.n == 1 ? v->items.items[0].value
+                                                 : smap_get(&v->items, item ? item : "value");
     if (!value && !item)
         *ret_why =
-            arena_printf(a, "variable \"%s\" has several items, and none is \"value\"", v.path);
+            arena_printf(a, "variable \"%s\" has several items, and none is \"value\"", v->path);
     if (value && strlen(value) > FOLLOW_VALUE_MAX) {
         *ret_why =
             arena_printf(a, "the value of variable \"%s\" is too long (the limit is %d bytes)",
-                         v.path, FOLLOW_VALUE_MAX);
+                         v->path, FOLLOW_VALUE_MAX);
         return NULL;
     }
     return value ? arena_strdup(a, value) : NULL;
@@ -68,7 +104,7 @@ static const char *open_value(const struct value_reader *r, struct arena *a, str
 static const char *value_of(void *ctx, struct arena *a, const char *path, const char *hidden,
                             uint64_t *ret_index, const char **ret_why)
 {
-    const struct value_reader *r = ctx;
+    struct value_reader *r = ctx;
     const char *item = NULL;
     const struct variable *stored = get(r, a, path, hidden);
     if (!stored && (stored = get(r, a, parent_of(a, path), hidden)))
@@ -79,7 +115,7 @@ static const char *value_of(void *ctx, struct arena *a, const char *path, const 
     if (!stored)
         return NULL;
     *ret_index = stored->modify_index;
-    return open_value(r, a, *stored, item, ret_why);
+    return open_value(r, a, stored, item, ret_why);
 }
 
 int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
@@ -88,7 +124,9 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct value_reader r = {s, snap, call, j->ns};
     const struct follow_values v = {value_of, find_unreadable, &r, state_index(snap)};
-    return follow_settle(call->arena, j, &v, errors);
+    const int e = follow_settle(call->arena, j, &v, errors);
+    reader_free(&r);
+    return e;
 }
 
 /* --- the leader's part --- */
@@ -118,6 +156,15 @@ static int propose(struct server *s, struct arena *a, const struct snap *snap, s
     c->job_register.submission = source ? model_copy(&job_submission_schema, a, source) : NULL;
     c->job_register.job = j;
     j->stable = false;
+    cleanup_buf struct buf entry = {0};
+    command_encode(c, s->env->command_version, &entry);
+    if (entry.n > RAFT_ENTRY_MAX) {
+        log_warn("server",
+                 "job %s of namespace %s does not follow its variables: it would be too large (the "
+                 "limit is %u MiB)",
+                 j->id, j->ns, RAFT_ENTRY_MAX >> 20);
+        return 0;
+    }
     log_info("server", "job %s of namespace %s follows a changed variable", j->id, j->ns);
     return objs_add(a, &ret->commands, c);
 }
@@ -138,6 +185,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
         const struct follow_values v = {value_of, find_unreadable, &reader, snap_index(snap)};
         struct job *fresh;
         r = follow_look(a, j, &v, &fresh);
+        reader_free(&reader);
         if (r == 0 && fresh && is_sound(s, a, fresh)) {
             fresh->submit_time = now;
             r = propose(s, a, snap, fresh, seed, ret);

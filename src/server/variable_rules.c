@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-enum { SIZE_MAX_BYTES = 64 << 10, PATH_MAX_BYTES = 128 };
+enum { SIZE_MAX_BYTES = 64 << 10 };
 #define TTL_DEFAULT (15 * NSEC_SEC)
 #define TTL_MIN (10 * NSEC_SEC)
 #define TTL_MAX (24 * NSEC_HOUR)
@@ -52,7 +52,7 @@ static int check_path(const char *path, struct err *err)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_~/";
     if (isempty(path))
         return err_set(err, -EINVAL, "variable requires path");
-    if (path[strspn(path, allowed)] || strlen(path) > PATH_MAX_BYTES)
+    if (path[strspn(path, allowed)] || strlen(path) > VARIABLE_PATH_MAX)
         return err_set(err, -EINVAL, "invalid path \"%s\"", path);
     return check_reserved(path, err);
 }

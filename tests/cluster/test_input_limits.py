@@ -365,6 +365,10 @@ def test_the_variables_that_a_job_follows_are_limited(agent):
     assert submit("{{v/short}}" * 1000)[0] == 200
     assert_refused(submit("{{v/short}}" * 1001), "the limit is 1000")
     assert_refused(submit("{{v/long}}"), "the limit is 4096 bytes")
+    for i in range(140):
+        agent.put(f"/v1/var/w{i}", {"Items": {"value": "x", "other": "x" * 65000}})
+    assert submit("{{w0}}" * 1000)[0] == 200
+    assert_refused(submit("".join(f"{{{{w{i}}}}}" for i in range(140))), "the limit is 8 MiB")
 
 
 def test_a_region_that_is_listed_twice_is_refused(agent):
