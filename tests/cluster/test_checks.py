@@ -215,3 +215,11 @@ def test_a_name_server_that_does_not_answer_fails_only_the_check(agent):
     finally:
         host.run("umount", "/etc/resolv.conf")
         host.run("systemctl", "stop", "sink")
+
+
+def test_a_script_with_much_output_ends_with_its_result(agent):
+    text = "yes | head -c 100000000; exit 1"
+    alloc = run(agent, "loud", 8112, check("script", command="sh", args=["-c", text], timeout="1m"))
+    wait_status(agent, alloc, script="warning")
+    assert results(agent, alloc)["script"]["Output"] == "y\n" * 1536
+    purge(agent, "loud")

@@ -250,9 +250,15 @@ def test_watched_values_take_a_limited_amount_of_memory(agent):
     job["TaskGroups"][0]["Count"] = 1
     agent.put("/v1/jobs", {"Job": job | {"ID": "big", "Datacenters": ["*"]}})
     wait_until(lambda: agent.get("/v1/service/big"), what="the registration")
-    reads = template('{{ range $i := loop 400 }}{{ nomadService 1 (print $i) "no.big" }}{{ end }}')
-    assert "too large (the limit is 256 MiB)" in run_to_end(agent, "watches", **reads)
-    purge(agent, "big")
+    # Each task reads 36 MB, which is within its own limit and counts twice for the namespace.
+    text = '{{ range $i := loop 40 }}{{ len (nomadService 1 (print "%d-" $i) "big") }}{{ end }}'
+    group = job["TaskGroups"][0]
+    task = group["Tasks"][0] | {"Services": []}
+    tasks = [task | {"Name": f"t{i}"} | template(text % i) for i in range(5)]
+    job |= {"ID": "watches", "Datacenters": ["*"]}
+    agent.put("/v1/jobs", {"Job": job | {"TaskGroups": [group | NO_RETRY | {"Tasks": tasks}]}})
+    wait_until(lambda: "(the limit is 256 MiB)" in str(agent.allocs("watches")), what="the refusal")
+    purge(agent, "big", "watches")
 
 
 def test_references_that_are_never_closed_take_linear_time(agent):

@@ -75,6 +75,22 @@ def test_a_service_is_called_by_its_name_while_it_is_well(agent):
     wait_until(lambda: host.run("getent", "hosts", "api.service.nomad", check=False).returncode)
 
 
+NEVER_READS = """
+import socket
+question = b"\\0\\1\\1\\0\\0\\1" + bytes(6) + (b"\\74" + b"x" * 60) * 3 + b"\\5nomad\\0\\0\\1\\0\\1"
+with socket.create_connection(("127.0.0.46", 53), timeout=8) as s:
+    try:
+        for _ in range(400):
+            s.sendall((len(question).to_bytes(2, "big") + question) * 1000)
+    except (ConnectionError, TimeoutError):
+        print("stopped")
+"""
+
+
+def test_questions_are_not_taken_from_a_peer_that_reads_no_answers(agent):
+    assert agent.host.run("python3", "-c", NEVER_READS).stdout == "stopped\n"
+
+
 def test_many_names_leave_room_for_another(agent):
     names = [f"s{i}" for i in range(2100)]
     services = [{"Name": name, "Provider": "nomad", "Address": "192.0.2.1"} for name in names]

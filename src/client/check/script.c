@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "client/session/exec_session.h"
+#include "client/session/exec_streams.h"
 #include "model/json.h"
 #include "rpc/messages.h"
 
@@ -62,7 +63,7 @@ static int on_write(struct rpc_stream *to, const void *p, size_t n)
     add_text(s, f->err);
     if (f->exited && f->result)
         s->code = f->result->exit_code;
-    return 1;
+    return s->text.n < TEXT_MAX ? 1 : EXEC_OUTPUT_ENOUGH;
 }
 
 static void on_end(struct rpc_stream *to, const struct err *err)

@@ -97,6 +97,8 @@ static void write_back(struct names_ask *a, const void *p, size_t n)
         net_write(c->s, head, sizeof(head));
         net_write(c->s, p, n);
     }
+    if (c->s && c->s->unsent > NET_HIGH) /* The peer does not read its answers. */
+        c->s = net_reset(c->s);
     if (!c->s || n == 0)
         connection_end(c);
     else

@@ -29,7 +29,7 @@ struct exec_streams {
     struct wire *in, *outs[2]; /* a terminal is both in and outs[0] */
     struct buf input;
     struct exec_tty_size size;
-    bool attached, tty, close_input, input_paused, output_paused;
+    bool attached, tty, close_input, input_paused, output_paused, drops_output;
 };
 
 static void on_wire_closed(uv_handle_t *h)
@@ -106,7 +106,11 @@ static void on_output(uv_poll_t *h, int status unused_arg, int events unused_arg
             output_ended(w);
             return;
         }
-        s->output_paused = send_output(w, (struct exec_io){.data = str_n(data, (size_t)n)}) <= 0;
+        if (s->drops_output)
+            return;
+        const int r = send_output(w, (struct exec_io){.data = str_n(data, (size_t)n)});
+        s->output_paused = r <= 0;
+        s->drops_output = r == EXEC_OUTPUT_ENOUGH;
     }
     if (s->output_paused)
         watch_outputs(s);

@@ -6,6 +6,10 @@
 
 #include "rpc/messages.h"
 
+/* A stream's `write` returns this when it needs no more of the command's output, which is then read
+ * and dropped without being encoded. */
+#define EXEC_OUTPUT_ENOUGH 2
+
 struct exec_streams;
 
 /* Our ends of the streams come from the launcher (src/launcher/session.c) over a socket, whose

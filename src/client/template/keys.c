@@ -78,14 +78,16 @@ int template_key_args(struct arena *a, const char *key, struct strs *ret)
 
 /* ---- news ---- */
 
-static struct key_user *find_untold(const struct template_key *k)
+/* Users move to the end of the list as they are told, so only the first has to be looked at. */
+static struct key_user *next_untold(struct template_key *k)
 {
-    list_for_each (it, &k->users) {
-        struct key_user *u = list_item(it, struct key_user, node);
-        if (u->seen != k->version)
-            return u;
-    }
-    return NULL;
+    struct key_user *u =
+        list_empty(&k->users) ? NULL : list_item(k->users.next, struct key_user, node);
+    if (!u || u->seen == k->version)
+        return NULL;
+    list_del(&u->node);
+    list_add_tail(&k->users, &u->node);
+    return u;
 }
 
 static void charge(struct template_key *k, size_t bytes)
@@ -117,7 +119,7 @@ static void tell_users(struct template_key *k)
 {
     k->version++;
     k->telling = true;
-    for (struct key_user *u; (u = find_untold(k));) {
+    for (struct key_user *u; (u = next_untold(k));) {
         u->seen = k->version;
         u->news(u);
     }

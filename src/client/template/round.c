@@ -21,7 +21,8 @@ struct round {
     struct arena *a;
     struct render_job job;
     struct budget inputs;
-    size_t *which; /* template of each file */
+    struct map answers; /* By key: all templates that read it share one copy. */
+    size_t *which;      /* template of each file */
     round_cb done;
     bool is_abandoned; /* It was called off while it waited for its turn. */
     int error;
@@ -31,6 +32,7 @@ struct round {
 static struct round *round_free(struct round *r)
 {
     alloc_dir_free(&r->job.dir);
+    map_free(&r->answers);
     arena_free(r->a);
     free(r);
     return NULL;
@@ -191,23 +193,28 @@ static int check_refused_keys(struct task_templates *tt, struct err *err)
                          TEMPLATE_WATCHED_MIB);
 }
 
+static struct render_answer *copy_answer(struct round *r, const char *key, struct str json)
+{
+    struct render_answer *x = map_get(&r->answers, str_of(key));
+    if (x || !(x = arena_new_of(r->a, struct render_answer)))
+        return x;
+    x->key = arena_strdup(r->a, key);
+    x->text = str_n(arena_str(r->a, json), json.n);
+    return x->key && x->text.p && map_put(&r->answers, str_of(x->key), x, NULL) == 0 ? x : NULL;
+}
+
 static int fill_answers(const struct one_template *o, struct round *r, struct objs *ret,
                         struct err *err)
 {
-    struct arena *a = r->a;
     list_for_each (it, &o->needs) {
         const struct need *n = list_item(it, struct need, node);
         struct str json = template_key_answer(&n->user);
-        struct render_answer *x = json.p ? arena_new_of(a, struct render_answer) : NULL;
         if (!json.p)
             continue;
-        if (!x)
-            return -ENOMEM;
         if (!budget_hold(&r->inputs, json.n))
             return budget_error(&r->inputs, err, -E2BIG);
-        x->key = arena_strdup(a, template_key_name(&n->user));
-        x->text = str_n(arena_str(a, json), json.n);
-        if (!x->key || !x->text.p || objs_add(a, ret, x) < 0)
+        struct render_answer *x = copy_answer(r, template_key_name(&n->user), json);
+        if (!x || objs_add(r->a, ret, x) < 0)
             return -ENOMEM;
     }
     return 0;

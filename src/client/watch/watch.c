@@ -50,21 +50,23 @@ static void watch_free(struct watch *w)
 
 /* ---- news ---- */
 
-static struct watcher *find_untold(const struct watch *w)
+/* Watchers move to the end of the list as they are told, so only the first has to be looked at. */
+static struct watcher *next_untold(struct watch *w)
 {
-    list_for_each (it, &w->watchers) {
-        struct watcher *one = list_item(it, struct watcher, node);
-        if (one->seen != w->version)
-            return one;
-    }
-    return NULL;
+    struct watcher *one =
+        list_empty(&w->watchers) ? NULL : list_item(w->watchers.next, struct watcher, node);
+    if (!one || one->seen == w->version)
+        return NULL;
+    list_del(&one->node);
+    list_add_tail(&w->watchers, &one->node);
+    return one;
 }
 
 /* Whoever is told may end any watcher. */
 static void tell(struct watch *w)
 {
     w->telling = true;
-    for (struct watcher *one; (one = find_untold(w));) {
+    for (struct watcher *one; (one = next_untold(w));) {
         one->seen = w->version;
         one->news(one);
     }
