@@ -36,6 +36,8 @@
 #define DEVICE_ATTR (MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_RDONLY)
 /* An empty root is mounted here at first: every host has it, and no mount has its source in it. */
 #define EMPTY_ROOT "/sys"
+/* This file of the task's /dev exists only while the masks are mounted. */
+#define EMPTY_FILE "dev/.empty"
 #define UNREADABLE "/run/systemd/inaccessible/" /* objects of no type's use, made by systemd */
 
 static int root = -1;
@@ -165,7 +167,7 @@ static void mask(const char *target)
     if (S_ISDIR(st.st_mode))
         mount_fs("tmpfs", target, DATA | MS_RDONLY, "size=4k");
     else
-        attach(tree_of(AT_FDCWD, "/dev/null"), target, DEVICE_ATTR);
+        attach(tree_of(root, EMPTY_FILE), target, PLAIN_ATTR | MOUNT_ATTR_RDONLY);
 }
 
 /* `proc` is still read-only, and a bind mount inherits that. */
@@ -381,9 +383,13 @@ void sandbox_enter(const struct launch_input *in)
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         if (is_volume(&in->mounts[i]))
             make_place(&in->mounts[i]);
+    make_dev(own_ipc);
+    if (mknodat(root, EMPTY_FILE, S_IFREG | 0444, 0) < 0)
+        cannot("making /", EMPTY_FILE);
     make_proc();
     make_sys();
-    make_dev(own_ipc);
+    if (unlinkat(root, EMPTY_FILE, 0) < 0)
+        cannot("removing /", EMPTY_FILE);
     make_run();
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         add_mount(&in->mounts[i]);
