@@ -224,3 +224,23 @@ struct map_slot *map_next(const struct map *m, size_t *it)
     }
     return NULL;
 }
+
+void *map_get_or_create(struct map *m, const char *key, size_t size)
+{
+    const size_t n = strlen(key);
+    char *value = map_get(m, str_n(key, n));
+    if (value || !(value = calloc(1, size + n + 1)))
+        return value;
+    if (map_put(m, str_n(memcpy(value + size, key, n + 1), n), value, NULL) == 0)
+        return value;
+    free(value);
+    return NULL;
+}
+
+void map_free_with_values(struct map *m)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(m, &i));)
+        free(slot->value);
+    map_free(m);
+}

@@ -256,7 +256,7 @@ static uint64_t file_setup(const char *path)
     return parts * SETUP_FILE_UNITS;
 }
 
-/* A check builds its request anew for every run. */
+/* A check builds its request again for every run. */
 static uint64_t checks_setup(const struct objs *services)
 {
     struct size z = {0};
@@ -277,7 +277,7 @@ static uint64_t task_setup(const struct task *t, uint64_t inherited)
     (void)add_val(&config, at, t->config, 0);
     uint64_t units = inherited + 2 * variables_setup(&t->meta) + variables_setup(&t->env) +
                      config.values + config.text_bytes / SETUP_BYTES_PER_UNIT;
-    units *= 1 + t->secrets.n; /* Each provider's options are interpolated anew. */
+    units *= 1 + t->secrets.n; /* Each provider's options are interpolated separately. */
     OBJS_FOR (const struct identity, i, t->identities)
         units += file_setup(i->filepath);
     return units + checks_setup(&t->services) +

@@ -27,24 +27,8 @@ struct checks *checks_free(struct checks *cs)
     if (!cs)
         return NULL;
     curl_loop_free(cs->curl);
-    struct map_slot *slot;
-    for (size_t i = 0; (slot = map_next(&cs->lookups, &i));)
-        free(slot->value);
-    map_free(&cs->lookups);
+    map_free_with_values(&cs->lookups);
     free(cs);
-    return NULL;
-}
-
-/* Returns NULL when memory is short. */
-static struct lookup_quota *find_lookups(struct checks *cs, const char *ns)
-{
-    struct lookup_quota *q = map_get(&cs->lookups, str_of(ns));
-    const size_t size = strlen(ns) + 1;
-    if (q || !(q = calloc(1, sizeof(*q) + size)))
-        return q;
-    if (map_put(&cs->lookups, str_of(memcpy(q + 1, ns, size)), q, NULL) == 0)
-        return q;
-    free(q);
     return NULL;
 }
 
@@ -175,14 +159,15 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
     struct check *c = calloc(1, sizeof(*c));
     if (!c)
         return -ENOMEM;
-    *c = (struct check){
-        .of = m->of,
-        .tr = m->tr,
-        .instance = i,
-        .check = k,
-        .started = m->started,
-        .target = {.reach = m->reach, .lookups = find_lookups(cs, nonull(m->home.alloc->ns))},
-        .in_consul = streq(i->provider, "consul")};
+    *c = (struct check){.of = m->of,
+                        .tr = m->tr,
+                        .instance = i,
+                        .check = k,
+                        .started = m->started,
+                        .target = {.reach = m->reach},
+                        .in_consul = streq(i->provider, "consul")};
+    c->target.lookups =
+        map_get_or_create(&cs->lookups, nonull(m->home.alloc->ns), sizeof(struct lookup_quota));
     list_init(&c->node);
     list_init(&c->asking_node);
     tame(k);

@@ -16,7 +16,6 @@ struct template_keys {
 /* The memory that the keys of one namespace hold. */
 struct account {
     size_t bytes;
-    char ns[];
 };
 
 struct template_key {
@@ -200,22 +199,10 @@ static const struct template_source *find_source(const struct template_keys *all
     return NULL;
 }
 
-static struct account *find_account(struct template_keys *all, const char *ns)
-{
-    struct account *a = map_get(&all->accounts, str_of(ns));
-    const size_t size = strlen(ns) + 1;
-    if (a || !(a = calloc(1, sizeof(*a) + size)))
-        return a;
-    if (map_put(&all->accounts, str_of(memcpy(a->ns, ns, size)), a, NULL) == 0)
-        return a;
-    free(a);
-    return NULL;
-}
-
 static struct template_key *key_new(struct template_keys *all, const struct template_source *source,
                                     const char *id, const char *name, const char *ns)
 {
-    struct account *account = find_account(all, ns);
+    struct account *account = map_get_or_create(&all->accounts, ns, sizeof(*account));
     struct template_key *k = account ? calloc(1, sizeof(*k)) : NULL;
     char *own = strdup(id);
     if (!k || !own || !(k->name = strdup(name)) || map_put(&all->by_id, str_of(own), k, NULL) < 0) {
@@ -333,10 +320,7 @@ struct template_keys *template_keys_free(struct template_keys *all)
 {
     if (!all)
         return NULL;
-    struct map_slot *slot;
-    for (size_t i = 0; (slot = map_next(&all->accounts, &i));)
-        free(slot->value);
-    map_free(&all->accounts);
+    map_free_with_values(&all->accounts);
     map_free(&all->by_id);
     free(all);
     return NULL;
