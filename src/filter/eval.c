@@ -91,9 +91,24 @@ static int equals(const struct walk *w, const struct thing *t, struct str z)
     }
 }
 
-static bool has_part(struct str s, const char *part)
+/* memmem() is many times slower on repetitive text than on other text, and cannot be charged for
+ * that. This search charges a step for each block that it compares. */
+static bool has_part(struct budget *b, struct str s, struct str part)
 {
-    return isempty(part) || (s.n && memmem(s.p, s.n, part, strlen(part)));
+    if (part.n == 0 || part.n > s.n)
+        return part.n == 0;
+    const char *const end = s.p + (s.n - part.n) + 1;
+    for (const char *p = s.p; (p = memchr(p, *part.p, (size_t)(end - p))); p++) {
+        for (size_t at = 0;; at += BUDGET_STEP_BYTES) {
+            if (at >= part.n)
+                return true;
+            if (!budget_step(b, 1))
+                return false;
+            if (memcmp(p + at, part.p + at, MIN(part.n - at, (size_t)BUDGET_STEP_BYTES)) != 0)
+                break;
+        }
+    }
+    return false;
 }
 
 static int contains(const struct walk *w, const struct thing *t, const char *value)
@@ -102,7 +117,7 @@ static int contains(const struct walk *w, const struct thing *t, const char *val
     struct thing key, item;
     struct str wanted = str_of(value);
     if (t->type == THING_TEXT)
-        return has_part(read_text(w, t, &scratch), value);
+        return has_part(w->budget, read_text(w, t, &scratch), wanted);
     if (t->type != THING_LIST && t->type != THING_MAP)
         return -EINVAL;
     if (w->check && t->type == THING_LIST) {

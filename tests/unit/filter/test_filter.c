@@ -263,6 +263,9 @@ static void long_texts_and_regular_expressions_are_charged(void **state)
     x->job->name = repeated(x->a, "a", 100000);
     assert_int_equal(filter_rows(x, "Name contains b", 1), 0);
     assert_int_equal(filter_rows(x, "Name contains b", 100), -E2BIG);
+    assert_int_equal(filter_rows(x, "Name contains b", 10), 0);
+    assert_int_equal(filter_rows(x, "Name contains aaabaa", 10), -E2BIG);
+    assert_int_equal(filter_rows(x, "Name contains aaaaaaaaaaaaaaaaaaaa", 10), 1);
     assert_int_equal(filter_rows(x, "Name matches `a*[bc]`", 1), -E2BIG);
     x->job->name = x->job->id;
     refused(x, repeated(x->a, "ID matches `(?i)a-€` or ", 100), "too many steps");
