@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/macros.h"
+#include "net/system_ca.h"
 
 /* Its sockets are in a set of their own, and libuv watches only that: libuv's way to watch a socket
  * takes seven system calls for a request instead of three, and a health check is little else. */
@@ -16,6 +17,7 @@ struct curl_loop {
     int set; /* epoll's */
     int closed;
     CURLM *multi;
+    struct system_ca ca;
 };
 
 struct curl_transfer {
@@ -136,9 +138,15 @@ struct curl_loop *curl_loop_free(struct curl_loop *l)
     if (!l)
         return NULL;
     curl_multi_cleanup(l->multi);
+    system_ca_clear(&l->ca);
     uv_close((uv_handle_t *)&l->timer, on_closed);
     uv_close((uv_handle_t *)&l->poll, on_closed);
     return NULL;
+}
+
+void curl_loop_use_system_ca(struct curl_loop *l, CURL *h)
+{
+    system_ca_use(&l->ca, h);
 }
 
 int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *user,

@@ -16,6 +16,9 @@ struct curl_loop *curl_loop_new(uv_loop_t *loop);
  * Accepts NULL; returns NULL. */
 struct curl_loop *curl_loop_free(struct curl_loop *l);
 
+/* Makes the handle verify servers with the loop's copy of the machine's certificate authorities. */
+void curl_loop_use_system_ca(struct curl_loop *l, CURL *h);
+
 /* Takes the handle's CURLOPT_PRIVATE. Nothing is called before this returns. -ENOMEM. */
 struct curl_transfer;
 int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *user,

@@ -58,11 +58,13 @@ static void on_done(void *user, CURL *h, CURLcode code)
     web_free(w);
 }
 
-static void set_ca(CURL *h, const char *ca)
+static void set_ca(struct curl_loop *l, CURL *h, const char *ca)
 {
     struct curl_blob blob = {(void *)ca, strlen(nonull(ca)), CURL_BLOB_COPY};
-    if (!blob.len)
+    if (!blob.len) {
+        curl_loop_use_system_ca(l, h);
         return;
+    }
     curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &blob);
     curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* has the system's */
 }
@@ -83,7 +85,6 @@ static void set_options(struct web *w, const struct web_request *q)
     curl_easy_setopt(w->h, CURLOPT_HTTPHEADER, w->headers);
     if (q->form)
         curl_easy_setopt(w->h, CURLOPT_COPYPOSTFIELDS, q->form);
-    set_ca(w->h, q->ca);
 }
 
 struct web *web_start(struct curl_loop *l, const struct web_request *q, web_done_cb done, void *ctx)
@@ -102,6 +103,7 @@ struct web *web_start(struct curl_loop *l, const struct web_request *q, web_done
     }
     if (w->h && w->url && w->headers) {
         set_options(w, q);
+        set_ca(l, w->h, q->ca);
         if (curl_loop_start(l, w->h, on_done, w, &w->transfer) == 0)
             return w;
     }

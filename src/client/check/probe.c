@@ -12,8 +12,9 @@
 
 /* Of an answer; the rest is not waited for. */
 #define TEXT_MAX (3 * 1024)
-/* For which the machine's CAs are not read again: that costs more than all the rest of a check. */
-#define CA_SECONDS 600L
+/* libcurl keeps the headers of all responses until the end, with some overhead for each line. */
+#define HEADERS_MAX_KIB 64
+#define HEADER_OVERHEAD 100
 #define GRPC_OK 0
 #define GRPC_NO_STATUS (-1)
 
@@ -30,10 +31,11 @@ struct check_probe {
     struct curl_slist *headers, *last_header, *connect_to;
     struct buf url, request, answer;
     bool answered; /* a whole head has come */
+    size_t header_bytes;
     int grpc_status;
     char grpc_message[256];
     char error[CURL_ERROR_SIZE];
-    char refusal[256]; /* why the last attempt to connect was not made; "" if it was */
+    char refusal[256]; /* Why the agent refused the last connection or response, or "". */
     bool attempted;    /* A socket was opened since the last response head. */
 };
 
@@ -150,6 +152,14 @@ static size_t on_header(char *data, size_t size, size_t n, void *user)
     struct check_probe *p = user;
     struct str line = str_n(data, size * n), value;
     int64_t status;
+    p->header_bytes += line.n + HEADER_OVERHEAD;
+    if (p->header_bytes > HEADERS_MAX_KIB << 10) {
+        p->answered = false;
+        snprintf(p->refusal, sizeof(p->refusal),
+                 "nomad: the response headers are too large (the limit is %d KiB)",
+                 HEADERS_MAX_KIB);
+        return 0;
+    }
     p->answered |= str_eqz(line, "\r\n");
     p->attempted = false;
     if (header_is(line, "grpc-status", &value) && parse_i64(value, &status) == 0)
@@ -366,7 +376,6 @@ static void set_common(struct check_probe *p)
     curl_easy_setopt(p->h, CURLOPT_FORBID_REUSE, 1L);
     curl_easy_setopt(p->h, CURLOPT_SSL_VERIFYPEER, c->tls_skip_verify ? 0L : 1L);
     curl_easy_setopt(p->h, CURLOPT_SSL_VERIFYHOST, c->tls_skip_verify ? 0L : 2L);
-    curl_easy_setopt(p->h, CURLOPT_CA_CACHE_TIMEOUT, CA_SECONDS);
     curl_easy_setopt(p->h, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(p->h, CURLOPT_HEADERDATA, p);
     curl_easy_setopt(p->h, CURLOPT_WRITEFUNCTION, on_data);
@@ -401,6 +410,8 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c,
         if (streq(c->type, kinds[i].type))
             r = kinds[i].ask(p, to->address, to->port);
     set_common(p);
+    if (!c->tls_skip_verify)
+        curl_loop_use_system_ca(l, p->h);
     if (r == 0)
         r = curl_loop_start(l, p->h, on_done, p, &p->transfer);
     if (r < 0)

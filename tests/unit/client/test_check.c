@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <microhttpd.h>
+#include <poll.h>
 #include <stdio.h>
 
 #include "client/check/checks_impl.h"
@@ -468,6 +469,36 @@ static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
     close(fd);
 }
 
+/* Answers a check with `count` header lines of `width` bytes. */
+static enum check_status run_with_headers(struct world *w, int count, int width)
+{
+    cleanup_buf struct buf head = {0};
+    cleanup_fd int listener = listen_mutely(&w->target.port), peer = -1;
+    const struct service_check c = http_check("/");
+    struct check_probe *p;
+    buf_addz(&head, "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\n");
+    for (int i = 0; i < count; i++)
+        buf_printf(&head, "X:%0*d\r\n", width - 4, 0);
+    buf_addz(&head, "\r\n");
+    w->found = false;
+    assert_int_equal(check_probe_start(w->curl, &c, &w->target, on_found, w, &p), 0);
+    rig_wait(&w->rig, poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, 0) == 1);
+    peer = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    assert_int_equal(setsockopt(peer, SOL_SOCKET, SO_SNDBUF, &(int){1 << 17}, sizeof(int)), 0);
+    assert_int_equal(send(peer, head.p, head.n, MSG_DONTWAIT), head.n);
+    rig_wait(&w->rig, w->found);
+    return w->status;
+}
+
+static void the_headers_of_a_response_are_limited(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(run_with_headers(w, 15, 4000), CHECK_PASSING);
+    assert_int_equal(run_with_headers(w, 17, 4000), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "headers are too large (the limit is 64 KiB)"));
+    assert_int_equal(run_with_headers(w, 1000, 5), CHECK_CRITICAL);
+}
+
 static void abandoned_lookups_give_their_places_back_slowly(void **state)
 {
     struct lookup_quota q = {0};
@@ -506,6 +537,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(abandoned_lookups_give_their_places_back_slowly),
         RUN(only_names_need_a_place_for_a_lookup),
+        RUN(the_headers_of_a_response_are_limited),
         cmocka_unit_test(a_check_is_what_its_last_results_say),
         cmocka_unit_test(checks_that_begin_together_run_spread_out),
         cmocka_unit_test(a_check_keeps_its_beat_however_long_a_run_takes),

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/system_ca.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/macros.h"
+
+void system_ca_clear(struct system_ca *ca)
+{
+    X509_STORE_free(take_ptr(ca->store));
+}
+
+static struct timespec change_time(const char *path)
+{
+    struct stat st;
+    return path && stat(path, &st) == 0 ? st.st_ctim : (struct timespec){0};
+}
+
+static CURLcode refresh_store(struct system_ca *ca)
+{
+    const curl_version_info_data *paths = curl_version_info(CURLVERSION_NOW);
+    const struct timespec changed[] = {change_time(paths->cainfo), change_time(paths->capath)};
+    if (ca->store && memcmp(changed, ca->changed, sizeof(changed)) == 0)
+        return CURLE_OK;
+    system_ca_clear(ca);
+    ca->store = X509_STORE_new();
+    if (!ca->store)
+        return CURLE_OUT_OF_MEMORY;
+    memcpy(ca->changed, changed, sizeof(changed));
+    X509_STORE_set_flags(ca->store, X509_V_FLAG_PARTIAL_CHAIN); /* libcurl sets this too. */
+    if (paths->cainfo || paths->capath
+            ? X509_STORE_load_locations(ca->store, paths->cainfo, paths->capath)
+            : X509_STORE_set_default_paths(ca->store))
+        return CURLE_OK;
+    ERR_clear_error();
+    system_ca_clear(ca);
+    return CURLE_SSL_CACERT_BADFILE;
+}
+
+static CURLcode set_store_cb(CURL *h unused_arg, void *ctx, void *user)
+{
+    struct system_ca *ca = user;
+    CURLcode r = refresh_store(ca);
+    if (r == CURLE_OK && !(SSL_CTX_set1_verify_cert_store(ctx, ca->store) &&
+                           SSL_CTX_set1_chain_cert_store(ctx, ca->store)))
+        return CURLE_OUT_OF_MEMORY;
+    return r;
+}
+
+void system_ca_use(struct system_ca *ca, CURL *h)
+{
+    if (curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, set_store_cb) != CURLE_OK)
+        return; /* This libcurl does not use OpenSSL, so it loads the authorities itself. */
+    curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, ca);
+    curl_easy_setopt(h, CURLOPT_CAINFO, NULL);
+    curl_easy_setopt(h, CURLOPT_CAPATH, NULL);
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+/* This module lets libcurl's connections share one copy of the machine's certificate authorities.
+ * libcurl would parse them for each connection, which takes tens of milliseconds and a megabyte.
+ * Its own cache is off in builds that also have a CA directory, such as Debian's. */
+#pragma once
+#include <curl/curl.h>
+#include <openssl/types.h>
+#include <time.h>
+
+/* A zeroed struct is empty. It is not thread-safe. */
+struct system_ca {
+    X509_STORE *store;
+    struct timespec changed[2]; /* The ctime of the bundle and of the directory at the last load. */
+};
+
+/* Makes the handle verify servers with `ca`, which must outlive its transfers. The authorities are
+ * loaded for the first TLS connection, and again when they have changed. */
+void system_ca_use(struct system_ca *ca, CURL *h);
+void system_ca_clear(struct system_ca *ca);
