@@ -66,9 +66,9 @@ static inline void templates_look_soon(struct task_templates *tt, nsec_t delay)
 }
 
 /* round.c: renders what is due; `done` comes later, with a negative errno and why if nothing came
- * of it. A negative errno: it has not begun. */
-typedef void (*round_cb)(struct task_templates *tt, int r, const char *why);
-int templates_render(struct task_templates *tt, round_cb done, struct err *err);
+ * of it. Returns -ENOMEM if it has not begun. */
+typedef void (*round_cb)(struct task_templates *tt, int r, const char *why, bool final);
+int templates_render(struct task_templates *tt, round_cb done);
 void one_template_rest(struct one_template *o); /* its keys are watched no more */
 
 /* act.c: what the task's process knows is in tr->told */

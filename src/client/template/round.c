@@ -10,7 +10,7 @@
 #include "template/template.h"
 
 /* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
-/* The variables count for all tasks of a group, because the checks of each are made anew whenever
+/* The variables count for all tasks of a group, because the checks of each are rebuilt whenever
  * one of them starts. */
 enum { ENV_BYTES_MAX = 2 << 20, GROUP_VARIABLES_MAX = 200000 };
 
@@ -24,7 +24,7 @@ struct round {
     struct map answers; /* By key: all templates that read it share one copy. */
     size_t *which;      /* template of each file */
     round_cb done;
-    bool is_abandoned; /* It was called off while it waited for its turn. */
+    bool is_final; /* Another attempt would end with the same error. */
     int error;
     struct err err;
 };
@@ -346,7 +346,7 @@ static void on_rendered(struct env_work *w, struct client_env *env)
         tt->round = NULL;
         for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
             take_file(&tt->items[r->which[i]], &r->job.files[i]);
-        r->done(tt, r->error, r->err.text);
+        r->done(tt, r->error, r->err.text, r->is_final);
     }
     round_free(r);
 }
@@ -354,17 +354,20 @@ static void on_rendered(struct env_work *w, struct client_env *env)
 static void run(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
-    if (!r->is_abandoned)
+    if (r->error == 0)
         r->error = render_run(r->a, &r->job, &r->err);
 }
 
+/* The inputs are copied only now, so a round that waits holds no memory. */
 static void on_turn(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
-    r->is_abandoned = !r->tr->templates || r->tr->templates->round != r;
+    struct task_templates *tt = r->tr->templates;
+    r->error = tt && tt->round == r ? fill(tt, r, &r->err) : -ECANCELED;
+    r->is_final = r->error < 0 && r->error != -ENOMEM;
 }
 
-int templates_render(struct task_templates *tt, round_cb done, struct err *err)
+int templates_render(struct task_templates *tt, round_cb done)
 {
     struct round *r = calloc(1, sizeof(*r));
     if (!r)
@@ -373,10 +376,9 @@ int templates_render(struct task_templates *tt, round_cb done, struct err *err)
         .work = {.run = run, .done = on_rendered, .turn = on_turn}, .tr = tt->tr, .done = done};
     r->a = arena_new(0);
     const char *ns = r->a ? arena_strdup(r->a, nonull(tt->tr->home->alloc->ns)) : NULL;
-    int e = ns ? fill(tt, r, err) : -ENOMEM;
-    if (e < 0) {
+    if (!ns) {
         round_free(r);
-        return e;
+        return -ENOMEM;
     }
     tt->round = r;
     tt->tr->home->placements++;

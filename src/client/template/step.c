@@ -192,12 +192,12 @@ static bool tell_errors(struct task_templates *tt)
     return false;
 }
 
-static void on_rendered(struct task_templates *tt, int r, const char *why)
+static void on_rendered(struct task_templates *tt, int r, const char *why, bool final)
 {
     if (r == 0)
         r = collect_env(tt);
     if (r < 0)
-        fail(tt, isempty(why) ? strerror(-r) : why, false);
+        fail(tt, isempty(why) ? strerror(-r) : why, final);
     else if (!tell_errors(tt))
         look(tt);
 }
@@ -248,6 +248,7 @@ static void rest(struct task_templates *tt)
         one_template_rest(&tt->items[i]);
         tt->items[i].marks = (struct render_marks){0};
         tt->items[i].first_news = 0;
+        tt->items[i].due = false;
     }
     need_no_turn(tt);
 }
@@ -256,7 +257,6 @@ static void look(void *user)
 {
     struct task_templates *tt = user;
     const nsec_t now = now_mono();
-    struct err err = {0};
     bool any = false;
     if (tt->tr->fsm.state == TFS_DEAD) {
         rest(tt);
@@ -268,9 +268,9 @@ static void look(void *user)
         return;
     }
     nsec_t next = find_due(tt, now, &any);
-    int r = any && !tt->round ? templates_render(tt, on_rendered, &err) : 0;
+    int r = any && !tt->round ? templates_render(tt, on_rendered) : 0;
     if (r < 0) {
-        fail(tt, *err.text ? err.text : strerror(-r), r != -ENOMEM);
+        fail(tt, strerror(-r), false);
         return;
     }
     if (tt->begun) {
