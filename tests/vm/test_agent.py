@@ -2,8 +2,10 @@
 """An agent where limits are real: what a job asks for arrives in the kernel and holds there."""
 
 import json
+import lzma
 import os
 import re
+import zlib
 
 import pytest
 import sandbox
@@ -12,7 +14,7 @@ from vm import ROOT, TOOLS
 NOMAD = f"{ROOT}/build/nomad"
 
 
-def job_text(name, command, *args, config="", driver="raw_exec", cpu=333, resources=""):
+def job_text(name, command, *args, config="", driver="raw_exec", cpu=333, resources="", task=""):
     return f"""
 job "{name}" {{
   datacenters = ["dc1"]
@@ -31,6 +33,7 @@ job "{name}" {{
 
     task "t" {{
       driver = "{driver}"
+      {task}
 
       config {{
         command = "{command}"
@@ -99,6 +102,20 @@ def group_of(alloc):
 def ended(alloc):
     events = alloc["TaskStates"]["t"]["Events"]
     return next(e for e in events if e["Type"] == "Terminated")
+
+
+def test_unpacking_an_artifact_has_a_memory_limit(agent, run_job):
+    """The header of its only block asks for a dictionary of 512 MiB, which the decoder fills."""
+    archive = bytearray(lzma.compress(bytes(400 << 20), check=lzma.CHECK_NONE, preset=0))
+    archive[16] = 34
+    archive[20:24] = zlib.crc32(archive[12:20]).to_bytes(4, "little")
+    with open(f"{ROOT}/build/zeros.xz", "wb") as file:
+        file.write(archive)
+    agent.sh(f"systemd-run -u files -p Type=forking busybox httpd -p 127.0.0.1:7071 -h {ROOT}/build")
+    artifact = 'artifact {\n source = "http://127.0.0.1:7071/zeros.xz"\n}'
+    alloc = run_job("unpacks", ["complete", "failed"], "true", task=artifact)
+    agent.sh("systemctl stop files")
+    assert "memory limit 296 MiB (a larger memory" in json.dumps(alloc["TaskStates"])
 
 
 def test_usage_is_measured(agent, run_job):

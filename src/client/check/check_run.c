@@ -12,6 +12,7 @@ static void on_due(void *user);
 /* Checks of all allocations run in common turns, which costs half of what waking up for each would.
  */
 #define TURN (100 * NSEC_MSEC)
+#define BEHIND_MAX_MS 100
 
 void check_wait(struct check *c, nsec_t now)
 {
@@ -22,8 +23,6 @@ void check_wait(struct check *c, nsec_t now)
 /* ---- restarts ---- */
 
 /* Like a failure of the task: its restart policy decides. Of a group's service all tasks do. */
-#define BEHIND_MAX_MS 100
-
 static void restart_tasks(struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
@@ -75,6 +74,7 @@ void check_found(void *user, const struct check_finding *f)
 {
     struct check *c = user;
     nsec_t now = now_mono();
+    c->slot = slot_release(c->slot);
     c->probe = NULL;
     c->script = NULL;
     c->at = now_wall();
@@ -121,9 +121,22 @@ static int run_script(struct check *c)
     return check_script_start(tr, c->check, check_found, c, &c->script);
 }
 
+static void on_slot(void *user, const struct err *timeout)
+{
+    if (timeout)
+        check_found(user, &(struct check_finding){.status = CHECK_CRITICAL, .text = timeout->text});
+    else
+        on_due(user);
+}
+
 static int run_probe(struct check *c)
 {
+    static const struct slot_limits limits = {"checks", .per_alloc = 64, .per_job = 1024};
+    const struct slot_request request = {&limits, c->of->ar->home.alloc, c->check->timeout};
     struct checks *cs = c->of->all;
+    int r = c->slot ? 0 : slot_acquire(cs->env, &request, on_slot, c, &c->slot);
+    if (r != 0)
+        return r == SLOT_WAITS ? 0 : r;
     if (!cs->curl && !(cs->curl = curl_loop_new(cs->env->loop)))
         return -ENOMEM;
     return check_probe_start(cs->curl, c->check, &c->target, check_found, c, &c->probe);
@@ -138,6 +151,7 @@ static void on_due(void *user)
         return;
     }
     if (!check_counts(c)) {
+        c->slot = slot_release(c->slot);
         c->due = check_next_due(c->due, c->check->interval, now_mono());
         check_wait(c, now_mono());
         return;
@@ -174,6 +188,7 @@ struct check *check_free(struct check *c)
     list_del(&c->node);
     list_del(&c->asking_node);
     check_probe_cancel(c->probe);
+    slot_release(c->slot);
     check_script_cancel(c->script);
     env_timer_free(c->timer);
     free(c->text);

@@ -3,6 +3,7 @@
 #pragma once
 #include "client/check/checks.h"
 #include "client/check/script.h"
+#include "client/env/slot.h"
 #include "client/service/instance.h"
 #include "consul/keep.h"
 #include "consul/service.h"
@@ -42,6 +43,7 @@ struct check {
     const char *problem; /* why there is nothing to ask; NULL: there is */
 
     struct client_timer *timer;
+    struct slot *slot; /* It is held or awaited for the probe. */
     struct check_probe *probe;
     struct check_script *script; /* of a run; NULL both: none is under way */
     nsec_t due;                  /* monotonic */

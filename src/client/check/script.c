@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "client/env/slot.h"
 #include "client/session/exec_session.h"
 #include "client/session/exec_streams.h"
 #include "model/json.h"
@@ -12,6 +13,8 @@
 
 struct check_script {
     struct rpc_stream stream; /* what the session writes to */
+    struct task_runner *tr;
+    struct slot *slot;
     struct client_timer *timer;
     const struct service_check *check;
     check_found_cb found;
@@ -22,6 +25,7 @@ struct check_script {
 
 static struct check_script *script_free(struct check_script *s)
 {
+    slot_release(s->slot);
     env_timer_free(s->timer);
     buf_free(&s->text);
     free(s);
@@ -32,7 +36,8 @@ struct check_script *check_script_cancel(struct check_script *s)
 {
     if (!s)
         return NULL;
-    s->stream.cancel(&s->stream);
+    if (s->stream.cancel) /* Otherwise it still waits for its slot. */
+        s->stream.cancel(&s->stream);
     return script_free(s);
 }
 
@@ -95,28 +100,52 @@ static int make_command(struct arena *a, const struct service_check *c, struct s
     return r;
 }
 
-int check_script_start(struct task_runner *tr, const struct service_check *c, check_found_cb found,
-                       void *user, struct check_script **ret)
+static int start_session(struct check_script *s)
 {
     static const char no_input[] = "{\"stdin\":{\"close\":true}}";
     cleanup_arena struct arena *a = arena_new(0);
     struct strs command = {0};
+    if (!a || make_command(a, s->check, &command) < 0 ||
+        exec_session_run(s->tr, &command, &s->stream) < 0)
+        return -ENOMEM;
+    (void)s->stream.input(&s->stream, no_input, sizeof(no_input) - 1);
+    env_timer_start(s->timer, on_timeout, (uint64_t)MAX(s->check->timeout / NSEC_MSEC, (nsec_t)1));
+    return 0;
+}
+
+static void on_slot(void *user, const struct err *timeout)
+{
+    struct check_script *s = user;
+    if (timeout)
+        tell(s, CHECK_CRITICAL, timeout->text);
+    else if (s->tr->fsm.state != TFS_RUNNING || !s->tr->attempt)
+        tell(s, CHECK_CRITICAL, "nomad: the task does not run");
+    else if (start_session(s) < 0)
+        tell(s, CHECK_CRITICAL, strerror(ENOMEM));
+}
+
+int check_script_start(struct task_runner *tr, const struct service_check *c, check_found_cb found,
+                       void *user, struct check_script **ret)
+{
+    static const struct slot_limits limits = {"scripts", .per_alloc = 16, .per_job = 256};
+    const struct slot_request request = {&limits, tr->home->alloc, MAX(c->timeout, NSEC_MSEC)};
     struct check_script *s = calloc(1, sizeof(*s));
     if (!s)
         return -ENOMEM;
     *s = (struct check_script){.stream = {.write = on_write, .end = on_end, .ctx = s},
+                               .tr = tr,
                                .timer = env_timer_new(tr->home->env, s),
                                .check = c,
                                .found = found,
                                .user = user,
                                .code = -1};
-    if (!a || !s->timer || make_command(a, c, &command) < 0 ||
-        exec_session_run(tr, &command, &s->stream) < 0) {
+    int r = s->timer ? slot_acquire(tr->home->env, &request, on_slot, s, &s->slot) : -ENOMEM;
+    if (r == 0)
+        r = start_session(s);
+    if (r < 0) {
         script_free(s);
-        return -ENOMEM;
+        return r;
     }
-    (void)s->stream.input(&s->stream, no_input, sizeof(no_input) - 1);
-    env_timer_start(s->timer, on_timeout, (uint64_t)MAX(c->timeout / NSEC_MSEC, (nsec_t)1));
     *ret = s;
     return 0;
 }

@@ -7,7 +7,8 @@
 
 struct check_script;
 
-/* As check_probe_start(). The task's unit runs; the run ends with it. -ENOMEM. */
+/* As check_probe_start(). The task's unit runs; the run ends with it. The script waits for a slot
+ * (client/env/slot.h) for up to its timeout, which then begins again. -ENOMEM. */
 int check_script_start(struct task_runner *tr, const struct service_check *c, check_found_cb found,
                        void *user, struct check_script **ret);
 /* Likewise; the command is ended. */

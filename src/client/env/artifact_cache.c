@@ -229,8 +229,11 @@ static int start_fill(struct cache_entry *e, struct err *err)
         order.max_download = cache->max_bytes;
     e->fill_dir = fresh_path(cache);
     int r = e->fill_dir ? fetch_unit_make_target(e->fill_dir, err) : -ENOMEM;
-    const struct fetch_unit_spec s = {
-        .order = &order, .target = e->fill_dir, .task = "cache", .network = *first->network};
+    const struct fetch_unit_spec s = {.order = &order,
+                                      .target = e->fill_dir,
+                                      .task = "cache",
+                                      .network = *first->network,
+                                      .extra_memory_mb = -1}; /* It unpacks nothing. */
     return r < 0 ? r : fetch_unit_start(cache->env, &s, &ops, e, &e->fill, err);
 }
 

@@ -2,6 +2,7 @@
 /* What the client's other rooms have of their host: loop, systemd, records, threads, settings. Who
  * is above is known by callbacks alone. */
 #pragma once
+#include "base/hash.h"
 #include "base/list.h"
 #include "client/client.h"
 #include "client/env/record_store.h"
@@ -48,6 +49,7 @@ struct client_env {
     struct record_store *store;
     struct artifact_cache *cache;
     struct list works, sessions, fills; /* fills: client/volume/volume_fill.h */
+    struct map semaphores;              /* client/env/slot.h */
     struct secrets_wait secrets;
     bool stopping;
     uint32_t api_sockets;                /* The number of sockets that were made for tasks. */

@@ -26,6 +26,7 @@ struct errand {
     struct uuid alloc;
     char *label;
     struct buf order;
+    struct slot *slot;
     struct unit_name name;
     struct unit_watch *watch;
     struct answer *answer;
@@ -72,6 +73,7 @@ struct errand *errand_cancel(struct errand *e)
         return NULL;
     drop_unit(e);
     drop_answer(e);
+    slot_release(e->slot);
     env_timer_free(e->again);
     buf_free(&e->order);
     buf_free(&e->lines);
@@ -180,6 +182,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
 {
     struct errand *e = user;
     e->exited = true;
+    e->result.oom_killed = ex->end == UNIT_END_OOM;
     e->answered |= e->ops->output && ex->end == UNIT_END_EXIT && ex->code == 0;
     if (e->ops->output)
         snprintf(e->result.text, sizeof(e->result.text), "%s", ex->text);
@@ -251,17 +254,29 @@ static int start(struct errand *e, struct err *err)
 
 static bool start_again(struct errand *e, int r);
 
-static void on_again(void *user)
+static void start_or_fail(struct errand *e)
 {
-    struct errand *e = user;
     struct err err = {0};
-    if (!units_is_up(e->env->units)) {
-        env_timer_start(e->again, on_again, LOST_START_DELAY_MS);
-        return;
-    }
     int r = start(e, &err);
     if (r < 0 && !start_again(e, r))
         fail(e, r, &err);
+}
+
+static void on_slot(void *user, const struct err *timeout)
+{
+    if (timeout)
+        fail(user, -ETIMEDOUT, timeout);
+    else
+        start_or_fail(user);
+}
+
+static void on_again(void *user)
+{
+    struct errand *e = user;
+    if (units_is_up(e->env->units))
+        start_or_fail(e);
+    else
+        env_timer_start(e->again, on_again, LOST_START_DELAY_MS);
 }
 
 /* systemd never heard of the start or forgot it, which is no fault of the errand's. The pipe is
@@ -299,7 +314,11 @@ int errand_start(struct client_env *env, const struct errand_spec *spec,
     e->alloc = spec->alloc ? *spec->alloc : (struct uuid){0};
     e->label = strdup(spec->name);
     buf_add_str(&e->order, spec->order);
-    int r = e->label && !e->order.failed ? start(e, err) : -ENOMEM;
+    int r = e->label && !e->order.failed ? 0 : -ENOMEM;
+    if (r == 0 && spec->slot.alloc)
+        r = slot_acquire(env, &spec->slot, on_slot, e, &e->slot);
+    if (r == 0)
+        r = start(e, err);
     if (r < 0 && !start_again(e, r)) {
         errand_cancel(e);
         return r;

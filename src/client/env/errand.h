@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/str.h"
 #include "base/uuid.h"
+#include "client/env/slot.h"
 
 struct client_env;
 struct errand;
@@ -20,6 +21,7 @@ struct unit_spec;
 
 struct errand_result {
     int error; /* 0 or a negative errno; -ECONNABORTED: it ended without a word, or badly */
+    bool oom_killed;
     int64_t bytes;
     char text[ERR_TEXT_MAX];
 };
@@ -40,6 +42,7 @@ struct errand_spec {
     const struct uuid *alloc; /* whose slice it runs in; NULL: the node's own */
     const char *name;         /* "artifact:web" */
     struct str order;
+    struct slot_request slot; /* If it has an allocation, the unit starts once this is granted. */
 };
 
 /* Everything is copied but `ops`. */

@@ -10,7 +10,7 @@
 #include "client/env/fetch_sandbox.h"
 #include "client/env/user.h"
 
-enum { FETCHER_MB = 128 };
+enum { FETCHER_MB = 256, OOM_SCORE_FIRST_VICTIM = 1000 };
 
 struct fetch_unit {
     struct client_env *env;
@@ -74,6 +74,9 @@ static void describe(void *user, struct unit_spec *s)
     s->kill_signal = SIGKILL; /* It is process 1 of its namespace, and ignores other signals. */
     s->limits.tasks_max = 64;
     s->limits.memory_max = u->memory_max;
+    /* Nothing is reserved for a download, so it ends before any task when memory is short. */
+    s->set_oom_score_adjust = u->user_name;
+    s->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
     s->sandbox.close_devices = true;
     s->sandbox.network_namespace_path = u->network_path;
     launch_lend(&(struct launch_sandbox){.caps = u->caps}, s);
@@ -111,13 +114,17 @@ static int start(struct fetch_unit *u, const struct fetch_unit_spec *spec, struc
 {
     static const struct errand_ops ops = {
         .describe = describe, .progress = on_progress, .done = on_done, .launched = true};
+    static const struct slot_limits limits = {"downloads", .per_alloc = 8, .per_job = 16};
     cleanup_buf struct buf b = {0};
     char name[300];
     if (!u->target || (spec->network.namespace_path && !u->network_path))
         return -ENOMEM;
     int r = encode_input(u, spec, &b, err);
     snprintf(name, sizeof(name), ERRAND_ARTIFACT "%s", spec->task);
-    const struct errand_spec e = {.alloc = spec->alloc, .name = name, .order = buf_str(&b)};
+    const struct errand_spec e = {.alloc = spec->alloc,
+                                  .name = name,
+                                  .order = buf_str(&b),
+                                  .slot = {.limits = &limits, .alloc = spec->owner}};
     return r < 0 ? r : errand_start(u->env, &e, &ops, u, &u->errand, err);
 }
 
@@ -133,9 +140,8 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     u->env = env;
     u->ops = ops;
     u->user = user;
-    /* The archive and its files are there at once, beside the fetcher itself. */
-    if (spec->target_memory_mb > 0)
-        u->memory_max = (uint64_t)(2 * spec->target_memory_mb + FETCHER_MB) << 20;
+    if (!spec->order->moved.n && spec->extra_memory_mb >= 0)
+        u->memory_max = (uint64_t)(FETCHER_MB + spec->extra_memory_mb) << 20;
     u->target = strdup(spec->target);
     u->network_path = spec->network.namespace_path ? strdup(spec->network.namespace_path) : NULL;
     int r = user_find(user_without_rights(), &u->as, err);

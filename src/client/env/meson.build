@@ -20,6 +20,7 @@ client_sources += files(
   'record_store.c',
   'records.c',
   'secrets.c',
+  'slot.c',
   'timer.c',
   'tree_walk.c',
   'user.c',

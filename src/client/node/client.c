@@ -455,6 +455,7 @@ struct client *client_free(struct client *c)
     c->networks.timer = env_timer_free(c->networks.timer);
     c->networks.sweep = env_timer_free(c->networks.sweep);
     env_works_drop(&c->env);
+    map_free(&c->env.semaphores);
     c->env.store = record_store_free(c->env.store);
     if (c->env.units)
         units_cancel(c->env.units, c);

@@ -21,6 +21,7 @@
 #define NETWORK_HINT                                                                               \
     " (the download runs in the allocation's network, unless the agent's configuration has "       \
     "client.artifact.use_host_network)"
+#define MEMORY_HINT " (a larger memory or memory_max of the task raises the limit of its downloads)"
 
 /* One artifact under way. */
 struct one {
@@ -409,11 +410,22 @@ static void on_fetched(void *user, const struct errand_result *result)
         if (r < 0)
             fail(o, r, err.text);
     } else if (result->error < 0) {
-        fail(o, result->error, result->text);
+        err_set(&err, result->error, "%s%s", result->text, result->oom_killed ? MEMORY_HINT : "");
+        fail(o, result->error, err.text);
     } else {
         o->fetched = true;
     }
     go_on(o->f);
+}
+
+/* The task does not run yet, so a download may use its memory. A destination that is in memory
+ * holds the archive and its files at once. */
+static int64_t extra_memory_mb(const struct one *o)
+{
+    const struct task *t = o->f->tr->task;
+    if (o->memory_mb > 0)
+        return 2 * o->memory_mb;
+    return t->resources && t->resources->memory_max_mb < 0 ? -1 : secrets_limit_mb(t);
 }
 
 static int run_fetcher(struct one *o, const char *content, struct err *err)
@@ -432,7 +444,8 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
                                       .alloc = &h->id,
                                       .task = o->f->tr->task->name,
                                       .network = o->network,
-                                      .target_memory_mb = o->memory_mb};
+                                      .owner = h->alloc,
+                                      .extra_memory_mb = extra_memory_mb(o)};
     return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, o, &o->unit, err);
 }
 

@@ -12,6 +12,7 @@ foreach name : [
   'plugin',
   'record_store', 'redact',
   'servers', 'service_books', 'service_resync', 'services',
+  'slot',
   'source_vault',
   'steps',
   'sources',

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A node does a limited amount of work for one job at a time, and the rest waits."""
+
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import job, purge, start_agent, task
+from test_checks import check, results, run, wait_status
+from test_input_limits import peak_mib
+from test_volumes import group
+
+PORT = 8200
+# It records each connection, and answers a request for /NAME once /run/NAME exists.
+SERVER = f"""
+import os, socket, threading, time
+def serve(connection):
+    request = connection.recv(4096)
+    name = request.split()[1].decode() if request.startswith(b"GET") else "/tls"
+    with open(f"/run{{name}}.log", "a") as log:
+        log.write("x")
+    while not os.path.exists("/run" + name):
+        time.sleep(0.2)
+    connection.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\nok")
+    connection.close()
+server = socket.create_server(("127.0.0.1", {PORT}), backlog=1000)
+open("/run/ready", "w").close()
+while True:
+    threading.Thread(target=serve, args=(server.accept()[0],)).start()
+"""
+WAIT = "printf x >>/run/{0}.log; until [ -e /run/{0} ]; do sleep 0.2; done"
+PROVIDER = """#!/bin/sh
+[ $1 = fingerprint ] && exec echo '{"type": "secrets", "version": "1.0.0"}'
+%s
+echo '{"result": {"key": "value"}}'
+"""
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    host.write("/run/server.py", SERVER)
+    host.start_unit("server", "/usr/bin/python3", "/run/server.py")
+    host.write("/var/lib/nomad/common_plugins/secrets/slow", PROVIDER % WAIT.format("$2"), "0755")
+    wait_until(lambda: host.run("test", "-e", "/run/ready", check=False).returncode == 0)
+    return start_agent(host)
+
+
+def begun(agent, name):
+    return len(agent.host.run("cat", f"/run/{name}.log", check=False).stdout)
+
+
+def waiting_check(kind, gate, **fields):
+    if kind == "http":
+        return check(kind, path=f"/{gate}", **fields)
+    return check(kind, command="/bin/sh", args=["-c", WAIT.format(gate)], **fields)
+
+
+@pytest.mark.parametrize("kind, limit", [("http", 64), ("script", 16)])
+def test_an_allocation_runs_a_limited_number_of_checks(agent, kind, limit):
+    names = [f"c{i}" for i in range(limit + 4)]
+    checks = "".join(waiting_check(kind, kind, name=name, timeout="1h") for name in names)
+    checks += waiting_check(kind, "ready", name="quick")
+    alloc = run(agent, kind, PORT, checks, "exec sleep 100000")
+    wait_until(
+        lambda: f"(the limit is {limit})" in results(agent, alloc)["quick"]["Output"],
+        what="a check that found no slot",
+    )
+    assert results(agent, alloc)["quick"]["Status"] == "failure"
+    other = run(agent, "other", PORT, waiting_check(kind, "ready"), "exec sleep 100000")
+    wait_status(agent, other, **{kind: "success"})
+    assert begun(agent, kind) == limit
+    agent.host.run("touch", f"/run/{kind}")
+    wait_status(agent, alloc, **dict.fromkeys([*names, "quick"], "success"))
+    purge(agent, kind, "other")
+
+
+def test_checks_do_not_each_load_all_certificate_authorities(agent):
+    fields = {"path": "/", "protocol": "https", "timeout": "1h"}
+    checks = "".join(check("http", name=f"c{i}", **fields) for i in range(60))
+    peak_mib(agent)
+    before = peak_mib(agent)
+    run(agent, "tls", PORT, checks, "exec sleep 100000")
+    wait_until(lambda: begun(agent, "tls") == 60, what="the handshakes")
+    grown = peak_mib(agent) - before
+    purge(agent, "tls")
+    assert grown < 25
+
+
+BLOCKS = {
+    "artifact": 'artifact {\n source = "%(server)s/%(gate)s"\n destination = "%(name)s"\n}\n',
+    "secret": 'secret "%(name)s" {\n provider = "slow"\n path = "%(gate)s"\n}\n',
+}
+
+
+def blocks(kind, gate):
+    values = {"server": f"http://127.0.0.1:{PORT}", "gate": gate}
+    return "".join(BLOCKS[kind] % (values | {"name": name}) for name in "abc")
+
+
+@pytest.mark.parametrize("kind", BLOCKS)
+def test_a_job_runs_a_limited_number_of_downloads_and_providers(agent, kind):
+    agent.run_job(job(kind, "true", count=20, kind="batch", in_task=blocks(kind, kind)))
+    wait_until(lambda: begun(agent, kind) >= 16, what="the first requests")
+    agent.run_job(job("other", "true", kind="batch", in_task=blocks(kind, "ready")))
+    agent.wait_allocs("other", "complete")
+    assert begun(agent, kind) == 16
+    agent.host.run("touch", f"/run/{kind}")
+    agent.wait_allocs(kind, "complete", count=20)
+    purge(agent, kind, "other")
+
+
+def test_a_rendering_that_waits_holds_no_copy_of_its_values(agent):
+    service = 'service {\n name = "big"\n provider = "nomad"\n address = "::1"\n tags = ["%s"]\n}'
+    agent.run_job(job("big", in_group=service % ("x" * 500000)))
+    wait_until(lambda: agent.get("/v1/service/big"), what="the registration")
+    text = "{{ range $i := loop 16 }}{{ len (nomadService 1 (print $i) `big`) }}{{ end }}"
+    template = f'template {{\n data = "{text}"\n destination = "local/x"\n}}'
+    peak_mib(agent)
+    before = peak_mib(agent)
+    agent.run_job(group("reads", *(task(f"t{i}", "raw_exec", "true", template) for i in range(40))))
+    agent.wait_allocs("reads", "complete")
+    grown = peak_mib(agent) - before
+    purge(agent, "big", "reads")
+    assert grown < 200  # The copies of all tasks would take 320 MB.
