@@ -15,6 +15,7 @@ struct routed {
     uv_timer_t *timer;   /* until the next try */
     char *address;       /* of the server that was asked */
     nsec_t deadline;
+    const char *auth_token; /* The caller's own, which a client agent does not get. */
     unsigned wait_ms;
     bool forwarded; /* the call as it came, while it is with another server */
     bool at_ours;   /* it is one of this region */
@@ -29,6 +30,7 @@ static void on_timer_closed(uv_handle_t *h)
 static void back(struct routed *x)
 {
     rpc_common_of(x->call)->forwarded = x->forwarded;
+    rpc_common_of(x->call)->auth_token = x->auth_token;
     x->ask = NULL;
 }
 
@@ -132,6 +134,7 @@ static void ask(struct routed *x, enum rpc_where where, const struct rpc_target 
     if (where == RPC_PEER || x->call->method->client_name)
         x->call->other_name = where == RPC_PEER && x->call->method->client_name;
     if (where == RPC_PEER) {
+        c->auth_token = to->peer_token;
         x->ask = rpc_peer_ask(to->peer, x->call, on_answered, x);
     } else {
         x->address = strdup(to->address);
@@ -178,6 +181,7 @@ void rpc_forward(struct rpc_table *t, struct rpc_call *call)
     x->table = t;
     x->call = call;
     x->forwarded = c->forwarded;
+    x->auth_token = c->auth_token;
     x->deadline = now_mono() + RPC_HOLD + (c->min_query_index ? c->max_query_time : 0);
     call->cancel = cancel;
     call->waiter = x;

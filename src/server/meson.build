@@ -18,7 +18,7 @@ server_lib = static_library(
   'methods/report_endpoint.c', 'methods/role_endpoint.c', 'methods/scaling_endpoint.c', 'methods/search_endpoint.c',
   'methods/search_fuzzy.c', 'methods/search_prefix.c', 'methods/service_endpoint.c', 'methods/snapshot_endpoint.c',
   'methods/status_endpoint.c', 'methods/system_endpoint.c', 'methods/told_endpoint.c',
-  'metrics.c', 'node_claims.c', 'node_path.c', 'node_proof.c', 'page.c', 'query.c', 'regions.c', 'replicate.c', 'route.c', 'server.c', 'subject.c', 'uv_env.c',
+  'metrics.c', 'node_claims.c', 'node_path.c', 'node_proof.c', 'page.c', 'proxy_token.c', 'query.c', 'regions.c', 'replicate.c', 'route.c', 'server.c', 'subject.c', 'uv_env.c',
   'write.c', 'region_round.c', 'region_watch.c', 'methods/job_regions.c',
   'apply/fsm_launch.c', 'duties/periodic.c', 'methods/launch_endpoint.c',
   'event_feed.c', 'event_kinds.c', 'methods/event_endpoint.c',

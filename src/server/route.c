@@ -7,6 +7,7 @@
 #include "rpc/route.h"
 #include "server/login.h"
 #include "server/node_path.h"
+#include "server/proxy_token.h"
 #include "server/regions.h"
 #include "server/server_parts.h"
 
@@ -57,6 +58,13 @@ static struct rpc_peer *conn_of(struct server *s, const struct uuid *id)
 bool server_has_node(struct server *s, const struct uuid *id)
 {
     return uuid_eq(id, &s->local_node) || conn_of(s, id);
+}
+
+bool server_is_proxy_check(struct server *s, struct rpc_call *call)
+{
+    struct uuid node;
+    return call->from && rpc_on_loop(s->rpc) && proxy_token_verify(s, call, &node) &&
+           conn_of(s, &node) == call->from;
 }
 
 void server_forget_nodes(struct server *s)
@@ -226,7 +234,10 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
     if (code)
         return nowhere(call, code, NULL);
     ret->peer = conn_of(s, &node);
-    return ret->peer ? RPC_PEER : to_server_of(s, call, &node, ret);
+    if (!ret->peer)
+        return to_server_of(s, call, &node, ret);
+    ret->peer_token = proxy_token_for(s, call, &node);
+    return RPC_PEER;
 }
 
 /* Who has proved to be a node can be reached where it called from. */

@@ -198,6 +198,9 @@ void server_open_answer(void *s, struct rpc_call *call);
 void server_open_call(struct server *s, struct rpc_call *call);
 /* The client agent keeps a connection to this server, or is this process. */
 bool server_has_node(struct server *s, const struct uuid *id);
+/* Returns whether a node presents its own proxy token (server/proxy_token.h) over its connection.
+ */
+bool server_is_proxy_check(struct server *s, struct rpc_call *call);
 /* Forgets over which connections client agents are reached. */
 void server_forget_nodes(struct server *s);
 

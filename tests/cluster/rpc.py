@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calls on the agents' port, made as any program could make them."""
 
+import itertools
 import socket
 import ssl
+import struct
+from collections.abc import Iterator
 from typing import Any
 
 import msgpack
 from cluster import PATIENCE, Host, Namespace
 
-CALLS, TLS, STREAM = b"\x01", b"\x04", b"\x05"
+CALLS, TLS, STREAM, MULTIPLEX = b"\x01", b"\x04", b"\x05", b"\x06"
 
 
 def connect(host: Host, port: int) -> socket.socket:
@@ -52,3 +55,49 @@ def open_stream(host: Host, method: str, args: dict[str, Any], tls: ssl.SSLConte
     """Returns the error with which the stream is refused, or an empty string."""
     values = exchange(host, STREAM + msgpack.packb({"Method": method}) + msgpack.packb(args), tls)
     return str(values[0]["Error"] or (values[1]["Error"] or {}).get("Message", ""))
+
+
+class Session:
+    """A multiplexed connection like a client agent's, over which the server can call back."""
+
+    HEADER = struct.Struct(">BBHII")  # The version, type, flags, stream and length of yamux.
+    DATA, WINDOW, SYN, RESET = 0, 1, 1, 8
+
+    def __init__(self, host: Host, tls: ssl.SSLContext) -> None:
+        plain = connect(host, 4647)
+        plain.sendall(TLS)
+        self.line = tls.wrap_socket(plain, server_hostname="localhost")
+        self.line.sendall(MULTIPLEX)
+        self.reader = self.line.makefile("rb")
+        self.streams = itertools.count(1, 2)
+
+    def close(self) -> None:
+        self.reader.close()
+        self.line.close()
+
+    def send(self, stream: int, flags: int, data: bytes = b"") -> None:
+        kind = self.DATA if data else self.WINDOW
+        self.line.sendall(self.HEADER.pack(0, kind, flags, stream, len(data)) + data)
+
+    def messages(self) -> Iterator[tuple[int, dict[str, Any]]]:
+        unpacker = msgpack.Unpacker(unicode_errors="replace")
+        while True:
+            _, kind, _, stream, length = self.HEADER.unpack(self.reader.read(self.HEADER.size))
+            unpacker.feed(self.reader.read(length) if kind == self.DATA else b"")
+            yield from ((stream, value) for value in unpacker if isinstance(value, dict))
+
+    def call(self, method: str, args: dict[str, Any]) -> tuple[str, Any]:
+        head = {"ServiceMethod": method, "Seq": 1}
+        self.send(next(self.streams), self.SYN, CALLS + msgpack.packb(head) + msgpack.packb(args))
+        (_, head), (_, reply) = itertools.islice(self.messages(), 2)
+        return str(head["Error"]), reply
+
+    def reject_request(self) -> dict[str, Any]:
+        """Waits for a call or a stream from the server, resets it and returns its arguments."""
+        messages = self.messages()
+        stream, head = next(messages)
+        if "Method" in head:
+            self.send(stream, 0, msgpack.packb({"Error": ""}))
+        _, args = next(messages)
+        self.send(stream, self.RESET)
+        return args

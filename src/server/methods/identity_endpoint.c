@@ -156,6 +156,16 @@ static int fill_unknown(struct arena *a, bool acl, struct caller_identity *ret)
     return acl ? strs_add(a, &t->policies, "anonymous") : 0;
 }
 
+static int fill_proxy(struct arena *a, struct caller_identity *ret)
+{
+    struct acl_token *t = ret->token = model_new(&acl_token_schema, a);
+    if (!t)
+        return -ENOMEM;
+    t->name = "Request authorized by a server";
+    t->type = "management";
+    return 0;
+}
+
 /* ACL.WhoAmI: Nomad's client agents ask it about each token that they are shown, and for each
  * request of a task and of a template. They look for these very words where it is refused. */
 static int read_caller(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -172,6 +182,8 @@ static int read_caller(struct server *s, struct rpc_call *call, const struct sna
     if (who && jwt_is(str_of(token))) {
         r = server_find_workload(s, snap, call->arena, str_of(token), &w, &err);
         r = r == 0 ? fill_claims(call->arena, &w, who) : r;
+    } else if (who && s->o.acl && server_is_proxy_check(s, call)) {
+        r = fill_proxy(call->arena, who);
     } else if (who && s->o.acl && *token) {
         who->token = (void *)server_token_of(s, snap, call);
         r = who->token ? 0 : -EACCES;
