@@ -68,8 +68,9 @@ struct copier {
     const struct copied *what;
     struct rpc_call *call; /* under way, or NULL */
     struct env_timer *timer;
-    uint64_t seen; /* index over there */
-    bool failed;   /* and the log says so */
+    uint64_t seen;     /* index over there */
+    bool failed;       /* and the log says so */
+    bool has_conflict; /* The last comparison has left an object out, and the log says so. */
 };
 struct replication {
     struct server *s;
@@ -138,61 +139,131 @@ static int open_own(struct server *s, const struct snap *snap, struct arena *a, 
     return 0;
 }
 
-/* Adds it to those that are to be stored, unless it is here. */
-static int compare(struct copier *c, const struct snap *snap, struct arena *a, void *o,
-                   struct objs *fresh, struct err *err)
+/* The state machine refuses a whole entry for one object. So an object that it would refuse is left
+ * out, and deletions have an entry of their own that goes first. */
+struct difference {
+    struct copier *c;
+    struct fsm_apply trial; /* Its result says why the last object was left out. */
+    struct objs *fresh;
+    void *dead;        /* A list for add_key(). */
+    struct map listed; /* The objects of the other region, by key. */
+    size_t n_dead;
+    bool more; /* The entries had no room for everything. */
+};
+
+static bool can_store(struct difference *d, const void *o)
 {
-    struct server *s = c->r->s;
-    const struct copied *k = c->what;
+    const struct named_rules *rules = &named_rules[d->c->what->table];
+    if (!is_token(d->c))
+        return !rules->is_sound || rules->is_sound(&d->trial, o);
+    const struct acl_token *t = o, *same = state_get_token_by_secret(d->trial.snap, &t->secret_id);
+    if (!same || same->global || uuid_eq(&same->accessor_id, &t->accessor_id))
+        return true;
+    fsm_refuse(&d->trial, 409, "a local token has the secret of token %s", UUID_Z(&t->accessor_id));
+    return false;
+}
+
+/* A role whose name has gone to another one is deleted, and then stored under its new name. */
+static void displace_namesake(struct difference *d, const struct acl_role *role)
+{
+    const struct acl_role *same = state_get_role_by_name(d->trial.snap, role->name);
+    if (same && !uuid_eq(&same->id, &role->id))
+        map_del(&d->listed, uuid_key(&same->id));
+}
+
+/* Adds it to those that are to be stored, unless it is here. */
+static int compare(struct difference *d, void *o, struct err *err)
+{
+    struct server *s = d->c->r->s;
+    const struct copied *k = d->c->what;
+    const struct snap *snap = d->trial.snap;
+    struct arena *a = d->trial.arena;
     const void *own = own_one(k, snap, o);
     bool sealed = k->table == TABLE_AUTH_METHODS;
     int r = sealed ? open_own(s, snap, a, &own) : 0;
-    if (r < 0 || is_same(k->schema, own, o))
+    if (r < 0 || is_same(k->schema, own, o) || !can_store(d, o))
         return r;
     if (sealed && (r = login_seal(s->keys, snap, a, o, err)) < 0)
         return r;
-    return objs_add(a, fresh, o);
+    if (k->table == TABLE_ACL_ROLES)
+        displace_namesake(d, o);
+    return objs_add(a, d->fresh, o);
 }
 
-/* The difference, through the log. Returns 1 if one entry had no room for all of it. Deletions have
- * their own share of the entry, so they never wait for new objects. */
+static int find_fresh(struct difference *d, const struct objs *all, struct err *err)
+{
+    enum { BYTES_MAX = 2 << 20 };
+    size_t bytes = 0;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < all->n; i++)
+        r = map_put(&d->listed, key_of(d->c->what, all->items[i]), all->items[i], NULL);
+    for (size_t i = 0; r == 0 && !d->more && i < all->n; i++) {
+        const size_t before = d->fresh->n;
+        r = compare(d, all->items[i], err);
+        bytes += d->fresh->n > before ? model_encoded_size(d->c->what->schema, all->items[i]) : 0;
+        if ((d->more = d->fresh->n > before && before > 0 && bytes > BYTES_MAX))
+            d->fresh->n = before;
+    }
+    return r;
+}
+
+static int find_dead(struct difference *d)
+{
+    enum { DEAD_MAX = 5000 };
+    const struct copied *k = d->c->what;
+    const struct named_rules *rules = &named_rules[k->table];
+    struct state_iter it;
+    const void *own;
+    int r = 0;
+    state_iter_all(&it, d->trial.snap, k->table);
+    while (r == 0 && d->n_dead < DEAD_MAX && (own = state_next(&it)))
+        if (!is_fixed(d->c, own) && !map_get(&d->listed, key_of(k, own)) &&
+            (!rules->is_free || rules->is_free(&d->trial, name_of(own)))) {
+            r = add_key(k, d->trial.arena, d->dead, own);
+            d->n_dead++;
+        }
+    d->more |= d->n_dead == DEAD_MAX;
+    return r;
+}
+
+static int write_copied(struct server *s, struct command *cmd, struct err *err)
+{
+    cmd->now = server_stamp(s);
+    if (cmd->type == CMD_ACCESS)
+        cmd->access.copied = true;
+    int r = server_write_own(s, cmd);
+    return r < 0 ? err_set(err, r, "%s", strerror(-r)) : 0;
+}
+
+/* Writes the difference to the log. Returns 1 if the entries had no room for all of it. */
 static int take(struct copier *c, struct rpc_call *call, const struct objs *all, struct err *err)
 {
     struct server *s = c->r->s;
     const struct copied *k = c->what;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    struct command *cmd = command_new(call->arena, k->command);
-    struct state_iter it;
-    const void *own;
-    int r = cmd ? 0 : -ENOMEM;
-    err_set(err, r, "out of memory");
-    struct objs *fresh = cmd ? (void *)((char *)cmd + k->fresh) : NULL;
-    enum { FRESH_BYTES_MAX = 2 << 20, DEAD_MAX = 5000 };
-    size_t bytes = 0, dead = 0;
-    bool more = false;
-    for (size_t i = 0; r == 0 && !more && i < all->n; i++) {
-        const size_t before = fresh->n;
-        r = compare(c, snap, call->arena, all->items[i], fresh, err);
-        bytes += fresh->n > before ? model_encoded_size(k->schema, all->items[i]) : 0;
-        if ((more = fresh->n > before && before > 0 && bytes > FRESH_BYTES_MAX))
-            fresh->n = before;
-    }
-    cleanup_map struct map listed = {0};
-    for (size_t i = 0; r == 0 && i < all->n; i++)
-        r = map_put(&listed, key_of(k, all->items[i]), all->items[i], NULL);
-    state_iter_all(&it, snap, k->table);
-    while (r == 0 && dead < DEAD_MAX && (own = state_next(&it)))
-        if (!is_fixed(c, own) && !map_get(&listed, key_of(k, own))) {
-            r = add_key(k, call->arena, (char *)cmd + k->dead, own);
-            dead++;
-        }
-    if (r < 0 || fresh->n + dead == 0)
-        return r;
-    cmd->now = server_stamp(s);
-    if (k->command == CMD_ACCESS)
-        cmd->access.copied = true;
-    r = server_write_own(s, cmd);
-    return r < 0 ? err_set(err, r, "%s", strerror(-r)) : more || dead == DEAD_MAX;
+    struct command *deletes = command_new(call->arena, k->command);
+    struct command *stores = command_new(call->arena, k->command);
+    struct fsm_result conflict = {0};
+    err_set(err, -ENOMEM, "out of memory");
+    if (!deletes || !stores)
+        return -ENOMEM;
+    struct difference d = {.c = c,
+                           .trial = {.snap = snap, .arena = call->arena, .result = &conflict},
+                           .fresh = (void *)((char *)stores + k->fresh),
+                           .dead = (char *)deletes + k->dead};
+    int r = find_fresh(&d, all, err);
+    if (r == 0)
+        r = find_dead(&d);
+    map_free(&d.listed);
+    if (conflict.code && !c->has_conflict)
+        log_warn("server", "a change to the %s of region %s cannot be applied here yet: %s",
+                 k->text, s->o.authoritative_region, conflict.err.text);
+    c->has_conflict = conflict.code;
+    if (r == 0 && d.n_dead)
+        r = write_copied(s, deletes, err);
+    if (r == 0 && d.fresh->n)
+        r = write_copied(s, stores, err);
+    return r < 0 ? r : d.more;
 }
 
 /* --- asking --- */

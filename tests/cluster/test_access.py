@@ -247,6 +247,44 @@ def test_a_region_catches_up_on_more_than_one_log_entry_holds(hosts):
     wait_until(lambda: len(there.get("/v1/acl/policies")) == 6, what="all policies")
 
 
+def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
+    def role(name, role_id=None):
+        body = {"ID": role_id, "Name": name, "Policies": [{"Name": "dev"}]}
+        return home.put(f"/v1/acl/role/{role_id}" if role_id else "/v1/acl/role", body)["ID"]
+
+    def roles(agent):
+        return {r["Name"]: r["ID"] for r in agent.get("/v1/acl/roles")}
+
+    one, two = hosts(2)
+    home = region(one, "eu", 'authoritative_region = "eu"')
+    home.token = home.put("/v1/acl/bootstrap")["SecretID"]
+    home.put("/v1/acl/policy/dev", {"Name": "dev", "Rules": DEVELOPER})
+    for name in ("used", "unused"):
+        home.put(f"/v1/namespace/{name}", {"Name": name})
+    ids = {name: role(name) for name in ("recreated", "revoked", "left", "right")}
+    joins = 'authoritative_region = "eu"\nserver_join {\n retry_join = ["10.99.0.1:4648"]\n}'
+    there = region(two, "us", joins, f'replication_token = "{home.token}"')
+    there.token = home.token
+    wait_until(lambda: roles(there) == ids and there.get("/v1/namespace/used"), what="the copies")
+    there.run_job(jobs.job("stays", in_job='namespace = "used"\nregion = "us"'))
+    there.stop()
+    for name in ("recreated", "revoked"):
+        home.http("DELETE", f"/v1/acl/role/{ids[name]}")
+    role("recreated")
+    for name, old in (("spare", "left"), ("left", "right"), ("right", "left")):
+        role(name, ids[old])
+    for name in ("used", "unused"):
+        home.http("DELETE", f"/v1/namespace/{name}")
+    home.put("/v1/namespace/new", {"Name": "new"})
+    there.start()
+    wait_until(lambda: roles(there) == roles(home), what="the same roles")
+    wait_until(
+        lambda: {n["Name"] for n in there.get("/v1/namespaces")} == {"default", "new", "used"},
+        what="the changes that are possible",
+    )
+    wait_until(lambda: 'namespace "used" contains' in two.journal(), what="the warning")
+
+
 def test_what_regions_share_is_made_in_one(hosts):
     """Policies, roles, global tokens and namespaces of the authoritative region are copied; a token
     of one region alone stays there."""
