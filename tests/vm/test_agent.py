@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """An agent where limits are real: what a job asks for arrives in the kernel and holds there."""
 
+import base64
+import gzip
 import json
 import lzma
 import os
@@ -109,9 +111,9 @@ def test_unpacking_an_artifact_has_a_memory_limit(agent, run_job):
     archive = bytearray(lzma.compress(bytes(400 << 20), check=lzma.CHECK_NONE, preset=0))
     archive[16] = 34
     archive[20:24] = zlib.crc32(archive[12:20]).to_bytes(4, "little")
-    with open(f"{ROOT}/build/zeros.xz", "wb") as file:
-        file.write(archive)
-    agent.sh(f"systemd-run -u files -p Type=forking busybox httpd -p 127.0.0.1:7071 -h {ROOT}/build")
+    text = base64.b64encode(gzip.compress(archive)).decode()
+    agent.sh(f"echo {text} | base64 -d | gunzip >/tmp/zeros.xz")
+    agent.sh("systemd-run -u files -p Type=forking busybox httpd -p 127.0.0.1:7071 -h /tmp")
     artifact = 'artifact {\n source = "http://127.0.0.1:7071/zeros.xz"\n}'
     alloc = run_job("unpacks", ["complete", "failed"], "true", task=artifact)
     agent.sh("systemctl stop files")
