@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <jansson.h>
 
+#include "jwt/jwt.h"
 #include "server/identity.h"
 
 struct look {
@@ -11,6 +12,7 @@ struct look {
     const struct identity_handle *of;
     const struct node *node;
     const struct vault_access *vault; /* of the task; all zero: it has none */
+    size_t bytes;                     /* The size of the claims so far. */
 };
 
 /* False: there is no such reference. */
@@ -65,10 +67,13 @@ static void replace(const struct look *l, const char *text, struct buf *out)
     }
 }
 
-static int add(json_t *to, const struct look *l, const char *name, const char *text)
+static int add(json_t *to, struct look *l, const char *name, const char *text)
 {
     cleanup_buf struct buf b = {0};
     replace(l, nonull(text), &b);
+    l->bytes += strlen(name) + b.n;
+    if (l->bytes > JWT_MAX)
+        return -E2BIG;
     return b.failed || json_object_set_new(to, name, json_string(nonull(b.p))) < 0 ? -ENOMEM : 0;
 }
 
@@ -79,7 +84,7 @@ int identity_add_extra(json_t *claims, const struct allocation *al,
     static const struct vault_access none;
     const struct task_group *g = job_find_group(al->job, al->task_group);
     const struct task *t = g && of->type == WORKLOAD_TASK ? group_find_task(g, of->workload) : NULL;
-    const struct look l = {al, of, at->node, t && t->vault ? t->vault : &none};
+    struct look l = {al, of, at->node, t && t->vault ? t->vault : &none, 0};
     if (!at->ns || (!at->ns->required_extra_claims.n && !i->extra_claims.n))
         return 0;
     json_t *extra = json_object();

@@ -118,9 +118,9 @@ int identity_claims(const struct allocation *al, const struct identity_handle *o
     if (!j || !set_text(j, "iss", at->issuer) || !set_subject(j, al, of, i) ||
         !set_audience(j, &i->audience) || !set_time(j, "iat", now) || !set_time(j, "nbf", now) ||
         !set_time(j, "exp", end) || !set_text(j, "jti", UUID_Z(&id)) || !set_workload(j, al, of) ||
-        identity_add_extra(j, al, of, i, at) < 0) {
+        (r = identity_add_extra(j, al, of, i, at)) < 0) {
         json_decref(j);
-        return -ENOMEM;
+        return r < 0 ? r : -ENOMEM;
     }
     *ret = j;
     *ret_end = end;

@@ -13,11 +13,11 @@ struct identity_place {
 };
 /* What the identity `of` of this allocation says; *ret for json_decref(). *ret_end: when it
  * expires, 0: never. -ENOENT: there is no such task, service or identity (the text is Nomad's);
- * -EOWNERDEAD: the allocation has ended; -ENOMEM. */
+ * -EOWNERDEAD: the allocation has ended; -E2BIG: the extra claims exceed JWT_MAX; -ENOMEM. */
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
                     const struct identity_place *at, nsec_t now, struct json_t **ret,
                     nsec_t *ret_end, struct err *err);
-/* extra_claims.c: sets what the namespace adds. -ENOMEM. */
+/* extra_claims.c: sets what the namespace adds. -E2BIG, -ENOMEM. */
 int identity_add_extra(struct json_t *claims, const struct allocation *al,
                        const struct identity_handle *of, const struct identity *i,
                        const struct identity_place *at);

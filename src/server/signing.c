@@ -78,6 +78,8 @@ int server_sign(struct server *s, const struct snap *snap, struct arena *a,
     int r = identity_claims(al, of, &at, s->env->now(s->env), &claims, &end, err);
     if (r == 0)
         r = sign_claims(s, snap, a, claims, streq(of->identity, IDENTITY_DEFAULT), &jwt, err);
+    if (r == 0 && strlen(jwt) > JWT_MAX)
+        r = -E2BIG;
     if (r == 0)
         *ret = (struct signed_token){jwt, end};
     return r;

@@ -13,7 +13,8 @@ struct signed_token {
     const char *jwt; /* in the arena */
     nsec_t end;      /* 0: it does not end */
 };
-/* What identity_claims() says, as a token. Its errors, and those of keyring_active(). */
+/* What identity_claims() says, as a token. Its errors, those of keyring_active(), and -E2BIG
+ * beyond JWT_MAX. */
 int server_sign(struct server *s, const struct snap *snap, struct arena *a,
                 const struct allocation *al, const struct identity_handle *of,
                 struct signed_token *ret, struct err *err);

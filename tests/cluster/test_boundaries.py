@@ -7,6 +7,7 @@ import re
 import ssl
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 import cluster
 import fleet
@@ -134,6 +135,30 @@ def test_a_node_gets_no_secret_and_nothing_of_other_nodes(c):
         assert "Permission denied" in c.call("Node.EmitEvents", token, NodeEvents=events)[0]
     assert "Permission denied" in c.call("Node.UpdateAlloc", "", Alloc=[{"ID": node}])[0]
     assert c.call("Node.EmitEvents", real, NodeEvents=events)[0] == ""
+
+
+@pytest.mark.parametrize("path", ["/v1/client/stats", "/v1/agent/monitor"])
+def test_a_node_does_not_get_the_token_of_a_forwarded_call(c, path):
+    node = {"ID": str(uuid.uuid4()), "SecretID": str(uuid.uuid4()), "Name": "listens"}
+    node |= {"Datacenter": "nowhere", "Attributes": {"a": "b"}}
+    with closing(rpc.Session(c.leader.host, c.node_tls)) as session, ThreadPoolExecutor() as pool:
+        assert session.call("Node.Register", {"Node": node})[0] == ""
+        pool.submit(c.leader.http, "GET", f"{path}?node_id={node['ID']}")
+        token = session.reject_request()["AuthToken"]
+        assert "Permission denied" in session.call("ACL.ListTokens", {"AuthToken": token})[0]
+        # Nomad's client checks the token in this way. It must be of no use at another node.
+        _, reply = session.call("ACL.WhoAmI", {"AuthToken": token})
+        assert reply["Identity"]["ACLToken"]["Type"] == "management" and c.root not in str(reply)
+        assert "Permission denied" in c.call("ACL.WhoAmI", token)[0]
+        forged = {"AuthToken": token[:-8] + "A" * 8}
+        assert "Permission denied" in session.call("ACL.WhoAmI", forged)[0]
+
+
+def test_a_node_has_a_limited_number_of_identities_signed(c):
+    secret = c.client.host.read(f"{c.client.data_dir}/client/secret-id").strip()
+    one = {"AllocID": c.alloc["ID"], "WorkloadIdentifier": "t", "IdentityName": "default"}
+    assert c.call("Alloc.SignIdentities", secret, Identities=[one] * 1000)[0] == ""
+    assert "limit is 1000)" in c.call("Alloc.SignIdentities", secret, Identities=[one] * 1001)[0]
 
 
 def test_a_node_gets_each_allocation_once_and_names_no_invalid_pool(c):

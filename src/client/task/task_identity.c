@@ -119,14 +119,14 @@ static void begun(struct token_renewal *t, int r, struct step_failure *f)
     steps_went(&t->tr->steps, r, f);
 }
 
-static void failed(struct token_renewal *t, const char *why)
+static void failed(struct token_renewal *t, const char *why, bool is_refused)
 {
     struct step_failure f = {.note = NOTE_SETUP_FAILURE};
     if (t->begun && tokens_last(t->tr->task, &t->tr->tokens.all, now_wall())) {
         begun(t, 0, &f);
         return;
     }
-    if (t->begun && now_mono() - t->begun > BEGIN_MAX) {
+    if (t->begun && (is_refused || now_mono() - t->begun > BEGIN_MAX)) {
         begun(t, err_set(&f.err, -ETIMEDOUT, "no server has signed its identity: %s", why), &f);
         return;
     }
@@ -163,7 +163,7 @@ static void on_answer(struct client *c unused_arg, struct rpc_call *call, void *
     if (r == 0)
         r = tokens_take(&t->tr->tokens, &news);
     if (r < 0) {
-        failed(t, call->err.text);
+        failed(t, call->err.text, call->code == 400);
         return;
     }
     t->failures = 0;
@@ -207,14 +207,14 @@ static void ask(void *user)
     struct rpc_call *call = env->calls->begin(env->client, "Alloc.SignIdentities");
     if (!call || fill_call(t, call) < 0) {
         rpc_call_free(call);
-        failed(t, "out of memory");
+        failed(t, "out of memory", false);
     } else if (((struct sign_identities_args *)call->args)->identities.n == 0) {
         rpc_call_free(call); /* the clock went back */
         wait_for_next(t);
     } else if (env->calls->send(env->client, call, on_answer, t)) {
         t->call = call;
     } else {
-        failed(t, "out of memory");
+        failed(t, "out of memory", false);
     }
 }
 

@@ -2,9 +2,12 @@
 /* Identities of tasks: signed when a node asks for them, so that placing costs nothing more. */
 #include <errno.h>
 
+#include "base/budget.h"
 #include "rpc/messages_access.h"
 #include "server/server_parts.h"
 #include "server/signing.h"
+
+enum { IDENTITIES_PER_CALL = 1000, SIGNED_MIB_PER_CALL = 16 };
 
 static int reject(struct rpc_call *call, const struct identity_handle *of, const char *why)
 {
@@ -38,7 +41,10 @@ static int sign_one(struct server *s, struct rpc_call *call, const struct snap *
     }
     return r == 0         ? 0
            : r == -ENOMEM ? read_error(call, 503, "out of memory")
-                          : read_error(call, 500, "cannot sign an identity: %s", err.text);
+           : r == -E2BIG
+               ? read_error(call, 400, "identity \"%s\" is too large (the limit is %d KiB)",
+                            nonull(of->identity), JWT_MAX >> 10)
+               : read_error(call, 500, "cannot sign an identity: %s", err.text);
 }
 
 /* The caller's index is that of before its allocation was made: whoever does not know that yet
@@ -48,11 +54,18 @@ static int read_signed(struct server *s, struct rpc_call *call, const struct sna
 {
     const struct sign_identities_args *args = call->args;
     int code = args->identities.n ? 0 : read_error(call, 400, "no identities requested");
-    if (args->identities.n > 10000)
-        code = read_error(call, 400, "too many identities requested (the limit is 10000)");
+    const struct budget_limits limits = {"signing the identities",
+                                         .bytes = SIGNED_MIB_PER_CALL << 20};
+    struct budget budget = budget_make(limits, call->arena);
+    budget.cancel = (struct budget_cancel){rpc_is_abandoned, call};
+    if (args->identities.n > IDENTITIES_PER_CALL)
+        code = read_error(call, 400, "too many identities requested (the limit is %d)",
+                          IDENTITIES_PER_CALL);
     *ret_key = state_key_table(TABLE_ALLOCS);
-    OBJS_FOR (const struct identity_handle, of, args->identities)
-        code = code ? code : sign_one(s, call, snap, of);
+    for (size_t i = 0; !code && i < args->identities.n; i++)
+        code = budget_check(&budget) && budget_fits(&budget, 0)
+                   ? sign_one(s, call, snap, args->identities.items[i])
+                   : budget_error(&budget, &call->err, 400);
     return code;
 }
 
