@@ -13,23 +13,25 @@ enum {
     VALUES_MAX = 200000,
     TEXT_BYTES_MAX = 8 << 20,
     NAME_BYTES_MAX = 512,
+    DISTINCT_PROPERTIES_MAX = 64,
     INHERITED_BYTES_MAX = 16 << 20,
     INHERITED_BYTES_PER_ITEM = 32,
 };
 
 /* Each item of these lists costs more than others do: tasks are found by a search of their group,
  * the job is sent to each region, each cron expression is searched for its next time, each volume
- * is compared with those of a node's other allocations, and systemd reads the whole mount table for
- * each mount. */
+ * is compared with those of a node's other allocations, systemd reads the whole mount table for
+ * each mount, each spread is scored for every placement, and each identity is signed. */
 static const struct {
     const char *field;
     size_t max;
-} short_lists[] = {
-    {"Tasks", 1000}, {"Regions", 100}, {"Specs", 256}, {"Volumes", 128}, {"VolumeMounts", 256}};
+} short_lists[] = {{"Tasks", 1000},       {"Regions", 100}, {"Specs", 256},    {"Volumes", 128},
+                   {"VolumeMounts", 256}, {"Spreads", 64},  {"Identities", 64}};
 
 /* These fields are repeated in messages and in the defaults of the blocks below them. */
-static const char *const name_fields[] = {"Name", "Namespace",   "TaskName",     "OnUpdate",
-                                          "Mode", "HealthCheck", "DelayFunction"};
+static const char *const name_fields[] = {"Name",   "Namespace",   "TaskName",      "OnUpdate",
+                                          "Mode",   "HealthCheck", "DelayFunction", "Attribute",
+                                          "Driver", "HostNetwork"};
 
 struct size {
     size_t blocks, values, text_bytes;
@@ -214,6 +216,53 @@ static int check_inherited(const struct job *j, struct err *err)
                    j->task_groups.n, INHERITED_BYTES_MAX >> 20);
 }
 
+static int check_name(const char *what, const char *name, struct err *err)
+{
+    const size_t n = strlen(nonull(name));
+    return n <= NAME_BYTES_MAX
+               ? 0
+               : err_set(err, -EINVAL, "%s is too long: %zu bytes (the limit is %d)", what, n,
+                         NAME_BYTES_MAX);
+}
+
+static int count_distinct(const struct objs *constraints, size_t *count, struct err *err)
+{
+    OBJS_FOR (const struct constraint, c, *constraints) {
+        if (!c || !streq(c->operand, "distinct_property"))
+            continue;
+        if (check_name("the attribute of a distinct_property", c->ltarget, err) < 0)
+            return -EINVAL;
+        if (++*count > DISTINCT_PROPERTIES_MAX)
+            return err_set(
+                err, -EINVAL,
+                "a group and its job have too many distinct_property constraints (the limit is %d)",
+                DISTINCT_PROPERTIES_MAX);
+    }
+    return 0;
+}
+
+static int check_group_placement(const struct task_group *g, size_t distinct, struct err *err)
+{
+    int r = count_distinct(&g->constraints, &distinct, err);
+    for (size_t i = 0; r == 0 && i < g->volumes.n; i++) {
+        const struct volume_request *v = g->volumes.items[i].value;
+        r = v ? check_name("the source of a volume", v->source, err) : 0;
+    }
+    return r;
+}
+
+/* The scheduler goes through these for each node or allocation. */
+static int check_placement(const struct job *j, struct err *err)
+{
+    size_t distinct = 0;
+    int r = count_distinct(&j->constraints, &distinct, err);
+    for (size_t i = 0; r == 0 && i < j->datacenters.n; i++)
+        r = check_name("a datacenter", j->datacenters.items[i], err);
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        r = r == 0 && g ? check_group_placement(g, distinct, err) : r;
+    return r;
+}
+
 static uint64_t networks_size(const struct objs *networks)
 {
     enum { BYTES_PER_ITEM = 64 };
@@ -321,25 +370,52 @@ static int check_setup(const struct job *j, int64_t count, const struct smap *me
                          (unsigned long long)all, JOB_UNITS);
 }
 
+enum { SYSTEM_COUNT = 64 };
+
+/* `count` replaces the group's own unless it is 0. */
+static double allocations_of(const struct job *j, const struct task_group *g, int64_t count)
+{
+    if (job_runs_everywhere(j))
+        return SYSTEM_COUNT;
+    return (double)(count ? count : g->count) + (g->update ? (double)g->update->canary : 0);
+}
+
+/* The group of an allocation is found by comparing names. */
+static int check_group_searches(const struct job *j, int64_t count, struct err *err)
+{
+    enum { MILLIONS = 100, BYTES_PER_COMPARISON = 64 };
+    double allocations = 0;
+    size_t comparisons = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        allocations += allocations_of(j, g, count);
+        comparisons += 1 + strlen(nonull(g->name)) / BYTES_PER_COMPARISON;
+    }
+    if (j->task_groups.n == 1 || allocations * (double)comparisons <= MILLIONS * 1e6)
+        return 0;
+    return err_set(err, -EINVAL,
+                   "the job has too many groups for its allocations: their product is too large "
+                   "(the limit is %d million)",
+                   MILLIONS);
+}
+
 int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
                          struct err *err)
 {
-    enum { NETWORKS_MIB = 64, SYSTEM_COUNT = 64 };
+    enum { NETWORKS_MIB = 64 };
     double bytes = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         uint64_t each = networks_size(&g->networks);
         OBJS_FOR (const struct task, t, g->tasks)
             each += t->resources ? networks_size(&t->resources->networks) : 0;
-        bytes += (double)each * (double)(job_runs_everywhere(j) ? SYSTEM_COUNT
-                                         : count                ? count
-                                                                : g->count);
+        bytes += (double)each * allocations_of(j, g, count);
     }
     if (bytes > NETWORKS_MIB << 20)
         return err_set(err, -EINVAL,
                        "the network blocks are too large for the groups' counts, because each "
                        "allocation has a copy (the limit is %d MiB)",
                        NETWORKS_MIB);
-    return check_setup(j, count, meta, err);
+    int r = check_group_searches(j, count, err);
+    return r < 0 ? r : check_setup(j, count, meta, err);
 }
 
 int job_check_cost(const struct job *j, struct err *err)
@@ -358,5 +434,7 @@ int job_check_cost(const struct job *j, struct err *err)
 int job_check_limits(const struct job *j, struct err *err)
 {
     int r = add_object(&(struct size){.err = err}, &job_schema, j);
+    if (r == 0 && j)
+        r = check_placement(j, err);
     return r < 0 || !j ? r : check_inherited(j, err);
 }

@@ -28,15 +28,30 @@ struct place {
 };
 
 /* A value that `allowed` allocations of the group (NULL: of the job) may share. */
-static int share(struct place *p, const char *group, size_t rule, const char *value,
+static int share(struct place *p, const struct task_group *group, size_t rule, const char *value,
                  int64_t allowed)
 {
-    const char *key = arena_printf(p->r->a, "%s/%zu/%s", nonull(group), rule, nonull(value));
-    if (!key)
+    enum { STEPS = 16 };
+    struct reconciler *r = p->r;
+    const uintptr_t head[] = {(uintptr_t)group, rule};
+    cleanup_buf struct buf key = {0};
+    buf_add(&key, head, sizeof(head));
+    buf_addz(&key, nonull(value));
+    if (key.failed || !budget_step(&r->budget, STEPS + key.n / BUDGET_STEP_BYTES) ||
+        !budget_fits(&r->budget, key.n))
         return -ENOMEM;
-    uintptr_t n = (uintptr_t)map_get(&p->r->taken, str_of(key));
-    p->fits &= value && (int64_t)n < allowed;
-    return p->enter ? map_put(&p->r->taken, str_of(key), (void *)(n + 1), NULL) : 0;
+    int64_t *n = map_get(&r->taken, buf_str(&key));
+    p->fits &= value && (n ? *n : 0) < allowed;
+    if (!p->enter)
+        return 0;
+    if (!n) {
+        const char *copy = arena_memdup(r->a, key.p, key.n);
+        n = arena_new_of(r->a, int64_t);
+        if (!copy || !n || map_put(&r->taken, str_n(copy, key.n), n, NULL) < 0)
+            return -ENOMEM;
+    }
+    ++*n;
+    return 0;
 }
 
 static int look(struct place *p, const struct task_group *g)
@@ -47,11 +62,11 @@ static int look(struct place *p, const struct task_group *g)
     if (e == 0 && f->distinct_hosts_job)
         e = share(p, NULL, 0, id.z, 1);
     if (e == 0 && f->distinct_hosts_group)
-        e = share(p, g->name, 0, id.z, 1);
+        e = share(p, g, 0, id.z, 1);
     for (size_t i = 0; e == 0 && i < f->n_distinct; i++) {
         const struct distinct_property *d = &f->distinct[i];
-        e = share(p, d->whole_job ? NULL : g->name, i + 1,
-                  target_value(&d->target, p->node, &scratch), d->allowed);
+        e = share(p, d->whole_job ? NULL : g, i + 1, target_value(&d->target, p->node, &scratch),
+                  d->allowed);
     }
     return e;
 }

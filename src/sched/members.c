@@ -21,9 +21,7 @@ struct members *members_free(struct members *m)
 {
     if (!m)
         return NULL;
-    for (size_t i = 0; i < m->groups.n; i++)
-        free(m->groups.items[i]);
-    vec_free(&m->groups);
+    map_free_with_values(&m->groups);
     free(m->cells);
     free(m->name);
     free(m);
@@ -32,10 +30,8 @@ struct members *members_free(struct members *m)
 
 int members_find_group(const struct members *m, const char *name)
 {
-    for (size_t i = 0; i < m->groups.n; i++)
-        if (streq(m->groups.items[i], name))
-            return (int)i;
-    return -1;
+    const int *number = map_get(&m->groups, str_of(nonull(name)));
+    return number ? *number : -1;
 }
 
 int members_group(struct members *m, const char *name)
@@ -45,12 +41,11 @@ int members_group(struct members *m, const char *name)
         return i;
     if (m->groups.n > UINT16_MAX)
         return -E2BIG;
-    char *copy = strdup(nonull(name));
-    if (!copy || vec_push(&m->groups, copy) < 0) {
-        free(copy);
+    int *number = map_get_or_create(&m->groups, nonull(name), sizeof(*number));
+    if (!number)
         return -ENOMEM;
-    }
-    return (int)m->groups.n - 1;
+    *number = (int)m->groups.n - 1;
+    return *number;
 }
 
 static struct member_cell *find(struct member_cell *cells, size_t cap, uint64_t key)

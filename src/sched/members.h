@@ -12,7 +12,7 @@ struct member_cell {
 struct members {
     char *name; /* "ns\0job" */
     size_t name_len;
-    VEC(char *) groups;
+    struct map groups; /* Each name maps to an int that holds its number. */
     struct member_cell *cells;
     size_t used, cap; /* cells ever filled; a power of two */
     size_t total;     /* sum of the counts */

@@ -2,6 +2,7 @@
 /* The flow of one call: for each request the best slot, its claim, and what the next sees. */
 #include <errno.h>
 
+#include "sched/cost.h"
 #include "sched/run.h"
 
 #define SCORES_SHOWN 5 /* nodes in score_meta */
@@ -9,6 +10,7 @@
     8 /* placements of a group that show them all; the others their own node                       \
        */
 #define PENALTY_MAX 8
+#define VOLUMES_EXPLAINED_FOR 100 /* The further failures of a group are only counted. */
 
 struct placer {
     struct ledger *l;
@@ -330,7 +332,7 @@ static int fail_group(struct call *c, const struct place_request *q)
         if (add_failed(c, q->group->name, m) < 0)
             return -ENOMEM;
     }
-    return run_explain_volumes(&c->run, m);
+    return m->coalesced_failures < VOLUMES_EXPLAINED_FOR ? run_explain_volumes(&c->run, m) : 0;
 }
 
 static struct quota_question ask_quota(const struct call *c, const struct place_request *q,
@@ -372,6 +374,8 @@ static int place_one(struct call *c, const struct place_request *q)
     struct uuid id;
     uint32_t slot = SLOT_NONE, prev_slot = SLOT_NONE;
     size_t keep = c->claims.n;
+    if (!run_charge_request(&c->run))
+        return -E2BIG;
     uuid_from_seed(c->seed, &id);
     if (q->stop_description && q->previous && alloc_is_member(q->previous)) {
         prev_slot = ledger_slot(c->p->l, &q->previous->node_id);
@@ -465,10 +469,11 @@ static int sum_up_failures(struct call *c)
     return 0;
 }
 
+/* A dry run is one piece, because it cannot keep its claims while other jobs are placed. */
 static bool piece_has_room(const struct call *c)
 {
-    return c->out->allocs.n < SCHED_PIECE_MAX &&
-           (c->in->dry_run || c->piece_bytes + c->alloc_bytes <= SCHED_PIECE_BYTES);
+    return c->in->dry_run || (c->out->allocs.n < SCHED_PIECE_MAX &&
+                              c->piece_bytes + c->alloc_bytes <= SCHED_PIECE_BYTES);
 }
 
 static int place_all(struct call *c)
@@ -516,13 +521,15 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
     };
     if (!c.out)
         return err_set(err, -ENOMEM, "out of memory");
-    size_t most = MIN(in->n_requests - in->first, (size_t)SCHED_PIECE_MAX) + 1;
+    size_t most =
+        MIN(in->n_requests - in->first, in->dry_run ? SIZE_MAX : (size_t)SCHED_PIECE_MAX) + 1;
     c.out->allocs.items = arena_array(a, void *, most);
     c.out->stops.items = arena_array(a, void *, most);
     c.out->stop_descriptions = arena_array(a, const char *, most);
     c.blank = make_blank(&c);
     bool ok = c.out->allocs.items && c.out->stops.items && c.out->stop_descriptions && c.blank;
-    p->x.budget = constraint_budget(p->l->n);
+    p->x.budget = sched_budget(p->l->n, in->n_requests, a);
+    p->x.budget.cancel = in->cancel;
     int e = ok ? place_all(&c) : -ENOMEM;
     if (p->x.budget.state) {
         e = budget_error(&p->x.budget, err, -E2BIG);

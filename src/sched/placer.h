@@ -3,6 +3,7 @@
  * ledger. Deterministic: same ledger history, same input, same answer. One thread, that of the
  * ledger. */
 #pragma once
+#include "base/budget.h"
 #include "sched/ledger.h"
 #include "sched/sched.h"
 
@@ -25,8 +26,9 @@ struct place_input {
     struct omap failed;
     nsec_t now;
     uint64_t seed[2]; /* ids of the new allocations; a fresh one for each call */
-    bool dry_run;     /* `job plan`: claims are undone before returning */
+    bool dry_run;     /* `job plan`: one call places all requests and then undoes its claims. */
     bool empty_first; /* the scheduler algorithm "spread" */
+    struct budget_cancel cancel; /* It may be empty. */
 };
 
 struct place_result {
@@ -49,7 +51,7 @@ struct place_result {
 };
 
 /* 0 also when nothing could be placed. -ENOMEM; -EOPNOTSUPP with text for what is asked of nodes
- * and not scheduled yet (CSI volumes); -E2BIG with text beyond constraint_budget(). On error
+ * and not scheduled yet (CSI volumes); -E2BIG with text beyond sched_budget(). On error
  * nothing stays claimed. The result lives in `a` and borrows from the input. */
 int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
                  struct place_result **ret);

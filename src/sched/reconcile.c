@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reconcile: sorts a job's allocations into sets by group, then lets reconcile_group() decide. */
+#include "sched/cost.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
@@ -320,7 +321,7 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .batch = j && j->type == JOB_BATCH,
         .everywhere = j && job_runs_everywhere(j),
         .seed = {in->seed[0], in->seed[1]},
-        .budget = constraint_budget(in->n_nodes + in->n_allocs),
+        .budget = sched_budget(in->n_nodes + in->n_allocs, in->n_allocs, a),
     };
     rollout_init(&r);
     bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&

@@ -149,7 +149,7 @@ int reconcile_group(struct reconciler *r, struct task_group *g, struct group_set
                     struct reconcile_group *out);
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out);
 /* "job.group[3]"; NULL: memory. */
-const char *member_name(const struct reconciler *r, const struct task_group *g, int64_t index);
+const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index);
 /* In the place of one that has failed. Its tracker is NULL if memory is short. */
 struct place_request reschedule_of(const struct reconciler *r, struct task_group *g,
                                    const struct allocation *x);

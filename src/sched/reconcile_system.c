@@ -94,6 +94,9 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
                               .node = h->node,
                               .previous = previous,
                               .stop_description = stop};
+    /* The request is copied into further lists, which grow by doubling. */
+    if (!budget_hold(&e->r->budget, 8 * sizeof(p)))
+        return -E2BIG;
     return arena_push(e->r->a, e->missing, e->n_missing, e->cap_missing, p);
 }
 
@@ -235,10 +238,12 @@ static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct
     if (!e.names)
         return -ENOMEM;
     for (size_t i = 0; i < e.count; i++)
-        if (!(e.names[i] = arena_printf(r->a, "%s.%s[%zu]", r->in->job->id, g->name, i)))
+        if (!(e.names[i] = member_name(r, g, (int64_t)i)))
             return -ENOMEM;
     for (size_t i = 0; i < hosts->n; i++)
-        if (see_host(&e, &hosts->items[i]) < 0)
+        if (!budget_step(&r->budget,
+                         e.count * (4 + r->in->job->datacenters.n + hosts->items[i].n)) ||
+            see_host(&e, &hosts->items[i]) < 0)
             return -ENOMEM;
     if (place_all(&e) < 0)
         return -ENOMEM;

@@ -67,8 +67,10 @@ int add_later(struct reconciler *r, struct group_sets *s, const struct allocatio
     return arena_push(r->a, s->later, s->n_later, s->cap_later, l);
 }
 
-const char *member_name(const struct reconciler *r, const struct task_group *g, int64_t index)
+const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index)
 {
+    if (!budget_fits(&r->budget, 0))
+        return NULL;
     return arena_printf(r->a, "%s.%s[%lld]", r->in->job->id, g->name, (long long)index);
 }
 

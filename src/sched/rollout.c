@@ -126,6 +126,7 @@ int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct 
 /* --- canaries to come --- */
 
 struct canary_names {
+    int64_t first_free;            /* All lower indexes are taken. */
     struct name_index taken, kept; /* by canaries, and by those beside them */
     size_t at;                     /* in the list of what is to be replaced */
 };
@@ -137,7 +138,8 @@ static int canary_names_init(struct reconciler *r, const struct task_group *g,
     for (size_t i = 0; i < s->keep.n; i++) /* the count may have been higher */
         end = MAX(end, alloc_name_index(s->keep.items[i]->name) + 1);
     *c = (struct canary_names){0};
-    if (name_index_init(r->a, &c->taken, (size_t)(end + wanted)) < 0 ||
+    if (!budget_fits(&r->budget, (size_t)wanted) ||
+        name_index_init(r->a, &c->taken, (size_t)(end + wanted)) < 0 ||
         name_index_init(r->a, &c->kept, (size_t)end) < 0)
         return -ENOMEM;
     take_names(&c->kept, &s->keep);
@@ -157,10 +159,11 @@ static int64_t next_canary(struct canary_names *c, const struct name_index *name
         name_index_set(&c->taken, i);
         return i;
     }
-    for (int64_t i = 0;; i++)
+    for (int64_t i = c->first_free;; i++)
         if (!name_index_has(&c->taken, i) && !name_index_has(&c->kept, i) &&
             !name_index_has(names, i)) {
             name_index_set(&c->taken, i);
+            c->first_free = i + 1;
             return i;
         }
 }

@@ -368,6 +368,14 @@ static int count_members(struct run *r)
     return 0;
 }
 
+static bool shares_property(const struct run *r, uint32_t a, uint32_t b)
+{
+    for (size_t i = 0; i < r->f->n_distinct; i++)
+        if (r->distinct[i].of[a] == r->distinct[i].of[b])
+            return true;
+    return false;
+}
+
 int run_member(struct run *r, uint32_t slot, const char *group, int delta)
 {
     bool same = streq(group, r->group->name);
@@ -380,12 +388,14 @@ int run_member(struct run *r, uint32_t slot, const char *group, int delta)
     run_rescore(r, slot);
     for (size_t i = 0; i < r->n_spreads; i++)
         spread_refresh(&r->spreads[i]);
-    for (size_t i = 0; i < r->f->n_distinct; i++)
-        for (uint32_t k = 0; k < r->l->n; k++)
-            if (r->distinct[i].of[k] == r->distinct[i].of[slot] && k != slot) {
-                recheck_members(r, k);
-                run_rescore(r, k);
-            }
+    for (uint32_t k = 0; r->f->n_distinct && k < r->l->n; k++) {
+        if (k == slot || !shares_property(r, k, slot))
+            continue;
+        const uint16_t was = r->x->out[k];
+        recheck_members(r, k);
+        if (r->x->out[k] != was)
+            run_rescore(r, k);
+    }
     return 0;
 }
 
@@ -732,19 +742,16 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
               const struct place_input *in, struct task_group *g, struct err *err)
 {
     *r = (struct run){.l = l, .x = x, .in = in, .group = g, .a = a};
-    /* Each spread looks at every node. */
-    if (!budget_step(&x->budget, (in->job->spreads.n + g->spreads.n) * 4 * (l->n + 16)))
-        return budget_error(&x->budget, err, -E2BIG);
     int e = feasible_new(in->job, g, &x->budget, err, &r->f);
     if (e < 0)
         return e;
     r->affinity_by_node = affinities_escape(r->f);
     r->plain = group_resources(a, g);
     if (!r->plain || scratch_fit(x, l) < 0 || memo_take(r) < 0 || collect_ports(r) < 0 ||
-        collect_cores(r) < 0 || run_collect_volumes(r) < 0 || spreads_init(r) < 0 ||
-        distinct_init(r) < 0) {
+        !run_charge_begin(r) || collect_cores(r) < 0 || run_collect_volumes(r) < 0 ||
+        spreads_init(r) < 0 || distinct_init(r) < 0) {
         run_end(r);
-        return err_set(err, -ENOMEM, "out of memory");
+        return x->budget.state ? -E2BIG : err_set(err, -ENOMEM, "out of memory");
     }
     r->ask = ask_of(r->plain);
     x->s.empty_first = in->empty_first;

@@ -98,6 +98,7 @@ struct run {
     struct static_port *statics;
     size_t n_statics, n_dynamic;
     struct allocated_resources *plain; /* what every allocation of the group gets */
+    uint64_t request_steps;            /* What run_charge_request() charges. */
     struct volume_ask *volumes;
     size_t n_volumes;
     struct uuid replaced; /* the allocation whose place the one at hand takes; it ends first */
@@ -111,6 +112,12 @@ const struct score_ask *run_ask(struct run *r, uint32_t slot);
 int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *a,
               const struct place_input *in, struct task_group *g, struct err *err);
 void run_end(struct run *r);
+
+/* run_cost.c: these charge the call's budget for the work that is not charged where it is done.
+ * They return false when the call must end. The first needs `f` and the ports, and precedes the
+ * second. */
+bool run_charge_begin(struct run *r);
+bool run_charge_request(const struct run *r);
 
 /* A member of `group` came (1) or went (-1) on a slot. */
 int run_member(struct run *r, uint32_t slot, const char *group, int delta);

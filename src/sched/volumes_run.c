@@ -45,7 +45,7 @@ int run_ask_volumes(struct run *r, const struct place_request *q)
 static struct volume_conflict conflict(const struct run *r, uint32_t slot)
 {
     struct volume_conflict c = {0};
-    for (size_t i = 0; !c.why && i < r->n_volumes; i++)
+    for (size_t i = 0; !c.why && i < r->n_volumes && budget_step(&r->x->budget, 2); i++)
         c = volumes_conflict(&r->l->volumes, r->l->nodes[slot], r->in->job->ns, &r->volumes[i],
                              &r->replaced);
     return c;

@@ -400,3 +400,49 @@ def test_services_with_many_tags_are_listed(agent):
     agent.put("/v1/jobs", {"Job": job | {"ID": "tagged", "Datacenters": ["*"]}})
     wait_until(lambda: len(agent.get("/v1/service/tagged")) == 4, what="the services")
     assert len(agent.get("/v1/services")[0]["Services"][0]["Tags"]) == 4 * 49000 + 1
+
+
+def group_with(**fields):
+    job = small_job()
+    job["TaskGroups"][0] |= fields
+    return job
+
+
+DISTINCT = {"Operand": "distinct_property", "LTarget": "${node.datacenter}"}
+SPREAD = {"Attribute": "${node.datacenter}", "Weight": 1}
+REPEATED_FOR_EACH_PLACEMENT = {
+    "spreads": (group_with(Spreads=[SPREAD] * 65), 64),
+    "spread attribute": (group_with(Spreads=[SPREAD | {"Attribute": "x" * 513}]), 512),
+    "distinct": (group_with(Constraints=[DISTINCT] * 33) | {"Constraints": [DISTINCT] * 32}, 64),
+    "distinct attribute": (group_with(Constraints=[DISTINCT | {"LTarget": "x" * 513}]), 512),
+    "volume": (group_with(Volumes={"v": {"Type": "host", "Source": "x" * 513}}), 512),
+    "datacenter": (small_job() | {"Datacenters": ["*" * 513]}, 512),
+    "canaries": (group_with(Update={"Canary": 10**9}), 50000),
+    "groups": (with_groups(group_with(Count=10), 4000), 100),
+    "identities": (small_job(Identities=[{"Name": f"i{i}"} for i in range(65)]), 64),
+}
+
+
+@pytest.mark.parametrize("name", REPEATED_FOR_EACH_PLACEMENT)
+def test_what_each_placement_repeats_is_limited(agent, name):
+    job, limit = REPEATED_FOR_EACH_PLACEMENT[name]
+    assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), f"the limit is {limit}")
+
+
+def test_missing_volumes_take_limited_work_and_explanation(agent):
+    def plan(volumes):
+        volume = {"Type": "host", "Source": "x" * 400, "PerAlloc": True}
+        job = group_with(Count=20000, Volumes={f"v{i}": volume for i in range(volumes)})
+        return agent.http("PUT", "/v1/job/small/plan", {"Job": job | {"Datacenters": ["*"]}})
+
+    failed = plan(1)[2]["FailedTGAllocs"]["g"]
+    assert failed["CoalescedFailures"] == 19999 and json.dumps(failed).count("is not there") == 100
+    assert_refused(plan(16), "too many steps")
+
+
+def test_an_identity_has_a_limited_size(agent):
+    job = small_job(Identities=[{"Name": "i", "Audience": ["x" * 70000], "File": True}])
+    job["TaskGroups"][0]["Count"] = 1
+    agent.put("/v1/jobs", {"Job": job | {"ID": "signed", "Datacenters": ["*"]}})
+    wait_until(lambda: "(the limit is 64 KiB)" in str(agent.allocs("signed")), 30, "the refusal")
+    purge(agent, "signed")

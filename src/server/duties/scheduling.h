@@ -3,6 +3,7 @@
  * placer's thread) into plan entries, until each is complete, blocked or failed. Feeds itself from
  * the state's change sets; everything it holds is rebuilt from the state on every leadership. */
 #pragma once
+#include "base/budget.h"
 #include "server/duties/env.h"
 
 struct scheduling;
@@ -26,7 +27,7 @@ struct plan_answer {
 };
 typedef void (*scheduling_plan_cb)(void *ctx, const struct plan_answer *answer);
 void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
-                        scheduling_plan_cb cb, void *ctx);
+                        struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx);
 
 struct scheduling_stats {
     uint64_t evals_done, evals_failed, placements, dropped, no_room;

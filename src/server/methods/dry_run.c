@@ -9,6 +9,7 @@ struct dry_run {
     struct eval_run run;
     const struct job *submitted; /* NULL: no diff is wanted. */
     struct job_diff *diff;
+    struct budget_cancel cancel;
 };
 
 /* Runs on a worker, because the diff of a large job takes too long for the event loop. */
@@ -42,8 +43,9 @@ static int add_created(struct eval_run *r, struct objs *ret)
     return e ? objs_add(r->arena, ret, e) : -ENOMEM;
 }
 
-static void answer(struct eval_run *r)
+static void answer(void *ctx)
 {
+    struct eval_run *r = ctx;
     struct scheduling *s = r->s;
     struct dry_run *d = container_of(r, struct dry_run, run);
     struct plan_answer a = {.diff = d->diff, .err = r->err};
@@ -65,18 +67,6 @@ static void answer(struct eval_run *r)
     scheduling_landed(s);
 }
 
-static void after_place(void *ctx)
-{
-    struct eval_run *r = ctx;
-    if (run_is_current(r) && r->code == 0 && r->placed->next < r->todo->n_place) {
-        r->in.first = r->placed->next;
-        r->in.failed = r->placed->failed;
-        r->s->env->place(r->s->env, run_place, after_place, r);
-        return;
-    }
-    answer(r);
-}
-
 static void after_reconcile(void *ctx)
 {
     struct eval_run *r = ctx;
@@ -90,7 +80,8 @@ static void after_reconcile(void *ctx)
     r->in.seed[0] = env->random(env);
     r->in.seed[1] = env->random(env);
     r->in.dry_run = true;
-    env->place(env, run_place, after_place, r);
+    r->in.cancel = container_of(r, struct dry_run, run)->cancel;
+    env->place(env, run_place, answer, r);
 }
 
 static struct evaluation *plan_eval(struct arena *a, const struct job *j)
@@ -109,7 +100,7 @@ static struct evaluation *plan_eval(struct arena *a, const struct job *j)
 }
 
 void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
-                        scheduling_plan_cb cb, void *ctx)
+                        struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx)
 {
     struct dry_run *d = calloc(1, sizeof(*d));
     struct evaluation *e = plan_eval(a, job);
@@ -122,6 +113,7 @@ void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, 
     }
     struct eval_run *r = &d->run;
     d->submitted = with_diff ? job : NULL;
+    d->cancel = cancel;
     env_uuid(s->env, &e->id);
     *r = (struct eval_run){.s = s, .lead = s->lead, .arena = a, .eval = e, .job = job};
     r->lead_serial = s->lead->serial;

@@ -73,6 +73,20 @@ static int check_cost(struct arena *a, const struct job *j, struct strs *errors)
     return text ? strs_add(a, errors, text) : -ENOMEM;
 }
 
+/* The canaries of a system job are a percentage. */
+static int check_canaries(struct arena *a, const struct job *j, int64_t max, struct strs *errors)
+{
+    double canaries = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        canaries += g->update ? (double)g->update->canary : 0;
+    if (max == 0 || job_runs_everywhere(j) || canaries <= (double)max)
+        return 0;
+    const char *text =
+        arena_printf(a, "the job has more canaries than job_max_count allows (the limit is %lld)",
+                     (long long)max);
+    return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
 int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
                      struct strs *ret_errors, struct strs *ret_warnings)
 {
@@ -94,7 +108,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (fsm_check_implied_networks(snap, a, j, ret_errors) < 0 ||
         fsm_check_all_pools(snap, a, j, ret_errors) < 0 ||
-        fsm_check_unlimited_memory(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0)
+        fsm_check_unlimited_memory(snap, a, j, ret_errors) < 0 ||
+        check_cost(a, j, ret_errors) < 0 || check_canaries(a, j, max, ret_errors) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
         if (strs_add(a, ret_errors, missing.items[i]) < 0)

@@ -65,5 +65,6 @@ void handle_plan(void *impl, struct rpc_call *call)
     reply->m.index = snap_index(snap);
     reply->m.known_leader = s->leader;
     state_unpin(snap);
-    scheduling_dry_run(s->scheduling, call->arena, j, args->diff, planned, call);
+    scheduling_dry_run(s->scheduling, call->arena, j, args->diff,
+                       (struct budget_cancel){rpc_is_abandoned, call}, planned, call);
 }

@@ -138,7 +138,7 @@ static const struct update_event *event_named(const char *what)
 static bool tell_one(const struct story *s, char told[300])
 {
     static struct world w;
-    struct budget left = {1, 1, 1, 1};
+    struct event_budget left = {1, 1, 1, 1};
     cleanup_arena struct arena *a = arena_new(0);
     size_t n = 0;
     update_begin(&w, &s->set);

@@ -24,7 +24,7 @@ struct place {
     struct buf image; /* of the state */
     uint64_t index;
     nsec_t now;
-    struct budget left;
+    struct event_budget left;
     bool over;       /* the deployment has ended */
     const char *key; /* what is special about the state */
 };
@@ -65,9 +65,9 @@ static void wrong(struct search *s, const struct world *w, const char *fmt, ...)
 }
 
 static void check(struct search *s, const struct world *w, const struct snap *snap,
-                  const struct deployment *d, const struct budget *left)
+                  const struct deployment *d, const struct event_budget *left)
 {
-    static const struct budget full = FULL;
+    static const struct event_budget full = FULL;
     struct state_iter it;
     const struct allocation *a;
     int64_t living = 0, healthy = 0, canaries = 0;
@@ -95,7 +95,7 @@ static void check(struct search *s, const struct world *w, const struct snap *sn
 
 /* All that matters for what comes next. */
 static const char *key_of(struct arena *arena, const struct snap *snap, const struct deployment *d,
-                          const struct budget *left)
+                          const struct event_budget *left)
 {
     const struct deployment_state *g = omap_get(&d->task_groups, "g");
     return arena_printf(arena, "%s (%d %lld %d.%d.%d.%d %d)", update_state(arena, snap),
@@ -110,7 +110,7 @@ static int to_buf(void *arg, const void *p, size_t n)
     return 0;
 }
 
-static void arrive(struct search *s, struct world *w, const struct budget *left)
+static void arrive(struct search *s, struct world *w, const struct event_budget *left)
 {
     struct snap *snap = state_pin(w->v.state);
     const struct deployment *d = state_latest_deployment(snap, "default", "web");
@@ -155,7 +155,7 @@ static void go_on(struct search *s)
     bool fresh = false;
     for (size_t i = 0; update_events[i].what && !s->failure[0]; i++) {
         const struct place *from = &s->places.items[s->at];
-        struct budget left = from->left;
+        struct event_budget left = from->left;
         if (!fresh) {
             update_lead(&w, from->now, revived(from), from->index);
             update_settle(&w);
@@ -201,7 +201,7 @@ static void check_ends(struct search *s)
 static void first_place(struct search *s)
 {
     static struct world w;
-    const struct budget full = FULL;
+    const struct event_budget full = FULL;
     update_begin(&w, &s->set);
     s->what = "at the beginning";
     arrive(s, &w, &full);

@@ -18,7 +18,7 @@ struct setting {
 };
 
 /* How often somebody may still do what would never end. */
-struct budget {
+struct event_budget {
     uint8_t failures, pauses, drains, changes;
 };
 
@@ -26,7 +26,7 @@ struct moment {
     struct world *w;
     const struct snap *snap;
     const struct deployment *d;
-    struct budget *left;
+    struct event_budget *left;
 };
 
 struct update_event {

@@ -60,6 +60,7 @@ int place_from(struct world *w, size_t first, bool dry)
         .now = NOW,
         .seed = {7, ++w->serial},
         .dry_run = dry,
+        .cancel = w->cancel,
         .empty_first = w->empty_first,
     };
     if (first)

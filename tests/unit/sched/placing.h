@@ -21,6 +21,7 @@ struct world {
     struct place_result *r;
     struct err err;
     uint64_t serial;
+    struct budget_cancel cancel;
     bool empty_first;
 };
 

@@ -563,6 +563,35 @@ static void a_dry_run_changes_nothing(void **state)
     assert_int_equal(ledger_claims(w->ledger), 6);
 }
 
+static void a_dry_run_of_many_allocations_uses_each_place_once(void **state)
+{
+    WORLD(w, NODES_MAX, 1500);
+    constrain(w, &w->job->constraints, "${node.unique.id}", "distinct_property", "2");
+    feed(w);
+    ask_count(w, 1500);
+    for (size_t next = 0; next < w->n_requests; next = w->r->next)
+        assert_int_equal(place_from(w, next, true), 0);
+    assert_int_equal(number(&w->r->queued, fx_group(w->job)->name), 1500 - 2 * NODES_MAX);
+    assert_int_equal(ledger_claims(w->ledger), 0);
+}
+
+static bool always(void *ctx)
+{
+    return true;
+}
+
+static void a_dry_run_ends_when_its_caller_has_gone(void **state)
+{
+    WORLD(w, NODES_MAX, 3000);
+    constrain(w, &w->job->constraints, "${node.unique.id}", "distinct_property", "9");
+    feed(w);
+    ask_count(w, 3000);
+    w->cancel.cancelled = always;
+    assert_int_equal(place_from(w, 0, true), -E2BIG);
+    assert_non_null(strstr(w->err.text, "the caller has gone"));
+    assert_int_equal(ledger_claims(w->ledger), 0);
+}
+
 static void stops_of_a_plan_that_came_to_nothing_are_forgotten(void **state)
 {
     WORLD(w, 1, 2);
@@ -1150,6 +1179,8 @@ int main(void)
         cmocka_unit_test(a_node_far_too_small_hides_nobody),
         cmocka_unit_test(a_disk_whose_data_is_kept_stays),
         cmocka_unit_test(a_dry_run_changes_nothing),
+        cmocka_unit_test(a_dry_run_of_many_allocations_uses_each_place_once),
+        cmocka_unit_test(a_dry_run_ends_when_its_caller_has_gone),
         cmocka_unit_test(stops_of_a_plan_that_came_to_nothing_are_forgotten),
         cmocka_unit_test(large_plans_come_in_pieces),
         cmocka_unit_test(later_pieces_remember_what_failed_before),
