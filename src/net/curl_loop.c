@@ -6,8 +6,12 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/macros.h"
-#include "net/system_ca.h"
+
+/* Sockets that are still ready after this time are served in the next iteration of the event loop.
+ */
+#define TIME_SLICE (5 * NSEC_MSEC)
 
 /* Its sockets are in a set of their own, and libuv watches only that: libuv's way to watch a socket
  * takes seven system calls for a request instead of three, and a health check is little else. */
@@ -53,7 +57,8 @@ static void on_ready(uv_poll_t *p, int status unused_arg, int what unused_arg)
     struct curl_loop *l = container_of(p, struct curl_loop, poll);
     struct epoll_event ready[64];
     int running, n = epoll_wait(l->set, ready, ARRAY_LEN(ready), 0);
-    for (int i = 0; i < n; i++) {
+    const uint64_t end = uv_hrtime() + TIME_SLICE;
+    for (int i = 0; i < n && uv_hrtime() < end; i++) {
         uint32_t e = ready[i].events;
         curl_multi_socket_action(l->multi, ready[i].data.fd,
                                  (e & EPOLLIN ? CURL_CSELECT_IN : 0) |
@@ -144,9 +149,9 @@ struct curl_loop *curl_loop_free(struct curl_loop *l)
     return NULL;
 }
 
-void curl_loop_use_system_ca(struct curl_loop *l, CURL *h)
+struct system_ca *curl_loop_system_ca(struct curl_loop *l)
 {
-    system_ca_use(&l->ca, h);
+    return &l->ca;
 }
 
 int curl_loop_start(struct curl_loop *l, CURL *h, curl_loop_done_cb done, void *user,

@@ -5,6 +5,8 @@
 #include <curl/curl.h>
 #include <uv.h>
 
+#include "net/system_ca.h"
+
 struct curl_loop;
 
 /* `done` is the last call; the handle is its caller's again, who may start another transfer. */
@@ -16,8 +18,8 @@ struct curl_loop *curl_loop_new(uv_loop_t *loop);
  * Accepts NULL; returns NULL. */
 struct curl_loop *curl_loop_free(struct curl_loop *l);
 
-/* Makes the handle verify servers with the loop's copy of the machine's certificate authorities. */
-void curl_loop_use_system_ca(struct curl_loop *l, CURL *h);
+/* Returns the loop's copy of the machine's certificate authorities, for system_ca_use(). */
+struct system_ca *curl_loop_system_ca(struct curl_loop *l);
 
 /* Takes the handle's CURLOPT_PRIVATE. Nothing is called before this returns. -ENOMEM. */
 struct curl_transfer;

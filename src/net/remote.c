@@ -149,7 +149,7 @@ static void on_done(void *user, CURL *h, CURLcode r)
 static void set_tls(const struct remote *c, CURL *h)
 {
     if (!c->cf.trusts_all && isempty(c->cf.ca_file) && isempty(c->cf.ca_path))
-        curl_loop_use_system_ca(c->curl, h);
+        system_ca_use(curl_loop_system_ca(c->curl), h);
     if (!isempty(c->cf.ca_file))
         curl_easy_setopt(h, CURLOPT_CAINFO, c->cf.ca_file);
     if (!isempty(c->cf.ca_path))

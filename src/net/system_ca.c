@@ -40,7 +40,7 @@ static CURLcode refresh_store(struct system_ca *ca)
     return CURLE_SSL_CACERT_BADFILE;
 }
 
-static CURLcode set_store_cb(CURL *h unused_arg, void *ctx, void *user)
+CURLcode system_ca_context_cb(CURL *h unused_arg, void *ctx, void *user)
 {
     struct system_ca *ca = user;
     CURLcode r = refresh_store(ca);
@@ -52,7 +52,7 @@ static CURLcode set_store_cb(CURL *h unused_arg, void *ctx, void *user)
 
 void system_ca_use(struct system_ca *ca, CURL *h)
 {
-    if (curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, set_store_cb) != CURLE_OK)
+    if (curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, system_ca_context_cb) != CURLE_OK)
         return; /* This libcurl does not use OpenSSL, so it loads the authorities itself. */
     curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, ca);
     curl_easy_setopt(h, CURLOPT_CAINFO, NULL);

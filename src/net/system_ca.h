@@ -16,4 +16,7 @@ struct system_ca {
 /* Makes the handle verify servers with `ca`, which must outlive its transfers. The authorities are
  * loaded for the first TLS connection, and again when they have changed. */
 void system_ca_use(struct system_ca *ca, CURL *h);
+/* This is the CURLOPT_SSL_CTX_FUNCTION that system_ca_use() sets, with a system_ca as `user`. A
+ * function that replaces it must call it. */
+CURLcode system_ca_context_cb(CURL *h, void *ctx, void *user);
 void system_ca_clear(struct system_ca *ca);

@@ -62,7 +62,7 @@ static void set_ca(struct curl_loop *l, CURL *h, const char *ca)
 {
     struct curl_blob blob = {(void *)ca, strlen(nonull(ca)), CURL_BLOB_COPY};
     if (!blob.len) {
-        curl_loop_use_system_ca(l, h);
+        system_ca_use(curl_loop_system_ca(l), h);
         return;
     }
     curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &blob);

@@ -137,9 +137,9 @@ static int run_probe(struct check *c)
     int r = c->slot ? 0 : slot_acquire(cs->env, &request, on_slot, c, &c->slot);
     if (r != 0)
         return r == SLOT_WAITS ? 0 : r;
-    if (!cs->curl && !(cs->curl = curl_loop_new(cs->env->loop)))
+    if (!c->of->ns->curl && !(c->of->ns->curl = curl_loop_new(cs->env->loop)))
         return -ENOMEM;
-    return check_probe_start(cs->curl, c->check, &c->target, check_found, c, &c->probe);
+    return check_probe_start(c->of->ns->curl, c->check, &c->target, check_found, c, &c->probe);
 }
 
 static void on_due(void *user)

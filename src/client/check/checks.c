@@ -26,8 +26,10 @@ struct checks *checks_free(struct checks *cs)
 {
     if (!cs)
         return NULL;
-    curl_loop_free(cs->curl);
-    map_free_with_values(&cs->lookups);
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&cs->namespaces, &i));)
+        curl_loop_free(((struct check_namespace *)slot->value)->curl);
+    map_free_with_values(&cs->namespaces);
     free(cs);
     return NULL;
 }
@@ -164,15 +166,13 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
                         .instance = i,
                         .check = k,
                         .started = m->started,
-                        .target = {.reach = m->reach},
+                        .target = {.reach = m->reach, .lookups = &m->of->ns->lookups},
                         .in_consul = streq(i->provider, "consul")};
-    c->target.lookups =
-        map_get_or_create(&cs->lookups, nonull(m->home.alloc->ns), sizeof(struct lookup_quota));
     list_init(&c->node);
     list_init(&c->asking_node);
     tame(k);
     c->timer = env_timer_new(cs->env, c);
-    int r = c->timer && c->target.lookups ? check_make_id(m->home.alloc, k, NULL, c->id) : -ENOMEM;
+    int r = c->timer ? check_make_id(m->home.alloc, k, NULL, c->id) : -ENOMEM;
     if (r == 0 && map_get(&m->by_id, str_of(c->id)))
         r = check_make_id(m->home.alloc, k, i->id, c->id);
     if (r == 0)
@@ -276,8 +276,12 @@ static int make_anew(struct alloc_checks *ac)
 
 static struct alloc_checks *checks_of(struct checks *cs, struct alloc_runner *ar)
 {
-    if (!ar->checks && (ar->checks = calloc(1, sizeof(*ar->checks)))) {
-        *ar->checks = (struct alloc_checks){.all = cs, .ar = ar};
+    if (ar->checks)
+        return ar->checks;
+    struct check_namespace *ns =
+        map_get_or_create(&cs->namespaces, nonull(ar->home.alloc->ns), sizeof(*ns));
+    if (ns && (ar->checks = calloc(1, sizeof(*ar->checks)))) {
+        *ar->checks = (struct alloc_checks){.all = cs, .ns = ns, .ar = ar};
         list_init(&ar->checks->list);
     }
     return ar->checks;

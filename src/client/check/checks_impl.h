@@ -10,10 +10,15 @@
 
 #define CHECK_ID_SIZE 65 /* hex digits and NUL */
 
+/* Each namespace has its own curl_loop, and so its own time slice in every loop iteration. */
+struct check_namespace {
+    struct curl_loop *curl; /* NULL until its first probe. */
+    struct lookup_quota lookups;
+};
+
 struct checks {
     struct client_env *env;
-    struct curl_loop *curl; /* NULL: nothing was asked over the network yet */
-    struct map lookups;     /* namespace -> lookup_quota, which is followed by the key */
+    struct map namespaces; /* name -> check_namespace */
     struct consul_keeper *consul;
     bool had_consul;    /* when it was asked last */
     struct list asking; /* check.asking_node: they wait for their status from Consul */
@@ -22,6 +27,7 @@ struct checks {
 /* alloc_runner.checks */
 struct alloc_checks {
     struct checks *all;
+    struct check_namespace *ns;
     struct alloc_runner *ar;
     struct arena *arena;   /* what the checks borrow */
     struct list list;      /* check */

@@ -9,6 +9,7 @@ client_sources += files(
   'grpc_health.c',
   'lookup_quota.c',
   'probe.c',
+  'probe_tls.c',
   'reach.c',
   'script.c',
 )

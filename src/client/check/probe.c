@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "client/check/grpc_health.h"
+#include "client/check/probe_tls.h"
 #include "net/owner.h"
 
 /* Of an answer; the rest is not waited for. */
@@ -160,7 +161,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *user)
                  HEADERS_MAX_KIB);
         return 0;
     }
-    p->answered |= str_eqz(line, "\r\n");
+    p->answered &= !str_has_prefix(line, "HTTP/"); /* Another response begins. */
+    p->answered |= str_eqz(line, "\r\n") || str_eqz(line, "\n");
     p->attempted = false;
     if (header_is(line, "grpc-status", &value) && parse_i64(value, &status) == 0)
         p->grpc_status = (int)status;
@@ -170,6 +172,14 @@ static size_t on_header(char *data, size_t size, size_t n, void *user)
 }
 
 /* ---- what is made of it ---- */
+
+/* The body does not matter, as in Nomad. on_data() ends a long one with CURLE_WRITE_ERROR. */
+static bool is_final_response(long status, CURLcode r)
+{
+    if (status / 100 == 3)
+        return r == CURLE_OK || r == CURLE_WRITE_ERROR;
+    return status >= 200 || status == 101;
+}
 
 static enum check_status judge_http(const struct check_probe *p, struct check_finding *f)
 {
@@ -206,12 +216,14 @@ static void on_done(void *user, CURL *h, CURLcode r)
     f.http_status = (int)http_status;
     if (streq(c->type, "tcp") && r == CURLE_OK)
         f.status = CHECK_PASSING;
-    else if (streq(c->type, "http") && p->answered)
+    else if (streq(c->type, "http") && p->answered && is_final_response(http_status, r))
         f.status = judge_http(p, &f);
     else if (streq(c->type, "grpc") && p->answered && r == CURLE_OK)
         f.status = judge_grpc(p, &f);
     else if (p->refusal[0])
         f.text = p->refusal;
+    else if (r == CURLE_OK)
+        f.text = "nomad: the connection ended before the response was complete";
     else
         f.text = p->error[0] ? p->error : curl_easy_strerror(r);
     if (f.status != CHECK_PASSING && isempty(f.text))
@@ -374,8 +386,6 @@ static void set_common(struct check_probe *p)
     /* A connection that was kept would not show that new ones are taken. */
     curl_easy_setopt(p->h, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(p->h, CURLOPT_FORBID_REUSE, 1L);
-    curl_easy_setopt(p->h, CURLOPT_SSL_VERIFYPEER, c->tls_skip_verify ? 0L : 1L);
-    curl_easy_setopt(p->h, CURLOPT_SSL_VERIFYHOST, c->tls_skip_verify ? 0L : 2L);
     curl_easy_setopt(p->h, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(p->h, CURLOPT_HEADERDATA, p);
     curl_easy_setopt(p->h, CURLOPT_WRITEFUNCTION, on_data);
@@ -410,8 +420,7 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c,
         if (streq(c->type, kinds[i].type))
             r = kinds[i].ask(p, to->address, to->port);
     set_common(p);
-    if (!c->tls_skip_verify)
-        curl_loop_use_system_ca(l, p->h);
+    probe_tls_configure(p->h, c->tls_skip_verify ? NULL : curl_loop_system_ca(l));
     if (r == 0)
         r = curl_loop_start(l, p->h, on_done, p, &p->transfer);
     if (r < 0)

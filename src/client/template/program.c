@@ -64,7 +64,6 @@ int program_start(struct client_env *env, const struct program *spec, program_cb
 {
     static const struct errand_ops ops = {
         .describe = describe, .output = on_output, .done = on_done};
-    static const struct slot_limits limits = {"secret providers", .per_alloc = 8, .per_job = 16};
     const struct launch l = {.path = spec->file, .argv = spec->args, .env = spec->env};
     cleanup_buf struct buf order = {0}, name = {0};
     struct program_run *p = calloc(1, sizeof(*p));
@@ -74,9 +73,7 @@ int program_start(struct client_env *env, const struct program *spec, program_cb
         .launcher = env->config.launcher, .limit = spec->limit, .done = done, .user = user};
     buf_printf(&name, ERRAND_SECRET "%s", spec->name);
     int r = name.failed ? -ENOMEM : launch_encode(&l, &order, err);
-    const struct errand_spec s = {.name = name.p,
-                                  .order = buf_str(&order),
-                                  .slot = {.limits = &limits, .alloc = spec->owner}};
+    const struct errand_spec s = {.name = name.p, .order = buf_str(&order)};
     if (r == 0)
         r = errand_start(env, &s, &ops, p, &p->errand, err);
     if (r < 0)

@@ -13,7 +13,6 @@ struct program {
     const char *name, *file;              /* file: absolute path */
     const char *const *args, *const *env; /* up to NULL; args with its name first */
     nsec_t limit;
-    const struct allocation *owner; /* The run waits for one of its slots. It may be NULL. */
 };
 int program_start(struct client_env *env, const struct program *p, program_cb done, void *user,
                   struct program_run **ret, struct err *err);

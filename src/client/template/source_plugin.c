@@ -89,7 +89,6 @@ static int start(struct plugin_watch *p, const struct secret_source *s, struct e
     if (r == 0)
         r = task_env_explain(fill_env(a, template_watch_asker(p->of), &s->env, &vars), err);
     program.env = vars.items;
-    program.owner = template_watch_asker(p->of)->alloc;
     return r < 0 ? r : program_start(env, &program, on_answer, p, &p->run, err);
 }
 

@@ -216,7 +216,9 @@ static enum MHD_Result answer(void *user, struct MHD_Connection *c, const char *
         return MHD_YES;
     }
     const char *to = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "to");
-    bool moved = streq(url, "/moved");
+    if (streq(url, "/loop"))
+        to = url;
+    bool moved = to || streq(url, "/moved");
     unsigned status = moved ? 302 : streq(url, "/busy") ? 503 : streq(url, "/none") ? 204 : 200;
     static char large[100000];
     memset(large, 'x', sizeof(large));
@@ -469,25 +471,68 @@ static void a_run_that_hangs_ends_in_time_and_holds_no_other_up(void **state)
     close(fd);
 }
 
-/* Answers a check with `count` header lines of `width` bytes. */
-static enum check_status run_with_headers(struct world *w, int count, int width)
+/* Sends the bytes as the response to a check, and then the end of the stream. */
+static enum check_status run_with_response(struct world *w, const char *protocol, struct str bytes)
 {
-    cleanup_buf struct buf head = {0};
     cleanup_fd int listener = listen_mutely(&w->target.port), peer = -1;
-    const struct service_check c = http_check("/");
+    struct service_check c = http_check("/");
     struct check_probe *p;
-    buf_addz(&head, "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\n");
-    for (int i = 0; i < count; i++)
-        buf_printf(&head, "X:%0*d\r\n", width - 4, 0);
-    buf_addz(&head, "\r\n");
+    c.protocol = protocol;
     w->found = false;
     assert_int_equal(check_probe_start(w->curl, &c, &w->target, on_found, w, &p), 0);
     rig_wait(&w->rig, poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, 0) == 1);
     peer = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
-    assert_int_equal(setsockopt(peer, SOL_SOCKET, SO_SNDBUF, &(int){1 << 17}, sizeof(int)), 0);
-    assert_int_equal(send(peer, head.p, head.n, MSG_DONTWAIT), head.n);
+    assert_int_equal(setsockopt(peer, SOL_SOCKET, SO_SNDBUF, &(int){1 << 18}, sizeof(int)), 0);
+    assert_int_equal(send(peer, bytes.p, bytes.n, MSG_DONTWAIT), bytes.n);
+    assert_int_equal(shutdown(peer, SHUT_WR), 0);
     rig_wait(&w->rig, w->found);
     return w->status;
+}
+
+static void only_a_final_response_counts(void **state)
+{
+    static const struct {
+        const char *response;
+        enum check_status status;
+    } rows[] = {
+        {"HTTP/1.1 103 Early Hints\r\n\r\n", CHECK_CRITICAL},
+        {"HTTP/1.1 302 Found\r\nLocation: http://[\r\nContent-Length: 0\r\n\r\n", CHECK_CRITICAL},
+        {"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nX: y\r\n", CHECK_CRITICAL},
+        {"HTTP/1.1 304 Not Modified\r\n\r\n", CHECK_PASSING},
+        {"HTTP/1.1 200 OK\nContent-Length: 2\n\nok", CHECK_PASSING},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 20\r\n\r\nok", CHECK_PASSING},
+    };
+    struct world *w = *state;
+    const struct service_check loop = http_check("/loop");
+    assert_int_equal(run(w, &loop), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "redirects"));
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        assert_int_equal(run_with_response(w, "http", str_of(rows[i].response)), rows[i].status);
+        assert_string_not_equal(w->text, "No error");
+    }
+}
+
+/* OpenSSL discards any number of HelloRequest messages, which are zeros, without returning. */
+static void a_tls_connection_reads_a_limited_number_of_bytes(void **state)
+{
+    static const char record[5 + 0x4000] = {0x16, 3, 3, 0x40, 0};
+    struct world *w = *state;
+    cleanup_buf struct buf flood = {0};
+    for (int i = 0; i < 10; i++)
+        buf_add(&flood, record, sizeof(record));
+    assert_int_equal(run_with_response(w, "https", buf_str(&flood)), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "excessive message size"));
+}
+
+/* Answers a check with `count` header lines of `width` bytes. */
+static enum check_status run_with_headers(struct world *w, int count, int width)
+{
+    cleanup_buf struct buf head = {0};
+    buf_addz(&head, "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\n");
+    for (int i = 0; i < count; i++)
+        buf_printf(&head, "X:%0*d\r\n", width - 4, 0);
+    buf_addz(&head, "\r\n");
+    return run_with_response(w, "http", buf_str(&head));
 }
 
 static void the_headers_of_a_response_are_limited(void **state)
@@ -537,6 +582,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(abandoned_lookups_give_their_places_back_slowly),
         RUN(only_names_need_a_place_for_a_lookup),
+        RUN(only_a_final_response_counts),
+        RUN(a_tls_connection_reads_a_limited_number_of_bytes),
         RUN(the_headers_of_a_response_are_limited),
         cmocka_unit_test(a_check_is_what_its_last_results_say),
         cmocka_unit_test(checks_that_begin_together_run_spread_out),
