@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A node does a limited amount of work for one job at a time, and the rest waits."""
 
+import hashlib
+import re
+
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import job, purge, start_agent, task
+from jobs import events, job, purge, start_agent, task
 from test_checks import check, results, run, wait_status
 from test_input_limits import peak_mib
 from test_volumes import group
@@ -15,7 +18,7 @@ SERVER = f"""
 import os, socket, threading, time
 def serve(connection):
     request = connection.recv(4096)
-    name = request.split()[1].decode() if request.startswith(b"GET") else "/tls"
+    name = request.split()[1].decode().split("?")[0] if request[:3] == b"GET" else "/tls"
     with open(f"/run{{name}}.log", "a") as log:
         log.write("x")
     while not os.path.exists("/run" + name):
@@ -88,12 +91,14 @@ def test_checks_do_not_each_load_all_certificate_authorities(agent):
 
 BLOCKS = {
     "artifact": 'artifact {\n source = "%(server)s/%(gate)s"\n destination = "%(name)s"\n}\n',
+    "cached": 'artifact {\n source = "%(server)s/%(gate)s?%(unique)s%(name)s&checksum=%(sum)s"\n}\n',
     "secret": 'secret "%(name)s" {\n provider = "slow"\n path = "%(gate)s"\n}\n',
 }
 
 
 def blocks(kind, gate):
-    values = {"server": f"http://127.0.0.1:{PORT}", "gate": gate}
+    values = {"server": f"http://127.0.0.1:{PORT}", "gate": gate, "unique": "${NOMAD_ALLOC_ID}"}
+    values["sum"] = "sha256:" + hashlib.sha256(b"ok").hexdigest()
     return "".join(BLOCKS[kind] % (values | {"name": name}) for name in "abc")
 
 
@@ -107,6 +112,67 @@ def test_a_job_runs_a_limited_number_of_downloads_and_providers(agent, kind):
     agent.host.run("touch", f"/run/{kind}")
     agent.wait_allocs(kind, "complete", count=20)
     purge(agent, kind, "other")
+
+
+LARGE = {
+    "artifact": 'artifact {\n source = "http://127.0.0.1:8200/%s?%d"\n headers {\n X = "%s"\n}\n}\n',
+    "secret": 'secret "%s%d" {\n provider = "slow"\n path = "no"\n env {\n X = "%s"\n}\n}\n',
+}
+
+
+@pytest.mark.parametrize("kind", LARGE)
+def test_work_that_waits_holds_no_interpolated_text(agent, kind):
+    text = 'env {\n V = "%s"\n}\n' % ("x" * 10000)
+    text += "".join(LARGE[kind] % ("no", i, "${V}" * 90) for i in range(3))
+    peak_mib(agent)
+    before = peak_mib(agent)
+    disk = "ephemeral_disk {\n size = 110\n}"
+    agent.run_job(job("large", "true", count=50, kind="batch", in_task=text, in_group=disk))
+    waits = re.compile("is downloading|waiting for provider")
+    wait_until(
+        lambda: sum(1 for a in agent.allocs("large") if waits.search(str(a))) == 50,
+        what="the tasks that wait",
+    )
+    grown = peak_mib(agent) - before
+    purge(agent, "large")
+    assert grown < 90  # All 150 blocks would take 135 MB or more.
+
+
+def test_a_script_keeps_its_slot_until_it_has_ended(agent):
+    deaf = ["-c", "trap '' HUP; " + WAIT.format("deaf")]
+    checks = "".join(check("script", name=f"c{i}", command="/bin/sh", args=deaf) for i in range(16))
+    alloc = run(agent, "deaf", PORT, checks, "exec sleep 100000", in_task='kill_timeout = "30s"')
+    wait_until(lambda: "(the limit is 16)" in str(results(agent, alloc)), what="a check that waits")
+    agent.host.run("touch", "/run/deaf")
+    wait_status(agent, alloc, **{f"c{i}": "success" for i in range(16)})
+    purge(agent, "deaf")
+
+
+CHANGE_SCRIPT = """
+template {
+  data        = "x"
+  destination = "local/%d"
+  change_mode = "script"
+  change_script {
+    command             = "/bin/sh"
+    args                = ["-c", "%s"]
+    timeout             = "%s"
+    run_on_first_render = true
+  }
+}
+"""
+
+
+def test_a_change_script_waits_longer_than_its_timeout(agent):
+    timeouts = enumerate(["1h"] * 16 + ["1ms"])
+    text = "".join(CHANGE_SCRIPT % (i, WAIT.format("change"), timeout) for i, timeout in timeouts)
+    agent.run_job(job("changes", in_task=text))
+    (alloc,) = agent.wait_allocs("changes")
+    wait_until(lambda: begun(agent, "change") == 16, what="the first scripts")
+    unit = agent.host.units("nomad-*exec*.service")[0]
+    agent.host.run("systemctl", "kill", unit)
+    wait_until(lambda: "did not end within 1ms" in str(events(agent, alloc)), what="the last script")
+    purge(agent, "changes")
 
 
 def test_a_rendering_that_waits_holds_no_copy_of_its_values(agent):

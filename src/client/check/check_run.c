@@ -118,7 +118,7 @@ static int run_script(struct check *c)
     struct task_runner *tr = script_task(c);
     if (!tr || tr->fsm.state != TFS_RUNNING || !tr->attempt)
         return -ESRCH;
-    return check_script_start(tr, c->check, check_found, c, &c->script);
+    return check_script_start(tr, c->check, c->check->timeout, check_found, c, &c->script);
 }
 
 static void on_slot(void *user, const struct err *timeout)

@@ -14,7 +14,7 @@
 struct check_script {
     struct rpc_stream stream; /* what the session writes to */
     struct task_runner *tr;
-    struct slot *slot;
+    struct slot *slot; /* NULL once the session has taken it over. */
     struct client_timer *timer;
     const struct service_check *check;
     check_found_cb found;
@@ -32,11 +32,16 @@ static struct check_script *script_free(struct check_script *s)
     return NULL;
 }
 
+bool check_script_is_waiting(const struct check_script *s)
+{
+    return s->slot;
+}
+
 struct check_script *check_script_cancel(struct check_script *s)
 {
     if (!s)
         return NULL;
-    if (s->stream.cancel) /* Otherwise it still waits for its slot. */
+    if (!check_script_is_waiting(s))
         s->stream.cancel(&s->stream);
     return script_free(s);
 }
@@ -106,8 +111,9 @@ static int start_session(struct check_script *s)
     cleanup_arena struct arena *a = arena_new(0);
     struct strs command = {0};
     if (!a || make_command(a, s->check, &command) < 0 ||
-        exec_session_run(s->tr, &command, &s->stream) < 0)
+        exec_session_run(s->tr, &command, s->slot, &s->stream) < 0)
         return -ENOMEM;
+    s->slot = NULL;
     (void)s->stream.input(&s->stream, no_input, sizeof(no_input) - 1);
     env_timer_start(s->timer, on_timeout, (uint64_t)MAX(s->check->timeout / NSEC_MSEC, (nsec_t)1));
     return 0;
@@ -124,11 +130,11 @@ static void on_slot(void *user, const struct err *timeout)
         tell(s, CHECK_CRITICAL, strerror(ENOMEM));
 }
 
-int check_script_start(struct task_runner *tr, const struct service_check *c, check_found_cb found,
-                       void *user, struct check_script **ret)
+int check_script_start(struct task_runner *tr, const struct service_check *c, nsec_t max_wait,
+                       check_found_cb found, void *user, struct check_script **ret)
 {
     static const struct slot_limits limits = {"scripts", .per_alloc = 16, .per_job = 256};
-    const struct slot_request request = {&limits, tr->home->alloc, MAX(c->timeout, NSEC_MSEC)};
+    const struct slot_request request = {&limits, tr->home->alloc, max_wait};
     struct check_script *s = calloc(1, sizeof(*s));
     if (!s)
         return -ENOMEM;

@@ -106,7 +106,12 @@ static int encode_input(struct fetch_unit *u, const struct fetch_unit_spec *spec
     if (spec->content)
         request.local = FETCH_SANDBOX_CONTENT;
     r = launch_encode(&l, b, err);
+    const size_t before = b->n;
     model_encode(&fetch_spec_schema, &request, b);
+    if (r == 0 && b->n - before > FETCH_SPEC_MAX)
+        return err_set(err, -E2BIG,
+                       "its source, options and headers are too large (the limit is %d MiB)",
+                       FETCH_SPEC_MAX >> 20);
     return r == 0 && b->failed ? -ENOMEM : r;
 }
 
@@ -114,17 +119,13 @@ static int start(struct fetch_unit *u, const struct fetch_unit_spec *spec, struc
 {
     static const struct errand_ops ops = {
         .describe = describe, .progress = on_progress, .done = on_done, .launched = true};
-    static const struct slot_limits limits = {"downloads", .per_alloc = 8, .per_job = 16};
     cleanup_buf struct buf b = {0};
     char name[300];
     if (!u->target || (spec->network.namespace_path && !u->network_path))
         return -ENOMEM;
     int r = encode_input(u, spec, &b, err);
     snprintf(name, sizeof(name), ERRAND_ARTIFACT "%s", spec->task);
-    const struct errand_spec e = {.alloc = spec->alloc,
-                                  .name = name,
-                                  .order = buf_str(&b),
-                                  .slot = {.limits = &limits, .alloc = spec->owner}};
+    const struct errand_spec e = {.alloc = spec->alloc, .name = name, .order = buf_str(&b)};
     return r < 0 ? r : errand_start(u->env, &e, &ops, u, &u->errand, err);
 }
 

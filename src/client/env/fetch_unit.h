@@ -19,7 +19,6 @@ struct fetch_unit_spec {
     const struct uuid *alloc;       /* whose slice it runs in; NULL: the node's own */
     const char *task;               /* for its name */
     struct fetch_network network;
-    const struct allocation *owner; /* The download waits for one of its slots. It may be NULL. */
     int64_t extra_memory_mb; /* It is added to the fetcher's own memory limit; -1 lifts that. */
 };
 

@@ -125,3 +125,25 @@ int slot_acquire(struct client_env *env, const struct slot_request *request, slo
     *ret = s;
     return s->timer ? SLOT_WAITS : 0;
 }
+
+static void unit_gone_cb(void *user, int r unused_arg, const struct err *err unused_arg)
+{
+    slot_release(user);
+}
+
+void slot_release_after_unit(struct slot *s, const char *unit)
+{
+    list_add_tail(&s->env->ending_slots, &s->node);
+    if (units_reap(s->env->units, unit, unit_gone_cb, s) < 0)
+        slot_release(s);
+}
+
+void slots_free(struct client_env *env)
+{
+    list_for_each_safe (it, &env->ending_slots) {
+        struct slot *s = list_item(it, struct slot, node);
+        units_cancel(env->units, s);
+        slot_release(s);
+    }
+    map_free(&env->semaphores);
+}

@@ -37,3 +37,7 @@ int slot_acquire(struct client_env *env, const struct slot_request *request, slo
                  struct slot **ret);
 /* Frees a slot, whether it was granted or not. Accepts NULL and returns NULL. */
 struct slot *slot_release(struct slot *s);
+/* Stops and reaps the unit, and releases the granted slot when its processes have ended. */
+void slot_release_after_unit(struct slot *s, const char *unit);
+/* Frees this module's state when the client ends, after all users have released their slots. */
+void slots_free(struct client_env *env);

@@ -10,6 +10,8 @@
 #include "base/err.h"
 #include "model/schema.h"
 
+enum { FETCH_SPEC_MAX = 1 << 20 }; /* The size of an encoded fetch_spec. */
+
 enum fetch_mode { FETCH_ANY, FETCH_FILE, FETCH_DIR };
 
 struct fetch_spec {

@@ -8,7 +8,6 @@
 #include "base/core.h"
 #include "client/fetch/parts.h"
 
-#define SPEC_MAX (1 << 20)
 #define CHECKSUMS_MAX (1 << 20)
 #define TMP_NAME ".nomad-artifact.part"
 
@@ -59,7 +58,7 @@ static int read_spec(int fd, struct fetch_run *r, struct err *err)
 {
     cleanup_buf struct buf b = {0};
     void *obj = NULL;
-    int e = read_all(fd, SPEC_MAX, &b);
+    int e = read_all(fd, FETCH_SPEC_MAX, &b);
     struct reader rd = reader_of(b.p, b.n);
     if (e == 0)
         e = model_decode(&fetch_spec_schema, r->a, &rd, &obj);

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
+#include "client/env/slot.h"
 #include "client/node/client_internal.h"
 #include "client/template/keys.h"
 #include "client/template/turn.h"
@@ -377,6 +378,7 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
     service_books_init(&c->services, client_on_services, client_service_status);
     list_init(&c->calls);
     list_init(&c->env.works);
+    list_init(&c->env.ending_slots);
     list_init(&c->env.sessions);
     list_init(&c->env.fills);
     list_init(&c->env.secrets.tasks);
@@ -455,7 +457,7 @@ struct client *client_free(struct client *c)
     c->networks.timer = env_timer_free(c->networks.timer);
     c->networks.sweep = env_timer_free(c->networks.sweep);
     env_works_drop(&c->env);
-    map_free(&c->env.semaphores);
+    slots_free(&c->env);
     c->env.store = record_store_free(c->env.store);
     if (c->env.units)
         units_cancel(c->env.units, c);

@@ -31,6 +31,7 @@ struct exec_session {
     struct unit_watch *watch;
     struct unit_exit ex;
     struct client_timer *timer;
+    struct slot *slot; /* Only the agent's own sessions have one. */
     unsigned tries;
 };
 
@@ -52,7 +53,11 @@ static void session_free(struct exec_session *s)
     list_del(&s->node);
     units_cancel(s->env->units, s);
     s->watch = unit_watch_free(s->watch);
-    if (s->name.z[0])
+    if (!s->name.z[0])
+        slot_release(s->slot);
+    else if (s->slot)
+        slot_release_after_unit(s->slot, s->name.z);
+    else
         (void)units_reap(s->env->units, s->name.z, ignore_answer, s->env);
     s->timer = env_timer_free(s->timer);
     s->streams = exec_streams_free(s->streams);
@@ -353,12 +358,14 @@ static void on_own_turn(void *user)
         enter(s);
 }
 
-int exec_session_run(struct task_runner *tr, const struct strs *cmd, struct rpc_stream *to)
+int exec_session_run(struct task_runner *tr, const struct strs *cmd, struct slot *slot,
+                     struct rpc_stream *to)
 {
     struct exec_session *s = session_new(tr, cmd, false, to);
     if (!s)
         return -ENOMEM;
     s->own = true;
+    s->slot = slot;
     env_timer_start(s->timer, on_own_turn, 0);
     return 0;
 }

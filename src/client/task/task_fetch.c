@@ -12,6 +12,7 @@
 #include "client/env/artifact_cache.h"
 #include "client/env/artifact_place.h"
 #include "client/env/secrets.h"
+#include "client/env/slot.h"
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
@@ -33,6 +34,8 @@ struct one {
     const char *rel;   /* destination below the allocation */
     char *target;      /* where the fetcher writes to */
     int64_t memory_mb; /* The limit of a destination that is in memory; 0: it is on disk. */
+    struct slot
+        *slot; /* It is held from before the interpolation until the artifact is in place. */
     struct cache_use use;
     struct fetch_unit *unit;
     bool fetched;
@@ -64,6 +67,7 @@ static void one_drop(struct client_env *env, struct one *o)
         env_remove_later(env, take_ptr(o->target));
     free(take_ptr(o->target));
     artifact_cache_put(&o->use);
+    o->slot = slot_release(o->slot);
     o->a = arena_free(o->a);
 }
 
@@ -444,7 +448,6 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
                                       .alloc = &h->id,
                                       .task = o->f->tr->task->name,
                                       .network = o->network,
-                                      .owner = h->alloc,
                                       .extra_memory_mb = extra_memory_mb(o)};
     return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, o, &o->unit, err);
 }
@@ -479,6 +482,26 @@ static int begin(struct one *o, struct err *err)
     return r < 0 ? r : run_fetcher(o, path, err);
 }
 
+static void on_slot(void *user, const struct err *timeout unused_arg)
+{
+    struct one *o = user;
+    struct err err = {0};
+    int r = begin(o, &err);
+    if (r < 0)
+        fail(o, r, err.text);
+    go_on(o->f);
+}
+
+/* Slots are granted in order, so an artifact never holds one that an earlier artifact waits for. */
+static int begin_in_turn(struct one *o, struct err *err)
+{
+    static const struct slot_limits limits = {"downloads", .per_alloc = 8, .per_job = 16};
+    const struct task_home *h = o->f->tr->home;
+    const struct slot_request request = {.limits = &limits, .alloc = h->alloc};
+    int r = slot_acquire(h->env, &request, on_slot, o, &o->slot);
+    return r == 0 ? begin(o, err) : r;
+}
+
 /* ---- all of them ---- */
 
 static void go_on(struct task_fetch *f)
@@ -492,7 +515,7 @@ static void go_on(struct task_fetch *f)
     }
     while (!*f->text && f->begun < MIN(f->n, *next + AT_A_TIME)) {
         struct one *o = &f->items[f->begun++];
-        int r = begin(o, &err);
+        int r = begin_in_turn(o, &err);
         if (r < 0)
             fail(o, r, err.text);
     }

@@ -56,6 +56,7 @@ static int start(struct task_prepare *p, const struct driver *d, struct err *err
 {
     static const struct errand_ops ops = {
         .describe = describe, .progress = on_progress, .done = on_done};
+    static const struct slot_limits limits = {"image pulls", .per_alloc = 8, .per_job = 16};
     struct task_runner *tr = p->tr;
     char name[300];
     struct attempt at = {.a = arena_new(0), .stdin_fd = -1};
@@ -64,7 +65,10 @@ static int start(struct task_prepare *p, const struct driver *d, struct err *err
         p->program = at.unit.spec.exec;
         p->argv = at.unit.spec.argv;
         snprintf(name, sizeof(name), ERRAND_IMAGE "%s", tr->task->name);
-        const struct errand_spec s = {.alloc = &tr->home->id, .name = name, .order = at.unit.order};
+        const struct errand_spec s = {.alloc = &tr->home->id,
+                                      .name = name,
+                                      .order = at.unit.order,
+                                      .slot = {.limits = &limits, .alloc = tr->home->alloc}};
         r = errand_start(tr->home->env, &s, &ops, p, &p->errand, err);
     }
     attempt_free(&at);

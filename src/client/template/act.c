@@ -8,7 +8,7 @@
 
 struct script_run {
     struct list node;
-    struct task_templates *tt;
+    struct one_template *of;
     struct service_check command; /* as the runner of scripts takes it; its texts are in: */
     struct arena *a;
     bool fails_task;
@@ -97,6 +97,8 @@ bool templates_have_their_turn(struct task_templates *tt, nsec_t now, nsec_t *re
 
 static void run_free(struct script_run *s)
 {
+    if (s->of->last_script == s)
+        s->of->last_script = NULL;
     list_del(&s->node);
     check_script_cancel(s->run);
     arena_free(s->a);
@@ -111,7 +113,7 @@ static const char *words(struct arena *a, const struct service_check *c)
 static void on_script_end(void *user, const struct check_finding *f)
 {
     struct script_run *s = user;
-    struct task_runner *tr = s->tt->tr;
+    struct task_runner *tr = s->of->all->tr;
     const char *command = s->command.command, *args = words(s->a, &s->command);
     bool fine = f->code == 0, killed = !fine && s->fails_task;
     const char *text =
@@ -141,7 +143,7 @@ static void on_script_end(void *user, const struct check_finding *f)
             0);
 }
 
-static int start_script(struct task_templates *tt, const struct change_script *c)
+static int start_script(struct one_template *o, const struct change_script *c)
 {
     struct script_run *s = calloc(1, sizeof(*s));
     struct arena *a = arena_new(0);
@@ -152,25 +154,30 @@ static int start_script(struct task_templates *tt, const struct change_script *c
         return -ENOMEM;
     }
     *s = (struct script_run){
-        .tt = tt,
+        .of = o,
         .a = a,
         .fails_task = own->fail_on_error,
         .command = {.command = own->command, .args = own->args, .timeout = own->timeout}};
-    list_add_tail(&tt->scripts, &s->node);
-    int r = check_script_start(tt->tr, &s->command, on_script_end, s, &s->run);
+    list_add_tail(&o->all->scripts, &s->node);
+    o->last_script = s;
+    int r = check_script_start(o->all->tr, &s->command, 0, on_script_end, s, &s->run);
     if (r < 0)
         run_free(s);
     return r;
 }
 
-static void run_script(struct task_templates *tt, const struct template *t)
+static void run_script(struct one_template *o)
 {
+    const struct template *t = one_template_job(o);
     if (!streq(t->change_mode, "script") || !t->change_script)
         return;
-    if (start_script(tt, t->change_script) < 0)
-        task_runner_note(tt->tr, &(struct task_note){.type = NOTE_HOOK_FAILED,
-                                                     .text = "Template failed to run a script on "
-                                                             "change: out of memory"});
+    if (o->last_script && check_script_is_waiting(o->last_script->run))
+        return; /* That run will see this change too. */
+    if (start_script(o, t->change_script) < 0)
+        task_runner_note(o->all->tr,
+                         &(struct task_note){.type = NOTE_HOOK_FAILED,
+                                             .text = "Template failed to run a script on "
+                                                     "change: out of memory"});
 }
 
 void templates_run_first_scripts(struct task_templates *tt)
@@ -178,7 +185,7 @@ void templates_run_first_scripts(struct task_templates *tt)
     for (size_t i = 0; i < tt->n; i++) {
         const struct template *t = one_template_job(&tt->items[i]);
         if (t->change_script && t->change_script->run_on_first_render)
-            run_script(tt, t);
+            run_script(&tt->items[i]);
     }
 }
 
@@ -196,7 +203,7 @@ void templates_act(struct task_templates *tt)
     const struct change_plan p = plan(tt);
     for (size_t i = 0; i < tt->n; i++) {
         if (!p.restart && has_changed(&tt->items[i]))
-            run_script(tt, one_template_job(&tt->items[i]));
+            run_script(&tt->items[i]);
         one_template_tell(&tt->items[i]);
     }
     if (p.restart) { /* which is recorded with what the next process knows */

@@ -29,6 +29,8 @@ struct one_template {
     struct map needs_by_key;
     nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
     bool due;
+    struct script_run
+        *last_script;          /* The newest run of its change_script; NULL once that has ended. */
     struct render_marks marks; /* of what is in place */
     nsec_t told_until;         /* what the process knows is good (monotonic); 0: nothing ends it */
     struct arena *arena;       /* has: */

@@ -3,6 +3,7 @@
  * The key is "provider NAME secret BLOCK"; no template can ask for one. */
 #include <errno.h>
 
+#include "client/env/slot.h"
 #include "client/task/task_runner.h"
 #include "client/template/plugin.h"
 #include "client/template/program.h"
@@ -14,6 +15,7 @@
 struct plugin_watch {
     struct template_watch *of;
     struct program_run *run; /* under way */
+    struct slot *slot;
     struct client_timer *timer;
     unsigned failures;
 };
@@ -24,6 +26,7 @@ static void try_again(struct plugin_watch *p, const char *why)
 {
     env_timer_start(p->timer, ask,
                     (uint64_t)RETRY_MS << MIN(p->failures, (unsigned)RETRY_MAX_SHIFT));
+    p->slot = slot_release(p->slot);
     p->failures++;
     template_watch_trouble(p->of, why);
 }
@@ -34,6 +37,7 @@ static void on_answer(void *user, int r, struct str out, const struct err *why)
     cleanup_buf struct buf b = {0};
     struct err err = *why;
     p->run = NULL;
+    p->slot = slot_release(p->slot);
     if (r == 0)
         r = plugin_read_secret(out, &b, &err);
     if (r < 0)
@@ -92,12 +96,27 @@ static int start(struct plugin_watch *p, const struct secret_source *s, struct e
     return r < 0 ? r : program_start(env, &program, on_answer, p, &p->run, err);
 }
 
+static void on_slot(void *user, const struct err *timeout unused_arg)
+{
+    ask(user);
+}
+
+/* A task may have thousands of blocks, and the environment of each is built only in its turn. */
 static void ask(void *user)
 {
+    static const struct slot_limits limits = {"secret providers", .per_alloc = 8, .per_job = 16};
     struct plugin_watch *p = user;
-    const struct secret_source *s = find_block(p->of);
+    struct client_env *env = p->of->place->env;
+    const struct slot_request request = {.limits = &limits,
+                                         .alloc = template_watch_asker(p->of)->alloc};
     struct err err = {0};
-    int r = s ? start(p, s, &err) : -ENOENT;
+    int r = p->slot ? 0 : slot_acquire(env, &request, on_slot, p, &p->slot);
+    if (r == 0 && env_loop_is_behind(env)) {
+        env_timer_start(p->timer, ask, 1);
+    } else if (r == 0) {
+        const struct secret_source *s = find_block(p->of);
+        r = s ? start(p, s, &err) : -ENOENT;
+    }
     if (r < 0)
         try_again(p, *err.text ? err.text : strerror(-r));
 }
@@ -113,6 +132,7 @@ static void end(struct template_watch *w)
 {
     struct plugin_watch *p = w->own;
     program_cancel(p->run);
+    slot_release(p->slot);
     env_timer_free(p->timer);
     free(p);
 }
