@@ -91,13 +91,13 @@ def test_checks_do_not_each_load_all_certificate_authorities(agent):
 
 BLOCKS = {
     "artifact": 'artifact {\n source = "%(server)s/%(gate)s"\n destination = "%(name)s"\n}\n',
-    "cached": 'artifact {\n source = "%(server)s/%(gate)s?%(unique)s%(name)s&checksum=%(sum)s"\n}\n',
+    "cached": 'artifact {\n source = "%(server)s/%(gate)s?%(id)s%(name)s&checksum=%(sum)s"\n}\n',
     "secret": 'secret "%(name)s" {\n provider = "slow"\n path = "%(gate)s"\n}\n',
 }
 
 
 def blocks(kind, gate):
-    values = {"server": f"http://127.0.0.1:{PORT}", "gate": gate, "unique": "${NOMAD_ALLOC_ID}"}
+    values = {"server": f"http://127.0.0.1:{PORT}", "gate": gate, "id": "${NOMAD_ALLOC_ID}"}
     values["sum"] = "sha256:" + hashlib.sha256(b"ok").hexdigest()
     return "".join(BLOCKS[kind] % (values | {"name": name}) for name in "abc")
 
@@ -115,7 +115,7 @@ def test_a_job_runs_a_limited_number_of_downloads_and_providers(agent, kind):
 
 
 LARGE = {
-    "artifact": 'artifact {\n source = "http://127.0.0.1:8200/%s?%d"\n headers {\n X = "%s"\n}\n}\n',
+    "artifact": 'artifact {\n source = "http://127.0.0.1:8200/%s?%d"\nheaders {\n X = "%s"\n}\n}\n',
     "secret": 'secret "%s%d" {\n provider = "slow"\n path = "no"\n env {\n X = "%s"\n}\n}\n',
 }
 
@@ -171,7 +171,7 @@ def test_a_change_script_waits_longer_than_its_timeout(agent):
     wait_until(lambda: begun(agent, "change") == 16, what="the first scripts")
     unit = agent.host.units("nomad-*exec*.service")[0]
     agent.host.run("systemctl", "kill", unit)
-    wait_until(lambda: "did not end within 1ms" in str(events(agent, alloc)), what="the last script")
+    wait_until(lambda: "did not end within 1ms" in str(events(agent, alloc)), what="the last run")
     purge(agent, "changes")
 
 
