@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """An agent where limits are real: what a job asks for arrives in the kernel and holds there."""
 
-import base64
-import gzip
 import json
-import lzma
 import os
 import re
-import zlib
 
 import pytest
 import sandbox
@@ -106,18 +102,21 @@ def ended(alloc):
     return next(e for e in events if e["Type"] == "Terminated")
 
 
-def test_unpacking_an_artifact_has_a_memory_limit(agent, run_job):
-    """The header of its only block asks for a dictionary of 512 MiB, which the decoder fills."""
-    archive = bytearray(lzma.compress(bytes(400 << 20), check=lzma.CHECK_NONE, preset=0))
-    archive[16] = 34
-    archive[20:24] = zlib.crc32(archive[12:20]).to_bytes(4, "little")
-    text = base64.b64encode(gzip.compress(archive)).decode()
-    agent.sh(f"echo {text} | base64 -d | gunzip >/tmp/zeros.xz")
-    agent.sh("systemd-run -u files -p Type=forking busybox httpd -p 127.0.0.1:7071 -h /tmp")
-    artifact = 'artifact {\n source = "http://127.0.0.1:7071/zeros.xz"\n}'
-    alloc = run_job("unpacks", ["complete", "failed"], "true", task=artifact)
-    agent.sh("systemctl stop files")
-    assert "memory limit 296 MiB (a larger memory" in json.dumps(alloc["TaskStates"])
+def test_a_download_has_a_memory_limit(agent, run_job):
+    """Filling the limit takes an emulated CPU a minute, so it is lowered once it has been read."""
+    listen = "import socket, signal; s = socket.create_server(('127.0.0.1', 7071)); "
+    listen += "open('/tmp/listens', 'w'); c = s.accept(); open('/tmp/asked', 'w'); signal.pause()"
+    agent.run("systemd-run", "--unit=silent", "python3", "-c", listen)
+    agent.sh("until [ -e /tmp/listens ]; do sleep 0.1; done")
+    artifact = 'artifact {\n source = "http://127.0.0.1:7071/file"\n}'
+    alloc = run_job("download", ["pending"], "true", task=artifact)
+    agent.sh("until [ -e /tmp/asked ]; do sleep 0.1; done")
+    enter = f"cd {group_of(alloc)}/*artifact*.service"
+    found = agent.sh(f"{enter}; cat memory.max /proc/$(tail -n 1 cgroup.procs)/oom_score_adj")
+    assert found.split() == [str((256 + 40) << 20), "1000"]
+    agent.sh(f"{enter}; echo 0 >memory.swap.max; echo 4096 >memory.max")
+    until(agent, "job/download/allocations", 'tostring | contains("296 MiB (a larger memory")')
+    agent.sh("systemctl stop silent")
 
 
 def test_usage_is_measured(agent, run_job):
