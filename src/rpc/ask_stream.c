@@ -125,7 +125,7 @@ static void message(struct stream_ask *a, const struct rpc_stream_message *m)
 {
     struct err why;
     if (m->error && a->call) {
-        a->call->code = m->error->code == INT_UNSET ? 500 : (int)m->error->code;
+        a->call->code = m->error->code < 400 || m->error->code > 599 ? 500 : (int)m->error->code;
         err_set(&a->call->err, 0, "%s", nonull(m->error->message));
         answered(a, 0);
     } else if (m->error) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sched/held.h"
 
+#include <errno.h>
+
+enum { PAGE = 256, PAGES = 65536 / PAGE };
+
 struct held_set *held_new(int64_t limit)
 {
     assert(limit > 0 && limit <= 65536);
@@ -12,10 +16,24 @@ struct held_set *held_new(int64_t limit)
 
 struct held_set *held_free(struct held_set *h)
 {
-    if (h)
-        vec_free(&h->again);
+    if (!h)
+        return NULL;
+    for (size_t i = 0; h->again && i < PAGES; i++)
+        free(h->again[i]);
+    free(h->again);
     free(h);
     return NULL;
+}
+
+static int add_further_holder(struct held_set *h, int64_t number)
+{
+    if (!h->again && !(h->again = calloc(PAGES, sizeof(*h->again))))
+        return -ENOMEM;
+    uint32_t **page = &h->again[number / PAGE];
+    if (!*page && !(*page = calloc(PAGE, sizeof(**page))))
+        return -ENOMEM;
+    (*page)[number % PAGE]++;
+    return 0;
 }
 
 int held_add(struct held_set *h, int64_t number)
@@ -23,7 +41,7 @@ int held_add(struct held_set *h, int64_t number)
     if (number < 0 || number >= h->limit)
         return 0;
     if (held_has(h, number))
-        return vec_push(&h->again, (uint16_t)number);
+        return add_further_holder(h, number);
     h->words[number / 64] |= UINT64_C(1) << (number % 64);
     return 0;
 }
@@ -32,10 +50,9 @@ void held_drop(struct held_set *h, int64_t number)
 {
     if (!held_has(h, number))
         return;
-    for (size_t i = 0; i < h->again.n; i++)
-        if (h->again.items[i] == number) {
-            vec_swap_del(&h->again, i);
-            return;
-        }
-    h->words[number / 64] &= ~(UINT64_C(1) << (number % 64));
+    uint32_t *page = h->again ? h->again[number / PAGE] : NULL;
+    if (page && page[number % PAGE])
+        page[number % PAGE]--;
+    else
+        h->words[number / 64] &= ~(UINT64_C(1) << (number % 64));
 }

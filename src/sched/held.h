@@ -6,8 +6,9 @@
 #include "base/vec.h"
 
 struct held_set {
-    int64_t limit;       /* numbers are below it */
-    VEC(uint16_t) again; /* further holders of a number */
+    int64_t limit; /* numbers are below it */
+    uint32_t *
+        *again; /* Counts the further holders of each number, in pages that are made on demand. */
     uint64_t words[];
 };
 

@@ -12,6 +12,7 @@ struct address {
 
 struct host_ports {
     VEC(struct address) all;
+    size_t last; /* The address of the last lookup, which a range of ports repeats. */
 };
 
 struct host_ports *host_ports_free(struct host_ports *p)
@@ -34,6 +35,8 @@ int host_ports_number(struct host_ports **p, const char *address, int64_t port, 
         return 0;
     if (!*p && !(*p = calloc(1, sizeof(**p))))
         return -ENOMEM;
+    if ((*p)->last && streq((*p)->all.items[(*p)->last].text, address))
+        i = (*p)->last;
     while (i < (*p)->all.n && !streq((*p)->all.items[i].text, nonull(address)))
         i++;
     if (i == (*p)->all.n) {
@@ -43,6 +46,7 @@ int host_ports_number(struct host_ports **p, const char *address, int64_t port, 
             return -ENOMEM;
         }
     }
+    (*p)->last = i;
     *ret = (int64_t)i * PORTS_MAX + port;
     return 0;
 }
