@@ -100,6 +100,10 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(25, AT failed_node, "FailedNodeID", NULL, FT_UUID, CHG_NONE,                             \
           .flags = FF_SERVER | FF_OMIT)
 
+#define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
+/* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */
+#define VOLUME_CHECKS_MOVES_ATTRIBUTE "nomad.checks_volume_moves"
+
 /* How nodes call what the allocation of that name asks for; with `per_alloc` each has its own:
  * "data[3]". Of `a` or borrowed; NULL: memory. */
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name);

@@ -336,20 +336,30 @@ static bool has_mode(const struct node *n, const char *mode)
     return false;
 }
 
-size_t feasible_node(const struct feasible *f, const struct node *n)
+static size_t check_node(const struct feasible *f, const struct node *n, bool with_volumes)
 {
     if (!f->needs_node)
         return FEAS_OK;
     for (size_t i = 0; i < f->n_by_node; i++)
         if (!constraint_check(&f->by_node[i], n))
             return node_reason(f, i);
-    if (!volumes_fit(f->group, n))
+    if (with_volumes && !volumes_fit(f->group, n))
         return R_VOLUMES;
     OBJS_FOR (const struct network_resource, w, f->networks)
         if (!has_mode(n, network_mode(w)) || !ports_have_alias(n, &w->reserved_ports) ||
             !ports_have_alias(n, &w->dynamic_ports))
             return R_NETWORK;
     return FEAS_OK;
+}
+
+size_t feasible_node(const struct feasible *f, const struct node *n)
+{
+    return check_node(f, n, true);
+}
+
+bool feasible_given_volumes(const struct feasible *f, const struct node *n)
+{
+    return feasible_class(f, n) == FEAS_OK && check_node(f, n, false) == FEAS_OK;
 }
 
 bool feasible_here(const struct feasible *f, const struct node *n)

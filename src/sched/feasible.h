@@ -61,6 +61,8 @@ size_t feasible_class(const struct feasible *f, const struct node *n);
 size_t feasible_node(const struct feasible *f, const struct node *n);
 /* Both, and it has each property that is to be distinct: all that no other allocation changes. */
 bool feasible_here(const struct feasible *f, const struct node *n);
+/* Returns whether the group could run on the node if its volumes were there. */
+bool feasible_given_volumes(const struct feasible *f, const struct node *n);
 /* Two groups with the same signature get the same feasible_class() from every node. */
 void feasible_signature(const struct feasible *f, uint64_t ret[2]);
 /* sum(weight of what matches) / sum(|weight|); 0 without affinities. */

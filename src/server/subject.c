@@ -113,12 +113,27 @@ const struct allocation *subject_first_alloc(const struct snap *snap, const stru
     return a;
 }
 
+bool subject_node_may_read(const struct node *n, const struct allocation *a)
+{
+    return n &&
+           (a->create_index >= n->create_index || !a->job || node_in_pool(n, a->job->node_pool));
+}
+
+/* A purged node that returns in another pool still reports the end of its old allocations. */
+static bool owns_alloc(const struct snap *snap, const struct rpc_call *call,
+                       const struct allocation *a)
+{
+    return uuid_eq(&a->node_id, &call->node_id) &&
+           (call->method->flags & RPC_WRITE ||
+            subject_node_may_read(state_get_node(snap, &a->node_id), a));
+}
+
 static bool owns_allocs(const struct snap *snap, struct rpc_call *call)
 {
     for (size_t i = 0; i < count_allocs(call); i++) {
         const struct allocation *a = nth_alloc(snap, call, i);
         call->subject_missing |= !a;
-        if (a && !uuid_eq(&a->node_id, &call->node_id))
+        if (a && !owns_alloc(snap, call, a))
             return false;
     }
     return true;
@@ -144,17 +159,17 @@ static bool migrates_from(const struct snap *snap, const struct uuid *node,
     while ((own = state_next(&it)))
         for (const struct allocation *a = state_get_alloc(snap, &own->previous_allocation); a;
              a = alloc_passes_data(a) ? state_get_alloc(snap, &a->previous_allocation) : NULL)
-            if (uuid_eq(&a->id, source) || uuid_eq(&a->node_id, source))
+            if ((uuid_eq(&a->id, source) || uuid_eq(&a->node_id, source)) &&
+                subject_node_may_read(state_get_node(snap, node), own))
                 return true;
     return false;
 }
 
-/* `owner` is the node that the subject belongs to, or NULL if the subject does not exist. */
-static bool owns_or_migrates(const struct snap *snap, struct rpc_call *call,
-                             const struct uuid *owner)
+static bool owns_or_migrates(const struct snap *snap, struct rpc_call *call, bool exists,
+                             bool is_own)
 {
-    call->subject_missing = !owner;
-    return !owner || uuid_eq(owner, &call->node_id) ||
+    call->subject_missing = !exists;
+    return !exists || is_own ||
            (!(call->method->flags & RPC_WRITE) &&
             migrates_from(snap, &call->node_id, rpc_subject_of(call)));
 }
@@ -168,10 +183,11 @@ static bool node_owns_subject(const struct snap *snap, struct rpc_call *call)
     case SUBJECT_OWN_NODE:
         return owns_keys(call);
     case SUBJECT_NODE:
-        return owns_or_migrates(snap, call, state_get_node(snap, subject) ? subject : NULL);
+        return owns_or_migrates(snap, call, state_get_node(snap, subject),
+                                uuid_eq(subject, &call->node_id));
     case SUBJECT_ALLOC: {
         const struct allocation *a = state_get_alloc(snap, subject);
-        return owns_or_migrates(snap, call, a ? &a->node_id : NULL);
+        return owns_or_migrates(snap, call, a, a && owns_alloc(snap, call, a));
     }
     case SUBJECT_SERVICE: {
         const struct service_registration *r =

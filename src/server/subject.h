@@ -12,5 +12,9 @@ bool subject_allows_caller(const struct snap *snap, struct rpc_call *call);
  * read the allocations that its own replace, and their nodes, in order to migrate their data. */
 bool subject_allows_node(const struct snap *snap, struct rpc_call *call);
 
+/* Returns whether a node may read an allocation that has its ID. Anybody can take the ID of a
+ * purged node, so an allocation from before the node's record must be one for the node's pool. */
+bool subject_node_may_read(const struct node *n, const struct allocation *a);
+
 /* For SUBJECT_OWN_ALLOCS: returns the first of the allocations that exists, or NULL. */
 const struct allocation *subject_first_alloc(const struct snap *snap, const struct rpc_call *call);

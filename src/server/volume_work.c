@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "rpc/move_token.h"
 #include "server/duties/drain_volumes.h"
+#include "server/volume_move.h"
 
 #define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
 
@@ -180,6 +180,12 @@ static enum step step_after_fill(struct work *w)
     return STEP_SETTLE;
 }
 
+/* Quotas add these up, so a node's number is kept within the range. */
+static int64_t reported_capacity(const struct node_volume_reply *reply)
+{
+    return MIN(MAX(reply->capacity, (int64_t)0), VOLUME_CAPACITY_MAX);
+}
+
 static void on_answered(struct rpc_call *call)
 {
     struct work *w = call->ctx;
@@ -202,7 +208,7 @@ static void on_answered(struct rpc_call *call)
         w->step = STEP_LEFT;
     } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
         if (w->step == STEP_SIZE)
-            w->v->capacity = reply->capacity;
+            w->v->capacity = reported_capacity(reply);
         w->step = call->code ? STEP_END : step_after_fill(w);
     } else if (deletes) {
         w->step = call->code && !w->o.force ? STEP_END : STEP_FORGET;
@@ -231,7 +237,7 @@ static int add_origin(struct server *s, const struct volume *v, struct arena *ar
     a->from_node = n->id;
     a->from_tls = n->tls_enabled;
     a->from_address = arena_strdup(arena, nonull(n->http_addr));
-    a->from_token = move_token_new(arena, &v->id, &n->secret_id);
+    a->from_token = volume_move_token(arena, v, n);
     return a->from_address && a->from_token ? 0 : -ENOMEM;
 }
 
@@ -458,8 +464,8 @@ int volume_take_answer(struct arena *a, struct volume *v, const struct volume_or
 {
     if (streq(o->method, "Register"))
         return 0;
-    v->host_path = arena_strdup(a, reply->host_path);
-    v->capacity = reply->capacity;
+    v->host_path = arena_strdup(a, nonull(reply->host_path));
+    v->capacity = reported_capacity(reply);
     return v->host_path ? 0 : -ENOMEM;
 }
 

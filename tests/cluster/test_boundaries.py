@@ -161,6 +161,15 @@ def test_a_node_has_a_limited_number_of_identities_signed(c):
     assert "limit is 1000)" in c.call("Alloc.SignIdentities", secret, Identities=[one] * 1001)[0]
 
 
+def test_a_denied_volume_is_not_reached_by_the_name_of_one_allocation(c):
+    rules = '\nhost_volume "*" { policy = "write" }\nhost_volume "db" { policy = "deny" }'
+    token = new_token(c.leader, "mounts", WRITE_A + rules)
+    for source, status in (("db[0]", 403), ("other[0]", 200)):
+        volume = f'volume "v" {{\n type = "host"\n source = "{source}"\n}}'
+        body = {"Job": c.parse(job("m", count=0, in_job='namespace = "a"', in_group=volume))}
+        assert c.leader.http("PUT", "/v1/jobs", body, headers=using(token))[0] == status
+
+
 def test_a_node_gets_each_allocation_once_and_names_no_invalid_pool(c):
     secret = c.client.host.read(f"{c.client.data_dir}/client/secret-id").strip()
     assert len(c.call("Alloc.GetAllocs", secret, AllocIDs=[c.alloc["ID"]] * 3)[1]["Allocs"]) == 1

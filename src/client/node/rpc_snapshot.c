@@ -15,6 +15,8 @@
 #include "rpc/messages_volume.h"
 #include "rpc/move_token.h"
 
+#define RECHECK_AFTER NSEC_SEC
+
 struct sending {
     struct env_work work; /* packs a part on the thread pool, while `busy` */
     struct client_env *env;
@@ -24,12 +26,19 @@ struct sending {
     struct err err;
     int result;
     bool busy, paused;
+    struct rpc_call *opening; /* NULL once the call has been answered. */
+    /* A volume is used again if its move fails, so the leader confirms the token while it is read.
+     */
+    struct uuid volume;
+    char *token; /* NULL for an allocation, whose data do not change any more. */
+    nsec_t confirmed_until;
 };
 
 static void sending_free(struct sending *s)
 {
     pack_free(s->pack);
     buf_free(&s->part);
+    free(s->token);
     free(s);
 }
 
@@ -39,10 +48,96 @@ static void run_packing(struct env_work *w)
     s->result = pack_read(s->pack, &s->part, &s->err);
 }
 
+static void sending_fail(struct sending *s, int code, const struct err *why)
+{
+    if (s->opening) {
+        s->opening->cancel = NULL;
+        rpc_fail(s->opening, code, "%s", why->text);
+    } else if (s->to) {
+        s->to->end(s->to, why);
+    }
+    sending_free(s);
+}
+
+/* Answers the call, and begins to send the directory. */
+static void open_directory(struct sending *s, const char *path, const struct strs *roots,
+                           const char *user, int64_t offset)
+{
+    struct user_ids tasks = {0};
+    cleanup_fd int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir >= 0 && user_find(user, &tasks, NULL) == 0)
+        s->pack = pack_new(dir, roots, &(struct pack_owner){tasks.uid, tasks.gid}, MAX(offset, 0));
+    if (!s->pack) {
+        sending_fail(s, err_set(&s->err, 500, "cannot read %s", path), &s->err);
+        return;
+    }
+    s->busy = true;
+    s->opening->cancel = NULL;
+    rpc_finish(take_ptr(s->opening));
+    env_work_queue(s->env, &s->work);
+}
+
+static void open_volume(struct sending *s)
+{
+    const struct volume_data_args *args = s->opening->args;
+    const struct host_volume *v = client_volume_of_id(s->env, &args->id);
+    const char *all = ".", *path = v ? v->path : NULL;
+    if (!v)
+        err_set(&s->err, 0, "unknown volume %s", UUID_Z(&args->id));
+    else if (!isempty(args->snapshot) &&
+             !(path = volume_fill_snapshot(s->env, s->opening->arena, v, args->snapshot)))
+        err_set(&s->err, 0, "volume %s has no snapshot \"%s\" that can be read", UUID_Z(&args->id),
+                args->snapshot);
+    if (path)
+        open_directory(s, path, &(struct strs){&all, 1}, user_without_rights(), args->offset);
+    else
+        sending_fail(s, 404, &s->err);
+}
+
+static void on_confirmation(struct client *c, struct rpc_call *check, void *user)
+{
+    struct sending *s = user;
+    list_del(&s->work.node);
+    s->work.waits = false;
+    s->confirmed_until = now_mono() + RECHECK_AFTER;
+    /* Servers of earlier releases sign the volume's ID alone, and confirm nothing. */
+    if (check->code && strstr(check->err.text, "rpc: can't find method")) {
+        check->code = move_token_is(s->token, &s->volume, &c->secret_id) ? 0 : 403;
+        err_set(&check->err, 0, "Permission denied");
+    }
+    if (check->code || !s->to)
+        sending_fail(s, check->code == 403 ? 403 : 503, &check->err);
+    else if (s->opening)
+        open_volume(s);
+    else
+        env_work_queue(s->env, &s->work);
+    c->env.ops->ended(&c->env);
+}
+
+/* Meanwhile the work is listed as waiting, so that it is freed if the client ends. */
+static bool request_confirmation(struct sending *s)
+{
+    struct rpc_call *check = client_call_new(s->env->client, "HostVolume.CheckMove");
+    if (!check)
+        return false;
+    struct volume_data_args *args = check->args;
+    args->c.auth_token = arena_strdup(check->arena, s->token);
+    args->id = s->volume;
+    args->node_id = s->env->node_id;
+    if (!client_call_send(s->env->client, check, on_confirmation, s))
+        return false;
+    s->work.waits = true;
+    list_add_tail(&s->env->works, &s->work.node);
+    return true;
+}
+
 static void pack_more(struct sending *s)
 {
     s->busy = true;
-    env_work_queue(s->env, &s->work);
+    if (!s->token || now_mono() < s->confirmed_until)
+        env_work_queue(s->env, &s->work);
+    else if (!request_confirmation(s))
+        sending_fail(s, 503, &(struct err){"out of memory"});
 }
 
 static void on_packed(struct env_work *w, struct client_env *env)
@@ -51,9 +146,7 @@ static void on_packed(struct env_work *w, struct client_env *env)
     struct rpc_stream *to = s->to;
     s->busy = false;
     if (!to || !env) {
-        if (to)
-            to->end(to, &(struct err){"the agent ends"});
-        sending_free(s);
+        sending_fail(s, 503, &(struct err){"the agent ends"});
         return;
     }
     s->paused = s->part.n && to->write(to, s->part.p, s->part.n) <= 0;
@@ -85,28 +178,30 @@ static void on_cancel(struct rpc_stream *to)
         sending_free(s);
 }
 
-/* Takes the stream, or fails the call. */
-static void begin(struct client *c, struct rpc_call *call, struct rpc_stream *stream,
-                  const char *path, const struct strs *roots, const char *user, int64_t offset)
+static void on_opening_cancelled(struct rpc_call *call)
 {
-    struct user_ids tasks = {0};
-    struct sending *s = calloc(1, sizeof(*s));
-    cleanup_fd int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (s && dir >= 0 && user_find(user, &tasks, NULL) == 0)
-        s->pack = pack_new(dir, roots, &(struct pack_owner){tasks.uid, tasks.gid}, MAX(offset, 0));
-    if (!s || !s->pack) {
-        free(s);
-        rpc_fail(call, 500, "cannot read %s", path);
-        return;
-    }
-    s->env = &c->env;
-    s->work = (struct env_work){.run = run_packing, .done = on_packed};
-    s->to = stream;
+    struct sending *s = call->waiter;
+    s->to = NULL;
+    rpc_fail(take_ptr(s->opening), 503, "the caller has left");
+}
+
+/* Takes the call and its stream. Returns NULL when memory is short. */
+static struct sending *sending_new(struct client *c, struct rpc_call *call,
+                                   struct rpc_stream *stream)
+{
+    struct sending *s = malloc(sizeof(*s));
+    if (!s)
+        return NULL;
+    *s = (struct sending){.env = &c->env,
+                          .work = {.run = run_packing, .done = on_packed},
+                          .to = stream,
+                          .opening = call};
     stream->producer = s;
     stream->resume = on_resume;
     stream->cancel = on_cancel;
-    rpc_finish(call);
-    pack_more(s);
+    call->waiter = s;
+    call->cancel = on_opening_cancelled;
+    return s;
 }
 
 void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *stream)
@@ -115,34 +210,31 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     const struct fs_args *args = call->args;
     struct alloc_runner *ar = client_find(c, &args->alloc_id);
     struct strs roots = {0};
+    struct sending *s;
     if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->secret_id))
         rpc_fail(call, 403, "Permission denied");
     else if (!ar || ar->removed)
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
     else if (!ar->done)
         rpc_fail(call, 503, "allocation %s has not ended", UUID_Z(&args->alloc_id));
-    else if (alloc_data_roots(call->arena, &ar->home, &roots) < 0)
+    else if (alloc_data_roots(call->arena, &ar->home, &roots) < 0 ||
+             !(s = sending_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
     else
-        begin(c, call, stream, ar->home.dir.path, &roots, task_home_user(&ar->home), args->offset);
+        open_directory(s, ar->home.dir.path, &roots, task_home_user(&ar->home), args->offset);
 }
 
 /* The servers ask for no copy of what is in use. */
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)
 {
-    struct client *c = impl;
     const struct volume_data_args *args = call->args;
-    const struct host_volume *v = client_volume_of_id(&c->env, &args->id);
-    const char *all = ".", *path = v ? v->path : NULL;
-    const struct strs roots = {&all, 1};
-    if (!move_token_is(args->c.auth_token, &args->id, &c->secret_id))
-        rpc_fail(call, 403, "Permission denied");
-    else if (!v)
-        rpc_fail(call, 404, "unknown volume %s", UUID_Z(&args->id));
-    else if (!isempty(args->snapshot) &&
-             !(path = volume_fill_snapshot(&c->env, call->arena, v, args->snapshot)))
-        rpc_fail(call, 404, "volume %s has no snapshot \"%s\" that can be read", UUID_Z(&args->id),
-                 args->snapshot);
-    else
-        begin(c, call, stream, path, &roots, user_without_rights(), args->offset);
+    cleanup_free char *token = strdup(nonull(args->c.auth_token));
+    struct sending *s = token ? sending_new(impl, call, stream) : NULL;
+    if (!s) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    s->volume = args->id;
+    s->token = take_ptr(token);
+    pack_more(s);
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/constraint.h"
+#include "sched/feasible.h"
 #include "server/apply/fsm_home.h"
 
 /* --- what is asked for --- */
@@ -61,9 +62,12 @@ static int check_spec(const struct volume *v, struct err *err)
                        v->name);
     if (v->constraints.n > 100)
         return err_set(err, -EINVAL, "volume validation failed: more than 100 constraints");
+    if (v->capabilities.n > 32)
+        return err_set(err, -EINVAL,
+                       "volume validation failed: too many capabilities (the limit is 32)");
     if (v->capacity_min < 0 || v->capacity_max < 0 || v->capacity < 0)
         return err_set(err, -EINVAL, "volume validation failed: a capacity is below 0");
-    if (MAX(MAX(v->capacity_min, v->capacity_max), v->capacity) > INT64_C(8) << 50)
+    if (MAX(MAX(v->capacity_min, v->capacity_max), v->capacity) > VOLUME_CAPACITY_MAX)
         return err_set(err, -EINVAL,
                        "volume validation failed: a capacity is too large (the limit is 8 PiB)");
     if (v->capacity_max < v->capacity_min)
@@ -192,6 +196,7 @@ struct candidates {
     struct budget budget;
     struct compiled *constraints; /* the plugin's first */
     size_t n;
+    struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
     const struct node *best;
     int64_t room; /* MB, of the best */
     size_t taken, infeasible;
@@ -221,7 +226,7 @@ static bool is_feasible(const struct candidates *c, const struct node *n)
     for (size_t i = 0; i < c->n; i++)
         if (!constraint_check(&c->constraints[i], n))
             return false;
-    return node_is_ready(n);
+    return node_is_ready(n) && (!c->user || feasible_given_volumes(c->user, n));
 }
 
 static bool has_name(const struct snap *snap, const struct node *n, const char *name)
@@ -292,11 +297,19 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     return 0;
 }
 
-int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err)
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct allocation *user, struct err *err)
 {
     struct candidates c = {.budget = constraint_budget(0)};
-    int r =
-        compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory") : choose(snap, v, &c, err);
+    const struct job *j = user ? state_get_job(snap, user->ns, user->job_id) : NULL;
+    const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
+    int r = g && feasible_new(j, g, &c.budget, err, &c.user) < 0 ? -EINVAL : 0;
+    if (r == 0)
+        r = compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
+                                  : choose(snap, v, &c, err);
+    if (r == -EINVAL && g)
+        err_wrap(err, r, "for group \"%s\" of job \"%s\"", g->name, j->id);
+    feasible_free(c.user);
     if (c.budget.state)
         r = budget_error(&c.budget, err, -EINVAL);
     for (size_t i = 0; i < c.n; i++)

@@ -10,5 +10,7 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
                  const struct volume *old, struct err *err);
 
 /* Gives a new volume its node, unless it names one: that with most room among those that have its
- * plugin, meet its constraints and have none of its name. -EINVAL with text, -ENOMEM. */
-int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err);
+ * plugin, meet its constraints and have none of its name. Unless `user` is NULL, the node must also
+ * be able to run that allocation's replacement. -EINVAL with text, -ENOMEM. */
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct allocation *user, struct err *err);

@@ -23,10 +23,35 @@ static int add_constraint(struct arena *a, struct objs *to, const char *what, co
     return objs_add(a, to, c);
 }
 
+/* Something is to take its place: the drain has ended it, or it has failed. */
+static bool is_to_be_replaced(const struct allocation *x)
+{
+    bool told = x->desired_transition && x->desired_transition->migrate == 1;
+    return !alloc_is_replaced(x) &&
+           (told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
+}
+
+/* Returns an allocation of the drained node whose replacement needs the volume, or NULL. */
+static const struct allocation *find_waiting_user(struct arena *a, const struct snap *snap,
+                                                  const struct volume *v,
+                                                  const struct node *drained)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_node(&it, snap, &drained->id);
+    while ((x = state_next(&it))) {
+        const struct job *j = state_get_job(snap, x->ns, x->job_id);
+        if (is_to_be_replaced(x) && streq(x->ns, v->ns) && j && !j->stop &&
+            volume_use_of(a, x, v->name))
+            return x;
+    }
+    return NULL;
+}
+
 /* Gives `v` another node than it has and than `but`. Nomad's own agents cannot take data over.
  * -EINVAL with text, -ENOMEM. */
-static int place(struct arena *a, const struct snap *snap, struct volume *v, const struct uuid *but,
-                 struct err *err)
+static int place(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct node *drained, const struct uuid *but, struct err *err)
 {
     const struct objs own = v->constraints;
     v->node_id = (struct uuid){0};
@@ -41,7 +66,7 @@ static int place(struct arena *a, const struct snap *snap, struct volume *v, con
         r = add_constraint(a, &v->constraints, "${node.unique.id}",
                            "!=", arena_strdup(a, UUID_Z(but)));
     if (r == 0)
-        r = volume_place(a, snap, v, err);
+        r = volume_place(a, snap, v, find_waiting_user(a, snap, v, drained), err);
     v->constraints = own;
     return r;
 }
@@ -53,7 +78,7 @@ bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volum
     if (!from || !v->failing_since || now < v->failing_since + MOVE_PATIENCE)
         return false;
     return move_is_vain(from, v->failing_since, now) ||
-           place(a, snap, &other, &v->node_id, NULL) == 0;
+           place(a, snap, &other, from, &v->node_id, NULL) == 0;
 }
 
 /* --- one volume --- */
@@ -66,29 +91,6 @@ struct look {
     struct objs *commands;
     struct drained_volumes *ret;
 };
-
-/* Something is to take its place: the drain has ended it, or it has failed. */
-static bool is_to_be_replaced(const struct allocation *x)
-{
-    bool told = x->desired_transition && x->desired_transition->migrate == 1;
-    return !alloc_is_replaced(x) &&
-           (told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
-}
-
-/* By a job that goes on. */
-static bool is_wanted(const struct look *l, const struct volume *v)
-{
-    struct state_iter it;
-    const struct allocation *x;
-    state_allocs_by_node(&it, l->snap, &v->node_id);
-    while ((x = state_next(&it))) {
-        const struct job *j = state_get_job(l->snap, x->ns, x->job_id);
-        if (is_to_be_replaced(x) && streq(x->ns, v->ns) && j && !j->stop &&
-            volume_use_of(l->a, x, v->name))
-            return true;
-    }
-    return false;
-}
 
 static int order(struct look *l, const struct volume *v, struct volume *now)
 {
@@ -123,9 +125,9 @@ static int send_away(struct look *l, const struct volume *v, const char **ret_wh
                          to ? nonull(to->name) : UUID_Z(&v->failed_node), nonull(v->failure));
         return *ret_why ? smap_set(l->a, &l->ret->left, DRAIN_FAILED, "true") : -ENOMEM;
     }
-    int r = place(l->a, l->snap, now, failed ? &v->failed_node : &none, &err);
+    int r = place(l->a, l->snap, now, l->n, failed ? &v->failed_node : &none, &err);
     if (r == -EINVAL && failed)
-        r = place(l->a, l->snap, now, &none, &err);
+        r = place(l->a, l->snap, now, l->n, &none, &err);
     if (r == -EINVAL && !(*ret_why = arena_strdup(l->a, err.text)))
         return -ENOMEM;
     return r == 0 ? order(l, v, now) : r == -EINVAL ? 0 : r;
@@ -169,7 +171,7 @@ static int look_at(struct look *l, const struct volume *v)
     struct objs users = {0};
     if (volume_users(l->a, l->snap, v, &users) < 0)
         return -ENOMEM;
-    bool wanted = !isempty(v->plugin_id) && is_wanted(l, v);
+    bool wanted = !isempty(v->plugin_id) && find_waiting_user(l->a, l->snap, v, l->n);
     if (wanted && is_busy(v) && l->n->status == NODE_READY && drain_has_time(l->n, l->now)) {
         l->ret->moving = true;
         return 0;

@@ -51,6 +51,12 @@ static bool find_shared_both_ways(const struct task_group *g, struct map *ret)
     return true;
 }
 
+static bool allows_host_volume(struct rpc_call *call, const char *name, bool reads)
+{
+    return caller_may(call, CAP_MOUNT_READWRITE, NULL, name) ||
+           caller_require(call, reads ? CAP_MOUNT_READONLY : CAP_MOUNT_READWRITE, NULL, name);
+}
+
 static bool allows_mount(struct rpc_call *call, const struct map *shared_both_ways,
                          const struct okv *volume)
 {
@@ -59,10 +65,15 @@ static bool allows_mount(struct rpc_call *call, const struct map *shared_both_wa
     if (streq(q->type, "csi"))
         return caller_require(call, CAP_CSI_MOUNT_VOLUME, rpc_common_of(call)->ns, NULL) &&
                caller_require(call, CAP_PLUGIN_READ, NULL, NULL);
-    if (!streq(q->type, "host") || caller_may(call, CAP_MOUNT_READWRITE, NULL, source))
+    if (!streq(q->type, "host"))
         return true;
-    bool reads = q->read_only && !map_get(shared_both_ways, str_of(volume->key));
-    return caller_require(call, reads ? CAP_MOUNT_READONLY : CAP_MOUNT_READWRITE, NULL, source);
+    const bool reads = q->read_only && !map_get(shared_both_ways, str_of(volume->key));
+    /* A policy cannot name "db[0]", which is one of the per_alloc volumes "db". */
+    const char *index = has_suffix(source, "]") ? strrchr(source, '[') : NULL;
+    const char *base =
+        index ? arena_strndup(call->arena, source, (size_t)(index - source)) : source;
+    return base && allows_host_volume(call, source, reads) &&
+           (!index || allows_host_volume(call, base, reads));
 }
 
 bool job_allows_mounts(struct rpc_call *call, const struct job *j)

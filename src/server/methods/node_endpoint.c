@@ -8,7 +8,9 @@
 #include "rpc/gate.h"
 #include "rpc/move_token.h"
 #include "server/server_parts.h"
+#include "server/node_limits.h"
 #include "server/node_proof.h"
+#include "server/subject.h"
 
 static bool node_error(struct rpc_call *call, int code, const char *text)
 {
@@ -70,7 +72,8 @@ static bool check_node(struct server *s, struct rpc_call *call, const struct nod
         return node_error(call, 400, "invalid node pool: a name has letters, digits, '-' and '_'");
     if (old && !uuid_eq(&old->secret_id, &n->secret_id))
         return node_error(call, 403, "node secret ID does not match. Not registering node.");
-    return true;
+    struct err err;
+    return node_check_limits(n, &err) == 0 || node_error(call, 400, err.text);
 }
 
 static void handle_register(void *impl, struct rpc_call *call)
@@ -215,6 +218,8 @@ static int read_client_allocs(struct server *s, struct rpc_call *call, const str
         return read_error(call, 503, "out of memory");
     state_allocs_by_node(&it, snap, &args->node_id);
     while ((a = state_next(&it))) {
+        if (!subject_node_may_read(n, a))
+            continue;
         const char *id = arena_strdup(call->arena, UUID_Z(&a->id));
         if (!id)
             return read_error(call, 503, "out of memory");

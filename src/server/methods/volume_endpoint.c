@@ -6,6 +6,7 @@
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
 #include "server/methods/job_submitted.h"
+#include "server/volume_move.h"
 #include "server/volume_work.h"
 
 /* --- reads --- */
@@ -138,7 +139,7 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
     if (r == 0 && old)
         r = check_users(call, snap, v, old, err);
     if (r == 0 && !old && !registers)
-        r = volume_place(call->arena, snap, v, err);
+        r = volume_place(call->arena, snap, v, NULL, err);
     if (r < 0)
         return r;
     o->job = old ? VOLUME_CHANGE : VOLUME_MAKE;
@@ -356,6 +357,8 @@ const struct rpc_method volume_methods[] = {
      CAP_HOST_VOLUME_REGISTER, handle_register, ON(SUBMITTED, "Volume"), .also = allows_override},
     {"HostVolume.Delete", &volume_delete_args_schema, &volume_delete_reply_schema, RPC_WRITE,
      CAP_HOST_VOLUME_DELETE, handle_delete, ON(NAMESPACE)},
+    {"HostVolume.CheckMove", &volume_data_args_schema, &index_reply_schema, RPC_ANY_THREAD,
+     CAP_NONE, volume_move_handle_check, ON(CLUSTER)},
     {"HostVolume.Usage", &volume_args_schema, &node_volume_reply_schema, 0, CAP_HOST_VOLUME_READ,
      handle_usage, ON(NAMESPACE)},
     {"HostVolume.Snapshot", &volume_snapshot_args_schema, &volume_create_reply_schema, RPC_WRITE,

@@ -91,7 +91,7 @@ static void fingerprinters_are_chosen_by_name(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     struct node *n = fake_look(a, "none", (struct fingerprint_input){.only = "arch, nomad"});
     assert_true(*fake_attr(n, "cpu.arch") && *fake_attr(n, "nomad.version"));
-    assert_int_equal(n->attributes.n, 4);
+    assert_int_equal(n->attributes.n, 5);
     n = fake_look(a, "none", (struct fingerprint_input){.except = "arch,signal"});
     assert_string_equal(fake_attr(n, "cpu.arch"), "");
     assert_string_equal(fake_attr(n, "os.signals"), "");

@@ -18,6 +18,7 @@ static struct {
     bool by_chance;      /* act() */
     bool silent;
     struct rpc_call *held;
+    char move_token[128]; /* The last one that a node was given. */
 } node;
 
 static void act(struct srv *x, struct rpc_call *call);
@@ -37,6 +38,8 @@ static void handle(void *impl, struct rpc_call *call)
     if (!isempty(args->snapshot))
         snprintf(node.snapshots + n, sizeof(node.snapshots) - n, "%s ", args->snapshot);
     node.last = args->id;
+    if (args->from_token)
+        snprintf(node.move_token, sizeof(node.move_token), "%s", args->from_token);
     assert_false(uuid_is_zero(&args->node_id));
     r->id = args->id;
     r->host_path = "/srv/volumes/1";
@@ -91,6 +94,7 @@ static struct node *maker(struct fx *f, unsigned n)
 {
     struct node *x = fx_node(f, n);
     smap_set(f->a, &x->attributes, "nomad.release", "0.2.0");
+    smap_set(f->a, &x->attributes, "nomad.checks_volume_moves", "true");
     smap_set(f->a, &x->attributes, "plugins.host_volume.mkdir.version", "1.0");
     return x;
 }
@@ -510,6 +514,52 @@ static void another_node_gets_what_one_cannot_have(void **state)
     assert_null(node_1(x)->drain);
 }
 
+static void a_volume_goes_only_where_its_job_can_run(void **state)
+{
+    struct srv *x = *state;
+    struct node *without_driver = maker(x->f, 2);
+    drain_node_1(x, NSEC_HOUR, 0);
+    without_driver->drivers = (struct omap){0};
+    fx_add_node(x->f, without_driver);
+    fx_add_node(x->f, maker(x->f, 3));
+    begin(x);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, NSEC_MIN);
+    const struct uuid there = fx_id('n', 3);
+    assert_true(uuid_eq(&stored(x)->node_id, &there));
+}
+
+static int check_move(struct srv *x, const char *token)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.CheckMove");
+    assert_non_null(call);
+    *(struct volume_data_args *)call->args = (struct volume_data_args){
+        .c.auth_token = token, .id = stored(x)->id, .node_id = fx_id('n', 1)};
+    invoke(x, call);
+    return x->code;
+}
+
+static void a_token_is_valid_only_during_the_move_to_its_node(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 2);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "no room";
+    lead_for(x, NSEC_MIN);
+    const char *first = arena_strdup(x->f->a, node.move_token);
+    assert_int_equal(check_move(x, first), 0);
+    lead_for(x, 5 * NSEC_MIN);
+    assert_int_equal(check_move(x, first), 403);
+    assert_int_equal(check_move(x, node.move_token), 0);
+    node.code = 0;
+    lead_for(x, NSEC_MIN);
+    assert_int_equal(check_move(x, node.move_token), 403);
+}
+
 /* The one that they were on their way to dies, and its part of them goes when it is back. */
 static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
 {
@@ -819,6 +869,8 @@ int main(void)
         TEST(a_volume_whose_node_is_back_stays),
         TEST(data_that_cannot_leave_stay_and_the_drain_says_so),
         TEST(another_node_gets_what_one_cannot_have),
+        TEST(a_volume_goes_only_where_its_job_can_run),
+        TEST(a_token_is_valid_only_during_the_move_to_its_node),
         TEST(a_node_that_dies_over_a_move_does_not_end_the_drain),
         TEST(data_survive_any_history_and_leave_no_copy),
         TEST(a_dead_nodes_volume_is_forgotten_by_force),

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/node_limits.h"
+
+#include <errno.h>
+
+#include "sched/ports.h"
+
+enum {
+    NAME_BYTES_MAX = 512,
+    ADDRESSES_MAX = 4096,
+    RESERVED_PORTS_MAX = 1000000,
+    CPUS_MAX = 8192,
+    ATTRIBUTES_MAX = 10000,
+};
+
+struct node_size {
+    size_t name_bytes, addresses, reserved_ports, cpus;
+};
+
+static int count_cb(void *ctx, int64_t number unused_arg)
+{
+    return ++*(size_t *)ctx > RESERVED_PORTS_MAX ? -E2BIG : 0;
+}
+
+static void measure_name(struct node_size *z, const char *name)
+{
+    z->name_bytes = MAX(z->name_bytes, strlen(nonull(name)));
+}
+
+static void measure_resources(struct node_size *z, const struct node_resources *r)
+{
+    z->cpus = MAX(z->cpus, r->cpu ? r->cpu->reservable_cores.n : 0);
+    OBJS_FOR (const struct network_resource, w, r->networks)
+        measure_name(z, w->ip);
+    OBJS_FOR (const struct node_network, w, r->node_networks) {
+        z->addresses += MAX(w->addresses.n, (size_t)1);
+        OBJS_FOR (const struct node_address, x, w->addresses) {
+            measure_name(z, x->address);
+            measure_name(z, x->alias);
+            (void)port_ranges(x->reserved_ports, count_cb, &z->reserved_ports);
+        }
+    }
+    z->addresses = MAX(z->addresses, r->networks.n);
+}
+
+static struct node_size measure_node(const struct node *n)
+{
+    struct node_size z = {0};
+    measure_name(&z, n->name);
+    measure_name(&z, n->datacenter);
+    measure_name(&z, n->node_class);
+    for (size_t i = 0; i < n->attributes.n; i++) {
+        const struct skv *kv = &n->attributes.items[i];
+        if (has_prefix(kv->key, "numa.node") && has_suffix(kv->key, ".cores"))
+            (void)port_ranges(kv->value, count_cb, &z.cpus);
+    }
+    if (n->reserved && n->reserved->networks)
+        (void)port_ranges(n->reserved->networks->host_ports, count_cb, &z.reserved_ports);
+    if (n->resources)
+        measure_resources(&z, n->resources);
+    return z;
+}
+
+int node_check_limits(const struct node *n, struct err *err)
+{
+    const struct node_size z = measure_node(n);
+    const struct {
+        const char *what;
+        size_t n, max;
+    } rows[] = {
+        {"bytes in its name, datacenter, class or an address", z.name_bytes, NAME_BYTES_MAX},
+        {"addresses", z.addresses, ADDRESSES_MAX},
+        {"reserved ports on all of its addresses", z.reserved_ports, RESERVED_PORTS_MAX},
+        {"CPUs", z.cpus, CPUS_MAX},
+        {"attributes", n->attributes.n, ATTRIBUTES_MAX},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        if (rows[i].n > rows[i].max)
+            return err_set(err, -EINVAL, "the node has too many %s (the limit is %zu)",
+                           rows[i].what, rows[i].max);
+    return 0;
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The token with which the target of a move reads a volume from its source. The source has it
+ * checked by the leader, so it is valid only while that volume moves to that target. */
+#pragma once
+#include "model/node.h"
+#include "model/volume.h"
+#include "rpc/rpc.h"
+
+/* `source` is the node v->from_node. Returns NULL when memory is short. */
+const char *volume_move_token(struct arena *a, const struct volume *v, const struct node *source);
+
+/* Handles HostVolume.CheckMove, whose AuthToken is the token to check. */
+void volume_move_handle_check(void *impl, struct rpc_call *call);

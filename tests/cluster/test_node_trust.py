@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a node says of itself and the tokens that it was given reach nothing of other nodes."""
+
+import base64
+import hashlib
+import uuid
+
+import pytest
+import rpc
+from cluster import Agent, wait_until
+from conftest import need_binary
+from jobs import CONFIG, job, ready
+from test_input_limits import assert_refused
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return ready(Agent(host, args=[], config=CONFIG.replace('"127.0.0.1"', '"0.0.0.0"')).start())
+
+
+def made_up_node(**fields):
+    node = {"ID": str(uuid.uuid4()), "SecretID": str(uuid.uuid4()), "Name": "n", "Status": "ready"}
+    size = {"Cpu": {"CpuShares": 1000}, "Memory": {"MemoryMB": 1000}, "Disk": {"DiskMB": 1000}}
+    node |= {"Datacenter": "dc1", "Attributes": {"driver.raw_exec": "1"}, "NodeResources": size}
+    return node | fields
+
+
+def register(agent, node):
+    return rpc.call(agent.host, "Node.Register", {"Node": node})[0]
+
+
+def reserving(times):
+    return {"ReservedResources": {"Networks": {"ReservedHostPorts": "1-65535," * times}}}
+
+
+TOO_LARGE = {
+    "reserved ports": reserving(16),
+    "addresses": {"NodeResources": {"NodeNetworks": [{"Addresses": [{"Address": "x"}] * 4097}]}},
+    "CPUs": {"Attributes": {"numa.node0.cores": "0-65535"}},
+    "bytes": {"Datacenter": "x" * 513},
+    "attributes": {"Attributes": {str(i): "" for i in range(10001)}},
+}
+
+
+@pytest.mark.parametrize("what", TOO_LARGE)
+def test_the_record_of_a_node_is_limited(agent, what):
+    assert f"too many {what}" in register(agent, made_up_node(NodePool="p", **TOO_LARGE[what]))
+
+
+def test_a_port_that_was_reserved_several_times_becomes_free(agent):
+    node = made_up_node(NodePool="ports")
+    assert register(agent, node | reserving(15)) == ""
+    network = 'network {\n port "p" {\n static = 80\n}\n}'
+    agent.run_job(job("port", in_job='node_pool = "ports"', in_group=network))
+    wait_until(lambda: "port collision" in str(agent.get("/v1/job/port/evaluations")))
+    assert register(agent, node) == ""
+    agent.put("/v1/job/port/evaluate")
+    agent.wait_allocs("port", "pending")
+
+
+@pytest.mark.parametrize("pool", ["prod", "dev"])
+def test_the_id_of_a_purged_node_reveals_no_jobs_of_another_pool(agent, pool):
+    old = made_up_node(NodePool="prod", Datacenter=pool)
+    assert register(agent, old) == ""
+    agent.run_job(job(pool, in_job='node_pool = "prod"').replace("dc1", pool))
+    (alloc,) = agent.wait_allocs(pool, "pending")
+    agent.put(f"/v1/node/{old['ID']}/purge")
+    agent.wait_allocs(pool, "lost")
+    new = made_up_node(ID=old["ID"], NodePool=pool, Datacenter="other")
+    assert register(agent, new) == ""
+    own = {"NodeID": new["ID"], "SecretID": new["SecretID"], "AuthToken": new["SecretID"]}
+    _, listed = rpc.call(agent.host, "Node.GetClientAllocs", own)
+    error, _ = rpc.call(agent.host, "Alloc.GetAllocs", own | {"AllocIDs": [alloc["ID"]]})
+    assert (alloc["ID"] in (listed["Allocs"] or {})) == (pool == "prod")
+    assert ("Permission denied" in error) == (pool == "dev")
+
+
+def test_no_token_reads_a_volume_that_does_not_move(agent):
+    spec = {"Volume": {"Name": "data", "PluginID": "mkdir"}}
+    volume = agent.put("/v1/volume/host/create", spec)["Volume"]
+    wait_until(lambda: agent.get(f"/v1/volume/host/{volume['ID']}")["State"] == "ready")
+    secret = agent.host.read(f"{agent.data_dir}/client/secret-id").strip()
+    mac = hashlib.blake2b(volume["ID"].encode(), key=secret.encode()).digest()
+    of_earlier_move = {"X-Nomad-Token": base64.urlsafe_b64encode(mac).decode()}
+    path = f"/v1/client/volume/{volume['ID']}/snapshot?node_id={volume['NodeID']}"
+    assert agent.http("GET", path, headers=of_earlier_move)[0] == 403
+
+
+def test_a_volume_has_a_limited_number_of_capabilities(agent):
+    many = [{"AccessMode": "single-node-writer", "AttachmentMode": "file-system"}] * 33
+    spec = {"Volume": {"Name": "many", "PluginID": "mkdir", "RequestedCapabilities": many}}
+    assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 32")
