@@ -114,6 +114,24 @@ def test_grpc_servers_are_asked_by_their_health_protocol(agent):
     purge(agent, "rpc")
 
 
+# After its settings it sends HTTP/2 frames of an unknown type, for which libcurl calls nothing.
+FLOOD = """
+import signal, socket
+server = socket.create_server(("127.0.0.1", 8190))
+peer, _ = server.accept()
+peer.recv(9000)
+peer.sendall(bytes([0, 0, 0, 4, 0, 0, 0, 0, 0]) + bytes([0, 0, 0, 99, 0, 0, 0, 0, 0]) * 5000)
+signal.pause()
+"""
+
+
+def test_a_grpc_server_that_keeps_sending_is_disconnected(agent):
+    script = f"exec /usr/bin/python3 -c {shlex.quote(FLOOD)}"
+    alloc = run(agent, "flood", 8190, check("grpc", timeout="1h"), script)
+    wait_until(lambda: "is 32 KiB" in results(agent, alloc)["grpc"]["Output"], what="a limit")
+    purge(agent, "flood")
+
+
 def test_certificates_are_checked_as_the_job_says(agent):
     """The server's is for app.example, from a CA that the machine trusts."""
     crt, key = "/usr/local/share/ca-certificates/app.crt", "/etc/app.key"

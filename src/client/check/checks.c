@@ -19,7 +19,8 @@ struct checks *checks_new(struct client_env *env)
         return NULL;
     cs->env = env;
     list_init(&cs->asking);
-    return cs;
+    cs->guard = socket_guard_new();
+    return cs->guard ? cs : checks_free(cs);
 }
 
 struct checks *checks_free(struct checks *cs)
@@ -30,6 +31,7 @@ struct checks *checks_free(struct checks *cs)
     for (size_t i = 0; (slot = map_next(&cs->namespaces, &i));)
         curl_loop_free(((struct check_namespace *)slot->value)->curl);
     map_free_with_values(&cs->namespaces);
+    socket_guard_free(cs->guard);
     free(cs);
     return NULL;
 }
@@ -161,13 +163,14 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
     struct check *c = calloc(1, sizeof(*c));
     if (!c)
         return -ENOMEM;
-    *c = (struct check){.of = m->of,
-                        .tr = m->tr,
-                        .instance = i,
-                        .check = k,
-                        .started = m->started,
-                        .target = {.reach = m->reach, .lookups = &m->of->ns->lookups},
-                        .in_consul = streq(i->provider, "consul")};
+    *c = (struct check){
+        .of = m->of,
+        .tr = m->tr,
+        .instance = i,
+        .check = k,
+        .started = m->started,
+        .target = {.reach = m->reach, .lookups = &m->of->ns->lookups, .guard = cs->guard},
+        .in_consul = streq(i->provider, "consul")};
     list_init(&c->node);
     list_init(&c->asking_node);
     tame(k);

@@ -19,6 +19,7 @@ struct check_namespace {
 struct checks {
     struct client_env *env;
     struct map namespaces; /* name -> check_namespace */
+    struct socket_guard *guard;
     struct consul_keeper *consul;
     bool had_consul;    /* when it was asked last */
     struct list asking; /* check.asking_node: they wait for their status from Consul */

@@ -9,7 +9,8 @@ client_sources += files(
   'grpc_health.c',
   'lookup_quota.c',
   'probe.c',
-  'probe_tls.c',
+  'probe_limits.c',
   'reach.c',
   'script.c',
+  'socket_guard.c',
 )

@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "client/check/grpc_health.h"
-#include "client/check/probe_tls.h"
+#include "client/check/probe_limits.h"
 #include "net/owner.h"
 
 /* Of an answer; the rest is not waited for. */
@@ -33,6 +33,9 @@ struct check_probe {
     struct buf url, request, answer;
     bool answered; /* a whole head has come */
     size_t header_bytes;
+    struct probe_socket sockets[2]; /* The newest ones of IPv4 and of IPv6. */
+    struct socket_guard *guard;     /* NULL unless the check is gRPC without TLS. */
+    struct guarded_socket guarded[2];
     int grpc_status;
     char grpc_message[256];
     char error[CURL_ERROR_SIZE];
@@ -47,8 +50,17 @@ static void end_lookup(struct check_probe *p, bool is_abandoned)
     p->looks_up = false;
 }
 
+/* Returns whether the guard has ended the connection. */
+static bool end_guard(struct check_probe *p)
+{
+    socket_guard_remove(p->guard, &p->guarded[0]);
+    socket_guard_remove(p->guard, &p->guarded[1]);
+    return p->guarded[0].was_shut_down || p->guarded[1].was_shut_down;
+}
+
 static struct check_probe *probe_free(struct check_probe *p)
 {
+    end_guard(p);
     end_lookup(p, true);
     curl_easy_cleanup(p->h);
     curl_slist_free_all(p->headers);
@@ -114,8 +126,10 @@ static curl_socket_t open_socket_cb(void *user, curlsocktype purpose unused_arg,
     p->attempted = true;
     *p->refusal = '\0';
     cleanup_fd int fd = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
-    if (fd < 0)
+    if (fd < 0 ||
+        (p->guard && socket_guard_add(p->guard, &p->guarded[to->family == AF_INET6], fd) < 0))
         return CURL_SOCKET_BAD;
+    p->sockets[to->family == AF_INET6] = probe_socket_of(fd);
     if (fchown(fd, OWNER_UID_HEALTH_CHECK, OWNER_UID_HEALTH_CHECK) == 0 || geteuid() != 0)
         return take_fd(&fd);
     snprintf(p->refusal, sizeof(p->refusal),
@@ -125,6 +139,23 @@ static curl_socket_t open_socket_cb(void *user, curlsocktype purpose unused_arg,
 }
 
 /* ---- what comes in ---- */
+
+static void explain_flood(struct check_probe *p, int max_kib)
+{
+    snprintf(p->refusal, sizeof(p->refusal),
+             "nomad: the server sent too many bytes without a result (the limit is %d KiB)%s%.150s",
+             max_kib, *p->error ? ": " : "", p->error);
+}
+
+static int limit_bytes_cb(void *user, curl_off_t down_total unused_arg, curl_off_t down unused_arg,
+                          curl_off_t up_total unused_arg, curl_off_t up unused_arg)
+{
+    struct check_probe *p = user;
+    if (!probe_socket_exceeds_limit(&p->sockets[0]) && !probe_socket_exceeds_limit(&p->sockets[1]))
+        return 0;
+    explain_flood(p, PROBE_READ_MAX_KIB);
+    return 1;
+}
 
 static size_t on_data(char *data, size_t size, size_t n, void *user)
 {
@@ -212,6 +243,10 @@ static void on_done(void *user, CURL *h, CURLcode r)
     struct check_finding f = {.status = CHECK_CRITICAL, .text = "nomad: tcp ok"};
     long http_status = 0;
     end_lookup(p, r == CURLE_OPERATION_TIMEDOUT);
+    if (end_guard(p)) {
+        p->answered = false;
+        explain_flood(p, SOCKET_GUARD_MAX_KIB);
+    }
     curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &http_status);
     f.http_status = (int)http_status;
     if (streq(c->type, "tcp") && r == CURLE_OK)
@@ -388,6 +423,9 @@ static void set_common(struct check_probe *p)
     curl_easy_setopt(p->h, CURLOPT_FORBID_REUSE, 1L);
     curl_easy_setopt(p->h, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(p->h, CURLOPT_HEADERDATA, p);
+    curl_easy_setopt(p->h, CURLOPT_XFERINFOFUNCTION, limit_bytes_cb);
+    curl_easy_setopt(p->h, CURLOPT_XFERINFODATA, p);
+    curl_easy_setopt(p->h, CURLOPT_NOPROGRESS, streq(c->type, "tcp") ? 1L : 0L);
     curl_easy_setopt(p->h, CURLOPT_WRITEFUNCTION, on_data);
     curl_easy_setopt(p->h, CURLOPT_WRITEDATA, p);
     curl_easy_setopt(p->h, CURLOPT_ERRORBUFFER, p->error);
@@ -410,6 +448,7 @@ int check_probe_start(struct curl_loop *l, const struct service_check *c,
     p->check = c;
     p->reach = to->reach;
     p->lookups = to->lookups;
+    p->guard = streq(c->type, "grpc") && !c->grpc_use_tls ? to->guard : NULL;
     struct in6_addr ip;
     p->is_numeric =
         inet_pton(AF_INET, to->address, &ip) == 1 || inet_pton(AF_INET6, to->address, &ip) == 1;

@@ -5,6 +5,7 @@
 #include "client/check/check_rules.h"
 #include "client/check/lookup_quota.h"
 #include "client/check/reach.h"
+#include "client/check/socket_guard.h"
 #include "net/curl_loop.h"
 
 /* What a run found. */
@@ -23,6 +24,7 @@ struct check_target {
     int64_t port;
     const struct check_reach *reach; /* It limits every connection, those of redirects too. */
     struct lookup_quota *lookups;
+    struct socket_guard *guard;
 };
 
 /* The check's texts and the target's members are borrowed until the end. `found` comes once, later,

@@ -524,6 +524,18 @@ static void a_tls_connection_reads_a_limited_number_of_bytes(void **state)
     assert_non_null(strstr(w->text, "excessive message size"));
 }
 
+/* libcurl passes these bytes to no callback. */
+static void a_plain_connection_reads_a_limited_number_of_bytes(void **state)
+{
+    struct world *w = *state;
+    cleanup_buf struct buf flood = {0};
+    buf_printf(&flood,
+               "HTTP/1.1 302 Found\r\nLocation: /\r\nTransfer-Encoding: chunked\r\n\r\n1;%0200000d",
+               0);
+    assert_int_equal(run_with_response(w, "http", buf_str(&flood)), CHECK_CRITICAL);
+    assert_non_null(strstr(w->text, "(the limit is 128 KiB)"));
+}
+
 /* Answers a check with `count` header lines of `width` bytes. */
 static enum check_status run_with_headers(struct world *w, int count, int width)
 {
@@ -584,6 +596,7 @@ int main(void)
         RUN(only_names_need_a_place_for_a_lookup),
         RUN(only_a_final_response_counts),
         RUN(a_tls_connection_reads_a_limited_number_of_bytes),
+        RUN(a_plain_connection_reads_a_limited_number_of_bytes),
         RUN(the_headers_of_a_response_are_limited),
         cmocka_unit_test(a_check_is_what_its_last_results_say),
         cmocka_unit_test(checks_that_begin_together_run_spread_out),

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/check/probe_tls.h"
+#include "client/check/probe_limits.h"
 
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <sys/ioctl.h>
 
 #include "base/macros.h"
 
-/* This leaves room for a certificate chain, the largest headers and the beginning of a body. */
-enum { READ_BYTES_MAX = 128 << 10 };
+enum { READ_BYTES_MAX = PROBE_READ_MAX_KIB << 10 };
 
 /* It needs no state of the probe, which libcurl's connection may outlive. */
 static long limit_reads_cb(BIO *bio, int operation, const char *data unused_arg,
@@ -45,4 +47,28 @@ void probe_tls_configure(CURL *h, struct system_ca *ca)
     /* With finite-field Diffie-Hellman, the server can choose a prime that costs half a second. */
     curl_easy_setopt(h, CURLOPT_SSL_CIPHER_LIST, "DEFAULT:!kDHE");
     curl_easy_setopt(h, CURLOPT_SSL_EC_CURVES, "X25519:P-256:P-384:P-521:X448");
+}
+
+struct probe_socket probe_socket_of(int fd)
+{
+    struct probe_socket s = {.fd = fd};
+    (void)getsockopt(fd, SOL_SOCKET, SO_COOKIE, &s.cookie, &(socklen_t){sizeof(s.cookie)});
+    return s;
+}
+
+uint64_t probe_socket_received(const struct probe_socket *s)
+{
+    struct tcp_info info = {0};
+    if (s->cookie)
+        (void)getsockopt(s->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
+    return info.tcpi_bytes_received;
+}
+
+bool probe_socket_exceeds_limit(const struct probe_socket *s)
+{
+    const uint64_t received = probe_socket_received(s);
+    int unread = 0;
+    return received >= READ_BYTES_MAX && ioctl(s->fd, FIONREAD, &unread) == 0 &&
+           received >= (uint64_t)unread + READ_BYTES_MAX &&
+           probe_socket_of(s->fd).cookie == s->cookie;
 }
