@@ -139,6 +139,8 @@ static int unpack(struct archive *in, struct archive *disk, struct move *m, stru
         r = done ? ARCHIVE_OK : archive_read_extract2(in, e, disk);
         if (r < ARCHIVE_WARN)
             return refuse(err, archive_errno(in) == ENOSPC ? -ENOSPC : -EIO, path, in);
+        if (m->renewal && (r = renewal_set_attributes(e, err)) < 0)
+            return r;
     }
     if (archive_write_close(disk) < ARCHIVE_WARN)
         return refuse(err, -EIO, "", disk);
@@ -169,7 +171,7 @@ static int run(struct move *m, struct err *err)
 /* Into the working directory. */
 static int take(struct move *m, struct err *err)
 {
-    bool whole = m->s->moved.n == 1 && streq(m->s->moved.items[0], ".");
+    bool whole = pack_is_volume(&m->s->moved);
     m->renewal = whole ? renewal_new() : NULL;
     int r = whole && !m->renewal ? -ENOMEM : run(m, err);
     m->renewal = renewal_free(m->renewal);

@@ -13,6 +13,7 @@
 
 #include "base/hash.h"
 #include "base/vec.h"
+#include "client/fetch/xattrs.h"
 
 #define PART 65536
 
@@ -168,4 +169,19 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
     if (x == 0)
         x = describe(e, fd);
     return x < 0 ? err_errno(err, x, "%s", path) : 1;
+}
+
+int renewal_set_attributes(struct archive_entry *e, struct err *err)
+{
+    const char *path = nonull(archive_entry_pathname(e));
+    struct stat st;
+    cleanup_fd int fd = open_here(path, O_PATH);
+    int r = fd < 0 ? fd : fstat(fd, &st) < 0 ? -errno : 0;
+    if (r == 0 && !S_ISLNK(st.st_mode) && !archive_entry_hardlink(e)) {
+        r = xattrs_restore(fd, e);
+        /* An inherited ACL has narrowed the mode. Directories get theirs at the end. */
+        if (r == 0 && !S_ISDIR(st.st_mode) && chmod(path, archive_entry_perm(e) & 01777) < 0)
+            r = -errno;
+    }
+    return r < 0 ? err_errno(err, r, "cannot set the attributes of \"%s\"", path) : 0;
 }

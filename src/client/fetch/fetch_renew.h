@@ -15,3 +15,5 @@ struct renewal *renewal_free(struct renewal *r); /* accepts NULL, returns it */
 int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e, struct err *err);
 /* Removes what no entry has named. */
 int renewal_finish(struct renewal *r, struct err *err);
+/* Gives the file that was just unpacked the entry's extended attributes (xattrs.h). */
+int renewal_set_attributes(struct archive_entry *e, struct err *err);

@@ -2,7 +2,7 @@
 fetch_lib = static_library(
   'fetch',
   'fetch_copy.c', 'fetch_digest.c', 'fetch_download.c', 'fetch_format.c', 'fetch_git.c',
-  'fetch_kept.c', 'fetch_local.c', 'fetch_locate.c', 'fetch_main.c', 'fetch_move.c', 'fetch_renew.c', 'fetch_spec.c', 'fetch_unpack.c', 'pack.c',
+  'fetch_kept.c', 'fetch_local.c', 'fetch_locate.c', 'fetch_main.c', 'fetch_move.c', 'fetch_renew.c', 'fetch_spec.c', 'fetch_unpack.c', 'pack.c', 'xattrs.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, libcurl, libarchive, openssl, threads],

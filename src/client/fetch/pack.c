@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 
 #include "base/vec.h"
+#include "client/fetch/xattrs.h"
 
 #define CHUNK 65536
 #define PART (1024 * 1024) /* of what one call goes through */
@@ -34,8 +35,8 @@ struct pack {
     int file; /* whose content is under way; -1: none */
     int64_t file_left;
     int64_t position, skip;
-    struct buf *into; /* while pack_read() lasts; else: */
-    struct buf nobodys;
+    struct buf *into; /* NULL outside of pack_read(). */
+    bool is_volume;
     char chunk[CHUNK];
 };
 
@@ -51,7 +52,8 @@ static void give(struct pack *p, const void *bytes, size_t n)
 static la_ssize_t on_bytes(struct archive *a unused_arg, void *user, const void *bytes, size_t n)
 {
     struct pack *p = user;
-    if (!EVP_DigestUpdate(p->digest, bytes, n))
+    /* When an archive is abandoned, libarchive would pad the rest of the current file. */
+    if (!p->into || !EVP_DigestUpdate(p->digest, bytes, n))
         return -1;
     give(p, bytes, n);
     return p->into->failed ? -1 : (la_ssize_t)n;
@@ -173,6 +175,8 @@ static int write_entry(struct pack *p, int fd, const struct stat *st, struct err
     int r = S_ISLNK(st->st_mode) ? set_link(p, fd, e) : 0;
     archive_entry_linkify(p->links, &e, &other);
     make_plain(e, st);
+    if (p->is_volume && !S_ISLNK(st->st_mode) && !archive_entry_hardlink(e))
+        r = xattrs_pack(fd, e);
     if (r < 0)
         err_errno(err, r, "%s", p->path.p);
     else if (archive_write_header(p->out, e) < ARCHIVE_WARN)
@@ -271,7 +275,7 @@ int pack_read(struct pack *p, struct buf *out, struct err *err)
     p->into = out;
     while (r == 1 && p->position < until)
         r = step(p, err);
-    p->into = &p->nobodys;
+    p->into = NULL;
     return out->failed ? -ENOMEM : r;
 }
 
@@ -296,6 +300,7 @@ static bool set_up(struct pack *p, const struct strs *roots)
     archive_entry_linkresolver_set_strategy(p->links, ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE);
     return EVP_DigestInit_ex(p->digest, EVP_sha256(), NULL) &&
            archive_write_set_format_pax(p->out) == ARCHIVE_OK &&
+           archive_write_set_options(p->out, "xattrheader=LIBARCHIVE") == ARCHIVE_OK &&
            archive_write_set_bytes_per_block(p->out, 0) == ARCHIVE_OK &&
            archive_write_open(p->out, p, NULL, on_bytes, NULL) == ARCHIVE_OK;
 }
@@ -310,7 +315,7 @@ struct pack *pack_new(int dir, const struct strs *roots, const struct pack_owner
     p->dir = fcntl(dir, F_DUPFD_CLOEXEC, 3);
     p->tasks = *tasks;
     p->skip = skip;
-    p->into = &p->nobodys;
+    p->is_volume = pack_is_volume(roots);
     p->out = archive_write_new();
     p->links = archive_entry_linkresolver_new();
     p->digest = EVP_MD_CTX_new();
@@ -321,10 +326,8 @@ struct pack *pack_free(struct pack *p)
 {
     if (!p)
         return NULL;
-    p->into = &p->nobodys; /* closing an archive that is not complete writes */
     if (p->out)
         archive_write_free(p->out);
-    buf_free(&p->nobodys);
     archive_entry_linkresolver_free(p->links);
     EVP_MD_CTX_free(p->digest);
     for (size_t i = 0; i < p->levels.n; i++)

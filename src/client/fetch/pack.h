@@ -22,6 +22,12 @@ struct pack_owner {
     gid_t gid;
 };
 
+/* A volume is packed as a whole directory, and with its extended attributes (xattrs.h). */
+static inline bool pack_is_volume(const struct strs *roots)
+{
+    return roots->n == 1 && streq(roots->items[0], ".");
+}
+
 struct pack;
 /* roots: directories below `dir`, of which none is a link. Links are packed, never followed, and
  * what belongs to no disk (sockets, devices, other file systems) is left out. The first `skip`

@@ -8,7 +8,9 @@
 #include <fcntl.h>
 #include <microhttpd.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
 #include "client/fetch/pack.h"
 #include "client/fetch/parts.h"
@@ -209,6 +211,59 @@ static void a_whole_directory_arrives_where_a_part_is(void **state)
     assert_int_equal(look("alloc/logs/web.stdout.0").st_size, 3);
 }
 
+static void an_abandoned_archive_is_not_completed(void **state)
+{
+    cleanup_fd int big = openat(from, "web/local/big", O_WRONLY);
+    struct rusage before, after;
+    assert_int_equal(ftruncate(big, 400 << 20), 0);
+    struct pack *p = pack_new(from, &moved, &here, 0);
+    assert_int_equal(pack_read(p, &packed, NULL), 1);
+    getrusage(RUSAGE_SELF, &before);
+    pack_free(p);
+    getrusage(RUSAGE_SELF, &after);
+    assert_in_range(after.ru_maxrss - before.ru_maxrss, 0, 100 << 10);
+}
+
+static void set_attribute(int dir, const char *path, const char *name, struct str value)
+{
+    cleanup_fd int fd = openat(dir, path, O_RDONLY);
+    assert_int_equal(fsetxattr(fd, name, value.p, value.n, 0), 0);
+}
+
+static ssize_t arrived_attribute_size(const char *path, const char *name)
+{
+    cleanup_fd int fd = openat(to, path, O_RDONLY);
+    assert_true(fd >= 0);
+    return fgetxattr(fd, name, NULL, 0);
+}
+
+static void a_volume_keeps_its_acls_and_user_attributes(void **state)
+{
+    /* The kernel's form of user::rw-, user:7:rw-, group::---, mask::rw-, other::---. */
+    static const char acl[] = "\2\0\0\0"
+                              "\1\0\6\0\377\377\377\377\2\0\6\0\7\0\0\0\4\0\0\0\377\377\377\377"
+                              "\20\0\6\0\377\377\377\377\40\0\0\0\377\377\377\377";
+    const struct str rules = str_n(acl, sizeof(acl) - 1);
+    const struct strs whole = {(const char *[]){"."}, 1};
+    struct err err = {0};
+    set_attribute(from, "alloc/data/a", "user.z=%", str_n("a\0b", 3));
+    set_attribute(from, "alloc/data/a", "user.empty", str_of(""));
+    set_attribute(from, "alloc/data/a", "system.posix_acl_access", rules);
+    set_attribute(from, "alloc/data/deep", "system.posix_acl_default", rules);
+    set_attribute(to, ".", "user.stale", str_of("x"));
+    pack_all(&whole);
+    if (move(&whole, &err) < 0)
+        fail_msg("%s", err.text);
+    assert_int_equal(arrived_attribute_size("alloc/data/a", "user.z=%"), 3);
+    assert_int_equal(arrived_attribute_size("alloc/data/a", "user.empty"), 0);
+    assert_int_equal(arrived_attribute_size("alloc/data/a", "system.posix_acl_access"), rules.n);
+    assert_int_equal(arrived_attribute_size("alloc/data/deep", "system.posix_acl_default"),
+                     rules.n);
+    assert_int_equal(arrived_attribute_size("alloc/data/deep/b", "system.posix_acl_access"), -1);
+    assert_int_equal(look("alloc/data/deep/b").st_mode & 07777, 0755);
+    assert_int_equal(arrived_attribute_size(".", "user.stale"), -1);
+}
+
 /* As after a snapshot of what it was. */
 static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
 {
@@ -333,6 +388,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(all_arrives_as_it_was_over_connections_that_break, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_abandoned_archive_is_not_completed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_volume_keeps_its_acls_and_user_attributes, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_whole_directory_arrives_where_a_part_is, set_up,
                                         tear_down),

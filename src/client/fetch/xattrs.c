@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/fetch/xattrs.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <errno.h>
+#include <linux/limits.h>
+#include <stdio.h>
+#include <sys/xattr.h>
+
+#include "base/str.h"
+
+struct attribute_list {
+    char path[32];
+    char names[XATTR_LIST_MAX]; /* Each name ends with a NUL. */
+    size_t size;
+};
+
+static bool is_moved(const char *name)
+{
+    return has_prefix(name, "user.") || has_prefix(name, "system.posix_acl_");
+}
+
+static int list_attributes(int fd, struct attribute_list *ret)
+{
+    snprintf(ret->path, sizeof(ret->path), "/proc/self/fd/%d", fd);
+    const ssize_t n = listxattr(ret->path, ret->names, sizeof(ret->names));
+    ret->size = (size_t)MAX(n, (ssize_t)0);
+    return n < 0 && errno != ENOTSUP ? -errno : 0;
+}
+
+/* Returns the least name that is moved and greater than `after`, or NULL. */
+static const char *next_name(const struct attribute_list *l, const char *after)
+{
+    const char *next = NULL;
+    for (const char *name = l->names; name < l->names + l->size; name += strlen(name) + 1)
+        if (strcmp(name, after) > 0 && (!next || strcmp(name, next) < 0) && is_moved(name))
+            next = name;
+    return next;
+}
+
+int xattrs_pack(int fd, struct archive_entry *e)
+{
+    /* The header holds names and values encoded, and libarchive reads headers of up to 1 MiB. */
+    enum { BYTES_MAX = 256 << 10, BYTES_PER_NAME = 512 };
+    struct attribute_list l;
+    char value[XATTR_SIZE_MAX];
+    size_t bytes = 0;
+    int r = list_attributes(fd, &l);
+    for (const char *name = ""; r == 0 && (name = next_name(&l, name));) {
+        const ssize_t n = getxattr(l.path, name, value, sizeof(value));
+        if (n < 0)
+            return -errno;
+        bytes += BYTES_PER_NAME + (size_t)n;
+        if (bytes > BYTES_MAX)
+            return -EFBIG;
+        archive_entry_xattr_add_entry(e, name, value, (size_t)n);
+    }
+    return r;
+}
+
+int xattrs_restore(int fd, struct archive_entry *e)
+{
+    struct attribute_list l;
+    const char *name = "";
+    const void *value;
+    size_t n;
+    int r = list_attributes(fd, &l);
+    while (r == 0 && (name = next_name(&l, name)))
+        r = removexattr(l.path, name) < 0 ? -errno : 0;
+    archive_entry_xattr_reset(e);
+    while (r == 0 && archive_entry_xattr_next(e, &name, &value, &n) == ARCHIVE_OK)
+        r = is_moved(name) && setxattr(l.path, name, value, n, 0) < 0 ? -errno : 0;
+    return r;
+}
