@@ -19,6 +19,7 @@
 #include "helper/nft.h"
 #include "helper/plugins.h"
 #include "helper/rules.h"
+#include "helper/unmap.h"
 
 struct networks {
     char dir[PATH_MAX]; /* of the namespaces */
@@ -114,31 +115,6 @@ static int ensure_bridge(struct networks *n, const struct helper_bridge *asked, 
 
 /* ---- mapped ports ---- */
 
-/* Closes it where it leads to `ip`, or with NULL wherever that is. */
-static void close_port(struct networks *n, const char *table, const struct helper_port *p,
-                       unsigned version, const char *ip)
-{
-    struct rules_element e;
-    cleanup_buf struct buf get = {0}, delete = {0};
-    rules_port("get", table, version, p, NULL, &get);
-    const char *found = get.n && run(n, &get, NULL) == 0 ? nft_output(n->nft) : "";
-    if (!rules_next_element(&found, &e) || (ip && !str_eqz(e.address, ip)))
-        return;
-    rules_port("delete", table, version, p, NULL, &delete);
-    (void)run(n, &delete, NULL);
-}
-
-/* Another allocation may have them by now, unless `all` of them are to be closed. */
-static void close_ports(struct networks *n, const char *table, const struct objs *ports,
-                        const struct address *at, bool all)
-{
-    OBJS_FOR (const struct helper_port, p, *ports) {
-        close_port(n, table, p, 4, all ? NULL : at->ip);
-        if (*at->ip6)
-            close_port(n, table, p, 6, all ? NULL : at->ip6);
-    }
-}
-
 static int open_ports(struct networks *n, const char *table, const struct helper_network *w,
                       const struct address *at, struct err *err)
 {
@@ -148,7 +124,7 @@ static int open_ports(struct networks *n, const char *table, const struct helper
     if (r != -EEXIST)
         return r;
     /* The mapping is a leftover, because the agent maps a port for one allocation at a time. */
-    close_ports(n, table, &w->ports, at, true);
+    unmap_ports(n->nft, table, &w->ports, NULL);
     return run(n, &add, err);
 }
 
@@ -235,8 +211,8 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
     if (q->bridge && links_find(n->host, in, ip) &&
         subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, NULL) == 0) {
         subnet_address(&subnet, ip, &at);
-        close_ports(n, rules_table_of(q->bridge->name).z, &w->ports, &at, false);
-        close_ports(n, rules_table_of(q->bridge->name).z, &w->withdrawn, &at, false);
+        unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
+        unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->withdrawn, &at);
     }
     r = links_remove(in, err);
     nl_socket_free(in);
@@ -282,22 +258,6 @@ static void count_link(void *ctx, const char *ip)
                  (*at->ip6 && map_put(&c->addresses, str_of(at->ip6), at, NULL) < 0);
 }
 
-/* A helper that died between links and ports has left some. */
-static void close_lost_ports(struct networks *n, const char *table, const struct census *c)
-{
-    for (size_t i = 0; rules_maps[i]; i++) {
-        struct rules_element e;
-        cleanup_buf struct buf list = {0}, delete = {0};
-        buf_printf(&list, "list map inet %s %s", table, rules_maps[i]);
-        const char *at = run(n, &list, NULL) == 0 ? nft_output(n->nft) : "";
-        while (rules_next_element(&at, &e))
-            if (!map_get(&c->addresses, e.address))
-                buf_printf(&delete, "delete element inet %s %s { " STR_FMT " }\n", table,
-                           rules_maps[i], STR_ARG(e.key));
-        (void)run(n, &delete, NULL);
-    }
-}
-
 static int list(struct networks *n, const struct helper_request *q, struct arena *a,
                 struct helper_answer *ret, struct err *err)
 {
@@ -308,8 +268,8 @@ static int list(struct networks *n, const struct helper_request *q, struct arena
         r = netns_each(n->dir, count_namespace, &c);
     if (r == 0)
         r = links_each(n->host, count_link, &c);
-    if (r == 0 && !c.failed)
-        close_lost_ports(n, rules_table_of(q->bridge->name).z, &c);
+    if (r == 0 && !c.failed) /* A helper that died between links and ports has left some. */
+        unmap_lost_ports(n->nft, rules_table_of(q->bridge->name).z, &c.addresses);
     map_free(&c.addresses);
     return r == 0 && c.failed ? -ENOMEM : r;
 }
@@ -342,7 +302,7 @@ static int keep_one(struct networks *n, const struct bridge *b, const struct hel
 {
     struct address at;
     subnet_address(&b->subnet, w->address, &at);
-    close_ports(n, b->table.z, &w->withdrawn, &at, false);
+    unmap_ports(n->nft, b->table.z, &w->withdrawn, &at);
     int r = links_attach(n->host, b->index, link_name_of(at.ip).z, err);
     return r < 0 ? r : open_ports(n, b->table.z, w, &at, err);
 }

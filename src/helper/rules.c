@@ -99,18 +99,18 @@ void rules_print(const struct helper_bridge *b, const struct subnet *s, bool clo
 
 /* ---- mapped ports ---- */
 
-void rules_port(const char *verb, const char *table, unsigned version, const struct helper_port *p,
-                const char *ip, struct buf *out)
+/* Adds nothing if the port's address is of the other IP version. */
+static void add_port(const char *table, unsigned version, const struct helper_port *p,
+                     const char *ip, struct buf *out)
 {
     bool one = !isempty(p->address);
     if (one && version != (strchr(p->address, ':') ? 6 : 4))
         return;
-    buf_printf(out, "%s element inet %s %sports%u { ", verb, table, one ? "address_" : "", version);
+    buf_printf(out, "add element inet %s %sports%u { ", table, one ? "address_" : "", version);
     for (size_t i = 0; i < ARRAY_LEN(protocols); i++) {
         buf_printf(out, "%s%s%s%s . %lld", i ? ", " : "", one ? p->address : "", one ? " . " : "",
                    protocols[i], (long long)p->host);
-        if (ip)
-            buf_printf(out, " : %s . %lld", ip, (long long)p->inside);
+        buf_printf(out, " : %s . %lld", ip, (long long)p->inside);
     }
     buf_printf(out, " }\n");
 }
@@ -119,9 +119,9 @@ void rules_add_ports(const char *table, const struct helper_network *n, const st
                      struct buf *out)
 {
     OBJS_FOR (const struct helper_port, p, n->ports) {
-        rules_port("add", table, 4, p, at->ip, out);
+        add_port(table, 4, p, at->ip, out);
         if (*at->ip6)
-            rules_port("add", table, 6, p, at->ip6, out);
+            add_port(table, 6, p, at->ip6, out);
     }
 }
 

@@ -20,10 +20,6 @@ extern const char *const rules_maps[]; /* up to NULL */
 /* "add element ..." for the ports of an allocation with that address. */
 void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,
                      struct buf *out);
-/* The elements of one port for IP version 4 or 6. verb: "add", or "delete" and "get", where ip is
- * NULL. Nothing if it is not for that version. */
-void rules_port(const char *verb, const char *table, unsigned version, const struct helper_port *p,
-                const char *ip, struct buf *out);
 
 /* In nft's list of a map: where each element leads. */
 struct rules_element {

@@ -97,6 +97,23 @@ def test_a_mapped_port_is_not_taken_from_another_allocation(agent):
     purge(agent, "first", "second")
 
 
+def test_thousands_of_mappings_are_removed_together(agent):
+    """Removing them one by one kept the helper from all other allocations for minutes."""
+
+    def mappings():
+        return agent.host.run("nft", "list", "table", "inet", "nomad").stdout.count("udp . ")
+
+    run_bridged(agent, "stays", "static = 7011")
+    wait_until(lambda: responder(agent.host, 7011) == "stays", what="the other mapping")
+    ports = "".join(f'port "p{i}" {{}}\n' for i in range(4000))
+    agent.run_job(job("many", in_group=f'network {{\n mode = "bridge"\n{ports}}}'))
+    wait_until(lambda: mappings() > 4000, what="the mappings")
+    agent.cli("job", "stop", "-detach", "many")
+    wait_until(lambda: mappings() == 1, what="their removal")
+    assert responder(agent.host, 7011) == "stays"
+    purge(agent, "many", "stays")
+
+
 def test_a_check_does_not_change_anything_through_the_agents_api(agent):
     agent.run_job(job("target"))
     (target,) = agent.wait_allocs("target")

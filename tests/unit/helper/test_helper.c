@@ -90,9 +90,6 @@ static void a_port_is_an_element(void **state unused_arg)
         ". udp . 8081 : 172.26.64.2 . 80 }\n"
         "add element inet nomad address_ports6 { 2001:db8::1 . tcp . 8082 : fd00::2 . 80, "
         "2001:db8::1 . udp . 8082 : fd00::2 . 80 }\n");
-    buf_reset(&b);
-    rules_port("delete", "nomad", 4, &all, NULL, &b);
-    assert_string_equal(b.p, "delete element inet nomad ports4 { tcp . 8080, udp . 8080 }\n");
 }
 
 static void elements_are_read_back(void **state unused_arg)

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/* This module removes port mappings from a bridge's table. Each nft command costs time in
+ * proportion to the whole map, so a map is listed once and its elements are deleted in one
+ * transaction. */
+#pragma once
+#include "base/hash.h"
+#include "helper/nft.h"
+#include "helper/rules.h"
+
+/* Removes the mappings of these helper_port that lead to `to`, or with NULL wherever they lead. */
+void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
+                 const struct address *to);
+/* Removes the mappings that lead to an address which is not a key of `addresses`. */
+void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses);
