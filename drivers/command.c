@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/openat2.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -43,6 +45,22 @@ int command_split(struct arena *a, const char *line, struct strs *ret, struct er
             return -ENOMEM;
     }
     *ret = words;
+    return 0;
+}
+
+int path_resolve(const char *path, uint64_t resolve, char *ret)
+{
+    char link[32];
+    const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
+                                 .resolve = resolve | RESOLVE_NO_MAGICLINKS};
+    cleanup_fd int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
+    if (fd < 0)
+        return -errno;
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    const ssize_t n = readlink(link, ret, PATH_MAX - 1);
+    if (n < 0)
+        return -errno;
+    ret[n] = '\0';
     return 0;
 }
 

@@ -157,8 +157,9 @@ static int check_path(const struct strs *dirs, struct arena *a, const char *comm
     char file[PATH_MAX], dir[PATH_MAX];
     if (dirs->n == 0)
         return 0;
-    if (!realpath(*path, file))
-        return err_errno(err, -errno, "command \"%s\"", command);
+    int r = path_resolve(*path, 0, file);
+    if (r < 0)
+        return err_errno(err, r, "command \"%s\"", command);
     for (size_t i = 0; i < dirs->n; i++) {
         const char *allowed = realpath(dirs->items[i], dir) ? dir : dirs->items[i];
         if (streq(file, allowed) || path_is_below(file, allowed))

@@ -179,8 +179,10 @@ static int finish(struct exec *x)
                          *code = val_get(v, str_of("ExitCode")), *pid = val_get(v, str_of("Pid"));
         if (running && !running->b)
             return code && code->type == VAL_INT ? (int)code->i : NO_EXIT_CODE;
-        if (ended && pid && pid->type == VAL_INT && pid->i > 1)
+        if (ended && pid && pid->type == VAL_INT && pid->i > 1) {
+            (void)kill(-(pid_t)pid->i, SIGKILL); /* runc gives the command a process group. */
             (void)kill((pid_t)pid->i, SIGKILL);
+        }
         poll(NULL, 0, 50);
     }
     return NO_EXIT_CODE;

@@ -3,6 +3,7 @@
  * the agent's volumes.enabled says so. */
 #include <errno.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <stdlib.h>
 
 #include "drivers/command.h"
@@ -278,8 +279,15 @@ static int check_device(const struct request_env *e, const char **path)
     char real[PATH_MAX];
     if (e->o->volumes.enabled)
         return 0;
-    if (!realpath(*path, real))
-        return err_errno(e->err, -errno, "devices: \"%s\"", *path);
+    const bool in_dev = path_is_below(*path, "/dev") && !strstr(*path, "/..");
+    int r = path_resolve(*path, in_dev ? 0 : RESOLVE_NO_SYMLINKS, real);
+    if (r == -ELOOP)
+        return err_set(e->err, -EPERM,
+                       "device \"%s\" is not allowed on this node: links are followed only below "
+                       "/dev (or with volumes.enabled in the agent's configuration of the driver)",
+                       *path);
+    if (r < 0)
+        return err_errno(e->err, r, "devices: \"%s\"", *path);
     for (size_t i = 0; i < allowed->n; i++)
         if (glob_matches(allowed->items[i], real) || path_is_below(real, allowed->items[i]))
             return (*path = arena_strdup(e->a, real)) ? 0 : -ENOMEM;
@@ -312,8 +320,12 @@ static int put_device(const struct request_env *e, const struct docker_device *d
 
 static int put_devices(const struct request_env *e)
 {
+    enum { DEVICES_MAX = 256 };
     if (e->c->devices.n == 0)
         return 0;
+    if (e->c->devices.n > DEVICES_MAX)
+        return err_set(e->err, -EINVAL, "the container has too many devices (the limit is %d)",
+                       DEVICES_MAX);
     jw_key(e->w, "Devices");
     jw_arr_begin(e->w);
     int r = 0;

@@ -13,10 +13,33 @@
     "tag, labels, labels-regex, env, env-regex, mode, max-buffer-size, max-size, max-file, "       \
     "compress, syslog-facility, syslog-format, fluentd-async, fluentd-sub-second-precision"
 
+#define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+
+/* dockerd executes a tag as a Go template, whose functions can make it allocate any amount. */
+static bool has_only_fields(const char *tag)
+{
+    enum { TAG_BYTES_MAX = 1024 };
+    for (const char *p = tag; (p = strstr(p, "{{"));) {
+        p += 2 + strspn(p + 2, " -");
+        if (*p++ != '.')
+            return false;
+        p += strspn(p, LETTERS);
+        if (!has_prefix(p + strspn(p, " -"), "}}"))
+            return false;
+    }
+    return strlen(tag) <= TAG_BYTES_MAX;
+}
+
 int request_check_logging(const struct request_env *e, const char *type, const struct smap *config)
 {
-    if (list_has(LOCAL_DRIVERS, type) || docker_trusts_jobs(e->o) ||
-        request_is_listed(&e->o->allow_logging_drivers, type))
+    if (docker_trusts_jobs(e->o) || request_is_listed(&e->o->allow_logging_drivers, type))
+        return 0;
+    if (!has_only_fields(nonull(smap_get(config, "tag"))))
+        return err_set(
+            e->err, -EPERM,
+            "a logging tag may have only 1024 bytes of text and fields such as {{.Name}} on this "
+            "node (allow_logging_drivers in the agent's configuration of the driver)");
+    if (list_has(LOCAL_DRIVERS, type))
         return 0;
     bool allowed = !*type || list_has(HOST_DRIVERS, type) || streq(type, e->o->logging.type);
     for (size_t i = 0; allowed && i < config->n; i++)

@@ -40,6 +40,7 @@ from jobs import (
     units,
 )
 from test_alloc_exec import Terminal
+from test_checks import SERVICE, check, wait_status
 
 COUNT = "trap 'exit 0' TERM; i=0; while :; do i=$((i+1)); echo $i; sleep .05; done"
 PATIENT = 'kill_timeout = "1m"'
@@ -360,6 +361,15 @@ def test_a_command_runs_beside_the_task(agent):
     done = agent.cli(*args, stdin="typed\n", check=False)
     assert (done.returncode, done.stdout, done.stderr) == (5, "typed\ngreen\n", "err\n")
     purge(agent, "beside")
+
+
+def test_a_script_that_times_out_leaves_no_children(agent):
+    script = "[ -e /tmp/child ] || { sleep 100000 & echo $! >/tmp/child; wait; }; "
+    script += "! grep -q sleep /proc/$(cat /tmp/child)/cmdline"
+    block = check("script", command="/bin/sh", args=["-c", script], timeout="3s")
+    alloc = run(agent, "children", in_task=SERVICE % ("children", 80, block))
+    wait_status(agent, alloc, script="success")
+    purge(agent, "children")
 
 
 def test_a_terminal_in_a_container_is_a_real_one(agent):

@@ -227,6 +227,10 @@ static void what_is_not_allowed_is_refused(void **state)
          "(allow_logging_drivers in"},
         {"\"logging\":{\"config\":{\"fluentd-address\":\"localhost\"}}",
          "(allow_logging_drivers in"},
+        {"\"logging\":{\"type\":\"local\",\"config\":{\"tag\":\"{{pad .ID 999 0}}\"}}",
+         "(allow_logging_drivers in"},
+        {"\"logging\":{\"type\":\"local\",\"config\":{\"tag\":\"{{.ID}}/{{ .Name }}\"}}",
+         "\"tag\":\"{{.ID}}/{{ .Name }}\""},
         {"\"ulimit\":{\"rtprio\":\"0:1\"}", "(allow_realtime in"},
         {"\"pids_limit\":11", "pids_limit cannot be greater than 10"},
     };
@@ -250,6 +254,8 @@ static void some_devices_may_be_allowed_alone(void **state)
         {"\"devices\":[{\"host_path\":\"/dev/shm/../null\"}]",
          "\"PathOnHost\":\"/dev/null\",\"PathInContainer\":\"/dev/shm/../null\""},
         {"\"devices\":[{\"host_path\":\"/dev/full\"}]", "is not allowed"},
+        {"\"devices\":[{\"host_path\":\"/proc/self/../../dev/zero\"}]", "only below /dev"},
+        {"\"devices\":[{\"host_path\":\"/dev/fd/../../../dev/zero\"}]", "only below /dev"},
     };
     static const char *list[] = {"/dev/ze*", "/dev/null"};
     check(&(struct docker_options){.allow_devices = {list, 2}}, rows, ARRAY_LEN(rows));
