@@ -87,7 +87,9 @@ def test_no_token_reads_a_volume_that_does_not_move(agent):
     assert agent.http("GET", path, headers=of_earlier_move)[0] == 403
 
 
-def test_a_volume_has_a_limited_number_of_capabilities(agent):
+def test_the_capabilities_and_parameters_of_a_volume_are_limited(agent):
     many = [{"AccessMode": "single-node-writer", "AttachmentMode": "file-system"}] * 33
     spec = {"Volume": {"Name": "many", "PluginID": "mkdir", "RequestedCapabilities": many}}
     assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 32")
+    spec = {"Volume": {"Name": "large", "PluginID": "mkdir", "Parameters": {"x": "x" * 70000}}}
+    assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 64 KiB")

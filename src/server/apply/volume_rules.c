@@ -50,6 +50,14 @@ static int check_constraints(const struct volume *v, struct err *err)
     return 0;
 }
 
+static size_t parameters_size(const struct volume *v)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < v->parameters.n; i++)
+        n += strlen(v->parameters.items[i].key) + strlen(nonull(v->parameters.items[i].value));
+    return n;
+}
+
 static int check_spec(const struct volume *v, struct err *err)
 {
     const char *refusal = refusal_of_capabilities(v);
@@ -65,6 +73,10 @@ static int check_spec(const struct volume *v, struct err *err)
     if (v->capabilities.n > 32)
         return err_set(err, -EINVAL,
                        "volume validation failed: too many capabilities (the limit is 32)");
+    if (parameters_size(v) > 64 << 10) /* A plugin gets them in one environment variable. */
+        return err_set(
+            err, -EINVAL,
+            "volume validation failed: the parameters are too large (the limit is 64 KiB)");
     if (v->capacity_min < 0 || v->capacity_max < 0 || v->capacity < 0)
         return err_set(err, -EINVAL, "volume validation failed: a capacity is below 0");
     if (MAX(MAX(v->capacity_min, v->capacity_max), v->capacity) > VOLUME_CAPACITY_MAX)
