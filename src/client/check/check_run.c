@@ -137,9 +137,9 @@ static int run_probe(struct check *c)
     int r = c->slot ? 0 : slot_acquire(cs->env, &request, on_slot, c, &c->slot);
     if (r != 0)
         return r == SLOT_WAITS ? 0 : r;
-    if (!c->of->ns->curl && !(c->of->ns->curl = curl_loop_new(cs->env->loop)))
+    if (!c->of->ns->thread && !(c->of->ns->thread = probe_thread_new(cs->env->loop)))
         return -ENOMEM;
-    return check_probe_start(c->of->ns->curl, c->check, &c->target, check_found, c, &c->probe);
+    return probe_thread_submit(c->of->ns->thread, c->check, &c->target, check_found, c, &c->probe);
 }
 
 static void on_due(void *user)
@@ -187,7 +187,7 @@ struct check *check_free(struct check *c)
         return NULL;
     list_del(&c->node);
     list_del(&c->asking_node);
-    check_probe_cancel(c->probe);
+    probe_request_cancel(c->probe);
     slot_release(c->slot);
     check_script_cancel(c->script);
     env_timer_free(c->timer);

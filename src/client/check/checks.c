@@ -19,8 +19,7 @@ struct checks *checks_new(struct client_env *env)
         return NULL;
     cs->env = env;
     list_init(&cs->asking);
-    cs->guard = socket_guard_new();
-    return cs->guard ? cs : checks_free(cs);
+    return cs;
 }
 
 struct checks *checks_free(struct checks *cs)
@@ -29,9 +28,8 @@ struct checks *checks_free(struct checks *cs)
         return NULL;
     struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&cs->namespaces, &i));)
-        curl_loop_free(((struct check_namespace *)slot->value)->curl);
+        probe_thread_free(((struct check_namespace *)slot->value)->thread);
     map_free_with_values(&cs->namespaces);
-    socket_guard_free(cs->guard);
     free(cs);
     return NULL;
 }
@@ -163,14 +161,13 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
     struct check *c = calloc(1, sizeof(*c));
     if (!c)
         return -ENOMEM;
-    *c = (struct check){
-        .of = m->of,
-        .tr = m->tr,
-        .instance = i,
-        .check = k,
-        .started = m->started,
-        .target = {.reach = m->reach, .lookups = &m->of->ns->lookups, .guard = cs->guard},
-        .in_consul = streq(i->provider, "consul")};
+    *c = (struct check){.of = m->of,
+                        .tr = m->tr,
+                        .instance = i,
+                        .check = k,
+                        .started = m->started,
+                        .target = {.reach = m->reach},
+                        .in_consul = streq(i->provider, "consul")};
     list_init(&c->node);
     list_init(&c->asking_node);
     tame(k);

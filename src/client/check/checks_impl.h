@@ -2,6 +2,7 @@
 /* Private to this room: a check of an allocation, and the allocation's. */
 #pragma once
 #include "client/check/checks.h"
+#include "client/check/probe_thread.h"
 #include "client/check/script.h"
 #include "client/env/slot.h"
 #include "client/service/instance.h"
@@ -10,16 +11,13 @@
 
 #define CHECK_ID_SIZE 65 /* hex digits and NUL */
 
-/* Each namespace has its own curl_loop, and so its own time slice in every loop iteration. */
 struct check_namespace {
-    struct curl_loop *curl; /* NULL until its first probe. */
-    struct lookup_quota lookups;
+    struct probe_thread *thread; /* NULL until its first probe. */
 };
 
 struct checks {
     struct client_env *env;
     struct map namespaces; /* name -> check_namespace */
-    struct socket_guard *guard;
     struct consul_keeper *consul;
     bool had_consul;    /* when it was asked last */
     struct list asking; /* check.asking_node: they wait for their status from Consul */
@@ -51,7 +49,7 @@ struct check {
 
     struct client_timer *timer;
     struct slot *slot; /* It is held or awaited for the probe. */
-    struct check_probe *probe;
+    struct probe_request *probe;
     struct check_script *script; /* of a run; NULL both: none is under way */
     nsec_t due;                  /* monotonic */
     bool in_consul;              /* it is registered there, too */

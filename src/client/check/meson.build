@@ -10,6 +10,7 @@ client_sources += files(
   'lookup_quota.c',
   'probe.c',
   'probe_limits.c',
+  'probe_thread.c',
   'reach.c',
   'script.c',
   'socket_guard.c',

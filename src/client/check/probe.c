@@ -368,8 +368,8 @@ static int ask_http(struct check_probe *p, const char *address, int64_t port)
         r = add_header(p, "User-Agent", "nomad-health-check");
     if (r == 0)
         r = set_url(p, isempty(c->protocol) ? "http" : c->protocol, nonull(c->path), address, port);
-    if (!isempty(c->body)) {
-        set_body(p, c->body, strlen(c->body));
+    if (!isempty(c->body) || streq(method, "POST")) {
+        set_body(p, nonull(c->body), strlen(nonull(c->body)));
         struct buf none = {0};
         buf_addz(&none, "Content-Type:"); /* libcurl would say that it is a form */
         if (r == 0 && !has_header(p, "content-type"))
@@ -377,7 +377,8 @@ static int ask_http(struct check_probe *p, const char *address, int64_t port)
         buf_free(&none);
     }
     curl_easy_setopt(p->h, CURLOPT_NOBODY, streq(method, "HEAD") ? 1L : 0L);
-    curl_easy_setopt(p->h, CURLOPT_CUSTOMREQUEST, method);
+    if (!streq(method, "POST")) /* libcurl turns only its own POST into a GET after a redirect. */
+        curl_easy_setopt(p->h, CURLOPT_CUSTOMREQUEST, method);
     curl_easy_setopt(p->h, CURLOPT_FOLLOWLOCATION, 1L);
     curl_easy_setopt(p->h, CURLOPT_MAXREDIRS, 10L);
     return r;

@@ -11,12 +11,20 @@
 
 enum { READ_BYTES_MAX = PROBE_READ_MAX_KIB << 10 };
 
+static _Thread_local const bool *abort_flag;
+
+void probe_tls_abort_when(const bool *flag)
+{
+    abort_flag = flag;
+}
+
 /* It needs no state of the probe, which libcurl's connection may outlive. */
 static long limit_reads_cb(BIO *bio, int operation, const char *data unused_arg,
                            size_t n unused_arg, int argi unused_arg, long argl unused_arg, int r,
                            size_t *processed unused_arg)
 {
-    if (operation != BIO_CB_READ || BIO_number_read(bio) < READ_BYTES_MAX)
+    const bool aborts = abort_flag && __atomic_load_n(abort_flag, __ATOMIC_RELAXED);
+    if (operation != BIO_CB_READ || (!aborts && BIO_number_read(bio) < READ_BYTES_MAX))
         return r;
     BIO_clear_retry_flags(bio);
     ERR_raise(ERR_LIB_SSL, SSL_R_EXCESSIVE_MESSAGE_SIZE);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A check runs on the event loop, and its peer is a task that nobody trusts. This module limits the
+/* The peer of a check is a task that nobody trusts. This module limits the
  * work that one connection can cause, because OpenSSL and libcurl do not return while the peer
  * keeps sending TLS records, HTTP/2 frames or chunks without data. */
 #pragma once
@@ -13,6 +13,9 @@ enum { PROBE_READ_MAX_KIB = 128 };
 
 /* Sets the limits of TLS. Servers are verified with `ca`, or not at all if that is NULL. */
 void probe_tls_configure(CURL *h, struct system_ca *ca);
+
+/* Makes the calling thread's TLS connections fail once another thread has set the flag. */
+void probe_tls_abort_when(const bool *flag);
 
 /* A socket that belongs to libcurl, which may have closed it. A zeroed struct is no socket. */
 struct probe_socket {

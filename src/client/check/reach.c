@@ -101,6 +101,25 @@ const struct check_reach *check_reach_of(struct arena *a, const struct task_home
     return copy_ports(a, h, r) < 0 ? NULL : r;
 }
 
+const struct check_reach *check_reach_copy(struct arena *a, const struct check_reach *r)
+{
+    struct check_reach *copy = arena_memdup(a, r, sizeof(*r));
+    if (!copy)
+        return NULL;
+    copy->ports = (struct objs){0};
+    for (size_t i = 0; i < ARRAY_LEN(r->addresses); i++)
+        if (!(copy->addresses[i] = arena_strdup(a, nonull(r->addresses[i]))))
+            return NULL;
+    OBJS_FOR (const struct port_mapping, m, r->ports) {
+        const struct port_mapping needed = {.host_ip = arena_strdup(a, nonull(m->host_ip)),
+                                            .value = m->value};
+        void *port = needed.host_ip ? arena_memdup(a, &needed, sizeof(needed)) : NULL;
+        if (!port || objs_add(a, &copy->ports, port) < 0)
+            return NULL;
+    }
+    return copy;
+}
+
 /* ---- destinations ---- */
 
 /* All addresses are compared as IPv6, so that ::ffff:127.0.0.1 is judged as 127.0.0.1 is. */

@@ -23,6 +23,8 @@ struct check_reach {
  * and borrows nothing. Returns NULL if memory is short. */
 const struct check_reach *check_reach_of(struct arena *a, const struct task_home *h,
                                          const struct task *task);
+/* Returns NULL if memory is short. */
+const struct check_reach *check_reach_copy(struct arena *a, const struct check_reach *r);
 bool check_reach_allows(const struct check_reach *r, const struct sockaddr *to);
 /* Like check_reach_allows(), for an address as a job gives it. A host name may resolve to anything,
  * so only CHECK_SCOPE_ANY allows one. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* libcurl reads HTTP/2 frames until the socket is empty, and calls nothing in between. Without TLS
- * there is no layer below that could stop it, so a peer that keeps sending would hold the event
- * loop. This module's thread shuts such a socket down. It starts with the first socket, and sleeps
- * while there is none. The functions must be called on the event loop. */
+ * there is no layer below that could stop it, so a peer that keeps sending would hold the thread of
+ * the probes for ever. This module's own thread shuts such a socket down. It starts with the first
+ * socket, and sleeps while there is none. Only one thread may call the functions at a time. */
 #pragma once
 #include "base/list.h"
 #include "client/check/probe_limits.h"

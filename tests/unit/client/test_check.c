@@ -556,6 +556,41 @@ static void the_headers_of_a_response_are_limited(void **state)
     assert_int_equal(run_with_headers(w, 1000, 5), CHECK_CRITICAL);
 }
 
+static void a_post_becomes_a_get_after_a_redirect(void **state)
+{
+    struct world *w = *state;
+    struct service_check c = http_check("/moved?to=/fine");
+    c.method = "POST";
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_true(has_prefix(w->heard, "GET /fine"));
+}
+
+/* The agent's loop does not run until the first check has connected. */
+static void probes_run_on_their_own_thread_and_can_be_cancelled_at_any_time(void **state)
+{
+    struct world *w = *state, never = {0};
+    struct check_target mute = w->target;
+    cleanup_fd int listener = listen_mutely(&mute.port);
+    const struct service_check c = http_check("/fine");
+    struct probe_thread *t = probe_thread_new(&w->rig.loop);
+    struct probe_request *hangs, *q;
+    assert_int_equal(probe_thread_submit(t, &c, &mute, on_found, &never, &hangs), 0);
+    assert_int_equal(poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, 60000), 1);
+    probe_request_cancel(hangs);
+    for (int i = 0; i < 50; i++) {
+        w->found = false;
+        assert_int_equal(probe_thread_submit(t, &c, &w->target, on_found, &never, &hangs), 0);
+        assert_int_equal(probe_thread_submit(t, &c, &w->target, on_found, w, &q), 0);
+        probe_request_cancel(hangs);
+        rig_wait(&w->rig, w->found);
+        assert_string_equal(w->text, "nomad: http ok");
+    }
+    assert_int_equal(probe_thread_submit(t, &c, &mute, on_found, &never, &hangs), 0);
+    probe_request_cancel(hangs);
+    probe_thread_free(t);
+    assert_false(never.found);
+}
+
 static void abandoned_lookups_give_their_places_back_slowly(void **state)
 {
     struct lookup_quota q = {0};
@@ -597,6 +632,8 @@ int main(void)
         RUN(only_a_final_response_counts),
         RUN(a_tls_connection_reads_a_limited_number_of_bytes),
         RUN(a_plain_connection_reads_a_limited_number_of_bytes),
+        RUN(a_post_becomes_a_get_after_a_redirect),
+        RUN(probes_run_on_their_own_thread_and_can_be_cancelled_at_any_time),
         RUN(the_headers_of_a_response_are_limited),
         cmocka_unit_test(a_check_is_what_its_last_results_say),
         cmocka_unit_test(checks_that_begin_together_run_spread_out),
