@@ -139,7 +139,7 @@ static int unpack(struct archive *in, struct archive *disk, struct move *m, stru
         r = done ? ARCHIVE_OK : archive_read_extract2(in, e, disk);
         if (r < ARCHIVE_WARN)
             return refuse(err, archive_errno(in) == ENOSPC ? -ENOSPC : -EIO, path, in);
-        if (m->renewal && (r = renewal_set_attributes(e, err)) < 0)
+        if (m->renewal && (r = renewal_set_attributes(e, m->tasks, err)) < 0)
             return r;
     }
     if (archive_write_close(disk) < ARCHIVE_WARN)

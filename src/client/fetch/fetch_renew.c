@@ -171,14 +171,14 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
     return x < 0 ? err_errno(err, x, "%s", path) : 1;
 }
 
-int renewal_set_attributes(struct archive_entry *e, struct err *err)
+int renewal_set_attributes(struct archive_entry *e, const struct pack_owner *tasks, struct err *err)
 {
     const char *path = nonull(archive_entry_pathname(e));
     struct stat st;
     cleanup_fd int fd = open_here(path, O_PATH);
     int r = fd < 0 ? fd : fstat(fd, &st) < 0 ? -errno : 0;
     if (r == 0 && !S_ISLNK(st.st_mode) && !archive_entry_hardlink(e)) {
-        r = xattrs_restore(fd, e);
+        r = xattrs_restore(fd, tasks, e);
         /* An inherited ACL has narrowed the mode. Directories get theirs at the end. */
         if (r == 0 && !S_ISDIR(st.st_mode) && chmod(path, archive_entry_perm(e) & 01777) < 0)
             r = -errno;

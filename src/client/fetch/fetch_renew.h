@@ -7,6 +7,7 @@
 
 struct archive;
 struct archive_entry;
+struct pack_owner;
 struct renewal;
 
 struct renewal *renewal_new(void);               /* NULL: memory is short */
@@ -16,4 +17,5 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
 /* Removes what no entry has named. */
 int renewal_finish(struct renewal *r, struct err *err);
 /* Gives the file that was just unpacked the entry's extended attributes (xattrs.h). */
-int renewal_set_attributes(struct archive_entry *e, struct err *err);
+int renewal_set_attributes(struct archive_entry *e, const struct pack_owner *tasks,
+                           struct err *err);

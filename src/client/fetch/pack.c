@@ -12,13 +12,24 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "base/budget.h"
+#include "base/hash.h"
 #include "base/vec.h"
 #include "client/fetch/xattrs.h"
 
 #define CHUNK 65536
 #define PART (1024 * 1024) /* of what one call goes through */
 
+enum { MEMORY_MIB = 256, BYTES_PER_NAME = 64 };
+
+struct linked_file {
+    uint64_t inode[2]; /* The device and the number. */
+    nlink_t names_left;
+    char path[];
+};
+
 struct level {
+    size_t bytes; /* What its names were charged. */
     char **names; /* sorted */
     size_t n, at;
     size_t path_len; /* of the directory */
@@ -28,7 +39,8 @@ struct pack {
     int dir;
     struct pack_owner tasks;
     struct archive *out;
-    struct archive_entry_linkresolver *links;
+    struct map links;     /* By inode: the linked_file of which not all names have been packed. */
+    struct budget memory; /* It counts `links` and the names in `levels`. */
     EVP_MD_CTX *digest;
     VEC(struct level) levels; /* the first has the roots */
     struct buf path;
@@ -88,7 +100,7 @@ static void level_free(struct level *l)
     free(l->names);
 }
 
-static int read_names(DIR *d, struct level *ret)
+static int read_names(DIR *d, struct budget *memory, struct level *ret)
 {
     VEC(char *) names = {0};
     struct dirent *e;
@@ -96,7 +108,9 @@ static int read_names(DIR *d, struct level *ret)
     while (r == 0 && (errno = 0, e = readdir(d))) {
         if (streq(e->d_name, ".") || streq(e->d_name, ".."))
             continue;
-        char *name = strdup(e->d_name);
+        const size_t bytes = BYTES_PER_NAME + strlen(e->d_name);
+        char *name = budget_hold(memory, bytes) ? strdup(e->d_name) : NULL;
+        ret->bytes += bytes;
         r = name ? vec_push(&names, name) : -ENOMEM;
         if (r < 0)
             free(name);
@@ -114,7 +128,7 @@ static int enter(struct pack *p, struct err *err)
     struct level l = {.path_len = p->path.n};
     int fd = open_below(p, p->path.p, O_RDONLY | O_DIRECTORY);
     DIR *d = fd < 0 ? NULL : fdopendir(fd);
-    int r = fd < 0 ? fd : d ? read_names(d, &l) : -errno;
+    int r = fd < 0 ? fd : d ? read_names(d, &p->memory, &l) : -errno;
     if (d)
         closedir(d);
     else if (fd >= 0)
@@ -164,19 +178,46 @@ static void make_plain(struct archive_entry *e, const struct stat *st)
     archive_entry_set_perm(e, st->st_mode & (S_ISREG(st->st_mode) ? 0777 : 07777));
 }
 
+/* libarchive's resolver does the same, but keeps a whole entry for each file and has no limit. */
+static int resolve_hard_link(struct pack *p, struct archive_entry *e, const struct stat *st)
+{
+    const uint64_t inode[2] = {st->st_dev, st->st_ino};
+    const struct str key = str_n((const char *)inode, sizeof(inode));
+    struct linked_file *f = map_get(&p->links, key);
+    if (f) {
+        archive_entry_unset_size(e);
+        archive_entry_copy_hardlink(e, f->path);
+        if (--f->names_left == 0) {
+            p->memory.held -= BYTES_PER_NAME + strlen(f->path);
+            free(map_del(&p->links, key));
+        }
+        return 0;
+    }
+    if (!budget_hold(&p->memory, BYTES_PER_NAME + p->path.n) ||
+        !(f = malloc(sizeof(*f) + p->path.n + 1)))
+        return -ENOMEM;
+    *f = (struct linked_file){{inode[0], inode[1]}, st->st_nlink - 1};
+    memcpy(f->path, p->path.p, p->path.n + 1);
+    int r = map_put(&p->links, str_n((const char *)f->inode, key.n), f, NULL);
+    if (r < 0)
+        free(f);
+    return r;
+}
+
 static int write_entry(struct pack *p, int fd, const struct stat *st, struct err *err)
 {
-    struct archive_entry *e = archive_entry_new(), *other = NULL;
+    struct archive_entry *e = archive_entry_new();
     if (!e)
         return -ENOMEM;
     archive_entry_copy_stat(e, st);
     archive_entry_set_pathname(e, p->path.p);
     set_owner(p, e, st);
     int r = S_ISLNK(st->st_mode) ? set_link(p, fd, e) : 0;
-    archive_entry_linkify(p->links, &e, &other);
+    if (r == 0 && st->st_nlink > 1 && !S_ISDIR(st->st_mode))
+        r = resolve_hard_link(p, e, st);
     make_plain(e, st);
-    if (p->is_volume && !S_ISLNK(st->st_mode) && !archive_entry_hardlink(e))
-        r = xattrs_pack(fd, e);
+    if (r == 0 && p->is_volume && !S_ISLNK(st->st_mode) && !archive_entry_hardlink(e))
+        r = xattrs_pack(fd, &p->tasks, e);
     if (r < 0)
         err_errno(err, r, "%s", p->path.p);
     else if (archive_write_header(p->out, e) < ARCHIVE_WARN)
@@ -257,6 +298,7 @@ static int step(struct pack *p, struct err *err)
     struct level *l = &p->levels.items[p->levels.n - 1];
     p->path.n = l->path_len;
     if (l->at == l->n) {
+        p->memory.held -= l->bytes;
         level_free(l);
         p->levels.n--;
         return 1;
@@ -276,6 +318,8 @@ int pack_read(struct pack *p, struct buf *out, struct err *err)
     while (r == 1 && p->position < until)
         r = step(p, err);
     p->into = NULL;
+    if (p->memory.state)
+        return budget_error(&p->memory, err, -E2BIG);
     return out->failed ? -ENOMEM : r;
 }
 
@@ -297,7 +341,6 @@ static bool set_up(struct pack *p, const struct strs *roots)
         return false;
     }
     qsort(top.names, top.n, sizeof(*top.names), by_name);
-    archive_entry_linkresolver_set_strategy(p->links, ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE);
     return EVP_DigestInit_ex(p->digest, EVP_sha256(), NULL) &&
            archive_write_set_format_pax(p->out) == ARCHIVE_OK &&
            archive_write_set_options(p->out, "xattrheader=LIBARCHIVE") == ARCHIVE_OK &&
@@ -317,9 +360,11 @@ struct pack *pack_new(int dir, const struct strs *roots, const struct pack_owner
     p->skip = skip;
     p->is_volume = pack_is_volume(roots);
     p->out = archive_write_new();
-    p->links = archive_entry_linkresolver_new();
+    p->memory = budget_make(
+        (struct budget_limits){"listing the directories and hard links", .bytes = MEMORY_MIB << 20},
+        NULL);
     p->digest = EVP_MD_CTX_new();
-    return p->dir >= 0 && p->out && p->links && p->digest && set_up(p, roots) ? p : pack_free(p);
+    return p->dir >= 0 && p->out && p->digest && set_up(p, roots) ? p : pack_free(p);
 }
 
 struct pack *pack_free(struct pack *p)
@@ -328,7 +373,7 @@ struct pack *pack_free(struct pack *p)
         return NULL;
     if (p->out)
         archive_write_free(p->out);
-    archive_entry_linkresolver_free(p->links);
+    map_free_with_values(&p->links);
     EVP_MD_CTX_free(p->digest);
     for (size_t i = 0; i < p->levels.n; i++)
         level_free(&p->levels.items[i]);

@@ -3,12 +3,16 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <endian.h>
 #include <errno.h>
 #include <linux/limits.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdio.h>
 #include <sys/xattr.h>
 
 #include "base/str.h"
+#include "client/fetch/pack.h"
 
 struct attribute_list {
     char path[32];
@@ -19,6 +23,36 @@ struct attribute_list {
 static bool is_moved(const char *name)
 {
     return has_prefix(name, "user.") || has_prefix(name, "system.posix_acl_");
+}
+
+/* In an archive, this ID stands for the user and the group of tasks. No account can have it. */
+static const struct pack_owner placeholder = {UINT32_MAX, UINT32_MAX};
+
+static void translate_acl(const char *name, char *value, size_t n, const struct pack_owner *from,
+                          const struct pack_owner *to)
+{
+    struct posix_acl_xattr_entry e;
+    if (!has_prefix(name, "system.posix_acl_"))
+        return;
+    for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof(e) <= n; at += sizeof(e)) {
+        memcpy(&e, value + at, sizeof(e));
+        if (le16toh(e.e_tag) == ACL_USER && le32toh(e.e_id) == from->uid)
+            e.e_id = htole32(to->uid);
+        if (le16toh(e.e_tag) == ACL_GROUP && le32toh(e.e_id) == from->gid)
+            e.e_id = htole32(to->gid);
+        memcpy(value + at, &e, sizeof(e));
+    }
+}
+
+static int set_attribute(const char *path, const char *name, struct str packed,
+                         const struct pack_owner *tasks)
+{
+    char value[XATTR_SIZE_MAX];
+    if (packed.n > sizeof(value))
+        return -E2BIG;
+    memcpy(value, nonull(packed.p), packed.n);
+    translate_acl(name, value, packed.n, &placeholder, tasks);
+    return setxattr(path, name, value, packed.n, 0) < 0 ? -errno : 0;
 }
 
 static int list_attributes(int fd, struct attribute_list *ret)
@@ -39,7 +73,7 @@ static const char *next_name(const struct attribute_list *l, const char *after)
     return next;
 }
 
-int xattrs_pack(int fd, struct archive_entry *e)
+int xattrs_pack(int fd, const struct pack_owner *tasks, struct archive_entry *e)
 {
     /* The header holds names and values encoded, and libarchive reads headers of up to 1 MiB. */
     enum { BYTES_MAX = 256 << 10, BYTES_PER_NAME = 512 };
@@ -54,12 +88,13 @@ int xattrs_pack(int fd, struct archive_entry *e)
         bytes += BYTES_PER_NAME + (size_t)n;
         if (bytes > BYTES_MAX)
             return -EFBIG;
+        translate_acl(name, value, (size_t)n, tasks, &placeholder);
         archive_entry_xattr_add_entry(e, name, value, (size_t)n);
     }
     return r;
 }
 
-int xattrs_restore(int fd, struct archive_entry *e)
+int xattrs_restore(int fd, const struct pack_owner *tasks, struct archive_entry *e)
 {
     struct attribute_list l;
     const char *name = "";
@@ -70,6 +105,6 @@ int xattrs_restore(int fd, struct archive_entry *e)
         r = removexattr(l.path, name) < 0 ? -errno : 0;
     archive_entry_xattr_reset(e);
     while (r == 0 && archive_entry_xattr_next(e, &name, &value, &n) == ARCHIVE_OK)
-        r = is_moved(name) && setxattr(l.path, name, value, n, 0) < 0 ? -errno : 0;
+        r = is_moved(name) ? set_attribute(l.path, name, str_n(value, n), tasks) : 0;
     return r;
 }

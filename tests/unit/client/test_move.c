@@ -239,9 +239,9 @@ static ssize_t arrived_attribute_size(const char *path, const char *name)
 
 static void a_volume_keeps_its_acls_and_user_attributes(void **state)
 {
-    /* The kernel's form of user::rw-, user:7:rw-, group::---, mask::rw-, other::---. */
+    /* The kernel's form of user::rw-, user:1234:rw-, group::---, mask::rw-, other::---. */
     static const char acl[] = "\2\0\0\0"
-                              "\1\0\6\0\377\377\377\377\2\0\6\0\7\0\0\0\4\0\0\0\377\377\377\377"
+                              "\1\0\6\0\377\377\377\377\2\0\6\0\322\4\0\0\4\0\0\0\377\377\377\377"
                               "\20\0\6\0\377\377\377\377\40\0\0\0\377\377\377\377";
     const struct str rules = str_n(acl, sizeof(acl) - 1);
     const struct strs whole = {(const char *[]){"."}, 1};
@@ -262,6 +262,31 @@ static void a_volume_keeps_its_acls_and_user_attributes(void **state)
     assert_int_equal(arrived_attribute_size("alloc/data/deep/b", "system.posix_acl_access"), -1);
     assert_int_equal(look("alloc/data/deep/b").st_mode & 07777, 0755);
     assert_int_equal(arrived_attribute_size(".", "user.stale"), -1);
+    cleanup_fd int fd = openat(to, "alloc/data/a", O_RDONLY);
+    unsigned char arrived[sizeof(acl)];
+    assert_int_equal(fgetxattr(fd, "system.posix_acl_access", arrived, sizeof(arrived)), rules.n);
+    assert_int_equal(arrived[16] | arrived[17] << 8, there.uid);
+}
+
+/* The second names are in a directory that does not move, so the first ones are all remembered. */
+static void hard_links_take_a_limited_amount_of_memory(void **state)
+{
+    cleanup_buf struct buf path = {0};
+    char name[32], digest[PACK_DIGEST_LEN + 1];
+    struct err err = {0};
+    buf_addz(&path, "alloc/data");
+    for (int i = 0; i < 16; i++) {
+        buf_printf(&path, "/%0250d", i);
+        assert_int_equal(mkdirat(from, path.p, 0700), 0);
+    }
+    cleanup_fd int deep = openat(from, path.p, O_PATH);
+    for (int i = 0; i < 66000; i++) {
+        snprintf(name, sizeof(name), "%d", i);
+        assert_int_equal(mknodat(deep, name, S_IFREG | 0600, 0), 0);
+        assert_int_equal(linkat(deep, name, to, name, 0), 0);
+    }
+    assert_int_equal(pack_digest(from, &moved, &here, digest, &err), -E2BIG);
+    assert_non_null(strstr(err.text, "(the limit is 256 MiB)"));
 }
 
 /* As after a snapshot of what it was. */
@@ -391,6 +416,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_abandoned_archive_is_not_completed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_keeps_its_acls_and_user_attributes, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(hard_links_take_a_limited_amount_of_memory, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_whole_directory_arrives_where_a_part_is, set_up,
                                         tear_down),
