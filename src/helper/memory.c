@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "helper/place.h"
+#include "helper/strays.h"
 
 #define FILES_A_MB 1024 /* each takes memory of its own */
 
@@ -40,6 +41,8 @@ static int make(const struct helper_directory *d)
         r = set(fs, "uid", "%lld", d->uid);
     if (r == 0)
         r = set(fs, "gid", "%lld", d->gid);
+    if (r == 0 && fsconfig(fs, FSCONFIG_SET_STRING, "source", SECRETS_MOUNT_SOURCE, 0) < 0)
+        r = -errno;
     if (r == 0) /* Linux before 6.4 swaps it out as it needs */
         (void)fsconfig(fs, FSCONFIG_SET_FLAG, "noswap", NULL, 0);
     if (r == 0 && fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
@@ -50,12 +53,24 @@ static int make(const struct helper_directory *d)
     return made < 0 && r == 0 ? -errno : made;
 }
 
+/* The path of a task's own mount ends with "TASK/secrets", and the node's has no slash. */
+static int unmount_renamed(const struct helper_directory *d)
+{
+    const char *slash = strrchr(d->path, '/');
+    if (!slash)
+        return 0;
+    cleanup_free char *task = strndup(d->path, (size_t)(slash - d->path));
+    cleanup_fd int dir = task ? place_open(d->base, task, O_PATH) : -ENOMEM;
+    return dir == -ENOENT ? 0 : dir < 0 ? dir : strays_unmount(dir);
+}
+
 static int hide(const struct helper_directory *d)
 {
     cleanup_fd int place = place_open(d->base, d->path, O_PATH);
     if (place < 0 || is_mounted(place))
         return MIN(place, 0);
-    cleanup_fd int fs = make(d);
+    const int r = unmount_renamed(d);
+    cleanup_fd int fs = r < 0 ? r : make(d);
     if (fs < 0)
         return fs;
     return move_mount(fs, "", place, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0
@@ -67,10 +82,8 @@ static int show(const struct helper_directory *d)
 {
     char path[40];
     cleanup_fd int place = place_open(d->base, d->path, O_PATH);
-    if (place < 0)
-        return place == -ENOENT ? 0 : place;
-    if (!is_mounted(place))
-        return 0;
+    if (place < 0 || !is_mounted(place))
+        return unmount_renamed(d);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", place);
     return umount2(path, MNT_DETACH) < 0 ? -errno : 0;
 }

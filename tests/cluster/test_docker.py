@@ -372,6 +372,19 @@ def test_a_script_that_times_out_leaves_no_children(agent):
     purge(agent, "children")
 
 
+def test_a_renamed_mount_of_secrets_is_removed(agent):
+    script = "mv /t/secrets \"$(mktemp -d '/t/a b.XXXXXX')\" && mkdir /t/secrets && exit 7"
+    config = {"image": "box:1", "command": "/bin/sh", "args": ["-c", script], "volumes": [".:/t"]}
+    task = {"Name": "t", "Driver": "docker", "Config": config, "Resources": {"SecretsMB": 4}}
+    group = {"Name": "g", "Tasks": [task], "ReschedulePolicy": {"Attempts": 0}}
+    group["RestartPolicy"] = {"Attempts": 1, "Delay": 10**6, "Mode": "fail"}
+    agent.put("/v1/jobs", {"Job": {"ID": "renames", "Type": "batch", "TaskGroups": [group]}})
+    (alloc,) = agent.wait_allocs("renames", "failed")
+    assert "Exit Code: 7" in messages(agent, alloc)
+    wait_until(lambda: alloc["ID"] not in agent.host.read("/proc/1/mounts"), what="the unmounting")
+    purge(agent, "renames")
+
+
 def test_a_terminal_in_a_container_is_a_real_one(agent):
     alloc = run(agent, "terminal")
     terminal = Terminal(agent, alloc, "/bin/sh", rows=33, columns=111)

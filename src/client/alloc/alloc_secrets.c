@@ -10,7 +10,11 @@ static void on_shown(struct client_env *env unused_arg, struct network_ask *ask)
 {
     struct alloc_runner *ar = ask->user;
     const struct step_failure f = {.err = ask->err};
-    steps_went(&ar->steps, ask->error == -ENOTCONN ? -EIO : ask->error, &f);
+    int r = ask->error == -ENOTCONN ? 0 : ask->error; /* A node may have no helper at all. */
+    for (size_t i = 0; ask->error == -ENOTCONN && i < ar->home.n_tasks; i++)
+        if (secrets_are_mounted(&ar->home.dir, ar->home.tasks[i].task->name))
+            r = -EIO;
+    steps_went(&ar->steps, r, &f);
 }
 
 static int undo_secrets(void *of, struct err *err unused_arg)
@@ -19,7 +23,9 @@ static int undo_secrets(void *of, struct err *err unused_arg)
     struct network_ask *ask = NULL;
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         const char *task = ar->home.tasks[i].task->name;
-        if (!secrets_are_mounted(&ar->home.dir, task))
+        /* The helper also finds a mount that a container has renamed (helper/strays.h). */
+        if (!secrets_are_mounted(&ar->home.dir, task) &&
+            !(ar->home.dir.path && secrets_want_own_mount(ar->home.tasks[i].task)))
             continue;
         if (!ask)
             ask = network_ask_new(ar->home.env, ar, on_shown);

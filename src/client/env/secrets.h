@@ -27,6 +27,12 @@ static inline int64_t secrets_limit_mb(const struct task *t)
     return t->resources ? MAX(MAX(t->resources->memory_mb, t->resources->memory_max_mb), 0) : 0;
 }
 
+/* A task has a mount of its own for a limit, and for a name that dockerd cannot have in a path. */
+static inline bool secrets_want_own_mount(const struct task *t)
+{
+    return (t->resources && t->resources->secrets_mb > 0) || strchr(t->name, ':');
+}
+
 static inline int secrets_refuse(int64_t mb, struct err *err)
 {
     return err_set(err, -EDQUOT, "secrets/ is in memory and holds more than the task's %lld MB",

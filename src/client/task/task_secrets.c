@@ -17,12 +17,6 @@ static bool is_for_all(const struct task_runner *tr)
 
 /* ---- a mount of its own ---- */
 
-/* Also for names that dockerd cannot have in a path but by a mount. */
-static bool wants_own(const struct task *t)
-{
-    return (t->resources && t->resources->secrets_mb > 0) || strchr(t->name, ':');
-}
-
 static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask)
 {
     struct task_runner *tr = ask->user;
@@ -154,7 +148,7 @@ static int begin_secrets(void *of, struct step_failure *f)
     struct task_runner *tr = of;
     struct client_env *env = tr->home->env;
     struct user_ids user = {0};
-    if (wants_own(tr->task)) {
+    if (secrets_want_own_mount(tr->task)) {
         int r = user_find(task_runner_user(tr), &user, &f->err);
         return r < 0 ? r : ask_own(tr, &user);
     }
