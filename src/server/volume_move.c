@@ -31,7 +31,8 @@ static int read_check(struct server *s unused_arg, struct rpc_call *call, const 
     const struct volume *v = state_get_volume(snap, &args->id);
     const struct node *source = state_get_node(snap, &args->node_id);
     *ret_key = state_key_uuid(TABLE_VOLUMES, STATE_BY_ID, &args->id);
-    if (v && source && streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &source->id)) {
+    if (v && source && streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &source->id) &&
+        state_get_node(snap, &v->node_id)) {
         const struct uuid id = signed_id(v, source);
         if (move_token_is(args->c.auth_token, &id, &source->secret_id))
             return 0;

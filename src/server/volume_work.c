@@ -363,12 +363,12 @@ static void go(struct work *w)
 
 /* --- begin --- */
 
-static bool is_worked_on(struct server *s, const struct uuid *id)
+static struct work *work_on(struct server *s, const struct uuid *id)
 {
     list_for_each_safe (it, &s->volume_works)
         if (uuid_eq(&list_item(it, struct work, link)->v->id, id))
-            return true;
-    return false;
+            return list_item(it, struct work, link);
+    return NULL;
 }
 
 static struct work *new_work(struct server *s, const struct volume *v, const struct volume_order *o)
@@ -423,7 +423,7 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     struct work *w = NULL;
     struct snap *snap = state_pin(s->state);
     const int64_t growth = o->job == VOLUME_CHANGE ? growth_of(snap, v) : 0;
-    if (is_worked_on(s, &v->id))
+    if (work_on(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
     else if (quota_allows_growth(s, call, snap, v, growth) && !(w = new_work(s, v, o)))
         rpc_fail(call, 503, "out of memory");
@@ -484,17 +484,22 @@ static struct volume_order order_of(const struct volume *v)
         .job = VOLUME_CHANGE, .method = "Create", .fill = volume_take_answer};
 }
 
+static bool target_is_lost(const struct snap *snap, const struct volume *v)
+{
+    const struct node *to = state_get_node(snap, &v->node_id);
+    return !to || to->status == NODE_DOWN;
+}
+
 /* Who was to have its data is gone or cannot have them, or they may stay where they are after all:
  * the drain was canceled. *ret_vain: the second of these. */
 static bool returns(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now,
                     bool *ret_vain)
 {
-    const struct node *to = state_get_node(snap, &v->node_id),
-                      *from = state_get_node(snap, &v->from_node);
+    const struct node *from = state_get_node(snap, &v->from_node);
     *ret_vain = false;
     if (!streq(v->unfinished, VOLUME_MOVE) || !from)
         return false;
-    bool anyhow = !to || to->status == NODE_DOWN || node_is_ready(from);
+    bool anyhow = target_is_lost(snap, v) || node_is_ready(from);
     *ret_vain = !anyhow && drain_gives_up(a, snap, v, now);
     return anyhow || *ret_vain;
 }
@@ -565,8 +570,12 @@ static void finish(struct server *s, struct arena *a, const struct snap *snap,
                    const struct volume *v)
 {
     const struct uuid *copy = old_copy_of(snap, v);
+    const struct work *w = work_on(s, &v->id);
     bool vain;
-    if (is_worked_on(s, &v->id))
+    /* A node that has left the cluster can keep its connection open and never answer. */
+    if (w && w->asked && streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
+        rpc_cancel(w->asked);
+    if (w)
         return;
     if (returns(a, snap, v, s->env->now(s->env), &vain))
         take_back(s, v, vain);

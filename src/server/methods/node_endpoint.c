@@ -449,12 +449,33 @@ static void node_purged(struct server *s, struct rpc_call *call, const struct fs
     node_evaluated(s, call, res);
 }
 
+/* A volume belongs to its new node as soon as a move starts. With gc_volumes_on_node_gc, a purge
+ * of that node would delete the record of data that is still on the old one. */
+static bool purge_loses_a_volume(struct server *s, const struct uuid *id)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, id);
+    const struct volume *v;
+    struct state_iter it;
+    state_volumes_by_node(&it, snap, id);
+    while (n && n->gc_volumes && (v = state_next(&it)))
+        if (streq(v->unfinished, VOLUME_MOVE) && state_get_node(snap, &v->from_node))
+            return true;
+    return false;
+}
+
 static void handle_deregister(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
     const struct node_args *args = call->args;
     if (s->env->command_version < 3) {
         rpc_fail(call, 400, "a node can be purged once all servers of the region are upgraded");
+        return;
+    }
+    if (purge_loses_a_volume(s, &args->node_id)) {
+        rpc_fail(call, 409,
+                 "a volume is being moved to this node: stop the node's agent, and purge the node "
+                 "when it is down");
         return;
     }
     struct command *c = server_command(s, call, CMD_NODE_PURGE);

@@ -320,6 +320,9 @@ static void work_on_snapshot(struct server *s, struct rpc_call *call, struct vol
         rpc_fail(call, 409, "volume \"%s\" has a snapshot \"%s\" already", v->name, args->name);
     else if (!makes && !snapshot_of(v, args->name))
         rpc_fail(call, 404, "volume \"%s\" has no snapshot \"%s\"", v->name, args->name);
+    else if (!isempty(v->unfinished)) /* Storing the result would mark that work as finished. */
+        rpc_fail(call, 409, "volume \"%s\" has an unfinished operation (%s): try again later",
+                 v->name, v->unfinished);
     else
         volume_work(s, call, v, &o, show);
 }

@@ -560,6 +560,65 @@ static void a_token_is_valid_only_during_the_move_to_its_node(void **state)
     assert_int_equal(check_move(x, node.move_token), 403);
 }
 
+static void a_moving_volume_is_not_changed(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    const struct uuid id = stored(x)->id;
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Snapshot");
+    assert_non_null(call);
+    *(struct volume_snapshot_args *)call->args =
+        (struct volume_snapshot_args){.id = id, .name = "nightly"};
+    invoke(x, call);
+    assert_int_equal(x->code, 409);
+    create(x, "data", &id, 1 << 20);
+    assert_in_range(x->code, 400, 409);
+    assert_string_equal(node.asked, "");
+    assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+}
+
+static void fail_cancelled(struct rpc_call *call)
+{
+    rpc_fail(call, 500, "cancelled");
+}
+
+static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.silent = true;
+    lead_for(x, NSEC_SEC);
+    rpc_finish(take_ptr(node.held));
+    assert_string_equal(node.asked, "Create Fill ");
+    node.held->cancel = fail_cancelled;
+    node.silent = false;
+    struct command *c = fx_command(x->f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', 2);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    assert_int_equal(check_move(x, node.move_token), 403);
+    lead_for(x, NSEC_MIN);
+    assert_true(isempty(stored(x)->unfinished));
+    assert_true(uuid_eq(&stored(x)->node_id, &node_1(x)->id));
+}
+
+static void a_purge_does_not_forget_a_volume_that_is_still_elsewhere(void **state)
+{
+    struct srv *x = *state;
+    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    send_to_node_2(x, true);
+    struct node *target = maker(x->f, 2);
+    target->gc_volumes = true;
+    fx_add_node(x->f, target);
+    begin(x);
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.Deregister");
+    assert_non_null(call);
+    ((struct node_args *)call->args)->node_id = target->id;
+    invoke(x, call);
+    assert_non_null(stored(x));
+    assert_int_equal(x->code, 409);
+}
+
 /* The one that they were on their way to dies, and its part of them goes when it is back. */
 static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
 {
@@ -871,6 +930,9 @@ int main(void)
         TEST(another_node_gets_what_one_cannot_have),
         TEST(a_volume_goes_only_where_its_job_can_run),
         TEST(a_token_is_valid_only_during_the_move_to_its_node),
+        TEST(a_moving_volume_is_not_changed),
+        TEST(a_move_to_a_purged_node_ends_without_its_answer),
+        TEST(a_purge_does_not_forget_a_volume_that_is_still_elsewhere),
         TEST(a_node_that_dies_over_a_move_does_not_end_the_drain),
         TEST(data_survive_any_history_and_leave_no_copy),
         TEST(a_dead_nodes_volume_is_forgotten_by_force),
