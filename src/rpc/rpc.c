@@ -123,12 +123,30 @@ struct rpc_call *rpc_call_taken(struct rpc_table *t, const char *method)
     return rpc_call_of(client && client->impl && !(e && e->impl) ? client : e);
 }
 
+/* A list compares these with every object, and a raw RPC has no URL whose length limits them. */
+enum { QUERY_OPTION_BYTES_MAX = 4096 };
+
+static const char *oversized_option(const struct rpc_common *c)
+{
+    const struct {
+        const char *name, *value;
+    } options[] = {{"prefix", c->prefix}, {"namespace", c->ns}, {"next token", c->next_token}};
+    for (size_t i = 0; i < ARRAY_LEN(options); i++)
+        if (strlen(nonull(options[i].value)) > QUERY_OPTION_BYTES_MAX)
+            return options[i].name;
+    return NULL;
+}
+
 void rpc_run(struct rpc_table *t, struct rpc_call *call)
 {
+    const char *oversized = oversized_option(rpc_common_of(call));
     call->began = now_mono();
     if (!rpc_admit(t, call, rpc_run))
         return;
-    if (!call->impl)
+    if (oversized)
+        rpc_fail(call, 400, "the %s is too long (the limit is %d bytes)", oversized,
+                 QUERY_OPTION_BYTES_MAX);
+    else if (!call->impl)
         rpc_fail(call, 501, "Unknown rpc method: \"%s\"", call->method->name);
     else if (call->method->flags & RPC_STREAM)
         call->method->open(call->impl, call, call->stream);

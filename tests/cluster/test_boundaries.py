@@ -193,6 +193,13 @@ def test_a_namespace_does_not_reach_a_denied_pool_by_all_or_by_a_volume(c):
     assert "plugin cannot be updated" in changed[2]
 
 
+@pytest.mark.parametrize(("pattern", "status"), [("a*", 400), ("all", 200), ("*", 200)])
+def test_a_pattern_does_not_allow_all_pools_by_accident(c, pattern, status):
+    c.leader.put("/v1/namespace/g", {"Name": "g", "NodePoolConfiguration": {"Allowed": [pattern]}})
+    sent = c.parse(job("glob")) | {"Namespace": "g", "NodePool": "all", "Datacenters": ["none"]}
+    assert c.leader.http("PUT", "/v1/jobs", {"Job": sent})[0] == status
+
+
 def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
     limit = {"MemoryMaxMB": 200, "Storage": {"HostVolumesMB": 100}}
     limits = [{"Region": c.leader.get("/v1/regions")[0], "RegionLimit": limit}]
@@ -201,6 +208,11 @@ def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
     sent = c.parse(job("unlimited")) | {"Namespace": "q"}
     sent["TaskGroups"][0]["Tasks"][0]["Resources"]["MemoryMaxMB"] = -1
     assert "limits memory_max" in c.leader.http("PUT", "/v1/jobs", {"Job": sent})[2]
+    for hard in (5000, "5000", "${meta.x}"):
+        config = {"image": "none", "memory_hard_limit": hard}
+        task = {"Driver": "docker", "Config": config, "Resources": {"MemoryMB": 50}}
+        sent["TaskGroups"][0]["Tasks"][0] |= task
+        assert "limits memory_max" in c.leader.http("PUT", "/v1/jobs", {"Job": sent})[2]
 
     def create(volume, size):
         body = {"Volume": volume | {"RequestedCapacityMaxBytes": size}}

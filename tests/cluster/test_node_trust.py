@@ -48,6 +48,21 @@ def test_the_record_of_a_node_is_limited(agent, what):
     assert f"too many {what}" in register(agent, made_up_node(NodePool="p", **TOO_LARGE[what]))
 
 
+@pytest.mark.parametrize("option", ["Prefix", "Namespace", "NextToken"])
+def test_the_options_of_a_list_are_limited(agent, option):
+    assert "limit is 4096 bytes" in rpc.call(agent.host, "Job.List", {option: "x" * 4097})[0]
+
+
+def test_only_the_first_events_of_a_node_are_logged(agent):
+    node = made_up_node(NodePool="events")
+    assert register(agent, node) == ""
+    events = {node["ID"]: [{"Subsystem": "s", "Message": "chatter"}] * 300}
+    args = {"NodeEvents": events, "AuthToken": node["SecretID"]}
+    assert rpc.call(agent.host, "Node.EmitEvents", args)[0] == ""
+    wait_until(lambda: "200 further events" in agent.host.journal())
+    assert agent.host.journal().count("chatter") == 100
+
+
 def test_a_port_that_was_reserved_several_times_becomes_free(agent):
     node = made_up_node(NodePool="ports")
     assert register(agent, node | reserving(15)) == ""

@@ -134,27 +134,52 @@ static bool pool_allowed(const struct namespace_pools *p, const char *preset, co
            (!any_matches(&p->denied, pool) && (!p->allowed.n || any_matches(&p->allowed, pool)));
 }
 
+/* A pattern such as "a*" matches the name "all" by accident, and does not allow every pool. */
+static bool allows_all(const struct strs *allowed)
+{
+    return strs_has(allowed, "all") || strs_has(allowed, "*");
+}
+
 bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node *n)
 {
     const struct namespace *home = state_get_namespace(snap, ns);
     const struct namespace_pools *p = home ? home->node_pools : NULL;
     const char *preset = fsm_preset_pool(snap, ns);
     return !p || pool_allowed(p, preset, isempty(n->node_pool) ? "default" : n->node_pool) ||
-           streq(preset, "all") || any_matches(&p->allowed, "all");
+           streq(preset, "all") || allows_all(&p->allowed);
 }
 
 int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
                         struct strs *errors)
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);
-    if (!streq(j->node_pool, "all") || !ns || !ns->node_pools || !ns->node_pools->denied.n ||
-        streq(fsm_preset_pool(snap, j->ns), "all"))
+    const struct namespace_pools *p = ns ? ns->node_pools : NULL;
+    if (!streq(j->node_pool, "all") || !p || streq(fsm_preset_pool(snap, j->ns), "all"))
+        return 0;
+    if (!p->denied.n && (!p->allowed.n || allows_all(&p->allowed)))
         return 0;
     const char *text = arena_printf(a,
                                     "node pool \"all\" is not allowed in namespace \"%s\", because "
-                                    "it includes the pools in node_pool_config.denied",
+                                    "it includes the pools that node_pool_config excludes",
                                     j->ns);
     return text ? strs_add(a, errors, text) : -ENOMEM;
+}
+
+/* Returns how the task could use more memory than a quota counts for it, or NULL. */
+static const char *uncounted_memory(const struct task *t)
+{
+    if (!t->resources)
+        return NULL;
+    if (t->resources->memory_max_mb == -1)
+        return "no memory limit (memory_max = -1)";
+    const struct val *v = val_get(t->config, str_of("memory_hard_limit"));
+    if (!v || v->type == VAL_NULL)
+        return NULL;
+    int64_t hard = v->type == VAL_INT ? v->i : 0;
+    const bool known = v->type == VAL_INT || (v->type == VAL_STR && parse_i64(v->s, &hard) >= 0);
+    return known && hard <= t->resources->memory_mb
+               ? NULL
+               : "a memory_hard_limit above its memory (use memory_max instead)";
 }
 
 int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const struct job *j,
@@ -167,12 +192,12 @@ int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const s
         return 0;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         OBJS_FOR (const struct task, t, g->tasks) {
-            if (!t->resources || t->resources->memory_max_mb != -1)
+            const char *why = uncounted_memory(t);
+            if (!why)
                 continue;
-            const char *text = arena_printf(a,
-                                            "task \"%s\" has no memory limit (memory_max = -1), "
-                                            "but quota \"%s\" limits memory_max",
-                                            nonull(t->name), q->name);
+            const char *text =
+                arena_printf(a, "task \"%s\" has %s, but quota \"%s\" limits memory_max",
+                             nonull(t->name), why, q->name);
             return text ? strs_add(a, errors, text) : -ENOMEM;
         }
     return 0;

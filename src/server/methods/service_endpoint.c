@@ -206,9 +206,9 @@ static int choose(struct rpc_call *call, const char *text, struct objs *list)
     struct ranked *all = arena_array(call->arena, struct ranked, list->n + 1);
     if (!all)
         return read_error(call, 503, "out of memory");
+    const uint64_t h = hash_bytes(bar + 1, strlen(bar + 1), 0);
     for (size_t i = 0; i < list->n; i++) {
         const struct service_registration *r = list->items[i];
-        uint64_t h = hash_bytes(bar + 1, strlen(bar + 1), 0);
         all[i] = (struct ranked){hash_bytes(r->id, strlen(r->id), h), list->items[i]};
     }
     qsort(all, list->n, sizeof(*all), by_hash);

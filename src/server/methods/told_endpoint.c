@@ -11,13 +11,22 @@ static void take(struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
 }
 
+/* Each event is a write to the log from the event loop. */
+enum { LOGGED_EVENTS_MAX = 100, LOGGED_BYTES_MAX = 512 };
+
 static void handle_events(void *impl, struct rpc_call *call)
 {
     const struct node_events_args *args = call->args;
+    size_t count = 0;
     for (size_t i = 0; i < args->events.n; i++)
         OBJS_FOR (const struct node_event, e, *(const struct objs *)args->events.items[i].value)
-            log_info("server", "node %s, %s: %s", args->events.items[i].key, nonull(e->subsystem),
-                     nonull(e->message));
+            if (count++ < LOGGED_EVENTS_MAX)
+                log_info("server", "node %s, %.*s: %.*s", args->events.items[i].key,
+                         LOGGED_BYTES_MAX, nonull(e->subsystem), LOGGED_BYTES_MAX,
+                         nonull(e->message));
+    if (count > LOGGED_EVENTS_MAX)
+        log_info("server", "%zu further events of that node are not logged",
+                 count - LOGGED_EVENTS_MAX);
     take(call);
 }
 
