@@ -60,7 +60,8 @@ void probe_tls_configure(CURL *h, struct system_ca *ca)
 struct probe_socket probe_socket_of(int fd)
 {
     struct probe_socket s = {.fd = fd};
-    (void)getsockopt(fd, SOL_SOCKET, SO_COOKIE, &s.cookie, &(socklen_t){sizeof(s.cookie)});
+    socklen_t size = sizeof(s.cookie);
+    (void)getsockopt(fd, SOL_SOCKET, SO_COOKIE, &s.cookie, &size);
     return s;
 }
 

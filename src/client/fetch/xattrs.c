@@ -57,9 +57,11 @@ static int set_attribute(const char *path, const char *name, struct str packed,
 
 static int list_attributes(int fd, struct attribute_list *ret)
 {
+    ret->size = 0;
     snprintf(ret->path, sizeof(ret->path), "/proc/self/fd/%d", fd);
     const ssize_t n = listxattr(ret->path, ret->names, sizeof(ret->names));
-    ret->size = (size_t)MAX(n, (ssize_t)0);
+    if (n > 0)
+        ret->size = (size_t)n;
     return n < 0 && errno != ENOTSUP ? -errno : 0;
 }
 

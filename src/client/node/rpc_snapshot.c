@@ -228,13 +228,14 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)
 {
     const struct volume_data_args *args = call->args;
-    cleanup_free char *token = strdup(nonull(args->c.auth_token));
+    char *token = strdup(nonull(args->c.auth_token));
     struct sending *s = token ? sending_new(impl, call, stream) : NULL;
     if (!s) {
+        free(token);
         rpc_fail(call, 503, "out of memory");
         return;
     }
     s->volume = args->id;
-    s->token = take_ptr(token);
+    s->token = token;
     pack_more(s);
 }
