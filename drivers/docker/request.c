@@ -157,7 +157,7 @@ static int64_t shares_of(uint64_t weight)
 static int put_memory(const struct request_env *e, const struct unit_limits *l)
 {
     int64_t reserved = (int64_t)l->memory_low, most = (int64_t)l->memory_max;
-    int64_t hard = e->c->memory_hard_limit * MB;
+    int64_t hard = MIN(MAX(e->c->memory_hard_limit, (int64_t)-1), INT64_MAX / (int64_t)MB) * MB;
     if (l->memory_max == UNIT_LIMIT_NONE)
         most = 0;
     else if (hard > most) {

@@ -208,7 +208,7 @@ def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
     sent = c.parse(job("unlimited")) | {"Namespace": "q"}
     sent["TaskGroups"][0]["Tasks"][0]["Resources"]["MemoryMaxMB"] = -1
     assert "limits memory_max" in c.leader.http("PUT", "/v1/jobs", {"Job": sent})[2]
-    for hard in (5000, "5000", "${meta.x}"):
+    for hard in (5000, "5000", "${meta.x}", 8192 - 2**44):
         config = {"image": "none", "memory_hard_limit": hard}
         task = {"Driver": "docker", "Config": config, "Resources": {"MemoryMB": 50}}
         sent["TaskGroups"][0]["Tasks"][0] |= task

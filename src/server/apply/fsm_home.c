@@ -177,7 +177,7 @@ static const char *uncounted_memory(const struct task *t)
         return NULL;
     int64_t hard = v->type == VAL_INT ? v->i : 0;
     const bool known = v->type == VAL_INT || (v->type == VAL_STR && parse_i64(v->s, &hard) >= 0);
-    return known && hard <= t->resources->memory_mb
+    return known && hard >= 0 && hard <= t->resources->memory_mb
                ? NULL
                : "a memory_hard_limit above its memory (use memory_max instead)";
 }
