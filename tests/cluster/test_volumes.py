@@ -314,6 +314,32 @@ def test_a_volume_that_nomad_makes_is_mounted_like_any_other(agent):
         purge(agent, "shelf")
 
 
+def test_a_restart_does_not_mount_another_namespaces_volume_of_the_same_name(agent):
+    def volumes_of_node():
+        (node,) = agent.get("/v1/nodes")
+        return agent.get(f"/v1/node/{node['ID']}")["HostVolumes"]
+
+    def configure(text):
+        agent.stop()
+        agent.config = text
+        ready(agent.start())
+
+    configure(CONFIG + VOLUMES + 'client {\n host_volume "old" {\n path = "/srv/one"\n}\n}\n')
+    parts = tasks("exec sleep 999", mount("old", "/d") + 'kill_timeout = "1s"\n', ["exec"])
+    agent.run_job(group("old", volume("old"), *parts))
+    (alloc,) = agent.wait_allocs("old")
+    configure(CONFIG + VOLUMES)
+    wait_until(lambda: "old" not in volumes_of_node())
+    agent.put("/v1/namespace/other", {"Name": "other"})
+    spec = {"Name": "old", "Namespace": "other", "PluginID": "mkdir"}
+    agent.put("/v1/volume/host/create", {"Volume": spec})
+    wait_until(lambda: "old" in volumes_of_node())
+    agent.cli("alloc", "restart", alloc["ID"], check=False)
+    path = f"/v1/allocation/{alloc['ID']}"
+    wait_until(lambda: "belongs to another namespace" in str(agent.get(path)["TaskStates"]))
+    purge(agent, "old")
+
+
 LATE = """
 job "late" {
   group "g" {

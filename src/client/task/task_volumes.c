@@ -49,6 +49,9 @@ static int add(const struct task_runner *tr, const struct task_env *env, struct 
     const struct host_volume *v = name ? find(node, a, name, is_running) : NULL;
     if (!v)
         return name ? no_volume(node, name, err) : -ENOMEM;
+    /* The name may have been given to another volume since the allocation was placed. */
+    if (!is_running && volume_keeper_is_foreign(node->volumes, &v->id, tr->home->alloc->ns))
+        return err_set(err, -ENODEV, "volume \"%s\" belongs to another namespace", name);
     const char *destination = task_env_replace(env, a, nonull(m->destination));
     *ret = (struct driver_mount){
         .source = client_volume_source(node, a, v),

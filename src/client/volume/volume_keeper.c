@@ -172,6 +172,15 @@ bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
     return v && streq(v->record->plugin_id, volume_maker_quota.name);
 }
 
+bool volume_keeper_is_foreign(const struct volume_keeper *k, const struct uuid *id, const char *ns)
+{
+    const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);
+    /* Nomad's servers name no namespace when they register a volume, which reads as "default". */
+    if (!v || (isempty(v->record->plugin_id) && streq(v->record->ns, "default")))
+        return false;
+    return !streq(v->record->ns, ns);
+}
+
 static void on_ended(void *user, int r unused_arg, const struct err *err unused_arg)
 {
     struct volume_keeper *k = user;
