@@ -23,6 +23,7 @@ static const struct field node_volume_args_fields[] = {
     F(12, from_token, "FromToken", NULL, FT_STR, B, .flags = FF_SECRET | FF_OMIT),
     F(13, from_tls, "FromTLS", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(14, from_node, "FromNodeID", NULL, FT_UUID, B, .flags = FF_OMIT),
+    F(15, keep_data, "KeepData", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_args_schema, "ClientHostVolumeCreateRequest", node_volume_args_fields);
 #undef S
@@ -45,6 +46,8 @@ static const struct field node_volume_reply_fields[] = {
     F(3, host_path, "HostPath", NULL, FT_STR, B),
     F(4, capacity, "CapacityBytes", NULL, FT_INT, B),
     F(5, used, "UsedBytes", NULL, FT_INT, B, .def = "-1"),
+    F(6, inode, "Inode", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(7, birth_time, "BirthTime", NULL, FT_INT, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_reply_schema, "ClientHostVolumeCreateResponse", node_volume_reply_fields);
 #undef S

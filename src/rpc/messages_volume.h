@@ -17,6 +17,7 @@ struct node_volume_args {
     const char *from_address, *from_token; /* .Fill: that node's HTTP API, rpc/move_token.h */
     bool from_tls;
     struct uuid from_node;
+    bool keep_data; /* .Delete removes only the record, because another node uses the directory. */
 };
 /* To the node that has them: ClientHostVolume.Data, a stream. */
 struct volume_data_args {
@@ -30,6 +31,8 @@ struct node_volume_reply {
     const char *name, *host_path;
     int64_t capacity; /* bytes; 0: not limited */
     int64_t used;     /* bytes of it, or of the snapshot; -1: not known. Not in Nomad */
+    /* .Usage identifies a directory that other nodes may share. Each is 0 if it is not known. */
+    int64_t inode, birth_time;
 };
 
 extern const struct schema node_volume_args_schema, node_volume_reply_schema,

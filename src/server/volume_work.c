@@ -17,6 +17,8 @@ enum step {
     STEP_SIZE,   /* ... and gives it its size */
     STEP_SETTLE, /* the log knows that it is */
     STEP_BACK,   /* the log knows that its data stay where they are */
+    STEP_VERIFY, /* Its node confirms that it has it: the state may be from an old snapshot. */
+    STEP_MATCH,  /* The node with the copy says which directory that is. */
     STEP_LEAVE,  /* a node deletes its copy, which is of no more use */
     STEP_LEFT,   /* the log knows that it has */
     STEP_DOOM,   /* the log knows that it is to be deleted */
@@ -35,9 +37,11 @@ struct work {
     struct volume *v;
     struct volume_order o;
     void (*done)(struct rpc_call *call, const struct volume *v);
-    size_t snapshot;     /* of STEP_FILL: how many are there */
-    struct uuid copy_on; /* of STEP_LEAVE; zero: nowhere */
-    int64_t growth;      /* The bytes that the node may add before the quota counts them. */
+    size_t snapshot;           /* of STEP_FILL: how many are there */
+    struct uuid copy_on;       /* of STEP_LEAVE; zero: nowhere */
+    int64_t growth;            /* The bytes that the node may add before the quota counts them. */
+    int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
+    bool keep_data;            /* The copy may be that same directory. */
     enum step step;
     bool noted;
     int code; /* the first thing that went wrong */
@@ -54,6 +58,11 @@ static void note(struct work *w, int code, const char *text)
     err_set(&w->err, 0, "%s", text);
 }
 
+static bool removes_copy(const struct work *w)
+{
+    return w->step == STEP_VERIFY || w->step == STEP_MATCH || w->step == STEP_LEAVE;
+}
+
 static void end(struct work *w)
 {
     struct rpc_call *call = w->call;
@@ -64,7 +73,7 @@ static void end(struct work *w)
         if (w->done)
             w->done(call, w->v);
         rpc_finish(call);
-    } else if (w->code && w->step == STEP_LEAVE) {
+    } else if (w->code && removes_copy(w)) {
         log_warn("server", "volume %s (%s): its old copy on node %s is not deleted yet: %s",
                  w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->copy_on), w->err.text);
     } else if (w->noted) { /* a reason that is new */
@@ -94,7 +103,7 @@ static enum step step_after(const struct work *w)
         return w->o.job == VOLUME_ROLLBACK ? STEP_ASK : STEP_DELETE;
     case STEP_SETTLE:
     case STEP_BACK:
-        return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_LEAVE;
+        return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
     default:
         return STEP_END;
     }
@@ -186,6 +195,13 @@ static int64_t reported_capacity(const struct node_volume_reply *reply)
     return MIN(MAX(reply->capacity, (int64_t)0), VOLUME_CAPACITY_MAX);
 }
 
+/* NFS reports the inode numbers of its server, but often no birth time. */
+static bool is_same_directory(const struct work *w, const struct node_volume_reply *copy)
+{
+    return w->inode == copy->inode &&
+           (!w->birth_time || !copy->birth_time || w->birth_time == copy->birth_time);
+}
+
 static void on_answered(struct rpc_call *call)
 {
     struct work *w = call->ctx;
@@ -197,14 +213,24 @@ static void on_answered(struct rpc_call *call)
         arena_free(w->arena);
         return;
     }
-    if (call->code && !(deletes && w->o.force))
+    /* A node without a record has no copy, and its plugin could only delete shared data. */
+    const bool has_no_copy =
+        w->step == STEP_MATCH && call->code == 404 && strstr(call->err.text, "unknown volume");
+    if (call->code && !has_no_copy && !(deletes && w->o.force))
         note(w, call->code, call->err.text);
-    if (w->step == STEP_LEAVE && call->code) {
+    if (removes_copy(w) && call->code && !has_no_copy) {
         end(w);
         rpc_call_free(call);
         return;
     }
-    if (w->step == STEP_LEAVE) {
+    if (w->step == STEP_VERIFY) {
+        w->inode = reply->inode;
+        w->birth_time = reply->birth_time;
+        w->step = w->inode ? STEP_MATCH : STEP_LEAVE;
+    } else if (w->step == STEP_MATCH) {
+        w->keep_data = has_no_copy || is_same_directory(w, reply);
+        w->step = STEP_LEAVE;
+    } else if (w->step == STEP_LEAVE) {
         w->step = STEP_LEFT;
     } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
         if (w->step == STEP_SIZE)
@@ -272,8 +298,11 @@ struct rpc_call *volume_question(struct server *s, const struct volume *v, const
 static void ask_node(struct work *w, const char *name)
 {
     struct rpc_call *call = volume_question(w->s, w->v, name, w->o.snapshot);
-    if (call && w->step == STEP_LEAVE)
-        ((struct node_volume_args *)call->args)->node_id = w->copy_on;
+    if (call && (w->step == STEP_MATCH || w->step == STEP_LEAVE)) {
+        struct node_volume_args *a = call->args;
+        a->node_id = w->copy_on;
+        a->keep_data = w->keep_data;
+    }
     if (call && w->step == STEP_ASK && w->o.job == VOLUME_TAKE && w->v->snapshots.n) {
         struct node_volume_args *a = call->args;
         a->capacity_min = a->capacity_max = a->capacity = 0;
@@ -316,6 +345,10 @@ static void go(struct work *w)
         break;
     case STEP_SIZE:
         ask_node(w, "Create");
+        break;
+    case STEP_VERIFY:
+    case STEP_MATCH:
+        ask_node(w, "Usage");
         break;
     case STEP_LEAVE:
         ask_node(w, "Delete");
@@ -555,7 +588,7 @@ static void drop_copy(struct server *s, const struct snap *snap, const struct vo
     if (!w)
         return;
     w->copy_on = *node;
-    w->step = state_get_node(snap, node) ? STEP_LEAVE : STEP_LEFT;
+    w->step = state_get_node(snap, node) ? STEP_VERIFY : STEP_LEFT;
     go(w);
 }
 

@@ -3,6 +3,7 @@
 
 import socket
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import cluster
 import pytest
@@ -101,6 +102,22 @@ def test_a_directory_is_made_once_and_removed(agent):
     one.ask("Delete")
     assert not there(agent, path)
     wait_until(lambda: one.on_node() is None, what="the node without the volume")
+
+
+def test_deleting_a_volume_ends_the_transfer_into_it(agent):
+    """Otherwise a later move to this node would take that transfer's success for its own."""
+    with Namespace(agent.host.leader):
+        silent = socket.create_server(("127.0.0.1", 0))
+    one = Volume(agent, "filled", FromAddress=f"127.0.0.1:{silent.getsockname()[1]}", FromToken="t")
+    one.ask("Create")
+    wait_until(one.on_node)
+    silent.settimeout(30)
+    with silent, ThreadPoolExecutor() as pool:
+        fill = pool.submit(one.ask, "Fill", 30)
+        with silent.accept()[0]:
+            one.ask("Delete")
+            assert "the volume is being deleted" in str(fill.exception())
+            wait_until(lambda: not agent.host.units(f"nomad*volume-{one.id}*"))
 
 
 def test_a_directory_that_is_there_is_registered_and_stays(agent):

@@ -168,6 +168,13 @@ static int run(struct move *m, struct err *err)
     return finish_directories(m, r, err);
 }
 
+/* The old copy of a volume is deleted as soon as the new one is reported to be complete. */
+static int flush_to_disk(struct err *err)
+{
+    cleanup_fd int fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 || syncfs(fd) < 0 ? err_errno(err, -errno, "writing the copy to the disk") : 0;
+}
+
 /* Into the working directory. */
 static int take(struct move *m, struct err *err)
 {
@@ -175,7 +182,7 @@ static int take(struct move *m, struct err *err)
     m->renewal = whole ? renewal_new() : NULL;
     int r = whole && !m->renewal ? -ENOMEM : run(m, err);
     m->renewal = renewal_free(m->renewal);
-    return r;
+    return r == 0 && whole ? flush_to_disk(err) : r;
 }
 
 int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err)

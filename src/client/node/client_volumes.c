@@ -83,7 +83,10 @@ void client_volume_register(void *impl, struct rpc_call *call)
 
 void client_volume_delete(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_DELETE, call);
+    struct client *c = impl;
+    const struct node_volume_args *args = call->args;
+    volume_fill_cancel(&c->env, &args->id);
+    volume_keeper_call(c->env.volumes, args->keep_data ? KEEPER_FORGET : KEEPER_DELETE, call);
 }
 
 void client_volume_snapshot(void *impl, struct rpc_call *call)

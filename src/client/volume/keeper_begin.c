@@ -105,7 +105,8 @@ static int prepare(struct volume_change *ch)
     } else if (makes || registers) {
         r = check_new(ch);
         ch->want->phase = makes ? VOLUME_PHASE_MAKING : VOLUME_PHASE_READY;
-    } else if (ch->what == KEEPER_DELETE && isempty(ch->want->plugin_id)) {
+    } else if (ch->what == KEEPER_FORGET ||
+               (ch->what == KEEPER_DELETE && isempty(ch->want->plugin_id))) {
         return 1;
     } else if (ch->what != KEEPER_DELETE) {
         r = refuse(ch, 404, err_set(&ch->err, -ENOENT, "unknown volume %s", UUID_Z(&ch->want->id)));

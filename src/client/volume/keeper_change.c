@@ -26,6 +26,8 @@ static const struct plan {
     [KEEPER_RESTORE] = {VOLUME_PHASE_RESTORING, VOLUME_PHASE_READY, MAKER_RESTORE, true,
                         "restored"},
     [KEEPER_USAGE] = {UNCHANGED, UNCHANGED, MAKER_MEASURE, false, NULL},
+    [KEEPER_FORGET] = {UNCHANGED, FORGOTTEN, MAKER_VERB_MAX, true,
+                       "is left to another node, which shares its directory"},
 };
 
 static void advance(struct volume_change *ch);
@@ -250,6 +252,8 @@ static void answer(struct volume_change *ch)
         .name = arena_strdup(call->arena, ch->want->name),
         .host_path = arena_strdup(call->arena, ch->want->host_path),
         .capacity = ch->want->capacity,
+        .inode = ch->result.inode,
+        .birth_time = ch->result.birth_time,
         .used = ch->order.verb == MAKER_MAKE || !ch->order.volume ? -1 : ch->result.used};
     rpc_finish(call);
 }

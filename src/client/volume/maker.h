@@ -27,11 +27,12 @@ struct maker_order {
     const char *thin_pool;   /* of LVM, for new volumes */
 };
 struct maker_result {
-    const char *path;    /* at first, where it is, if that is known */
-    int64_t capacity;    /* bytes; 0: not limited */
-    int64_t used;        /* bytes of the volume, or of the snapshot; -1: not known. Of MAKER_PROBE:
-                          * percent of what it makes volumes of */
-    struct strs garbage; /* trees that are to be removed, in their own time */
+    const char *path; /* at first, where it is, if that is known */
+    int64_t capacity; /* bytes; 0: not limited */
+    int64_t used;     /* bytes of the volume, or of the snapshot; -1: not known. Of MAKER_PROBE:
+                       * percent of what it makes volumes of */
+    int64_t inode, birth_time; /* MAKER_MEASURE sets them for node_volume_reply. */
+    struct strs garbage;       /* trees that are to be removed, in their own time */
 };
 
 struct volume_maker {

@@ -166,6 +166,15 @@ void volume_fill(struct client_env *env, const struct host_volume *v, struct rpc
     }
 }
 
+void volume_fill_cancel(struct client_env *env, const struct uuid *id)
+{
+    struct fill *f = find(env, id);
+    if (!f)
+        return;
+    answer(f, -ECANCELED, "the volume is being deleted");
+    fill_free(f);
+}
+
 void volume_fills_drop(struct client_env *env)
 {
     list_for_each_safe (it, &env->fills) {

@@ -253,7 +253,7 @@ static void on_used(struct rpc_call *asked)
     if (asked->code) {
         rpc_fail(call, asked->code, "%s", asked->err.text);
     } else {
-        *reply = *r;
+        *reply = (struct node_volume_reply){.id = r->id, .capacity = r->capacity, .used = r->used};
         reply->name = arena_strdup(call->arena, r->name);
         reply->host_path = arena_strdup(call->arena, r->host_path);
         rpc_finish(call);

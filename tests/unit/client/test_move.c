@@ -268,6 +268,26 @@ static void a_volume_keeps_its_acls_and_user_attributes(void **state)
     assert_int_equal(arrived[16] | arrived[17] << 8, there.uid);
 }
 
+static int sync_error;
+
+/* This replaces the C library's function, which would flush the whole disk of the test machine. */
+int syncfs(int fd unused_arg)
+{
+    errno = sync_error;
+    return sync_error ? -1 : 0;
+}
+
+static void a_volume_has_arrived_only_when_it_is_on_the_disk(void **state)
+{
+    const struct strs whole = {(const char *[]){"."}, 1};
+    struct err err = {0};
+    pack_all(&whole);
+    sync_error = EIO;
+    const int r = move(&whole, &err);
+    sync_error = 0;
+    assert_int_equal(r, -EIO);
+}
+
 /* The second names are in a directory that does not move, so the first ones are all remembered. */
 static void hard_links_take_a_limited_amount_of_memory(void **state)
 {
@@ -416,6 +436,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_abandoned_archive_is_not_completed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_keeps_its_acls_and_user_attributes, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_volume_has_arrived_only_when_it_is_on_the_disk, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(hard_links_take_a_limited_amount_of_memory, set_up,
                                         tear_down),

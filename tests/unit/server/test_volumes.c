@@ -352,7 +352,7 @@ static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
     struct srv *x = *state;
     send_to_node_2(x, true);
     lead(x);
-    assert_string_equal(node.asked, "Create Fill Delete ");
+    assert_string_equal(node.asked, "Create Fill Usage Delete ");
     assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
     const struct uuid there = fx_id('n', 2);
     assert_true(uuid_eq(&stored(x)->node_id, &there));
@@ -377,7 +377,7 @@ static void snapshots_go_along_in_their_order(void **state)
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     begin(x);
     lead(x);
-    assert_string_equal(node.asked, "Create Fill Snapshot Fill Snapshot Fill Create Delete ");
+    assert_string_equal(node.asked, "Create Fill Snapshot Fill Snapshot Fill Create Usage Delete ");
     assert_string_equal(node.snapshots, "monday monday tuesday tuesday ");
     assert_int_equal(stored(x)->snapshots.n, 2);
     assert_int_equal(stored(x)->capacity, 5 << 20);
@@ -389,7 +389,7 @@ static void a_volume_whose_node_is_back_stays(void **state)
     struct srv *x = *state;
     send_to_node_2(x, false);
     lead(x);
-    assert_string_equal(node.asked, "Delete ");
+    assert_string_equal(node.asked, "Usage Delete ");
     assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
     const struct uuid here = fx_id('n', 1);
     assert_true(uuid_eq(&stored(x)->node_id, &here));
@@ -483,7 +483,7 @@ static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
     assert_true(uuid_eq(&stored(x)->node_id, &here) && !stored(x)->copies.n);
     assert_true(uuid_eq(&stored(x)->failed_node, &there));
     assert_int_equal(stored(x)->failing_since, since);
-    assert_non_null(strstr(node.asked, "Fill Delete "));
+    assert_non_null(strstr(node.asked, "Fill Usage Delete "));
     const struct node_event *e = node_1(x)->events.items[node_1(x)->events.n - 1];
     const char *key = arena_printf(x->f->a, "volume data (%.8s)", UUID_Z(&stored(x)->id));
     assert_string_equal(smap_get(&e->details, key), "its data could not go to node node-2: "
@@ -577,6 +577,19 @@ static void a_moving_volume_is_not_changed(void **state)
     assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
 }
 
+/* A restored snapshot of the servers can describe a move that has finished since. */
+static void a_copy_is_kept_unless_the_volumes_node_has_the_volume(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, false);
+    node.code = 404;
+    node.fails = "Usage";
+    node.text = "unknown volume";
+    lead_for(x, NSEC_MIN);
+    assert_null(strstr(node.asked, "Delete"));
+    assert_int_equal(stored(x)->copies.n, 1);
+}
+
 static void fail_cancelled(struct rpc_call *call)
 {
     rpc_fail(call, 500, "cancelled");
@@ -651,7 +664,7 @@ static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
     node.code = 0;
     node.asked[0] = 0;
     lead_for(x, NSEC_MIN);
-    assert_string_equal(node.asked, "Delete Delete ");
+    assert_string_equal(node.asked, "Usage Delete Usage Delete ");
     assert_int_equal(stored(x)->copies.n, 0);
 }
 
@@ -706,7 +719,7 @@ static void act(struct srv *x, struct rpc_call *call)
         hosts.exists[i] = true;
     else if (streq(name, "Delete"))
         hosts.exists[i] = hosts.data[i] = false;
-    else if (!hosts.data[i]) {
+    else if (streq(name, "Fill") && !hosts.data[i]) {
         hosts.data[i] = true;
         hosts.moves++;
     }
@@ -930,6 +943,7 @@ int main(void)
         TEST(another_node_gets_what_one_cannot_have),
         TEST(a_volume_goes_only_where_its_job_can_run),
         TEST(a_token_is_valid_only_during_the_move_to_its_node),
+        TEST(a_copy_is_kept_unless_the_volumes_node_has_the_volume),
         TEST(a_moving_volume_is_not_changed),
         TEST(a_move_to_a_purged_node_ends_without_its_answer),
         TEST(a_purge_does_not_forget_a_volume_that_is_still_elsewhere),
