@@ -55,7 +55,8 @@ static size_t home_of(const struct region_round *r)
 static void on_written(void *ctx, struct region_round *r)
 {
     struct rpc_call *call = ctx;
-    if (has_failed(call, r, "Not all regions were changed, so try again"))
+    if (has_failed(call, r,
+                   "The change failed in at least one region, but may have been made in others"))
         return;
     if ((call->reply = model_copy(call->method->reply, call->arena, r->calls[home_of(r)]->reply)))
         rpc_finish(call);
