@@ -24,6 +24,9 @@ static const struct field node_volume_args_fields[] = {
     F(13, from_tls, "FromTLS", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(14, from_node, "FromNodeID", NULL, FT_UUID, B, .flags = FF_OMIT),
     F(15, keep_data, "KeepData", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(16, must_exist, "MustExist", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(17, create_marker, "CreateMarker", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(18, remove_marker, "RemoveMarker", NULL, FT_INT, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_args_schema, "ClientHostVolumeCreateRequest", node_volume_args_fields);
 #undef S
@@ -48,6 +51,7 @@ static const struct field node_volume_reply_fields[] = {
     F(5, used, "UsedBytes", NULL, FT_INT, B, .def = "-1"),
     F(6, inode, "Inode", NULL, FT_INT, B, .flags = FF_OMIT),
     F(7, birth_time, "BirthTime", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(8, marker_done, "MarkerDone", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_reply_schema, "ClientHostVolumeCreateResponse", node_volume_reply_fields);
 #undef S

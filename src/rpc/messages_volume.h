@@ -17,7 +17,11 @@ struct node_volume_args {
     const char *from_address, *from_token; /* .Fill: that node's HTTP API, rpc/move_token.h */
     bool from_tls;
     struct uuid from_node;
-    bool keep_data; /* .Delete removes only the record, because another node uses the directory. */
+    bool keep_data;  /* .Delete removes only the record, because another node uses the directory. */
+    bool must_exist; /* .Create and .Register update the volume, and never make an empty one. */
+    /* .Usage creates or removes an empty file with this number in its name, unless it is 0. Two
+     * nodes share the directory if one can remove the file that the other has created. */
+    int64_t create_marker, remove_marker;
 };
 /* To the node that has them: ClientHostVolume.Data, a stream. */
 struct volume_data_args {
@@ -33,6 +37,7 @@ struct node_volume_reply {
     int64_t used;     /* bytes of it, or of the snapshot; -1: not known. Not in Nomad */
     /* .Usage identifies a directory that other nodes may share. Each is 0 if it is not known. */
     int64_t inode, birth_time;
+    bool marker_done; /* .Usage has created or removed the marker. */
 };
 
 extern const struct schema node_volume_args_schema, node_volume_reply_schema,

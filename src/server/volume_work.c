@@ -12,7 +12,9 @@
 enum step {
     STEP_STORE,  /* the log knows that it is to be made */
     STEP_ASK,    /* its node makes or changes it */
-    STEP_FILL,   /* ... and takes the data of the one before: of each snapshot, then its own */
+    STEP_MARK,   /* The target of a move creates a marker in its directory. */
+    STEP_SEEK,   /* The source looks for it: a shared directory must not be copied over itself. */
+    STEP_FILL,   /* the target takes the data of the one before: of each snapshot, then its own */
     STEP_KEEP,   /* ... makes the snapshot of them */
     STEP_SIZE,   /* ... and gives it its size */
     STEP_SETTLE, /* the log knows that it is */
@@ -42,6 +44,7 @@ struct work {
     int64_t growth;            /* The bytes that the node may add before the quota counts them. */
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
     bool keep_data;            /* The copy may be that same directory. */
+    bool marked;               /* STEP_MARK has created the marker. */
     enum step step;
     bool noted;
     int code; /* the first thing that went wrong */
@@ -175,6 +178,14 @@ static enum step take_next(struct work *w)
     return STEP_FILL;
 }
 
+static enum step step_after_data(struct work *w)
+{
+    if (w->step != STEP_SIZE && w->v->snapshots.n)
+        return STEP_SIZE;
+    w->copy_on = w->v->from_node;
+    return STEP_SETTLE;
+}
+
 static enum step step_after_fill(struct work *w)
 {
     if (w->step == STEP_FILL && w->o.snapshot)
@@ -183,10 +194,7 @@ static enum step step_after_fill(struct work *w)
         w->snapshot++;
         return take_next(w);
     }
-    if (w->step == STEP_FILL && w->v->snapshots.n)
-        return STEP_SIZE;
-    w->copy_on = w->v->from_node;
-    return STEP_SETTLE;
+    return step_after_data(w);
 }
 
 /* Quotas add these up, so a node's number is kept within the range. */
@@ -202,6 +210,27 @@ static bool is_same_directory(const struct work *w, const struct node_volume_rep
            (!w->birth_time || !copy->birth_time || w->birth_time == copy->birth_time);
 }
 
+/* Equal inode numbers are reason enough to keep a copy, but not to skip the transfer: clones of one
+ * disk image have them too. */
+static enum step step_after_marker(struct work *w, const struct node_volume_reply *reply)
+{
+    if (w->step == STEP_MARK) {
+        w->inode = reply->inode;
+        w->birth_time = reply->birth_time;
+        w->marked = reply->marker_done;
+        return w->inode ? STEP_SEEK : take_next(w);
+    }
+    w->keep_data = w->marked && reply->marker_done;
+    if (w->keep_data)
+        return step_after_data(w);
+    if (w->marked || !is_same_directory(w, reply))
+        return take_next(w);
+    note(w, 500,
+         "both nodes seem to share its directory, but the new node's agent cannot create a file "
+         "there to confirm that");
+    return STEP_END;
+}
+
 static void on_answered(struct rpc_call *call)
 {
     struct work *w = call->ctx;
@@ -213,7 +242,8 @@ static void on_answered(struct rpc_call *call)
         arena_free(w->arena);
         return;
     }
-    /* A node without a record has no copy, and its plugin could only delete shared data. */
+    /* Without a record or a directory there is no copy, and a plugin could only delete shared data.
+     */
     const bool has_no_copy =
         w->step == STEP_MATCH && call->code == 404 && strstr(call->err.text, "unknown volume");
     if (call->code && !has_no_copy && !(deletes && w->o.force))
@@ -228,10 +258,12 @@ static void on_answered(struct rpc_call *call)
         w->birth_time = reply->birth_time;
         w->step = w->inode ? STEP_MATCH : STEP_LEAVE;
     } else if (w->step == STEP_MATCH) {
-        w->keep_data = has_no_copy || is_same_directory(w, reply);
+        w->keep_data |= has_no_copy || is_same_directory(w, reply);
         w->step = STEP_LEAVE;
     } else if (w->step == STEP_LEAVE) {
         w->step = STEP_LEFT;
+    } else if (w->step == STEP_MARK || w->step == STEP_SEEK) {
+        w->step = call->code ? STEP_END : step_after_marker(w, reply);
     } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
         if (w->step == STEP_SIZE)
             w->v->capacity = reported_capacity(reply);
@@ -246,7 +278,7 @@ static void on_answered(struct rpc_call *call)
         note(w, 503, "out of memory");
         w->step = STEP_END;
     } else {
-        w->step = w->o.job == VOLUME_TAKE ? take_next(w) : STEP_SETTLE;
+        w->step = w->o.job == VOLUME_TAKE ? STEP_MARK : STEP_SETTLE;
     }
     rpc_call_free(call);
     go(w);
@@ -295,19 +327,37 @@ struct rpc_call *volume_question(struct server *s, const struct volume *v, const
     return call;
 }
 
+static int add_step_arguments(const struct work *w, struct arena *arena, struct node_volume_args *a)
+{
+    switch (w->step) {
+    case STEP_ASK:
+        a->must_exist = isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
+        if (w->o.job == VOLUME_TAKE && w->v->snapshots.n)
+            a->capacity_min = a->capacity_max = a->capacity = 0;
+        return 0;
+    case STEP_MARK:
+        a->create_marker = (int64_t)w->v->modify_index;
+        return 0;
+    case STEP_SEEK:
+        a->node_id = w->v->from_node;
+        a->remove_marker = (int64_t)w->v->modify_index;
+        return 0;
+    case STEP_FILL:
+        return add_origin(w->s, w->v, arena, a);
+    case STEP_MATCH:
+    case STEP_LEAVE:
+        a->node_id = w->copy_on;
+        a->keep_data = w->keep_data;
+        return 0;
+    default:
+        return 0;
+    }
+}
+
 static void ask_node(struct work *w, const char *name)
 {
     struct rpc_call *call = volume_question(w->s, w->v, name, w->o.snapshot);
-    if (call && (w->step == STEP_MATCH || w->step == STEP_LEAVE)) {
-        struct node_volume_args *a = call->args;
-        a->node_id = w->copy_on;
-        a->keep_data = w->keep_data;
-    }
-    if (call && w->step == STEP_ASK && w->o.job == VOLUME_TAKE && w->v->snapshots.n) {
-        struct node_volume_args *a = call->args;
-        a->capacity_min = a->capacity_max = a->capacity = 0;
-    }
-    if (call && w->step == STEP_FILL && add_origin(w->s, w->v, call->arena, call->args) < 0)
+    if (call && add_step_arguments(w, call->arena, call->args) < 0)
         call = rpc_call_free(call);
     if (!call) {
         note(w, 503, "out of memory");
@@ -346,6 +396,8 @@ static void go(struct work *w)
     case STEP_SIZE:
         ask_node(w, "Create");
         break;
+    case STEP_MARK:
+    case STEP_SEEK:
     case STEP_VERIFY:
     case STEP_MATCH:
         ask_node(w, "Usage");

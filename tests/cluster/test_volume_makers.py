@@ -104,6 +104,15 @@ def test_a_directory_is_made_once_and_removed(agent):
     wait_until(lambda: one.on_node() is None, what="the node without the volume")
 
 
+def test_a_node_does_not_confirm_a_volume_whose_directory_is_missing(agent):
+    """The servers delete the other copy of a volume on the strength of this answer."""
+    one = Volume(agent, "missing")
+    agent.host.run("rmdir", one.ask("Create")["HostPath"])
+    with pytest.raises(RuntimeError, match="unknown volume .* cannot read /srv/volumes/"):
+        one.ask("Usage")
+    one.ask("Delete")
+
+
 def test_deleting_a_volume_ends_the_transfer_into_it(agent):
     """Otherwise a later move to this node would take that transfer's success for its own."""
     with Namespace(agent.host.leader):

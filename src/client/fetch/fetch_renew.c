@@ -46,15 +46,37 @@ struct renewal *renewal_free(struct renewal *r)
     return NULL;
 }
 
+/* Follows no link, which a task may have left, and returns -EXDEV at a mount. */
+static int open_here(const char *path, int flags)
+{
+    struct open_how how = {.flags = (uint64_t)(flags | O_NOFOLLOW | O_CLOEXEC),
+                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV};
+    int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
+    return fd < 0 ? -errno : fd;
+}
+
 /* ---- what is in the way, or not named ---- */
 
+/* A mount at `path` is left as it is, and one below it is an error. */
 static int remove_tree(const char *path, struct err *err)
 {
     int r = 0;
     FTS *walk = fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    for (const FTSENT *e; walk && r == 0 && (e = fts_read(walk));)
-        if (e->fts_info != FTS_D && remove(e->fts_accpath) < 0)
-            r = err_errno(err, -errno, "%s", e->fts_path);
+    for (FTSENT *e; walk && r == 0 && (e = fts_read(walk));) {
+        const int fd = open_here(e->fts_path, O_PATH);
+        if (fd >= 0)
+            close(fd);
+        if (fd == -EXDEV)
+            fts_set(walk, e, FTS_SKIP);
+        else if (fd < 0)
+            r = err_errno(err, fd, "%s", e->fts_path);
+        else if (e->fts_info != FTS_D && remove(e->fts_accpath) < 0)
+            r = errno == ENOTEMPTY
+                    ? err_set(err, -EBUSY,
+                              "%s is missing on the old node, but has a mount inside it",
+                              e->fts_path)
+                    : err_errno(err, -errno, "%s", e->fts_path);
+    }
     if (walk)
         fts_close(walk);
     return walk ? r : -ENOMEM;
@@ -131,15 +153,6 @@ static int rewrite(struct renewal *r, struct archive *in, int64_t size, int fd)
     return e == 0 && ftruncate(fd, size) < 0 ? -errno : e;
 }
 
-/* Links, which tasks may leave, lead nowhere. */
-static int open_here(const char *path, int flags)
-{
-    struct open_how how = {.flags = (uint64_t)(flags | O_NOFOLLOW | O_CLOEXEC),
-                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
-    int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
-    return fd < 0 ? -errno : fd;
-}
-
 static int describe(struct archive_entry *e, int fd)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
@@ -158,6 +171,8 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
     if (vec_push(&r->named, hash_of(path)) < 0)
         return -ENOMEM;
     cleanup_fd int there = open_here(path, O_PATH);
+    if (there == -EXDEV)
+        return err_set(err, -EPERM, "\"%s\" is outside the volume, or in a mount inside it", path);
     if (there < 0 || fstat(there, &st) < 0)
         return 0;
     if (S_ISDIR(st.st_mode) && archive_entry_filetype(e) != AE_IFDIR)

@@ -100,16 +100,23 @@ static int prepare(struct volume_change *ch)
 {
     bool makes = ch->what == KEEPER_CREATE, registers = ch->what == KEEPER_REGISTER;
     int r = 0;
-    if (ch->volume) {
+    if (ch->volume && !ch->volume->there && ch->what == KEEPER_USAGE) {
+        /* Its path may be an empty mount point. */
+        r = refuse(ch, 503,
+                   err_set(&ch->err, -ENODEV, "volume %s is unavailable on its node",
+                           UUID_Z(&ch->want->id)));
+    } else if (ch->volume) {
         r = merge(ch);
-    } else if (makes || registers) {
+    } else if ((makes || registers) && !ch->must_exist) {
         r = check_new(ch);
         ch->want->phase = makes ? VOLUME_PHASE_MAKING : VOLUME_PHASE_READY;
     } else if (ch->what == KEEPER_FORGET ||
                (ch->what == KEEPER_DELETE && isempty(ch->want->plugin_id))) {
         return 1;
     } else if (ch->what != KEEPER_DELETE) {
-        r = refuse(ch, 404, err_set(&ch->err, -ENOENT, "unknown volume %s", UUID_Z(&ch->want->id)));
+        r = refuse(ch, 404,
+                   err_set(&ch->err, -ENOENT, "unknown volume %s: its node has no record of it",
+                           UUID_Z(&ch->want->id)));
     }
     if (r == 0 && registers)
         r = check_path(ch);
@@ -189,6 +196,9 @@ void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct r
         ch->want->plugin_id = volume_maker_mkdir.name; /* as Nomad */
     if (what == KEEPER_REGISTER)
         ch->want->plugin_id = NULL;
+    ch->must_exist = args->must_exist;
+    ch->create_marker = args->create_marker;
+    ch->remove_marker = args->remove_marker;
     ch->call = call;
     call->cancel = on_cancel;
     call->waiter = ch;

@@ -27,7 +27,7 @@ static const struct plan {
                         "restored"},
     [KEEPER_USAGE] = {UNCHANGED, UNCHANGED, MAKER_MEASURE, false, NULL},
     [KEEPER_FORGET] = {UNCHANGED, FORGOTTEN, MAKER_VERB_MAX, true,
-                       "is left to another node, which shares its directory"},
+                       "belongs to another node now, and no data were deleted"},
 };
 
 static void advance(struct volume_change *ch);
@@ -113,7 +113,9 @@ static void on_made(struct env_work *w, struct client_env *env)
         volume_change_drop(ch);
         return;
     }
-    if (ch->error < 0)
+    if (ch->error == -ENOENT && ch->what == KEEPER_USAGE)
+        fail(ch, 404, err_wrap(&ch->err, ch->error, "unknown volume %s", UUID_Z(&ch->want->id)));
+    else if (ch->error < 0)
         fail(ch, code_of(ch->error), ch->error);
     advance(ch);
 }
@@ -180,7 +182,9 @@ static bool act(struct volume_change *ch)
                                      .snapshot = ch->snapshot,
                                      .volumes_dir = arena_strdup(ch->a, cf->volumes_dir),
                                      .run_dir = arena_strdup(ch->a, cf->run_dir),
-                                     .thin_pool = cf->thin_pool};
+                                     .thin_pool = cf->thin_pool,
+                                     .create_marker = ch->create_marker,
+                                     .remove_marker = ch->remove_marker};
     ch->result = (struct maker_result){.path = ch->want->host_path, .used = -1};
     if (maker && maker->apart) {
         int r = maker_unit_start(ch->k->env, &ch->order, on_made_apart, ch, &ch->unit, &ch->err);
@@ -254,6 +258,7 @@ static void answer(struct volume_change *ch)
         .capacity = ch->want->capacity,
         .inode = ch->result.inode,
         .birth_time = ch->result.birth_time,
+        .marker_done = ch->result.marker_done,
         .used = ch->order.verb == MAKER_MAKE || !ch->order.volume ? -1 : ch->result.used};
     rpc_finish(call);
 }

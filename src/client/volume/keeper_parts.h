@@ -45,6 +45,8 @@ struct volume_change {
     struct volume_record *want;  /* the volume, as it is once all went well */
     struct known_volume *volume; /* NULL: it waits for its turn */
     const char *snapshot;
+    bool must_exist; /* These three are those of node_volume_args. */
+    int64_t create_marker, remove_marker;
     int64_t phase; /* that it had before */
     enum change_step step;
     bool begun;

@@ -21,10 +21,11 @@ enum maker_verb {
 struct maker_order {
     enum maker_verb verb;
     const struct volume_record *volume;
-    const char *snapshot;    /* its name */
-    const char *volumes_dir; /* where volumes are to be */
-    const char *run_dir;     /* of nomad-helper */
-    const char *thin_pool;   /* of LVM, for new volumes */
+    const char *snapshot;                 /* its name */
+    const char *volumes_dir;              /* where volumes are to be */
+    const char *run_dir;                  /* of nomad-helper */
+    const char *thin_pool;                /* of LVM, for new volumes */
+    int64_t create_marker, remove_marker; /* MAKER_MEASURE gets them from node_volume_args. */
 };
 struct maker_result {
     const char *path; /* at first, where it is, if that is known */
@@ -32,7 +33,8 @@ struct maker_result {
     int64_t used;     /* bytes of the volume, or of the snapshot; -1: not known. Of MAKER_PROBE:
                        * percent of what it makes volumes of */
     int64_t inode, birth_time; /* MAKER_MEASURE sets them for node_volume_reply. */
-    struct strs garbage;       /* trees that are to be removed, in their own time */
+    bool marker_done;
+    struct strs garbage; /* trees that are to be removed, in their own time */
 };
 
 struct volume_maker {

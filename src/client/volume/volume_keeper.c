@@ -76,7 +76,8 @@ static enum keeper_task rest_of(const struct volume_keeper *k, const struct volu
     case VOLUME_PHASE_RESTORING:
         return KEEPER_RESTORE;
     case VOLUME_PHASE_MAKING:
-        return volume_dir_is_empty(path) ? KEEPER_DELETE : KEEPER_CREATE;
+        /* A volume that already has a path moves here, and may share it with its old node. */
+        return isempty(r->host_path) && volume_dir_is_empty(path) ? KEEPER_DELETE : KEEPER_CREATE;
     default:
         return isempty(r->plugin_id) ? KEEPER_REGISTER : KEEPER_CREATE;
     }

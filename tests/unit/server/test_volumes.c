@@ -17,6 +17,8 @@ static struct {
     char snapshots[200]; /* that it was asked about */
     bool by_chance;      /* act() */
     bool silent;
+    int64_t inode;
+    bool creates_marker;
     struct rpc_call *held;
     char move_token[128]; /* The last one that a node was given. */
 } node;
@@ -45,6 +47,8 @@ static void handle(void *impl, struct rpc_call *call)
     r->host_path = "/srv/volumes/1";
     r->capacity = args->capacity_min;
     r->used = 1 << 20;
+    r->inode = node.inode;
+    r->marker_done = args->create_marker && node.creates_marker;
     if (node.silent)
         node.held = call;
     else if (node.code && (!node.fails || streq(node.fails, name)))
@@ -352,7 +356,7 @@ static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
     struct srv *x = *state;
     send_to_node_2(x, true);
     lead(x);
-    assert_string_equal(node.asked, "Create Fill Usage Delete ");
+    assert_string_equal(node.asked, "Create Usage Fill Usage Delete ");
     assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
     const struct uuid there = fx_id('n', 2);
     assert_true(uuid_eq(&stored(x)->node_id, &there));
@@ -377,7 +381,8 @@ static void snapshots_go_along_in_their_order(void **state)
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     begin(x);
     lead(x);
-    assert_string_equal(node.asked, "Create Fill Snapshot Fill Snapshot Fill Create Usage Delete ");
+    assert_string_equal(node.asked,
+                        "Create Usage Fill Snapshot Fill Snapshot Fill Create Usage Delete ");
     assert_string_equal(node.snapshots, "monday monday tuesday tuesday ");
     assert_int_equal(stored(x)->snapshots.n, 2);
     assert_int_equal(stored(x)->capacity, 5 << 20);
@@ -590,6 +595,21 @@ static void a_copy_is_kept_unless_the_volumes_node_has_the_volume(void **state)
     assert_int_equal(stored(x)->copies.n, 1);
 }
 
+/* Two clones of a disk image have the same inode numbers. */
+static void only_a_marker_decides_whether_equal_directories_are_copied(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.inode = 2;
+    lead_for(x, NSEC_SEC);
+    assert_null(strstr(node.asked, "Fill"));
+    assert_non_null(strstr(stored(x)->failure, "cannot create a file"));
+    node.creates_marker = true;
+    lead_for(x, NSEC_MIN);
+    assert_non_null(strstr(node.asked, "Fill"));
+    assert_true(isempty(stored(x)->unfinished));
+}
+
 static void fail_cancelled(struct rpc_call *call)
 {
     rpc_fail(call, 500, "cancelled");
@@ -602,7 +622,8 @@ static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
     node.silent = true;
     lead_for(x, NSEC_SEC);
     rpc_finish(take_ptr(node.held));
-    assert_string_equal(node.asked, "Create Fill ");
+    rpc_finish(take_ptr(node.held));
+    assert_string_equal(node.asked, "Create Usage Fill ");
     node.held->cancel = fail_cancelled;
     node.silent = false;
     struct command *c = fx_command(x->f, CMD_NODE_PURGE);
@@ -944,6 +965,7 @@ int main(void)
         TEST(a_volume_goes_only_where_its_job_can_run),
         TEST(a_token_is_valid_only_during_the_move_to_its_node),
         TEST(a_copy_is_kept_unless_the_volumes_node_has_the_volume),
+        TEST(only_a_marker_decides_whether_equal_directories_are_copied),
         TEST(a_moving_volume_is_not_changed),
         TEST(a_move_to_a_purged_node_ends_without_its_answer),
         TEST(a_purge_does_not_forget_a_volume_that_is_still_elsewhere),
