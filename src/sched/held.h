@@ -7,8 +7,8 @@
 
 struct held_set {
     int64_t limit; /* numbers are below it */
-    uint32_t *
-        *again; /* Counts the further holders of each number, in pages that are made on demand. */
+    /* Counts the further holders of each number, in pages that are allocated on demand. */
+    uint32_t **again;
     uint64_t words[];
 };
 

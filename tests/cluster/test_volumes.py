@@ -331,6 +331,10 @@ def test_a_restart_does_not_mount_another_namespaces_volume_of_the_same_name(age
     configure(CONFIG + VOLUMES)
     wait_until(lambda: "old" not in volumes_of_node())
     agent.put("/v1/namespace/other", {"Name": "other"})
+    text = f'type = "host"\nname = "old"\nhost_path = "/srv"\nnode_id = "{alloc["NodeID"]}"\n'
+    agent.host.write("/root/old.hcl", text)
+    refused = agent.cli("volume", "register", "-namespace=other", "/root/old.hcl", check=False)
+    assert "an allocation of another namespace still mounts" in refused.stderr
     spec = {"Name": "old", "Namespace": "other", "PluginID": "mkdir"}
     agent.put("/v1/volume/host/create", {"Volume": spec})
     wait_until(lambda: "old" in volumes_of_node())

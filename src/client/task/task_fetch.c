@@ -34,8 +34,7 @@ struct one {
     const char *rel;   /* destination below the allocation */
     char *target;      /* where the fetcher writes to */
     int64_t memory_mb; /* The limit of a destination that is in memory; 0: it is on disk. */
-    struct slot
-        *slot; /* It is held from before the interpolation until the artifact is in place. */
+    struct slot *slot; /* It is held from the interpolation until the artifact is in place. */
     struct cache_use use;
     struct fetch_unit *unit;
     bool fetched;

@@ -29,14 +29,13 @@ struct one_template {
     struct map needs_by_key;
     nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
     bool due;
-    struct script_run
-        *last_script;          /* The newest run of its change_script; NULL once that has ended. */
-    struct render_marks marks; /* of what is in place */
-    nsec_t told_until;         /* what the process knows is good (monotonic); 0: nothing ends it */
-    struct arena *arena;       /* has: */
-    struct smap env;           /* with `env = true` */
-    size_t env_bytes;          /* The size of the file that `env` was read from. */
-    char *error;               /* why the last rendering came to nothing; NULL: it did not */
+    struct script_run *last_script; /* The newest run of its change_script, until that ends. */
+    struct render_marks marks;      /* of what is in place */
+    nsec_t told_until;   /* what the process knows is good (monotonic); 0: nothing ends it */
+    struct arena *arena; /* has: */
+    struct smap env;     /* with `env = true` */
+    size_t env_bytes;    /* The size of the file that `env` was read from. */
+    char *error;         /* why the last rendering came to nothing; NULL: it did not */
 };
 
 struct task_templates {

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "rpc/gate.h"
+#include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
 #include "server/methods/job_submitted.h"
@@ -113,6 +114,24 @@ static int check_users(struct rpc_call *call, const struct snap *snap, const str
                             UUID_Z(&old->id), ids.failed ? "" : ids.p);
 }
 
+/* A task finds its volume by name when it restarts. Its node compares the namespaces then, but it
+ * cannot do so for every registered volume (volume_keeper_is_foreign()). */
+static int check_foreign_users(struct arena *a, const struct snap *snap, const struct volume *v,
+                               struct err *err)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    while ((x = state_next(&it)))
+        if (volumes_are_used_by(x) && !streq(x->ns, v->ns) && volume_use_of(a, x, v->name))
+            return err_set(
+                err, -EINVAL,
+                "cannot register volume \"%s\": an allocation of another namespace still "
+                "mounts a volume of that name on the node",
+                v->name);
+    return 0;
+}
+
 static void begin(struct server *s, struct volume *v, bool registers)
 {
     env_uuid(s->env, &v->id);
@@ -138,8 +157,9 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
     int r = volume_check(call->arena, snap, v, old, err);
     if (r == 0 && old)
         r = check_users(call, snap, v, old, err);
-    if (r == 0 && !old && !registers)
-        r = volume_place(call->arena, snap, v, NULL, err);
+    if (r == 0 && !old)
+        r = registers ? check_foreign_users(call->arena, snap, v, err)
+                      : volume_place(call->arena, snap, v, NULL, err);
     if (r < 0)
         return r;
     o->job = old ? VOLUME_CHANGE : VOLUME_MAKE;
