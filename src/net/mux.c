@@ -170,3 +170,9 @@ struct net_stream *net_mux_open(struct net_mux *m)
 {
     return m->y && !m->freed ? yamux_open(m->y) : NULL;
 }
+
+size_t net_mux_room(const struct net_mux *m)
+{
+    const size_t open = m->y ? yamux_n_own_streams(m->y) : 0;
+    return open < YAMUX_MAX_STREAMS ? YAMUX_MAX_STREAMS - open : 0;
+}

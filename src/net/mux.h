@@ -19,5 +19,7 @@ struct net_mux *net_mux_new(struct net *n, struct net_stream *below, bool dialle
 void net_mux_input(struct net_mux *m, const void *p, size_t n);
 /* NULL: memory, or the peer takes no more. */
 struct net_stream *net_mux_open(struct net_mux *m);
+/* Returns how many more streams the peer will accept. */
+size_t net_mux_room(const struct net_mux *m);
 /* From callbacks too. Streams still open hear `ended`. Accepts NULL; returns NULL. */
 struct net_mux *net_mux_free(struct net_mux *m);

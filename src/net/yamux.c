@@ -99,6 +99,11 @@ size_t yamux_n_streams(const struct yamux *y)
     return y->by_id.n;
 }
 
+size_t yamux_n_own_streams(const struct yamux *y)
+{
+    return y->by_id.n - y->accepted;
+}
+
 /* ---- in ---- */
 
 static int broken(struct yamux *y, struct err *err, const char *what)

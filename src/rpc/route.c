@@ -133,15 +133,18 @@ static void ask(struct routed *x, enum rpc_where where, const struct rpc_target 
     c->forwarded |= router->forwards && !to->abroad;
     if (where == RPC_PEER || x->call->method->client_name)
         x->call->other_name = where == RPC_PEER && x->call->method->client_name;
+    struct rpc_peer *peer = to->peer;
     if (where == RPC_PEER) {
         c->auth_token = to->peer_token;
-        x->ask = rpc_peer_ask(to->peer, x->call, on_answered, x);
     } else {
         x->address = strdup(to->address);
-        x->ask = rpc_wire_ask(w, to->address, to->region, x->call, on_answered, x);
+        peer = rpc_wire_connect(w, to->address, to->region, x->call);
     }
-    if (!x->ask)
-        rpc_fail(release(x), 500, "No path to %s", where == RPC_PEER ? "node" : "server");
+    const char *kind = where == RPC_PEER ? "node" : "server";
+    if (peer && !rpc_peer_has_room(peer, x->call))
+        rpc_fail(release(x), 429, "too many requests to the %s are open: try again later", kind);
+    else if (!(x->ask = rpc_peer_ask(peer, x->call, on_answered, x)))
+        rpc_fail(release(x), 500, "No path to %s", kind);
 }
 
 static void look(struct routed *x)

@@ -8,6 +8,9 @@
 #include "base/log.h"
 #include "rpc/wire_impl.h"
 
+/* A server accepts 100 connections from one address by default, and Raft needs some of them. */
+enum { CONNECTIONS_PER_SERVER = 32, RESERVED_STREAMS = 512 };
+
 /* ---- one connection ---- */
 
 struct rpc_peer *rpc_peer_ref(struct rpc_peer *p)
@@ -112,15 +115,27 @@ struct net_stream *rpc_wire_dial(struct rpc_wire *w, const char *address, const 
     return s;
 }
 
-static struct rpc_peer *peer_at(struct rpc_wire *w, const char *address, const char *region)
+/* The first connection to a server has the bare address as its key. */
+static const char *connection_key(const char *address, unsigned number, char (*scratch)[300])
 {
-    struct rpc_peer *p = map_get(&w->by_address, str_of(address));
+    if (number == 0)
+        return address;
+    snprintf(*scratch, sizeof(*scratch), "%u %s", number, address);
+    return *scratch;
+}
+
+static struct rpc_peer *peer_at(struct rpc_wire *w, const char *address, const char *region,
+                                unsigned number)
+{
+    char scratch[300];
+    const char *key = connection_key(address, number, &scratch);
+    struct rpc_peer *p = map_get(&w->by_address, str_of(key));
     if (p)
         return p;
     struct net_stream *s = rpc_wire_dial(w, address, region, NET_MUX);
     if (!s || !(p = peer_new(w, s, true)))
         return NULL;
-    p->address = strdup(address);
+    p->address = strdup(key);
     if (!p->address || map_put(&w->by_address, str_of(p->address), p, NULL) < 0) {
         free(take_ptr(p->address));
         forget(p);
@@ -132,15 +147,39 @@ static struct rpc_peer *peer_at(struct rpc_wire *w, const char *address, const c
 struct rpc_ask *rpc_wire_ask(struct rpc_wire *w, const char *address, const char *region,
                              struct rpc_call *call, rpc_answered_cb cb, void *ctx)
 {
-    struct rpc_peer *p = peer_at(w, address, region);
+    struct rpc_peer *p = peer_at(w, address, region, 0);
     return p ? rpc_peer_ask(p, call, cb, ctx) : NULL;
+}
+
+bool rpc_peer_has_room(const struct rpc_peer *p, const struct rpc_call *call)
+{
+    const struct rpc_common *c = call->args;
+    const bool lasts = call->method->flags & RPC_STREAM || c->min_query_index;
+    /* A server calls a node back over the connection that carries the node's session. */
+    if (!p->mux || (call->method->subject.kind == SUBJECT_NODE_SESSION && !call->from))
+        return true;
+    return net_mux_room(p->mux) > (lasts ? 2 * RESERVED_STREAMS : RESERVED_STREAMS);
+}
+
+struct rpc_peer *rpc_wire_connect(struct rpc_wire *w, const char *address, const char *region,
+                                  const struct rpc_call *call)
+{
+    struct rpc_peer *p = peer_at(w, address, region, 0);
+    for (unsigned i = 1; p && i < CONNECTIONS_PER_SERVER && !rpc_peer_has_room(p, call); i++)
+        p = peer_at(w, address, region, i);
+    return p;
 }
 
 void rpc_wire_hang_up(struct rpc_wire *w, const char *address)
 {
-    struct rpc_peer *p = map_get(&w->by_address, str_of(address));
-    if (p)
-        forget(p);
+    char scratch[300];
+    /* A call that fails here may own `address`. */
+    cleanup_free char *copy = strdup(address);
+    for (unsigned i = 0; copy && i < CONNECTIONS_PER_SERVER; i++) {
+        struct rpc_peer *p = map_get(&w->by_address, str_of(connection_key(copy, i, &scratch)));
+        if (p)
+            forget(p);
+    }
 }
 
 const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *address)

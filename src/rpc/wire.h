@@ -35,6 +35,13 @@ struct rpc_ask;
  * and no callback follows. */
 struct rpc_ask *rpc_wire_ask(struct rpc_wire *w, const char *address, const char *region,
                              struct rpc_call *call, rpc_answered_cb cb, void *ctx);
+/* A connection carries a limited number of calls. Blocking queries and streams leave room for short
+ * calls, and those leave room for a node's heartbeats and for rpc_wire_ask(). */
+bool rpc_peer_has_room(const struct rpc_peer *p, const struct rpc_call *call);
+/* Returns a connection to the server for rpc_peer_ask(), and opens a further one if none has room
+ * for the call. At the limit of connections it returns a full one. NULL: memory is short. */
+struct rpc_peer *rpc_wire_connect(struct rpc_wire *w, const char *address, const char *region,
+                                  const struct rpc_call *call);
 /* To the other end of a connection. NULL: memory, or it is gone. */
 struct rpc_ask *rpc_peer_ask(struct rpc_peer *p, struct rpc_call *call, rpc_answered_cb cb,
                              void *ctx);
@@ -42,8 +49,7 @@ struct rpc_ask *rpc_peer_ask(struct rpc_peer *p, struct rpc_call *call, rpc_answ
  * NULL: memory. */
 struct net_stream *rpc_wire_dial(struct rpc_wire *w, const char *address, const char *region,
                                  enum net_selector selector);
-/* Gives up a connection that was made for rpc_wire_ask(): calls under way fail, the next one dials
- * anew. */
+/* Closes the connections to a server. Calls in progress fail, and the next one dials again. */
 void rpc_wire_hang_up(struct rpc_wire *w, const char *address);
 /* No callback follows; the other side is told that nobody waits. */
 void rpc_ask_cancel(struct rpc_ask *a);

@@ -686,7 +686,7 @@ struct choice {
 
 static bool is_here(void *ctx, const struct rpc_call *call)
 {
-    return ((struct choice *)ctx)->where == RPC_HERE;
+    return call->from || ((struct choice *)ctx)->where == RPC_HERE;
 }
 
 static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *ret)
@@ -696,6 +696,8 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
     ret->address = c->failed || c->where != RPC_SERVER ? c->w->address : "127.0.0.1:1";
     ret->region = "west";
     ret->abroad = c->abroad;
+    if (c->where == RPC_PEER)
+        ret->peer = c->w->server.caller;
     if (c->where == RPC_WAIT && c->asked == 3)
         c->where = RPC_HERE;
     return c->where;
@@ -745,6 +747,33 @@ static void test_a_routed_call_finds_the_next_server(void **state)
     assert_int_equal(w->server.calls, 1);
     assert_int_equal(w->client.calls, 0);
     drop(&a);
+}
+
+/* A server cannot open a further connection to a node. */
+static void test_streams_to_a_node_leave_room_for_short_calls(void **state)
+{
+    enum { STREAMS = 4100 };
+    struct world *w = *state;
+    struct choice c = {.where = RPC_PEER};
+    struct rpc_router r = {.ctx = &c};
+    struct asked a, *streams = calloc(STREAMS, sizeof(*streams));
+    ask(w, &a, "T.Count", "");
+    rig_wait(&w->rig, a.done);
+    drop(&a);
+    for (size_t i = 0; i < STREAMS; i++)
+        invoke(w, &streams[i], &r, "T.Stream");
+    invoke(w, &a, &r, "T.Count");
+    rig_wait(&w->rig, a.done);
+    assert_int_equal(a.call->code, 0);
+    drop(&a);
+    for (size_t i = 0; i < STREAMS; i++) {
+        rig_wait(&w->rig, streams[i].done);
+        assert_int_equal(streams[i].call->code, i < 3072 ? 0 : 429);
+        if (!streams[i].call->code)
+            streams[i].stream.cancel(&streams[i].stream);
+        drop(&streams[i]);
+    }
+    free(streams);
 }
 
 static void test_a_routed_call_waits_for_somebody_to_answer_it(void **state)
@@ -1048,6 +1077,7 @@ int main(void)
         T(test_a_stream_that_breaks_ends_with_an_error),
         T(test_a_session_hears_its_caller),
         T(test_a_routed_call_finds_the_next_server),
+        T(test_streams_to_a_node_leave_room_for_short_calls),
         T(test_a_routed_call_waits_for_somebody_to_answer_it),
         T(test_only_a_call_that_stays_in_its_region_counts_as_sent_on),
         T(test_a_lost_read_is_asked_again_and_a_lost_write_is_not),
