@@ -237,6 +237,7 @@ static struct client_config client_config_of(struct agent *a)
         .templates = {.denied = c->client.template.function_denylist,
                       .any_file = c->client.template.disable_file_sandbox,
                       .agents_consul_token = c->client.template.use_client_consul_token,
+                      .max_consul_watches = c->client.template.max_consul_watches,
                       .wait_min = c->client.template.wait.min,
                       .wait_max = c->client.template.wait.max,
                       .bounds_min = c->client.template.wait_bounds.min,

@@ -144,6 +144,7 @@ struct agent_config {
         struct {
             struct strs function_denylist;
             bool disable_file_sandbox, use_client_consul_token;
+            int64_t max_consul_watches;
             struct {
                 nsec_t min, max;
             } wait, wait_bounds;

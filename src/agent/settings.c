@@ -504,6 +504,11 @@ static const struct setting own[] = {
         client.template.use_client_consul_token, "Client.TemplateConfig.UseClientConsulToken",
         FT_BOOL, NULL, USE_START,
         "Templates of tasks without a token of their own ask Consul with that of `consul.token`"),
+    SETTING(client.template.max_consul_watches, "Client.TemplateConfig.MaxConsulWatches", FT_INT,
+            "150", USE_START,
+            "Maximum number of Consul keys and services that templates follow with a connection "
+            "each; the others are read every 15 seconds",
+            .max = 1000000),
     SETTING(client.chroot_env, "Client.ChrootEnv", FT_SMAP, NULL, USE_START,
             "Further paths that tasks of `exec` see, read-only: path on the machine to path in the "
             "task's root"),

@@ -38,6 +38,7 @@ struct template_config {
     bool any_file;      /* they may read files of the host */
     nsec_t wait_min, wait_max, bounds_min, bounds_max;
     bool agents_consul_token; /* is that of tasks without one of their own */
+    int64_t max_consul_watches;
 };
 
 /* The Unix users of isolated tasks whose job names no user. */

@@ -124,6 +124,18 @@ def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
     wait_until(lambda: not consul.token_is_valid(token), what="the token to be gone")
 
 
+def test_many_keys_leave_connections_to_consul_for_other_jobs(agent, consul):
+    """Consul accepts 200 connections from one address."""
+    keys = '{{ range $i := loop 400 }}{{ keyOrDefault (print "app/k" $i) "" }}{{ end }}'
+    consul.put_key("app/one", "1")
+    for name, text in (("many", keys), ("one", '{{ key "app/one" }}')):
+        agent.run_job(job(name, in_task="consul {}" + template("out", text)))
+        (alloc,) = agent.wait_allocs(name)
+    consul.put_key("app/one", "2")
+    wait_text(agent, alloc, "out", "2")
+    purge(agent, "many", "one")
+
+
 def test_services_that_consul_has_lost_count_as_deregistered(agent, consul):
     """With ACLs, Consul 1.7 reports an unknown service with status 500. Eight deregistrations that
     were retried for ever would use up the requests that the client sends at a time."""

@@ -51,6 +51,7 @@ struct client_env {
     struct list works, sessions, fills; /* fills: client/volume/volume_fill.h */
     struct map semaphores;              /* client/env/slot.h */
     struct list ending_slots;           /* slot_release_after_unit() */
+    int64_t consul_watches;             /* The blocking queries that templates hold in Consul. */
     struct secrets_wait secrets;
     bool stopping;
     uint32_t api_sockets;                /* The number of sockets that were made for tasks. */

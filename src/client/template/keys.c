@@ -13,9 +13,9 @@ struct template_keys {
     struct map accounts; /* namespace -> account */
 };
 
-/* The memory that the keys of one namespace hold. */
+/* The keys of one namespace, and the memory that they hold. */
 struct account {
-    size_t bytes;
+    size_t keys, bytes;
 };
 
 struct template_key {
@@ -103,6 +103,7 @@ static bool has_room(const struct template_key *k, size_t bytes)
 static void key_free(struct template_key *k)
 {
     charge(k, 0);
+    k->account->keys--;
     if (k->begun)
         k->watch.source->end(&k->watch);
     if (k->id)
@@ -200,10 +201,9 @@ static const struct template_source *find_source(const struct template_keys *all
 }
 
 static struct template_key *key_new(struct template_keys *all, const struct template_source *source,
-                                    const char *id, const char *name, const char *ns)
+                                    const char *id, const char *name, struct account *account)
 {
-    struct account *account = map_get_or_create(&all->accounts, ns, sizeof(*account));
-    struct template_key *k = account ? calloc(1, sizeof(*k)) : NULL;
+    struct template_key *k = calloc(1, sizeof(*k));
     char *own = strdup(id);
     if (!k || !own || !(k->name = strdup(name)) || map_put(&all->by_id, str_of(own), k, NULL) < 0) {
         free(own);
@@ -213,6 +213,7 @@ static struct template_key *key_new(struct template_keys *all, const struct temp
     }
     k->all = all;
     k->account = account;
+    account->keys++;
     k->id = own;
     k->watch = (struct template_watch){.source = source, .place = &all->place, .key = k->name};
     list_init(&k->users);
@@ -236,10 +237,17 @@ int template_key_use(struct template_keys *all, const char *key, struct key_user
     cleanup_buf struct buf id = {0};
     source->scope(u->who(u), key, &id);
     buf_printf(&id, "\n%s", key);
-    struct template_key *k = id.failed ? NULL : map_get(&all->by_id, buf_str(&id));
-    if (!k && !id.failed)
-        k = key_new(all, source, id.p, key, nonull(u->who(u)->alloc->ns));
-    if (!k)
+    struct account *account =
+        map_get_or_create(&all->accounts, nonull(u->who(u)->alloc->ns), sizeof(*account));
+    if (id.failed || !account)
+        return -ENOMEM;
+    struct template_key *k = map_get(&all->by_id, buf_str(&id));
+    if (!k && account->keys >= TEMPLATE_WATCHED_KEYS)
+        return err_set(
+            err, -E2BIG,
+            "the namespace's templates read too many keys on this node (the limit is %d)",
+            TEMPLATE_WATCHED_KEYS);
+    if (!k && !(k = key_new(all, source, id.p, key, account)))
         return -ENOMEM;
     u->of = k;
     u->seen = k->version;

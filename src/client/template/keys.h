@@ -8,6 +8,8 @@
 
 /* The memory that the watched values of one namespace may take on a node. */
 #define TEMPLATE_WATCHED_MIB 256
+/* The number of those values. Each costs its source a blocking query or repeated requests. */
+#define TEMPLATE_WATCHED_KEYS 10000
 
 struct template_keys;
 struct template_key;
@@ -30,7 +32,8 @@ void template_keys_set_consul(struct template_keys *all, struct consul *consul);
 /* Nobody uses any. Accepts NULL, returns NULL. */
 struct template_keys *template_keys_free(struct template_keys *all);
 
-/* u->who, u->news and u->secret are set. -EOPNOTSUPP: no source of this node answers such keys. */
+/* u->who, u->news and u->secret are set. -EOPNOTSUPP: no source of this node answers such keys.
+ * -E2BIG: the namespace has TEMPLATE_WATCHED_KEYS other keys. */
 int template_key_use(struct template_keys *all, const char *key, struct key_user *u,
                      struct err *err);
 /* Of one that uses none, too. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Keys, services and nodes of Consul, from the agent of this machine: one question for each, which
- * waits there until there is news. */
+ * waits there until there is news. Consul limits the connections of an address, so the keys beyond
+ * client.template.max_consul_watches are polled instead. */
 #include <errno.h>
 
 #include "client/consul/task_consul.h"
+#include "client/env/slot.h"
 #include "client/template/source.h"
 #include "consul/consul.h"
 #include "consul/query.h"
@@ -20,6 +22,8 @@ struct consul_watch {
     struct arena *arena;
     struct consul_query query;
     struct consul_call *call; /* under way */
+    struct slot *slot;        /* It is held or awaited for a request that does not block. */
+    bool blocks;              /* It is one of client_env.consul_watches. */
     struct client_timer *timer;
     uint64_t index; /* 0: it is to answer at once */
     unsigned failures;
@@ -46,11 +50,24 @@ static void try_again(struct consul_watch *c, const char *why)
 {
     struct uuid dice;
     uint64_t ms = (uint64_t)RETRY_MS << MIN(c->failures, (unsigned)RETRY_MAX_SHIFT);
+    c->slot = slot_release(c->slot);
     c->failures++;
     c->index = 0; /* it may be another Consul then */
     uuid_random(&dice);
     env_timer_start(c->timer, ask, ms / 2 + ms * dice.b[0] / 256);
     template_watch_trouble(c->of, why);
+}
+
+/* Takes one of the node's blocking queries, unless the key has one or none is left. */
+static bool may_block(struct consul_watch *c)
+{
+    struct client_env *env = c->of->place->env;
+    if (!c->blocks && !c->query.polled &&
+        env->consul_watches < env->config.templates.max_consul_watches) {
+        env->consul_watches++;
+        c->blocks = true;
+    }
+    return c->blocks;
 }
 
 static void on_answer(void *user, int status, struct str body)
@@ -65,9 +82,10 @@ static void on_answer(void *user, int status, struct str body)
         try_again(c, r == -ENOMEM ? "out of memory" : err.text);
         return;
     }
+    c->slot = slot_release(c->slot);
     c->failures = 0;
     c->index = index < c->index ? 0 : MAX(index, (uint64_t)1);
-    env_timer_start(c->timer, ask, c->query.polled ? POLL_MS : PAUSE_MS);
+    env_timer_start(c->timer, ask, may_block(c) ? PAUSE_MS : POLL_MS);
     if (!same)
         template_watch_answer(c->of, buf_str(&b)); /* which may end this */
 }
@@ -88,18 +106,29 @@ static int send_question(struct consul_watch *c, const char *path)
         .ns = c->query.ns                      ? c->query.ns
               : access && !isempty(access->ns) ? access->ns
                                                : NULL,
-        .wait = c->index && !c->query.polled ? WAIT + WAIT_MORE : 0,
+        .wait = c->index && c->blocks ? WAIT + WAIT_MORE : 0,
     };
     return consul_begin(c->of->place->env->consul, &r, on_answer, c, &c->call);
 }
 
+static void on_slot(void *user, const struct err *timeout unused_arg)
+{
+    ask(user);
+}
+
 static void ask(void *user)
 {
+    static const struct slot_limits limits = {"requests to Consul", .per_alloc = 4, .per_job = 8};
     struct consul_watch *c = user;
+    const struct slot_request request = {.limits = &limits,
+                                         .alloc = template_watch_asker(c->of)->alloc};
     cleanup_buf struct buf path = {0};
     const struct node *node = c->of->place->env->node;
     const char *self = node ? smap_get(&node->attributes, "unique.consul.name") : NULL;
-    int r = consul_query_path(&c->query, self, c->index, WAIT, &path);
+    int r =
+        c->blocks || c->slot ? 0 : slot_acquire(c->of->place->env, &request, on_slot, c, &c->slot);
+    if (r == 0)
+        r = consul_query_path(&c->query, self, c->blocks ? c->index : 0, WAIT, &path);
     if (r == 0)
         r = send_question(c, path.p);
     if (r < 0)
@@ -112,6 +141,8 @@ static void consul_watch_free(struct consul_watch *c)
 {
     if (c->call)
         consul_cancel(c->call);
+    slot_release(c->slot);
+    c->of->place->env->consul_watches -= c->blocks;
     env_timer_free(c->timer);
     arena_free(c->arena);
     free(c);

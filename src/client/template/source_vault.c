@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "client/env/slot.h"
 #include "client/task/tokens.h"
 #include "client/template/kept_secret.h"
 #include "vault/vault.h"
@@ -31,6 +32,7 @@ struct secret_watch {
     nsec_t until;  /* what was answered is good (monotonic); 0: nothing ends it */
     uint64_t last; /* hash of the last answer */
     struct remote_call *call;
+    struct slot *slot; /* It is held or awaited for `call`. */
     struct client_timer *timer;
     unsigned failures;
 };
@@ -48,6 +50,7 @@ static void wait_for(struct secret_watch *s, nsec_t time)
 static void try_again(struct secret_watch *s, const char *why)
 {
     wait_for(s, (RETRY_MS * NSEC_MSEC) << MIN(s->failures, (unsigned)RETRY_MAX_SHIFT));
+    s->slot = slot_release(s->slot);
     s->failures++;
     template_watch_trouble(s->of, why);
 }
@@ -137,6 +140,7 @@ static void on_secret(void *user, int status, struct str body)
     struct vault_answer x = {0};
     struct err err = {0};
     s->call = NULL;
+    s->slot = slot_release(s->slot);
     int r = a ? vault_read(a, status, body, &x, &err) : -ENOMEM;
     if (r == -ENOENT && s->what == NAMES) /* Vault says so of an empty list */
         r = 0;
@@ -156,6 +160,7 @@ static int read_or_retry(struct secret_watch *s, struct arena *a, int status, st
 {
     struct err err = {0};
     s->call = NULL;
+    s->slot = slot_release(s->slot);
     int r = a ? vault_read(a, status, body, ret, &err) : -ENOMEM;
     if (r != -EAGAIN && r != -ENOMEM)
         return r;
@@ -221,8 +226,14 @@ static int send_next(struct secret_watch *s, const struct template_asker *who, c
     return r < 0 ? r : vault_send(s->vault, &q, token, who->task->vault->ns, then, s, &s->call);
 }
 
+static void on_slot(void *user, const struct err *timeout unused_arg)
+{
+    ask(user);
+}
+
 static void ask(void *user)
 {
+    static const struct slot_limits limits = {"requests to Vault", .per_alloc = 16, .per_job = 64};
     struct secret_watch *s = user;
     const struct template_asker *who = template_watch_asker(s->of);
     const char *token = token_of(s);
@@ -231,7 +242,10 @@ static void ask(void *user)
         try_again(s, "the task has no token of Vault's yet");
         return;
     }
-    int r = send_next(s, who, token, &err);
+    const struct slot_request request = {.limits = &limits, .alloc = who->alloc};
+    int r = s->slot ? 0 : slot_acquire(s->of->place->env, &request, on_slot, s, &s->slot);
+    if (r == 0)
+        r = send_next(s, who, token, &err);
     if (r < 0)
         try_again(s, r == -ENOMEM ? "out of memory" : err.text);
 }
@@ -260,6 +274,7 @@ static void scope(const struct template_asker *who, const char *key unused_arg, 
 static void secret_watch_free(struct secret_watch *s)
 {
     remote_cancel(s->call);
+    slot_release(s->slot);
     env_timer_free(s->timer);
     arena_free(s->lease_arena);
     arena_free(s->arena);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "client/env/slot.h"
 #include "client/task/tokens.h"
 #include "client/template/source.h"
 #include "vault/vault.h"
@@ -22,7 +23,9 @@ static struct {
     void *timer_user;
     uint64_t ms;
     char answer[2000], trouble[300];
-    unsigned answers;
+    unsigned answers, slots;
+    bool slots_are_taken;
+    slot_cb grant;
 } seen;
 static struct template_asker who;
 
@@ -52,6 +55,21 @@ int vault_send(struct vault *v unused_arg, const struct vault_ask *q, const char
 
 struct remote_call *remote_cancel(struct remote_call *k unused_arg)
 {
+    return NULL;
+}
+
+int slot_acquire(struct client_env *env unused_arg, const struct slot_request *request unused_arg,
+                 slot_cb cb, void *user unused_arg, struct slot **ret)
+{
+    seen.slots++;
+    seen.grant = cb;
+    *ret = (struct slot *)&seen;
+    return seen.slots_are_taken ? SLOT_WAITS : 0;
+}
+
+struct slot *slot_release(struct slot *s)
+{
+    seen.slots -= s != NULL;
     return NULL;
 }
 
@@ -161,6 +179,21 @@ static void a_secret_is_found_whatever_its_store(void **state)
     time_comes();
     vault_says(200, "{\"request_id\":\"3\",\"data\":{\"data\":{\"a\":\"c\"}}}");
     assert_int_equal(seen.answers, 2);
+    template_source_vault.end(w);
+}
+
+static void a_request_waits_for_a_slot_and_holds_it_until_the_answer(void **state)
+{
+    struct template_watch *w = begin("secret kv/app/db");
+    seen.slots_are_taken = true;
+    time_comes();
+    assert_string_equal(seen.asked, "");
+    seen.slots_are_taken = false;
+    seen.grant(w->own, NULL);
+    vault_says(403, "");
+    assert_int_equal(seen.slots, 1);
+    vault_says(200, "{\"data\":{\"a\":\"b\"}}");
+    assert_int_equal(seen.slots, 0);
     template_source_vault.end(w);
 }
 
@@ -324,6 +357,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_secret_is_found_whatever_its_store),
+        cmocka_unit_test(a_request_waits_for_a_slot_and_holds_it_until_the_answer),
         cmocka_unit_test(a_lease_is_renewed_until_that_adds_little),
         cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
         cmocka_unit_test(what_is_missing_is_said_and_looked_for),
