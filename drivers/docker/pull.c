@@ -178,6 +178,25 @@ static int auth_header(struct pull *p, struct buf *to, struct err *err)
     return to->failed ? -ENOMEM : 0;
 }
 
+/* dockerd answers a pull by digest from its cache, without asking the registry for the manifest. */
+static int confirm_access(struct pull *p, const char *auth, struct err *err)
+{
+    const struct engine_request q = {.method = "GET",
+                                     .path =
+                                         arena_printf(p->a, "/distribution/%s/json", p->image.name),
+                                     .auth = auth};
+    struct engine_stream s;
+    int r = is_here(p, err);
+    if (r != 1 || image_access_allows(p->o->access_dir, p->id, nonull(p->o->ns)))
+        return MIN(r, 0);
+    set_timeout(p);
+    r = engine_open(&p->e, &q, &s, err);
+    engine_close(&s);
+    if (r < 0 || r == 200)
+        return MIN(r, 0);
+    return pull_error_is_final(err->text) ? -ENOENT : -EIO;
+}
+
 static int fetch(struct pull *p, struct err *err)
 {
     cleanup_buf struct buf auth = {0};
@@ -186,7 +205,9 @@ static int fetch(struct pull *p, struct err *err)
         .method = "POST",
         .path = arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
         .auth = auth.p};
-    return r < 0 ? r : follow(p, &q, err);
+    if (r == 0)
+        r = follow(p, &q, err);
+    return r == 0 && strchr(p->image.name, '@') ? confirm_access(p, auth.p, err) : r;
 }
 
 /* dockerd; what it had downloaded is not lost. A registry that is silent is another matter. */

@@ -121,13 +121,18 @@ def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, reg
     agent.put("/v1/namespace/other", {"Name": "other"})
     run(agent, "owner", image=image, config=auth)
 
-    def in_other_namespace(name, config):
+    def in_other_namespace(name, config, image=image):
         more = {"kind": "batch", "in_job": 'namespace = "other"', "in_group": NO_RETRY}
         agent.run_job(docker_job(name, "true", config, image, **more))
         found = lambda: {a["ClientStatus"] for a in agent.get(f"/v1/job/{name}/allocations?namespace=other")}
         return wait_until(lambda: found() & {"complete", "failed"}, what=f"the end of {name}")
 
     assert in_other_namespace("without", "") == {"failed"}
+    (pinned,) = api(agent.host, f"/images/{image}/json")["RepoDigests"]
+    assert in_other_namespace("pinned", "", pinned) == {"failed"}
+    assert in_other_namespace("pinned-with", auth, pinned) == {"complete"}
+    image_id = api(agent.host, f"/images/{image}/json")["Id"]
+    agent.host.write(f"{agent.data_dir}/client/docker-image-access/{image_id}", "default\n")
     assert in_other_namespace("with", auth) == {"complete"}
     purge(agent, "owner")
     api(agent.host, f"/images/{image}", "DELETE")
