@@ -263,6 +263,24 @@ static int check_placement(const struct job *j, struct err *err)
     return r;
 }
 
+/* A CNI plugin gets them in one environment variable. */
+static int check_cni_args(const struct job *j, struct err *err)
+{
+    enum { KIB_MAX = 64 };
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        for (size_t i = 0; g && i < g->networks.n; i++) {
+            const struct network_resource *w = g->networks.items[i];
+            const struct smap args = w && w->cni ? w->cni->args : (struct smap){0};
+            size_t bytes = 0;
+            for (size_t k = 0; k < args.n; k++)
+                bytes += strlen(args.items[k].key) + strlen(nonull(args.items[k].value)) + 2;
+            if (bytes > KIB_MAX << 10)
+                return err_set(err, -EINVAL,
+                               "the CNI arguments are too large (the limit is %d KiB)", KIB_MAX);
+        }
+    return 0;
+}
+
 static uint64_t networks_size(const struct objs *networks)
 {
     enum { BYTES_PER_ITEM = 64 };
@@ -436,5 +454,7 @@ int job_check_limits(const struct job *j, struct err *err)
     int r = add_object(&(struct size){.err = err}, &job_schema, j);
     if (r == 0 && j)
         r = check_placement(j, err);
+    if (r == 0 && j)
+        r = check_cni_args(j, err);
     return r < 0 || !j ? r : check_inherited(j, err);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/volume.h"
 
+#include "model/json.h"
 #include "model/table.h"
 
 #define B CHG_NONE
@@ -93,4 +94,15 @@ bool volume_is_exclusive(const struct volume_request *q)
 int64_t volume_quota_bytes(const struct volume *v)
 {
     return v->capacity ? v->capacity : MAX(v->capacity_min, v->capacity_max);
+}
+
+void volume_parameters_json(const struct smap *parameters, struct buf *out)
+{
+    struct json_writer w = json_writer(out, 0);
+    jw_obj_begin(&w);
+    for (size_t i = 0; i < parameters->n; i++) {
+        jw_key(&w, parameters->items[i].key);
+        jw_str(&w, nonull(parameters->items[i].value));
+    }
+    jw_obj_end(&w);
 }

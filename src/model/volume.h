@@ -104,6 +104,9 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */
 #define VOLUME_CHECKS_MOVES_ATTRIBUTE "nomad.checks_volume_moves"
 
+/* Appends the parameters as a plugin receives them. */
+void volume_parameters_json(const struct smap *parameters, struct buf *out);
+
 /* How nodes call what the allocation of that name asks for; with `per_alloc` each has its own:
  * "data[3]". Of `a` or borrowed; NULL: memory. */
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name);

@@ -108,3 +108,5 @@ def test_the_capabilities_and_parameters_of_a_volume_are_limited(agent):
     assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 32")
     spec = {"Volume": {"Name": "large", "PluginID": "mkdir", "Parameters": {"x": "x" * 70000}}}
     assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 64 KiB")
+    spec["Volume"]["Parameters"] = {"x": "\x01" * 30000}
+    assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 64 KiB")

@@ -6,6 +6,7 @@
 #include "model/json.h"
 #include "model/table.h"
 #include "model/version.h"
+#include "model/volume.h"
 
 struct answer {
     const char *path, *error, *version;
@@ -49,13 +50,7 @@ static int add_bytes(struct arena *a, struct strs *l, const char *name, int64_t 
 static const char *parameters_of(struct arena *a, const struct smap *m)
 {
     cleanup_buf struct buf b = {0};
-    struct json_writer w = json_writer(&b, 0);
-    jw_obj_begin(&w);
-    for (size_t i = 0; i < m->n; i++) {
-        jw_key(&w, m->items[i].key);
-        jw_str(&w, nonull(m->items[i].value));
-    }
-    jw_obj_end(&w);
+    volume_parameters_json(m, &b);
     return b.failed ? NULL : arena_strndup(a, b.p, b.n);
 }
 

@@ -50,12 +50,12 @@ static int check_constraints(const struct volume *v, struct err *err)
     return 0;
 }
 
+/* Returns their size as a JSON object. */
 static size_t parameters_size(const struct volume *v)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < v->parameters.n; i++)
-        n += strlen(v->parameters.items[i].key) + strlen(nonull(v->parameters.items[i].value));
-    return n;
+    cleanup_buf struct buf b = {0};
+    volume_parameters_json(&v->parameters, &b);
+    return b.failed ? SIZE_MAX : b.n;
 }
 
 static int check_spec(const struct volume *v, struct err *err)

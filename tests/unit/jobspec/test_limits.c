@@ -58,6 +58,8 @@ static void a_submitted_job_has_a_limited_size(void **state)
         {JOB "\"Datacenters\":[", "\"\",", 50000, "\"\"]}", "(the limit is 50000)"},
         {JOB "\"Name\":\"", "n", 513, "\"}", "Job.Name is too long: 513 bytes (the limit is 512)"},
         {GROUP "\"RestartPolicy\":{\"Mode\":\"", "n", 513, "\"}}]}", "Mode is too long"},
+        {GROUP "\"Networks\":[{\"CNI\":{\"Args\":{\"k\":\"", "v", 70000, "\"}}}]}]}",
+         "the CNI arguments are too large (the limit is 64 KiB)"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_arena struct arena *a = arena_new(0);
