@@ -161,3 +161,44 @@ def test_a_replacement_that_has_to_wait_for_a_place_gets_the_data(agents):
     server.cli("node", "eligibility", "-enable", spare)
     second = server.wait_allocs("keeps")[0]["ID"]
     assert wait_until(lambda: server.cli("alloc", "logs", second).stdout) == "run\nrun\n"
+
+
+RUNS = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
+ON_NODE = """
+ephemeral_disk { migrate = true }
+constraint {
+  attribute = "${node.unique.name}"
+  value     = "%s"
+}
+"""
+
+
+def output_on(server, node):
+    (alloc,) = [a for a in server.allocs("keeps") if a["NodeName"] == node]
+    return server.cli("alloc", "logs", alloc["ID"]).stdout
+
+
+def test_a_disk_migrates_although_its_task_was_renamed(agents):
+    server = agents[0]
+    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2").replace('task "t"', 'task "old"'))
+    wait_until(lambda: output_on(server, "h2"))
+    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h3"))
+    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
+
+
+@pytest.mark.parametrize("collector", ["servers", "node"])
+def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(hosts, collector):
+    need_binary()
+    server, two, three = fleet.start(hosts(3), more="client {\n gc_max_allocs = 1\n}")
+    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2"))
+    wait_until(lambda: output_on(server, "h2"))
+    three.host.run("ip", "route", "add", "prohibit", two.host.address)
+    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h3"))
+    wait_until(lambda: "Cannot take over" in str(server.allocs("keeps")))
+    if collector == "servers":
+        server.cli("system", "gc")
+    else:
+        server.run_job(job("other", "true", kind="sysbatch"))
+        wait_until(lambda: "garbage collecting allocation" in two.host.journal())
+    three.host.run("ip", "route", "del", "prohibit", two.host.address)
+    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"

@@ -16,12 +16,12 @@ static struct root root_of(const struct task_home *h, size_t i)
                   : (struct root){h->tasks[i - 1].task->name, "local"};
 }
 
-int alloc_data_roots(struct arena *a, const struct task_home *h, struct strs *ret)
+int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret)
 {
-    int r = 0;
-    for (size_t i = 0; r == 0 && i <= h->n_tasks; i++) {
-        const struct root root = root_of(h, i);
-        const char *path = arena_printf(a, "%s/%s", root.dir, root.name);
+    int r = strs_add(a, ret, "alloc/data");
+    for (size_t i = 0; r == 0 && g && i < g->tasks.n; i++) {
+        const struct task *t = g->tasks.items[i];
+        const char *path = arena_printf(a, "%s/local", t->name);
         r = path ? strs_add(a, ret, path) : -ENOMEM;
     }
     return r;

@@ -29,6 +29,7 @@ struct alloc_move {
     struct client_timer *timer;
     struct fetch_unit *unit;
     struct fetch_spec spec;
+    struct strs roots;      /* The directories that the other node sends. */
     struct alloc_dir aside; /* where they arrive */
     struct uuid of;         /* whose data */
     struct uuid older;      /* whose they are if it has none; zero: it must have them */
@@ -214,15 +215,14 @@ static void take_here(struct alloc_move *m, struct alloc_runner *before)
 static int make_order(struct alloc_move *m, const struct node *from, const char *token,
                       struct err *err)
 {
-    struct strs roots = {0};
     const struct move_source source = {
         .address = from->http_addr,
         .tls = from->tls_enabled,
         .path = arena_printf(m->a, "/v1/client/allocation/%s/snapshot", UUID_Z(&m->of)),
         .token = token,
         .user = task_home_user(&m->ar->home)};
-    int r = source.path ? alloc_data_roots(m->a, &m->ar->home, &roots) : -ENOMEM;
-    return r < 0 ? r : move_order_of(m->ar->home.env, m->a, &source, &roots, &m->spec, err);
+    return source.path ? move_order_of(m->ar->home.env, m->a, &source, &m->roots, &m->spec, err)
+                       : -ENOMEM;
 }
 
 static int fetch(struct alloc_move *m, struct err *err)
@@ -285,11 +285,19 @@ static void on_node(struct client *c unused_arg, struct rpc_call *call, void *us
     }
 }
 
-static void ask_for_node(struct alloc_move *m, const struct uuid *id)
+/* The digest covers the tasks of the old group, which may have been renamed or removed since. */
+static void ask_for_node(struct alloc_move *m, const struct allocation *before)
 {
+    const struct task_group *g =
+        before->job ? job_find_group(before->job, before->task_group) : NULL;
+    m->roots = (struct strs){0};
+    if (alloc_data_roots(m->a, g ? g : m->ar->home.group, &m->roots) < 0) {
+        again(m, "out of memory");
+        return;
+    }
     struct rpc_call *call = m->ar->home.env->calls->begin(m->ar->home.env->client, "Node.GetNode");
     if (call)
-        ((struct node_args *)call->args)->node_id = *id;
+        ((struct node_args *)call->args)->node_id = before->node_id;
     ask(m, call, on_node);
 }
 
@@ -310,8 +318,7 @@ static void on_alloc(struct client *c unused_arg, struct rpc_call *call, void *u
     } else if (alloc_client_terminal(before) && here) {
         take_here(m, here);
     } else if (alloc_client_terminal(before)) {
-        const struct uuid node = before->node_id;
-        ask_for_node(m, &node);
+        ask_for_node(m, before);
     } else if (before->desired_status == ALLOC_RUN && !uuid_is_zero(&before->next_allocation)) {
         /* It is back with its node, and one of the two is to go. If that is this one, its poststop
          * tasks would wait for ever. */

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 
-#include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
 #include "client/env/tree_walk.h"
 
@@ -107,14 +106,14 @@ static int add_change(struct owner_work *o, const char *path, const char *user)
 /* `earlier` is the user of the allocation that left the data, if that is known. */
 static int list_changes(struct owner_work *o, const struct task_home *h, const char *earlier)
 {
-    struct strs roots = {0}; /* The shared directory comes first, then one for each task. */
-    int r = alloc_data_roots(o->a, h, &roots);
+    int r = 0;
     for (size_t i = 0; r == 0 && i < h->n_tasks; i++) {
         const char *users[] = {task_runner_replaced_user(&h->tasks[i]), earlier};
+        const char *local = arena_printf(o->a, "%s/local", h->tasks[i].task->name);
         for (size_t k = 0; r == 0 && k < ARRAY_LEN(users) && users[k]; k++) {
-            r = add_change(o, roots.items[i + 1], users[k]);
+            r = local ? add_change(o, local, users[k]) : -ENOMEM;
             if (r == 0 && !is_still_used(h, users[k]))
-                r = add_change(o, roots.items[0], users[k]);
+                r = add_change(o, "alloc/data", users[k]);
         }
     }
     return r;

@@ -84,10 +84,11 @@ struct alloc_runner {
     struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
-    size_t undoing; /* tasks whose steps are being undone, for step_alloc_tasks */
-    bool found;     /* an earlier agent had it */
-    bool ready;     /* directory and slice are there */
-    bool removed;   /* the servers forgot it: destroy once all is dead */
+    size_t undoing;  /* tasks whose steps are being undone, for step_alloc_tasks */
+    bool found;      /* an earlier agent had it */
+    bool ready;      /* directory and slice are there */
+    bool removed;    /* the servers forgot it: destroy once all is dead */
+    bool data_taken; /* A replacement on this node has its ephemeral disk. */
     bool destroying;
     bool held;          /* its host restarted: it waits for what the servers want now */
     bool returns;       /* ... and goes on: its tasks do once it is ready again */

@@ -124,7 +124,9 @@ static int take_data(void *of, struct step_failure *f)
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
     ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
-    return alloc_data_take(&before->home.dir, &ar->home, &f->err);
+    int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
+    before->data_taken = r == 0;
+    return r;
 }
 
 const struct step step_alloc_data = {

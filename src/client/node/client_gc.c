@@ -42,6 +42,14 @@ static bool has_ended(const struct alloc_runner *ar)
     return ar->done && !ar->removed && ar->sent_version >= ar->version;
 }
 
+/* A node is not told when another one has taken a disk over, so it keeps the disk for a while. */
+static bool may_still_migrate(const struct client *c, const struct alloc_runner *ar, nsec_t ended)
+{
+    const struct task_group *g = ar->home.group;
+    return g && g->ephemeral_disk && g->ephemeral_disk->migrate && !ar->data_taken &&
+           ended > c->gc_all_before && now_wall() < ended + NSEC_HOUR;
+}
+
 /* The first to end after that time. */
 static struct alloc_runner *next_ended(const struct client *c, nsec_t after)
 {
@@ -50,7 +58,8 @@ static struct alloc_runner *next_ended(const struct client *c, nsec_t after)
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t ended = alloc_runner_ended_at(ar);
-        if (has_ended(ar) && ended > after && (!found || ended < first)) {
+        if (has_ended(ar) && ended > after && (!found || ended < first) &&
+            !may_still_migrate(c, ar, ended)) {
             found = ar;
             first = ended;
         }

@@ -217,7 +217,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
     else if (!ar->done)
         rpc_fail(call, 503, "allocation %s has not ended", UUID_Z(&args->alloc_id));
-    else if (alloc_data_roots(call->arena, &ar->home, &roots) < 0 ||
+    else if (alloc_data_roots(call->arena, ar->home.group, &roots) < 0 ||
              !(s = sending_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
     else

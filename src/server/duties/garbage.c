@@ -5,6 +5,7 @@
 
 #include "base/vec.h"
 #include "model/deployment.h"
+#include "model/moving.h"
 #include "sched/sched.h"
 
 /* One walk over the state. What is older than `cut` goes whatever its threshold; with `times` the
@@ -45,10 +46,29 @@ static bool is_needed(const struct walk *w, const struct job *j, const struct al
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
+/* A node deletes the directory of an allocation that the servers have forgotten. */
+static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
+                                const struct allocation *x)
+{
+    enum { SUCCESSORS_MAX = 64 };
+    if (!j || j->stop || !alloc_wants_data(x))
+        return false;
+    const struct allocation *last = x, *next = state_get_alloc(w->snap, &x->next_allocation);
+    for (size_t i = 0; i < SUCCESSORS_MAX && next && alloc_passes_data(next); i++) {
+        last = next;
+        next = state_get_alloc(w->snap, &next->next_allocation);
+    }
+    if (next)
+        return !alloc_terminal(next) && !alloc_has_begun(next);
+    const struct node *n = state_get_node(w->snap, &x->node_id);
+    return n && n->drain && uuid_is_zero(&last->next_allocation); /* It waits for a placement. */
+}
+
 static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return alloc_client_terminal(x) && !is_needed(w, j, x) &&
-           is_old(w, x->modify_time, eval_threshold(w, x->job->type));
+           is_old(w, x->modify_time, eval_threshold(w, x->job->type)) &&
+           !has_disk_to_migrate(w, j, x);
 }
 
 /* *ret_changed: when it or the last of its allocations did. */
