@@ -195,8 +195,10 @@ static int check_image(struct attendant *t, struct err *err)
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     int r = a ? container_get(&t->e, a, t->id, &c, err) : -ENOMEM;
-    if (r < 0 || image_access_allows(o->access_dir, nonull(c->image), nonull(o->ns)))
-        return r;
+    if (r >= 0)
+        r = image_access_check(&t->e, o->access_dir, nonull(c->image), nonull(o->ns), err);
+    if (r != 0)
+        return MIN(r, 0);
     return err_set(err, -EIO,
                    "the image \"%s\" belongs to another namespace and has to be pulled again",
                    o->image);

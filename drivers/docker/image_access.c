@@ -6,11 +6,19 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include "base/str.h"
+#include "base/uuid.h"
+#include "model/json.h"
 
-bool image_access_allows(const char *dir, const char *id, const char *ns)
+/* Each file of this directory has the name that is pulled, and then the IDs that the node had
+ * before. It is locked while the pull runs. */
+#define PULLS ".pulls"
+
+/* A file that exists but cannot be read allows nobody. */
+static bool is_allowed(const char *dir, const char *id, const char *ns)
 {
     char path[PATH_MAX], line[512];
     bool listed = false;
@@ -24,26 +32,123 @@ bool image_access_allows(const char *dir, const char *id, const char *ns)
     return listed;
 }
 
-int image_access_grant(const char *dir, const char *id, const char *ns, bool make_private,
-                       struct err *err)
+/* With an empty `ns` the image becomes private, and nobody is added. */
+int image_access_grant(const char *dir, const char *id, const char *ns, struct err *err)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/%s", dir, id);
-    const bool is_private = access(path, F_OK) == 0;
-    if (is_private ? image_access_allows(dir, id, ns) : !make_private)
-        return 0;
-    (void)mkdir(dir, 0700);
     cleanup_fd int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    return fd < 0 || dprintf(fd, "%s\n", ns) < 0 || fsync(fd) < 0
+    return fd < 0 || (*ns && dprintf(fd, "%s\n", ns) < 0) || fsync(fd) < 0
                ? err_errno(err, -errno, "%s", path)
                : 0;
+}
+
+/* ---- announced pulls ---- */
+
+static void add_id(struct val image, struct buf *out)
+{
+    const struct val *id = val_get(image, str_of("Id"));
+    if (id && id->type == VAL_STR && !strchr(id->s.p, '/'))
+        buf_printf(out, "%s\n", id->s.p);
+}
+
+/* Appends a line with the ID of the named image if it exists, or with NULL of each image. Fails
+ * only if dockerd is away, so that one job's odd image does not stop the others. */
+static int list_ids(struct engine *e, const char *name, struct buf *out, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf answer = {0};
+    struct val v = val_null();
+    const char *path =
+        a ? arena_printf(a, "/images/%s%sjson", nonull(name), name ? "/" : "") : NULL;
+    if (!path)
+        return -ENOMEM;
+    int r = engine_call(e, "GET", path, (struct str){0}, &answer, err);
+    if (r != 200)
+        return engine_is_away(r) || r == -ECANCELED ? r : 0;
+    (void)val_from_json(a, buf_str(&answer), &v, NULL);
+    add_id(v, out);
+    for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
+        add_id(v.list.items[i], out);
+    return out->failed ? -ENOMEM : 0;
+}
+
+int image_access_announce(struct engine *e, const char *dir, const char *name, struct err *err)
+{
+    char draft[PATH_MAX], path[PATH_MAX];
+    cleanup_buf struct buf ids = {0};
+    struct uuid id;
+    int r = list_ids(e, name, &ids, err);
+    if (r < 0 || (r = list_ids(e, NULL, &ids, err)) < 0)
+        return r;
+    uuid_random(&id);
+    snprintf(path, sizeof(path), "%s/" PULLS, dir);
+    (void)mkdir(dir, 0700);
+    (void)mkdir(path, 0700);
+    snprintf(draft, sizeof(draft), "%s/" PULLS "/.%s", dir, UUID_Z(&id));
+    snprintf(path, sizeof(path), "%s/" PULLS "/%s", dir, UUID_Z(&id));
+    cleanup_fd int fd = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0 && flock(fd, LOCK_EX) == 0 && dprintf(fd, "%s\n%s", name, nonull(ids.p)) > 0 &&
+        rename(draft, path) == 0 && fsync(fd) == 0)
+        return take_fd(&fd);
+    r = err_errno(err, -errno, "%s", path);
+    (void)unlink(draft);
+    return r;
+}
+
+static int protect_arrival(struct engine *e, const char *dir, char *announcement, struct err *err)
+{
+    cleanup_buf struct buf id = {0};
+    const char *name = strsep(&announcement, "\n");
+    int r = list_ids(e, name, &id, err);
+    if (r < 0 || !id.n || strstr(nonull(announcement), id.p))
+        return r;
+    id.p[id.n - 1] = '\0';
+    return image_access_grant(dir, id.p, "", err);
+}
+
+static int settle_pull(struct engine *e, const char *dir, const char *file, struct err *err)
+{
+    char path[PATH_MAX];
+    cleanup_free char *text = NULL;
+    snprintf(path, sizeof(path), "%s/" PULLS "/%s", dir, file);
+    FILE *f = fopen(path, "re");
+    if (!f)
+        return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
+    const bool has_ended = flock(fileno(f), LOCK_SH | LOCK_NB) == 0;
+    int r = getdelim(&text, &(size_t){0}, '\0', f) > 0 ? protect_arrival(e, dir, text, err) : 0;
+    if (r == 0 && has_ended)
+        (void)unlink(path);
+    fclose(f);
+    return r;
+}
+
+static int settle_pulls(struct engine *e, const char *dir, struct err *err)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/" PULLS, dir);
+    DIR *list = opendir(path);
+    if (!list)
+        return errno == ENOENT ? 0 : err_errno(err, -errno, "%s", path);
+    int r = 0;
+    for (const struct dirent *d; r == 0 && (d = readdir(list));)
+        r = *d->d_name == '.' ? 0 : settle_pull(e, dir, d->d_name, err);
+    closedir(list);
+    return r;
+}
+
+int image_access_check(struct engine *e, const char *dir, const char *id, const char *ns,
+                       struct err *err)
+{
+    int r = settle_pulls(e, dir, err);
+    return r < 0 ? r : is_allowed(dir, id, ns);
 }
 
 void image_access_tidy(struct engine *e, const char *dir)
 {
     char path[320];
     DIR *list = dir ? opendir(dir) : NULL;
-    int status = 0;
+    int status = list ? settle_pulls(e, dir, NULL) : 0;
     for (const struct dirent *d; list && status >= 0 && (d = readdir(list));) {
         if (*d->d_name == '.')
             continue;

@@ -28,8 +28,7 @@ struct pull {
     struct engine e;
     nsec_t end, said;
     struct pull_status status;
-    const char *id;      /* Of the image that is_here() found last. */
-    bool has_other_tags; /* That image has more than one name. */
+    const char *id; /* Of the image that is_here() found last. */
 };
 
 static void say(struct pull *p)
@@ -65,11 +64,10 @@ static int take_image(struct pull *p, struct str json, struct err *err)
 {
     struct val image = val_null();
     (void)val_from_json(p->a, json, &image, NULL);
-    const struct val *id = val_get(image, str_of("Id")), *tags = val_get(image, str_of("RepoTags"));
+    const struct val *id = val_get(image, str_of("Id"));
     if (!id || id->type != VAL_STR || !id->s.n || strchr(id->s.p, '/'))
         return err_set(err, -EBADMSG, "dockerd's answer about the image has no ID");
     p->id = id->s.p;
-    p->has_other_tags = tags && tags->type == VAL_LIST && tags->list.n > 1;
     return 1;
 }
 
@@ -91,18 +89,7 @@ static int is_here(struct pull *p, struct err *err)
 static int is_usable(struct pull *p, struct err *err)
 {
     int r = is_here(p, err);
-    return r == 1 ? image_access_allows(p->o->access_dir, p->id, nonull(p->o->ns)) : r;
-}
-
-/* A job cannot make an image private that the node already had, under this name or another. */
-static int record_access(struct pull *p, const char *earlier_id, struct err *err)
-{
-    int r = is_here(p, err);
-    if (r != 1)
-        return r;
-    const bool make_private =
-        registry_auth_is_set(p->o->auth) && !p->has_other_tags && !streq(p->id, earlier_id);
-    return image_access_grant(p->o->access_dir, p->id, nonull(p->o->ns), make_private, err);
+    return r == 1 ? image_access_check(&p->e, p->o->access_dir, p->id, nonull(p->o->ns), err) : r;
 }
 
 /* However it goes, it ends with image_pull_timeout. */
@@ -181,20 +168,34 @@ static int auth_header(struct pull *p, struct buf *to, struct err *err)
 /* dockerd answers a pull by digest from its cache, without asking the registry for the manifest. */
 static int confirm_access(struct pull *p, const char *auth, struct err *err)
 {
-    const struct engine_request q = {.method = "GET",
-                                     .path =
-                                         arena_printf(p->a, "/distribution/%s/json", p->image.name),
-                                     .auth = auth};
+    const char *path = arena_printf(p->a, "/distribution/%s/json", p->image.name);
+    const struct engine_request q = {.method = "GET", .path = path, .auth = auth};
     struct engine_stream s;
-    int r = is_here(p, err);
-    if (r != 1 || image_access_allows(p->o->access_dir, p->id, nonull(p->o->ns)))
-        return MIN(r, 0);
     set_timeout(p);
-    r = engine_open(&p->e, &q, &s, err);
+    int r = engine_open(&p->e, &q, &s, err);
     engine_close(&s);
     if (r < 0 || r == 200)
         return MIN(r, 0);
     return pull_error_is_final(err->text) ? -ENOENT : -EIO;
+}
+
+static int record_access(struct pull *p, const char *auth, struct err *err)
+{
+    p->id = NULL;
+    int r = is_usable(p, err);
+    if (r != 0 || !p->id)
+        return MIN(r, 0);
+    if (strchr(p->image.name, '@'))
+        r = confirm_access(p, auth, err);
+    return r < 0 ? r : image_access_grant(p->o->access_dir, p->id, nonull(p->o->ns), err);
+}
+
+static int download(struct pull *p, const struct engine_request *q, struct err *err)
+{
+    if (!registry_auth_is_set(p->o->auth))
+        return follow(p, q, err);
+    cleanup_fd int announced = image_access_announce(&p->e, p->o->access_dir, p->image.name, err);
+    return announced < 0 ? announced : follow(p, q, err);
 }
 
 static int fetch(struct pull *p, struct err *err)
@@ -206,8 +207,8 @@ static int fetch(struct pull *p, struct err *err)
         .path = arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
         .auth = auth.p};
     if (r == 0)
-        r = follow(p, &q, err);
-    return r == 0 && strchr(p->image.name, '@') ? confirm_access(p, auth.p, err) : r;
+        r = download(p, &q, err);
+    return r == 0 ? record_access(p, auth.p, err) : r;
 }
 
 /* dockerd; what it had downloaded is not lost. A registry that is silent is another matter. */
@@ -232,12 +233,11 @@ static int bring(struct pull *p, struct err *err)
     if (r != 0)
         return MIN(r, 0);
     bool was_here = is_here(p, err) == 1; /* then it is somebody else's, too */
-    const char *earlier_id = was_here ? p->id : NULL;
     while (went_away(r = isempty(o->load) ? fetch(p, err) : load(p, err)) && now_mono() < p->end)
         poll(NULL, 0, RETRY_MS);
     if (r == 0 && !was_here)
         image_downloaded(o->image_dir, p->image.name);
-    return r == 0 && isempty(o->load) ? record_access(p, earlier_id, err) : r;
+    return r;
 }
 
 int pull_run(const void *order)

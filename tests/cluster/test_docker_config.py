@@ -111,31 +111,58 @@ def test_a_registry_wants_to_know_who_asks(agent, registry):
     purge(agent, "stranger")
 
 
+def remove_pulled_images(host):
+    for one in api(host, "/images/json"):
+        if "box:1" not in (one["RepoTags"] or []):
+            api(host, f"/images/{one['Id']}?force=1", "DELETE")
+
+
+def outcome_in_other_namespace(agent, name, config, image):
+    more = {"kind": "batch", "in_job": 'namespace = "other"', "in_group": NO_RETRY}
+    agent.run_job(docker_job(name, "true", config, image, **more))
+    path = f"/v1/job/{name}/allocations?namespace=other"
+    return wait_until(lambda: {a["ClientStatus"] for a in agent.get(path)} & {"complete", "failed"})
+
+
 def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, registry):
     """The node has the image, but another namespace gets it only from the registry."""
     image = "127.0.0.1:5001/any/box:1"
     auth = 'auth {\n username = "job"\n password = "secret"\n }'
-    for one in api(agent.host, "/images/json"):
-        if "box:1" not in one["RepoTags"]:
-            api(agent.host, f"/images/{one['Id']}?force=1", "DELETE")
+    remove_pulled_images(agent.host)
     agent.put("/v1/namespace/other", {"Name": "other"})
     run(agent, "owner", image=image, config=auth)
-
-    def in_other_namespace(name, config, image=image):
-        more = {"kind": "batch", "in_job": 'namespace = "other"', "in_group": NO_RETRY}
-        agent.run_job(docker_job(name, "true", config, image, **more))
-        found = lambda: {a["ClientStatus"] for a in agent.get(f"/v1/job/{name}/allocations?namespace=other")}
-        return wait_until(lambda: found() & {"complete", "failed"}, what=f"the end of {name}")
-
-    assert in_other_namespace("without", "") == {"failed"}
+    assert outcome_in_other_namespace(agent, "without", "", image) == {"failed"}
     (pinned,) = api(agent.host, f"/images/{image}/json")["RepoDigests"]
-    assert in_other_namespace("pinned", "", pinned) == {"failed"}
-    assert in_other_namespace("pinned-with", auth, pinned) == {"complete"}
+    assert outcome_in_other_namespace(agent, "pinned", "", pinned) == {"failed"}
+    assert outcome_in_other_namespace(agent, "pinned-with", auth, pinned) == {"complete"}
     image_id = api(agent.host, f"/images/{image}/json")["Id"]
     agent.host.write(f"{agent.data_dir}/client/docker-image-access/{image_id}", "default\n")
-    assert in_other_namespace("with", auth) == {"complete"}
+    assert outcome_in_other_namespace(agent, "with", auth, image) == {"complete"}
     purge(agent, "owner")
     api(agent.host, f"/images/{image}", "DELETE")
+
+
+@pytest.mark.parametrize("event", ["second-tag", "crash"])
+def test_an_image_is_private_whatever_happens_during_its_pull(agent, registry, event):
+    host, image = agent.host, "127.0.0.1:5001/slow/box:1"
+    remove_pulled_images(host)
+    records = f"{agent.data_dir}/client/docker-image-access"
+    host.run("rm", "-rf", "/run/asked", "/run/answer", records)
+    agent.put("/v1/namespace/other", {"Name": "other"})
+    auth = 'auth {\n username = "job"\n password = "secret"\n }'
+    agent.run_job(docker_job(event, "true", auth, image, kind="batch", in_group=NO_RETRY))
+    wait_until(lambda: "asked" in host.run("ls", "/run").stdout.split(), what="the pull")
+    (unit,) = host.units("nomad-*-image:*")
+    host.run("systemctl", "kill", "--signal=STOP", unit)
+    host.run("touch", "/run/answer")
+    wait_until(lambda: api(host, f"/images/{image}/json").get("Id"))
+    if event == "second-tag":
+        api(host, f"/images/{image}/tag?repo=127.0.0.1:5001/slow/box&tag=2", "POST")
+    host.run("systemctl", "kill", "--signal=" + ("KILL" if event == "crash" else "CONT"), unit)
+    agent.wait_allocs(event, "failed" if event == "crash" else "complete")
+    assert outcome_in_other_namespace(agent, event, "", image) == {"failed"}
+    purge(agent, event)
+    remove_pulled_images(host)
 
 
 def test_an_image_name_that_changes_during_the_download_is_checked_again(agent, registry):
