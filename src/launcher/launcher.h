@@ -37,6 +37,9 @@ void sandbox_enter(const struct launch_input *in);
 void merge_over(int own, int dir);
 /* The same into an empty directory that the task may write to. */
 void merge_into(int own, int dir);
+/* Covers a directory with a read-only one that has its present entries. Files whose name
+ * contains `word` are empty there. */
+void merge_without(int dir, const char *word);
 /* owner_map.c: applies LAUNCH_MOUNT_OWNER, if `kind` has it, to a tree that is not attached yet. */
 void owner_map_apply(int tree, const char *kind);
 /* host_files.c: files of the host that a process refers to from before its sandbox. A task with

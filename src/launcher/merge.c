@@ -41,14 +41,14 @@ static const char *next_name(DIR *list)
     return e ? e->d_name : NULL;
 }
 
-static void show(int from, const char *name, int to)
+static bool try_to_show(int from, const char *name, int to)
 {
     char text[PATH_MAX] = "";
     mode_t type = type_of(from, name);
     if (type == S_IFLNK) {
         if (readlinkat(from, name, text, sizeof(text) - 1) < 0 || symlinkat(text, to, name) < 0)
             cannot(name);
-        return;
+        return true;
     }
     int made = type == S_IFDIR ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG | 0644, 0);
     int tree =
@@ -56,9 +56,21 @@ static void show(int from, const char *name, int to)
             ? -1
             : open_tree(from, name,
                         OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE | AT_SYMLINK_NOFOLLOW);
-    if (tree < 0 || move_mount(tree, "", to, name, MOVE_MOUNT_F_EMPTY_PATH) < 0)
-        cannot(name);
+    if (tree < 0 || move_mount(tree, "", to, name, MOVE_MOUNT_F_EMPTY_PATH) < 0) {
+        if (errno != ENOENT || unlinkat(to, name, type == S_IFDIR ? AT_REMOVEDIR : 0) < 0)
+            cannot(name);
+        close(tree);
+        return false;
+    }
     close(tree);
+    return true;
+}
+
+/* The host may replace or remove the entry at any moment, as useradd does. */
+static void show(int from, const char *name, int to)
+{
+    for (int tries = 0; tries < 3 && !try_to_show(from, name, to); tries++)
+        ;
 }
 
 /* The machine's directories stay directories: a link in the place of one could lead around what is
@@ -101,10 +113,33 @@ void merge_into(int own, int dir)
         closedir(list);
 }
 
+static void make_read_only(int top)
+{
+    struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
+    if (mount_setattr(top, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
+        cannot("files");
+}
+
+void merge_without(int dir, const char *word)
+{
+    int top = cover(dir);
+    DIR *list = list_of(dir);
+    if (!list)
+        cannot("files");
+    for (const char *name; (name = next_name(list));) {
+        if (!strstr(name, word) || type_of(dir, name) == S_IFDIR)
+            show(dir, name, top);
+        else if (mknodat(top, name, S_IFREG, 0) < 0)
+            cannot(name);
+    }
+    closedir(list);
+    make_read_only(top);
+    close(top);
+}
+
 /* Of a directory that cannot be read nothing is shown. */
 static int mix(int own, int dir)
 {
-    struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
     int top = cover(dir);
     DIR *list = list_of(dir);
     const char *name;
@@ -114,8 +149,7 @@ static int mix(int own, int dir)
     if (list)
         closedir(list);
     merge_into(own, top);
-    if (mount_setattr(top, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
-        cannot("files");
+    make_read_only(top);
     return top;
 }
 

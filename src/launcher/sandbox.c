@@ -107,8 +107,8 @@ static _Noreturn void open_own_ids(void)
 }
 
 /* To the kernel, the files of all others then belong to nobody, over whom no capability has power.
- */
-static void hide_owners(int tree)
+ * Returns false if the file system at the top of the tree cannot map owners. */
+static bool hide_owners(int tree)
 {
     int status = 0;
     long child = syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
@@ -116,11 +116,14 @@ static void hide_owners(int tree)
         open_own_ids();
     if (child < 0 || waitpid((pid_t)child, &status, 0) < 0 || !WIFEXITED(status) ||
         WEXITSTATUS(status) == 0)
-        return;
+        return false;
     struct mount_attr attr = {.attr_set = MOUNT_ATTR_IDMAP,
                               .userns_fd = (uint64_t)WEXITSTATUS(status)};
-    (void)mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr));
+    const bool mapped =
+        mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) == 0 ||
+        mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) == 0;
     close(WEXITSTATUS(status));
+    return mapped;
 }
 
 /* Takes the tree. Returns what it covers. */
@@ -338,8 +341,7 @@ static void add_mount(const struct launch_mount *m)
         return;
     }
     int tree = tree_of(AT_FDCWD, m->source);
-    if (tree >= 0 && public)
-        hide_owners(tree);
+    const bool is_exposed = tree >= 0 && public && !hide_owners(tree);
     if (tree >= 0)
         owner_map_apply(tree, m->kind);
     if (tree >= 0)
@@ -348,6 +350,12 @@ static void add_mount(const struct launch_mount *m)
                                             : PLAIN_ATTR | (read_only ? MOUNT_ATTR_RDONLY : 0));
     else if (errno != ENOENT || !read_only)
         cannot("mounting", m->source);
+    if (is_exposed) {
+        /* The kernel removes the mask of hide() when the host replaces the file below it. */
+        int dir = open_target(m->target, true);
+        merge_without(dir, "shadow");
+        close(dir);
+    }
 }
 
 static void become_root(void)

@@ -171,3 +171,25 @@ def test_tasks_have_a_user_of_their_own(fresh_host):
     assert [line for line in units if "nomad-" in line] == []
     assert output(agent, old, "stderr") == output(agent, own, "stderr") == ""
     purge(agent, "old", "own")
+
+
+# ramfs cannot map owners.
+UNMAPPABLE = {
+    "etc": "mount -t ramfs none /mnt; cp -a /etc/. /mnt; mount --bind /mnt /etc",
+    "mount-in-etc": "mount --mkdir -t ramfs none /etc/cluster",
+}
+
+
+@pytest.mark.parametrize("what", UNMAPPABLE)
+def test_passwords_stay_hidden_when_the_host_replaces_their_file(hosts, what):
+    need_binary()
+    (host,) = hosts(1)
+    host.run("sh", "-ec", "echo canary:old:1:::::: >>/etc/shadow; " + UNMAPPABLE[what])
+    config = CONFIG.replace("127.0.0.1", host.address)
+    agent = ready(Agent(host, args=[], config=config).start())
+    agent.run_job(exec_job("stays", "exec sleep 100000"))
+    (alloc,) = agent.wait_allocs("stays")
+    host.run("useradd", "-M", "newcomer")
+    script = "cat /etc/*shadow* | grep -c canary; grep -c ^root: /etc/passwd"
+    seen = agent.cli("alloc", "exec", "-i=false", alloc["ID"], "sh", "-c", script)
+    assert seen.stdout == "0\n1\n"
