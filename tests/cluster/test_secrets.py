@@ -204,6 +204,15 @@ def test_no_stranger_reads_what_is_on_disk(agent, allocs):
     assert not read, "\n".join(read)
 
 
+def test_secrets_of_an_absurd_size_are_in_memory_too(agent):
+    text = job("vast", KIND_OF_DISK).replace("resources {", f"resources {{\n secrets = {1 << 40}")
+    agent.run_job(text)
+    (alloc,) = agent.wait_allocs("vast")
+    kind = wait_until(lambda: agent.host.read(alloc_path(agent, alloc, "alloc/kind")))
+    assert kind.startswith("tmpfs")
+    purge(agent, "vast")
+
+
 def test_without_the_helper_they_are_on_disk(agent):
     """The last test here: this host has none from now on. One warning tells of it, not each task."""
     host, warning = agent.host, "the secrets of tasks are on disk"

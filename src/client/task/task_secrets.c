@@ -35,7 +35,7 @@ static int ask_own(struct task_runner *tr, const struct user_ids *user)
         network_ask_free(ask);
         return -ENOMEM;
     }
-    d->mb = res ? MAX(res->secrets_mb, 1) : 1;
+    d->mb = res ? MIN(MAX(res->secrets_mb, 1), INT32_MAX) : 1;
     d->uid = user->uid;
     d->gid = user->gid;
     d->mode = is_for_all(tr) ? 0777 : 0700; /* as on disk */
