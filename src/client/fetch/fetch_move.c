@@ -37,6 +37,7 @@ struct move {
     struct err came_err;
     struct renewal *renewal; /* of a whole directory, where something like it may be; else NULL */
     VEC(struct directory) directories;
+    struct map literal; /* It becomes pack_owner.literal for the comparison. */
     char chunk[CHUNK];
     char last[PACK_DIGEST_LEN + 1]; /* bytes that were read */
 };
@@ -69,12 +70,25 @@ static la_ssize_t on_read(struct archive *a, void *user, const void **ret)
 }
 
 /* The user of tasks has its own number here. */
-static void take_owner(const struct move *m, struct archive_entry *e)
+static int take_owner(struct move *m, struct archive_entry *e)
 {
+    struct pack_literal literal = {0};
     if (streq(nonull(archive_entry_uname(e)), PACK_TASK_USER))
         archive_entry_set_uid(e, m->tasks->uid);
+    else
+        literal.uid = archive_entry_uid(e) == m->tasks->uid;
     if (streq(nonull(archive_entry_gname(e)), PACK_TASK_USER))
         archive_entry_set_gid(e, m->tasks->gid);
+    else
+        literal.gid = archive_entry_gid(e) == m->tasks->gid;
+    if (!literal.uid && !literal.gid)
+        return 0;
+    const char *path = nonull(archive_entry_pathname(e));
+    cleanup_free char *key = strndup(path, strlen(path) - has_suffix(path, "/"));
+    struct pack_literal *kept = key ? map_get_or_create(&m->literal, key, sizeof(*kept)) : NULL;
+    if (kept)
+        *kept = literal;
+    return kept ? 0 : -ENOMEM;
 }
 
 static int remember_directory(struct move *m, struct archive_entry *e)
@@ -128,7 +142,8 @@ static int unpack(struct archive *in, struct archive *disk, struct move *m, stru
         if (!archive_entry_hardlink(e) && type != AE_IFREG && type != AE_IFDIR &&
             type != AE_IFLNK && type != AE_IFIFO)
             return err_set(err, -EPERM, "\"%s\" is neither a file nor a directory", path);
-        take_owner(m, e);
+        if (take_owner(m, e) < 0)
+            return -ENOMEM;
         if (type != AE_IFDIR) /* The other node is not trusted to have removed these bits. */
             archive_entry_set_perm(e, archive_entry_perm(e) & ~(mode_t)(S_ISUID | S_ISGID));
         if (type == AE_IFDIR && remember_directory(m, e) < 0)
@@ -189,13 +204,16 @@ int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err
 {
     const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
     struct move m = {.s = s, .tasks = &tasks, .pipe = {fd, -1}};
-    return fchdir(dir) < 0 ? err_errno(err, -errno, "target directory") : take(&m, err);
+    int r = fchdir(dir) < 0 ? err_errno(err, -errno, "target directory") : take(&m, err);
+    map_free_with_values(&m.literal);
+    return r;
 }
 
 static int compare(const struct move *m, int dir, struct err *err)
 {
     char own[PACK_DIGEST_LEN + 1];
-    int r = pack_digest(dir, &m->s->moved, m->tasks, own, err);
+    const struct pack_owner tasks = {m->tasks->uid, m->tasks->gid, &m->literal};
+    int r = pack_digest(dir, &m->s->moved, &tasks, own, err);
     if (r < 0)
         return r;
     return !m->last[0] || streq(own, m->last) /* Nomad's own agents send none */
@@ -235,7 +253,10 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, 
     if (m.came < 0 && m.came != -EPIPE) {
         const struct str from = address_of(s);
         *err = m.came_err;
-        return err_wrap(err, m.came, "%.*s", (int)from.n, from.p);
+        r = err_wrap(err, m.came, "%.*s", (int)from.n, from.p);
     }
-    return r < 0 ? r : compare(&m, dir, err);
+    if (r >= 0)
+        r = compare(&m, dir, err);
+    map_free_with_values(&m.literal);
+    return r;
 }

@@ -145,11 +145,13 @@ static int enter(struct pack *p, struct err *err)
 
 static void set_owner(const struct pack *p, struct archive_entry *e, const struct stat *st)
 {
-    if (st->st_uid == p->tasks.uid) {
+    const struct pack_literal *literal =
+        p->tasks.literal ? map_get(p->tasks.literal, buf_str(&p->path)) : NULL;
+    if (st->st_uid == p->tasks.uid && !(literal && literal->uid)) {
         archive_entry_set_uid(e, PACK_NOBODY);
         archive_entry_set_uname(e, PACK_TASK_USER);
     }
-    if (st->st_gid == p->tasks.gid) {
+    if (st->st_gid == p->tasks.gid && !(literal && literal->gid)) {
         archive_entry_set_gid(e, PACK_NOBODY);
         archive_entry_set_gname(e, PACK_TASK_USER);
     }

@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/hash.h"
 #include "base/strs.h"
 #include "base/buf.h"
 
@@ -20,6 +21,11 @@ enum { PACK_DIGEST_LEN = 64 };
 struct pack_owner {
     uid_t uid;
     gid_t gid;
+    /* The paths that have one of these IDs by coincidence, each with its pack_literal; or NULL. */
+    const struct map *literal;
+};
+struct pack_literal {
+    bool uid, gid;
 };
 
 /* A volume is packed as a whole directory, and with its extended attributes (xattrs.h). */

@@ -344,6 +344,21 @@ static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
     assert_int_equal(faccessat(to, "alloc/logs/web.stdout.0", F_OK, 0), -1);
 }
 
+/* A container's user can have the ID that the user of tasks has on the new node. */
+static void an_owner_may_have_the_id_of_the_receivers_task_user(void **state)
+{
+    struct err err = {0};
+    write_file("alloc/data/user", "x", 0600, &(struct pack_owner){there.uid, here.gid});
+    assert_int_equal(fchownat(from, "alloc/data/deep", here.uid, there.gid, 0), 0);
+    pack_all(&moved);
+    assert_int_equal(move(&moved, &err), 0);
+    assert_int_equal(look("alloc/data/user").st_uid, there.uid);
+    assert_int_equal(fchown(from, there.uid, there.gid), 0);
+    const struct strs volume = {(const char *[]){"."}, 1};
+    pack_all(&volume);
+    assert_int_equal(move(&volume, &err), 0);
+}
+
 static void a_copy_that_differs_is_refused(void **state)
 {
     struct err err = {0};
@@ -445,6 +460,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(what_a_directory_has_already_stays_and_the_rest_goes,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_owner_may_have_the_id_of_the_receivers_task_user, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
