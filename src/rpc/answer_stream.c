@@ -22,8 +22,9 @@ struct stream_answer {
     size_t untaken;        /* input the method has no room for yet */
     struct net_soon later; /* what must not happen within a call of the method */
     bool open, paused, started, reading;
-    bool events; /* RPC_EVENTS */
-    bool noted;  /* the call is, by who sent it */
+    bool input_paused; /* The method takes no input until it calls `more`. */
+    bool events;       /* RPC_EVENTS */
+    bool noted;        /* the call is, by who sent it */
 };
 
 static void free_if_done(struct stream_answer *a)
@@ -185,12 +186,13 @@ static int one(struct stream_answer *a, struct reader *r)
 static void go_on(struct stream_answer *a)
 {
     struct reader r;
-    int e = 0, room = 1;
+    int e = 0, room = !a->input_paused;
     if (a->reading)
         return;
     a->reading = true;
     while (a->s && room > 0 && !a->call && (e = rpc_values_next(&a->in, &r)) == 1)
         room = one(a, &r);
+    a->input_paused = room == 0;
     a->reading = false;
     if (a->s && a->in.bytes.n - a->in.at > (a->started ? RPC_MESSAGE_MAX : OPENING_MAX))
         e = -EMSGSIZE;
@@ -209,7 +211,9 @@ static void go_on(struct stream_answer *a)
 
 static void on_more(struct rpc_stream *stream)
 {
-    go_on(stream->ctx);
+    struct stream_answer *a = stream->ctx;
+    a->input_paused = false;
+    go_on(a);
 }
 
 /* The method is ready: for input, or to hear that its reader has left. */

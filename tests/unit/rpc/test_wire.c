@@ -667,6 +667,12 @@ static void test_a_session_hears_its_caller(void **state)
                                    "{\"tty_size\":{\"height\":9,\"width\":7}}"
                                    "{\"stdin\":{\"close\":true}}"
                                    "{\"stdin\":{\"data\":\"ZnVsbA==\"}}");
+    struct asked barrier; /* Its answer shows that the input before it has arrived. */
+    type_in(&a, "{}");
+    ask(w, &barrier, "T.Count", "");
+    rig_wait(&w->rig, barrier.done);
+    drop(&barrier);
+    assert_null(strstr(a.heard.p, "bGF0ZQ=="));
     w->server.full = false;
     w->server.out->more(w->server.out);
     rig_wait(&w->rig, strstr(a.heard.p, "bGF0ZQ=="));
