@@ -84,6 +84,7 @@ def test_a_drain_copies_and_deletes_only_a_directory_that_is_distinct(agents):
     start_drain(old)
     wait_for_no_volumes(old)
     assert new.host.run(*listing).stdout == before
+    assert new.host.read(f"{shared}/data") == "shared"
     assert new.host.run("ls", "-A", local).stdout == "data\n"
     assert new.host.read(f"{local}/data") == "local"
     old.host.run("test", "!", "-e", local)
