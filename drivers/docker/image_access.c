@@ -45,6 +45,8 @@ int image_access_grant(const char *dir, const char *id, const char *ns, struct e
 
 /* ---- announced pulls ---- */
 
+enum { UNKNOWN = 1 };
+
 static void add_id(struct val image, struct buf *out)
 {
     const struct val *id = val_get(image, str_of("Id"));
@@ -53,7 +55,8 @@ static void add_id(struct val image, struct buf *out)
 }
 
 /* Appends a line with the ID of the named image if it exists, or with NULL of each image. Fails
- * only if dockerd is away, so that one job's odd image does not stop the others. */
+ * only if dockerd is away, so that one job's odd image does not stop the others. Returns UNKNOWN
+ * after an internal error of dockerd. */
 static int list_ids(struct engine *e, const char *name, struct buf *out, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -64,8 +67,10 @@ static int list_ids(struct engine *e, const char *name, struct buf *out, struct 
     if (!path)
         return -ENOMEM;
     int r = engine_call(e, "GET", path, (struct str){0}, &answer, err);
+    if (engine_is_away(r) || r == -ECANCELED)
+        return r;
     if (r != 200)
-        return engine_is_away(r) || r == -ECANCELED ? r : 0;
+        return r < 0 || r >= 500 ? UNKNOWN : 0;
     (void)val_from_json(a, buf_str(&answer), &v, NULL);
     add_id(v, out);
     for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
@@ -98,13 +103,14 @@ int image_access_announce(struct engine *e, const char *dir, const char *name, s
 
 static int protect_arrival(struct engine *e, const char *dir, char *announcement, struct err *err)
 {
-    cleanup_buf struct buf id = {0};
+    cleanup_buf struct buf ids = {0};
     const char *name = strsep(&announcement, "\n");
-    int r = list_ids(e, name, &id, err);
-    if (r < 0 || !id.n || strstr(nonull(announcement), id.p))
-        return r;
-    id.p[id.n - 1] = '\0';
-    return image_access_grant(dir, id.p, "", err);
+    int r = list_ids(e, name, &ids, err);
+    if (r == UNKNOWN) /* Any new image may be the private one. A pull opens a public one again. */
+        r = list_ids(e, NULL, &ids, err);
+    for (char *rest = ids.p, *id; r == 0 && (id = strsep(&rest, "\n"));)
+        r = strstr(nonull(announcement), id) ? 0 : image_access_grant(dir, id, "", err);
+    return r;
 }
 
 static int settle_pull(struct engine *e, const char *dir, const char *file, struct err *err)
@@ -120,7 +126,7 @@ static int settle_pull(struct engine *e, const char *dir, const char *file, stru
     if (r == 0 && has_ended)
         (void)unlink(path);
     fclose(f);
-    return r;
+    return MIN(r, 0);
 }
 
 static int settle_pulls(struct engine *e, const char *dir, struct err *err)

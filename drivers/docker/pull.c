@@ -28,7 +28,8 @@ struct pull {
     struct engine e;
     nsec_t end, said;
     struct pull_status status;
-    const char *id; /* Of the image that is_here() found last. */
+    const char *id;   /* Of the image that is_here() found last. */
+    bool has_arrived; /* The image has to be collected later, even if the job may not use it. */
 };
 
 static void say(struct pull *p)
@@ -208,6 +209,7 @@ static int fetch(struct pull *p, struct err *err)
         .auth = auth.p};
     if (r == 0)
         r = download(p, &q, err);
+    p->has_arrived |= r == 0;
     return r == 0 ? record_access(p, auth.p, err) : r;
 }
 
@@ -235,7 +237,7 @@ static int bring(struct pull *p, struct err *err)
     bool was_here = is_here(p, err) == 1; /* then it is somebody else's, too */
     while (went_away(r = isempty(o->load) ? fetch(p, err) : load(p, err)) && now_mono() < p->end)
         poll(NULL, 0, RETRY_MS);
-    if (r == 0 && !was_here)
+    if (!was_here && (r == 0 || p->has_arrived))
         image_downloaded(o->image_dir, p->image.name);
     return r;
 }

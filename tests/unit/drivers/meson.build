@@ -15,6 +15,11 @@ test(
   suite: 'unit',
 )
 test(
+  'image-access',
+  executable('test-image-access', 'test_image_access.c', dependencies: [docker, cmocka], link_args: '-Wl,--wrap=engine_call'),
+  suite: 'unit',
+)
+test(
   'mock',
   executable('test-mock', 'test_mock.c', dependencies: [drivers, cmocka]),
   suite: 'unit',
