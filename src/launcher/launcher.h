@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Shared by the launcher's files. */
 #pragma once
+#include <stdbool.h>
 #include "systemd/launch_format.h"
 
 struct launch_mount {
@@ -42,6 +43,9 @@ void merge_into(int own, int dir);
 void merge_without(int dir, const char *word);
 /* owner_map.c: applies LAUNCH_MOUNT_OWNER, if `kind` has it, to a tree that is not attached yet. */
 void owner_map_apply(int tree, const char *kind);
+/* Maps the owners of a tree with a user namespace, which it closes. If a mount inside the tree
+ * cannot map owners, only the top one does. Returns false if that fails too. */
+bool owner_map_set(int tree, int user_ns);
 /* host_files.c: files of the host that a process refers to from before its sandbox. A task with
  * the default capabilities could modify them through /proc, although root owns them. */
 /* Executes the launcher again from a read-only mount. Returns if it already runs from one. */

@@ -117,13 +117,7 @@ static bool hide_owners(int tree)
     if (child < 0 || waitpid((pid_t)child, &status, 0) < 0 || !WIFEXITED(status) ||
         WEXITSTATUS(status) == 0)
         return false;
-    struct mount_attr attr = {.attr_set = MOUNT_ATTR_IDMAP,
-                              .userns_fd = (uint64_t)WEXITSTATUS(status)};
-    const bool mapped =
-        mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) == 0 ||
-        mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) == 0;
-    close(WEXITSTATUS(status));
-    return mapped;
+    return owner_map_set(tree, WEXITSTATUS(status));
 }
 
 /* Takes the tree. Returns what it covers. */
