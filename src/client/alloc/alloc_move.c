@@ -202,12 +202,14 @@ static void take_here(struct alloc_move *m, struct alloc_runner *before)
 {
     struct err err = {0};
     m->ar->home.user = task_home_shared_user(&before->home);
-    if (!before->gone)
+    if (!before->gone) {
         again(m, "it is being cleared away");
-    else if (alloc_data_take(&before->home.dir, &m->ar->home, &err) < 0)
+    } else if (alloc_data_take(&before->home.dir, &m->ar->home, &err) < 0) {
         failed(m, err.text);
-    else
+    } else {
+        before->data_taken = true;
         end(m, NULL);
+    }
 }
 
 /* ---- the transfer ---- */
