@@ -33,6 +33,14 @@ static inline void list_del(struct list *n)
     n->next->prev = n->prev;
     list_init(n);
 }
+/* Moves the first node of a list that is not empty to its end, and returns that node. */
+static inline struct list *list_rotate(struct list *head)
+{
+    struct list *first = head->next;
+    list_del(first);
+    list_add_tail(head, first);
+    return first;
+}
 #define list_item(n, type, member) container_of(n, type, member)
 #define list_for_each(it, head) for (struct list *it = (head)->next; it != (head); it = it->next)
 /* The body may delete `it`. */
