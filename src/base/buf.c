@@ -32,8 +32,8 @@ char *buf_reserve(struct buf *b, size_t n)
     }
     if (b->n + n + 1 > b->cap) {
         size_t cap = MAX(MAX(b->cap * 2, b->n + n + 1), (size_t)64);
-        if (b->max_mib)
-            cap = MIN(cap, (size_t)b->max_mib << 20);
+        if (b->max)
+            cap = MIN(cap, (size_t)b->max);
         b->is_full = b->n + n + 1 > cap;
         char *p = b->is_full ? NULL : realloc(b->p, cap);
         if (!p) {

@@ -11,8 +11,8 @@ struct buf {
     char *p;
     size_t n, cap;
     bool failed;
-    bool is_full;     /* It has failed because of max_mib. */
-    uint16_t max_mib; /* It does not grow beyond this size; 0: no limit. */
+    bool is_full; /* It has failed because of `max`. */
+    uint32_t max; /* It does not grow beyond this size; 0: no limit. */
 };
 
 void buf_reset(struct buf *b); /* forget the content, keep the memory and clear `failed` */

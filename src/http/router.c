@@ -382,7 +382,7 @@ void http_answer(const struct http_route *route, const struct http_request *req,
     }
     /* Objects that share a job each repeat it in the text. Lists of summaries do not. */
     enum { ANSWER_MAX_MIB = 256 };
-    resp->body.max_mib = route->flags & ROUTE_SHARED && !route->more ? 0 : ANSWER_MAX_MIB;
+    resp->body.max = route->flags & ROUTE_SHARED && !route->more ? 0 : ANSWER_MAX_MIB << 20;
     http_answer_head(call, resp);
     if (route->flags & ROUTE_NO_ANSWER)
         resp->status = 200;
@@ -405,7 +405,7 @@ void http_answer(const struct http_route *route, const struct http_request *req,
     if (route->flags & ROUTE_HEALTH &&
         field_is_empty(schema_field(call->method->reply, str_of("Healthy")), call->reply))
         resp->status = 429;
-    resp->body.max_mib = 0;
+    resp->body.max = 0;
     if (resp->body.is_full)
         http_error(resp, 400, "the answer is too large (the limit is %d MiB)", ANSWER_MAX_MIB);
     else if (resp->body.failed)

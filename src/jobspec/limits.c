@@ -439,7 +439,7 @@ int job_check_child_cost(const struct job *j, int64_t count, const struct smap *
 int job_check_cost(const struct job *j, struct err *err)
 {
     enum { JOB_MIB = 48 };
-    cleanup_buf struct buf encoded = {.max_mib = JOB_MIB};
+    cleanup_buf struct buf encoded = {.max = JOB_MIB << 20};
     if (job_check_child_cost(j, 0, &(struct smap){0}, err) < 0)
         return -EINVAL;
     model_msgpack(&job_schema, j, &encoded);

@@ -220,7 +220,7 @@ void jw_time(struct json_writer *w, nsec_t t)
 struct buf *jw_compact_begin(struct json_writer *w, struct buf *scratch)
 {
     if (w->flags & JSONF_PRETTY) {
-        scratch->max_mib = w->out->max_mib;
+        scratch->max = w->out->max;
         scratch->failed = w->out->failed;
         return scratch;
     }

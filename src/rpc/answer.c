@@ -15,7 +15,7 @@ struct answer {
     size_t untaken, collected;
     char *method; /* of the head; its arguments are awaited */
     bool noted;   /* likewise */
-    uint64_t seq;
+    uint64_t seq, max_answer;
     struct rpc_call *call; /* under way */
     bool selected, reading;
     bool last; /* nothing after this answer: the stream cannot be understood any more */
@@ -54,8 +54,9 @@ static void leave(struct answer *a)
 
 static void send_answer(struct answer *a, const struct rpc_call *call, const char *error)
 {
-    cleanup_buf struct buf b = {.max_mib = RPC_MESSAGE_MAX >> 20};
-    char text[ERR_TEXT_MAX + 32] = "";
+    const bool has_limit = call && !call->code && a->max_answer && a->max_answer < RPC_MESSAGE_MAX;
+    cleanup_buf struct buf b = {.max = has_limit ? (uint32_t)a->max_answer : RPC_MESSAGE_MAX};
+    char text[ERR_TEXT_MAX + 32] = "", size[24];
     if (call && call->code)
         rpc_error_text(call, text, sizeof(text));
     const struct rpc_answer_head h = {error ? error : text, a->seq, a->method};
@@ -66,8 +67,8 @@ static void send_answer(struct answer *a, const struct rpc_call *call, const cha
         rpc_reply_out(call, &b);
     if (b.is_full) {
         struct rpc_call refused = {.code = 400};
-        err_set(&refused.err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %d MiB)", b.max_mib);
-        buf_reset(&b);
+        err_set(&refused.err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %s)", size_text(b.max, size));
+        buf_free(&b);
         rpc_error_text(&refused, text, sizeof(text));
         model_msgpack(&rpc_answer_head_schema, &h, &b);
         msgpack_map(&b, 0);
@@ -103,7 +104,7 @@ static void finish(void *arg)
 static void on_done(struct rpc_call *call)
 {
     struct answer *a = call->ctx;
-    if (rpc_on_loop(a->table) || rpc_post(a->table, finish, call) < 0)
+    if (rpc_on_loop(a->table) || rpc_post_for(a->table, call, finish, call) < 0)
         finish(call);
 }
 
@@ -135,17 +136,9 @@ static int read_head(struct answer *a, struct reader *r)
         return e;
     a->seq = h->seq;
     a->noted = h->noted;
+    a->max_answer = h->max_answer;
     a->method = strdup(nonull(h->method));
     return a->method ? 0 : -ENOMEM;
-}
-
-static void run_read(void *arg)
-{
-    struct rpc_call *call = arg;
-    if (call->cancelled)
-        rpc_fail(call, 503, "the caller has left");
-    else
-        rpc_invoke(((struct answer *)call->ctx)->table, call);
 }
 
 static void start_call(struct answer *a, struct reader *r)
@@ -170,11 +163,14 @@ static void start_call(struct answer *a, struct reader *r)
     }
     call->done = on_done;
     call->ctx = a;
+    call->max_answer = a->max_answer;
     a->call = call;
     if (!rpc_let_in(a->base.w, a->s, call, a->noted))
         return;
     /* Thousands read in one moment when their work was placed: a heartbeat goes first. */
-    if (!(call->method->flags & RPC_ANY_THREAD) || rpc_post(a->table, run_read, call) < 0)
+    if (call->method->flags & RPC_ANY_THREAD)
+        rpc_invoke_later(a->table, call);
+    else
         rpc_invoke(a->table, call);
 }
 

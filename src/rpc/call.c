@@ -78,3 +78,12 @@ void rpc_fail(struct rpc_call *call, int code, const char *fmt, ...)
     call->code = code;
     rpc_finish(call);
 }
+
+bool rpc_failed_with(const struct rpc_call *call, const char *text)
+{
+    static const char hop[] = "rpc error: "; /* Each server of Nomad that forwards adds this. */
+    const char *error = call->err.text;
+    while (has_prefix(error, hop))
+        error += strlen(hop);
+    return call->code && has_prefix(error, text);
+}

@@ -11,6 +11,7 @@ static const struct field rpc_request_head_fields[] = {
     F(1, seq, "Seq", NULL, FT_UINT, CHG_NONE),
     F(2, method, "ServiceMethod", NULL, FT_STR, CHG_NONE),
     F(3, noted, "Noted", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
+    F(4, max_answer, "MaxAnswer", NULL, FT_UINT, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(rpc_request_head_schema, "Request", rpc_request_head_fields);
 #undef S

@@ -14,7 +14,8 @@
 struct rpc_request_head {
     uint64_t seq;
     const char *method;
-    bool noted; /* rpc/witness.h */
+    bool noted;          /* rpc/witness.h */
+    uint64_t max_answer; /* See struct rpc_call. Nomad and earlier releases ignore it. */
 };
 struct rpc_answer_head {
     const char *error;

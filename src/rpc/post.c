@@ -12,10 +12,40 @@ struct posted {
     void *arg;
 };
 
-void rpc_drain(struct rpc_table *t)
+static struct list *next_message(struct rpc_table *t)
 {
-    nsec_t start = now_mono();
-    t->draining++;
+    struct list *first = t->due.next;
+    if (list_empty(&t->due))
+        return NULL;
+    list_del(first);
+    return first;
+}
+
+static struct list *next_read(struct rpc_table *t)
+{
+    pthread_mutex_lock(&t->lock);
+    struct list *first = fair_queue_pop(&t->reads);
+    pthread_mutex_unlock(&t->lock);
+    return first;
+}
+
+static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t))
+{
+    const nsec_t start = now_mono();
+    for (struct list *item; !t->gone && (item = next(t));) {
+        struct posted *p = list_item(item, struct posted, queue);
+        p->fn(p->arg);
+        free(p);
+        if (!t->closing && now_mono() - start >= SLICE) {
+            uv_async_send(t->async);
+            return;
+        }
+    }
+}
+
+/* Returns whether any message is due. */
+static bool collect_messages(struct rpc_table *t)
+{
     pthread_mutex_lock(&t->lock);
     while (!list_empty(&t->posted)) {
         struct list *n = t->posted.next;
@@ -23,17 +53,20 @@ void rpc_drain(struct rpc_table *t)
         list_add_tail(&t->due, n);
     }
     pthread_mutex_unlock(&t->lock);
-    while (!t->gone && !list_empty(&t->due) && (t->closing || now_mono() - start < SLICE)) {
-        struct posted *p = list_item(t->due.next, struct posted, queue);
-        list_del(&p->queue);
-        p->fn(p->arg);
-        free(p);
-    }
+    return !list_empty(&t->due);
+}
+
+void rpc_drain(struct rpc_table *t)
+{
+    t->draining++;
+    collect_messages(t);
+    do {
+        run_slice(t, next_message);
+        run_slice(t, next_read);
+    } while (t->closing && !t->gone && collect_messages(t));
     t->draining--;
     if (t->gone && !t->draining)
         free(t);
-    else if (!t->gone && !list_empty(&t->due))
-        uv_async_send(t->async);
 }
 
 bool rpc_on_loop(const struct rpc_table *t)
@@ -53,4 +86,31 @@ int rpc_post(struct rpc_table *t, void (*fn)(void *arg), void *arg)
     pthread_mutex_unlock(&t->lock);
     uv_async_send(t->async);
     return 0;
+}
+
+static uint64_t hash_text(const char *text, uint64_t seed)
+{
+    return hash_bytes(nonull(text), strlen(nonull(text)), seed);
+}
+
+int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg), void *arg)
+{
+    const struct rpc_common *c = call->args;
+    if (!(call->method->flags & RPC_ANY_THREAD))
+        return rpc_post(t, fn, arg);
+    struct posted *p = malloc(sizeof(*p));
+    if (!p)
+        return -ENOMEM;
+    *p = (struct posted){.fn = fn, .arg = arg};
+    /* Each stage of a read has its own flow, so answers are consumed as fast as they are made. */
+    const uint64_t flow = hash_text(c->ns, hash_text(call->method->name, (uintptr_t)fn));
+    const uint64_t owner = hash_text(c->auth_token, 0);
+    pthread_mutex_lock(&t->lock);
+    int r = fair_queue_push(&t->reads, owner, flow, &p->queue);
+    pthread_mutex_unlock(&t->lock);
+    if (r < 0)
+        free(p);
+    else
+        uv_async_send(t->async);
+    return r;
 }

@@ -81,7 +81,7 @@ static void look_later(struct routed *x)
 
 static bool has_no_leader(const struct rpc_call *call)
 {
-    return call->code && strstr(call->err.text, "No cluster leader");
+    return call->code >= 500 && rpc_failed_with(call, "No cluster leader");
 }
 
 static bool may_repeat(const struct rpc_call *call, int r)
@@ -94,8 +94,8 @@ static bool may_repeat(const struct rpc_call *call, int r)
 /* A server of Nomad that knows the method by its other name has done nothing yet. */
 static bool wants_other_name(const struct rpc_call *call)
 {
-    return call->code && call->method->server_name && !call->other_name &&
-           strstr(call->err.text, "rpc: can't find ");
+    return call->method->server_name && !call->other_name &&
+           rpc_failed_with(call, "rpc: can't find ");
 }
 
 static void on_answered(void *ctx, int r)

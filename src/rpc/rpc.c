@@ -35,6 +35,7 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     pthread_mutex_init(&t->lock, NULL);
     list_init(&t->posted);
     list_init(&t->due);
+    fair_queue_init(&t->reads);
     return t;
 }
 
@@ -165,7 +166,10 @@ static void run_posted(void *arg)
     struct rpc_call *call = o->call;
     struct rpc_table *table = o->table;
     free(o);
-    rpc_invoke(table, call);
+    if (call->cancelled && call->method->flags & RPC_ANY_THREAD)
+        rpc_fail(call, 503, "the caller has left");
+    else
+        rpc_invoke(table, call);
 }
 
 void rpc_invoke(struct rpc_table *t, struct rpc_call *call)
@@ -193,7 +197,7 @@ void rpc_invoke_later(struct rpc_table *t, struct rpc_call *call)
     struct on_loop *o = malloc(sizeof(*o));
     if (o)
         *o = (struct on_loop){t, call};
-    if (!o || rpc_post(t, run_posted, o) < 0) {
+    if (!o || rpc_post_for(t, call, run_posted, o) < 0) {
         free(o);
         rpc_fail(call, 503, "out of memory");
     }

@@ -127,6 +127,7 @@ struct rpc_call {
     const char *who;           /* the caller, for people; in the arena, or NULL */
     bool own;                  /* this agent's own call, for nobody else */
     nsec_t began;              /* to be answered here, monotonic; 0: elsewhere */
+    uint64_t max_answer;       /* The caller's limit on the bytes from another agent, or 0. */
     bool cancelled;            /* the caller is gone; a waiting handler may give up early */
     bool may_wait;             /* a blocking query, at its first look */
     bool other_name;           /* it leaves under the method's server_name or client_name */
@@ -160,6 +161,10 @@ struct rpc_stream {
 
 #define RPC_ANSWER_TOO_LARGE "the answer is too large" /* in the error of such a call */
 
+/* Returns whether the call has failed with an error that begins with `text`. The rest of an error
+ * can quote the caller's input, so it must not be searched. */
+bool rpc_failed_with(const struct rpc_call *call, const char *text);
+
 struct rpc_table;
 
 /* The table and its way onto the loop's thread. */
@@ -191,6 +196,11 @@ int rpc_invoke_sync(struct rpc_table *t, struct rpc_call *call);
 /* Runs fn(arg) on the loop's thread, soon: in the order of these calls, but not all in one turn if
  * it takes long. Any thread may call. -ENOMEM. */
 int rpc_post(struct rpc_table *t, void (*fn)(void *arg), void *arg);
+/* Posts work that belongs to a call. If that is a read, the work waits in a separate queue in which
+ * tokens take turns, and so do the namespaces and methods of one token. Thousands of reads then
+ * delay neither writes nor the reads of other callers. */
+int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg),
+                 void *arg);
 bool rpc_on_loop(const struct rpc_table *t);
 
 /* For handlers. A fresh reply object of method->reply, set as call->reply. */

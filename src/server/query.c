@@ -176,19 +176,25 @@ static void on_turn(void *arg)
         look_again(w);
 }
 
-static void on_change(struct store_watch *watch, uint64_t index unused_arg)
+static void wake(struct waiting *w)
 {
-    struct waiting *w = container_of(watch, struct waiting, watch);
-    w->woken = rpc_post(w->s->rpc, on_turn, w) == 0;
+    store_watch_cancel(&w->watch);
+    w->woken = w->woken || rpc_post_for(w->s->rpc, w->call, on_turn, w) == 0;
     if (!w->woken)
         look_again(w);
+}
+
+static void on_change(struct store_watch *watch, uint64_t index unused_arg)
+{
+    wake(container_of(watch, struct waiting, watch));
 }
 
 static void on_deadline(void *ctx)
 {
     struct waiting *w = ctx;
     w->timer = NULL;
-    look_again(w);
+    w->digest = NULL; /* It is answered even if nothing has changed. */
+    wake(w);
 }
 
 void server_end_waiting(struct server *s)

@@ -181,6 +181,14 @@ def restart_hard(agent):
     ready(agent)
 
 
+def peak_mib(agent):
+    """Returns the agent's highest memory use since the last call."""
+    pid = agent.host.unit("nomad", "MainPID")["MainPID"]
+    peak = re.search(r"VmHWM:\s*(\d+)", agent.host.read(f"/proc/{pid}/status"))[1]
+    agent.host.run("sh", "-c", f"echo 5 > /proc/{pid}/clear_refs")
+    return int(peak) >> 10
+
+
 def hexid(alloc):
     return alloc["ID"].replace("-", "")
 

@@ -2,7 +2,6 @@
 """Requests beyond a limit are refused with its name, and the agent goes on answering."""
 
 import json
-import re
 from contextlib import closing
 from http.client import HTTPConnection
 from urllib.parse import quote
@@ -11,7 +10,7 @@ import pytest
 import rpc
 from cluster import PATIENCE, Agent, Namespace, wait_until
 from conftest import need_binary
-from jobs import CONFIG, purge, ready
+from jobs import CONFIG, peak_mib, purge, ready
 
 NO_RETRY = {"RestartPolicy": {"Attempts": 0}, "ReschedulePolicy": {"Attempts": 0}}
 
@@ -162,14 +161,6 @@ def test_lock_ids_and_lists_of_jobs_are_limited(agent):
     assert_refused(agent.http("PUT", "/v1/var/x?lock-acquire", lock), "the limit is 512 bytes")
     jobs = {"Jobs": [{"ID": "x", "Namespace": "default"}] * 1001}
     assert_refused(agent.http("POST", "/v1/jobs/statuses", jobs), "the limit is 1000")
-
-
-def peak_mib(agent):
-    """Returns the agent's highest memory use since the last call."""
-    pid = agent.host.unit("nomad", "MainPID")["MainPID"]
-    peak = re.search(r"VmHWM:\s*(\d+)", agent.host.read(f"/proc/{pid}/status"))[1]
-    agent.host.run("sh", "-c", f"echo 5 > /proc/{pid}/clear_refs")
-    return int(peak) >> 10
 
 
 def test_an_allocation_that_is_named_often_is_copied_once(agent):

@@ -4,7 +4,7 @@
 import fleet
 from cluster import wait_until
 from conftest import need_binary
-from jobs import NO_RETRY, job
+from jobs import NO_RETRY, job, peak_mib, purge
 
 WATCHES = """
 template {
@@ -27,3 +27,49 @@ def test_a_node_works_with_more_watches_than_one_connection_carries(hosts):
     (alloc,) = server.wait_allocs("plain")
     wait_until(lambda: server.cli("alloc", "logs", alloc["ID"]).stdout == "started\n")
     assert [a["ClientStatus"] for a in server.allocs("many")] == ["running"] * 5
+
+
+def reader(name, keys, instances):
+    """Returns a job that watches the service "fat" under many keys."""
+    call = f'nomadService {instances} (print $i) \\"fat\\"'
+    text = "{{ range $i := loop %d }}{{ len (%s) }}{{ end }}" % (keys, call)
+    block = f'template {{\ndestination = "local/out"\nchange_mode = "noop"\ndata = "{text}"\n}}'
+    return job(name, in_task=block, in_group=NO_RETRY)
+
+
+def register_fat_service(server, allocs):
+    """Registers three instances of 900 KB for each allocation."""
+    service = {"Name": "fat", "Provider": "nomad", "Address": "192.0.2.1", "Tags": ["x" * 900000]}
+    fat = server.put("/v1/jobs/parse", {"JobHCL": job("fat", count=allocs)})
+    fat["TaskGroups"][0]["Services"] = [service | {"PortLabel": str(i)} for i in (1, 2, 3)]
+    server.put("/v1/jobs", {"Job": fat})
+    wait_until(lambda: len(server.get("/v1/service/fat")) == 3 * allocs)
+
+
+def test_watches_that_all_grow_at_once_are_fetched_one_by_one(hosts):
+    need_binary()
+    server, client = fleet.start(hosts(2))
+    server.run_job(reader("reader", keys=1900, instances=1))
+    server.wait_allocs("reader")
+    register_fat_service(server, allocs=1)
+    wait_until(lambda: "(the limit is 256 MiB)" in client.host.journal("nomad"))
+    assert peak_mib(server) < 150
+    assert peak_mib(client) < 600
+    wait_until(lambda: "The files stay as they were" in str(server.allocs("reader")))
+    (alloc,) = server.allocs("reader")
+    purge(server, "fat")
+    service = 'service {\nname = "fat"\nprovider = "nomad"\naddress = "192.0.2.1"\n}'
+    server.run_job(job("slim", in_group=service))
+    wait_until(lambda: server.cli("alloc", "fs", alloc["ID"], "t/local/out").stdout == "1" * 1900)
+
+
+def test_a_large_value_is_followed_and_one_beyond_the_limit_fails_its_task(hosts):
+    need_binary()
+    server, _ = fleet.start(hosts(2))
+    server.run_job(reader("modest", keys=2, instances=5))
+    (alloc,) = server.wait_allocs("modest")
+    register_fat_service(server, allocs=26)
+    wait_until(lambda: server.cli("alloc", "fs", alloc["ID"], "t/local/out").stdout == "55")
+    server.run_job(reader("greedy", keys=1900, instances=100))
+    server.wait_allocs("greedy", "failed")
+    assert "exceeds 64 MiB" in str(server.allocs("greedy"))

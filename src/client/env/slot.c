@@ -6,7 +6,8 @@
 #include "client/env/env.h"
 
 /* A slot passes its allocation's semaphore first, so one allocation cannot fill its job's queue. */
-enum { LEVEL_ALLOC, LEVEL_JOB, LEVELS };
+enum { LEVEL_ALLOC, LEVEL_JOB, LEVEL_NAMESPACE, LEVELS };
+static const char *const level_names[LEVELS] = {"allocation", "job", "namespace"};
 
 /* It is in client_env.semaphores for as long as a slot refers to it. */
 struct semaphore {
@@ -18,8 +19,8 @@ struct semaphore {
 struct slot {
     struct client_env *env;
     const struct slot_limits *limits;
-    struct semaphore *levels[LEVELS];
-    size_t held; /* The number of levels that it has passed. */
+    struct semaphore *levels[LEVELS]; /* NULL where the limit does not apply. */
+    size_t held;                      /* The number of levels that it has passed. */
     struct list node;
     struct client_timer *timer; /* NULL if it was granted at once. */
     slot_cb cb;
@@ -45,9 +46,15 @@ static void semaphore_unref(struct client_env *env, struct semaphore *sem)
         free(map_del(&env->semaphores, str_of(sem->key)));
 }
 
-static bool ref_levels(struct slot *s, const struct allocation *alloc)
+static bool ref_levels(struct slot *s, const struct slot_request *request)
 {
+    const struct allocation *alloc = request->alloc;
     cleanup_buf struct buf key = {0};
+    if (s->limits->per_namespace) {
+        buf_printf(&key, "%s\n%s", s->limits->kind, request->ns);
+        s->levels[LEVEL_NAMESPACE] = semaphore_ref(s->env, &key, s->limits->per_namespace);
+        return s->levels[LEVEL_NAMESPACE];
+    }
     buf_printf(&key, "%s\n%s", s->limits->kind, UUID_Z(&alloc->id));
     s->levels[LEVEL_ALLOC] = semaphore_ref(s->env, &key, s->limits->per_alloc);
     buf_reset(&key);
@@ -63,6 +70,8 @@ static bool pass_levels(struct slot *s)
     list_del(&s->node);
     for (; s->held < LEVELS; s->held++) {
         struct semaphore *sem = s->levels[s->held];
+        if (!sem)
+            continue;
         if (sem->holders == sem->limit) {
             list_add_tail(&sem->waiting, &s->node);
             return false;
@@ -78,13 +87,14 @@ static void notify_cb(void *user)
     struct err timeout;
     if (s->held < LEVELS)
         err_set(&timeout, -ETIMEDOUT, "the %s runs too many %s at a time (the limit is %u)",
-                s->held == LEVEL_ALLOC ? "allocation" : "job", s->limits->kind,
-                s->levels[s->held]->limit);
+                level_names[s->held], s->limits->kind, s->levels[s->held]->limit);
     s->cb(s->user, s->held < LEVELS ? &timeout : NULL);
 }
 
 static void semaphore_post(struct semaphore *sem)
 {
+    if (!sem)
+        return;
     sem->holders--;
     if (list_empty(&sem->waiting))
         return;
@@ -115,8 +125,7 @@ int slot_acquire(struct client_env *env, const struct slot_request *request, slo
         return -ENOMEM;
     *s = (struct slot){.env = env, .limits = request->limits, .cb = cb, .user = user};
     list_init(&s->node);
-    if (!ref_levels(s, request->alloc) ||
-        (!pass_levels(s) && !(s->timer = env_timer_new(env, s)))) {
+    if (!ref_levels(s, request) || (!pass_levels(s) && !(s->timer = env_timer_new(env, s)))) {
         slot_release(s);
         return -ENOMEM;
     }

@@ -17,6 +17,7 @@ struct slot;
 struct slot_limits {
     const char *kind; /* A plural for messages, such as "downloads". It must be unique. */
     unsigned per_alloc, per_job;
+    unsigned per_namespace; /* It replaces both for work that several jobs share. */
 };
 
 /* `timeout` is NULL when the slot has been granted. Otherwise it names the limit, and the caller
@@ -27,6 +28,7 @@ struct slot_request {
     const struct slot_limits *limits; /* It is borrowed until the slot is released. */
     const struct allocation *alloc;
     nsec_t max_wait; /* 0 means that there is no timeout. */
+    const char *ns;  /* It replaces `alloc` if the limit is per_namespace. */
 };
 
 enum { SLOT_WAITS = 1 };

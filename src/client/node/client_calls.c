@@ -25,7 +25,7 @@ static void deliver(void *arg)
 static void on_done(struct rpc_call *call)
 {
     struct pending *p = call->ctx;
-    if (rpc_post(p->rpc, deliver, p) < 0)
+    if (rpc_post_for(p->rpc, call, deliver, p) < 0)
         deliver(p);
 }
 
@@ -51,7 +51,11 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     list_add_tail(&c->calls, &p->node);
     call->ctx = p;
     call->done = on_done;
-    rpc_invoke(c->rpc, call);
+    if (call->method->flags &
+        RPC_BLOCKING) /* Thousands of watches are due at once, and the server may be local. */
+        rpc_invoke_later(c->rpc, call);
+    else
+        rpc_invoke(c->rpc, call);
     return true;
 }
 

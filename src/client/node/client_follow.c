@@ -160,7 +160,7 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
     const size_t asked = ((const struct alloc_ids_args *)call->args)->alloc_ids.n;
     c->polling = NULL;
     /* Each allocation comes with its whole job. */
-    if (call->code && asked > 1 && strstr(call->err.text, RPC_ANSWER_TOO_LARGE)) {
+    if (asked > 1 && rpc_failed_with(call, RPC_ANSWER_TOO_LARGE)) {
         c->pull.batch = asked / 2;
         pull_batch(c);
         return;

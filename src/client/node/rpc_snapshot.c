@@ -101,7 +101,7 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     s->work.waits = false;
     s->confirmed_until = now_mono() + RECHECK_AFTER;
     /* Servers of earlier releases sign the volume's ID alone, and confirm nothing. */
-    if (check->code && strstr(check->err.text, "rpc: can't find method")) {
+    if (rpc_failed_with(check, "rpc: can't find method")) {
         check->code = move_token_is(s->token, &s->volume, &c->secret_id) ? 0 : 403;
         err_set(&check->err, 0, "Permission denied");
     }

@@ -84,8 +84,7 @@ static struct key_user *next_untold(struct template_key *k)
         list_empty(&k->users) ? NULL : list_item(k->users.next, struct key_user, node);
     if (!u || u->seen == k->version)
         return NULL;
-    list_del(&u->node);
-    list_add_tail(&k->users, &u->node);
+    list_rotate(&k->users);
     return u;
 }
 
@@ -128,9 +127,9 @@ static void tell_users(struct template_key *k)
         key_free(k);
 }
 
-/* Ends the watch, which frees the source's copy too. The next new user begins it again. */
-static void refuse(struct template_key *k)
+void template_watch_refuse(struct template_watch *w)
 {
+    struct template_key *k = key_of(w);
     k->watch.source->end(&k->watch);
     k->begun = false;
     k->is_refused = true;
@@ -144,7 +143,7 @@ bool template_watch_hold(struct template_watch *w, size_t bytes)
 {
     struct template_key *k = key_of(w);
     if (!has_room(k, 2 * bytes)) { /* The answer is about as large again. */
-        refuse(k);
+        template_watch_refuse(w);
         return false;
     }
     k->source_bytes = bytes;
@@ -159,7 +158,7 @@ void template_watch_answer(struct template_watch *w, struct str json)
     if (k->answer.p && str_eq(json, buf_str(&k->answer)))
         return;
     if (!has_room(k, k->source_bytes + json.n)) {
-        refuse(k);
+        template_watch_refuse(w);
         return;
     }
     struct buf news = {0};
@@ -273,6 +272,11 @@ void template_key_drop(struct key_user *u)
 const char *template_key_name(const struct key_user *u)
 {
     return u->of->name;
+}
+
+const struct template_source *template_key_source(const struct key_user *u)
+{
+    return u->of->watch.source;
 }
 
 struct str template_key_answer(const struct key_user *u)

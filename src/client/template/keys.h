@@ -39,6 +39,7 @@ int template_key_use(struct template_keys *all, const char *key, struct key_user
 /* Of one that uses none, too. */
 void template_key_drop(struct key_user *u);
 const char *template_key_name(const struct key_user *u);
+const struct template_source *template_key_source(const struct key_user *u);
 /* JSON, until the loop goes on; p NULL: there is none yet. */
 struct str template_key_answer(const struct key_user *u);
 /* Returns whether the watch has ended because its value exceeded TEMPLATE_WATCHED_MIB. */

@@ -48,11 +48,12 @@ struct task_templates {
     struct client_timer *timer;
     client_timer_cb look; /* at all of it */
     struct list scripts;
-    nsec_t begun;    /* monotonic: a start waits since then; 0: none does */
-    nsec_t tell_at;  /* what it waits for */
-    char *waits_for; /* as was told last; NULL: nothing */
-    nsec_t act_at;   /* monotonic: when the task hears of changes; 0: there are none */
-    bool first;      /* its first process has not begun yet */
+    nsec_t begun;           /* monotonic: a start waits since then; 0: none does */
+    nsec_t tell_at;         /* what it waits for */
+    char *waits_for;        /* as was told last; NULL: nothing */
+    nsec_t tell_failure_at; /* Until then a failed rendering causes no further event. */
+    nsec_t act_at;          /* monotonic: when the task hears of changes; 0: there are none */
+    bool first;             /* its first process has not begun yet */
 };
 
 static inline const struct template *one_template_job(const struct one_template *o)

@@ -8,6 +8,7 @@
 #include "client/template/env_file.h"
 #include "client/template/parts.h"
 #include "template/template.h"
+#include "rpc/envelope.h"
 
 /* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
 /* The variables count for all tasks of a group, because the checks of each are rebuilt whenever
@@ -177,20 +178,38 @@ static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
     return r < 0 ? r : map_sort(a, ret);
 }
 
-/* Drops the refused keys, so that a later rendering asks for them again. */
+static bool has_refused_key(const struct one_template *o)
+{
+    list_for_each (it, &o->needs)
+        if (template_key_is_refused(&list_item(it, struct need, node)->user))
+            return true;
+    return false;
+}
+
+/* Drops the refused keys, so that a later rendering asks for them again. Until then the template
+ * cannot use its other keys, so it also stops asking the servers. It keeps its leases. */
+static void drop_refused_keys(struct one_template *o)
+{
+    list_for_each_safe (it, &o->needs) {
+        struct need *n = list_item(it, struct need, node);
+        if (template_key_is_refused(&n->user) ||
+            template_key_source(&n->user) == &template_source_nomad)
+            need_free(n);
+    }
+}
+
 static int check_refused_keys(struct task_templates *tt, struct err *err)
 {
     const size_t before = tt->n_needs;
     for (size_t i = 0; i < tt->n; i++)
-        list_for_each_safe (it, &tt->items[i].needs)
-            if (template_key_is_refused(&list_item(it, struct need, node)->user))
-                need_free(list_item(it, struct need, node));
+        if (has_refused_key(&tt->items[i]))
+            drop_refused_keys(&tt->items[i]);
     return tt->n_needs == before
                ? 0
                : err_set(err, -E2BIG,
                          "the values that the namespace's templates watch on this node are too "
-                         "large (the limit is %d MiB)",
-                         TEMPLATE_WATCHED_MIB);
+                         "large (the limit is %d MiB), or one of them exceeds %zu MiB",
+                         TEMPLATE_WATCHED_MIB, RPC_MESSAGE_MAX >> 20);
 }
 
 static struct render_answer *copy_answer(struct round *r, const char *key, struct str json)

@@ -64,6 +64,8 @@ void template_watch_answer(struct template_watch *w, struct str json);
 /* A source that keeps its own copy of the value calls this before it answers. If it returns false,
  * there was no room and end() has been called: return at once. */
 bool template_watch_hold(struct template_watch *w, size_t bytes);
+/* Reports a value that is too large and calls end(). The next new user begins the watch again. */
+void template_watch_refuse(struct template_watch *w);
 /* Why there is no answer, or none newer: shown to who waits. "": all is well again. */
 void template_watch_trouble(struct template_watch *w, const char *text);
 

@@ -76,7 +76,9 @@ static void on_time(void *user)
 {
     struct nomad_watch *n = user;
     const void *reply = watch_answer(&n->watcher);
-    if (reply || is_refused(n))
+    if (watch_is_too_large(&n->watcher))
+        template_watch_refuse(n->of);
+    else if (reply || is_refused(n))
         tell(n, reply);
 }
 
@@ -84,7 +86,7 @@ static void on_trouble(struct watcher *w)
 {
     struct nomad_watch *n = watch_of(w);
     template_watch_trouble(n->of, watch_trouble(w));
-    if (!watch_answer(w) && is_refused(n))
+    if (watch_is_too_large(w) || (!watch_answer(w) && is_refused(n)))
         env_timer_start(n->timer, on_time, 0);
 }
 
@@ -115,7 +117,7 @@ static int begin_query(struct nomad_watch *n, struct err *err)
     }
     r = rights.failed ? -ENOMEM : watch_begin(n->of->place->watches, &n->query.key, &n->watcher);
     n->query.key = (struct watch_key){.method = n->query.key.method}; /* it has a copy */
-    if (r == 0 && watch_answer(&n->watcher))
+    if (r == 0 && (watch_answer(&n->watcher) || watch_is_too_large(&n->watcher)))
         env_timer_start(n->timer, on_time, 0);
     return r;
 }

@@ -8,6 +8,7 @@
 
 #define TELL_AFTER NSEC_SEC /* what a start waits for */
 #define TELL_AGAIN (3 * NSEC_SEC)
+#define TELL_FAILURE_AGAIN (10 * NSEC_MIN)
 #define RETRY_AFTER (5 * NSEC_SEC)
 #define NAMES_MAX 3
 
@@ -97,6 +98,18 @@ static void tell_waits(struct task_templates *tt, nsec_t now)
     task_changed(tt->tr);
 }
 
+/* The event is not repeated for each retry. */
+static void tell_failure(struct task_templates *tt, const char *text)
+{
+    cleanup_buf struct buf b = {0};
+    if (now_mono() < tt->tell_failure_at)
+        return;
+    tt->tell_failure_at = now_mono() + TELL_FAILURE_AGAIN;
+    buf_printf(&b, "The files stay as they were: %s", text);
+    task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = nonull(b.p)});
+    task_changed(tt->tr);
+}
+
 /* A start that waits ends here. */
 static void fail(struct task_templates *tt, const char *text, bool final)
 {
@@ -108,6 +121,7 @@ static void fail(struct task_templates *tt, const char *text, bool final)
         return;
     }
     task_runner_log(tt->tr, LOGL_ERROR, "templates: %s", text);
+    tell_failure(tt, text);
     for (size_t i = 0; i < tt->n; i++)
         if (!one_template_job(&tt->items[i])->once || !tt->items[i].marks.output)
             tt->items[i].first_news = tt->items[i].last_news = later;

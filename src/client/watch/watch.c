@@ -5,14 +5,18 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "client/env/slot.h"
 
 #define POLL_MAX_TIME (5 * NSEC_MIN)
 #define PAUSE_MS 200 /* changes in quick succession are one */
 #define RETRY_MS 500
 #define RETRY_MAX_SHIFT 5
+/* One change can end all queries of a node at once, so they accept only small answers. A larger one
+ * is fetched by a second request, which does not block and holds a slot. */
+#define SMALL_ANSWER_BYTES (8 << 10)
 
 struct watches {
-    const struct client_env *env;
+    struct client_env *env;
     const struct client_calls *calls;
     struct client *c;
     struct map by_key;
@@ -25,12 +29,13 @@ struct watch {
     const char *id;       /* NULL: not listed */
     struct list watchers;
     struct rpc_call *call; /* under way */
+    struct slot *slot;     /* It is held or awaited for a large answer. */
     struct client_timer *timer;
     struct arena *arena; /* owns answer */
     void *answer;
     uint64_t index, version; /* version: of what watchers have seen */
     unsigned failures;
-    bool telling;
+    bool telling, is_too_large;
     char trouble[ERR_TEXT_MAX];
 };
 
@@ -42,6 +47,7 @@ static void watch_free(struct watch *w)
         w->all->calls->drop(w->call);
     if (w->id)
         map_del(&w->all->by_key, str_of(w->id));
+    slot_release(w->slot);
     env_timer_free(w->timer);
     arena_free(w->arena);
     arena_free(w->texts);
@@ -57,8 +63,7 @@ static struct watcher *next_untold(struct watch *w)
         list_empty(&w->watchers) ? NULL : list_item(w->watchers.next, struct watcher, node);
     if (!one || one->seen == w->version)
         return NULL;
-    list_del(&one->node);
-    list_add_tail(&w->watchers, &one->node);
+    list_rotate(&w->watchers);
     return one;
 }
 
@@ -119,10 +124,31 @@ static uint64_t retry_ms(struct watch *w)
     return ms / 2 + ms * dice.b[0] / 256;
 }
 
+static void on_slot(void *user, const struct err *timeout unused_arg)
+{
+    ask(user);
+}
+
+static void fetch_large_answer(struct watch *w)
+{
+    static const struct slot_limits limits = {"large answers", .per_namespace = 1};
+    const struct slot_request request = {.limits = &limits, .ns = w->key.ns};
+    int r = slot_acquire(w->all->env, &request, on_slot, w, &w->slot);
+    if (r != SLOT_WAITS)
+        env_timer_start(w->timer, ask, r < 0 ? retry_ms(w) : 0);
+}
+
 static void on_answer(struct client *c, struct rpc_call *call, void *user)
 {
     struct watch *w = user;
+    const bool is_too_large = rpc_failed_with(call, RPC_ANSWER_TOO_LARGE);
     w->call = NULL;
+    if (is_too_large && !w->slot) {
+        fetch_large_answer(w);
+        return;
+    }
+    w->slot = slot_release(w->slot);
+    w->is_too_large = is_too_large;
     if (call->code) {
         set_trouble(w, call->err.text);
         env_timer_start(w->timer, ask, retry_ms(w));
@@ -168,7 +194,8 @@ static bool fill(const struct watch *w, struct rpc_call *call)
     if (!isempty(w->key.region))
         c->region = arena_strdup(call->arena, w->key.region);
     c->ns = arena_strdup(call->arena, w->key.ns);
-    c->min_query_index = w->index;
+    call->max_answer = w->slot ? 0 : SMALL_ANSWER_BYTES;
+    c->min_query_index = w->slot ? 0 : w->index;
     c->max_query_time = POLL_MAX_TIME;
     c->allow_stale = true;
     return set_text(call, w->key.field, w->key.name) &&
@@ -188,6 +215,7 @@ static void ask(void *user)
         call = NULL;
     }
     rpc_call_free(call);
+    w->slot = slot_release(w->slot);
     env_timer_start(w->timer, ask, retry_ms(w));
 }
 
@@ -253,12 +281,17 @@ size_t watch_bytes(const struct watcher *w)
     return w->watch && w->watch->arena ? arena_used(w->watch->arena) : 0;
 }
 
+bool watch_is_too_large(const struct watcher *w)
+{
+    return w->watch && w->watch->is_too_large;
+}
+
 const char *watch_trouble(const struct watcher *w)
 {
     return w->watch ? w->watch->trouble : "";
 }
 
-struct watches *watches_new(const struct client_env *env, const struct client_calls *calls,
+struct watches *watches_new(struct client_env *env, const struct client_calls *calls,
                             struct client *c)
 {
     struct watches *all = calloc(1, sizeof(*all));

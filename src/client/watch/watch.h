@@ -30,7 +30,7 @@ struct watcher {
     const char *(*token)(struct watcher *w);
 };
 
-struct watches *watches_new(const struct client_env *env, const struct client_calls *calls,
+struct watches *watches_new(struct client_env *env, const struct client_calls *calls,
                             struct client *c);
 /* Nobody watches any more. Accepts NULL, returns NULL. */
 struct watches *watches_free(struct watches *all);
@@ -43,5 +43,7 @@ void watch_end(struct watcher *w);
 const void *watch_answer(const struct watcher *w);
 /* Returns the memory that the answer takes. */
 size_t watch_bytes(const struct watcher *w);
+/* Returns whether the current value exceeds what a server sends in one answer. */
+bool watch_is_too_large(const struct watcher *w);
 /* Why there is no answer, or none newer; "": all is well. */
 const char *watch_trouble(const struct watcher *w);

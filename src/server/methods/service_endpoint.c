@@ -163,6 +163,7 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     cleanup_map struct map tags = {0};
     *ret_key = state_key_table(TABLE_SERVICES);
     state_services_by_prefix(&it, snap, is_everywhere(c->ns) ? NULL : c->ns, nonull(c->prefix));
+    read_skip_old(call, snap, ret_key, &it);
     while ((r = state_next(&it)))
         if (has_prefix(r->name, nonull(c->prefix)) &&
             caller_may(call, CAP_READ_SERVICES, r->ns, NULL) &&
@@ -231,6 +232,7 @@ static int read_service(struct server *s, struct rpc_call *call, const struct sn
         *ret_key = state_key_text(TABLE_SERVICES, SERVICES_BY_NAME, args->c.ns, args->name);
         state_services_by_name(&it, snap, args->c.ns, args->name);
     }
+    read_skip_old(call, snap, ret_key, &it);
     int code = add_all(call, &it, args->name);
     if (!code)
         code = read_page(call, &service_registration_schema, PAGE_BY_NAMESPACE, &reply->services);

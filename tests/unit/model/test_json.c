@@ -360,7 +360,7 @@ static void only_the_first_unknown_fields_are_explained(void **state)
 static bool fits(struct buf *b, size_t room, const void *group, unsigned flags)
 {
     buf_reset(b);
-    b->n = ((size_t)b->max_mib << 20) - 1 - room;
+    b->n = b->max - 1 - room;
     struct json_writer w = json_writer(b, flags);
     jw_arr_begin(&w);
     jw_obj(&w, &task_group_schema, group);
@@ -377,7 +377,7 @@ static bool fits(struct buf *b, size_t room, const void *group, unsigned flags)
 static void a_buffer_may_reach_its_limit_at_any_byte(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    cleanup_buf struct buf b = {.max_mib = 1};
+    cleanup_buf struct buf b = {.max = 1 << 20};
     struct task_group *group = model_new(&task_group_schema, a);
     objs_add(a, &group->tasks, model_new(&task_schema, a));
     assert_non_null(buf_reserve(&b, (1 << 20) - 1));

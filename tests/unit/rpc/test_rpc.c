@@ -293,6 +293,41 @@ static void what_takes_long_leaves_turns_to_others(void **state)
     uv_run(&w->loop, UV_RUN_DEFAULT);
 }
 
+static void record_position(struct rpc_call *call)
+{
+    rpc_meta_of(call)->index = (uint64_t)((struct world *)call->ctx)->done++;
+}
+
+static void a_backlog_of_reads_delays_only_its_own_caller(void **state)
+{
+    enum { BACKLOG = 100, OTHER_NAMESPACE = BACKLOG, OTHER_TOKEN, WRITE, CALLS_IN_ALL };
+    struct world *w = *state;
+    struct rpc_call *calls[CALLS_IN_ALL];
+    for (int i = 0; i < CALLS_IN_ALL; i++) {
+        calls[i] = new_call(w, i == WRITE ? "T.Count" : "T.Read", "");
+        calls[i]->done = record_position;
+        rpc_common_of(calls[i])->ns = i == OTHER_NAMESPACE ? "b" : "a";
+        rpc_common_of(calls[i])->auth_token = i == OTHER_TOKEN ? "other" : "busy";
+        rpc_invoke_later(w->table, calls[i]);
+    }
+    while (w->done < CALLS_IN_ALL)
+        rpc_drain(w->table);
+    assert_int_equal(rpc_meta_of(calls[WRITE])->index, 0);
+    assert_int_equal(rpc_meta_of(calls[OTHER_TOKEN])->index, 2);
+    assert_int_equal(rpc_meta_of(calls[OTHER_NAMESPACE])->index, 3);
+    for (int i = 0; i < CALLS_IN_ALL; i++)
+        rpc_call_free(calls[i]);
+}
+
+static void an_error_is_not_recognized_by_what_it_quotes(void **state)
+{
+    struct rpc_call call = {.code = 500};
+    err_set(&call.err, 0, "rpc error: rpc error: No cluster leader");
+    assert_true(rpc_failed_with(&call, "No cluster leader"));
+    err_set(&call.err, 0, "nonexistent namespace No cluster leader");
+    assert_false(rpc_failed_with(&call, "No cluster leader"));
+}
+
 static void *invoke_one(void *arg)
 {
     rpc_invoke(((struct world *)((struct rpc_call *)arg)->ctx)->table, arg);
@@ -445,6 +480,8 @@ int main(void)
         T(reads_of_any_thread_do_not_need_the_loop),
         T(everything_posted_runs_once_in_the_end),
         T(what_takes_long_leaves_turns_to_others),
+        T(a_backlog_of_reads_delays_only_its_own_caller),
+        T(an_error_is_not_recognized_by_what_it_quotes),
         T(calls_still_queued_fail_when_the_table_goes),
         T(a_message_that_calls_fails_too),
         T(the_table_may_go_from_within_a_message),

@@ -116,12 +116,15 @@ static void a_read_that_was_woken_may_end_before_its_turn(void **state)
     struct answer late, gone;
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     get_job(x, "web", 1, 16 * NSEC_SEC, &late);
-    get_job(x, "web", 1, 0, &gone);
     fx_add_job(x->f, fx_job(x->f, "web", 2), 2);
-    assert_false(late.done || gone.done);
+    assert_false(late.done);
     venv_run(&x->v, NOW + 18 * NSEC_SEC);
+    turn(x);
     assert_true(late.done && late.found);
     assert_int_equal(late.index, 2);
+    get_job(x, "web", 2, 0, &gone);
+    fx_add_job(x->f, fx_job(x->f, "web", 3), 3);
+    assert_false(gone.done);
     server_end_waiting(&x->s);
     assert_int_equal(gone.code, 503);
     turn(x);
@@ -147,14 +150,18 @@ static void a_wait_ends_at_its_deadline_with_what_there_is(void **state)
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     get_job(x, "web", 1, 16 * NSEC_SEC, &a);
     venv_run(&x->v, NOW + 15 * NSEC_SEC);
+    turn(x);
     assert_false(a.done);
     venv_run(&x->v, NOW + 17 * NSEC_SEC + 1);
+    turn(x);
     assert_true(a.done && a.found);
     assert_int_equal(a.index, 1);
     get_job(x, "web", 1, 0, &a);
     venv_run(&x->v, x->v.now + 299 * NSEC_SEC);
+    turn(x);
     assert_false(a.done);
     venv_run(&x->v, x->v.now + 21 * NSEC_SEC);
+    turn(x);
     assert_true(a.done);
 }
 
@@ -198,6 +205,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     }
     get_job(x, "web", x->f->index, 0, &sure);
     venv_run(&x->v, NOW + 17 * NSEC_SEC + 1);
+    turn(x);
     assert_int_equal(a[0].code, 403);
     assert_non_null(strstr(a[0].text, "expired"));
     struct command *c = fx_command(x->f, CMD_ACCESS);
