@@ -17,6 +17,7 @@
 #include "client/fetch/fetch_renew.h"
 #include "client/fetch/pack.h"
 #include "client/fetch/parts.h"
+#include "client/fetch/xattrs.h"
 
 #define CHUNK 65536
 
@@ -81,7 +82,7 @@ static int take_owner(struct move *m, struct archive_entry *e)
         archive_entry_set_gid(e, m->tasks->gid);
     else
         literal.gid = archive_entry_gid(e) == m->tasks->gid;
-    if (!literal.uid && !literal.gid)
+    if (!xattrs_find_literal(e, m->tasks, &literal) && !literal.uid && !literal.gid)
         return 0;
     const char *path = nonull(archive_entry_pathname(e));
     cleanup_free char *key = strndup(path, strlen(path) - has_suffix(path, "/"));

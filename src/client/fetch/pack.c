@@ -143,10 +143,14 @@ static int enter(struct pack *p, struct err *err)
 
 /* ---- entries ---- */
 
+static const struct pack_literal *literal_ids(const struct pack *p)
+{
+    return p->tasks.literal ? map_get(p->tasks.literal, buf_str(&p->path)) : NULL;
+}
+
 static void set_owner(const struct pack *p, struct archive_entry *e, const struct stat *st)
 {
-    const struct pack_literal *literal =
-        p->tasks.literal ? map_get(p->tasks.literal, buf_str(&p->path)) : NULL;
+    const struct pack_literal *literal = literal_ids(p);
     if (st->st_uid == p->tasks.uid && !(literal && literal->uid)) {
         archive_entry_set_uid(e, PACK_NOBODY);
         archive_entry_set_uname(e, PACK_TASK_USER);
@@ -177,7 +181,7 @@ static void make_plain(struct archive_entry *e, const struct stat *st)
     archive_entry_set_dev(e, 0);
     archive_entry_set_ino64(e, 0);
     archive_entry_set_nlink(e, 1);
-    archive_entry_set_perm(e, st->st_mode & (S_ISREG(st->st_mode) ? 0777 : 07777));
+    archive_entry_set_perm(e, st->st_mode & (S_ISDIR(st->st_mode) ? 07777 : 0777));
 }
 
 /* libarchive's resolver does the same, but keeps a whole entry for each file and has no limit. */
@@ -219,7 +223,7 @@ static int write_entry(struct pack *p, int fd, const struct stat *st, struct err
         r = resolve_hard_link(p, e, st);
     make_plain(e, st);
     if (r == 0 && p->is_volume && !S_ISLNK(st->st_mode) && !archive_entry_hardlink(e))
-        r = xattrs_pack(fd, &p->tasks, e);
+        r = xattrs_pack(fd, &p->tasks, literal_ids(p), e);
     if (r < 0)
         err_errno(err, r, "%s", p->path.p);
     else if (archive_write_header(p->out, e) < ARCHIVE_WARN)

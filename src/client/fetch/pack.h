@@ -26,6 +26,7 @@ struct pack_owner {
 };
 struct pack_literal {
     bool uid, gid;
+    uint16_t acl_offsets[2][2]; /* The entry by [is default ACL][is group], or 0 for none. */
 };
 
 /* A volume is packed as a whole directory, and with its extended attributes (xattrs.h). */

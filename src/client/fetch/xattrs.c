@@ -28,20 +28,49 @@ static bool is_moved(const char *name)
 /* In an archive, this ID stands for the user and the group of tasks. No account can have it. */
 static const struct pack_owner placeholder = {UINT32_MAX, UINT32_MAX};
 
-static void translate_acl(const char *name, char *value, size_t n, const struct pack_owner *from,
-                          const struct pack_owner *to)
+/* Advances `at`, which begins at 0, to the next entry for the owner's user or group. */
+static bool next_acl_entry(const char *name, struct str value, const struct pack_owner *owner,
+                           size_t *at, bool *ret_is_group)
 {
     struct posix_acl_xattr_entry e;
     if (!has_prefix(name, "system.posix_acl_"))
-        return;
-    for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof(e) <= n; at += sizeof(e)) {
-        memcpy(&e, value + at, sizeof(e));
-        if (le16toh(e.e_tag) == ACL_USER && le32toh(e.e_id) == from->uid)
-            e.e_id = htole32(to->uid);
-        if (le16toh(e.e_tag) == ACL_GROUP && le32toh(e.e_id) == from->gid)
-            e.e_id = htole32(to->gid);
-        memcpy(value + at, &e, sizeof(e));
+        return false;
+    *at += *at ? sizeof(e) : sizeof(struct posix_acl_xattr_header);
+    for (; *at + sizeof(e) <= value.n; *at += sizeof(e)) {
+        memcpy(&e, value.p + *at, sizeof(e));
+        *ret_is_group = le16toh(e.e_tag) == ACL_GROUP;
+        if (*ret_is_group ? le32toh(e.e_id) == owner->gid
+                          : le16toh(e.e_tag) == ACL_USER && le32toh(e.e_id) == owner->uid)
+            return true;
     }
+    return false;
+}
+
+static void translate_acl(const char *name, char *value, size_t n, const struct pack_owner *from,
+                          const struct pack_owner *to, const struct pack_literal *except)
+{
+    bool is_group;
+    for (size_t at = 0; next_acl_entry(name, str_n(value, n), from, &at, &is_group);) {
+        const uint32_t id = htole32(is_group ? to->gid : to->uid);
+        if (!except || except->acl_offsets[has_suffix(name, "default")][is_group] != at)
+            memcpy(value + at + offsetof(struct posix_acl_xattr_entry, e_id), &id, sizeof(id));
+    }
+}
+
+bool xattrs_find_literal(struct archive_entry *e, const struct pack_owner *tasks,
+                         struct pack_literal *literal)
+{
+    const char *name;
+    const void *value;
+    size_t n;
+    bool found = false, is_group;
+    archive_entry_xattr_reset(e);
+    while (archive_entry_xattr_next(e, &name, &value, &n) == ARCHIVE_OK)
+        for (size_t at = 0; next_acl_entry(name, str_n(value, n), tasks, &at, &is_group);) {
+            literal->acl_offsets[has_suffix(name, "default")][is_group] = (uint16_t)at;
+            found = true;
+        }
+    return found;
 }
 
 static int set_attribute(const char *path, const char *name, struct str packed,
@@ -51,7 +80,7 @@ static int set_attribute(const char *path, const char *name, struct str packed,
     if (packed.n > sizeof(value))
         return -E2BIG;
     memcpy(value, nonull(packed.p), packed.n);
-    translate_acl(name, value, packed.n, &placeholder, tasks);
+    translate_acl(name, value, packed.n, &placeholder, tasks, NULL);
     return setxattr(path, name, value, packed.n, 0) < 0 ? -errno : 0;
 }
 
@@ -75,7 +104,8 @@ static const char *next_name(const struct attribute_list *l, const char *after)
     return next;
 }
 
-int xattrs_pack(int fd, const struct pack_owner *tasks, struct archive_entry *e)
+int xattrs_pack(int fd, const struct pack_owner *tasks, const struct pack_literal *literal,
+                struct archive_entry *e)
 {
     /* The header holds names and values encoded, and libarchive reads headers of up to 1 MiB. */
     enum { BYTES_MAX = 256 << 10, BYTES_PER_NAME = 512 };
@@ -90,7 +120,7 @@ int xattrs_pack(int fd, const struct pack_owner *tasks, struct archive_entry *e)
         bytes += BYTES_PER_NAME + (size_t)n;
         if (bytes > BYTES_MAX)
             return -EFBIG;
-        translate_acl(name, value, (size_t)n, tasks, &placeholder);
+        translate_acl(name, value, (size_t)n, tasks, &placeholder, literal);
         archive_entry_xattr_add_entry(e, name, value, (size_t)n);
     }
     return r;

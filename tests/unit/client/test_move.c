@@ -359,6 +359,31 @@ static void an_owner_may_have_the_id_of_the_receivers_task_user(void **state)
     assert_int_equal(move(&volume, &err), 0);
 }
 
+static void an_acl_may_name_the_id_of_the_receivers_task_user(void **state)
+{
+    /* It has entries for the users 1234 and 4321. */
+    static const char acl[] =
+        "\2\0\0\0\1\0\6\0\377\377\377\377\2\0\6\0\322\4\0\0\2\0\4\0\341\20\0\0"
+        "\4\0\0\0\377\377\377\377\20\0\6\0\377\377\377\377"
+        "\40\0\0\0\377\377\377\377";
+    const struct strs volume = {(const char *[]){"."}, 1};
+    struct err err = {0};
+    set_attribute(from, "alloc/data/a", "system.posix_acl_access", str_n(acl, sizeof(acl) - 1));
+    set_attribute(from, "alloc/data/deep", "system.posix_acl_default", str_n(acl, sizeof(acl) - 1));
+    pack_all(&volume);
+    assert_int_equal(move(&volume, &err), 0);
+}
+
+static void a_fifo_loses_its_set_id_bits(void **state)
+{
+    struct err err = {0};
+    assert_int_equal(mkfifoat(from, "alloc/data/marked", 0), 0);
+    assert_int_equal(fchmodat(from, "alloc/data/marked", 07660, 0), 0);
+    pack_all(&moved);
+    assert_int_equal(move(&moved, &err), 0);
+    assert_int_equal(look("alloc/data/marked").st_mode, S_IFIFO | 0660);
+}
+
 static void a_copy_that_differs_is_refused(void **state)
 {
     struct err err = {0};
@@ -462,6 +487,9 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_owner_may_have_the_id_of_the_receivers_task_user, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(an_acl_may_name_the_id_of_the_receivers_task_user, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_fifo_loses_its_set_id_bits, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
