@@ -2,6 +2,8 @@
 /* Shared by the launcher's files. */
 #pragma once
 #include <stdbool.h>
+#include <sys/types.h>
+
 #include "systemd/launch_format.h"
 
 struct launch_mount {
@@ -38,9 +40,30 @@ void sandbox_enter(const struct launch_input *in);
 void merge_over(int own, int dir);
 /* The same into an empty directory that the task may write to. */
 void merge_into(int own, int dir);
-/* Covers a directory with a read-only one that has its present entries. Files whose name
- * contains `word` are empty there. */
-void merge_without(int dir, const char *word);
+/* MERGE_EMPTY shows an empty entry of that name. MERGE_ENTER asks for each entry of a directory. */
+enum merge_choice { MERGE_SHOW, MERGE_EMPTY, MERGE_ENTER };
+typedef enum merge_choice (*merge_choose_cb)(const void *user, const char *path, mode_t mode);
+/* Covers a directory with a read-only one that has its present entries, and returns that. */
+int merge_filtered(int dir, merge_choose_cb choose, const void *user);
+
+/* kernel_fs.c: mounts /dev, /proc and /sys, and returns a descriptor of /proc. */
+int kernel_fs_mount(int root, bool own_ipc);
+
+/* hide.c: sets the source of a LAUNCH_MOUNT_HIDE to the host's path without links. */
+void hide_resolve(struct launch_mount *m);
+/* Returns whether an entry between `m` and `end` hides all of that mount. */
+bool hide_covers(const struct launch_mount *m, const struct launch_mount *end);
+/* Applies those entries to the attached tree of `m`. Takes the tree and returns the top mount. */
+int hide_secrets(int tree, bool shows_owners, const struct launch_mount *m,
+                 const struct launch_mount *end);
+
+/* user_ns.c: makes all files of a detached tree that are not the task's belong to nobody, over whom
+ * no capability has power. Returns false if the host or the file system cannot do that. */
+bool user_ns_hide_owners(int proc, int tree);
+/* Keeps the mounts of the task attached to each other after it has ended. Otherwise another task
+ * that holds a descriptor of its /proc or /etc would then see these without their masks. */
+void user_ns_lock_mounts(int proc);
+
 /* owner_map.c: applies LAUNCH_MOUNT_OWNER, if `kind` has it, to a tree that is not attached yet. */
 void owner_map_apply(int tree, const char *kind);
 /* Maps the owners of a tree with a user namespace, which it closes. If a mount inside the tree

@@ -8,12 +8,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "launcher/launcher.h"
+#include "launcher/mounts.h"
 
 static _Noreturn void cannot(const char *name)
 {
@@ -87,18 +89,8 @@ static bool is_own(int own, int dir, const char *name)
 /* An empty file system over the directory; its descriptor. */
 static int cover(int dir)
 {
-    int fs = fsopen("tmpfs", FSOPEN_CLOEXEC);
-    if (fs < 0 || fsconfig(fs, FSCONFIG_SET_STRING, "mode", "755", 0) < 0 ||
-        fsconfig(fs, FSCONFIG_SET_STRING, "size", "1m", 0) < 0 ||
-        fsconfig(fs, FSCONFIG_SET_STRING, "uid", "0", 0) < 0 ||
-        fsconfig(fs, FSCONFIG_SET_STRING, "gid", "0", 0) < 0 ||
-        fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
-        cannot("files");
-    int top = fsmount(fs, FSMOUNT_CLOEXEC, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV);
-    if (top < 0 ||
-        move_mount(top, "", dir, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0)
-        cannot("files");
-    close(fs);
+    const int top = mounts_create("tmpfs", "mode=755,size=1m,uid=0,gid=0");
+    close(mounts_cover(top, dir, "", ATTR_PLAIN));
     return top;
 }
 
@@ -120,21 +112,42 @@ static void make_read_only(int top)
         cannot("files");
 }
 
-void merge_without(int dir, const char *word)
+static void show_chosen(int from, int to, const char *prefix, merge_choose_cb choose,
+                        const void *user)
 {
-    int top = cover(dir);
-    DIR *list = list_of(dir);
-    if (!list)
+    const int flags = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+    char path[PATH_MAX];
+    struct stat st;
+    DIR *list = list_of(from);
+    if (!list && errno != EACCES)
         cannot("files");
-    for (const char *name; (name = next_name(list));) {
-        if (!strstr(name, word) || type_of(dir, name) == S_IFDIR)
-            show(dir, name, top);
-        else if (mknodat(top, name, S_IFREG, 0) < 0)
+    for (const char *name; list && (name = next_name(list));) {
+        snprintf(path, sizeof(path), "%s%s%s", prefix, *prefix ? "/" : "", name);
+        if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+            continue;
+        const enum merge_choice choice = choose(user, path, st.st_mode);
+        if (choice == MERGE_SHOW)
+            show(from, name, to);
+        else if ((S_ISREG(st.st_mode) ? mknodat(to, name, S_IFREG, 0) : mkdirat(to, name, 0755)) <
+                 0)
             cannot(name);
+        if (choice == MERGE_ENTER) {
+            const int sub_from = openat(from, name, flags), sub_to = openat(to, name, flags);
+            show_chosen(sub_from, sub_to, path, choose, user);
+            close(sub_from);
+            close(sub_to);
+        }
     }
-    closedir(list);
+    if (list)
+        closedir(list);
+}
+
+int merge_filtered(int dir, merge_choose_cb choose, const void *user)
+{
+    const int top = cover(dir);
+    show_chosen(dir, top, "", choose, user);
     make_read_only(top);
-    close(top);
+    return top;
 }
 
 /* Of a directory that cannot be read nothing is shown. */

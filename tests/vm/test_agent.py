@@ -151,6 +151,28 @@ def test_what_a_task_of_exec_can_do(agent, run_job):
     assert found == {what: expected for what, expected, _ in rows}
 
 
+def test_masks_outlive_a_task_whose_directories_are_held(agent, run_job):
+    """A task can pass such descriptors to another one. Here the host's shell holds them."""
+    agent.sh("mkdir -p /etc/nomad.d; echo canary >/etc/nomad.d/key")
+    alloc = run_job("held", ["running"], "sleep", "1000", driver="exec")
+    seen = agent.sh(f"""
+until pid=$(cat {group_of(alloc)}/nomad-*.service/cgroup.procs) &&
+    grep -qs sleep "/proc/$pid/comm"; do sleep 0.2; done
+exec 7</proc/$pid/root/proc 8</proc/$pid/root/etc
+kill -9 $pid
+while [ -e /proc/$pid ]; do sleep 0.2; done
+head -qn 1 /proc/self/fd/7/timer_list /proc/self/fd/8/nomad.d/key 2>/dev/null || true
+echo done""")
+    assert seen.split() == ["done"]
+
+
+def test_a_limit_of_processes_does_not_open_the_files_of_root(agent, run_job):
+    agent.sh("umask 077; echo x >/etc/of-root")
+    limited = {"driver": "exec", "config": "pids_limit = 2"}
+    alloc = run_job("two", ["complete", "failed"], "sh", "-c", "! read x </etc/of-root", **limited)
+    assert alloc["ClientStatus"] == "complete", json.dumps(alloc["TaskStates"])
+
+
 def counters(agent, alloc):
     """What the kernel has counted for the task's unit, between two looks at its clock."""
     files = "/proc/uptime cpu.max cpu.stat io.stat /proc/uptime"
