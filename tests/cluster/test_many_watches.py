@@ -4,7 +4,7 @@
 import fleet
 from cluster import wait_until
 from conftest import need_binary
-from jobs import NO_RETRY, job, peak_mib, purge
+from jobs import NO_RETRY, job, peak_mib, purge, quoted
 
 WATCHES = """
 template {
@@ -73,3 +73,34 @@ def test_a_large_value_is_followed_and_one_beyond_the_limit_fails_its_task(hosts
     server.run_job(reader("greedy", keys=1900, instances=100))
     server.wait_allocs("greedy", "failed")
     assert "exceeds 64 MiB" in str(server.allocs("greedy"))
+
+
+def test_values_that_a_template_no_longer_reads_do_not_count(hosts):
+    """Each rendering reads 18 MB, and four of them together would exceed the limit."""
+    need_binary()
+    server, _ = fleet.start(hosts(2))
+    register_fat_service(server, allocs=1)
+    text = """{{ $g := (nomadVar "nomad/jobs").generation }}{{ range $i := loop 20 -}}
+        {{ $x := nomadService 1 (printf "%s-%d" $g $i) "fat" }}{{ end }}{{ $g }}"""
+    block = f'template {{\ndestination = "out"\nchange_mode = "noop"\ndata = {quoted(text)}\n}}'
+    server.put("/v1/var/nomad/jobs", {"Items": {"generation": "0"}})
+    server.run_job(job("moves-on", in_task=block))
+    (alloc,) = server.wait_allocs("moves-on")
+    for value in "12345":
+        server.put("/v1/var/nomad/jobs", {"Items": {"generation": value}})
+        wait_until(lambda v=value: server.cli("alloc", "fs", alloc["ID"], "t/out").stdout == v, 30)
+
+
+def test_a_list_of_services_with_too_many_tags_is_refused(hosts):
+    need_binary()
+    server, _ = fleet.start(hosts(2))
+    tagged = server.put("/v1/jobs/parse", {"JobHCL": job("tagged", count=4)})
+    tags = [f"${{NOMAD_ALLOC_INDEX}}a{i}" for i in range(25000)]
+    service = {"Provider": "nomad", "Address": "192.0.2.1", "Tags": tags}
+    tagged["TaskGroups"][0]["Services"] = [service | {"Name": name} for name in "abcd"]
+    server.put("/v1/jobs", {"Job": tagged})
+    wait_until(lambda: len(server.get("/v1/job/tagged/services")) == 16)
+    status, _, text = server.http("GET", "/v1/services")
+    assert status == 400 and "the limit is" in text
+    (listed,) = server.get("/v1/services?prefix=a")[0]["Services"]
+    assert len(listed["Tags"]) == 100000

@@ -129,8 +129,23 @@ static size_t mark_used(struct one_template *o, const struct strs *keys)
     return unknown;
 }
 
-/* A key that a template no longer reads stays watched, which keeps its lease, until its place is
- * needed for a new one. */
+/* After a complete rendering, this ends the watches of the servers and of Consul that it has not
+ * read. They would otherwise add up to the limits of the task and its namespace. */
+static void drop_unread_keys(struct one_template *o, const struct render_file *f)
+{
+    list_for_each (it, &o->needs)
+        list_item(it, struct need, node)->used = false;
+    mark_used(o, &f->used);
+    list_for_each_safe (it, &o->needs) {
+        struct need *n = list_item(it, struct need, node);
+        const struct template_source *source = template_key_source(&n->user);
+        if (!n->used && (source == &template_source_nomad || source == &template_source_consul))
+            need_free(n);
+    }
+}
+
+/* Any other key that a template no longer reads stays watched, which keeps its lease, until its
+ * place is needed for a new one. */
 static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
 {
     list_for_each (it, &o->needs)
@@ -345,8 +360,10 @@ static void take_file(struct one_template *o, const struct render_file *f)
         r = take_env(o, f, &err);
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;
-    if (r == 0 && f->marks.output)
+    if (r == 0 && f->marks.output) {
         o->marks = f->marks;
+        drop_unread_keys(o, f);
+    }
     if (r == 0 && f->marks.output && one_template_job(o)->once)
         one_template_rest(o);
 }

@@ -3,6 +3,7 @@
  * instances of services there are, as client agents say. */
 #include <errno.h>
 
+#include "base/budget.h"
 #include "rpc/gate.h"
 #include "server/server_parts.h"
 
@@ -121,20 +122,33 @@ static bool is_everywhere(const char *ns)
     return streq(ns, "*");
 }
 
-/* `known` has the tags of `to`. */
-static int add_tags(struct arena *a, struct strs *to, struct map *known, const struct strs *from)
+/* The tags of the service that is being listed. */
+struct tag_set {
+    struct map known;
+    struct strs previous; /* Those of the last instance, which mostly has the same ones. */
+    struct budget budget; /* It covers the whole list. */
+};
+
+static int add_tags(struct arena *a, struct strs *to, struct tag_set *set, const struct strs *from)
 {
+    enum { LOOKUP_STEPS = 30 };
     for (size_t i = 0; i < from->n; i++) {
+        const struct str tag = str_of(nonull(from->items[i]));
+        const bool repeats = i < set->previous.n && streq(set->previous.items[i], tag.p);
         void *old = NULL;
-        if (map_put(known, str_of(nonull(from->items[i])), to, &old) < 0 ||
-            (!old && strs_add(a, to, from->items[i]) < 0))
+        if (!budget_scan(&set->budget, tag.n) ||
+            !budget_step(&set->budget, repeats ? 1 : LOOKUP_STEPS))
+            return -E2BIG;
+        if (!repeats && (map_put(&set->known, tag, to, &old) < 0 ||
+                         (!old && strs_add(a, to, from->items[i]) < 0)))
             return -ENOMEM;
     }
+    set->previous = *from;
     return 0;
 }
 
 /* They come by namespace and name. */
-static int add_to_list(struct arena *a, struct objs *list, struct map *tags,
+static int add_to_list(struct arena *a, struct objs *list, struct tag_set *tags,
                        const struct service_registration *r)
 {
     struct namespace_services *of = list->n ? list->items[list->n - 1] : NULL;
@@ -148,7 +162,8 @@ static int add_to_list(struct arena *a, struct objs *list, struct map *tags,
         if (!(stub = arena_new_of(a, struct service_stub)) || objs_add(a, &of->services, stub) < 0)
             return -ENOMEM;
         stub->name = r->name;
-        map_free(tags);
+        map_free(&tags->known);
+        tags->previous = (struct strs){0};
     }
     return add_tags(a, &stub->tags, tags, &r->tags);
 }
@@ -160,16 +175,20 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
     struct services_reply *reply = call->reply;
     struct state_iter it;
     const struct service_registration *r;
-    cleanup_map struct map tags = {0};
+    const struct budget_limits limits = {"listing the tags of the services", .steps = 10000000};
+    struct tag_set tags = {.budget = budget_make(limits, NULL)};
+    int error = 0;
     *ret_key = state_key_table(TABLE_SERVICES);
     state_services_by_prefix(&it, snap, is_everywhere(c->ns) ? NULL : c->ns, nonull(c->prefix));
     read_skip_old(call, snap, ret_key, &it);
-    while ((r = state_next(&it)))
+    while (!error && (r = state_next(&it)))
         if (has_prefix(r->name, nonull(c->prefix)) &&
-            caller_may(call, CAP_READ_SERVICES, r->ns, NULL) &&
-            add_to_list(call->arena, &reply->services, &tags, r) < 0)
-            return read_error(call, 503, "out of memory");
-    return 0;
+            caller_may(call, CAP_READ_SERVICES, r->ns, NULL))
+            error = add_to_list(call->arena, &reply->services, &tags, r);
+    map_free(&tags.known);
+    if (error == -E2BIG)
+        return budget_error(&tags.budget, &call->err, 400);
+    return error ? read_error(call, 503, "out of memory") : 0;
 }
 
 static int add_all(struct rpc_call *call, struct state_iter *it, const char *name)
