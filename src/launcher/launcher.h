@@ -63,6 +63,8 @@ bool user_ns_hide_owners(int proc, int tree);
 /* Keeps the mounts of the task attached to each other after it has ended. Otherwise another task
  * that holds a descriptor of its /proc or /etc would then see these without their masks. */
 void user_ns_lock_mounts(int proc);
+/* Like fork(), but both processes share one descriptor table. */
+pid_t user_ns_fork(void);
 
 /* owner_map.c: applies LAUNCH_MOUNT_OWNER, if `kind` has it, to a tree that is not attached yet. */
 void owner_map_apply(int tree, const char *kind);

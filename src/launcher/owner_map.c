@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -56,15 +55,15 @@ static int open_swapped_namespace(uid_t uid, gid_t gid)
     int report[2], process = -1, ns = -1;
     if (pipe2(report, O_CLOEXEC) < 0)
         return -1;
-    long child = syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
+    const pid_t child = user_ns_fork();
     if (child == 0)
         hold_namespace(report[1]);
     if (child > 0 && read(report[0], &process, sizeof(process)) > 0 && process >= 0 &&
         write_swap(process, "uid_map", uid, geteuid()) &&
         write_swap(process, "gid_map", gid, getegid()))
         ns = openat(process, "ns/user", O_RDONLY | O_CLOEXEC);
-    if (child > 0 && kill((pid_t)child, SIGKILL) == 0)
-        waitpid((pid_t)child, NULL, 0);
+    if (child > 0 && kill(child, SIGKILL) == 0)
+        waitpid(child, NULL, 0);
     close(process);
     close(report[0]);
     close(report[1]);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "launcher/launcher.h"
+#include "launcher/mounts.h"
 
 static bool write_map(int proc, const char *file, const char *text)
 {
@@ -40,7 +41,7 @@ static int enter_copy_of_mounts(int proc)
 }
 
 /* With a pids_limit of 2, there is room only after systemd has reaped the first process. */
-static pid_t fork_sharing_files(void)
+pid_t user_ns_fork(void)
 {
     enum { TRIES = 500, PAUSE_MS = 10 };
     for (int i = 1;; i++) {
@@ -66,13 +67,13 @@ static int open_in_child(int proc, int (*enter)(int proc))
 {
     int status = 0;
     const int result = fcntl(proc, F_DUPFD_CLOEXEC, 3);
-    const pid_t child = result < 0 ? -1 : fork_sharing_files();
+    const pid_t child = result < 0 ? -1 : user_ns_fork();
     if (child == 0) {
         const int fd = enter(proc);
         _exit(fd < 0 || dup3(fd, result, O_CLOEXEC) < 0 || close(fd) < 0 ? errno : 0);
     }
     if (child < 0 || waitpid(child, &status, 0) < 0)
-        fail(LAUNCH_EXIT_SANDBOX, "making a process", "", errno);
+        mounts_fail("making a process", "");
     const int error = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
     if (error == 0)
         return result;
@@ -88,7 +89,7 @@ bool user_ns_hide_owners(int proc, int tree)
     if (ns < 0 || owner_map_set(tree, ns))
         return ns >= 0;
     if (errno == ENOMEM)
-        fail(LAUNCH_EXIT_SANDBOX, "mapping the owners of files", "", errno);
+        mounts_fail("mapping the owners of files", "");
     return false;
 }
 
@@ -98,5 +99,5 @@ void user_ns_lock_mounts(int proc)
 {
     const int ns = open_in_child(proc, enter_copy_of_mounts);
     if (ns >= 0 && (setns(ns, CLONE_NEWNS) < 0 || unshare(CLONE_NEWNS) < 0 || close(ns) < 0))
-        fail(LAUNCH_EXIT_SANDBOX, "locking the mounts", "", errno);
+        mounts_fail("locking the mounts", "");
 }

@@ -47,9 +47,8 @@ enum launch_flags {
 #define LAUNCH_MOUNT_PUBLIC "p"
 #define LAUNCH_MOUNT_WRITE "w"
 #define LAUNCH_MOUNT_DEVICE "d" /* a device file that works there */
-#define LAUNCH_MOUNT_HIDE                                                                          \
-    "h" /* It has no source, and hides a path in earlier read-only mounts.                         \
-         */
+/* This kind has no source, and hides a path in earlier read-only mounts. */
+#define LAUNCH_MOUNT_HIDE "h"
 /* A volume (systemd/volume_open.h), and behind that letter any of the others. */
 #define LAUNCH_MOUNT_VOLUME "v"
 #define LAUNCH_VOLUME_READ 'r'

@@ -23,6 +23,7 @@ while s.connect_ex("/alloc/socket"):
     pass
 socket.send_fds(s, [b"x"], [os.open("/", os.O_RDONLY)])
 """
+# The pause only sets the rate of the renames.
 RENAMER = """
 import contextlib, os, socket, time
 s = socket.socket(socket.AF_UNIX)
