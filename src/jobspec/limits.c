@@ -416,6 +416,39 @@ static int check_group_searches(const struct job *j, int64_t count, struct err *
                    MILLIONS);
 }
 
+static uint64_t registrations_size(const struct objs *services)
+{
+    enum { BYTES_PER_SERVICE = 256, BYTES_PER_VALUE = 16 };
+    struct size z = {0};
+    uint64_t registered = 0;
+    OBJS_FOR (const struct service, s, *services) {
+        if (!streq(s->provider, "nomad"))
+            continue;
+        struct service without_checks = *s;
+        without_checks.checks = (struct objs){0};
+        (void)add_object(&z, &service_schema, &without_checks);
+        registered++;
+    }
+    return z.text_bytes + z.values * BYTES_PER_VALUE + registered * BYTES_PER_SERVICE;
+}
+
+static int check_registrations(const struct job *j, int64_t count, struct err *err)
+{
+    double bytes = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        uint64_t each = registrations_size(&g->services);
+        OBJS_FOR (const struct task, t, g->tasks)
+            each += registrations_size(&t->services);
+        bytes += (double)each * allocations_of(j, g, count);
+    }
+    return bytes <= JOB_SERVICES_MIB << 20
+               ? 0
+               : err_set(err, -EINVAL,
+                         "the services are too large for the groups' counts, because each "
+                         "allocation registers its own (the limit is %d MiB)",
+                         JOB_SERVICES_MIB);
+}
+
 int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
                          struct err *err)
 {
@@ -433,6 +466,8 @@ int job_check_child_cost(const struct job *j, int64_t count, const struct smap *
                        "allocation has a copy (the limit is %d MiB)",
                        NETWORKS_MIB);
     int r = check_group_searches(j, count, err);
+    if (r == 0)
+        r = check_registrations(j, count, err);
     return r < 0 ? r : check_setup(j, count, meta, err);
 }
 

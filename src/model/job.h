@@ -131,6 +131,9 @@ struct service_check {
 struct service_weights {
     int64_t passing, warning;
 };
+/* What the allocations of one job may register with the servers. References may add as much again.
+ */
+enum { JOB_SERVICES_MIB = 128 };
 struct service {
     const char *name, *task_name, *port_label, *address_mode, *address, *provider, *on_update,
         *kind, *cluster, *ns;

@@ -127,6 +127,31 @@ def test_a_network_block_counts_once_for_each_allocation(agent):
     assert_refused(answer, "each allocation has a copy")
 
 
+def test_a_service_counts_once_for_each_allocation(agent):
+    def plan(count, provider):
+        service = {"Name": "s", "Provider": provider, "Tags": ["x" * 100] * 5000}
+        job = small_job(Services=[service])
+        job["TaskGroups"][0]["Count"] = count
+        return agent.http("PUT", "/v1/job/small/plan", {"Job": job})
+
+    assert plan(200, "nomad")[0] == plan(300, "consul")[0] == 200
+    assert_refused(plan(300, "nomad"), "each allocation registers its own")
+
+
+def test_references_do_not_multiply_the_services_of_a_job(agent):
+    service = {"Provider": "nomad", "Address": "192.0.2.1"}
+    services = [service | {"Name": f"s{i}", "Tags": ["${NOMAD_ALLOC_ID}"]} for i in range(127)]
+    services.append(service | {"Name": "grown", "Tags": ["${LONG}"] * 9})
+    task = {"Env": {"LONG": "x" * 100000}, "Config": {"command": "sleep", "args": ["1000"]}}
+    job = small_job(Services=services, **task) | {"ID": "grows", "Datacenters": ["*"]}
+    job["TaskGroups"][0]["Count"] = 1
+    agent.put("/v1/jobs", {"Job": job})
+    wait_until(lambda: len(agent.get("/v1/job/grows/services") or []) >= 127)
+    assert not agent.get("/v1/service/grown")
+    wait_until(lambda: "(the limit is 524288 bytes)" in str(agent.allocs("grows")))
+    purge(agent, "grows")
+
+
 def test_the_setup_of_tasks_is_limited(agent):
     def plan(count, tasks, variables, **task):
         job = small_job(**task) | {"Meta": {f"k{i}": "v" for i in range(variables)}}

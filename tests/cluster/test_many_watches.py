@@ -37,12 +37,16 @@ def reader(name, keys, instances):
     return job(name, in_task=block, in_group=NO_RETRY)
 
 
-def register_fat_service(server, allocs):
-    """Registers three instances of 900 KB for each allocation."""
+def fat_service_job(server, allocs):
+    """Returns a job that registers three instances of 900 KB for each allocation."""
     service = {"Name": "fat", "Provider": "nomad", "Address": "192.0.2.1", "Tags": ["x" * 900000]}
     fat = server.put("/v1/jobs/parse", {"JobHCL": job("fat", count=allocs)})
     fat["TaskGroups"][0]["Services"] = [service | {"PortLabel": str(i)} for i in (1, 2, 3)]
-    server.put("/v1/jobs", {"Job": fat})
+    return fat
+
+
+def register_fat_service(server, allocs):
+    server.put("/v1/jobs", {"Job": fat_service_job(server, allocs)})
     wait_until(lambda: len(server.get("/v1/service/fat")) == 3 * allocs)
 
 
@@ -102,5 +106,6 @@ def test_a_list_of_services_with_too_many_tags_is_refused(hosts):
     wait_until(lambda: len(server.get("/v1/job/tagged/services")) == 16)
     status, _, text = server.http("GET", "/v1/services")
     assert status == 400 and "the limit is" in text
+    assert 'job "tagged" of namespace "default"' in text
     (listed,) = server.get("/v1/services?prefix=a")[0]["Services"]
     assert len(listed["Tags"]) == 100000

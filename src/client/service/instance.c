@@ -14,25 +14,60 @@ static const char *make_id(struct arena *a, const struct service_home *h, const 
                         nonull(s->port_label));
 }
 
-/* The servers store a registration in one entry of their log. */
-static int check_size(const struct service *s, struct err *err)
+static const struct task_group *group_of(const struct service_home *h)
+{
+    return h->alloc->job ? job_find_group(h->alloc->job, h->alloc->task_group) : NULL;
+}
+
+static const struct objs *services_of(const struct service_home *h)
+{
+    static const struct objs none;
+    const struct task_group *g = group_of(h);
+    return h->task ? &h->task->services : g ? &g->services : &none;
+}
+
+static size_t size_without_checks(struct service s)
+{
+    s.checks = (struct objs){0};
+    return model_encoded_size(&service_schema, &s);
+}
+
+/* Returns how many bytes references may add to each of the services. The job's limit is divided
+ * evenly among its groups, their allocations, their tasks and their services. */
+static size_t growth_allowed(const struct service_home *h)
+{
+    enum { LEAST = 1024 };
+    const struct task_group *g = group_of(h);
+    size_t share = (JOB_SERVICES_MIB << 20) / MAX(services_of(h)->n, (size_t)1);
+    if (g)
+        share = share / h->alloc->job->task_groups.n / (size_t)MAX(g->count, 1) / (g->tasks.n + 1);
+    return MAX(share, (size_t)LEAST);
+}
+
+/* The servers store a registration in one entry of their log, and keep all of them in memory. */
+static int check_size(const struct service *s, const struct service *from, size_t growth,
+                      struct err *err)
 {
     enum { SERVICE_MIB = 1 };
-    struct service without_checks = *s;
-    without_checks.checks = (struct objs){0};
-    return streq(s->provider, "nomad") &&
-                   model_encoded_size(&service_schema, &without_checks) > SERVICE_MIB << 20
-               ? err_set(err, -E2BIG, "it is too large (the limit is %d MiB)", SERVICE_MIB)
-               : 0;
+    const size_t size = streq(s->provider, "nomad") ? size_without_checks(*s) : 0;
+    if (size > SERVICE_MIB << 20)
+        return err_set(err, -E2BIG, "it is too large (the limit is %d MiB)", SERVICE_MIB);
+    if (size > growth && size - growth > size_without_checks(*from))
+        return err_set(err, -E2BIG,
+                       "its references insert too much text for a job with so many services "
+                       "and allocations (the limit is %zu bytes)",
+                       growth);
+    return 0;
 }
 
 static struct service_instance *make_instance(struct arena *a, const struct service_home *h,
-                                              const struct service *from)
+                                              const struct service *from, size_t growth)
 {
     struct service_instance *i = arena_new_of(a, struct service_instance);
     struct service *s = task_env_replace_obj(h->env, a, &service_schema, from);
     struct err err;
-    const int replaced = s ? check_size(s, &err) : task_env_explain(task_env_failure(h->env), &err);
+    const int replaced =
+        s ? check_size(s, from, growth, &err) : task_env_explain(task_env_failure(h->env), &err);
     if (!s && replaced == -E2BIG)
         s = model_copy(&service_schema, a, from);
     if (!i || !s)
@@ -61,18 +96,11 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
     return i->id && (r == 0 || i->problem) ? i : NULL;
 }
 
-static const struct objs *services_of(const struct service_home *h)
-{
-    static const struct objs none;
-    const struct task_group *g =
-        h->alloc->job ? job_find_group(h->alloc->job, h->alloc->task_group) : NULL;
-    return h->task ? &h->task->services : g ? &g->services : &none;
-}
-
 int service_instances(struct arena *a, const struct service_home *h, struct objs *ret)
 {
+    const size_t growth = growth_allowed(h);
     OBJS_FOR (const struct service, s, *services_of(h)) {
-        struct service_instance *i = make_instance(a, h, s);
+        struct service_instance *i = make_instance(a, h, s, growth);
         if (!i || objs_add(a, ret, i) < 0)
             return -ENOMEM;
     }

@@ -187,7 +187,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
             error = add_to_list(call->arena, &reply->services, &tags, r);
     map_free(&tags.known);
     if (error == -E2BIG)
-        return budget_error(&tags.budget, &call->err, 400);
+        return err_wrap(&call->err, budget_error(&tags.budget, &call->err, 400),
+                        "at job \"%s\" of namespace \"%s\"", nonull(r->job_id), r->ns);
     return error ? read_error(call, 503, "out of memory") : 0;
 }
 
