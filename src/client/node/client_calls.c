@@ -51,8 +51,8 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     list_add_tail(&c->calls, &p->node);
     call->ctx = p;
     call->done = on_done;
-    if (call->method->flags &
-        RPC_BLOCKING) /* Thousands of watches are due at once, and the server may be local. */
+    /* Thousands of watches can be due at once, and the server may be in this process. */
+    if (call->method->flags & RPC_BLOCKING)
         rpc_invoke_later(c->rpc, call);
     else
         rpc_invoke(c->rpc, call);

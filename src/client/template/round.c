@@ -7,8 +7,8 @@
 #include "client/task/attempt.h"
 #include "client/template/env_file.h"
 #include "client/template/parts.h"
-#include "template/template.h"
 #include "rpc/envelope.h"
+#include "template/template.h"
 
 /* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
 /* The variables count for all tasks of a group, because the checks of each are rebuilt whenever
@@ -129,17 +129,23 @@ static size_t mark_used(struct one_template *o, const struct strs *keys)
     return unknown;
 }
 
-/* After a complete rendering, this ends the watches of the servers and of Consul that it has not
- * read. They would otherwise add up to the limits of the task and its namespace. */
-static void drop_unread_keys(struct one_template *o, const struct render_file *f)
+/* Marks the keys that a rendering has asked for, and returns how many of them are new. */
+static size_t mark_keys_of(struct one_template *o, const struct render_file *f)
 {
     list_for_each (it, &o->needs)
         list_item(it, struct need, node)->used = false;
     mark_used(o, &f->used);
+    return mark_used(o, &f->missing);
+}
+
+/* After a complete rendering, this ends the repeatable watches that it has not read. They would
+ * otherwise add up to the limits of the task and its namespace. */
+static void drop_unread_keys(struct one_template *o, const struct render_file *f)
+{
+    mark_keys_of(o, f);
     list_for_each_safe (it, &o->needs) {
         struct need *n = list_item(it, struct need, node);
-        const struct template_source *source = template_key_source(&n->user);
-        if (!n->used && (source == &template_source_nomad || source == &template_source_consul))
+        if (!n->used && template_key_source(&n->user)->is_repeatable)
             need_free(n);
     }
 }
@@ -148,12 +154,9 @@ static void drop_unread_keys(struct one_template *o, const struct render_file *f
  * place is needed for a new one. */
 static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
 {
-    list_for_each (it, &o->needs)
-        list_item(it, struct need, node)->used = false;
-    const size_t added = mark_used(o, &f->missing);
+    const size_t added = mark_keys_of(o, f);
     if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
         return 0;
-    mark_used(o, &f->used);
     list_for_each_safe (it, &o->needs)
         if (!list_item(it, struct need, node)->used)
             need_free(list_item(it, struct need, node));
@@ -202,13 +205,12 @@ static bool has_refused_key(const struct one_template *o)
 }
 
 /* Drops the refused keys, so that a later rendering asks for them again. Until then the template
- * cannot use its other keys, so it also stops asking the servers. It keeps its leases. */
+ * cannot use its other keys, so it also drops the repeatable ones. It keeps its leases. */
 static void drop_refused_keys(struct one_template *o)
 {
     list_for_each_safe (it, &o->needs) {
         struct need *n = list_item(it, struct need, node);
-        if (template_key_is_refused(&n->user) ||
-            template_key_source(&n->user) == &template_source_nomad)
+        if (template_key_is_refused(&n->user) || template_key_source(&n->user)->is_repeatable)
             need_free(n);
     }
 }

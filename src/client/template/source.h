@@ -48,6 +48,8 @@ struct template_source {
      * errno with text fails the task: only for what no other try would make right. */
     int (*begin)(struct template_watch *w, struct err *err);
     void (*end)(struct template_watch *w); /* nobody asks any more. Frees `own` */
+    /* A new watch would give the same answer and no lease is lost, so an unread key is dropped. */
+    bool is_repeatable;
 };
 /* All of them, up to NULL. */
 extern const struct template_source *const template_sources[];

@@ -175,4 +175,5 @@ static void end(struct template_watch *w)
     consul_watch_free(w->own);
 }
 
-const struct template_source template_source_consul = {consul_query_functions, scope, begin, end};
+const struct template_source template_source_consul = {consul_query_functions, scope, begin, end,
+                                                       .is_repeatable = true};

@@ -144,4 +144,5 @@ static void end(struct template_watch *w)
     nomad_watch_free(w->own);
 }
 
-const struct template_source template_source_nomad = {nomad_query_functions, scope, begin, end};
+const struct template_source template_source_nomad = {nomad_query_functions, scope, begin, end,
+                                                      .is_repeatable = true};

@@ -346,4 +346,5 @@ static void end(struct template_watch *w)
 }
 
 static const char *const functions[] = {"secret", "secrets", "pkiCert", NULL};
-const struct template_source template_source_vault = {functions, scope, begin, end};
+const struct template_source template_source_vault = {functions, scope, begin, end,
+                                                      .is_repeatable = false};
