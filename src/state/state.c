@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "model/msgpack.h"
+#include "model/moving.h"
 #include "state/state_impl.h"
 
 struct state *state_new(void)
@@ -123,6 +124,18 @@ const struct allocation *state_get_alloc(const struct snap *v, const struct uuid
 {
     struct key k = key_of_uuid(id);
     return table_data(v, TABLE_ALLOCS, &k);
+}
+
+const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,
+                                                 size_t limit)
+{
+    for (; limit > 0; limit--) {
+        const struct allocation *next = state_get_alloc(v, &a->next_allocation);
+        if (!next || !alloc_passes_data(next))
+            break;
+        a = next;
+    }
+    return a;
 }
 
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id)

@@ -128,6 +128,10 @@ const struct job_scaling *state_get_job_scaling(const struct snap *v, const char
 const struct job_summary *state_get_job_summary(const struct snap *v, const char *ns,
                                                 const char *id);
 const struct allocation *state_get_alloc(const struct snap *v, const struct uuid *id);
+/* Follows at most `limit` successors of an allocation that only pass its data on, and returns the
+ * last of them, or the allocation itself if there is none. */
+const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,
+                                                 size_t limit);
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id);
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
 /* The job's one with the highest create index. */

@@ -107,13 +107,10 @@ static bool is_awaited(const struct pass *p, const struct allocation *x)
 /* Its data are still to be read by what replaces it. */
 static bool has_data_to_give(const struct pass *p, const struct allocation *x, bool over)
 {
-    const struct allocation *last = x, *next = state_get_alloc(p->snap, &x->next_allocation);
     /* The limit ends a cycle, which only a damaged snapshot can contain. */
-    for (size_t left = snap_count(p->snap, TABLE_ALLOCS); left && next && alloc_passes_data(next);
-         left--) {
-        last = next;
-        next = state_get_alloc(p->snap, &next->next_allocation);
-    }
+    const struct allocation *last =
+        state_last_passing_data(p->snap, x, snap_count(p->snap, TABLE_ALLOCS));
+    const struct allocation *next = state_get_alloc(p->snap, &last->next_allocation);
     const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
     return next ? there && !node_is_away(there) && alloc_is_needed_by(x, next)
                 : !over && (last != x || is_told(x)) && is_awaited(p, last);

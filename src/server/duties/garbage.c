@@ -53,11 +53,8 @@ static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
     enum { SUCCESSORS_MAX = 64 };
     if (!j || j->stop || !alloc_wants_data(x))
         return false;
-    const struct allocation *last = x, *next = state_get_alloc(w->snap, &x->next_allocation);
-    for (size_t i = 0; i < SUCCESSORS_MAX && next && alloc_passes_data(next); i++) {
-        last = next;
-        next = state_get_alloc(w->snap, &next->next_allocation);
-    }
+    const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
+    const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
     if (next)
         return !alloc_terminal(next) && !alloc_has_begun(next);
     const struct node *n = state_get_node(w->snap, &x->node_id);
