@@ -165,6 +165,19 @@ def test_an_image_is_private_whatever_happens_during_its_pull(agent, registry, e
     remove_pulled_images(host)
 
 
+def test_a_job_pulls_a_limited_number_of_images_at_a_time(agent, registry):
+    host, image = agent.host, registry + "/slow/box:${NOMAD_ALLOC_INDEX}"
+    host.run("rm", "-f", "/run/asked", "/run/answer")
+    agent.run_job(docker_job("pulls", "true", "", image, kind="batch", count=20))
+    wait_until(lambda: len(host.units("nomad-*-image:*")) >= 16, what="the first pulls")
+    run(agent, "quick", image=f"{registry}/any/box:1")
+    assert len(host.units("nomad-*-image:*")) == 16
+    host.run("touch", "/run/answer")
+    agent.wait_allocs("pulls", "complete", count=20)
+    purge(agent, "pulls", "quick")
+    remove_pulled_images(host)
+
+
 def test_an_image_name_that_changes_during_the_download_is_checked_again(agent, registry):
     """A template turns the name into that of another namespace's private image."""
     host, private, slow = agent.host, "box:1", f"{registry}/slow/box:9"
