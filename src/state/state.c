@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
-#include "model/msgpack.h"
 #include "model/moving.h"
+#include "model/msgpack.h"
 #include "state/state_impl.h"
 
 struct state *state_new(void)

@@ -217,10 +217,13 @@ static int compare(const struct move *m, int dir, struct err *err)
     int r = pack_digest(dir, &m->s->moved, &tasks, own, err);
     if (r < 0)
         return r;
-    return !m->last[0] || streq(own, m->last) /* Nomad's own agents send none */
-               ? 0
-               : err_set(err, -EBADMSG, "the copy is not what was sent: its digest is %s, not %s",
-                         own, m->last);
+    /* Nomad's agents send an ephemeral disk without a digest, and they never send a volume. */
+    if (streq(own, m->last) || (!m->last[0] && !pack_is_volume(&m->s->moved)))
+        return 0;
+    const bool has_digest = strspn(m->last, "0123456789abcdef") == PACK_DIGEST_LEN;
+    return err_set(err, -EBADMSG,
+                   "the copy is not what was sent: its digest is %s, but the archive has %s", own,
+                   has_digest ? m->last : "none");
 }
 
 /* "host:port" of the other node */

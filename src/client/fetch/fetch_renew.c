@@ -181,6 +181,8 @@ int renewal_entry(struct renewal *r, struct archive *in, struct archive_entry *e
         return 0;
     cleanup_fd int fd = open_here(path, O_RDWR);
     int x = fd < 0 ? fd : rewrite(r, in, archive_entry_size(e), fd);
+    if (x == -EHOSTUNREACH)
+        return err_set(err, x, "cannot unpack \"%s\": %s", path, nonull(archive_error_string(in)));
     if (x == 0)
         x = describe(e, fd);
     return x < 0 ? err_errno(err, x, "%s", path) : 1;

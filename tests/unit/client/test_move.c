@@ -410,6 +410,17 @@ static void a_foreign_archive_has_no_digest(void **state)
         fail_msg("%s", err.text);
 }
 
+static void a_volume_needs_its_digest(void **state)
+{
+    struct err err = {0};
+    const struct strs whole = {(const char *[]){"."}, 1};
+    pack_all(&whole);
+    const char *content = memmem(packed.p, packed.n, "one", 3);
+    packed.n = (size_t)(content - packed.p) + 512; /* The archive ends after its first file. */
+    assert_int_equal(move(&whole, &err), -EBADMSG);
+    assert_non_null(strstr(err.text, "the archive has none"));
+}
+
 static void packing_goes_on_at_any_byte(void **state)
 {
     struct err err = {0};
@@ -493,6 +504,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_volume_needs_its_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(packing_goes_on_at_any_byte, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_changes_no_directory_outside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_makes_no_set_id_file, set_up, tear_down),
