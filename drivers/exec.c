@@ -143,6 +143,20 @@ const char *exec_lasting_kind(struct arena *a, const struct driver_task *t, cons
                            : arena_strdup(a, kind);
 }
 
+static bool has_secrets_link(const struct driver_task *t)
+{
+    return t->secrets_dir && !path_is_below(t->secrets_dir, t->task_dir);
+}
+
+/* The launcher follows no link, so the agent's own link at /secrets is resolved here. */
+static const char *mount_point_of(struct arena *a, const struct driver_task *t, const char *target)
+{
+    static const char link[] = "/secrets";
+    return has_secrets_link(t) && (streq(target, link) || path_is_below(target, link))
+               ? arena_printf(a, "%s%s", t->secrets_dir, target + strlen(link))
+               : target;
+}
+
 static struct launch_bind volume_bind(struct arena *a, const struct driver_task *t,
                                       const struct driver_mount *m, uint64_t caps)
 {
@@ -154,7 +168,8 @@ static struct launch_bind volume_bind(struct arena *a, const struct driver_task 
         kind[n++] = LAUNCH_VOLUME_HEAR;
     if (streq(m->propagation, "bidirectional"))
         kind[n++] = caps_may_mount(caps) ? LAUNCH_VOLUME_SHARE : LAUNCH_VOLUME_HEAR;
-    return (struct launch_bind){exec_lasting_kind(a, t, kind), m->source, m->target};
+    return (struct launch_bind){exec_lasting_kind(a, t, kind), m->source,
+                                mount_point_of(a, t, m->target)};
 }
 
 bool exec_is_host_path(const char *path)
@@ -201,7 +216,7 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
         return -ENOMEM;
     size_t n = exec_host_binds(h->chroot_env, b);
     b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->alloc_dir, "/alloc"};
-    if (t->secrets_dir && !path_is_below(t->secrets_dir, t->task_dir)) /* where its link leads */
+    if (has_secrets_link(t)) /* where its link leads */
         b[n++] = (struct launch_bind){LAUNCH_MOUNT_WRITE, t->secrets_dir, t->secrets_dir};
     if (t->etc_dir) {
         exec_name_binds(a, t->etc_dir, b + n);
@@ -212,7 +227,7 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     for (size_t i = 0; i < t->n_mounts; i++)
         b[n++] = volume_bind(a, t, &t->mounts[i], s->caps);
     for (size_t i = 0; i < n; i++)
-        if (!b[i].kind)
+        if (!b[i].kind || !b[i].target)
             return -ENOMEM;
     s->binds = b;
     s->n_binds = n;

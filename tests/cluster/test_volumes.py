@@ -115,6 +115,7 @@ def test_every_driver_mounts_them(agent):
 
 PLACES = [
     "/etc/app",
+    "/secrets/app",
     "/usr/share/app",
     "/var/lib/app",
     "/run/app",
