@@ -166,7 +166,8 @@ int main(int argc __attribute__((unused)), char **argv)
 {
     struct launch_input in = read_input();
     const uint32_t flags = in.h.flags;
-    if (flags & (LAUNCH_FLAG_SANDBOX | LAUNCH_FLAG_JOIN))
+    const bool is_isolated = flags & (LAUNCH_FLAG_SANDBOX | LAUNCH_FLAG_JOIN);
+    if (is_isolated)
         host_files_seal_program(argv);
     if (flags & LAUNCH_FLAG_JOIN)
         session_join();
@@ -186,9 +187,9 @@ int main(int argc __attribute__((unused)), char **argv)
     if (flags & LAUNCH_FLAG_MORE_FILES)
         allow_files();
     main_pid_wait();
-    if (flags & LAUNCH_FLAG_KEEP_PROJECTS)
-        projects_keep();
-    if (flags & (LAUNCH_FLAG_SANDBOX | LAUNCH_FLAG_JOIN))
+    syscall_filter_install((is_isolated && !sandbox_may_mount(&in) ? FILTER_SANDBOX : 0) |
+                           (flags & LAUNCH_FLAG_KEEP_PROJECTS ? FILTER_PROJECTS : 0));
+    if (is_isolated)
         sandbox_drop_caps(in.h.caps);
     become(&in, input);
 }

@@ -77,7 +77,10 @@ bool owner_map_set(int tree, int user_ns);
 void host_files_seal_program(char **argv);
 /* In the sandbox: replaces the host's /dev/null on standard output and error with the task's. */
 void host_files_reopen_null(void);
-/* projects.c: neither the task nor what it starts can change which project a file is of. */
-void projects_keep(void);
+/* syscall_filter.c: refuses these sets of calls to the task and to everything that it starts. */
+enum syscall_filter_set { FILTER_SANDBOX = 1, FILTER_PROJECTS = 2 };
+void syscall_filter_install(unsigned sets);
+/* sandbox.c: a task that may mount could undo the sandbox anyway, so some protections spare it. */
+bool sandbox_may_mount(const struct launch_input *in);
 /* Keeps only these capabilities, for good. */
 void sandbox_drop_caps(uint64_t keep);

@@ -4,8 +4,8 @@
 launcher = executable(
   'nomad-launcher',
   'fail.c', 'launcher.c', 'main_pid.c', 'merge.c', 'sandbox.c', 'session.c', '../relay/fd_pass.c',
-  '../relay/notify_fd.c', '../systemd/volume_open.c', 'projects.c', 'host_files.c', 'owner_map.c',
-  'hide.c', 'kernel_fs.c', 'mounts.c', 'user_ns.c',
+  '../relay/notify_fd.c', '../systemd/volume_open.c', 'host_files.c', 'owner_map.c',
+  'hide.c', 'kernel_fs.c', 'mounts.c', 'syscall_filter.c', 'user_ns.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   override_options: ['b_sanitize=none'],

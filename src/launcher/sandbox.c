@@ -142,6 +142,11 @@ static void open_root(const char *directory)
         mounts_fail("opening the root", path);
 }
 
+bool sandbox_may_mount(const struct launch_input *in)
+{
+    return in->h.caps >> CAP_SYS_ADMIN & 1;
+}
+
 void sandbox_enter(const struct launch_input *in)
 {
     bool own_ipc = in->h.flags & LAUNCH_FLAG_OWN_IPC;
@@ -164,7 +169,7 @@ void sandbox_enter(const struct launch_input *in)
     if (!*in->root && mount(NULL, "/", NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | PLAIN, NULL) < 0)
         mounts_fail("making the root read-only", "");
     /* A task that may mount could remove the masks anyway, and its mounts must still propagate. */
-    if (*in->root && !(in->h.caps >> CAP_SYS_ADMIN & 1))
+    if (*in->root && !sandbox_may_mount(in))
         user_ns_lock_mounts(proc);
     close(proc);
     host_files_reopen_null();

@@ -90,3 +90,31 @@ def test_a_secret_directory_stays_hidden_when_the_host_replaces_it(hosts, prepar
     for path in "/etc/nomad.d", "/etc/ssl/private":
         agent.host.run("sh", "-ec", f"cp -a {path} /etc/new; rm -r {path}; mv /etc/new {path}")
     assert agent.cli(*look).stdout == "public\n"
+
+
+# Each call has an argument that makes the kernel fail it with another error than the filter's.
+PROBE = """
+import ctypes, errno, os
+libc = ctypes.CDLL(None, use_errno=True)
+def show(result):
+    print(errno.errorcode[ctypes.get_errno()] if result < 0 else result)
+NEWCGROUP, SIGHAND = 0x2000000, 0x800
+show(libc.unshare(NEWCGROUP | 1))
+show(libc.syscall({"x86_64": 56, "aarch64": 220}[os.uname().machine], NEWCGROUP | SIGHAND, 0))
+show(libc.syscall(435, 0, 0))
+for subvolume_request in 0x01, 0x0E, 0x17, 0x18:
+    show(libc.ioctl(-1, 0x50009400 + subvolume_request, 0))
+"""
+
+
+def test_tasks_and_their_sessions_make_no_cgroup_namespace_or_subvolume(hosts):
+    agent = start(hosts)
+    probe = "/usr/local/share/probe.py"
+    agent.host.write(probe, PROBE)
+    assert agent.host.run("python3", probe).stdout.split() == ["EINVAL"] * 3 + ["EBADF"] * 4
+    refused = ["EPERM", "EPERM", "ENOSYS"] + ["EPERM"] * 4
+    assert say(agent, "probe", f"python3 {probe}").split() == refused
+    agent.run_job(exec_job("stays", "exec sleep 100000"))
+    (alloc,) = agent.wait_allocs("stays")
+    session = agent.cli("alloc", "exec", "-i=false", alloc["ID"], "python3", probe)
+    assert session.stdout.split() == refused

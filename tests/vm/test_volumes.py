@@ -4,7 +4,9 @@
 import ast
 import itertools
 import json
+import re
 
+import alike
 import pytest
 import thin
 from test_agent import NOMAD, start_agent, until
@@ -129,6 +131,15 @@ printf late | dd of=big bs=1 seek=9000000 conv=notrunc; rm day; tar -cf /tmp/lat
 """
 
 
+def transfer(volume, archive, **source):
+    """The archive of tar lacks the digest that an agent appends, and the refusal names it."""
+    with pytest.raises(RuntimeError, match="the archive has none") as refusal:
+        volume.ask("Fill", **source)
+    digest = re.search("[0-9a-f]{64}", str(refusal.value))[0]
+    volume.vm.sh(f"printf {digest} >>{archive}")
+    volume.ask("Fill", **source)
+
+
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
 def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
     """They share what is the same, as they did there."""
@@ -138,9 +149,9 @@ def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
     used = f"sync -f {HERE}; df --output=used -BM {HERE} | tail -1"
     before = int(vm.sh(used).strip("M \n"))
     volume.ask("Create")
-    volume.ask("Fill", Snapshot="monday", **there)
+    transfer(volume, "/tmp/early.tar", Snapshot="monday", **there)
     volume.ask("Snapshot", Snapshot="monday")
-    volume.ask("Fill", **there)
+    transfer(volume, "/tmp/late.tar", **there)
     assert int(vm.sh(used).strip("M \n")) - before < 60
     assert vm.run("ls", volume.path) == "big\n"
     vm.run("cmp", f"{volume.path}/big", "/tmp/there/big")
@@ -148,6 +159,30 @@ def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
     assert vm.run("cat", f"{volume.path}/day") == "early\n"
     volume.ask("Delete")
     vm.sh("systemctl stop source; rm -r /tmp/there /tmp/*.tar")
+
+
+# It creates a subvolume with a file and makes it read-only, as a container can.
+NEST = """
+import fcntl, os, struct, sys
+os.chdir(sys.argv[1])
+fcntl.ioctl(os.open(".", os.O_RDONLY), 0x5000940E, bytearray(struct.pack("8x4088s", b"sub")))
+os.mkdir("sub/deep")
+open("sub/deep/file", "w").close()
+fcntl.ioctl(os.open("sub", os.O_RDONLY), 0x4008941A, struct.pack("Q", 2))
+"""
+
+
+@pytest.mark.parametrize("plugin", [BTRFS], indirect=True, ids=["btrfs"])
+def test_a_nested_subvolume_is_neither_lost_nor_left_behind(vm, volume):
+    volume.ask("Create")
+    volume.ask("Snapshot", Snapshot="monday")
+    vm.run("python3", "-c", NEST, volume.path)
+    for verb, name in ("Snapshot", "tuesday"), ("Restore", "monday"):
+        with pytest.raises(RuntimeError, match="contains subvolumes"):
+            volume.ask(verb, Snapshot=name)
+    assert vm.run("ls", f"{volume.path}/sub/deep") == "file\n"
+    volume.ask("Delete")
+    vm.sh(f"while ls -A {HERE} | grep -vxF .snapshots; do sleep 0.1; done")
 
 
 SPEC = """
@@ -214,3 +249,14 @@ def test_a_task_cannot_take_files_out_of_the_count(vm, plugin):
     vm.run(NOMAD, "job", "run", "-detach", "/tmp/leave.hcl")
     until(vm, "job/leave/allocations", 'any(.ClientStatus == "complete")')
     assert vm.run(NOMAD, "alloc", "logs", "-job", "leave") == "held\n"
+
+
+@pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
+def test_a_task_without_the_volume_cannot_change_projects_either(vm, plugin):
+    """Another task could pass it a descriptor."""
+    call = "import fcntl; fcntl.ioctl(0, 0x401C5820, bytes(28))"
+    config = {"command": "/usr/bin/python3", "args": ["-c", call]}
+    text = alike.job_text("beside", {"exec": config}, kind="batch")
+    vm.sh(f"{NOMAD} job run -detach - <<'END'\n{text}\nEND")
+    until(vm, "job/beside/allocations", 'any(.ClientStatus == "failed")')
+    assert "PermissionError" in vm.run(NOMAD, "alloc", "logs", "-stderr", "-job", "beside")

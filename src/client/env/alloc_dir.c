@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "client/env/subvolume.h"
 #include "client/env/tree_walk.h"
 #include "drivers/secrets_tree.h"
 
@@ -268,15 +269,24 @@ int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, con
     return err_errno(err, -errno, "cannot take over %s/%s from %s", dir, name, from->path);
 }
 
-static int remove_entry(void *ctx unused_arg, int dir, const char *name, bool is_directory)
+/* A read-only subvolume inside the tree is made writable, but not the one that contains the tree.
+ */
+static int remove_entry(void *top, int dir, const char *name, bool is_directory)
 {
-    return unlinkat(dir, name, is_directory ? AT_REMOVEDIR : 0) < 0 ? -errno : 0;
+    const int flags = is_directory ? AT_REMOVEDIR : 0;
+    struct stat st;
+    int r = unlinkat(dir, name, flags) < 0 ? -errno : 0;
+    if (r == -EROFS && fstat(dir, &st) == 0 && st.st_dev != ((const struct stat *)top)->st_dev &&
+        subvolume_make_writable(dir) == 0)
+        r = unlinkat(dir, name, flags) < 0 ? -errno : 0;
+    return r;
 }
 
 static int remove_all(const char *path, struct err *err)
 {
+    struct stat top;
     cleanup_fd int fd = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    int r = fd < 0 ? 0 : tree_walk(fd, remove_entry, NULL);
+    int r = fd < 0 || fstat(fd, &top) < 0 ? 0 : tree_walk(fd, remove_entry, &top);
     if (r == 0 && remove(path) < 0 && errno != ENOENT)
         r = -errno;
     return r < 0 ? err_errno(err, r, "cannot remove allocation directory %s", path) : 0;

@@ -21,6 +21,7 @@ client_sources += files(
   'records.c',
   'secrets.c',
   'slot.c',
+  'subvolume.c',
   'timer.c',
   'tree_walk.c',
   'user.c',

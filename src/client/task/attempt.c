@@ -238,7 +238,8 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
         return -ENOMEM;
     dt.driver = omap_get(&tr->home->env->node->drivers, d->name);
     r = driver_work(d, work, &tr->home->env->config.host, &dt, at->a, &at->unit, err);
-    at->unit.launch.keep_projects = r == 0 && task_keeps_projects(tr, at->a);
+    at->unit.launch.keep_projects =
+        r == 0 && task_keeps_projects(tr, at->a, at->unit.launch.sandbox);
     return r;
 }
 

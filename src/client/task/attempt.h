@@ -28,7 +28,8 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
 /* task_volumes.c: the mounts of `t`. -ENODEV: this node has no such volume, perhaps not yet. */
 int task_volumes(const struct task_runner *tr, const struct task_env *env, struct arena *a,
                  struct driver_task *t, bool own_root, struct err *err);
-/* One of its volumes has a size that a task could get past: launch.keep_projects. */
-bool task_keeps_projects(const struct task_runner *tr, struct arena *a);
+/* Returns whether the task can reach a volume with a project quota: launch.keep_projects. */
+bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
+                         const struct launch_sandbox *sandbox);
 /* Names, limits' policy, kill signal, journal fields; at->stdin_fd goes to the unit. */
 int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err);

@@ -7,6 +7,7 @@
 #include "client/volume_config.h"
 #include "client/volume/volume_keeper.h"
 #include "client/volume/volumes.h"
+#include "drivers/caps.h"
 #include "drivers/command.h"
 #include "model/volume.h"
 
@@ -89,9 +90,13 @@ static const char *name_of(const struct task_runner *tr, struct arena *a,
     return q ? volume_source(a, q, tr->home->alloc->name) : NULL;
 }
 
-bool task_keeps_projects(const struct task_runner *tr, struct arena *a)
+bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
+                         const struct launch_sandbox *sandbox)
 {
     const struct client_env *node = tr->home->env;
+    /* Any task can be passed the descriptor of a file in another task's volume. */
+    if (sandbox && !caps_may_mount(sandbox->caps) && volume_keeper_offers_quota(node->volumes))
+        return true;
     OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
         const char *name = name_of(tr, a, m);
         const struct host_volume *v = name ? find(node, a, name, true) : NULL;

@@ -11,6 +11,7 @@
 #include <sys/vfs.h>
 
 #include "client/client.h"
+#include "client/env/subvolume.h"
 #include "client/volume/volume_copy.h"
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
@@ -54,15 +55,23 @@ static int create(const char *parent, const char *name, int from, bool read_only
 static int put_aside(const struct maker_order *o, struct arena *a, const char *path,
                      struct maker_result *ret, struct err *err)
 {
-    uint64_t flags = 0;
     cleanup_fd int fd = open_dir(path);
-    if (fd >= 0 && ioctl(fd, BTRFS_IOC_SUBVOL_GETFLAGS, &flags) == 0 &&
-        flags & BTRFS_SUBVOL_RDONLY) {
-        flags &= ~BTRFS_SUBVOL_RDONLY;
-        if (ioctl(fd, BTRFS_IOC_SUBVOL_SETFLAGS, &flags) < 0)
-            return err_errno(err, -errno, "%s", path);
-    }
-    return volume_put_aside(o, a, path, ret, err);
+    const int r = fd < 0 ? 0 : subvolume_make_writable(fd);
+    return r < 0 && r != -ENOTTY ? err_errno(err, r, "%s", path)
+                                 : volume_put_aside(o, a, path, ret, err);
+}
+
+/* A snapshot has an empty directory in place of each nested subvolume. */
+static int check_no_children(const char *path, struct err *err)
+{
+    cleanup_fd int fd = open_dir(path);
+    const int r = fd < 0 ? fd : subvolume_has_children(fd);
+    if (r > 0)
+        return err_set(err, -EINVAL,
+                       "the volume contains subvolumes, whose files no snapshot includes; "
+                       "`btrfs subvolume list -o %s` shows them",
+                       path);
+    return r < 0 ? err_errno(err, r, "%s", path) : 0;
 }
 
 static int limit(const struct maker_order *o, struct arena *a, const char *path, int64_t bytes,
@@ -168,6 +177,8 @@ static int run(const struct maker_order *o, struct arena *a, struct maker_result
         return r < 0 ? r : put_aside(o, a, ret->path, ret, err);
     }
     int r = volume_snapshot_path(o, a, &at, err);
+    if (r == 0 && (o->verb == MAKER_SNAPSHOT || o->verb == MAKER_RESTORE))
+        r = check_no_children(ret->path, err);
     return r < 0                       ? r
            : o->verb == MAKER_SNAPSHOT ? snapshot(o, a, at, ret, err)
            : o->verb == MAKER_RESTORE  ? restore(o, a, at, ret, err)

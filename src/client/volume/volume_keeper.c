@@ -173,6 +173,13 @@ bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
     return v && streq(v->record->plugin_id, volume_maker_quota.name);
 }
 
+bool volume_keeper_offers_quota(const struct volume_keeper *k)
+{
+    /* The list is empty until the plugins have answered for the first time. */
+    return k->makers.n ? smap_get(&k->makers, volume_maker_quota.name) != NULL
+                       : volume_maker_quota.offered(&k->env->config);
+}
+
 bool volume_keeper_is_foreign(const struct volume_keeper *k, const struct uuid *id, const char *ns)
 {
     const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(k, id);

@@ -31,6 +31,8 @@ const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, 
                                                  const char *name);
 /* Its size holds only while its files stay in their project: launch.keep_projects. */
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id);
+/* Returns whether the node can make such volumes. */
+bool volume_keeper_offers_quota(const struct volume_keeper *k);
 /* Returns whether the volume was created or registered for a namespace other than `ns`. */
 bool volume_keeper_is_foreign(const struct volume_keeper *k, const struct uuid *id, const char *ns);
 /* -dev: no volume stays. True while that is under way. */
