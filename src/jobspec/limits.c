@@ -295,6 +295,7 @@ enum {
     SETUP_BYTES_PER_UNIT = 128,
     SETUP_PORT_UNITS = 12,
     SETUP_FILE_UNITS = 40,
+    SETUP_SERVICE_UNITS = 20,
     SETUP_CHECK_UNITS = 20
 };
 
@@ -323,17 +324,16 @@ static uint64_t file_setup(const char *path)
     return parts * SETUP_FILE_UNITS;
 }
 
-/* A check builds its request again for every run. */
-static uint64_t checks_setup(const struct objs *services)
+/* Each allocation keeps a copy of its services, and a check builds its request for every run. */
+static uint64_t services_setup(const struct objs *services)
 {
     struct size z = {0};
-    uint64_t checks = 0;
+    uint64_t units = 0;
     OBJS_FOR (const struct service, s, *services) {
-        checks += s->checks.n;
-        OBJS_FOR (const struct service_check, c, s->checks)
-            (void)add_object(&z, &service_check_schema, c);
+        units += SETUP_SERVICE_UNITS + s->checks.n * SETUP_CHECK_UNITS;
+        (void)add_object(&z, &service_schema, s);
     }
-    return checks * SETUP_CHECK_UNITS + z.values + z.text_bytes / SETUP_BYTES_PER_UNIT;
+    return units + z.values + z.text_bytes / SETUP_BYTES_PER_UNIT;
 }
 
 /* `inherited` is the part of the task's environment that comes from its job and group. */
@@ -347,7 +347,7 @@ static uint64_t task_setup(const struct task *t, uint64_t inherited)
     units *= 1 + t->secrets.n; /* Each provider's options are interpolated separately. */
     OBJS_FOR (const struct identity, i, t->identities)
         units += file_setup(i->filepath);
-    return units + checks_setup(&t->services) +
+    return units + services_setup(&t->services) +
            (t->identity ? file_setup(t->identity->filepath) : 0) +
            (t->dispatch_payload ? file_setup(t->dispatch_payload->file) : 0);
 }
@@ -355,7 +355,7 @@ static uint64_t task_setup(const struct task *t, uint64_t inherited)
 /* A key of `meta` gives two variables, and every task sees the ports of all tasks. */
 static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
 {
-    uint64_t units = checks_setup(&g->services),
+    uint64_t units = services_setup(&g->services),
              inherited = of_job + 2 * variables_setup(&g->meta) + ports_setup(&g->networks);
     OBJS_FOR (const struct task, t, g->tasks)
         inherited += t->resources ? ports_setup(&t->resources->networks) : 0;
@@ -373,29 +373,20 @@ static int check_setup(const struct job *j, int64_t count, const struct smap *me
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         const uint64_t units = group_setup(g, of_job);
         if (units > ALLOC_UNITS)
-            return err_set(
-                err, -EINVAL,
-                "the tasks of group \"%s\" have too many variables, files and checks to set up: "
-                "%llu units (the limit is %d)",
-                nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
+            return err_set(err, -EINVAL,
+                           "the tasks of group \"%s\" have too many variables, files, services and "
+                           "checks to set up: "
+                           "%llu units (the limit is %d)",
+                           nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
         all += units * (uint64_t)MIN(MAX(count ? count : g->count, 0), COUNT_PER_NODE);
     }
     return all <= JOB_UNITS
                ? 0
-               : err_set(err, -EINVAL,
-                         "the tasks have too many variables, files and checks to set up for "
-                         "their groups' counts: %llu units (the limit is %d)",
-                         (unsigned long long)all, JOB_UNITS);
-}
-
-enum { SYSTEM_COUNT = 64 };
-
-/* `count` replaces the group's own unless it is 0. */
-static double allocations_of(const struct job *j, const struct task_group *g, int64_t count)
-{
-    if (job_runs_everywhere(j))
-        return SYSTEM_COUNT;
-    return (double)(count ? count : g->count) + (g->update ? (double)g->update->canary : 0);
+               : err_set(
+                     err, -EINVAL,
+                     "the tasks have too many variables, files, services and checks to set up for "
+                     "their groups' counts: %llu units (the limit is %d)",
+                     (unsigned long long)all, JOB_UNITS);
 }
 
 /* The group of an allocation is found by comparing names. */
@@ -405,7 +396,7 @@ static int check_group_searches(const struct job *j, int64_t count, struct err *
     double allocations = 0;
     size_t comparisons = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
-        allocations += allocations_of(j, g, count);
+        allocations += job_allocations_of(j, g, count);
         comparisons += 1 + strlen(nonull(g->name)) / BYTES_PER_COMPARISON;
     }
     if (j->task_groups.n == 1 || allocations * (double)comparisons <= MILLIONS * 1e6)
@@ -439,7 +430,7 @@ static int check_registrations(const struct job *j, int64_t count, struct err *e
         uint64_t each = registrations_size(&g->services);
         OBJS_FOR (const struct task, t, g->tasks)
             each += registrations_size(&t->services);
-        bytes += (double)each * allocations_of(j, g, count);
+        bytes += (double)each * job_allocations_of(j, g, count);
     }
     return bytes <= JOB_SERVICES_MIB << 20
                ? 0
@@ -458,7 +449,7 @@ int job_check_child_cost(const struct job *j, int64_t count, const struct smap *
         uint64_t each = networks_size(&g->networks);
         OBJS_FOR (const struct task, t, g->tasks)
             each += t->resources ? networks_size(&t->resources->networks) : 0;
-        bytes += (double)each * allocations_of(j, g, count);
+        bytes += (double)each * job_allocations_of(j, g, count);
     }
     if (bytes > NETWORKS_MIB << 20)
         return err_set(err, -EINVAL,

@@ -344,6 +344,16 @@ static inline bool job_runs_everywhere(const struct job *j)
 {
     return j->type == JOB_SYSTEM || j->type == JOB_SYSBATCH;
 }
+/* Returns how many allocations of a group the limits assume. `count` replaces the group's own
+ * unless it is 0. */
+static inline double job_allocations_of(const struct job *j, const struct task_group *g,
+                                        int64_t count)
+{
+    enum { SYSTEM_COUNT = 64 };
+    if (job_runs_everywhere(j))
+        return SYSTEM_COUNT;
+    return (double)(count ? count : g->count) + (g->update ? (double)g->update->canary : 0);
+}
 /* An image or the source of an artifact as it was written: a server puts a variable's value there
  * (jobspec/follow.h). */
 static inline bool text_awaits_value(const char *text)

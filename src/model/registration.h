@@ -15,6 +15,8 @@ struct service_registration {
     struct smap meta, tagged_addresses;
     uint64_t create_index, modify_index;
 };
+/* The most bytes that the servers index: the namespace and the ID, each with its terminator. */
+enum { REGISTRATION_KEY_MAX = 480 };
 #define REGISTRATION_PASSING "passing"
 #define REGISTRATION_CRITICAL "critical"
 

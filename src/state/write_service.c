@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/state_impl.h"
 
+_Static_assert((int)REGISTRATION_KEY_MAX == (int)STORE_KEY_MAX, "clients check this limit");
+
 int state_upsert_service(struct state *st, const struct service_registration *r)
 {
     struct key k = key_of_id(r->ns, r->id);

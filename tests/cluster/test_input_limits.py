@@ -136,16 +136,40 @@ def test_a_service_counts_once_for_each_allocation(agent):
 
     assert plan(200, "nomad")[0] == plan(300, "consul")[0] == 200
     assert_refused(plan(300, "nomad"), "each allocation registers its own")
+    assert_refused(plan(500, "consul"), "to set up for their groups' counts")
+
+
+def run_with_services(agent, name, services, **task):
+    job = small_job(Services=services, Config={"command": "sleep", "args": ["1000"]}, **task)
+    job["TaskGroups"][0]["Count"] = 1
+    agent.put("/v1/jobs", {"Job": job | {"ID": name, "Datacenters": ["*"]}})
+
+
+def test_only_the_first_problems_of_services_become_events(agent):
+    services = [{"Name": f"s{i}", "Provider": "nomad", "PortLabel": "none"} for i in range(5000)]
+    run_with_services(agent, "faulty", services)
+    wait_until(lambda: "is not registered" in str(agent.allocs("faulty")))
+    events = agent.allocs("faulty")[0]["TaskStates"]["t"]["Events"]
+    purge(agent, "faulty")
+    problems = [e["DisplayMessage"] for e in events if "not registered" in e["DisplayMessage"]]
+    assert len(problems) == 3 and "4997 more services" in problems[-1]
+
+
+def test_a_service_with_the_longest_id_is_registered_and_a_longer_one_is_reported(agent):
+    longest = "x" * (480 - len("default\0_nomad-task--t--\0") - 36)
+    services = [{"Name": name, "Provider": "nomad"} for name in ("${LONG}y", "${LONG}")]
+    run_with_services(agent, "long", services, Env={"LONG": longest})
+    (one,) = wait_until(lambda: agent.get("/v1/job/long/services"))
+    assert one["ServiceName"] == longest
+    wait_until(lambda: "481 bytes (the limit is 480)" in str(agent.allocs("long")))
+    purge(agent, "long")
 
 
 def test_references_do_not_multiply_the_services_of_a_job(agent):
     service = {"Provider": "nomad", "Address": "192.0.2.1"}
     services = [service | {"Name": f"s{i}", "Tags": ["${NOMAD_ALLOC_ID}"]} for i in range(127)]
     services.append(service | {"Name": "grown", "Tags": ["${LONG}"] * 9})
-    task = {"Env": {"LONG": "x" * 100000}, "Config": {"command": "sleep", "args": ["1000"]}}
-    job = small_job(Services=services, **task) | {"ID": "grows", "Datacenters": ["*"]}
-    job["TaskGroups"][0]["Count"] = 1
-    agent.put("/v1/jobs", {"Job": job})
+    run_with_services(agent, "grows", services, Env={"LONG": "x" * 100000})
     wait_until(lambda: len(agent.get("/v1/job/grows/services") or []) >= 127)
     assert not agent.get("/v1/service/grown")
     wait_until(lambda: "(the limit is 524288 bytes)" in str(agent.allocs("grows")))

@@ -6,7 +6,6 @@
 
 #define SOON_MS 20
 #define RETRY_MS 1000
-#define REFUSED_MS 30000
 #define RESYNC_MS 30000
 #define UPSERT_MAX 1000
 #define UPSERT_BYTES (1 << 20) /* With one more service, a request still fits into the log. */
@@ -40,7 +39,7 @@ static void resync_cb(void *user)
         /* The servers ignore late registrations of an allocation that has ended. */
         for (size_t i = 0; i < b->n && !b->ar->done; i++)
             if (streq(b->entries[i].is->provider, "nomad"))
-                b->entries[i].wrong = b->entries[i].known = true;
+                service_entry_doubt(&b->entries[i]);
     }
     send_in(c, SOON_MS);
 }
@@ -68,27 +67,30 @@ void client_on_services(struct service_books *all)
     send_in(container_of(all, struct client, services), SOON_MS);
 }
 
-static void note(struct client *c, const struct told *t, bool taken)
+static void note(struct client *c, const struct told *t, bool taken, bool refused)
 {
     struct service_entry *e = service_entry_find(client_find(c, &t->alloc), t->id);
     if (!e)
         return;
     e->busy = false;
-    e->wrong = !taken || e->up != t->up || !streq(e->status, t->status);
+    const bool has_changed = e->up != t->up || !streq(e->status, t->status);
+    e->wrong = !taken || has_changed;
+    e->refused = refused && !has_changed;
     e->known = t->up || !taken;
 }
 
 static void answered(struct client *c, const struct rpc_call *call, struct told *t, size_t n,
                      bool taken)
 {
+    const bool failed = !taken && call->code >= 500, refused = !taken && !failed;
     for (size_t i = 0; i < n; i++)
-        note(c, &t[i], taken);
+        note(c, &t[i], taken, refused);
     c->services_calls--;
     if (!taken)
         log_warn("client", "cannot tell of services: %s", call->err.text);
-    if (!taken && call->code >= 500)
+    if (failed || (refused && !env_timer_is_set(c->services_resync_timer)))
         schedule_resync(c);
-    send_in(c, taken ? 0 : call->code < 500 ? REFUSED_MS : RETRY_MS);
+    send_in(c, failed ? RETRY_MS : 0);
 }
 
 static void on_upserted(struct client *c, struct rpc_call *call, void *user)
@@ -117,24 +119,39 @@ static bool add(struct rpc_call *call, struct told *t, const struct service_book
 
 static bool is_ours(const struct service_entry *e)
 {
-    return e->wrong && !e->busy && streq(e->is->provider, "nomad");
+    return e->wrong && !e->busy && !e->refused && streq(e->is->provider, "nomad");
 }
 
+/* Allocations take turns: the one that was served first goes to the end of the list. */
+static void end_turn(struct client *c, struct service_book *first)
+{
+    if (!first)
+        return;
+    list_del(&first->node);
+    list_add_tail(&c->services.all, &first->node);
+}
+
+/* A request has the services of one namespace, so that its refusal concerns no other. */
 static void upsert(struct client *c)
 {
     struct rpc_call *call = client_call_new(c, "ServiceRegistration.Upsert");
     struct told *t = call ? arena_array(call->arena, struct told, UPSERT_MAX) : NULL;
     const struct services_upsert_args *args = call ? call->args : NULL;
     size_t n = 0, bytes = 0;
+    struct service_book *first = NULL;
     list_for_each (it, &c->services.all) {
         struct service_book *b = list_item(it, struct service_book, node);
+        if (first && !streq(first->ar->home.alloc->ns, b->ar->home.alloc->ns))
+            continue;
         for (size_t i = 0; t && i < b->n && n < UPSERT_MAX && bytes < UPSERT_BYTES; i++)
             if (is_ours(&b->entries[i]) && b->entries[i].up && add(call, t, b, &b->entries[i])) {
+                first = first ?: b;
                 b->entries[i].busy = true;
                 bytes +=
                     model_encoded_size(&service_registration_schema, args->services.items[n++]);
             }
     }
+    end_turn(c, first);
     if (n == 0) {
         rpc_call_free(call);
         return;
@@ -161,20 +178,30 @@ static void delete_one(struct client *c, const struct service_book *b, struct se
     client_call_send(c, call, on_deleted, t);
 }
 
+/* The servers delete the services of an allocation when they learn that it has ended. */
+static bool has_reported_end(const struct alloc_runner *ar)
+{
+    return ar->sent_version >= ar->version &&
+           alloc_client_terminal(&(struct allocation){.client_status = ar->sent_status});
+}
+
 static void delete_some(struct client *c)
 {
+    struct service_book *first = NULL;
     list_for_each (it, &c->services.all) {
         struct service_book *b = list_item(it, struct service_book, node);
         for (size_t i = 0; i < b->n && c->services_calls < DELETES_MAX; i++) {
             struct service_entry *e = &b->entries[i];
             if (!is_ours(e) || e->up)
                 continue;
-            if (e->known)
+            first = first ?: b;
+            if (e->known && !has_reported_end(b->ar))
                 delete_one(c, b, e);
             else
                 e->wrong = false; /* nobody knows of it */
         }
     }
+    end_turn(c, first);
 }
 
 static void on_timer(void *user)

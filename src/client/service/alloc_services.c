@@ -31,11 +31,10 @@ static bool group_answers(const struct alloc_runner *ar)
     return any;
 }
 
-static bool is_up(const struct alloc_runner *ar, const struct service_instance *is)
+/* `task` is NULL for the services of the group. */
+static bool owner_answers(const struct alloc_runner *ar, const char *task)
 {
-    if (is->problem || ar->removed)
-        return false;
-    return is->task ? answers(task_home_find(&ar->home, is->task)) : group_answers(ar);
+    return !ar->removed && (task ? answers(task_home_find(&ar->home, task)) : group_answers(ar));
 }
 
 /* ---- the book of an allocation ---- */
@@ -86,15 +85,28 @@ static int add_entry(struct service_book *b, struct service_entry entry)
     return map_put(&b->by_id, str_of(e->is->id), e, NULL);
 }
 
-static void say_problem(struct alloc_runner *ar, const struct service_instance *is)
+static void say_problem(struct alloc_runner *ar, const struct service_instance *is, size_t others)
 {
     cleanup_buf struct buf text = {0};
     buf_printf(&text, "service \"%.200s\" is not registered: %s", is->name, is->problem);
+    if (others)
+        buf_printf(&text, " (%zu more services are not registered either)", others);
     log_warn("client", "allocation %s: %s", UUID_Z(&ar->home.id), nonull(text.p));
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (!is->task || streq(is->task, ar->home.tasks[i].task->name))
             task_runner_note(&ar->home.tasks[i],
                              &(struct task_note){.type = NOTE_HOOK_FAILED, .text = nonull(text.p)});
+}
+
+/* Only the first few are named, because each can add an event to every task. */
+static void say_problems(struct alloc_runner *ar, const struct objs *instances)
+{
+    enum { NAMED_MAX = 3 };
+    const size_t named = MIN(instances->n, (size_t)NAMED_MAX);
+    for (size_t i = 0; i < named; i++)
+        say_problem(ar, instances->items[i], i + 1 == named ? instances->n - named : 0);
+    if (named) /* This writes the whole job to disk, so it is done once. */
+        alloc_runner_changed(ar);
 }
 
 /* What a provider knows of, and the allocation has no more: it is to be told. */
@@ -120,13 +132,12 @@ static int keep_lost(struct service_book *to, const struct service_book *old)
 
 static int fill(struct service_book *b, const struct service_book *old)
 {
-    struct objs found = {0};
-    bool has_new_problem = false;
+    struct objs found = {0}, new_problems = {0};
     int r = find_instances(b->arena, b->ar, &found);
     b->entries = arena_array(b->arena, struct service_entry, found.n + (old ? old->n : 0) + 1);
     if (r < 0 || !b->entries)
         return r < 0 ? r : -ENOMEM;
-    OBJS_FOR (const struct service_instance, is, found) {
+    OBJS_FOR (struct service_instance, is, found) {
         const struct service_entry *before = find(old, is->id);
         if (find(b, is->id)) /* twice the same: one instance */
             continue;
@@ -139,13 +150,11 @@ static int fill(struct service_book *b, const struct service_book *old)
         };
         if (add_entry(b, entry) < 0)
             return -ENOMEM;
-        if (is->problem && !(before && before->is->problem)) {
-            say_problem(b->ar, is);
-            has_new_problem = true;
-        }
+        if (is->problem && !(before && before->is->problem) &&
+            objs_add(b->arena, &new_problems, is) < 0)
+            return -ENOMEM;
     }
-    if (has_new_problem) /* This writes the whole job to disk, so it is done once. */
-        alloc_runner_changed(b->ar);
+    say_problems(b->ar, &new_problems);
     return keep_lost(b, old);
 }
 
@@ -203,11 +212,13 @@ static int write_book(struct service_books *all, struct alloc_runner *ar)
 }
 
 static void look_at(struct service_books *all, const struct alloc_runner *ar,
-                    struct service_entry *e)
+                    struct service_entry *e, bool up)
 {
     const char *status = all->status(ar, e->is);
-    bool up = is_up(ar, e->is);
-    e->wrong |= up != e->up || !streq(e->status, status);
+    if (up != e->up || !streq(e->status, status)) {
+        e->wrong = true;
+        e->refused = false;
+    }
     e->up = up;
     e->status = status;
 }
@@ -215,7 +226,7 @@ static void look_at(struct service_books *all, const struct alloc_runner *ar,
 void service_books_look(struct service_books *all, struct alloc_runner *ar)
 {
     struct service_book *b = ar->services;
-    bool wrong = false;
+    bool wrong = false, owner_is_up = false;
     if (!b && (!ar->home.group || !group_has_services(ar->home.group) || !has_begun(ar)))
         return;
     if (!b || b->made_from != made_from(ar)) {
@@ -226,7 +237,10 @@ void service_books_look(struct service_books *all, struct alloc_runner *ar)
     }
     b = ar->services;
     for (size_t i = 0; b && i < b->n; i++) {
-        look_at(all, ar, &b->entries[i]);
+        const struct service_instance *is = b->entries[i].is;
+        if (i == 0 || is->task != b->entries[i - 1].is->task) /* They are ordered by owner. */
+            owner_is_up = owner_answers(ar, is->task);
+        look_at(all, ar, &b->entries[i], owner_is_up && !is->problem);
         wrong |= b->entries[i].wrong;
     }
     if (wrong)
@@ -247,12 +261,18 @@ void service_books_forget(struct alloc_runner *ar)
     ar->services = NULL;
 }
 
+void service_entry_doubt(struct service_entry *e)
+{
+    e->wrong = e->known = true;
+    e->refused = false;
+}
+
 void service_books_doubt(struct service_books *all)
 {
     list_for_each (it, &all->all) {
         struct service_book *b = list_item(it, struct service_book, node);
         for (size_t i = 0; i < b->n; i++)
-            b->entries[i].wrong = b->entries[i].known = true;
+            service_entry_doubt(&b->entries[i]);
     }
     if (!list_empty(&all->all))
         all->news(all);

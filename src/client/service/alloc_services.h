@@ -13,6 +13,7 @@ struct service_entry {
     bool wrong;                        /* its provider may know something else */
     bool known;                        /* its provider may know of it */
     bool busy;                         /* it is being told */
+    bool refused;                      /* It is not sent again until it changes or is doubted. */
 };
 
 /* Of one allocation that has services, from the start of its first task. */
@@ -45,6 +46,7 @@ void service_books_look(struct service_books *b, struct alloc_runner *ar);
 void service_books_forget(struct alloc_runner *ar);
 /* Providers may have lost what they knew, or know what was long ago. */
 void service_books_doubt(struct service_books *b);
+void service_entry_doubt(struct service_entry *e);
 /* Whose services these are, for instance.h; task and env: NULL and the group's. */
 struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
                                     const struct task_env *env);

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "consul/consul.h"
+#include "model/registration.h"
 
 /* As Nomad names them: _nomad-task-<allocation>-<task, or group-group>-<service>-<port>. */
 static const char *make_id(struct arena *a, const struct service_home *h, const struct service *s)
@@ -40,7 +41,8 @@ static size_t growth_allowed(const struct service_home *h)
     const struct task_group *g = group_of(h);
     size_t share = (JOB_SERVICES_MIB << 20) / MAX(services_of(h)->n, (size_t)1);
     if (g)
-        share = share / h->alloc->job->task_groups.n / (size_t)MAX(g->count, 1) / (g->tasks.n + 1);
+        share = share / h->alloc->job->task_groups.n /
+                (size_t)MAX(job_allocations_of(h->alloc->job, g, 0), 1.0) / (g->tasks.n + 1);
     return MAX(share, (size_t)LEAST);
 }
 
@@ -49,14 +51,29 @@ static int check_size(const struct service *s, const struct service *from, size_
                       struct err *err)
 {
     enum { SERVICE_MIB = 1 };
-    const size_t size = streq(s->provider, "nomad") ? size_without_checks(*s) : 0;
-    if (size > SERVICE_MIB << 20)
+    const size_t size = size_without_checks(*s);
+    if (streq(s->provider, "nomad") && size > SERVICE_MIB << 20)
         return err_set(err, -E2BIG, "it is too large (the limit is %d MiB)", SERVICE_MIB);
     if (size > growth && size - growth > size_without_checks(*from))
         return err_set(err, -E2BIG,
                        "its references insert too much text for a job with so many services "
                        "and allocations (the limit is %zu bytes)",
                        growth);
+    return 0;
+}
+
+static int check_id(const struct service_home *h, const struct service_instance *i, struct err *err)
+{
+    const size_t bytes = strlen(nonull(h->alloc->ns)) + strlen(i->id) + 2;
+    if (streq(i->provider, "nomad") && bytes > REGISTRATION_KEY_MAX)
+        return err_set(err, -EINVAL,
+                       "its ID, which has the names of its task or group, service and port, is too "
+                       "long together with the namespace: %zu bytes (the limit is %d)",
+                       bytes, REGISTRATION_KEY_MAX);
+    if (streq(i->provider, "consul") && consul_name_leaves_path(str_of(i->id)))
+        return err_set(
+            err, -EINVAL,
+            "the names of its service, group and port may not have \".\" or \"..\" after a slash");
     return 0;
 }
 
@@ -87,10 +104,8 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
     int r = replaced < 0 ? -EINVAL
                          : service_address(a, h, s->address, s->address_mode, s->port_label,
                                            &i->address, &i->port, &err);
-    if (r == 0 && i->id && streq(i->provider, "consul") && consul_name_leaves_path(str_of(i->id)))
-        r = err_set(
-            &err, -EINVAL,
-            "the names of its service, group and port may not have \".\" or \"..\" after a slash");
+    if (r == 0 && i->id)
+        r = check_id(h, i, &err);
     if (r == -EINVAL)
         i->problem = arena_strdup(a, err.text);
     return i->id && (r == 0 || i->problem) ? i : NULL;

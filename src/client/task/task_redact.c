@@ -10,6 +10,7 @@
 #define SECRET_MIN 4      /* Shorter values occur in every text. */
 #define PREFIX_MIN 16     /* A message may quote only the beginning of a value. */
 #define STEPS_MAX 1000000 /* Secrets and texts that repeat themselves take the most steps. */
+#define FULL_TASKS 16     /* More tasks share the steps, because one event can go to all of them. */
 #define BUCKET_BITS 10
 
 /* The positions of a text are chained by the hash of their first SECRET_MIN bytes, so that a secret
@@ -21,7 +22,7 @@ struct search {
         size_t next;
         size_t hidden; /* The length of the longest secret that begins here. */
     } * positions;
-    size_t steps;
+    size_t steps, steps_max;
 };
 
 /* Messages are single lines, so a line break of a secret may have become a space. */
@@ -52,7 +53,7 @@ static void find_secret(struct search *s, const char *secret)
 {
     if (strnlen(secret, SECRET_MIN) < SECRET_MIN)
         return;
-    for (size_t at = s->first[bucket_of(secret)]; at && s->steps <= STEPS_MAX;
+    for (size_t at = s->first[bucket_of(secret)]; at && s->steps <= s->steps_max;
          at = s->positions[at - 1].next) {
         const size_t n = match_length(s->text + at - 1, secret, &s->steps);
         s->positions[at - 1].hidden = MAX(s->positions[at - 1].hidden, n);
@@ -79,10 +80,13 @@ void task_runner_redact(const struct task_runner *tr, char *text)
 {
     const size_t length = strlen(text);
     cleanup_free struct position *positions = calloc(length + 1, sizeof(*positions));
-    struct search s = {.text = text, .positions = positions};
+    struct search s = {.text = text,
+                       .positions = positions,
+                       .steps_max = (size_t)STEPS_MAX * FULL_TASKS /
+                                    MAX(tr->home->n_tasks, (size_t)FULL_TASKS)};
     if (positions)
         find_secrets(&s, tr, length);
-    if (!positions || s.steps > STEPS_MAX) {
+    if (!positions || s.steps > s.steps_max) {
         snprintf(text, length + 1, "* (the text could not be searched for secrets)");
         return;
     }

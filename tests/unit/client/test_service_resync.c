@@ -114,11 +114,16 @@ static void run_for(uint64_t ms)
     }
 }
 
-static void time_out_next_request(void)
+static void wait_for_request(void)
 {
     for (int i = 0; i < MINUTE_MS && !w.call; i++)
         tick();
     assert_non_null(w.call);
+}
+
+static void time_out_next_request(void)
+{
+    wait_for_request();
     respond(500);
 }
 
@@ -211,6 +216,51 @@ static void the_client_sends_its_services_again_only_once(void **state)
     assert_int_equal(w.requests, 2);
 }
 
+/* Answers the next request, which must register services of that namespace only. */
+static void answer_registration(const char *ns, int code)
+{
+    wait_for_request();
+    const struct services_upsert_args *args = w.call->args;
+    OBJS_FOR (const struct service_registration, r, args->services)
+        assert_string_equal(r->ns, ns);
+    respond(code);
+}
+
+static void refused_services_delay_no_other_namespace(void **state)
+{
+    for (int i = 0; i < 1500; i++) { /* They need two requests. */
+        struct service *s = model_copy(&service_schema, w.arena, &w.service);
+        s->name = arena_printf(w.arena, "s%d", i);
+        objs_add(w.arena, &w.group.services, s);
+    }
+    set_task_running(true);
+    struct allocation alloc = w.alloc;
+    struct alloc_runner other = {.home = w.runner.home};
+    alloc.ns = "other";
+    alloc.id = other.home.id = (struct uuid){{2}};
+    other.home.alloc = &alloc;
+    assert_int_equal(map_put(&w.client.allocs.by_id, uuid_key(&alloc.id), &other, NULL), 0);
+    service_books_look(&w.client.services, &other);
+    for (int i = 0; i < 2; i++) {
+        answer_registration("default", 400);
+        answer_registration("other", 0);
+    }
+    assert_true(w.now_ms < 1000);
+    service_books_forget(&other);
+    answer_registration("default", 0);
+    assert_true(w.now_ms >= 30000);
+}
+
+static void nothing_is_deleted_after_the_servers_know_of_the_end(void **state)
+{
+    set_task_running(true);
+    run_for(1000);
+    set_task_running(false);
+    w.runner.sent_status = ALLOC_COMPLETE;
+    run_for(MINUTE_MS);
+    assert_int_equal(w.requests, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -219,6 +269,8 @@ int main(void)
         TEST(a_deletion_that_timed_out_and_arrives_late_is_repaired),
         TEST(a_registration_that_timed_out_and_arrives_late_is_repaired),
         TEST(the_client_sends_its_services_again_only_once),
+        TEST(refused_services_delay_no_other_namespace),
+        TEST(nothing_is_deleted_after_the_servers_know_of_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
