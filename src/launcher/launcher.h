@@ -63,14 +63,14 @@ bool user_ns_hide_owners(int proc, int tree);
 /* Keeps the mounts of the task attached to each other after it has ended. Otherwise another task
  * that holds a descriptor of its /proc or /etc would then see these without their masks. */
 void user_ns_lock_mounts(int proc);
+/* Maps the owners of a tree with a user namespace, which it closes. If a mount inside the tree
+ * cannot map owners, only the top one does. Returns false if that fails too. */
+bool user_ns_map_owners(int tree, int user_ns);
 /* Like fork(), but both processes share one descriptor table. */
 pid_t user_ns_fork(void);
 
 /* owner_map.c: applies LAUNCH_MOUNT_OWNER, if `kind` has it, to a tree that is not attached yet. */
 void owner_map_apply(int tree, const char *kind);
-/* Maps the owners of a tree with a user namespace, which it closes. If a mount inside the tree
- * cannot map owners, only the top one does. Returns false if that fails too. */
-bool owner_map_set(int tree, int user_ns);
 /* host_files.c: files of the host that a process refers to from before its sandbox. A task with
  * the default capabilities could modify them through /proc, although root owns them. */
 /* Executes the launcher again from a read-only mount. Returns if it already runs from one. */

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -70,16 +69,6 @@ static int open_swapped_namespace(uid_t uid, gid_t gid)
     return ns;
 }
 
-bool owner_map_set(int tree, int user_ns)
-{
-    struct mount_attr attr = {.attr_set = MOUNT_ATTR_IDMAP, .userns_fd = (uint64_t)user_ns};
-    const bool mapped =
-        mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) == 0 ||
-        mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) == 0;
-    close(user_ns);
-    return mapped;
-}
-
 /* A failure is not an error: the task then sees the real owners, which gives it no more access. */
 void owner_map_apply(int tree, const char *kind)
 {
@@ -92,5 +81,5 @@ void owner_map_apply(int tree, const char *kind)
     const uid_t uid = (uid_t)strtoul(owner + 1, &end, 10);
     int ns = *end == ':' ? open_swapped_namespace(uid, (gid_t)strtoul(end + 1, NULL, 10)) : -1;
     if (ns >= 0)
-        (void)owner_map_set(tree, ns);
+        (void)user_ns_map_owners(tree, ns);
 }

@@ -83,10 +83,20 @@ static int open_in_child(int proc, int (*enter)(int proc))
     return -1;
 }
 
+bool user_ns_map_owners(int tree, int user_ns)
+{
+    struct mount_attr attr = {.attr_set = MOUNT_ATTR_IDMAP, .userns_fd = (uint64_t)user_ns};
+    const bool mapped =
+        mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) == 0 ||
+        mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) == 0;
+    close(user_ns);
+    return mapped;
+}
+
 bool user_ns_hide_owners(int proc, int tree)
 {
     const int ns = open_in_child(proc, enter_own_ids);
-    if (ns < 0 || owner_map_set(tree, ns))
+    if (ns < 0 || user_ns_map_owners(tree, ns))
         return ns >= 0;
     if (errno == ENOMEM)
         mounts_fail("mapping the owners of files", "");
