@@ -112,7 +112,7 @@ static int decode_smap(struct arena *a, struct val v, struct smap *ret)
         return -EINVAL;
     for (size_t i = 0; i < v.map.n; i++) {
         const char *z = text_of(a, v.map.entries[i].value);
-        if (!z || smap_set(a, ret, v.map.entries[i].key.p, z) < 0)
+        if (!z || smap_push(a, ret, v.map.entries[i].key.p, z) < 0)
             return -EINVAL;
     }
     return 0;
@@ -172,7 +172,8 @@ static int decode_field(const struct decode *c, const struct field *f, const cha
     case FT_STRS:
         return decode_strs(c->a, v, p) < 0 ? wrong_type(c, in, f, v, "a list of strings") : 0;
     case FT_SMAP:
-        return decode_smap(c->a, v, p) < 0 ? wrong_type(c, in, f, v, "a map of strings") : 0;
+        return decode_smap(c->a, v, p) < 0 ? wrong_type(c, in, f, v, "a map of strings")
+                                           : map_sort(c->a, p);
     case FT_OBJ:
     case FT_OBJS:
         return decode_blocks(c, f, in, v, obj);

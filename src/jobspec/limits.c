@@ -296,7 +296,7 @@ enum {
     SETUP_PORT_UNITS = 12,
     SETUP_FILE_UNITS = 40,
     SETUP_SERVICE_UNITS = 20,
-    SETUP_CHECK_UNITS = 20
+    SETUP_PORTS_PER_UNIT = 64
 };
 
 static uint64_t variables_setup(const struct smap *m)
@@ -307,12 +307,12 @@ static uint64_t variables_setup(const struct smap *m)
     return m->n + bytes / SETUP_BYTES_PER_UNIT;
 }
 
-static uint64_t ports_setup(const struct objs *networks)
+static uint64_t count_ports(const struct objs *networks)
 {
     uint64_t ports = 0;
     OBJS_FOR (const struct network_resource, w, *networks)
         ports += w->reserved_ports.n + w->dynamic_ports.n;
-    return ports * SETUP_PORT_UNITS;
+    return ports;
 }
 
 /* The file and each directory above it may have to be made. */
@@ -324,13 +324,14 @@ static uint64_t file_setup(const char *path)
     return parts * SETUP_FILE_UNITS;
 }
 
-/* Each allocation keeps a copy of its services, and a check builds its request for every run. */
-static uint64_t services_setup(const struct objs *services)
+/* Each allocation keeps a copy of its services, and a check builds its request for every run. Both
+ * search the group's ports for their own. */
+static uint64_t services_setup(const struct objs *services, uint64_t ports)
 {
     struct size z = {0};
     uint64_t units = 0;
     OBJS_FOR (const struct service, s, *services) {
-        units += SETUP_SERVICE_UNITS + s->checks.n * SETUP_CHECK_UNITS;
+        units += (1 + s->checks.n) * (SETUP_SERVICE_UNITS + ports / SETUP_PORTS_PER_UNIT);
         (void)add_object(&z, &service_schema, s);
     }
     return units + z.values + z.text_bytes / SETUP_BYTES_PER_UNIT;
@@ -347,20 +348,20 @@ static uint64_t task_setup(const struct task *t, uint64_t inherited)
     units *= 1 + t->secrets.n; /* Each provider's options are interpolated separately. */
     OBJS_FOR (const struct identity, i, t->identities)
         units += file_setup(i->filepath);
-    return units + services_setup(&t->services) +
-           (t->identity ? file_setup(t->identity->filepath) : 0) +
+    return units + (t->identity ? file_setup(t->identity->filepath) : 0) +
            (t->dispatch_payload ? file_setup(t->dispatch_payload->file) : 0);
 }
 
 /* A key of `meta` gives two variables, and every task sees the ports of all tasks. */
 static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
 {
-    uint64_t units = services_setup(&g->services),
-             inherited = of_job + 2 * variables_setup(&g->meta) + ports_setup(&g->networks);
+    uint64_t ports = count_ports(&g->networks);
     OBJS_FOR (const struct task, t, g->tasks)
-        inherited += t->resources ? ports_setup(&t->resources->networks) : 0;
+        ports += t->resources ? count_ports(&t->resources->networks) : 0;
+    const uint64_t inherited = of_job + 2 * variables_setup(&g->meta) + ports * SETUP_PORT_UNITS;
+    uint64_t units = services_setup(&g->services, ports);
     OBJS_FOR (const struct task, t, g->tasks)
-        units += task_setup(t, inherited);
+        units += task_setup(t, inherited) + services_setup(&t->services, ports);
     return units;
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "acl/acl.h"
+#include "client/task/task_env.h"
 #include "client/template/env_file.h"
 #include "filter/filter.h"
 #include "jobspec/jobspec.h"
@@ -34,6 +35,15 @@ static int run_json(struct arena *a, struct str text)
 {
     struct job *j;
     return decode_job(a, text, &j);
+}
+
+/* The text is a job whose `meta` keys begin with ${a} or ${b}, which change places. */
+static int run_interpolate(struct arena *a, struct str text)
+{
+    struct job *j;
+    const struct task_env env = {.env = {(struct skv[]){{"a", "z"}, {"b", "y"}}, 2}};
+    return decode_job(a, text, &j) == 0 && task_env_replace_obj(&env, a, &job_schema, j) ? 0
+                                                                                         : -EINVAL;
 }
 
 /* Each byte of the text becomes a task. */
@@ -195,6 +205,7 @@ const struct limits_case limits_cases[] = {
     {"template: nested blocks", 200, run_template, {"", "{{block \"b#\" 1}}", "x", "{{end}}"}},
     {"template: keys", 100, run_template, {"", "{{key \"k#\"}}"}},
     {"env template: lines", 100, run_env_file, {"", "K#=v\n"}},
+    {"references in map keys", 400, run_interpolate, {"{\"Meta\":{", "\"${a}#\":\"\",\"${b}#\":\"\",", "\"z\":\"\"}}"}},
     {"sorted map: insertions", 100, run_map, {"", "k# "}, .memory_only = true},
     {"filter: comparisons", 20, run_filter, {"", "ID == \"j#\" or ", "ID is empty"}},
     {"filter: nested all", 1, run_filter, {"", "all Datacenters as a {", "ID != \"\"", "}"}},

@@ -269,6 +269,24 @@ def test_references_insert_a_limited_amount_of_text(agent, place):
     assert "insert too much text" in run_to_end(agent, place, **EXPANDING[place])
 
 
+def test_the_allocations_of_a_job_share_the_text_that_references_insert(agent):
+    check = {"Type": "http", "Path": "/" + "${V}" * 39, "Interval": 10**12, "Timeout": 10**9}
+    service = {"Name": "shared", "Provider": "nomad", "PortLabel": "9", "Checks": [check]}
+    sleeps = {"Config": {"command": "sleep", "args": ["1000"]}}
+    job = small_job(Services=[service], **LARGE, **sleeps) | {"ID": "share", "Datacenters": ["*"]}
+    job["TaskGroups"][0]["Count"] = 20
+    agent.put("/v1/jobs", {"Job": job})
+    wait_until(lambda: "for all allocations of its job" in str(agent.allocs("share")))
+    purge(agent, "share")
+
+
+def test_services_count_the_ports_that_they_search(agent):
+    job = small_job(Services=[{"Name": f"s{i}", "Provider": "nomad"} for i in range(9000)])
+    assert agent.http("PUT", "/v1/job/small/plan", {"Job": job})[0] == 200
+    job["TaskGroups"][0]["Networks"] = [{"DynamicPorts": [{"Label": f"p{i}"} for i in range(999)]}]
+    assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), "to set up")
+
+
 def template(text, **more):
     return {"Templates": [{"EmbeddedTmpl": text, "DestPath": "local/x"} | more]}
 

@@ -13,7 +13,7 @@ struct allocs;
 struct service_book;
 
 struct allocs_ops {
-    void (*passed)(struct allocs *all);    /* the deferred pass is over */
+    void (*passed)(struct allocs *all);    /* The deferred pass is over, or has yielded. */
     void (*news)(struct alloc_runner *ar); /* that the servers should hear */
     void (*take_limits)(struct alloc_runner *ar, struct unit_limits *ret); /* of its new slice */
     /* It has a slice, or nothing of it runs any more: the others may use less, or more. */

@@ -3,10 +3,17 @@
 
 #include <errno.h>
 
+/* A long pass yields to the event loop, so that heartbeats go on whatever the allocations cost. */
 static void on_soon(void *user)
 {
+    enum { SLICE_MS = 100 };
     struct allocs *all = user;
+    const nsec_t until = now_mono() + SLICE_MS * NSEC_MSEC;
     while (!list_empty(&all->dirty)) {
+        if (now_mono() > until) {
+            env_timer_start(all->soon, on_soon, 1); /* With 0, it would run before any I/O. */
+            break;
+        }
         struct alloc_runner *ar = list_item(all->dirty.next, struct alloc_runner, dirty_node);
         list_del(&ar->dirty_node);
         alloc_runner_evaluate(ar);

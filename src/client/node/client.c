@@ -72,6 +72,8 @@ static void on_passed(struct allocs *all)
     struct client *c = container_of(all, struct client, allocs);
     client_confine_some(c);
     client_keep_networks(c);
+    if (!list_empty(&all->dirty)) /* The pass has only yielded. */
+        return;
     client_consul_passed(c);
     check_stopped(c);
 }

@@ -17,6 +17,7 @@ struct told {
     const char *id;
     bool up;
     const char *status;
+    uint64_t made_from; /* An update of the allocation may overtake the answer. */
 };
 
 static void on_timer(void *user);
@@ -69,11 +70,13 @@ void client_on_services(struct service_books *all)
 
 static void note(struct client *c, const struct told *t, bool taken, bool refused)
 {
-    struct service_entry *e = service_entry_find(client_find(c, &t->alloc), t->id);
+    const struct alloc_runner *ar = client_find(c, &t->alloc);
+    struct service_entry *e = service_entry_find(ar, t->id);
     if (!e)
         return;
     e->busy = false;
-    const bool has_changed = e->up != t->up || !streq(e->status, t->status);
+    const bool has_changed = e->up != t->up || !streq(e->status, t->status) ||
+                             (t->up && ar->services->made_from != t->made_from);
     e->wrong = !taken || has_changed;
     e->refused = refused && !has_changed;
     e->known = t->up || !taken;
@@ -112,8 +115,11 @@ static bool add(struct rpc_call *call, struct told *t, const struct service_book
     struct service_registration *r = service_registration_of(call->arena, b, e);
     if (!r || objs_add(call->arena, &args->services, r) < 0)
         return false;
-    t[args->services.n - 1] =
-        (struct told){.alloc = r->alloc_id, .id = r->id, .up = true, .status = e->status};
+    t[args->services.n - 1] = (struct told){.alloc = r->alloc_id,
+                                            .id = r->id,
+                                            .up = true,
+                                            .status = e->status,
+                                            .made_from = b->made_from};
     return true;
 }
 

@@ -97,11 +97,12 @@ int task_env_failure(const struct task_env *e)
 
 int task_env_explain(int r, struct err *err)
 {
-    return r != -E2BIG ? r
-                       : err_set(err, r,
-                                 "references such as ${NAME} insert too much text (the limit is %d "
-                                 "MiB for a task, and its share of %d MiB for its group)",
-                                 TASK_ENV_INSERTED_MIB, TASK_ENV_GROUP_INSERTED_MIB);
+    return r != -E2BIG
+               ? r
+               : err_set(err, r,
+                         "references such as ${NAME} insert too much text (the limit is %d "
+                         "MiB for a task, and its share of %d MiB for all allocations of its job)",
+                         TASK_ENV_INSERTED_MIB, TASK_ENV_JOB_INSERTED_MIB);
 }
 
 const char *task_env_replace(const struct task_env *e, struct arena *a, const char *text)
@@ -199,11 +200,11 @@ static int replace_smap(const struct task_env *e, struct arena *a, struct smap *
     for (size_t i = 0; i < m->n; i++) {
         const char *key = task_env_replace(e, a, m->items[i].key),
                    *value = task_env_replace(e, a, nonull(m->items[i].value));
-        if (!key || !value || smap_set(a, &out, key, value) < 0)
+        if (!key || !value || smap_push(a, &out, key, value) < 0)
             return -ENOMEM;
     }
     *m = out;
-    return 0;
+    return map_sort(a, m);
 }
 
 static int replace_field(const struct task_env *e, struct arena *a, const struct field *f,

@@ -5,7 +5,7 @@
 #include "base/budget.h"
 #include "model/alloc.h"
 
-enum { TASK_ENV_INSERTED_MIB = 4, TASK_ENV_GROUP_INSERTED_MIB = 64 };
+enum { TASK_ENV_INSERTED_MIB = 4, TASK_ENV_JOB_INSERTED_MIB = 64 };
 
 struct task_env_spec {
     const struct node *node;

@@ -9,7 +9,7 @@ foreach name : [
   'names',
   'network_text',
   'node',
-  'plugin',
+  'pass', 'plugin',
   'record_store', 'redact',
   'servers', 'service_books', 'service_resync', 'services',
   'slot',

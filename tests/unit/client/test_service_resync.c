@@ -261,6 +261,21 @@ static void nothing_is_deleted_after_the_servers_know_of_the_end(void **state)
     assert_int_equal(w.requests, 1);
 }
 
+static void an_update_during_a_registration_is_sent_afterwards(void **state)
+{
+    set_task_running(true);
+    wait_for_request();
+    strs_add(w.arena, &w.service.tags, "new");
+    w.alloc.alloc_modify_index++;
+    service_books_look(&w.client.services, &w.runner);
+    respond(0);
+    wait_for_request();
+    const struct services_upsert_args *args = w.call->args;
+    const struct service_registration *sent = args->services.items[0];
+    assert_true(strs_has(&sent->tags, "new"));
+    respond(0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -269,6 +284,7 @@ int main(void)
         TEST(a_deletion_that_timed_out_and_arrives_late_is_repaired),
         TEST(a_registration_that_timed_out_and_arrives_late_is_repaired),
         TEST(the_client_sends_its_services_again_only_once),
+        TEST(an_update_during_a_registration_is_sent_afterwards),
         TEST(refused_services_delay_no_other_namespace),
         TEST(nothing_is_deleted_after_the_servers_know_of_the_end),
     };
