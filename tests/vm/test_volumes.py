@@ -113,6 +113,27 @@ def test_a_volume_goes_back_to_its_snapshot(volume):
     volume.ask("Delete")
 
 
+@pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+def test_a_thin_volume_is_as_restricted_as_its_directory(vm, volume):
+    vm.sh(f"mount --bind -o nosuid,nodev {HERE} {HERE}")
+    volume.ask("Create", 20)
+    options = vm.run("findmnt", "-no", "OPTIONS", volume.path)
+    volume.ask("Delete")
+    vm.run("umount", HERE)
+    assert "nosuid,nodev" in options
+
+
+@pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
+def test_a_volume_does_not_share_the_project_of_its_directory(vm, volume):
+    vm.run("chattr", "+P", "-p", "42", HERE)
+    with pytest.raises(RuntimeError, match="passes its project 42 on"):
+        volume.ask("Create", 20)
+    vm.run("chattr", "-P", HERE)
+    volume.ask("Create", 20)
+    assert volume.fill(12) and not volume.fill(12)
+    volume.ask("Delete")
+
+
 # Another node, as far as this one can tell: what the volume is there, and what it was on Monday.
 SOURCE = """
 import socket

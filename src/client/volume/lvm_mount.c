@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <syslog.h>
 
 #include "client/volume/tool.h"
@@ -18,9 +19,16 @@ static bool is_mounted(const char *path)
            st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
 }
 
+/* A volume keeps the restrictions that the operator has put on the directory of the volumes. */
 static int mount_as(const char *device, const char *path, const char *options, struct err *err)
 {
-    return tool_run((const char *const[]){"mount", "--options", options, device, path, NULL}, err);
+    char all[64];
+    struct statvfs below;
+    if (statvfs(path, &below) < 0)
+        return err_errno(err, -errno, "%s", path);
+    snprintf(all, sizeof(all), "%s%s%s", options, below.f_flag & ST_NOSUID ? ",nosuid" : "",
+             below.f_flag & ST_NODEV ? ",nodev" : "");
+    return tool_run((const char *const[]){"mount", "--options", all, device, path, NULL}, err);
 }
 
 /* Files that are deleted make room in the pool: "discard". XFS refuses a volume and its snapshot

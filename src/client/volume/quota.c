@@ -104,10 +104,19 @@ static int make(const struct maker_order *o, struct arena *a, struct maker_resul
     const struct volume_record *v = o->volume;
     const int64_t bytes = volume_size_of(v);
     int64_t used = 0;
+    const bool is_new = access(ret->path, F_OK) < 0;
     cleanup_fd int dir = volume_dir_make(o, ret->path, err);
     if (dir < 0)
         return dir;
     uint32_t project = project_of(dir);
+    if (is_new && project) { /* All volumes would share that project, and change its limit. */
+        (void)rmdir(ret->path);
+        return err_set(
+            err, -EINVAL,
+            "%s (client.host_volumes_dir) passes its project %u on, but each quota volume "
+            "needs its own; `chattr -P` turns that off",
+            o->volumes_dir, project);
+    }
     int r = project ? limit(o, a, project, -1, &used, err) : begin_project(o, a, dir, bytes, err);
     if (r == 0)
         r = volume_size_check(v, used, err);
