@@ -59,11 +59,48 @@ static uint64_t option(const struct task *t, const char *name)
     return (uint64_t)MAX(n, 0);
 }
 
+/* Returns the memory limit of a task in MiB, or 0 if it has none or if that is not known yet. */
+static uint64_t task_memory_mb(const struct allocated_task *own, const struct task *t)
+{
+    struct unit_limits l;
+    driver_limits(own, &l);
+    const uint64_t mb = l.memory_max == UNIT_LIMIT_NONE ? 0 : l.memory_max / MB;
+    if (!mb || !t)
+        return mb;
+    if (streq(t->driver, "qemu"))
+        return mb + EMULATOR_MB;
+    if (!streq(t->driver, "docker") || t->config.type != VAL_MAP)
+        return mb;
+    const struct val *hard = val_get(t->config, str_of("memory_hard_limit"));
+    if (hard && hard->type == VAL_STR && strstr(nonull(hard->s.p), "${"))
+        return 0;
+    return MAX(mb, option(t, "memory_hard_limit"));
+}
+
+/* Files in memory outlive the script, session or attempt that wrote them, and each of those has a
+ * new limit. So the slice has one too, with as much room for them as the tasks have. */
+static uint64_t slice_memory_max(const struct allocated_resources *r, const struct task_group *g)
+{
+    enum { HELPERS_MB = 32 };
+    uint64_t tasks_mb = 0;
+    bool downloads = g && g->ephemeral_disk && g->ephemeral_disk->migrate;
+    for (size_t i = 0; r && i < r->tasks.n; i++) {
+        const struct task *t = g ? group_find_task(g, r->tasks.items[i].key) : NULL;
+        const uint64_t mb = task_memory_mb(r->tasks.items[i].value, t);
+        if (!mb || mb >= UINT32_MAX)
+            return 0;
+        tasks_mb += mb;
+        downloads |= t && t->artifacts.n;
+    }
+    return tasks_mb ? (2 * tasks_mb + HELPERS_MB + (downloads ? FETCHER_MB : 0)) * MB : 0;
+}
+
 void driver_slice_share(const struct allocated_resources *r, const struct task_group *g,
                         struct slice_share *ret)
 {
     const struct capacity all = alloc_usage(r);
-    *ret = (struct slice_share){.cpu = (uint64_t)MAX(all.cpu, 0)};
+    *ret = (struct slice_share){.cpu = (uint64_t)MAX(all.cpu, 0),
+                                .memory_max = slice_memory_max(r, g)};
     for (size_t i = 0; r && i < r->tasks.n; i++) {
         const struct task *t = g ? group_find_task(g, r->tasks.items[i].key) : NULL;
         const struct allocated_task *own = r->tasks.items[i].value;

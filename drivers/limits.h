@@ -6,6 +6,9 @@
 
 #define WEIGHT_MAX 10000
 #define IO_WEIGHT_DEFAULT 100
+#define OOM_SCORE_FIRST_VICTIM 1000
+#define EMULATOR_MB 128 /* QEMU needs this beside the guest's memory. */
+#define FETCHER_MB 256  /* A download may use this beside its task's memory. */
 
 /* Weights count among the children of one cgroup, and end at 10000 (cgroup-v2, "Weights"). `cpu` in
  * MHz is the weight one to one as long as that holds for all of them; beyond, all are halved, so
@@ -26,6 +29,7 @@ uint64_t driver_weight(const struct allocated_resources *all, const struct alloc
 struct slice_share {
     uint64_t cpu, io;    /* sums of weights before they are halved */
     uint64_t memory_low; /* bytes */
+    uint64_t memory_max; /* In bytes, or 0 if a task has no limit. */
     bool io_asked;       /* a task has an io_weight of its own */
 };
 void driver_slice_share(const struct allocated_resources *r, const struct task_group *g,

@@ -9,6 +9,7 @@
 
 #include "drivers/command.h"
 #include "drivers/exec.h"
+#include "drivers/limits.h"
 #include "drivers/program.h"
 #include "drivers/qemu/attendant.h"
 #include "drivers/qemu/command.h"
@@ -17,7 +18,7 @@
 #define BIN_DIR "/usr/bin"
 #define KVM "/dev/kvm"
 #define ATTENDANT "/run/" QEMU_PROGRAM /* in the task's root */
-#define OVERHEAD (UINT64_C(128) << 20) /* what the emulator needs beside the guest's memory */
+#define OVERHEAD ((uint64_t)EMULATOR_MB << 20)
 
 #define S struct qemu_options
 #define DRIVER "qemu"

@@ -102,6 +102,15 @@ def ended(alloc):
     return next(e for e in events if e["Type"] == "Terminated")
 
 
+def test_files_that_sessions_leave_in_memory_are_limited(agent, run_job):
+    """The allocation of a task with 40 MiB has 112 MiB."""
+    alloc = run_job("hoards", ["running"], "sleep", "1000", driver="exec")
+    fill = (NOMAD, "alloc", "exec", "-i=false", alloc["ID"], "fallocate", "-l", "30M")
+    codes = [agent.run(*fill, f"/dev/shm/{i}", check=False)[1] for i in range(4)]
+    assert codes[:3] == [0, 0, 0] and codes[3] != 0
+    assert agent.run(*fill[:5], "cat", "/proc/1/comm") == "sleep\n"
+
+
 def test_a_download_has_a_memory_limit(agent, run_job):
     """Filling the limit takes an emulated CPU a minute, so it is lowered once it has been read."""
     listen = "import socket, signal; s = socket.create_server(('127.0.0.1', 7071)); "

@@ -9,8 +9,7 @@
 #include "client/env/env.h"
 #include "client/env/fetch_sandbox.h"
 #include "client/env/user.h"
-
-enum { FETCHER_MB = 256, OOM_SCORE_FIRST_VICTIM = 1000 };
+#include "drivers/limits.h"
 
 struct fetch_unit {
     struct client_env *env;

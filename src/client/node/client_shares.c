@@ -16,6 +16,8 @@ void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret)
     ret->cpu_weight = weight_of(ar->share.cpu, c->cpu_shift);
     ret->io_weight = c->io_asked ? weight_of(ar->share.io, c->io_shift) : 0;
     ret->memory_low = ar->share.memory_low;
+    ret->memory_max = ar->share.memory_max;
+    ret->no_swap = ret->memory_max > 0;
 }
 
 bool client_slice_has(const char *slice, const struct unit_limits *l)

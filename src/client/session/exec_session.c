@@ -12,6 +12,7 @@
 #include "client/task/attempt.h"
 #include "client/session/exec_streams.h"
 #include "client/session/namespaces.h"
+#include "drivers/limits.h"
 
 #define RETRY_MS 20 /* until a task that has just been started is in its sandbox */
 #define RETRIES 250
@@ -157,6 +158,9 @@ static int ask_for_unit(struct exec_session *s, struct attempt *at, struct err *
     spec->stdout_fd = s->launcher_end;
     spec->kill_signal = SIGHUP;
     spec->main_first = false; /* a shell's commands hear of the hangup, too */
+    /* When the allocation reaches its memory limit, the kernel ends this before any task. */
+    spec->set_oom_score_adjust = true;
+    spec->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
     s->name = at->name;
     return units_start(s->env->units, spec, on_started, s, err);
 }

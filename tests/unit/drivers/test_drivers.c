@@ -673,6 +673,15 @@ static void an_allocation_asks_for_what_its_tasks_ask_for(void **state)
     omap_set(a, &all.tasks, "three", &three);
     driver_slice_share(&all, &g, &share);
     assert_int_equal(share.memory_low, 164 << 20);
+    assert_int_equal(share.memory_max >> 20, 2 * (300 + 64 + 64) + 32);
+    tasks[1].driver = "qemu";
+    tasks[2].driver = "docker";
+    objs_add(a, &tasks[0].artifacts, &(struct artifact){0});
+    driver_slice_share(&all, &g, &share);
+    assert_int_equal(share.memory_max >> 20, 2 * (300 + 192 + 128) + 32 + 256);
+    more.max_mb = -1;
+    driver_slice_share(&all, &g, &share);
+    assert_int_equal(share.memory_max, 0);
 }
 
 static void a_task_runs_on_the_processors_it_was_given(void **state)
