@@ -269,8 +269,7 @@ int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, con
     return err_errno(err, -errno, "cannot take over %s/%s from %s", dir, name, from->path);
 }
 
-/* A read-only subvolume inside the tree is made writable, but not the one that contains the tree.
- */
+/* A read-only subvolume inside the tree is made writable, but not the one around the tree. */
 static int remove_entry(void *top, int dir, const char *name, bool is_directory)
 {
     const int flags = is_directory ? AT_REMOVEDIR : 0;
