@@ -100,10 +100,10 @@ static bool must_outlive_power(const struct alloc_runner *ar)
     return must;
 }
 
-int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
+static void encode_record(void *runner, struct buf *out)
 {
+    struct alloc_runner *ar = runner;
     cleanup_arena struct arena *a = arena_new(0);
-    cleanup_buf struct buf b = {0};
     struct alloc_record rec = {.alloc = ar->home.alloc,
                                .job = ar->home.alloc->job,
                                .received_at = ar->received_at,
@@ -115,17 +115,22 @@ int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
                                              .timestamp = ar->health_at};
     rec.health = &health;
     rec.network = ar->home.network ? &ar->home.network->status : NULL;
-    for (size_t i = 0; a && i < ar->home.n_tasks; i++) {
+    out->failed = !a;
+    for (size_t i = 0; !out->failed && i < ar->home.n_tasks; i++) {
         struct task_record *t = model_new(&task_record_schema, a);
-        if (!t || task_runner_record(&ar->home.tasks[i], a, t) < 0 ||
-            objs_add(a, &rec.tasks, t) < 0)
-            return -ENOMEM;
+        out->failed = !t || task_runner_record(&ar->home.tasks[i], a, t) < 0 ||
+                      objs_add(a, &rec.tasks, t) < 0;
     }
-    if (!a)
-        return -ENOMEM;
-    records_encode(&rec, &b);
-    return record_store_save(ar->home.env->store, &ar->home.id, &b, must_outlive_power(ar), cb,
-                             user);
+    if (!out->failed)
+        records_encode(&rec, out);
+}
+
+int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user)
+{
+    if (ar->freeing)
+        return -ECANCELED;
+    return record_store_save_latest(ar->home.env->store, &ar->home.id, encode_record, ar,
+                                    must_outlive_power(ar), cb, user);
 }
 
 void alloc_runner_changed(struct alloc_runner *ar)
@@ -390,6 +395,8 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 {
     if (!ar)
         return NULL;
+    record_store_cancel(ar->home.env->store, ar); /* It may still read the tasks. */
+    ar->freeing = true;
     ar->allocs->ops->forget(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (ar->home.tasks[i].home)
@@ -398,7 +405,6 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
     env_timer_free(ar->health_timer);
     env_timer_free(ar->clock_timer);
     units_cancel(ar->home.env->units, ar);
-    record_store_cancel(ar->home.env->store, ar);
     if (map_get(&ar->allocs->by_id, uuid_key(&ar->home.id)) == ar)
         map_del(&ar->allocs->by_id, uuid_key(&ar->home.id));
     list_del(&ar->node);

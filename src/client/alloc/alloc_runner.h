@@ -90,6 +90,7 @@ struct alloc_runner {
     bool removed;    /* the servers forgot it: destroy once all is dead */
     bool data_taken; /* A replacement on this node has its ephemeral disk. */
     bool destroying;
+    bool freeing;       /* Its record can no longer be encoded. */
     bool held;          /* its host restarted: it waits for what the servers want now */
     bool returns;       /* ... and goes on: its tasks do once it is ready again */
     bool done;          /* all tasks dead, seen by the deferred pass */

@@ -13,6 +13,7 @@
 
 /* What nobody waits for may wait for more of its kind. */
 #define LAZY_MS 100
+#define WRITING_MAX (16 << 20) /* Further records wait while this many bytes are being written. */
 
 struct waiter {
     record_saved_cb cb;
@@ -23,13 +24,22 @@ struct waiters {
     size_t n, cap;
 };
 
+/* With neither bytes nor an encoder, the record is removed. */
+struct content {
+    struct buf *bytes;
+    record_encode_cb encode;
+    void *owner;
+};
+
 /* One allocation with a write under way or waiting. */
 struct entry {
     struct record_store *store; /* NULL: the store is gone */
-    struct list node;
+    struct list node, due_node;
     struct uuid id;
     const char *dir;
-    struct buf next; /* waits for the write under way */
+    struct buf next;         /* waits for the write under way */
+    record_encode_cb encode; /* If it is set, it has yet to fill `next`. */
+    void *owner;
     bool has_next, remove_next, sync_next;
     bool busy; /* a write is under way */
     struct waiters next_waiters;
@@ -48,6 +58,8 @@ struct record_store {
     uv_timer_t *lazy;
     char *dir;
     struct list entries;
+    struct list due; /* These entries wait only for room. */
+    size_t writing;  /* bytes */
 };
 
 static int make_dirs(const char *dir)
@@ -82,6 +94,7 @@ int record_store_create(uv_loop_t *loop, const char *dir, struct record_store **
     uv_timer_init(loop, s->lazy);
     s->lazy->data = s;
     list_init(&s->entries);
+    list_init(&s->due);
     *ret = s;
     return 0;
 }
@@ -100,7 +113,9 @@ static void entry_free(struct entry *e)
 static void perform(struct entry *e)
 {
     e->result = e->remove ? records_remove(e->dir, &e->id, &e->err)
-                          : records_write(e->dir, &e->id, buf_str(&e->bytes), e->sync, &e->err);
+                : e->bytes.failed
+                    ? err_errno(&e->err, -ENOMEM, "record %s", UUID_Z(&e->id))
+                    : records_write(e->dir, &e->id, buf_str(&e->bytes), e->sync, &e->err);
 }
 
 /* Runs on the pool. record_store_free() calls it too, and whichever comes first does the write. */
@@ -120,8 +135,16 @@ static void log_failure(const struct entry *e)
         log_error("client", "%s", e->err.text);
 }
 
+static void encode_next(struct entry *e)
+{
+    if (e->encode)
+        e->encode(e->owner, &e->next);
+    e->encode = NULL;
+}
+
 static void take_next(struct entry *e)
 {
+    encode_next(e);
     buf_free(&e->bytes);
     vec_free(&e->waiters);
     e->bytes = e->next;
@@ -137,10 +160,31 @@ static void on_done(uv_work_t *w, int status);
 
 static int begin(struct entry *e)
 {
+    list_del(&e->due_node);
     take_next(e);
+    e->store->writing += e->bytes.n;
     e->busy = true;
     e->performed = false;
     return uv_queue_work(e->store->loop, &e->work, on_work, on_done);
+}
+
+static int begin_if_room(struct entry *e)
+{
+    struct record_store *s = e->store;
+    if (s->writing < WRITING_MAX && list_empty(&s->due))
+        return begin(e);
+    if (list_empty(&e->due_node))
+        list_add_tail(&s->due, &e->due_node);
+    return 0;
+}
+
+static void begin_due(struct record_store *s, size_t writing_max)
+{
+    while (s->writing < writing_max && !list_empty(&s->due)) {
+        struct entry *e = list_item(s->due.next, struct entry, due_node);
+        if (begin(e) < 0)
+            entry_free(e);
+    }
 }
 
 static bool is_urgent(const struct entry *e)
@@ -153,7 +197,7 @@ static void on_lazy(uv_timer_t *t)
     struct record_store *s = t->data;
     list_for_each_safe (it, &s->entries) {
         struct entry *e = list_item(it, struct entry, node);
-        if (!e->busy && begin(e) < 0)
+        if (!e->busy && begin_if_room(e) < 0)
             entry_free(e);
     }
 }
@@ -162,7 +206,7 @@ static int begin_or_wait(struct entry *e)
 {
     uv_timer_t *lazy = e->store->lazy;
     if (is_urgent(e))
-        return begin(e);
+        return begin_if_room(e);
     return uv_is_active((uv_handle_t *)lazy) ? 0 : uv_timer_start(lazy, on_lazy, LAZY_MS, 0);
 }
 
@@ -178,6 +222,9 @@ static void on_done(uv_work_t *w, int status unused_arg)
     memset(&e->waiters, 0, sizeof(e->waiters));
     int result = e->result;
     e->busy = false;
+    e->store->writing -= e->bytes.n;
+    buf_free(&e->bytes);
+    begin_due(e->store, WRITING_MAX);
     if (!e->has_next || begin_or_wait(e) < 0)
         entry_free(e);
     for (size_t i = 0; i < waiters.n; i++)
@@ -196,7 +243,7 @@ static struct entry *find(struct record_store *s, const struct uuid *id)
     return NULL;
 }
 
-static int put(struct record_store *s, const struct uuid *id, struct buf *bytes, bool sync,
+static int put(struct record_store *s, const struct uuid *id, struct content c, bool sync,
                record_saved_cb cb, void *user)
 {
     struct entry *e = find(s, id);
@@ -208,17 +255,20 @@ static int put(struct record_store *s, const struct uuid *id, struct buf *bytes,
         e->store = s;
         e->id = *id;
         e->dir = s->dir;
+        list_init(&e->due_node);
         pthread_mutex_init(&e->lock, NULL);
         list_add_tail(&s->entries, &e->node);
     }
     int r = cb ? vec_push(&e->next_waiters, ((struct waiter){cb, user})) : 0;
     if (r == 0) {
         buf_free(&e->next);
-        if (bytes) {
-            e->next = *bytes;
-            *bytes = (struct buf){0};
+        if (c.bytes) {
+            e->next = *c.bytes;
+            *c.bytes = (struct buf){0};
         }
-        e->remove_next = !bytes;
+        e->encode = c.encode;
+        e->owner = c.owner;
+        e->remove_next = !c.bytes && !c.encode;
         e->has_next = true;
         e->sync_next |= sync;
         r = e->busy ? 0 : begin_or_wait(e);
@@ -231,12 +281,20 @@ static int put(struct record_store *s, const struct uuid *id, struct buf *bytes,
 int record_store_save(struct record_store *s, const struct uuid *alloc, struct buf *bytes,
                       bool sync, record_saved_cb cb, void *user)
 {
-    return bytes->failed ? -ENOMEM : put(s, alloc, bytes, sync, cb, user);
+    return bytes->failed ? -ENOMEM
+                         : put(s, alloc, (struct content){.bytes = bytes}, sync, cb, user);
+}
+
+int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
+                             record_encode_cb encode, void *owner, bool sync, record_saved_cb cb,
+                             void *user)
+{
+    return put(s, alloc, (struct content){.encode = encode, .owner = owner}, sync, cb, user);
 }
 
 int record_store_remove(struct record_store *s, const struct uuid *alloc)
 {
-    return put(s, alloc, NULL, false, NULL, NULL);
+    return put(s, alloc, (struct content){0}, false, NULL, NULL);
 }
 
 static void cancel_in(struct waiters *w, void *user)
@@ -250,6 +308,8 @@ void record_store_cancel(struct record_store *s, void *user)
 {
     list_for_each (it, &s->entries) {
         struct entry *e = list_item(it, struct entry, node);
+        if (e->owner == user)
+            encode_next(e);
         cancel_in(&e->waiters, user);
         cancel_in(&e->next_waiters, user);
     }
@@ -279,7 +339,8 @@ struct record_store *record_store_free(struct record_store *s)
 {
     if (!s)
         return NULL;
-    on_lazy(s->lazy); /* Afterwards every entry has work in the pool. */
+    on_lazy(s->lazy);
+    begin_due(s, SIZE_MAX); /* Afterwards every entry has work in the pool. */
     list_for_each_safe (it, &s->entries)
         finish_and_detach(list_item(it, struct entry, node));
     uv_close((uv_handle_t *)s->lazy, free_timer);

@@ -22,6 +22,13 @@ typedef void (*record_saved_cb)(void *user, int r);
  * they must outlive a power cut, not only the agent. */
 int record_store_save(struct record_store *s, const struct uuid *alloc, struct buf *bytes,
                       bool sync, record_saved_cb cb, void *user);
+/* Does the same, but asks the owner for the bytes only when their write begins. Many changes then
+ * cost one encoding, and a record that waits takes no memory. The encoder reports a failure in
+ * `out->failed`. */
+typedef void (*record_encode_cb)(void *owner, struct buf *out);
+int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
+                             record_encode_cb encode, void *owner, bool sync, record_saved_cb cb,
+                             void *user);
 int record_store_remove(struct record_store *s, const struct uuid *alloc);
-/* Callbacks of this user will not run. */
+/* Callbacks of this user will not run. If it owns a record that waits, that is encoded now. */
 void record_store_cancel(struct record_store *s, void *user);

@@ -105,7 +105,7 @@ static void say_problems(struct alloc_runner *ar, const struct objs *instances)
     const size_t named = MIN(instances->n, (size_t)NAMED_MAX);
     for (size_t i = 0; i < named; i++)
         say_problem(ar, instances->items[i], i + 1 == named ? instances->n - named : 0);
-    if (named) /* This writes the whole job to disk, so it is done once. */
+    if (named)
         alloc_runner_changed(ar);
 }
 

@@ -19,6 +19,8 @@ struct write {
     nsec_t at;
     struct uuid alloc;
     struct buf bytes;
+    record_encode_cb encode; /* If it is set, it has yet to fill `bytes`. */
+    void *owner;
     bool remove, sync;
     record_saved_cb cb;
     void *user;
@@ -73,6 +75,13 @@ static void drop_write(struct write *w)
     free(w);
 }
 
+static void encode_now(struct write *w)
+{
+    if (w->encode)
+        w->encode(w->owner, &w->bytes);
+    w->encode = NULL;
+}
+
 static void on_written(void *ctx)
 {
     struct write *w = ctx;
@@ -80,6 +89,7 @@ static void on_written(void *ctx)
     record_saved_cb cb = w->cb;
     void *user = w->user;
     bool refused = !w->remove && box_refuses(b);
+    encode_now(w);
     if (!refused)
         perform(b, w);
     drop_write(w);
@@ -131,6 +141,18 @@ int record_store_save(struct record_store *s, const struct uuid *alloc, struct b
         s, (struct write){.alloc = *alloc, .bytes = taken, .sync = sync, .cb = cb, .user = user});
 }
 
+/* A write that somebody waits for begins at once, and any other one when its time has come. */
+int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
+                             record_encode_cb encode, void *owner, bool sync, record_saved_cb cb,
+                             void *user)
+{
+    struct write w = {
+        .alloc = *alloc, .encode = encode, .owner = owner, .sync = sync, .cb = cb, .user = user};
+    if (cb)
+        encode_now(&w);
+    return put(s, w);
+}
+
 int record_store_remove(struct record_store *s, const struct uuid *alloc)
 {
     return put(s, (struct write){.alloc = *alloc, .remove = true});
@@ -140,6 +162,8 @@ void record_store_cancel(struct record_store *s, void *user)
 {
     list_for_each (it, &s->writes) {
         struct write *w = list_item(it, struct write, node);
+        if (w->owner == user)
+            encode_now(w);
         if (w->user == user)
             w->cb = NULL;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tests that freeing the record store completes its writes without running the event loop. */
+/* Tests when the record store encodes and writes, and that freeing it completes its writes. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -113,12 +113,76 @@ static void a_write_that_the_pool_reaches_late_is_not_repeated(void **state)
     uv_sem_destroy(&pool_released);
 }
 
+struct owner {
+    int value, encodings;
+    int width; /* The record is padded to this size. */
+};
+
+static void encode(void *owner, struct buf *out)
+{
+    struct owner *o = owner;
+    o->encodings++;
+    buf_printf(out, "%-*d", o->width, o->value);
+}
+
+static void save_latest(uint8_t n, struct owner *o, record_saved_cb cb)
+{
+    assert_int_equal(
+        record_store_save_latest(store, &(struct uuid){{n}}, encode, o, false, cb, NULL), 0);
+}
+
+static void run_and_free(void)
+{
+    uv_run(&loop, UV_RUN_DEFAULT);
+    store = record_store_free(store);
+    uv_run(&loop, UV_RUN_DEFAULT);
+}
+
+static void changes_during_a_write_are_encoded_once(void **state)
+{
+    struct owner o = {0};
+    while (o.value < 1000) {
+        o.value++;
+        save_latest(1, &o, on_saved);
+    }
+    run_and_free();
+    assert_int_equal(o.encodings, 2);
+    assert_int_equal(callbacks, 1000);
+    assert_string_equal(stored(1), "1000");
+}
+
+static void a_record_waits_for_room_before_it_is_encoded(void **state)
+{
+    struct owner large = {.width = 16 << 20}, next = {.value = 7};
+    save_latest(1, &large, on_saved);
+    save_latest(2, &next, on_saved);
+    assert_int_equal(next.encodings, 0);
+    run_and_free();
+    assert_int_equal(callbacks, 2);
+    assert_string_equal(stored(2), "7");
+}
+
+static void the_record_of_an_owner_that_leaves_is_still_written(void **state)
+{
+    struct owner large = {.width = 16 << 20}, leaves = {.value = 7};
+    save_latest(1, &large, on_saved);
+    save_latest(2, &leaves, NULL);
+    record_store_cancel(store, &leaves);
+    leaves.value = -1;
+    store = record_store_free(store);
+    assert_string_equal(stored(2), "7");
+    uv_run(&loop, UV_RUN_DEFAULT);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(freeing_completes_the_writes_and_runs_no_callback),
+        T(changes_during_a_write_are_encoded_once),
+        T(a_record_waits_for_room_before_it_is_encoded),
+        T(the_record_of_an_owner_that_leaves_is_still_written),
         T(a_write_that_the_pool_reaches_late_is_not_repeated),
     };
     /* With one thread, one blocked work item holds up all writes. */
