@@ -81,18 +81,19 @@ static uint64_t task_memory_mb(const struct allocated_task *own, const struct ta
  * new limit. So the slice has one too, with as much room for them as the tasks have. */
 static uint64_t slice_memory_max(const struct allocated_resources *r, const struct task_group *g)
 {
-    enum { HELPERS_MB = 32 };
-    uint64_t tasks_mb = 0;
-    bool downloads = g && g->ephemeral_disk && g->ephemeral_disk->migrate;
+    enum { HELPERS_MB = 32, DOWNLOADS_AT_ONCE = 8 };
+    uint64_t tasks_mb = 0, downloads = 0;
+    const uint64_t moves = g && g->ephemeral_disk && g->ephemeral_disk->migrate;
     for (size_t i = 0; r && i < r->tasks.n; i++) {
         const struct task *t = g ? group_find_task(g, r->tasks.items[i].key) : NULL;
         const uint64_t mb = task_memory_mb(r->tasks.items[i].value, t);
         if (!mb || mb >= UINT32_MAX)
             return 0;
         tasks_mb += mb;
-        downloads |= t && t->artifacts.n;
+        downloads += t && (t->artifacts.n || streq(t->driver, "docker"));
     }
-    return tasks_mb ? (2 * tasks_mb + HELPERS_MB + (downloads ? FETCHER_MB : 0)) * MB : 0;
+    downloads = MIN(MAX(downloads, moves), (uint64_t)DOWNLOADS_AT_ONCE);
+    return tasks_mb ? (2 * tasks_mb + HELPERS_MB + downloads * FETCHER_MB) * MB : 0;
 }
 
 void driver_slice_share(const struct allocated_resources *r, const struct task_group *g,

@@ -5,6 +5,7 @@
 
 #include "client/task/attempt.h"
 #include "client/env/errand.h"
+#include "drivers/limits.h"
 
 #define PROGRESS_EVERY NSEC_MIN
 
@@ -21,6 +22,8 @@ static void describe(void *user, struct unit_spec *s)
     s->description = "nomad preparation of a task";
     s->exec = p->program;
     s->argv = p->argv;
+    s->set_oom_score_adjust = true;
+    s->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
 }
 
 /* The first word says that there is something to download at all. */

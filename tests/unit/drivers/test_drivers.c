@@ -678,7 +678,7 @@ static void an_allocation_asks_for_what_its_tasks_ask_for(void **state)
     tasks[2].driver = "docker";
     objs_add(a, &tasks[0].artifacts, &(struct artifact){0});
     driver_slice_share(&all, &g, &share);
-    assert_int_equal(share.memory_max >> 20, 2 * (300 + 192 + 128) + 32 + 256);
+    assert_int_equal(share.memory_max >> 20, 2 * (300 + 192 + 128) + 32 + 2 * 256);
     more.max_mb = -1;
     driver_slice_share(&all, &g, &share);
     assert_int_equal(share.memory_max, 0);
