@@ -33,12 +33,30 @@ static uint64_t variables_setup(const struct smap *m)
     return m->n + bytes / SETUP_BYTES_PER_UNIT;
 }
 
-static uint64_t count_ports(const struct objs *networks)
+struct ports {
+    uint64_t n, name_bytes;
+};
+
+/* The variables of a port are named after its label, and after its task if it has one. */
+static void add_ports(struct ports *to, const struct objs *networks, const char *task)
 {
-    uint64_t ports = 0;
-    OBJS_FOR (const struct network_resource, w, *networks)
-        ports += w->reserved_ports.n + w->dynamic_ports.n;
-    return ports;
+    const size_t task_bytes = strlen(nonull(task));
+    OBJS_FOR (const struct network_resource, w, *networks) {
+        const struct objs *const lists[] = {&w->reserved_ports, &w->dynamic_ports};
+        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+            OBJS_FOR (const struct port, p, *lists[i]) {
+                to->n++;
+                to->name_bytes += task_bytes + (p ? strlen(nonull(p->label)) : 0);
+            }
+    }
+}
+
+static uint64_t names_setup(const struct strs *names)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < names->n; i++)
+        bytes += strlen(nonull(names->items[i]));
+    return names->n + bytes / SETUP_BYTES_PER_UNIT;
 }
 
 /* The file and each directory above it may have to be made. */
@@ -80,21 +98,26 @@ static uint64_t task_setup(const struct task *t, uint64_t inherited)
 /* A key of `meta` gives two variables, and every task sees the ports of all tasks. */
 static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
 {
-    uint64_t ports = count_ports(&g->networks);
+    struct ports ports = {0};
+    add_ports(&ports, &g->networks, NULL);
     OBJS_FOR (const struct task, t, g->tasks)
-        ports += t->resources ? count_ports(&t->resources->networks) : 0;
-    const uint64_t inherited = of_job + 2 * variables_setup(&g->meta) + ports * SETUP_PORT_UNITS;
-    uint64_t units = services_setup(&g->services, ports);
+        if (t->resources)
+            add_ports(&ports, &t->resources->networks, t->name);
+    const uint64_t inherited =
+        of_job + 2 * variables_setup(&g->meta) +
+        (ports.n + ports.name_bytes / SETUP_BYTES_PER_UNIT) * SETUP_PORT_UNITS;
+    uint64_t units = services_setup(&g->services, ports.n);
     OBJS_FOR (const struct task, t, g->tasks)
-        units += task_setup(t, inherited) + services_setup(&t->services, ports);
+        units += task_setup(t, inherited) + services_setup(&t->services, ports.n);
     return units;
 }
 
 static int check_setup(const struct job *j, int64_t count, const struct smap *meta, struct err *err)
 {
     enum { ALLOC_UNITS = 250000, JOB_UNITS = 4000000, COUNT_PER_NODE = 500 };
-    const uint64_t of_job = 2 * (variables_setup(&j->meta) + variables_setup(meta) +
-                                 (j->parameterized ? j->parameterized->meta_optional.n : 0));
+    const uint64_t of_job =
+        2 * (variables_setup(&j->meta) + variables_setup(meta) +
+             (j->parameterized ? names_setup(&j->parameterized->meta_optional) : 0));
     uint64_t all = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         const uint64_t units = group_setup(g, of_job);
@@ -103,7 +126,8 @@ static int check_setup(const struct job *j, int64_t count, const struct smap *me
                            "the tasks of group \"%s\" have too many variables, files, services and "
                            "checks to set up: %llu units (the limit is %d)",
                            nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
-        all += units * (uint64_t)MIN(MAX(count ? count : g->count, 0), COUNT_PER_NODE);
+        const double on_node = job_runs_everywhere(j) ? 1 : job_allocations_of(j, g, count);
+        all += units * (uint64_t)MIN(MAX(on_node, 0.0), (double)COUNT_PER_NODE);
     }
     return all <= JOB_UNITS
                ? 0

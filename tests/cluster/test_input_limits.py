@@ -276,8 +276,24 @@ def test_the_allocations_of_a_job_share_the_text_that_references_insert(agent):
     job = small_job(Services=[service], **LARGE, **sleeps) | {"ID": "share", "Datacenters": ["*"]}
     job["TaskGroups"][0]["Count"] = 20
     agent.put("/v1/jobs", {"Job": job})
-    wait_until(lambda: "for all allocations of its job" in str(agent.allocs("share")))
+    wait_until(lambda: "the number of the allocation" in str(agent.allocs("share")))
+    wait_until(lambda: len(agent.get("/v1/service/shared") or []) == (64 << 20) // 3900000)
     purge(agent, "share")
+
+
+@pytest.mark.parametrize("excess", ["labels", "optional", "canaries"])
+def test_names_and_canaries_count_towards_the_setup(agent, excess):
+    job = small_job(Env={f"V{i}": "" for i in range(10000)})
+    group, names = job["TaskGroups"][0], [f"n{i}" + "x" * 10000 for i in range(50)]
+    group["Count"] = 300
+    assert agent.http("PUT", "/v1/job/small/plan", {"Job": job})[0] == 200
+    if excess == "labels":
+        group["Networks"] = [{"DynamicPorts": [{"Label": name} for name in names[:10]]}]
+    elif excess == "optional":
+        job |= {"Type": "batch", "ParameterizedJob": {"MetaOptional": names}}
+    else:
+        group["Update"] = {"Canary": 200}
+    assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), "to set up")
 
 
 def test_services_count_the_ports_that_they_search(agent):

@@ -97,12 +97,12 @@ int task_env_failure(const struct task_env *e)
 
 int task_env_explain(int r, struct err *err)
 {
-    return r != -E2BIG
-               ? r
-               : err_set(err, r,
-                         "references such as ${NAME} insert too much text (the limit is %d "
-                         "MiB for a task, and its share of %d MiB for all allocations of its job)",
-                         TASK_ENV_INSERTED_MIB, TASK_ENV_JOB_INSERTED_MIB);
+    return r != -E2BIG ? r
+                       : err_set(err, r,
+                                 "references such as ${NAME} insert too much text (the limit is %d "
+                                 "MiB for a task, and %d MiB divided by the groups, the tasks and "
+                                 "the number of the allocation)",
+                                 TASK_ENV_INSERTED_MIB, TASK_ENV_JOB_INSERTED_MIB);
 }
 
 const char *task_env_replace(const struct task_env *e, struct arena *a, const char *text)

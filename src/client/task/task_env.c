@@ -354,8 +354,9 @@ static void node_values(struct build *b, const struct task_env_spec *s)
         put_label(b, "secret.", s->secrets->items[i].key, s->secrets->items[i].value);
 }
 
-/* The environments of all tasks of a job can be in one node's memory at once. Each task keeps room
- * for the longest argument that Linux takes, which is little beside the memory that it reserves. */
+/* The environments of all tasks of a job can be in one node's memory at once. The share falls with
+ * the allocation's index and not with the count, so scaling changes nothing for those that run.
+ * Each task keeps room for the longest argument that Linux takes. */
 static struct budget budget_for_inserting(const struct task_env_spec *s)
 {
     enum { LEAST = 128 << 10 };
@@ -363,7 +364,8 @@ static struct budget budget_for_inserting(const struct task_env_spec *s)
     const struct task_group *g = j ? job_find_group(j, s->alloc->task_group) : NULL;
     size_t share = (size_t)TASK_ENV_JOB_INSERTED_MIB << 20;
     if (g)
-        share = share / j->task_groups.n / (size_t)MAX(g->count, 1) / MAX(g->tasks.n, (size_t)1);
+        share = share / j->task_groups.n / ((size_t)MAX(alloc_name_index(s->alloc->name), 0) + 1) /
+                MAX(g->tasks.n, (size_t)1);
     share = MAX(share, (size_t)LEAST);
     const struct budget_limits limits = {.bytes = MIN(share, (size_t)TASK_ENV_INSERTED_MIB << 20)};
     return budget_make(limits, NULL);
