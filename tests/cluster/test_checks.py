@@ -107,6 +107,8 @@ def test_grpc_servers_are_asked_by_their_health_protocol(agent):
     script = f"exec /usr/bin/python3 -c {shlex.quote(GRPC)}"
     alloc = run(agent, "rpc", 8104, checks, script)
     wait_status(agent, alloc, grpc="success", app="failure", other="failure", no="failure")
+    for name in "app", "other":  # Their first run may have come before the server listened.
+        wait_until(lambda n=name: "connect" not in results(agent, alloc)[n]["Output"])
     found = results(agent, alloc)
     assert found["grpc"]["Output"] == "nomad: grpc ok"
     assert found["app"]["Output"] == "nomad: the gRPC service is not serving"
