@@ -16,7 +16,9 @@
 #define PING_MS 15000u  /* proxies drop what is silent for a minute */
 #define LINGER_MS 5000u /* for the peer to read to the end */
 #define MESSAGE_MAX (16u << 20)
-#define HELLO_MAX (64u << 10) /* of a message before the token is known */
+#define HELLO_MAX (64u << 10)    /* of a message before the token is known */
+#define READ_PER_TURN (64 << 10) /* wslay would read for as long as the peer keeps up. */
+#define PONGS_MAX 1024           /* wslay queues one for each ping, also if the peer reads none. */
 #define WS_GOING_AWAY 1001
 #define WS_POLICY 1008
 #define WS_INTERNAL 1011
@@ -33,6 +35,8 @@ struct http_websocket {
     int open_handles;
     wslay_event_context_ptr ws;
     struct buf early; /* messages that came before the method's answer: length, bytes */
+    ssize_t read_this_turn;
+    size_t pings; /* At most this many of their pongs are still queued. */
     bool invoked, calling, streaming, input_paused, output_paused, peer_gone;
     uint16_t close_code; /* 0: not closing */
     char close_text[124];
@@ -242,6 +246,8 @@ static void on_message(wslay_event_context_ptr ws, const struct wslay_event_on_m
                        void *user)
 {
     struct http_websocket *w = user;
+    if (m->opcode == WSLAY_PING)
+        w->pings++;
     if (wslay_is_ctrl_frame(m->opcode))
         return;
     if (!w->invoked) {
@@ -258,7 +264,7 @@ static ssize_t on_recv(wslay_event_context_ptr ws, uint8_t *to, size_t size, int
 {
     struct http_websocket *w = user;
     ssize_t n = -1;
-    if (w->input_paused) {
+    if (w->input_paused || w->read_this_turn >= READ_PER_TURN) {
         errno = EAGAIN;
     } else if (w->extra.n > 0) {
         n = (ssize_t)MIN(size, w->extra.n);
@@ -267,6 +273,7 @@ static ssize_t on_recv(wslay_event_context_ptr ws, uint8_t *to, size_t size, int
     } else {
         n = recv(w->fd, to, size, 0);
         w->peer_gone |= n == 0;
+        w->read_this_turn += MAX(n, 0);
     }
     if (n <= 0)
         wslay_event_set_error(ws, n < 0 && (errno == EAGAIN || errno == EINTR)
@@ -289,8 +296,11 @@ static ssize_t on_send(wslay_event_context_ptr ws, const uint8_t *p, size_t n, i
 static void on_poll(uv_poll_t *h, int status, int events)
 {
     struct http_websocket *w = h->data;
+    w->read_this_turn = 0;
     if (wslay_event_recv(w->ws) < 0 || wslay_event_send(w->ws) < 0 || status < 0)
         w->peer_gone = true;
+    w->pings = MIN(w->pings, wslay_event_get_queued_msg_count(w->ws));
+    w->peer_gone |= w->pings > PONGS_MAX;
     if (w->close_code && !wslay_event_want_write(w->ws) && !wslay_event_get_close_sent(w->ws))
         say_goodbye(w);
     if (w->peer_gone || (events & UV_DISCONNECT && w->input_paused) ||

@@ -2,6 +2,8 @@
 """Requests beyond a limit are refused with its name, and the agent goes on answering."""
 
 import json
+import socket
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPConnection
 from urllib.parse import quote
@@ -520,3 +522,33 @@ def test_an_identity_has_a_limited_size(agent):
     agent.put("/v1/jobs", {"Job": job | {"ID": "signed", "Datacenters": ["*"]}})
     wait_until(lambda: "(the limit is 64 KiB)" in str(agent.allocs("signed")), 30, "the refusal")
     purge(agent, "signed")
+
+
+def open_websocket(agent):
+    """The agent then waits for the message with the token."""
+    with Namespace(agent.host.leader):
+        peer = socket.create_connection(("127.0.0.1", 4646), PATIENCE)
+    path = "/v1/client/allocation/11111111-1111-1111-1111-111111111111/exec"
+    peer.sendall(
+        f"GET {path}?ws_handshake=true&task=t&command=%5B%22true%22%5D HTTP/1.1\r\n"
+        "Host: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+        f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode()
+    )
+    assert b" 101 " in peer.recv(4096)
+    return peer
+
+
+def test_a_websocket_that_never_pauses_does_not_block_writes(agent):
+    pongs = b"\x8a\x80\0\0\0\0" * 1000000
+    with ThreadPoolExecutor() as pool, open_websocket(agent) as peer:
+        flood = pool.submit(lambda: [peer.sendall(pongs) for _ in range(500)])
+        for i in range(10):
+            agent.put("/v1/var/beside", {"Items": {"n": str(i)}})
+        assert not flood.done()
+        peer.shutdown(socket.SHUT_RDWR)
+
+
+def test_a_websocket_that_reads_no_pongs_is_closed(agent):
+    ping = b"\x89\xfd" + bytes(4 + 125)
+    with open_websocket(agent) as peer, pytest.raises(ConnectionError):
+        peer.sendall(ping * 500000)
