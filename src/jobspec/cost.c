@@ -112,9 +112,18 @@ static uint64_t group_setup(const struct task_group *g, uint64_t of_job)
     return units;
 }
 
+enum { COUNT_PER_NODE = 500 };
+
+/* Returns how many allocations of a group one node is assumed to get at most. */
+static uint64_t allocations_on_node(const struct job *j, const struct task_group *g, int64_t count)
+{
+    const double all = job_runs_everywhere(j) ? 1 : job_allocations_of(j, g, count);
+    return (uint64_t)MIN(MAX(all, 0.0), (double)COUNT_PER_NODE);
+}
+
 static int check_setup(const struct job *j, int64_t count, const struct smap *meta, struct err *err)
 {
-    enum { ALLOC_UNITS = 250000, JOB_UNITS = 4000000, COUNT_PER_NODE = 500 };
+    enum { ALLOC_UNITS = 250000, JOB_UNITS = 4000000 };
     const uint64_t of_job =
         2 * (variables_setup(&j->meta) + variables_setup(meta) +
              (j->parameterized ? names_setup(&j->parameterized->meta_optional) : 0));
@@ -126,8 +135,7 @@ static int check_setup(const struct job *j, int64_t count, const struct smap *me
                            "the tasks of group \"%s\" have too many variables, files, services and "
                            "checks to set up: %llu units (the limit is %d)",
                            nonull(g->name), (unsigned long long)units, ALLOC_UNITS);
-        const double on_node = job_runs_everywhere(j) ? 1 : job_allocations_of(j, g, count);
-        all += units * (uint64_t)MIN(MAX(on_node, 0.0), (double)COUNT_PER_NODE);
+        all += units * allocations_on_node(j, g, count);
     }
     return all <= JOB_UNITS
                ? 0
@@ -189,8 +197,8 @@ static int check_registrations(const struct job *j, int64_t count, struct err *e
                          JOB_SERVICES_MIB);
 }
 
-int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
-                         struct err *err)
+static int check_allocations(const struct job *j, int64_t count, const struct smap *meta,
+                             struct err *err)
 {
     enum { NETWORKS_MIB = 64 };
     double bytes = 0;
@@ -211,15 +219,36 @@ int job_check_child_cost(const struct job *j, int64_t count, const struct smap *
     return r < 0 ? r : check_setup(j, count, meta, err);
 }
 
+/* A node receives, decodes and stores the whole job with each of its allocations. */
+static int check_copies(const struct job *j, int64_t count, struct err *err)
+{
+    enum { JOB_MIB = 48, COPIES_MIB = 1024 };
+    cleanup_buf struct buf encoded = {.max = JOB_MIB << 20};
+    uint64_t copies = 0;
+    model_msgpack(&job_schema, j, &encoded);
+    if (encoded.is_full)
+        return err_set(err, -EINVAL,
+                       "the job is too large to be sent to a node (the limit is %d MiB)", JOB_MIB);
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        copies = MIN(copies + allocations_on_node(j, g, count), (uint64_t)COUNT_PER_NODE);
+    if (copies * encoded.n > (uint64_t)COPIES_MIB << 20)
+        return err_set(
+            err, -EINVAL,
+            "the job is too large for its groups' counts, because a node gets all %zu KiB "
+            "with each allocation (the limit is %d MiB)",
+            encoded.n >> 10, COPIES_MIB);
+    return 0;
+}
+
+int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,
+                         struct err *err)
+{
+    int r = check_allocations(j, count, meta, err);
+    return r < 0 || !count ? r : check_copies(j, count, err);
+}
+
 int job_check_cost(const struct job *j, struct err *err)
 {
-    enum { JOB_MIB = 48 };
-    cleanup_buf struct buf encoded = {.max = JOB_MIB << 20};
-    if (job_check_child_cost(j, 0, &(struct smap){0}, err) < 0)
-        return -EINVAL;
-    model_msgpack(&job_schema, j, &encoded);
-    return encoded.is_full
-               ? err_set(err, -EINVAL,
-                         "the job is too large to be sent to a node (the limit is %d MiB)", JOB_MIB)
-               : 0;
+    int r = check_allocations(j, 0, &(struct smap){0}, err);
+    return r < 0 ? r : check_copies(j, 0, err);
 }

@@ -231,8 +231,8 @@ def test_an_allocation_that_is_named_often_is_copied_once(agent):
 
 
 def test_a_group_that_is_named_often_is_promoted(agent):
-    """A search of the names for each group took longer than the watchdog allows."""
-    job = with_groups(small_job(), 10000) | {"ID": "groups"}
+    """The job has about as many groups with allocations as the limits allow."""
+    job = with_groups(small_job(), 1600) | {"ID": "groups"}
     job["TaskGroups"] = [group | {"Count": 1} for group in job["TaskGroups"]]
     agent.put("/v1/jobs", {"Job": job})
     deployment = wait_until(lambda: agent.get("/v1/job/groups/deployment"))["ID"]
@@ -296,6 +296,27 @@ def test_names_and_canaries_count_towards_the_setup(agent, excess):
     else:
         group["Update"] = {"Canary": 200}
     assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), "to set up")
+
+
+def test_a_job_counts_once_for_each_allocation(agent):
+    job = small_job()
+    idle = small_job(Env={"V": "x" * 3000000})["TaskGroups"][0]
+    job["TaskGroups"].append(idle | {"Name": "idle"})
+    job["TaskGroups"][0]["Count"] = 300
+    assert agent.http("PUT", "/v1/job/small/plan", {"Job": job})[0] == 200
+    job["TaskGroups"][0]["Count"] = 400
+    assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), "the limit is 1024 MiB")
+
+
+def test_a_service_that_an_update_takes_beyond_the_limit_is_reported(agent):
+    env = LARGE["Env"] | {f"W{i}": "${V}" for i in range(3)}
+    run_with_services(agent, "shrinks", [{"Name": "shrinks", "Provider": "nomad"}], Env=env)
+    wait_until(lambda: agent.get("/v1/service/shrinks"))
+    job = agent.get("/v1/job/shrinks")
+    job["TaskGroups"] += [small_job()["TaskGroups"][0] | {"Name": f"g{i}"} for i in range(300)]
+    agent.put("/v1/jobs", {"Job": job})
+    wait_until(lambda: "is not registered: references" in str(agent.allocs("shrinks")), 30)
+    purge(agent, "shrinks")
 
 
 def test_services_count_the_ports_that_they_search(agent):

@@ -51,6 +51,19 @@ struct service_home service_home_of(const struct alloc_runner *ar, const struct 
     };
 }
 
+/* An update in place can make the references of a running task exceed their limit. */
+static int add_as_problems(struct arena *a, const struct service_home *h, struct objs *ret)
+{
+    struct err err;
+    const size_t first = ret->n;
+    (void)task_env_explain(-E2BIG, &err);
+    const char *problem = arena_strdup(a, err.text);
+    const int r = problem ? service_instances(a, h, ret) : -ENOMEM;
+    for (size_t i = first; i < ret->n; i++)
+        ((struct service_instance *)ret->items[i])->problem = problem;
+    return r;
+}
+
 /* Of the group with NULL. */
 static int add_of(struct arena *a, struct alloc_runner *ar, struct task_runner *tr,
                   struct objs *ret)
@@ -60,6 +73,8 @@ static int add_of(struct arena *a, struct alloc_runner *ar, struct task_runner *
         return 0;
     struct service_home h = service_home_of(ar, tr ? tr->task : NULL, &env);
     int r = task_home_env(&ar->home, tr, a, &env);
+    if (r == -E2BIG)
+        return add_as_problems(a, &h, ret);
     if (r < 0 && r != -ENOMEM) /* nor can the task start */
         return 0;
     return r < 0 ? r : service_instances(a, &h, ret);
