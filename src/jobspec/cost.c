@@ -117,7 +117,8 @@ enum { COUNT_PER_NODE = 500 };
 /* Returns how many allocations of a group one node is assumed to get at most. */
 static uint64_t allocations_on_node(const struct job *j, const struct task_group *g, int64_t count)
 {
-    const double all = job_runs_everywhere(j) ? 1 : job_allocations_of(j, g, count);
+    const double all =
+        job_allocations_of(j, g, count) / (job_runs_everywhere(j) ? JOB_ASSUMED_NODES : 1);
     return (uint64_t)MIN(MAX(all, 0.0), (double)COUNT_PER_NODE);
 }
 

@@ -344,14 +344,14 @@ static inline bool job_runs_everywhere(const struct job *j)
 {
     return j->type == JOB_SYSTEM || j->type == JOB_SYSBATCH;
 }
+enum { JOB_ASSUMED_NODES = 64 };
 /* Returns how many allocations of a group the limits assume. `count` replaces the group's own
  * unless it is 0. */
 static inline double job_allocations_of(const struct job *j, const struct task_group *g,
                                         int64_t count)
 {
-    enum { SYSTEM_COUNT = 64 };
-    if (job_runs_everywhere(j))
-        return SYSTEM_COUNT;
+    if (job_runs_everywhere(j)) /* The count applies to each node. */
+        return JOB_ASSUMED_NODES * (double)MAX(count ? count : g->count, 1);
     return (double)(count ? count : g->count) + (g->update ? (double)g->update->canary : 0);
 }
 /* An image or the source of an artifact as it was written: a server puts a variable's value there
