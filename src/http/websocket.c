@@ -19,6 +19,7 @@
 #define HELLO_MAX (64u << 10)    /* of a message before the token is known */
 #define READ_PER_TURN (64 << 10) /* wslay would read for as long as the peer keeps up. */
 #define PONGS_MAX 1024           /* wslay queues one for each ping, also if the peer reads none. */
+#define FRAGMENTS_MAX 16384      /* wslay allocates memory for each fragment of a message. */
 #define WS_GOING_AWAY 1001
 #define WS_POLICY 1008
 #define WS_INTERNAL 1011
@@ -36,7 +37,9 @@ struct http_websocket {
     wslay_event_context_ptr ws;
     struct buf early; /* messages that came before the method's answer: length, bytes */
     ssize_t read_this_turn;
-    size_t pings; /* At most this many of their pongs are still queued. */
+    size_t pings;     /* At most this many of their pongs are still queued. */
+    size_t fragments; /* These belong to the message that is being read. */
+    bool accepted;    /* The method has accepted the call. */
     bool invoked, calling, streaming, input_paused, output_paused, peer_gone;
     uint16_t close_code; /* 0: not closing */
     char close_text[124];
@@ -129,6 +132,8 @@ static void close_with(struct http_websocket *w, uint16_t code, const char *text
     if (text[n])
         send_reason(w, text);
     w->close_code = code;
+    if (!w->accepted) /* Nothing waits for such a peer to read. */
+        uv_timer_start(&w->timer, on_linger_over, LINGER_MS, 0);
     snprintf(w->close_text, sizeof(w->close_text), "%.*s", (int)n, text);
     update(w);
 }
@@ -205,7 +210,7 @@ static void on_done(struct rpc_call *call)
         close_with(w, call->code == 500 ? WS_INTERNAL : WS_POLICY, call->err.text);
     } else {
         w->calling = false;
-        w->streaming = true;
+        w->streaming = w->accepted = true;
         w->input_paused = false;
         take_early(w);
         update(w);
@@ -242,6 +247,18 @@ static void take_hello(struct http_websocket *w, struct str text)
     invoke(w);
 }
 
+static void on_frame(wslay_event_context_ptr ws,
+                     const struct wslay_event_on_frame_recv_start_arg *f, void *user)
+{
+    struct http_websocket *w = user;
+    if (wslay_is_ctrl_frame(f->opcode) || ++w->fragments <= FRAGMENTS_MAX)
+        return;
+    struct err err;
+    err_set(&err, 0, "a message has too many fragments (the limit is %d)", FRAGMENTS_MAX);
+    close_with(w, WSLAY_CODE_MESSAGE_TOO_BIG, err.text);
+    w->peer_gone = true;
+}
+
 static void on_message(wslay_event_context_ptr ws, const struct wslay_event_on_msg_recv_arg *m,
                        void *user)
 {
@@ -249,6 +266,9 @@ static void on_message(wslay_event_context_ptr ws, const struct wslay_event_on_m
     if (m->opcode == WSLAY_PING)
         w->pings++;
     if (wslay_is_ctrl_frame(m->opcode))
+        return;
+    w->fragments = 0;
+    if (w->close_code)
         return;
     if (!w->invoked) {
         take_hello(w, str_n((const char *)m->msg, m->msg_length));
@@ -340,8 +360,10 @@ static void on_ping(uv_timer_t *t)
 
 static void begin(struct http_websocket *w)
 {
-    static const struct wslay_event_callbacks callbacks = {
-        .recv_callback = on_recv, .send_callback = on_send, .on_msg_recv_callback = on_message};
+    static const struct wslay_event_callbacks callbacks = {.recv_callback = on_recv,
+                                                           .send_callback = on_send,
+                                                           .on_frame_recv_start_callback = on_frame,
+                                                           .on_msg_recv_callback = on_message};
     uv_loop_t *loop = w->x->server->loop;
     const char *hello = uri_param(&w->x->req.uri, "ws_handshake");
     bool wait = false;

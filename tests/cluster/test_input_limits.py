@@ -4,7 +4,7 @@
 import json
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from http.client import HTTPConnection
 from urllib.parse import quote
 
@@ -298,14 +298,15 @@ def test_names_and_canaries_count_towards_the_setup(agent, excess):
     assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), "to set up")
 
 
-def test_a_job_counts_once_for_each_allocation(agent):
-    job = small_job()
+@pytest.mark.parametrize("kind", ["service", "sysbatch"])
+def test_a_job_counts_once_for_each_allocation(agent, kind):
+    job = small_job() | {"ID": "twice", "Type": kind}
     idle = small_job(Env={"V": "x" * 3000000})["TaskGroups"][0]
     job["TaskGroups"].append(idle | {"Name": "idle"})
     job["TaskGroups"][0]["Count"] = 300
-    assert agent.http("PUT", "/v1/job/small/plan", {"Job": job})[0] == 200
+    assert agent.http("PUT", "/v1/job/twice/plan", {"Job": job})[0] == 200
     job["TaskGroups"][0]["Count"] = 400
-    assert_refused(agent.http("PUT", "/v1/job/small/plan", {"Job": job}), "the limit is 1024 MiB")
+    assert_refused(agent.http("PUT", "/v1/job/twice/plan", {"Job": job}), "the limit is 1024 MiB")
 
 
 def test_a_service_that_an_update_takes_beyond_the_limit_is_reported(agent):
@@ -573,3 +574,21 @@ def test_a_websocket_that_reads_no_pongs_is_closed(agent):
     ping = b"\x89\xfd" + bytes(4 + 125)
     with open_websocket(agent) as peer, pytest.raises(ConnectionError):
         peer.sendall(ping * 500000)
+
+
+def test_a_websocket_message_has_a_limited_number_of_fragments(agent):
+    first, further = (opcode + b"\x81\0\0\0\0 " for opcode in (b"\x01", b"\x00"))
+    with open_websocket(agent) as peer:
+        peer.sendall(first + further * 16384)
+        assert b"the limit is 16384" in peer.makefile("rb").read()
+
+
+def test_a_refused_websocket_keeps_no_further_messages(agent):
+    hello = json.dumps({"version": 2, "auth_token": "x" * 60000}).encode()
+    frame = b"\x81\xfe" + len(hello).to_bytes(2, "big") + bytes(4) + hello
+    peak_mib(agent)
+    before = peak_mib(agent)
+    with open_websocket(agent) as peer, suppress(ConnectionError):
+        for _ in range(5000):
+            peer.sendall(frame)
+    assert peak_mib(agent) - before < 20
