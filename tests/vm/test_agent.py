@@ -222,12 +222,15 @@ def test_a_child_over_the_memory_takes_the_whole_task_with_it(run_job):
 
 
 def test_a_user_namespace_does_not_let_a_task_raise_its_limits(agent, run_job):
-    """The outer shell keeps dac_override, and reaches a writable mount of its cgroup."""
-    script = (
-        "unshare -UrmC sh -c 'mount -t cgroup2 none /local && exec sleep 1000' & "
-        "until [ -e /proc/$!/root/local/memory.max ]; do sleep 0.1; done; "
-        "for f in memory.max pids.max; do echo max >/proc/$!/root/local/$f && exit 1; done; exit 0"
-    )
+    """With a writable mount of its cgroup, the outer shell could leave it and then change it."""
+    script = """
+        unshare -UrmC sh -c 'mount -t cgroup2 none /local && exec sleep 1000' 2>/tmp/refused &
+        until [ -s /tmp/refused ] || [ -e /proc/$!/root/local/memory.max ]; do sleep 0.1; done
+        if cd /proc/$!/root/local && chmod 666 memory.max && mkdir sub; then
+            echo 0 >sub/cgroup.procs
+            unshare -UrC sh -c 'echo max >memory.max'
+        fi
+        grep -qx 41943040 /sys/fs/cgroup/memory.max && grep -q 'not permitted' /tmp/refused"""
     alloc = run_job("raises", ["complete", "failed"], "/bin/sh", "-c", script, driver="exec")
     assert alloc["ClientStatus"] == "complete", json.dumps(alloc["TaskStates"])
 
