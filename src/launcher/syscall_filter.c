@@ -14,9 +14,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/macros.h"
 #include "launcher/launcher.h"
 
-#define COUNT(ARRAY) (sizeof(ARRAY) / sizeof(*(ARRAY)))
 #define X32 0x40000000U
 #ifdef __aarch64__
 #define COMPAT_ARCH AUDIT_ARCH_ARM
@@ -47,8 +47,7 @@ static const struct rule {
     uint32_t value;
     enum syscall_filter_set set;
 } rules[] = {
-    /* The owner of a cgroup namespace can mount its cgroup writable, with the files of its limits.
-     */
+    /* The owner of a cgroup namespace can mount its cgroup writable and change its limits. */
     {&clone_call, CLONE_NEWCGROUP, FILTER_SANDBOX},
     {&unshare_call, CLONE_NEWCGROUP, FILTER_SANDBOX},
     {&clone3_call, 0, FILTER_SANDBOX},
@@ -99,9 +98,9 @@ static bool install(const struct sock_fprog *program)
 
 void syscall_filter_install(unsigned sets)
 {
-    struct sock_filter code[COUNT(rules) * INSTRUCTIONS_PER_RULE + 1];
+    struct sock_filter code[ARRAY_LEN(rules) * INSTRUCTIONS_PER_RULE + 1];
     struct sock_fprog program = {.filter = code};
-    for (size_t i = 0; i < COUNT(rules); i++)
+    for (size_t i = 0; i < ARRAY_LEN(rules); i++)
         if (rules[i].set & sets)
             add_rule(&program, &rules[i]);
     code[program.len++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);

@@ -112,10 +112,12 @@ static void entry_free(struct entry *e)
 
 static void perform(struct entry *e)
 {
-    e->result = e->remove ? records_remove(e->dir, &e->id, &e->err)
-                : e->bytes.failed
-                    ? err_errno(&e->err, -ENOMEM, "record %s", UUID_Z(&e->id))
-                    : records_write(e->dir, &e->id, buf_str(&e->bytes), e->sync, &e->err);
+    if (e->remove)
+        e->result = records_remove(e->dir, &e->id, &e->err);
+    else if (e->bytes.failed)
+        e->result = err_errno(&e->err, -ENOMEM, "record %s", UUID_Z(&e->id));
+    else
+        e->result = records_write(e->dir, &e->id, buf_str(&e->bytes), e->sync, &e->err);
 }
 
 /* Runs on the pool. record_store_free() calls it too, and whichever comes first does the write. */
