@@ -80,6 +80,7 @@ void net_tcp_set_deadline(struct net_tcp *c, nsec_t after)
 /* ---- writing ---- */
 
 static void on_written(uv_write_t *w, int status);
+static void start_reading(struct net_tcp *c);
 
 static void count_unsent(struct net_tcp *c)
 {
@@ -110,7 +111,9 @@ static void after_write(struct net_tcp *c)
     }
 }
 
-/* The peer reads no more. What it said before comes first, and reading ends with the reason. */
+/* The peer reads no more. What it said before comes first, and reading ends with the reason.
+ * Reading goes on even if the owner has paused it, because the owner would otherwise never learn of
+ * the end. No more is left than the kernel has already received. */
 static void stop_writing(struct net_tcp *c, int r)
 {
     if (c->eof || c->closing) {
@@ -119,6 +122,7 @@ static void stop_writing(struct net_tcp *c, int r)
     }
     c->deaf = true;
     buf_free(&c->out);
+    start_reading(c);
     after_write(c);
 }
 
@@ -212,7 +216,7 @@ static void on_read(uv_stream_t *h, ssize_t n, const uv_buf_t *b)
         hear_the_end(c, n);
     } else if (n > 0) {
         c->untaken += (size_t)n;
-        if (c->untaken >= NET_HIGH) {
+        if (c->untaken >= NET_HIGH && !c->deaf) {
             uv_read_stop(h);
             c->reading = false;
         }

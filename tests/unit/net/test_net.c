@@ -134,6 +134,22 @@ static void test_a_reader_that_waits_stops_the_writer(void **state)
     free(z);
 }
 
+static void test_a_reader_that_waits_learns_of_a_lost_peer_by_writing(void **state)
+{
+    struct world *w = *state;
+    size_t total = 8 << 20;
+    cleanup_free char *z = calloc(1, total);
+    listen_with(w, (struct net_listen_options){.accepted = on_accepted, .ctx = w});
+    struct rig_end *e = dial(w, w->address), *r = &w->served[0];
+    rig_wait(&w->rig, w->n_served);
+    r->hold = true;
+    net_write(e->s, z, total);
+    rig_wait(&w->rig, r->untaken >= NET_HIGH);
+    e->s = net_reset(e->s);
+    net_write(r->s, z, total);
+    rig_wait(&w->rig, r->ended);
+}
+
 static void test_a_close_sends_what_was_written(void **state)
 {
     struct world *w = *state;
@@ -529,6 +545,7 @@ int main(void)
         T(test_a_name_is_looked_up),
         T(test_what_cannot_be_reached_ends_with_the_reason),
         T(test_a_reader_that_waits_stops_the_writer),
+        T(test_a_reader_that_waits_learns_of_a_lost_peer_by_writing),
         T(test_a_close_sends_what_was_written),
         T(test_an_address_holds_so_many_connections),
         T(test_tls_carries_both_ways_and_shows_who_is_there),
