@@ -182,7 +182,13 @@ static int one(struct answer *a, struct reader *r)
     return 0;
 }
 
-/* Until a call is under way or the bytes are used up. */
+static bool is_ready(const struct answer *a)
+{
+    return a->s && !a->call && !a->last && a->s->unsent < NET_HIGH;
+}
+
+/* Reads requests until a call is under way, the caller has too much left to read, or the bytes are
+ * used up. */
 static void go_on(struct answer *a)
 {
     struct reader r;
@@ -190,7 +196,7 @@ static void go_on(struct answer *a)
     if (a->reading)
         return;
     a->reading = true;
-    while (a->s && !a->call && !a->last && (e = rpc_values_next(&a->in, &r)) == 1)
+    while (is_ready(a) && (e = rpc_values_next(&a->in, &r)) == 1)
         if ((e = one(a, &r)) < 0)
             break;
     a->reading = false;
@@ -211,7 +217,7 @@ static void go_on(struct answer *a)
             answer_free(a);
         return;
     }
-    if (!a->call && a->untaken) {
+    if (is_ready(a) && a->untaken) {
         size_t n = a->untaken;
         a->untaken = 0;
         net_took(a->s, n);
@@ -256,12 +262,17 @@ static void on_data(struct net_stream *s, const void *p, size_t n)
     go_on(a);
 }
 
+static void on_drained(struct net_stream *s)
+{
+    go_on(s->ctx);
+}
+
 static void on_ended(struct net_stream *s, const struct err *why)
 {
     leave(s->ctx);
 }
 
-static const struct net_user answer_user = {.data = on_data, .ended = on_ended};
+static const struct net_user answer_user = {on_data, on_drained, on_ended};
 
 static void end(struct rpc_answer *base)
 {

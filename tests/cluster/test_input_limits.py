@@ -8,6 +8,7 @@ from contextlib import closing, suppress
 from http.client import HTTPConnection
 from urllib.parse import quote
 
+import msgpack
 import pytest
 import rpc
 from cluster import PATIENCE, Agent, Namespace, wait_until
@@ -592,3 +593,20 @@ def test_a_refused_websocket_keeps_no_further_messages(agent):
         for _ in range(5000):
             peer.sendall(frame)
     assert peak_mib(agent) - before < 20
+
+
+def test_unread_rpc_answers_hold_back_further_requests(agent):
+    agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 1000000}) | {"ID": "unread"}})
+    args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
+    request = msgpack.packb({"ServiceMethod": "Job.GetJob", "Seq": 1}) + msgpack.packb(args)
+    peak_mib(agent)
+    before = peak_mib(agent)
+    with rpc.connect(agent.host, 4647) as peer:
+        peer.sendall(rpc.CALLS + request * 200)
+        for _ in range(200):  # The reads of both callers take turns.
+            assert rpc.call(agent.host, "Job.GetJob", args)[0] == ""
+        assert peak_mib(agent) - before < 50
+        values = msgpack.Unpacker(peer.makefile("rb", buffering=0))
+        for _ in range(200):
+            assert (next(values)["Error"], next(values)["Job"]["ID"]) == ("", "unread")
+    purge(agent, "unread")
