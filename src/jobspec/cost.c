@@ -220,25 +220,45 @@ static int check_allocations(const struct job *j, int64_t count, const struct sm
     return r < 0 ? r : check_setup(j, count, meta, err);
 }
 
-/* A node receives, decodes and stores the whole job with each of its allocations. */
+/* Appends the object to `encoded` and returns what one copy of it costs a node. Text is only
+ * copied, whereas everything else is parsed and compared field by field. */
+static uint64_t add_copy(struct buf *encoded, const struct schema *s, const void *obj)
+{
+    enum { STRUCTURE_WEIGHT = 8 };
+    const size_t before = encoded->n;
+    struct job_size z = {0};
+    model_msgpack(s, obj, encoded);
+    job_size_add(&z, s, obj);
+    const size_t bytes = encoded->n - before, text = MIN(z.text_bytes, bytes);
+    return text + (bytes - text) * STRUCTURE_WEIGHT;
+}
+
+/* With each allocation, a node receives, decodes and stores its group and the job's own fields. */
 static int check_copies(const struct job *j, int64_t count, struct err *err)
 {
     enum { JOB_MIB = 48, COPIES_MIB = 1024 };
     cleanup_buf struct buf encoded = {.max = JOB_MIB << 20};
-    uint64_t copies = 0;
-    model_msgpack(&job_schema, j, &encoded);
-    if (encoded.is_full)
-        return err_set(err, -EINVAL,
-                       "the job is too large to be sent to a node (the limit is %d MiB)", JOB_MIB);
-    OBJS_FOR (const struct task_group, g, j->task_groups)
-        copies = MIN(copies + allocations_on_node(j, g, count), (uint64_t)COUNT_PER_NODE);
-    if (copies * encoded.n > (uint64_t)COPIES_MIB << 20)
-        return err_set(
-            err, -EINVAL,
-            "the job is too large for its groups' counts, because a node gets all %zu KiB "
-            "with each allocation (the limit is %d MiB)",
-            encoded.n >> 10, COPIES_MIB);
-    return 0;
+    struct job without_groups = *j;
+    without_groups.task_groups = (struct objs){0};
+    const uint64_t of_job = add_copy(&encoded, &job_schema, &without_groups);
+    uint64_t all = 0, largest = 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        const uint64_t each = of_job + add_copy(&encoded, &task_group_schema, g);
+        const uint64_t copies = allocations_on_node(j, g, count);
+        if (encoded.is_full)
+            return err_set(err, -EINVAL,
+                           "the job is too large to be sent to a node (the limit is %d MiB)",
+                           JOB_MIB);
+        all += each * copies;
+        largest = copies ? MAX(largest, each) : largest;
+    }
+    if (MIN(all, largest * COUNT_PER_NODE) <= (uint64_t)COPIES_MIB << 20)
+        return 0;
+    return err_set(
+        err, -EINVAL,
+        "the groups are too large for their counts, because a node gets a copy with each "
+        "allocation; the largest counts as %llu KiB (the limit is %d MiB)",
+        (unsigned long long)largest >> 10, COPIES_MIB);
 }
 
 int job_check_child_cost(const struct job *j, int64_t count, const struct smap *meta,

@@ -167,6 +167,7 @@ static const struct field job_fields[] = {
     F(35, idempotency_token, "DispatchIdempotencyToken", NULL, FT_STR, I, .flags = FF_ECHO),
     F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_ECHO | FF_OMIT),
     F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
+    F(42, omitted_groups, "OmittedGroups", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S
@@ -177,6 +178,19 @@ struct task_group *job_find_group(const struct job *j, const char *name)
         if (streq(g->name, name))
             return g;
     return NULL;
+}
+
+struct job *job_with_group_only(struct arena *a, const struct job *j, const char *name)
+{
+    struct task_group *g = job_find_group(j, name);
+    struct job *copy = arena_memdup(a, j, sizeof(*j));
+    if (!copy)
+        return NULL;
+    copy->task_groups = (struct objs){0};
+    if (g && objs_add(a, &copy->task_groups, g) < 0)
+        return NULL;
+    copy->omitted_groups = job_group_count(j) - copy->task_groups.n;
+    return copy;
 }
 
 bool group_rolls_by_checks(const struct task_group *g)

@@ -324,6 +324,7 @@ struct job {
                                jobspec/follow.h */
     uint64_t follows_index; /* later changes of variables are news to it */
     struct version_tag *tag;
+    uint64_t omitted_groups; /* A node's copy lacks this many groups; see job_with_group_only(). */
 };
 
 extern const struct enum_def job_type_texts, job_status_texts;
@@ -366,6 +367,13 @@ static inline bool job_is_template(const struct job *j)
     return j->periodic || (j->parameterized && !j->dispatched);
 }
 struct task_group *job_find_group(const struct job *j, const char *name);
+/* Returns a shallow copy of the job without its other groups, or NULL if memory is short. */
+struct job *job_with_group_only(struct arena *a, const struct job *j, const char *name);
+/* Includes the groups that such a copy lacks. */
+static inline size_t job_group_count(const struct job *j)
+{
+    return j->task_groups.n + j->omitted_groups;
+}
 struct task *group_find_task(const struct task_group *g, const char *name);
 /* Does an update of the group go on only when checks of its services pass? */
 bool group_rolls_by_checks(const struct task_group *g);

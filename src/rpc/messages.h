@@ -472,10 +472,12 @@ struct alloc_list_args {
 struct alloc_args {
     struct rpc_common c;
     struct uuid alloc_id;
+    bool own_group_only; /* The allocation's job may come without its other groups. */
 };
 struct alloc_ids_args {
     struct rpc_common c;
     struct uuids alloc_ids;
+    bool own_group_only; /* See struct alloc_args. */
 };
 struct alloc_stop_args {
     struct rpc_common c;

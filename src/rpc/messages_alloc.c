@@ -24,6 +24,7 @@ SCHEMA(alloc_list_args_schema, "AllocListRequest", alloc_list_args_fields);
 static const struct field alloc_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
+    F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(alloc_args_schema, "AllocSpecificRequest", alloc_args_fields);
 #undef S
@@ -32,6 +33,7 @@ SCHEMA(alloc_args_schema, "AllocSpecificRequest", alloc_args_fields);
 static const struct field alloc_ids_args_fields[] = {
     RPC_COMMON_FIELDS,
     F(1, alloc_ids, "AllocIDs", NULL, FT_UUIDS, CHG_NONE),
+    F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(alloc_ids_args_schema, "AllocsGetRequest", alloc_ids_args_fields);
 #undef S

@@ -232,8 +232,8 @@ def test_an_allocation_that_is_named_often_is_copied_once(agent):
 
 
 def test_a_group_that_is_named_often_is_promoted(agent):
-    """The job has about as many groups with allocations as the limits allow."""
-    job = with_groups(small_job(), 1600) | {"ID": "groups"}
+    """A search of the names for each group took longer than the watchdog allows."""
+    job = with_groups(small_job(), 10000) | {"ID": "groups"}
     job["TaskGroups"] = [group | {"Count": 1} for group in job["TaskGroups"]]
     agent.put("/v1/jobs", {"Job": job})
     deployment = wait_until(lambda: agent.get("/v1/job/groups/deployment"))["ID"]
@@ -300,14 +300,32 @@ def test_names_and_canaries_count_towards_the_setup(agent, excess):
 
 
 @pytest.mark.parametrize("kind", ["service", "sysbatch"])
-def test_a_job_counts_once_for_each_allocation(agent, kind):
-    job = small_job() | {"ID": "twice", "Type": kind}
-    idle = small_job(Env={"V": "x" * 3000000})["TaskGroups"][0]
-    job["TaskGroups"].append(idle | {"Name": "idle"})
-    job["TaskGroups"][0]["Count"] = 300
+@pytest.mark.parametrize("part", ["text", "blocks"])
+def test_a_group_counts_once_for_each_allocation(agent, kind, part):
+    templates = [{"DestPath": f"local/{i}", "EmbeddedTmpl": "x"} for i in range(1700)]
+    if part == "text":
+        templates = [templates[0] | {"EmbeddedTmpl": "x" * 3000000}]
+    job = small_job(Templates=templates) | {"ID": "twice", "Type": kind}
+    job["TaskGroups"].append(small_job()["TaskGroups"][0] | {"Name": "small", "Count": 500})
+    job["TaskGroups"][0]["Count"] = 200
     assert agent.http("PUT", "/v1/job/twice/plan", {"Job": job})[0] == 200
-    job["TaskGroups"][0]["Count"] = 400
+    job["TaskGroups"][0]["Count"] = 500
     assert_refused(agent.http("PUT", "/v1/job/twice/plan", {"Job": job}), "the limit is 1024 MiB")
+
+
+def test_a_node_keeps_only_the_group_that_it_runs(agent):
+    """The other groups still count for the task's share of inserted text, which is 128 KiB."""
+    job = with_groups(small_job(), 1000) | {"ID": "one", "Type": "batch", "Datacenters": ["*"]}
+    group = small_job(Meta={"m": "x" * 1000}, Env={"V": "${NOMAD_META_m}" * 200})["TaskGroups"][0]
+    job["TaskGroups"].append(group | {"Count": 1} | NO_RETRY)
+    agent.put("/v1/jobs", {"Job": job})
+    (alloc,) = wait_until(lambda: [a for a in agent.allocs("one") if a["ClientStatus"] == "failed"])
+    assert "insert too much text" in str(alloc["TaskStates"])
+    record = f"{agent.data_dir}/client/allocs/{alloc['ID']}"
+    size = wait_until(lambda: agent.host.run("stat", "-c", "%s", record, check=False).stdout)
+    assert int(size) < 16384
+    assert len(agent.get(f"/v1/allocation/{alloc['ID']}")["Job"]["TaskGroups"]) == 1001
+    purge(agent, "one")
 
 
 def test_a_service_that_an_update_takes_beyond_the_limit_is_reported(agent):

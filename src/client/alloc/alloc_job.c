@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The allocations of one job version share one copy of it: a thousand of them cost a thousand
- * allocations, not a thousand jobs. */
+/* The allocations of one group and version share one copy of their job: a thousand of them cost a
+ * thousand allocations, not a thousand jobs. */
 #include "base/str.h"
 #include "client/alloc/alloc_runner.h"
+
+static const char *first_group(const struct job *j)
+{
+    return j->task_groups.n ? ((const struct task_group *)j->task_groups.items[0])->name : "";
+}
 
 /* By content: servers that lost their state give the same indexes again. */
 static bool is_same(const struct job *a, const struct job *b)
 {
     return a->job_modify_index == b->job_modify_index && streq(nonull(a->id), nonull(b->id)) &&
-           model_equal(&job_schema, a, b, true);
+           streq(first_group(a), first_group(b)) && model_equal(&job_schema, a, b, true);
 }
 
 struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job)

@@ -348,6 +348,7 @@ static void ask_for_its_end(struct alloc_move *m)
         return;
     }
     args->alloc_id = m->of;
+    args->own_group_only = true;
     args->c.min_query_index = m->index;
     args->c.max_query_time = ASK_MAX_TIME;
     ask(m, call, on_alloc);

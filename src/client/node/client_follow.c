@@ -159,7 +159,7 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
     const struct full_allocs_reply *reply = call->reply;
     const size_t asked = ((const struct alloc_ids_args *)call->args)->alloc_ids.n;
     c->polling = NULL;
-    /* Each allocation comes with its whole job. */
+    /* Each allocation comes with its job. */
     if (asked > 1 && rpc_failed_with(call, RPC_ANSWER_TOO_LARGE)) {
         c->pull.batch = asked / 2;
         pull_batch(c);
@@ -204,6 +204,7 @@ static void pull_batch(struct client *c)
         poll_in(c, client_retry_ms(c));
         return;
     }
+    args->own_group_only = true;
     args->c.allow_stale = c->pull.allow_stale;
     args->c.min_query_index = c->pull.min_index;
     c->polling = call;

@@ -41,7 +41,7 @@ static size_t growth_allowed(const struct service_home *h)
     const struct task_group *g = group_of(h);
     size_t share = (JOB_SERVICES_MIB << 20) / MAX(services_of(h)->n, (size_t)1);
     if (g)
-        share = share / h->alloc->job->task_groups.n /
+        share = share / job_group_count(h->alloc->job) /
                 (size_t)MAX(job_allocations_of(h->alloc->job, g, 0), 1.0) / (g->tasks.n + 1);
     return MAX(share, (size_t)LEAST);
 }

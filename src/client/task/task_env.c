@@ -364,8 +364,8 @@ static struct budget budget_for_inserting(const struct task_env_spec *s)
     const struct task_group *g = j ? job_find_group(j, s->alloc->task_group) : NULL;
     size_t share = (size_t)TASK_ENV_JOB_INSERTED_MIB << 20;
     if (g)
-        share = share / j->task_groups.n / ((size_t)MAX(alloc_name_index(s->alloc->name), 0) + 1) /
-                MAX(g->tasks.n, (size_t)1);
+        share = share / job_group_count(j) /
+                ((size_t)MAX(alloc_name_index(s->alloc->name), 0) + 1) / MAX(g->tasks.n, (size_t)1);
     share = MAX(share, (size_t)LEAST);
     const struct budget_limits limits = {.bytes = MIN(share, (size_t)TASK_ENV_INSERTED_MIB << 20)};
     return budget_make(limits, NULL);

@@ -97,12 +97,26 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
                             });
 }
 
+/* Returns NULL if memory is short. */
+static struct allocation *without_other_groups(struct rpc_call *call, const struct allocation *a)
+{
+    if (a->job->task_groups.n == 1)
+        return (struct allocation *)a;
+    struct allocation *copy = arena_memdup(call->arena, a, sizeof(*a));
+    if (!copy || !(copy->job = job_with_group_only(call->arena, a->job, a->task_group)))
+        return NULL;
+    call->shared = NULL; /* The state has no encoding of this job. */
+    return copy;
+}
+
 static int read_alloc(struct server *s, struct rpc_call *call, const struct snap *snap,
                       struct state_key *ret_key)
 {
     struct alloc_args *args = call->args;
     const struct allocation *a = state_get_alloc(snap, &args->alloc_id);
     *ret_key = state_key_uuid(TABLE_ALLOCS, STATE_BY_ID, &args->alloc_id);
+    if (a && args->own_group_only && !(a = without_other_groups(call, a)))
+        return read_error(call, 503, "out of memory");
     ((struct alloc_reply *)call->reply)->alloc = (struct allocation *)a;
     return 0;
 }
@@ -195,6 +209,8 @@ static int read_allocs(struct server *s, struct rpc_call *call, const struct sna
             return read_error(call, 503, "out of memory");
         if (repeated)
             continue;
+        if (a && args->own_group_only && !(a = without_other_groups(call, a)))
+            return read_error(call, 503, "out of memory");
         const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
         struct allocation *sent = a && n ? for_client(call, a, n) : (struct allocation *)a;
         if (n && sent && wants_identities(n))

@@ -8,7 +8,9 @@ struct difference {
 
 /* Only agents and programs of ours know them; Nomad's skip them. */
 static const struct difference ours_alone[] = {
-    {"Job", "Follows FollowsIndex"},
+    {"Job", "Follows FollowsIndex OmittedGroups"},
+    {"AllocSpecificRequest", "OwnGroupOnly"},
+    {"AllocsGetRequest", "OwnGroupOnly"},
     {"Template", "Rolling"},
     {"JobSummary", "Runs Outcome"},
     {"JobDispatchRequest", "Count"},
