@@ -25,6 +25,14 @@ struct held_set *held_free(struct held_set *h)
     return NULL;
 }
 
+size_t held_count(const struct held_set *h, int64_t number)
+{
+    if (!held_has(h, number))
+        return 0;
+    const uint32_t *page = h->again ? h->again[number / PAGE] : NULL;
+    return 1 + (page ? page[number % PAGE] : 0);
+}
+
 static int add_further_holder(struct held_set *h, int64_t number)
 {
     if (!h->again && !(h->again = calloc(PAGES, sizeof(*h->again))))

@@ -67,13 +67,14 @@ void host_ports_drop(struct host_ports *p, int64_t number)
         held_drop(p->all.items[number / PORTS_MAX].held, number % PORTS_MAX);
 }
 
-bool host_ports_has(const struct host_ports *p, const char *address, int64_t port)
+size_t host_ports_count(const struct host_ports *p, const char *address, int64_t port)
 {
+    size_t count = 0;
     for (size_t i = 0; p && i < p->all.n; i++) {
         const struct address *a = &p->all.items[i];
         if (held_has(a->held, port) &&
             (isempty(address) || isempty(a->text) || streq(a->text, address)))
-            return true;
+            count += held_count(a->held, port);
     }
-    return false;
+    return count;
 }

@@ -12,5 +12,9 @@ struct host_ports *host_ports_free(struct host_ports *p);
 int host_ports_number(struct host_ports **p, const char *address, int64_t port, int64_t *ret);
 int host_ports_add(struct host_ports *p, int64_t number); /* -ENOMEM */
 void host_ports_drop(struct host_ports *p, int64_t number);
-/* Is it taken there? Without an address: anywhere? */
-bool host_ports_has(const struct host_ports *p, const char *address, int64_t port);
+/* Returns how often the port is taken on the address, or anywhere if there is no address. */
+size_t host_ports_count(const struct host_ports *p, const char *address, int64_t port);
+static inline bool host_ports_has(const struct host_ports *p, const char *address, int64_t port)
+{
+    return host_ports_count(p, address, port) > 0;
+}

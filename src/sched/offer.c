@@ -46,24 +46,45 @@ struct allocated_resources *group_resources(struct arena *a, const struct task_g
 struct held {
     const char *address;
     int64_t port;
-    bool found;
+    size_t count;
 };
 
 static int is_held_cb(void *ctx, const char *address, int64_t port)
 {
     struct held *h = ctx;
-    h->found |=
+    h->count +=
         port == h->port && (isempty(address) || isempty(h->address) || streq(address, h->address));
     return 0;
 }
 
-/* The port is the previous allocation's own, which stops before its replacement starts. */
-static bool held_by(const struct allocation *previous, const char *address, int64_t port)
+static bool ignores_collision(const struct objs *networks, int64_t port)
+{
+    OBJS_FOR (const struct network_resource, w, *networks)
+        OBJS_FOR (const struct port, p, w->reserved_ports)
+            if (p->value == port && p->ignore_collision)
+                return true;
+    return false;
+}
+
+static bool only_shares(const struct allocated_resources *r, int64_t port)
+{
+    for (size_t i = 0; i < r->tasks.n; i++)
+        if (ignores_collision(&((const struct allocated_task *)r->tasks.items[i].value)->networks,
+                              port))
+            return true;
+    return r->shared && ignores_collision(&r->shared->networks, port);
+}
+
+/* The port is the previous allocation's own, which stops before its replacement starts. One that
+ * got the port with ignore_collision passes it on only if nothing else holds it. */
+static bool held_by(const struct allocation *previous, const struct host_ports *all,
+                    const char *address, int64_t port)
 {
     struct held h = {.address = address, .port = port};
     if (previous && alloc_holds_resources(previous))
         alloc_ports(previous->resources, is_held_cb, &h);
-    return h.found;
+    return h.count > 0 && (host_ports_count(all, address, port) <= h.count ||
+                           !only_shares(previous->resources, port));
 }
 
 static const struct allocation *previous_here(const struct run *r, uint32_t slot,
@@ -97,7 +118,7 @@ const struct static_port *run_port_conflict(const struct run *r, uint32_t slot,
             continue;
         const char *address = address_of(r->l->nodes[slot], p->host_network);
         if (host_ports_has(r->l->ports[slot], address, p->value) &&
-            !held_by(previous, address, p->value))
+            !held_by(previous, r->l->ports[slot], address, p->value))
             return &r->statics[i];
     }
     return NULL;

@@ -17,14 +17,10 @@ int port_ranges(const char *text, int (*cb)(void *ctx, int64_t port), void *ctx)
 {
     const char *at = nonull(text);
     while (*at) {
-        size_t n = strcspn(at, ",");
+        size_t n = strcspn(at, ", ");
         struct str s = str_n(at, n);
         int64_t lo, hi;
-        while (s.n && s.p[0] == ' ')
-            s = str_n(s.p + 1, s.n - 1);
-        while (s.n && s.p[s.n - 1] == ' ')
-            s.n--;
-        at += n + (at[n] == ',');
+        at += n + strspn(at + n, ", ");
         if (!parse_range(s, &lo, &hi) || lo < 0 || hi > 65535)
             continue;
         for (; lo <= hi; lo++) {

@@ -25,9 +25,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
 http.server.ThreadingHTTPServer((address, int(port)), Handler).serve_forever()
 """
 PROGRAM = "/usr/share/nomad-test/redirect.py"
-SETTINGS = 'local_operators = "*"\n' + CONFIG.replace(
-    "client {", 'client {\n override_host_ports = "22, 7002-7003"'
-)
+PORTS = """client {
+  override_host_ports = "22, 7002-7003"
+  reserved {
+    reserved_ports = "7003, 7004 7005"
+  }
+"""
+SETTINGS = 'local_operators = "*"\n' + CONFIG.replace("client {", PORTS)
 ADDRESSED = """
 service {
   name     = "%s"
@@ -94,7 +98,32 @@ def test_a_mapped_port_is_not_taken_from_another_allocation(agent):
     run_bridged(agent, "second", "static = 7010\n ignore_collision = true")
     assert "another allocation" in setup_failure(agent, "second")
     assert responder(agent.host, 7010) == "first"
-    purge(agent, "first", "second")
+    network = 'network {\n port "p" {\n static = 7010\n ignore_collision = true\n}\n}\n'
+    agent.run_job(job("hidden", in_group=NO_RETRY + network))
+    assert "another allocation" in setup_failure(agent, "hidden")
+    purge(agent, "first", "second", "hidden")
+
+
+def test_a_reserved_port_is_mapped_only_if_the_operator_allows_it(agent):
+    run_bridged(agent, "reserved", "static = 7004\n ignore_collision = true")
+    run_bridged(agent, "overridden", "static = 7003\n ignore_collision = true")
+    message = setup_failure(agent, "reserved")
+    assert "port 7004 is reserved" in message and "client.override_host_ports" in message
+    wait_until(lambda: responder(agent.host, 7003) == "overridden", what="the allowed mapping")
+    purge(agent, "reserved", "overridden")
+
+
+def test_a_port_that_a_host_network_reserves_is_not_mapped_on_its_address(agent):
+    networks = 'client {\n host_network "%s" {\n cidr = "127.0.0.1/32"\n reserved_ports = "%s"\n}\n'
+    config = SETTINGS.replace("client {", networks % ("one", 7006))
+    restart_with(agent, config.replace("client {", networks % ("alias", 7007)))
+    try:
+        port = 'static = 7006\n ignore_collision = true\n host_network = "alias"'
+        run_bridged(agent, "aliased", port)
+        assert "port 7006 is reserved" in setup_failure(agent, "aliased")
+    finally:
+        purge(agent, "aliased")
+        restart_with(agent, SETTINGS)
 
 
 def test_thousands_of_mappings_are_removed_together(agent):

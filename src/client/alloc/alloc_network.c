@@ -113,11 +113,14 @@ static int64_t find_shared_port(const struct objs *ours, const struct objs *thei
 static int check_collisions(const struct alloc_runner *ar, struct arena *a, const struct objs *ours,
                             struct err *err)
 {
-    if (!ar->home.group || !group_ignores_collisions(ar->home.group) || !may_map_ports(ar))
+    if (!ar->home.group || !group_ignores_collisions(ar->home.group))
         return 0;
+    const bool maps = may_map_ports(ar);
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         struct objs theirs = {0};
+        if (!maps && !has_own(other))
+            continue;
         /* An allocation that still waits checks for itself later if it ignores collisions. */
         if (other == ar || other->done || !other->home.group ||
             (group_ignores_collisions(other->home.group) && !other->ready &&
@@ -129,27 +132,33 @@ static int check_collisions(const struct alloc_runner *ar, struct arena *a, cons
         if (port)
             return err_set(err, -EADDRINUSE,
                            "port %lld belongs to another allocation; ignore_collision works only "
-                           "for tasks on the host's network",
+                           "if both are on the host's network",
                            (long long)port);
     }
     return 0;
 }
 
 /* The scheduler avoids these conflicts, unless the job ignores collisions or was placed before the
- * node reserved the agent's ports. */
+ * node reserved the port. */
 static int check_ports(const struct alloc_runner *ar, struct err *err)
 {
     struct objs ports = {0};
     cleanup_arena struct arena *a = arena_new(0);
     if (!a || network_host_ports(a, ar->home.alloc, &ports) < 0)
         return -ENOMEM;
+    const bool maps = may_map_ports(ar);
     OBJS_FOR (const struct port_mapping, m, ports) {
         const char *setting = network_agent_port_setting(&ar->home.env->config, m->value);
-        if (setting && may_map_ports(ar))
+        if (maps && setting)
             return err_set(err, -EADDRINUSE,
                            "port %lld is the agent's own (%s in its configuration) and is never "
                            "mapped",
                            (long long)m->value, setting);
+        if (maps && network_port_is_reserved(ar->home.env, a, m))
+            return err_set(err, -EADDRINUSE,
+                           "port %lld is reserved on this node; client.override_host_ports in the "
+                           "agent's configuration allows the mapping",
+                           (long long)m->value);
     }
     return check_collisions(ar, a, &ports, err);
 }

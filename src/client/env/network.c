@@ -96,9 +96,9 @@ int network_host_ports(struct arena *a, const struct allocation *alloc, struct o
 }
 
 /* The configuration allows blanks between the ranges, which ranges_have() does not. */
-static bool overrides_listener(const struct client_config *cf, struct arena *a, int64_t port)
+static bool is_listed(const char *ranges, struct arena *a, int64_t port)
 {
-    for (const char *p = nonull(cf->override_host_ports); *(p += strspn(p, ", "));) {
+    for (const char *p = nonull(ranges); *(p += strspn(p, ", "));) {
         size_t n = strcspn(p, ", ");
         if (ranges_have(arena_strndup(a, p, n), (uint64_t)port) > 0)
             return true;
@@ -111,6 +111,26 @@ static bool overrides_listener(const struct client_config *cf, struct arena *a, 
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m)
 {
     return cf->host_networks.n ? m->host_ip : NULL;
+}
+
+bool network_port_is_reserved(const struct client_env *env, struct arena *a,
+                              const struct port_mapping *m)
+{
+    const struct node *n = env->node;
+    const char *address = network_mapped_address(&env->config, m);
+    if (is_listed(env->config.override_host_ports, a, m->value))
+        return false;
+    if (n->reserved && n->reserved->networks &&
+        is_listed(n->reserved->networks->host_ports, a, m->value))
+        return true;
+    if (!n->resources)
+        return false;
+    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
+        OBJS_FOR (const struct node_address, x, w->addresses)
+            if ((isempty(address) || streq(address, x->address)) &&
+                is_listed(x->reserved_ports, a, m->value))
+                return true;
+    return false;
 }
 
 struct helper_network *network_of(const struct client_config *cf, struct arena *a,
@@ -127,9 +147,9 @@ struct helper_network *network_of(const struct client_config *cf, struct arena *
         struct objs *list = network_agent_port_setting(cf, m->value) ? &w->withdrawn : &w->ports;
         if (!p || objs_add(a, list, p) < 0)
             return NULL;
-        *p =
-            (struct helper_port){arena_strdup(a, network_mapped_address(cf, m)), m->value,
-                                 m->to > 0 ? m->to : m->value, overrides_listener(cf, a, m->value)};
+        *p = (struct helper_port){arena_strdup(a, network_mapped_address(cf, m)), m->value,
+                                  m->to > 0 ? m->to : m->value,
+                                  is_listed(cf->override_host_ports, a, m->value)};
     }
     return w;
 }

@@ -31,6 +31,10 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
 const char *network_agent_port_setting(const struct client_config *cf, int64_t port);
 /* Returns the one address of the host on which the port is mapped, or NULL for all addresses. */
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m);
+/* Returns whether the operator has reserved the port where it would be mapped, and does not allow
+ * that mapping. */
+bool network_port_is_reserved(const struct client_env *env, struct arena *a,
+                              const struct port_mapping *m);
 /* Adds a port_mapping for each host port of the allocation, including those of single tasks. */
 int network_host_ports(struct arena *a, const struct allocation *alloc, struct objs *ret);
 /* Returns the allocation's network as the helper needs it, or NULL if memory is short. The agent's

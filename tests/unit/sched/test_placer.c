@@ -346,7 +346,7 @@ static void a_static_port_is_taken_on_its_own_address_only(void **state)
     three_networks(w, w->nodes[0]);
     w->nodes[0]->reserved = model_new(&reserved_resources_schema, w->a);
     w->nodes[0]->reserved->networks = model_new(&reserved_networks_schema, w->a);
-    w->nodes[0]->reserved->networks->host_ports = "22";
+    w->nodes[0]->reserved->networks->host_ports = "21 22";
     feed(w);
     static const struct {
         const char *network, *address;
@@ -470,6 +470,39 @@ static void a_destructive_update_uses_the_room_it_frees(void **state)
     q->stop_description = NULL;
     place(w);
     assert_int_equal(number(&failure(w)->constraint_filtered, "distinct_hosts"), 1);
+}
+
+static void an_update_does_not_inherit_a_port_that_was_only_shared(void **state)
+{
+    WORLD(w, 1, 1);
+    struct objs *ports = &network(w)->reserved_ports;
+    port(w, ports, "http", 8080, 0);
+    struct port *p = ports->items[0];
+    struct allocation *holders[2];
+    feed(w);
+    struct place_request *q = ask(w, "web.g[0]");
+    for (size_t i = 0; i < ARRAY_LEN(holders); i++) {
+        p->ignore_collision = i == 1;
+        place(w);
+        holders[i] = placed(w, 0);
+        assert_int_equal(ledger_alloc(w->ledger, NULL, holders[i]), 0);
+    }
+    p->ignore_collision = false;
+    q->stop_description = STOP_UPDATING;
+    q->previous = holders[1];
+    place(w);
+    assert_int_equal(w->r->allocs.n, 0);
+
+    q->previous = holders[0]; /* The owner can still be updated. */
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
+    assert_int_equal(ledger_alloc(w->ledger, NULL, placed(w, 0)), 0);
+    assert_int_equal(ledger_alloc(w->ledger, placed(w, 0), NULL), 0);
+    assert_int_equal(ledger_alloc(w->ledger, holders[0], NULL), 0);
+
+    q->previous = holders[1]; /* Now it is the only holder. */
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
 }
 
 static void a_failed_destructive_update_leaves_no_trace(void **state)
@@ -1174,6 +1207,7 @@ int main(void)
         cmocka_unit_test(dynamic_ports_are_used_twice_only_where_addresses_differ),
         cmocka_unit_test(dynamic_ports_are_distinct_and_run_out),
         cmocka_unit_test(a_destructive_update_uses_the_room_it_frees),
+        cmocka_unit_test(an_update_does_not_inherit_a_port_that_was_only_shared),
         cmocka_unit_test(a_failed_destructive_update_leaves_no_trace),
         cmocka_unit_test(a_failed_node_is_avoided),
         cmocka_unit_test(a_node_far_too_small_hides_nobody),
