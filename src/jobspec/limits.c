@@ -259,19 +259,37 @@ static int check_placement(const struct job *j, struct err *err)
 }
 
 /* A CNI plugin gets them in one environment variable. */
-static int check_cni_args(const struct job *j, struct err *err)
+static int check_cni_args(const struct smap *args, struct err *err)
 {
     enum { KIB_MAX = 64 };
+    size_t bytes = 0;
+    for (size_t k = 0; k < args->n; k++)
+        bytes += strlen(args->items[k].key) + strlen(nonull(args->items[k].value)) + 2;
+    if (bytes > KIB_MAX << 10)
+        return err_set(err, -EINVAL, "the CNI arguments are too large (the limit is %d KiB)",
+                       KIB_MAX);
+    return 0;
+}
+
+/* A node writes these to files in /run for each allocation. */
+static int check_name_files(const struct network_resource *w, struct err *err)
+{
+    enum { KIB_MAX = 8, BYTES_PER_VALUE = 16 };
+    struct job_size z = {0};
+    job_size_add(&z, &dns_schema, w->dns);
+    if (z.text_bytes + z.values * BYTES_PER_VALUE > KIB_MAX << 10)
+        return err_set(err, -EINVAL, "a dns block is too large (the limit is %d KiB)", KIB_MAX);
+    return check_name("NetworkResource.Hostname", w->hostname, err);
+}
+
+static int check_networks(const struct job *j, struct err *err)
+{
     OBJS_FOR (const struct task_group, g, j->task_groups)
         for (size_t i = 0; g && i < g->networks.n; i++) {
             const struct network_resource *w = g->networks.items[i];
-            const struct smap args = w && w->cni ? w->cni->args : (struct smap){0};
-            size_t bytes = 0;
-            for (size_t k = 0; k < args.n; k++)
-                bytes += strlen(args.items[k].key) + strlen(nonull(args.items[k].value)) + 2;
-            if (bytes > KIB_MAX << 10)
-                return err_set(err, -EINVAL,
-                               "the CNI arguments are too large (the limit is %d KiB)", KIB_MAX);
+            if (w && (check_name_files(w, err) < 0 ||
+                      (w->cni && check_cni_args(&w->cni->args, err) < 0)))
+                return -EINVAL;
         }
     return 0;
 }
@@ -293,6 +311,6 @@ int job_check_limits(const struct job *j, struct err *err)
     if (r == 0 && j)
         r = check_placement(j, err);
     if (r == 0 && j)
-        r = check_cni_args(j, err);
+        r = check_networks(j, err);
     return r < 0 || !j ? r : check_inherited(j, err);
 }

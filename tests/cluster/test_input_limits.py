@@ -122,7 +122,7 @@ def test_a_diff_has_a_limited_size(agent):
 
 def test_a_network_block_counts_once_for_each_allocation(agent):
     job = small_job()
-    job["TaskGroups"][0]["Networks"] = [{"DNS": {"Searches": ["x" * 100] * 10000}}]
+    job["TaskGroups"][0]["Networks"] = [{"Device": "x" * 1000000}]
     for count, status in ((10, 200), (100, 400)):
         job["TaskGroups"][0]["Count"] = count
         answer = agent.http("PUT", "/v1/job/small/plan", {"Job": job})
@@ -218,7 +218,7 @@ def test_lock_ids_and_lists_of_jobs_are_limited(agent):
 def test_an_allocation_that_is_named_often_is_copied_once(agent):
     job = small_job(Config={"command": "/bin/sleep", "args": ["1000"]})
     job |= {"ID": "often", "Datacenters": ["*"], "Update": {"HealthCheck": "manual"}}
-    job["TaskGroups"][0] |= {"Count": 1, "Networks": [{"DNS": {"Searches": ["x" * 1000] * 500}}]}
+    job["TaskGroups"][0] |= {"Count": 1, "Networks": [{"Device": "x" * 500000}]}
     agent.put("/v1/jobs", {"Job": job})
     (alloc,) = agent.wait_allocs("often")
     deployment = agent.get("/v1/job/often/deployment")["ID"]
@@ -354,6 +354,8 @@ def test_templates_write_no_more_secrets_than_the_task_has_memory(agent):
     large = template("{{ range loop 11000 }}%s{{ end }}" % ("x" * 1000), DestPath="secrets/x")
     events = run_to_end(agent, "secrets", Resources={"MemoryMB": 10}, **large)
     assert "would hold more than the task's 10 MB" in events
+    own_mount = {"MemoryMB": 10, "SecretsMB": 1000}
+    assert "No space left" in run_to_end(agent, "mounted", Resources=own_mount, **large)
 
 
 def test_env_templates_have_a_limited_number_of_variables(agent):
@@ -387,7 +389,7 @@ def test_a_dispatch_is_limited_like_a_job(agent):
     job = small_job() | {"ID": "parent", "Type": "batch"}
     job["ParameterizedJob"] = {"MetaOptional": ["m"]}
     group = job["TaskGroups"][0]
-    group["Networks"] = [{"DNS": {"Searches": ["x" * 100] * 10000}}]
+    group["Networks"] = [{"Device": "x" * 1000000}]
     group["Tasks"] = [group["Tasks"][0] | {"Name": f"t{i}"} for i in range(100)]
     agent.put("/v1/jobs", {"Job": job})
     path = "/v1/job/parent/dispatch"
@@ -422,7 +424,7 @@ def test_large_allocations_are_planned_and_streamed_in_parts(agent):
     """Twelve of them exceed an entry of the log, and their events exceed a line."""
     job = small_job(User="there-is-none", Resources={"CPU": 1, "MemoryMB": 10})
     job |= {"ID": "large", "Type": "batch", "Datacenters": ["*"]}
-    network = {"DNS": {"Searches": ["\1" * 1000] * 500}}
+    network = {"Device": "\1" * 500000}
     later = {"ReschedulePolicy": {"Attempts": 1, "Delay": 3000 * 10**9, "Interval": 10**14}}
     job["TaskGroups"][0] |= NO_RETRY | later | {"Count": 12, "Networks": [network]}
     index = agent.put("/v1/jobs", {"Job": job})["Index"]
@@ -435,6 +437,7 @@ def test_large_allocations_are_planned_and_streamed_in_parts(agent):
         while planned:
             line = stream.readline()
             assert len(line) < 13 << 20  # The limit, and one event of 3 MB or a little more.
+            assert b"Events" not in line or len(line) > 3000000
             planned -= {event["Key"] for event in json.loads(line).get("Events", [])}
     purge(agent, "large")
 

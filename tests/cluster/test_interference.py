@@ -73,6 +73,22 @@ with gzip.open("zeros.gz", "wb") as file:
         file.write(bytes(1 << 20))
 http.server.test(http.server.SimpleHTTPRequestHandler, port=%d, bind="127.0.0.1")
 """
+SERVE_TRAILERS = """
+import socket
+listener = socket.create_server(("127.0.0.1", 7104))
+while True:
+    peer, _ = listener.accept()
+    peer.recv(4096)
+    peer.sendall(b"HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\n0\\r\\n")
+    peer.sendall(b"A: b\\r\\n" * 20000 + b"\\r\\n")
+"""
+SERVE_TREE = """
+import http.server, os
+os.chdir("/local")
+os.system("mkdir -p d/e; echo key >d/e/f; chmod 640 d/e/f; ln -s e/f d/link; tar cf tree.tar d")
+os.system("head -c 2000000 /dev/urandom >large")
+http.server.test(http.server.SimpleHTTPRequestHandler, port=%d, bind="127.0.0.1")
+"""
 # It opens connections to its API socket until the agent closes one.
 FILL_API = """
 import select, signal, socket
@@ -173,6 +189,30 @@ def test_artifacts_in_secrets_count_against_the_tasks_memory(agent, mb, files, p
     reason = "unpacks to more than 67108864" if mb > 64 else "more than the task's 64 MB"
     assert reason in events_at_end(agent, f"zeros-{mb}")
     purge(agent, f"zeros-{mb}")
+
+
+def test_the_trailers_of_a_download_are_limited(agent):
+    block = 'artifact {\n source = "http://127.0.0.1:7104/x"\n}'
+    server = python_task("u", SERVE_TRAILERS, LIFE % ("prestart", "true"))
+    start(agent, "trailers", server, task("t", "exec", "true", block))
+    assert "headers are too large (the limit is 1 MiB)" in events_at_end(agent, "trailers")
+    purge(agent, "trailers")
+
+
+@pytest.mark.parametrize("file, port", [("tree.tar", 7105), ("large", 7106)])
+def test_an_artifact_is_copied_into_secrets_with_a_limit_of_their_own(agent, file, port):
+    block = f'artifact {{\n source = "http://127.0.0.1:{port}/{file}"\n destination = "secrets"\n}}'
+    script = "cd /secrets/d; touch e/new && cat link && stat -c %a e/f"
+    reader = task("t", "exec", script, f"{block}\n{block}")
+    server = python_task("u", SERVE_TREE % port, LIFE % ("prestart", "true"))
+    alloc = start(agent, file, server, reader.replace("resources {", "resources {\n secrets = 1\n"))
+    events = events_at_end(agent, file)
+    if file == "large":
+        assert 'cannot place "large": no space' in events.replace("\\", "")
+    else:
+        assert "cannot place" not in events
+        wait_until(lambda: output(agent, alloc) == "key\n640\n", what="the artifact's content")
+    purge(agent, file)
 
 
 def test_each_task_has_its_own_connections_to_the_api(agent):

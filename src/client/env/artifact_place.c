@@ -4,10 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "client/env/alloc_dir.h"
+#include "client/fetch/fetch.h"
 
 #define DEPTH_MAX 256
 
@@ -54,13 +56,59 @@ static int give(int dir, const char *name, void *arg, struct err *err)
     return S_ISDIR(st.st_mode) ? for_each(open_dir(dir, name), give, &o, err) : 0;
 }
 
+static int set_mode_and_owner(int fd, const struct stat *st)
+{
+    return fchmod(fd, st->st_mode & ACCESSPERMS) < 0 || fchown(fd, st->st_uid, st->st_gid) < 0
+               ? -errno
+               : 0;
+}
+
+static int copy_file(int from, const char *name, const struct stat *st, int to, struct err *err)
+{
+    cleanup_fd int in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    cleanup_fd int out =
+        in < 0 ? -1 : openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int r = out < 0 ? -errno : fetch_copy_file(in, out, err);
+    return r < 0 ? r : set_mode_and_owner(out, st);
+}
+
+static int copy_link(int from, const char *name, int to)
+{
+    char text[PATH_MAX] = "";
+    return readlinkat(from, name, text, sizeof(text) - 1) < 0 || symlinkat(text, to, name) < 0
+               ? -errno
+               : 0;
+}
+
+/* Stands in for a rename where the destination is a file system of its own, such as secrets with a
+ * limit. Returns -ENOTEMPTY for a directory, whose entries are left to the caller. */
+static int copy_entry(int from, const char *name, int to, struct err *err)
+{
+    struct stat st;
+    if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return -errno;
+    if (S_ISDIR(st.st_mode)) {
+        cleanup_fd int made = mkdirat(to, name, 0700) < 0 ? -errno : open_dir(to, name);
+        int r = made < 0 ? made : set_mode_and_owner(made, &st);
+        return r < 0 && r != -EEXIST ? r : -ENOTEMPTY;
+    }
+    if (unlinkat(to, name, 0) < 0 && errno != ENOENT)
+        return -errno;
+    return S_ISREG(st.st_mode) ? copy_file(from, name, &st, to, err) : copy_link(from, name, to);
+}
+
 static int merge(int from, const char *name, void *arg, struct err *err)
 {
+    struct err why = {0};
     int to = *(int *)arg;
-    if (renameat(from, name, to, name) == 0)
+    int r = renameat(from, name, to, name) < 0 ? -errno : 0;
+    if (r == -EXDEV)
+        r = copy_entry(from, name, to, &why);
+    if (r == 0)
         return 0;
-    if (errno != EEXIST && errno != ENOTEMPTY)
-        return err_errno(err, -errno, "cannot place \"%s\"", name);
+    if (r != -EEXIST && r != -ENOTEMPTY)
+        return err_set(err, r, "cannot place \"%s\": %s", name,
+                       *why.text ? why.text : strerror(-r));
     cleanup_fd int there = open_dir(to, name);
     return there < 0 ? err_errno(err, there, "cannot place \"%s\"", name)
                      : for_each(open_dir(from, name), merge, &there, err);

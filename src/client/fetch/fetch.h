@@ -72,6 +72,8 @@ int fetch_kept_name(const struct fetch_spec *s, char ret[FETCH_KEPT_NAME_MAX]);
 bool fetch_is_kept_name(const char *name);
 /* Worth another try later: nobody answered, the disk was full. All else is final. */
 bool fetch_may_go_away(int error);
+/* Content from one open file to another: shared by the file system where it can. */
+int fetch_copy_file(int from, int to, struct err *err);
 
 /* The process: returns its exit status. */
 int fetch_main(int in_fd, int out_fd);

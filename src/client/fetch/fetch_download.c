@@ -13,6 +13,8 @@
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
 #define FIRST_TRIES 3
+#define HEADERS_MAX_MIB 1 /* libcurl keeps all headers and trailers in memory. */
+#define HEADER_OVERHEAD 100
 
 struct transfer {
     const struct fetch_spec *spec;
@@ -22,6 +24,7 @@ struct transfer {
     fetch_progress_cb progress;
     void *user;
     CURL *curl;
+    size_t header_bytes;
     int64_t done, told;
     int64_t from;      /* where this answer began */
     char version[256]; /* ETag or date of what `done` bytes are there of; "": cannot be resumed */
@@ -53,6 +56,13 @@ static size_t on_header(char *p, size_t size, size_t n, void *user)
         const char *name;
         size_t len;
     } validators[] = {{"etag: \"", 6}, {"last-modified: ", 15}};
+    t->header_bytes += line.n + HEADER_OVERHEAD;
+    if (t->header_bytes > HEADERS_MAX_MIB << 20) {
+        t->failure =
+            err_set(t->err, -EREMOTEIO, "the response headers are too large (the limit is %d MiB)",
+                    HEADERS_MAX_MIB);
+        return 0;
+    }
     if (line.n > 5 && strncasecmp(p, "HTTP/", 5) == 0)
         t->fresh[0] = 0; /* of the next answer, after a redirection */
     for (size_t i = 0; i < ARRAY_LEN(validators); i++) {
@@ -240,6 +250,7 @@ static int try_once(struct transfer *t, nsec_t left)
     if (!t->curl)
         return -ENOMEM;
     t->begun = false;
+    t->header_bytes = 0;
     t->err->text[0] = 0;
     for (size_t i = 0; i < t->spec->headers.n; i++)
         headers =

@@ -67,5 +67,3 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
 /* A directory of this machine, judged like an archive. */
 int fetch_copy_tree(const char *path, int dir_fd, const struct fetch_limits *limits,
                     struct err *err);
-/* Content from one open file to another: shared by the file system where it can. */
-int fetch_copy_file(int from, int to, struct err *err);

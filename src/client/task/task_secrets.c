@@ -26,16 +26,27 @@ static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask
     steps_went(&tr->steps, 0, NULL);
 }
 
+/* The kernel charges what the agent writes there to the agent, so the size has to keep templates
+ * and artifacts within the task's memory limit. */
+static int64_t own_mount_mb(const struct task *t)
+{
+    const struct resources *res = t->resources;
+    if (!res)
+        return 1;
+    const int64_t mb =
+        res->memory_max_mb < 0 ? res->secrets_mb : MIN(res->secrets_mb, secrets_limit_mb(t));
+    return MIN(MAX(mb, 1), INT32_MAX);
+}
+
 static int ask_own(struct task_runner *tr, const struct user_ids *user)
 {
-    const struct resources *res = tr->task->resources;
     struct network_ask *ask = network_ask_new(tr->home->env, tr, on_hidden);
     struct helper_directory *d = secrets_add(ask, &tr->home->dir, tr->task->name);
     if (!d) {
         network_ask_free(ask);
         return -ENOMEM;
     }
-    d->mb = res ? MIN(MAX(res->secrets_mb, 1), INT32_MAX) : 1;
+    d->mb = own_mount_mb(tr->task);
     d->uid = user->uid;
     d->gid = user->gid;
     d->mode = is_for_all(tr) ? 0777 : 0700; /* as on disk */

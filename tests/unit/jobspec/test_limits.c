@@ -60,6 +60,11 @@ static void a_submitted_job_has_a_limited_size(void **state)
         {GROUP "\"RestartPolicy\":{\"Mode\":\"", "n", 513, "\"}}]}", "Mode is too long"},
         {GROUP "\"Networks\":[{\"CNI\":{\"Args\":{\"k\":\"", "v", 70000, "\"}}}]}]}",
          "the CNI arguments are too large (the limit is 64 KiB)"},
+        {GROUP "\"Networks\":[{\"Hostname\":\"", "h", 513, "\"}]}]}", "Hostname is too long"},
+        {GROUP "\"Networks\":[{\"DNS\":{\"Options\":[\"", "o", 9000, "\"]}}]}]}",
+         "a dns block is too large"},
+        {GROUP "\"Networks\":[{\"DNS\":{\"Servers\":[", "\"\",", 600, "\"\"]}}]}]}",
+         "a dns block is too large"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_arena struct arena *a = arena_new(0);
