@@ -236,11 +236,16 @@ static uint64_t add_copy(struct buf *encoded, const struct schema *s, const void
 /* With each allocation, a node receives, decodes and stores its group and the job's own fields. */
 static int check_copies(const struct job *j, int64_t count, struct err *err)
 {
-    enum { JOB_MIB = 48, COPIES_MIB = 1024 };
+    enum { JOB_MIB = 48, COPIES_MIB = 1024, OWN_FIELDS_MIB = 128 };
     cleanup_buf struct buf encoded = {.max = JOB_MIB << 20};
     struct job without_groups = *j;
     without_groups.task_groups = (struct objs){0};
     const uint64_t of_job = add_copy(&encoded, &job_schema, &without_groups);
+    if (of_job * j->task_groups.n > OWN_FIELDS_MIB << 20)
+        return err_set(err, -EINVAL,
+                       "the job's own fields are too large for %zu groups, because a node keeps "
+                       "them for each (the limit is %d MiB)",
+                       j->task_groups.n, OWN_FIELDS_MIB);
     uint64_t all = 0, largest = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         const uint64_t each = of_job + add_copy(&encoded, &task_group_schema, g);
