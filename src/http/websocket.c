@@ -11,11 +11,14 @@
 #include "http/handshake.h"
 #include "model/json.h"
 #include "model/table.h"
+#include "net/net.h"
 #include "rpc/messages.h"
 
 #define PING_MS 15000u  /* proxies drop what is silent for a minute */
 #define LINGER_MS 5000u /* for the peer to read to the end */
-#define MESSAGE_MAX (16u << 20)
+/* Much output may still be in buffers on its way, and closing the socket would discard it. */
+#define LINGER_LONG_MS 600000u
+#define MUCH_OUTPUT (32u << 10)
 #define HELLO_MAX (64u << 10)    /* of a message before the token is known */
 #define READ_PER_TURN (64 << 10) /* wslay would read for as long as the peer keeps up. */
 #define PONGS_MAX 1024           /* wslay queues one for each ping, also if the peer reads none. */
@@ -35,7 +38,9 @@ struct http_websocket {
     uv_timer_t timer;
     int open_handles;
     wslay_event_context_ptr ws;
-    struct buf early; /* messages that came before the method's answer: length, bytes */
+    struct buf inbox; /* Holds the length and the bytes of each message that waits for `turn`. */
+    struct net_soon turn;
+    uint64_t output_bytes;
     ssize_t read_this_turn;
     size_t pings;     /* At most this many of their pongs are still queued. */
     size_t fragments; /* These belong to the message that is being read. */
@@ -67,7 +72,7 @@ static void on_closed(uv_handle_t *h)
         return;
     struct http_exchange *x = w->x;
     buf_free(&w->extra);
-    buf_free(&w->early);
+    buf_free(&w->inbox);
     free(w);
     exchange_unref(x);
 }
@@ -86,6 +91,7 @@ static void finish(struct http_websocket *w)
         w->x->stream.cancel(&w->x->stream);
     if (w->calling)
         rpc_cancel(w->x->call);
+    net_soon_cancel(&w->turn);
     uv_close((uv_handle_t *)&w->poll, on_closed);
     uv_close((uv_handle_t *)&w->timer, on_closed);
     wslay_event_context_free(w->ws);
@@ -144,7 +150,8 @@ static void say_goodbye(struct http_websocket *w)
     (void)wslay_event_queue_close(w->ws, w->close_code, (const uint8_t *)w->close_text,
                                   strlen(w->close_text));
     (void)wslay_event_send(w->ws);
-    uv_timer_start(&w->timer, on_linger_over, LINGER_MS, 0);
+    uv_timer_start(&w->timer, on_linger_over,
+                   w->output_bytes > MUCH_OUTPUT ? LINGER_LONG_MS : LINGER_MS, 0);
 }
 
 /* ---- the method's side ---- */
@@ -160,6 +167,7 @@ static int on_write(struct rpc_stream *s, const void *p, size_t n)
     const struct wslay_event_msg m = {WSLAY_TEXT_FRAME, p, n};
     if (wslay_event_queue_msg(w->ws, &m) < 0)
         w->peer_gone = true;
+    w->output_bytes += n;
     w->output_paused = w->peer_gone || wslay_event_get_queued_msg_length(w->ws) > STREAM_HIGH;
     update(w);
     return !w->output_paused;
@@ -168,7 +176,7 @@ static int on_write(struct rpc_stream *s, const void *p, size_t n)
 static void on_end(struct rpc_stream *s, const struct err *err)
 {
     struct http_websocket *w = socket_of(s);
-    w->streaming = false;
+    w->streaming = w->input_paused = false;
     close_with(w, err ? WS_INTERNAL : WSLAY_CODE_NORMAL_CLOSURE, err ? err->text : "");
 }
 
@@ -179,21 +187,10 @@ static void on_more(struct rpc_stream *s)
     update(w);
 }
 
-static void take_input(struct http_websocket *w, const void *p, size_t n)
+static void take_input(struct http_websocket *w, struct str message)
 {
     if (w->streaming && w->x->stream.input)
-        w->input_paused |= !w->x->stream.input(&w->x->stream, p, n);
-}
-
-static void take_early(struct http_websocket *w)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < w->early.n; i += n) {
-        memcpy(&n, w->early.p + i, sizeof(n));
-        i += sizeof(n);
-        take_input(w, w->early.p + i, n);
-    }
-    buf_free(&w->early);
+        w->input_paused |= !w->x->stream.input(&w->x->stream, message.p, message.n);
 }
 
 /* At once, or when another agent has answered. */
@@ -212,8 +209,7 @@ static void on_done(struct rpc_call *call)
         w->calling = false;
         w->streaming = w->accepted = true;
         w->input_paused = false;
-        take_early(w);
-        update(w);
+        net_later(x->server->net, &w->turn, w->inbox.n);
     }
     exchange_unref(x);
 }
@@ -222,7 +218,7 @@ static void invoke(struct http_websocket *w)
 {
     struct http_exchange *x = w->x;
     w->invoked = w->calling = w->input_paused = true;
-    wslay_event_config_set_max_recv_msg_length(w->ws, MESSAGE_MAX);
+    wslay_event_config_set_max_recv_msg_length(w->ws, RPC_INPUT_MAX);
     x->stream = (struct rpc_stream){.write = on_write, .end = on_end, .more = on_more, .ctx = x};
     x->call->stream = &x->stream;
     x->call->done = on_done;
@@ -239,6 +235,7 @@ static void take_hello(struct http_websocket *w, struct str text)
     struct err err;
     if (model_from_json(&hello_schema, x->call->arena, text, "", 0, (void **)&hello, &err) < 0 ||
         !hello || hello->version != 1) {
+        w->input_paused = true;
         close_with(w, WS_POLICY, "unexpected handshake value");
         return;
     }
@@ -247,16 +244,43 @@ static void take_hello(struct http_websocket *w, struct str text)
     invoke(w);
 }
 
+static void refuse_message(struct http_websocket *w, const char *parts, int max)
+{
+    struct err err;
+    err_set(&err, 0, "a message has too many %s (the limit is %d)", parts, max);
+    w->peer_gone = true;
+    close_with(w, WSLAY_CODE_MESSAGE_TOO_BIG, err.text);
+}
+
+/* Decodes the messages that have arrived, unless they have to wait for the method's answer. */
+static void on_turn(struct net_soon *turn)
+{
+    struct http_websocket *w = container_of(turn, struct http_websocket, turn);
+    size_t done = 0;
+    while (done < w->inbox.n && !w->calling && !w->close_code) {
+        struct str message = {.p = w->inbox.p + done + sizeof(message.n)};
+        memcpy(&message.n, w->inbox.p + done, sizeof(message.n));
+        done += sizeof(message.n) + message.n;
+        if (json_count_values(message) > RPC_STREAM_VALUES_MAX)
+            refuse_message(w, "values", RPC_STREAM_VALUES_MAX);
+        else if (!w->invoked)
+            take_hello(w, message);
+        else
+            take_input(w, message);
+    }
+    if (w->calling)
+        buf_consume(&w->inbox, done);
+    else
+        buf_free(&w->inbox);
+    update(w);
+}
+
 static void on_frame(wslay_event_context_ptr ws,
                      const struct wslay_event_on_frame_recv_start_arg *f, void *user)
 {
     struct http_websocket *w = user;
-    if (wslay_is_ctrl_frame(f->opcode) || ++w->fragments <= FRAGMENTS_MAX)
-        return;
-    struct err err;
-    err_set(&err, 0, "a message has too many fragments (the limit is %d)", FRAGMENTS_MAX);
-    close_with(w, WSLAY_CODE_MESSAGE_TOO_BIG, err.text);
-    w->peer_gone = true;
+    if (!wslay_is_ctrl_frame(f->opcode) && ++w->fragments > FRAGMENTS_MAX)
+        refuse_message(w, "fragments", FRAGMENTS_MAX);
 }
 
 static void on_message(wslay_event_context_ptr ws, const struct wslay_event_on_msg_recv_arg *m,
@@ -270,21 +294,24 @@ static void on_message(wslay_event_context_ptr ws, const struct wslay_event_on_m
     w->fragments = 0;
     if (w->close_code)
         return;
-    if (!w->invoked) {
-        take_hello(w, str_n((const char *)m->msg, m->msg_length));
-    } else if (w->calling) {
-        buf_add(&w->early, &m->msg_length, sizeof(m->msg_length));
-        buf_add(&w->early, m->msg, m->msg_length);
-    } else {
-        take_input(w, m->msg, m->msg_length);
-    }
+    /* The next frame may have begun. No more of it is read until the token has been checked. */
+    wslay_event_config_set_max_recv_msg_length(w->ws, RPC_INPUT_MAX);
+    buf_add(&w->inbox, &m->msg_length, sizeof(m->msg_length));
+    buf_add(&w->inbox, m->msg, m->msg_length);
+    w->peer_gone |= w->inbox.failed;
+    net_later(w->x->server->net, &w->turn, w->inbox.n);
+}
+
+static bool is_reading(const struct http_websocket *w)
+{
+    return !w->input_paused && w->inbox.n == 0;
 }
 
 static ssize_t on_recv(wslay_event_context_ptr ws, uint8_t *to, size_t size, int flags, void *user)
 {
     struct http_websocket *w = user;
     ssize_t n = -1;
-    if (w->input_paused || w->read_this_turn >= READ_PER_TURN) {
+    if (!is_reading(w) || w->read_this_turn >= READ_PER_TURN) {
         errno = EAGAIN;
     } else if (w->extra.n > 0) {
         n = (ssize_t)MIN(size, w->extra.n);
@@ -323,7 +350,7 @@ static void on_poll(uv_poll_t *h, int status, int events)
     w->peer_gone |= w->pings > PONGS_MAX;
     if (w->close_code && !wslay_event_want_write(w->ws) && !wslay_event_get_close_sent(w->ws))
         say_goodbye(w);
-    if (w->peer_gone || (events & UV_DISCONNECT && w->input_paused) ||
+    if (w->peer_gone || (events & UV_DISCONNECT && !is_reading(w)) ||
         (!wslay_event_want_read(w->ws) && !wslay_event_want_write(w->ws))) {
         finish(w);
         return;
@@ -337,8 +364,8 @@ static void on_poll(uv_poll_t *h, int status, int events)
 
 static void update(struct http_websocket *w)
 {
-    int events = UV_DISCONNECT | (w->input_paused ? 0 : UV_READABLE);
-    bool now = w->peer_gone || (w->extra.n > 0 && !w->input_paused) ||
+    int events = UV_DISCONNECT | (is_reading(w) ? UV_READABLE : 0);
+    bool now = w->peer_gone || (w->extra.n > 0 && is_reading(w)) ||
                (w->close_code && !wslay_event_get_close_sent(w->ws));
     if (wslay_event_want_write(w->ws) || now)
         events |= UV_WRITABLE; /* comes at once */
@@ -371,6 +398,7 @@ static void begin(struct http_websocket *w)
     uv_timer_init(loop, &w->timer);
     w->poll.data = w->timer.data = w;
     w->open_handles = 2;
+    w->turn.run = on_turn;
     if (wslay_event_context_server_init(&w->ws, &callbacks, w) < 0)
         abort();
     wslay_event_config_set_max_recv_msg_length(w->ws, HELLO_MAX);

@@ -40,6 +40,8 @@ int model_from_json(const struct schema *s, struct arena *a, struct str text, co
 int model_from_json_noting(const struct schema *s, struct arena *a, struct str text,
                            const char *root, unsigned flags, struct strs *unknown, void **ret,
                            struct err *err);
+/* Returns an upper bound on the values and keys of a text, without parsing it. */
+size_t json_count_values(struct str text);
 /* What a user is told of such a list; NULL for an empty one. */
 const char *json_unknown_text(struct arena *a, const struct strs *unknown);
 /* Same from a tree that jansson has read already. Texts are copied into the arena. */

@@ -534,19 +534,31 @@ static const char *string_end(const char *p, const char *end)
     return p;
 }
 
+/* Adds up the weights of the characters outside strings, and of their opening quotes. */
+static size_t weigh(struct str text, const uint8_t weights[256])
+{
+    size_t total = 0;
+    for (const char *p = text.p, *end = p + text.n; p < end; p++) {
+        total += weights[(unsigned char)*p];
+        if (*p == '"' && (p = string_end(p + 1, end)) == end)
+            break;
+    }
+    return total;
+}
+
+size_t json_count_values(struct str text)
+{
+    static const uint8_t precedes_value[256] = {['{'] = 1, ['['] = 1, [':'] = 1, [','] = 1};
+    return text.n ? 1 + weigh(text, precedes_value) : 0;
+}
+
 /* Estimates the memory of jansson's tree, which cannot be limited while it is built. The sizes are
  * those of its nodes on a 64-bit machine, with the allocator's overhead. */
 static size_t tree_size(struct str text)
 {
     static const uint8_t sizes[256] = {
         ['{'] = 224, ['['] = 128, ['"'] = 32, [':'] = 56, [','] = 40};
-    size_t total = text.n;
-    for (const char *p = text.p, *end = p + text.n; p < end; p++) {
-        total += sizes[(unsigned char)*p];
-        if (*p == '"' && (p = string_end(p + 1, end)) == end)
-            break;
-    }
-    return total;
+    return text.n + weigh(text, sizes);
 }
 
 static int parse(const struct in *in, struct str text, size_t flags, json_t **ret)

@@ -36,6 +36,7 @@ int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r
 struct msgpack_scan {
     size_t pos;
     uint64_t open; /* values still to come, less one */
+    uint64_t seen; /* The values so far, including the keys of maps. */
     bool started;
 };
 int msgpack_scan(struct msgpack_scan *s, const void *p, size_t n, size_t *ret_size);

@@ -102,6 +102,7 @@ int msgpack_scan(struct msgpack_scan *s, const void *p, size_t n, size_t *ret_si
             return e;
         size_t used = (size_t)((const char *)r.p - (const char *)p);
         s->pos = used + (h.kind == MP_RAW || h.kind == MP_EXT ? h.n : 0);
+        s->seen++;
         s->open += (h.kind == MP_ARRAY ? h.n : h.kind == MP_MAP ? 2 * h.n : 0) - 1;
     }
     if (s->pos > n)

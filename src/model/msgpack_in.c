@@ -493,10 +493,11 @@ static void set_nil(const struct field *f, void *obj)
 /* Fields mostly come in the table's order: the search starts behind the one found last. */
 static const struct field *find_field(const struct schema *s, struct str key, size_t *hint)
 {
-    for (size_t i = 0; i < s->n_fields; i++) {
-        const struct field *f = &s->fields[(*hint + i) % s->n_fields];
-        if (str_eqz(key, f->name)) {
-            *hint = (*hint + i + 1) % s->n_fields;
+    for (size_t i = 0, at = *hint; key.n && i < s->n_fields; i++) {
+        const struct field *f = &s->fields[at];
+        at = at + 1 < s->n_fields ? at + 1 : 0;
+        if (*f->name == *key.p && str_eqz(key, f->name)) {
+            *hint = at;
             return f->flags & FF_LOCAL ? NULL : f;
         }
     }

@@ -176,3 +176,8 @@ size_t net_mux_room(const struct net_mux *m)
     const size_t open = m->y ? yamux_n_own_streams(m->y) : 0;
     return open < YAMUX_MAX_STREAMS ? YAMUX_MAX_STREAMS - open : 0;
 }
+
+size_t net_mux_unsent(const struct net_mux *m)
+{
+    return m->y ? yamux_unsent(m->y) : 0;
+}

@@ -21,5 +21,7 @@ void net_mux_input(struct net_mux *m, const void *p, size_t n);
 struct net_stream *net_mux_open(struct net_mux *m);
 /* Returns how many more streams the peer will accept. */
 size_t net_mux_room(const struct net_mux *m);
+/* Returns the bytes that all streams have yet to send. */
+size_t net_mux_unsent(const struct net_mux *m);
 /* From callbacks too. Streams still open hear `ended`. Accepts NULL; returns NULL. */
 struct net_mux *net_mux_free(struct net_mux *m);

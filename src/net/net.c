@@ -3,6 +3,9 @@
 
 #include "net/net_impl.h"
 
+#define SLICE (5 * NSEC_MSEC)
+#define LONG_SLICE (25 * NSEC_MSEC)
+
 static void on_tick(uv_timer_t *t)
 {
     struct net *n = t->data;
@@ -24,14 +27,40 @@ static void on_tick(uv_timer_t *t)
         uv_timer_stop(t);
 }
 
+static void run_first(struct list *queue)
+{
+    struct net_soon *s = list_item(queue->next, struct net_soon, link);
+    list_del(&s->link);
+    s->run(s);
+}
+
+/* Returns the time that was spent. */
+static nsec_t run_slice(struct list *queue)
+{
+    const nsec_t start = now_mono();
+    nsec_t spent = 0;
+    for (; spent < SLICE && !list_empty(queue); spent = now_mono() - start)
+        run_first(queue);
+    return spent;
+}
+
+static void on_turn(uv_timer_t *t)
+{
+    struct net *n = t->data;
+    nsec_t spent = run_slice(&n->large);
+    spent += run_slice(&n->small);
+    if (spent < SLICE && list_empty(&n->large))
+        return;
+    /* Without a delay, libuv would call this again before it polls. */
+    uv_update_time(n->loop);
+    uv_timer_start(t, on_turn, spent < LONG_SLICE ? 1 : (uint64_t)(spent / NSEC_MSEC), 0);
+}
+
 static void before_sleep(uv_prepare_t *h)
 {
     struct net *n = h->data;
-    while (!list_empty(&n->soon)) {
-        struct net_soon *s = list_item(n->soon.next, struct net_soon, link);
-        list_del(&s->link);
-        s->run(s);
-    }
+    while (!list_empty(&n->soon))
+        run_first(&n->soon);
     uv_unref((uv_handle_t *)h);
 }
 
@@ -43,10 +72,13 @@ struct net *net_new(uv_loop_t *loop, unsigned tick_ms)
     n->loop = loop;
     n->tick_ms = tick_ms ? tick_ms : 1000;
     list_init(&n->soon);
+    list_init(&n->small);
+    list_init(&n->large);
     list_init(&n->ticks);
     uv_prepare_init(loop, &n->prepare);
     uv_timer_init(loop, &n->timer);
-    n->prepare.data = n->timer.data = n;
+    uv_timer_init(loop, &n->turn);
+    n->prepare.data = n->timer.data = n->turn.data = n;
     uv_prepare_start(&n->prepare, before_sleep);
     uv_unref((uv_handle_t *)&n->prepare);
     uv_unref((uv_handle_t *)&n->timer);
@@ -56,7 +88,7 @@ struct net *net_new(uv_loop_t *loop, unsigned tick_ms)
 static void on_closed(uv_handle_t *h)
 {
     struct net *n = h->data;
-    if (++n->closed == 2)
+    if (++n->closed == 3)
         free(n);
 }
 
@@ -67,6 +99,7 @@ static void close_if_idle(struct net *n)
     assert(list_empty(&n->soon) && list_empty(&n->ticks)); /* a stream was left open */
     uv_close((uv_handle_t *)&n->prepare, on_closed);
     uv_close((uv_handle_t *)&n->timer, on_closed);
+    uv_close((uv_handle_t *)&n->turn, on_closed);
 }
 
 void net_linger(struct net *n, int change)
@@ -84,13 +117,25 @@ struct net *net_free(struct net *n)
     return NULL;
 }
 
-void net_soon(struct net *n, struct net_soon *s)
+static void enqueue(struct list *queue, struct net_soon *s)
 {
     if (!s->link.next)
         list_init(&s->link);
     if (list_empty(&s->link))
-        list_add_tail(&n->soon, &s->link);
+        list_add_tail(queue, &s->link);
+}
+
+void net_soon(struct net *n, struct net_soon *s)
+{
+    enqueue(&n->soon, s);
     uv_ref((uv_handle_t *)&n->prepare); /* the loop must not end before */
+}
+
+void net_later(struct net *n, struct net_soon *s, size_t bytes)
+{
+    enqueue(bytes > NET_HIGH ? &n->large : &n->small, s);
+    if (!uv_is_active((uv_handle_t *)&n->turn))
+        uv_timer_start(&n->turn, on_turn, 0, 0);
 }
 
 void net_soon_cancel(struct net_soon *s)

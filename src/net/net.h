@@ -23,6 +23,10 @@ struct net_soon {
     void (*run)(struct net_soon *s);
 };
 void net_soon(struct net *n, struct net_soon *s); /* idempotent */
+/* Queues costly work on that many bytes, such as decoding a message. The loop serves other events
+ * between the items, and after a long one for as long again. Small items do not wait for all large
+ * ones. It is idempotent too. */
+void net_later(struct net *n, struct net_soon *s, size_t bytes);
 void net_soon_cancel(struct net_soon *s);
 
 struct net_tick {

@@ -7,13 +7,14 @@
 struct net {
     uv_loop_t *loop;
     uv_prepare_t prepare;
-    uv_timer_t timer;
+    uv_timer_t timer, turn;
     unsigned tick_ms;
     int lingering; /* closed connections that still send */
     bool freed;
-    int closed; /* of its two handles */
+    int closed; /* of its three handles */
     struct list soon, ticks;
-    char room[64 * 1024]; /* what a socket gave, until its owner has seen it */
+    struct list small, large; /* These are the queues of net_later(). */
+    char room[64 * 1024];     /* what a socket gave, until its owner has seen it */
 };
 
 void net_linger(struct net *n, int change);

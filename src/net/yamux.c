@@ -94,6 +94,14 @@ void yamux_leave(struct yamux *y)
     yamux_wake(y);
 }
 
+size_t yamux_unsent(const struct yamux *y)
+{
+    size_t bytes = 0;
+    list_for_each (it, &y->streams)
+        bytes += list_item(it, struct yamux_stream, link)->s.unsent;
+    return bytes;
+}
+
 size_t yamux_n_streams(const struct yamux *y)
 {
     return y->by_id.n;

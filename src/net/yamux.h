@@ -49,6 +49,7 @@ int yamux_tick(struct yamux *y, nsec_t now, struct err *err);
 struct net_stream *yamux_open(struct yamux *y);
 /* Tells the peer that no further streams are taken. */
 void yamux_leave(struct yamux *y);
+size_t yamux_unsent(const struct yamux *y);
 size_t yamux_n_streams(const struct yamux *y);
 /* Returns how many of them this side has opened. The peer counts those against its limit. */
 size_t yamux_n_own_streams(const struct yamux *y);

@@ -12,7 +12,7 @@ struct answer {
     struct rpc_table *table;
     struct net_stream *s; /* NULL: the caller has left */
     struct rpc_values in;
-    size_t untaken, collected;
+    size_t untaken;
     char *method; /* of the head; its arguments are awaited */
     bool noted;   /* likewise */
     uint64_t seq, max_answer;
@@ -21,20 +21,11 @@ struct answer {
     bool last; /* nothing after this answer: the stream cannot be understood any more */
 };
 
-static void count(struct answer *a)
-{
-    size_t now = a->in.bytes.n - a->in.at;
-    if (a->peer)
-        a->peer->collected += now - a->collected;
-    a->collected = now;
-}
-
 static void answer_free(struct answer *a)
 {
     list_del(&a->base.link);
     net_close(a->s);
     rpc_values_free(&a->in);
-    count(a);
     rpc_peer_unref(a->peer);
     free(a->method);
     free(a);
@@ -52,11 +43,29 @@ static void leave(struct answer *a)
 
 /* ---- the answer ---- */
 
+/* Returns whether an error has to take the place of the encoded answer. */
+static bool is_refused(const struct answer *a, const struct buf *b, struct rpc_call *ret)
+{
+    enum { UNREAD_MIB = 256 };
+    char size[24];
+    if (b->is_full) {
+        ret->code = 400;
+        err_set(&ret->err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %s)", size_text(b->max, size));
+    } else if (b->n > NET_LOW && rpc_peer_alive(a->peer) &&
+               net_mux_unsent(a->peer->mux) > UNREAD_MIB << 20) {
+        ret->code = 429;
+        err_set(&ret->err, 0, "the connection has too many unread answers (the limit is %d MiB)",
+                UNREAD_MIB);
+    }
+    return ret->code;
+}
+
 static void send_answer(struct answer *a, const struct rpc_call *call, const char *error)
 {
     const bool has_limit = call && !call->code && a->max_answer && a->max_answer < RPC_MESSAGE_MAX;
     cleanup_buf struct buf b = {.max = has_limit ? (uint32_t)a->max_answer : RPC_MESSAGE_MAX};
-    char text[ERR_TEXT_MAX + 32] = "", size[24];
+    char text[ERR_TEXT_MAX + 32] = "";
+    struct rpc_call refused = {0};
     if (call && call->code)
         rpc_error_text(call, text, sizeof(text));
     const struct rpc_answer_head h = {error ? error : text, a->seq, a->method};
@@ -65,9 +74,7 @@ static void send_answer(struct answer *a, const struct rpc_call *call, const cha
         msgpack_map(&b, 0);
     else
         rpc_reply_out(call, &b);
-    if (b.is_full) {
-        struct rpc_call refused = {.code = 400};
-        err_set(&refused.err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %s)", size_text(b.max, size));
+    if (is_refused(a, &b, &refused)) {
         buf_free(&b);
         rpc_error_text(&refused, text, sizeof(text));
         model_msgpack(&rpc_answer_head_schema, &h, &b);
@@ -116,11 +123,15 @@ static void refuse(struct answer *a, const char *error)
     free(take_ptr(a->method));
 }
 
-static void refuse_size(struct answer *a, size_t max)
+static void refuse_size(struct answer *a, int error, size_t max)
 {
     struct rpc_call refused = {.code = 413};
     char text[ERR_TEXT_MAX + 32], size[24];
-    err_set(&refused.err, 0, "request is larger than %s", size_text(max, size));
+    if (error == -E2BIG)
+        err_set(&refused.err, 0, "request has too many values (the limit is %d)",
+                RPC_REQUEST_VALUES_MAX);
+    else
+        err_set(&refused.err, 0, "request is larger than %s", size_text(max, size));
     rpc_error_text(&refused, text, sizeof(text));
     refuse(a, text);
     a->last = true;
@@ -200,14 +211,13 @@ static void go_on(struct answer *a)
         if ((e = one(a, &r)) < 0)
             break;
     a->reading = false;
-    count(a);
-    size_t held = a->peer ? a->peer->collected : a->collected;
+    size_t held = rpc_values_count(&a->in);
     size_t max = a->s && held > RPC_STRANGER_MAX ? rpc_request_max(a->base.w, a->peer, a->s)
                                                  : RPC_MESSAGE_MAX;
     if (held > max)
         e = -EMSGSIZE;
-    if (e == -EMSGSIZE && a->s && a->method && !a->call) {
-        refuse_size(a, max);
+    if ((e == -EMSGSIZE || e == -E2BIG) && a->s && a->method && !a->call) {
+        refuse_size(a, e, max);
     } else if (e < 0 && a->s) {
         log_warn("rpc", "no request of this protocol: remote_addr=%s", a->s->peer->text);
         a->s = net_reset(a->s);
@@ -217,7 +227,7 @@ static void go_on(struct answer *a)
             answer_free(a);
         return;
     }
-    if (is_ready(a) && a->untaken) {
+    if (is_ready(a) && !a->in.waits && a->untaken) {
         size_t n = a->untaken;
         a->untaken = 0;
         net_took(a->s, n);
@@ -262,6 +272,11 @@ static void on_data(struct net_stream *s, const void *p, size_t n)
     go_on(a);
 }
 
+static void on_turn(struct rpc_values *v)
+{
+    go_on(container_of(v, struct answer, in));
+}
+
 static void on_drained(struct net_stream *s)
 {
     go_on(s->ctx);
@@ -292,6 +307,10 @@ void rpc_answer_calls(struct rpc_wire *w, struct rpc_peer *peer, struct net_stre
     a->table = w->o.table;
     a->s = s;
     a->selected = selected;
+    a->in = (struct rpc_values){.max_nested = RPC_REQUEST_VALUES_MAX,
+                                .net = w->o.net,
+                                .resume = on_turn,
+                                .total = peer ? &peer->collected : NULL};
     list_add_tail(&w->answers, &a->base.link);
     net_hand_over(s, &answer_user, a);
 }

@@ -8,6 +8,9 @@
 
 /* Of the arguments that open a stream, which arrive before the caller is known. */
 #define OPENING_MAX ((size_t)1 << 20)
+#define CONNECTION_MAX                                                                             \
+    ((size_t)256 << 20) /* This much may wait in all streams of a connection.                      \
+                         */
 
 struct stream_answer {
     struct rpc_answer base;
@@ -147,6 +150,7 @@ static int start_call(struct stream_answer *a, struct reader *r)
     if (!call)
         return -ENOMEM;
     a->started = true;
+    a->in.max_nested = RPC_STREAM_VALUES_MAX;
     if (rpc_take_args(call, a->peer, r, &err) < 0) {
         rpc_call_free(call);
         send_error(a, 400, err.text);
@@ -194,14 +198,15 @@ static void go_on(struct stream_answer *a)
         room = one(a, &r);
     a->input_paused = room == 0;
     a->reading = false;
-    if (a->s && a->in.bytes.n - a->in.at > (a->started ? RPC_MESSAGE_MAX : OPENING_MAX))
+    if (rpc_values_count(&a->in) > CONNECTION_MAX ||
+        a->in.counted > (a->started ? RPC_INPUT_MAX : OPENING_MAX))
         e = -EMSGSIZE;
     if ((e < 0 || room < 0) && a->s) {
         log_warn("rpc", "no request of this protocol: remote_addr=%s", a->s->peer->text);
         leave(a);
         return;
     }
-    if (a->s && room > 0 && !a->call && a->untaken) {
+    if (a->s && room > 0 && !a->call && !a->in.waits && a->untaken) {
         size_t n = a->untaken;
         a->untaken = 0;
         net_took(a->s, n);
@@ -224,6 +229,11 @@ static void on_later(struct net_soon *soon)
         go_on(a);
     else
         leave(a);
+}
+
+static void on_turn(struct rpc_values *v)
+{
+    go_on(container_of(v, struct stream_answer, in));
 }
 
 static void on_data(struct net_stream *s, const void *p, size_t n)
@@ -267,6 +277,8 @@ void rpc_answer_stream(struct rpc_wire *w, struct rpc_peer *peer, struct net_str
     a->table = w->o.table;
     a->s = s;
     a->later.run = on_later;
+    a->in = (struct rpc_values){
+        .net = w->o.net, .resume = on_turn, .total = peer ? &peer->streamed : NULL};
     list_add_tail(&w->answers, &a->base.link);
     net_hand_over(s, &answer_user, a);
 }

@@ -145,6 +145,7 @@ static struct line *line_new(struct rpc_peer *p)
     l->ask.cancel = cancel;
     l->peer = p;
     l->s = s;
+    l->in.max_nested = p->address ? 0 : RPC_NODE_ANSWER_VALUES_MAX; /* Only servers are dialled. */
     list_init(&l->link);
     net_hand_over(s, &line_user, l);
     if (!p->plain_streams)

@@ -253,6 +253,7 @@ struct rpc_ask *rpc_ask_stream_new(struct rpc_peer *p, struct rpc_call *call, rp
     call->code = 0;
     a->out = call->stream;
     a->input = call->method->input;
+    a->in.max_nested = RPC_STREAM_VALUES_MAX;
     a->cb = cb;
     a->ctx = ctx;
     a->tick.tick = on_tick;

@@ -121,8 +121,37 @@ void rpc_error_parse(const char *text, struct rpc_call *call)
 
 void rpc_values_free(struct rpc_values *v)
 {
+    if (v->total)
+        *v->total -= v->counted;
+    net_soon_cancel(&v->turn);
     buf_free(&v->bytes);
     *v = (struct rpc_values){0};
+}
+
+size_t rpc_values_count(struct rpc_values *v)
+{
+    const size_t before = v->counted;
+    v->counted = v->bytes.n - v->at;
+    return v->total ? (*v->total += v->counted - before) : v->counted;
+}
+
+static void on_turn(struct net_soon *turn)
+{
+    struct rpc_values *v = container_of(turn, struct rpc_values, turn);
+    v->has_turn = true;
+    v->resume(v);
+}
+
+static bool waits_for_turn(struct rpc_values *v, size_t size)
+{
+    enum { SMALL_BYTES = 4096 };
+    v->waits = v->net && size > SMALL_BYTES && !v->has_turn;
+    v->has_turn = false;
+    if (v->waits) {
+        v->turn.run = on_turn;
+        net_later(v->net, &v->turn, size);
+    }
+    return v->waits;
 }
 
 void rpc_values_add(struct rpc_values *v, const void *p, size_t n)
@@ -143,9 +172,11 @@ int rpc_values_next(struct rpc_values *v, struct reader *ret)
         return 0;
     }
     int r = msgpack_scan(&v->scan, v->bytes.p + v->at, left, &size);
+    if (v->max_nested && v->scan.seen > v->max_nested)
+        return -E2BIG;
     if (r == -EAGAIN)
         return left > RPC_MESSAGE_MAX ? -EMSGSIZE : 0;
-    if (r < 0)
+    if (r < 0 || waits_for_turn(v, size))
         return r;
     *ret = reader_of(v->bytes.p + v->at, size);
     v->at += size;

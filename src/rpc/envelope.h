@@ -5,11 +5,14 @@
  * then messages {Error, Payload} one way and the method's own the other. */
 #pragma once
 #include "model/msgpack.h"
+#include "net/net.h"
 #include "rpc/rpc.h"
 
 #define RPC_MESSAGE_MAX ((size_t)64 << 20) /* bytes of one value */
 /* Of the incomplete requests on a connection whose other end has not proved to be an agent. */
 #define RPC_STRANGER_MAX ((size_t)8 << 20)
+/* The time for decoding follows the number of values in a message more than its size. */
+enum { RPC_REQUEST_VALUES_MAX = 8000000, RPC_NODE_ANSWER_VALUES_MAX = 2000000 };
 
 struct rpc_request_head {
     uint64_t seq;
@@ -54,9 +57,20 @@ struct rpc_values {
     struct buf bytes;
     size_t at;
     struct msgpack_scan scan;
+    uint64_t max_nested; /* The most values that one value may consist of, or 0 for no limit. */
+    /* If these are set, a large value waits for its turn (net_later()), which `resume` announces.
+     */
+    struct net *net;
+    void (*resume)(struct rpc_values *v);
+    struct net_soon turn;
+    bool waits, has_turn;
+    size_t *total, counted; /* See rpc_values_count(). */
 };
 void rpc_values_free(struct rpc_values *v);
 void rpc_values_add(struct rpc_values *v, const void *p, size_t n);
-/* 1 with the next value, borrowed until the next call of either; 0: not all of it is there;
- * -EBADMSG, -EMSGSIZE, -ENOMEM. */
+/* 1 with the next value, borrowed until the next call of either; 0: not all of it is there, or
+ * it waits; -EBADMSG, -EMSGSIZE, -E2BIG (`max_nested`), -ENOMEM. */
 int rpc_values_next(struct rpc_values *v, struct reader *ret);
+/* Returns the bytes that are held. If `total` is set, it is the sum for all streams of a
+ * connection, and it is updated and returned instead. */
+size_t rpc_values_count(struct rpc_values *v);

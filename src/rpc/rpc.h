@@ -41,6 +41,8 @@ enum rpc_flags {
 struct rpc_input {
     const struct schema *json, *wire;
 };
+/* Limits on one such message. The second also applies to the messages that a handler sends. */
+enum { RPC_INPUT_MAX = 16 << 20, RPC_STREAM_VALUES_MAX = 256 };
 
 struct rpc_method {
     const char *name;           /* "Job.Register" */

@@ -28,6 +28,7 @@ struct rpc_peer {
     struct list idle; /* lines that wait for the next call */
     unsigned n_idle;
     size_t collected; /* bytes of requests that are not complete */
+    size_t streamed;  /* The same for streams, which must not use up the room of calls. */
 };
 
 /* A stream on which the other side calls; the first member of what serves it. */

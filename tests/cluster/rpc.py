@@ -63,10 +63,11 @@ class Session:
     HEADER = struct.Struct(">BBHII")  # The version, type, flags, stream and length of yamux.
     DATA, WINDOW, SYN, RESET = 0, 1, 1, 8
 
-    def __init__(self, host: Host, tls: ssl.SSLContext) -> None:
-        plain = connect(host, 4647)
-        plain.sendall(TLS)
-        self.line = tls.wrap_socket(plain, server_hostname="localhost")
+    def __init__(self, host: Host, tls: ssl.SSLContext | None) -> None:
+        self.line = connect(host, 4647)
+        if tls:
+            self.line.sendall(TLS)
+            self.line = tls.wrap_socket(self.line, server_hostname="localhost")
         self.line.sendall(MULTIPLEX)
         self.reader = self.line.makefile("rb")
         self.streams = itertools.count(1, 2)
@@ -79,11 +80,16 @@ class Session:
         kind = self.DATA if data else self.WINDOW
         self.line.sendall(self.HEADER.pack(0, kind, flags, stream, len(data)) + data)
 
+    def receive(self) -> tuple[int, bytes]:
+        """Returns the stream and the data of the next frame."""
+        _, kind, _, stream, length = self.HEADER.unpack(self.reader.read(self.HEADER.size))
+        return stream, self.reader.read(length) if kind == self.DATA else b""
+
     def messages(self) -> Iterator[tuple[int, dict[str, Any]]]:
         unpacker = msgpack.Unpacker(unicode_errors="replace")
         while True:
-            _, kind, _, stream, length = self.HEADER.unpack(self.reader.read(self.HEADER.size))
-            unpacker.feed(self.reader.read(length) if kind == self.DATA else b"")
+            stream, data = self.receive()
+            unpacker.feed(data)
             yield from ((stream, value) for value in unpacker if isinstance(value, dict))
 
     def call(self, method: str, args: dict[str, Any]) -> tuple[str, Any]:

@@ -2,13 +2,10 @@
 """Requests beyond a limit are refused with its name, and the agent goes on answering."""
 
 import json
-import socket
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import closing
 from http.client import HTTPConnection
 from urllib.parse import quote
 
-import msgpack
 import pytest
 import rpc
 from cluster import PATIENCE, Agent, Namespace, wait_until
@@ -313,6 +310,16 @@ def test_a_group_counts_once_for_each_allocation(agent, kind, part):
     assert_refused(agent.http("PUT", "/v1/job/twice/plan", {"Job": job}), "the limit is 1024 MiB")
 
 
+def test_the_fields_of_a_job_count_once_for_each_group(agent):
+    def plan(groups):
+        job = with_groups(group_with(Count=1), groups)
+        job["UI"] = {"Links": [{"Label": "l", "Url": "x" * 1000000}]}
+        return agent.http("PUT", "/v1/job/small/plan", {"Job": job})
+
+    assert plan(100)[0] == 200
+    assert_refused(plan(200), "a node keeps them for each (the limit is 128 MiB)")
+
+
 def test_a_node_keeps_only_the_group_that_it_runs(agent):
     """The other groups still count for the task's share of inserted text, which is 128 KiB."""
     job = with_groups(small_job(), 1000) | {"ID": "one", "Type": "batch", "Datacenters": ["*"]}
@@ -566,68 +573,3 @@ def test_an_identity_has_a_limited_size(agent):
     agent.put("/v1/jobs", {"Job": job | {"ID": "signed", "Datacenters": ["*"]}})
     wait_until(lambda: "(the limit is 64 KiB)" in str(agent.allocs("signed")), 30, "the refusal")
     purge(agent, "signed")
-
-
-def open_websocket(agent):
-    """The agent then waits for the message with the token."""
-    with Namespace(agent.host.leader):
-        peer = socket.create_connection(("127.0.0.1", 4646), PATIENCE)
-    path = "/v1/client/allocation/11111111-1111-1111-1111-111111111111/exec"
-    peer.sendall(
-        f"GET {path}?ws_handshake=true&task=t&command=%5B%22true%22%5D HTTP/1.1\r\n"
-        "Host: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-        f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode()
-    )
-    assert b" 101 " in peer.recv(4096)
-    return peer
-
-
-def test_a_websocket_that_never_pauses_does_not_block_writes(agent):
-    pongs = b"\x8a\x80\0\0\0\0" * 1000000
-    with ThreadPoolExecutor() as pool, open_websocket(agent) as peer:
-        flood = pool.submit(lambda: [peer.sendall(pongs) for _ in range(500)])
-        for i in range(10):
-            agent.put("/v1/var/beside", {"Items": {"n": str(i)}})
-        assert not flood.done()
-        peer.shutdown(socket.SHUT_RDWR)
-
-
-def test_a_websocket_that_reads_no_pongs_is_closed(agent):
-    ping = b"\x89\xfd" + bytes(4 + 125)
-    with open_websocket(agent) as peer, pytest.raises(ConnectionError):
-        peer.sendall(ping * 500000)
-
-
-def test_a_websocket_message_has_a_limited_number_of_fragments(agent):
-    first, further = (opcode + b"\x81\0\0\0\0 " for opcode in (b"\x01", b"\x00"))
-    with open_websocket(agent) as peer:
-        peer.sendall(first + further * 16384)
-        assert b"the limit is 16384" in peer.makefile("rb").read()
-
-
-def test_a_refused_websocket_keeps_no_further_messages(agent):
-    hello = json.dumps({"version": 2, "auth_token": "x" * 60000}).encode()
-    frame = b"\x81\xfe" + len(hello).to_bytes(2, "big") + bytes(4) + hello
-    peak_mib(agent)
-    before = peak_mib(agent)
-    with open_websocket(agent) as peer, suppress(ConnectionError):
-        for _ in range(5000):
-            peer.sendall(frame)
-    assert peak_mib(agent) - before < 20
-
-
-def test_unread_rpc_answers_hold_back_further_requests(agent):
-    agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 1000000}) | {"ID": "unread"}})
-    args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
-    request = msgpack.packb({"ServiceMethod": "Job.GetJob", "Seq": 1}) + msgpack.packb(args)
-    peak_mib(agent)
-    before = peak_mib(agent)
-    with rpc.connect(agent.host, 4647) as peer:
-        peer.sendall(rpc.CALLS + request * 200)
-        for _ in range(200):  # The reads of both callers take turns.
-            assert rpc.call(agent.host, "Job.GetJob", args)[0] == ""
-        assert peak_mib(agent) - before < 50
-        values = msgpack.Unpacker(peer.makefile("rb", buffering=0))
-        for _ in range(200):
-            assert (next(values)["Error"], next(values)["Job"]["ID"]) == ("", "unread")
-    purge(agent, "unread")

@@ -1,0 +1,198 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What arrives on a WebSocket or an RPC connection costs an agent limited time and memory."""
+
+import json
+import select
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, suppress
+from urllib.parse import quote
+
+import msgpack
+import pytest
+import rpc
+from cluster import PATIENCE, Agent, Namespace, wait_until
+from conftest import need_binary
+from jobs import CONFIG, job, peak_mib, purge, ready
+from test_input_limits import small_job
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    return ready(Agent(host, args=[], config=CONFIG.replace('"127.0.0.1"', '"0.0.0.0"')).start())
+
+
+@pytest.fixture(scope="module")
+def alloc_id(agent):
+    agent.run_job(job("sessions", memory=64))
+    return agent.wait_allocs("sessions")[0]["ID"]
+
+
+def open_websocket(agent, alloc_id="11111111-1111-1111-1111-111111111111", command=("true",)):
+    """The agent then waits for the message with the token."""
+    with Namespace(agent.host.leader):
+        peer = socket.create_connection(("127.0.0.1", 4646), PATIENCE)
+    path = f"/v1/client/allocation/{alloc_id}/exec"
+    peer.sendall(
+        f"GET {path}?ws_handshake=true&task=t&command={quote(json.dumps(command))} HTTP/1.1\r\n"
+        "Host: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+        f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode()
+    )
+    assert b" 101 " in peer.recv(4096)
+    return peer
+
+
+def test_a_websocket_that_never_pauses_does_not_block_writes(agent):
+    pongs = b"\x8a\x80\0\0\0\0" * 1000000
+    with ThreadPoolExecutor() as pool, open_websocket(agent) as peer:
+        flood = pool.submit(lambda: [peer.sendall(pongs) for _ in range(500)])
+        for i in range(10):
+            agent.put("/v1/var/beside", {"Items": {"n": str(i)}})
+        assert not flood.done()
+        peer.shutdown(socket.SHUT_RDWR)
+
+
+def test_a_websocket_that_reads_no_pongs_is_closed(agent):
+    ping = b"\x89\xfd" + bytes(4 + 125)
+    with open_websocket(agent) as peer, pytest.raises(ConnectionError):
+        peer.sendall(ping * 500000)
+
+
+def test_a_websocket_message_has_a_limited_number_of_fragments(agent):
+    first, further = (opcode + b"\x81\0\0\0\0 " for opcode in (b"\x01", b"\x00"))
+    with open_websocket(agent) as peer:
+        peer.sendall(first + further * 16384)
+        assert b"the limit is 16384" in peer.makefile("rb").read()
+
+
+def test_a_refused_websocket_keeps_no_further_messages(agent):
+    hello = json.dumps({"version": 2, "auth_token": "x" * 60000}).encode()
+    frame = b"\x81\xfe" + len(hello).to_bytes(2, "big") + bytes(4) + hello
+    peak_mib(agent)
+    before = peak_mib(agent)
+    with open_websocket(agent) as peer, suppress(ConnectionError):
+        for _ in range(5000):
+            peer.sendall(frame)
+    assert peak_mib(agent) - before < 20
+
+
+def test_unread_rpc_answers_hold_back_further_requests(agent):
+    agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 1000000}) | {"ID": "unread"}})
+    args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
+    request = msgpack.packb({"ServiceMethod": "Job.GetJob", "Seq": 1}) + msgpack.packb(args)
+    peak_mib(agent)
+    before = peak_mib(agent)
+    with rpc.connect(agent.host, 4647) as peer:
+        peer.sendall(rpc.CALLS + request * 200)
+        for _ in range(200):  # The reads of both callers take turns.
+            assert rpc.call(agent.host, "Job.GetJob", args)[0] == ""
+        assert peak_mib(agent) - before < 50
+        values = msgpack.Unpacker(peer.makefile("rb", buffering=0))
+        for _ in range(200):
+            assert (next(values)["Error"], next(values)["Job"]["ID"]) == ("", "unread")
+    purge(agent, "unread")
+
+
+def test_unread_rpc_answers_are_limited_for_a_whole_connection(agent):
+    agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 3000000}) | {"ID": "unread"}})
+    args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
+    with closing(rpc.Session(agent.host, None)) as session:
+        for _ in range(110):  # The session never widens a stream's window.
+            session.send(next(session.streams), session.SYN, head("Job.GetJob") + msgpack.packb(args))
+        first = {}
+        while len(first) < 110:
+            stream, data = session.receive()
+            if data:
+                first.setdefault(stream, data[:200])
+    assert 10 < sum(b"unread answers (the limit is 256 MiB)" in d for d in first.values()) < 30
+    purge(agent, "unread")
+
+
+def head(method):
+    return rpc.CALLS + msgpack.packb({"ServiceMethod": method, "Seq": 1})
+
+
+def unknown_fields(count):
+    return b"\xdf" + count.to_bytes(4, "big") + b"\xa1x\0" * count
+
+
+def test_an_rpc_request_has_a_limited_number_of_values(agent):
+    error, _ = rpc.call(agent.host, "Status.Leader", {"x": [0] * 8000000})
+    assert "too many values (the limit is 8000000)" in error
+
+
+def test_large_rpc_requests_that_end_together_do_not_block_writes(agent):
+    request = head("Job.Register") + unknown_fields(2500000)
+    with ExitStack() as stack:
+        peers = [stack.enter_context(rpc.connect(agent.host, 4647)) for _ in range(20)]
+        finish_together(agent, peers, request)
+        agent.put("/v1/var/beside", {"Items": {"a": "b"}})
+        assert len(select.select(peers, [], [], 0)[0]) < len(peers)
+        assert all(b"Job.Register" in peer.recv(4096) for peer in peers)
+
+
+def finish_together(agent, peers, message):
+    """Sends the last byte of the message only when the agent has read the rest from all peers."""
+    for peer in peers:
+        peer.sendall(message[:-1])
+    queues = ["sh", "-c", "ss -Htn state established | awk '$1 + $2'"]
+    wait_until(lambda: not agent.host.run(*queues).stdout, what="empty queues")
+    for peer in peers:
+        peer.sendall(message[-1:])
+
+
+def text_frame(message):
+    text = json.dumps(message).ljust(65536).encode()
+    return b"\x81\xff" + len(text).to_bytes(8, "big") + bytes(4) + text
+
+
+def open_session(agent, alloc_id, *command):
+    peer = open_websocket(agent, alloc_id, command)
+    peer.sendall(text_frame({"version": 1}))
+    return peer
+
+
+def read_until(peer, words):
+    heard = b""
+    while words not in heard:
+        data = peer.recv(65536)
+        assert data, heard[-200:]
+        heard += data
+
+
+def echo(peer):
+    peer.sendall(text_frame({"stdin": {"data": "aGkK"}}))
+    read_until(peer, b"aGkK")
+
+
+def test_a_message_of_a_session_has_a_limited_number_of_values(agent, alloc_id):
+    with open_session(agent, alloc_id, "cat") as peer:
+        peer.sendall(text_frame({"x": [0] * 300}) + text_frame({"stdin": {"close": True}}))
+        read_until(peer, b"too many values (the limit is 256)")
+
+
+def test_large_messages_of_sessions_do_not_block_another_session(agent, alloc_id):
+    message = text_frame({"x": "x" * 8000000, "stdin": {"data": "b3Zlcgo="}})
+    with ExitStack() as stack:
+        other, *peers = [stack.enter_context(open_session(agent, alloc_id, "cat")) for _ in range(17)]
+        for peer in other, *peers:
+            echo(peer)
+        finish_together(agent, peers, message)
+        for _ in range(3):
+            echo(other)
+        readable = select.select(peers, [], [], 0)[0]
+        assert sum(b"b3Zlcgo=" in peer.recv(4096, socket.MSG_PEEK) for peer in readable) < 16
+        for peer in peers:
+            read_until(peer, b"b3Zlcgo=")
+
+
+def test_a_session_with_much_output_waits_longer_for_its_reader(agent, alloc_id):
+    """The agent cannot tell whether the output is still in a buffer on its way."""
+    with open_session(agent, alloc_id, "head", "-c", "200000", "/dev/zero") as much:
+        read_until(much, b"\x88\x02\x03\xe8")
+        with open_session(agent, alloc_id, "true") as little:
+            assert b"exited" in little.makefile("rb").read()
+        assert not select.select([much], [], [], 0)[0]
+        much.sendall(b"\x88\x80\0\0\0\0")
+        assert much.recv(1) == b""
