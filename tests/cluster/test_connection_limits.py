@@ -97,9 +97,10 @@ def test_unread_rpc_answers_hold_back_further_requests(agent):
 def test_unread_rpc_answers_are_limited_for_a_whole_connection(agent):
     agent.put("/v1/jobs", {"Job": small_job(Env={"V": "x" * 3000000}) | {"ID": "unread"}})
     args = {"JobID": "unread", "Region": "global", "Namespace": "default"}
+    request = head("Job.GetJob") + msgpack.packb(args)
     with closing(rpc.Session(agent.host, None)) as session:
         for _ in range(110):  # The session never widens a stream's window.
-            session.send(next(session.streams), session.SYN, head("Job.GetJob") + msgpack.packb(args))
+            session.send(next(session.streams), session.SYN, request)
         first = {}
         while len(first) < 110:
             stream, data = session.receive()
@@ -175,7 +176,8 @@ def test_a_message_of_a_session_has_a_limited_number_of_values(agent, alloc_id):
 def test_large_messages_of_sessions_do_not_block_another_session(agent, alloc_id):
     message = text_frame({"x": "x" * 8000000, "stdin": {"data": "b3Zlcgo="}})
     with ExitStack() as stack:
-        other, *peers = [stack.enter_context(open_session(agent, alloc_id, "cat")) for _ in range(17)]
+        peers = [stack.enter_context(open_session(agent, alloc_id, "cat")) for _ in range(17)]
+        other = peers.pop()
         for peer in other, *peers:
             echo(peer)
         finish_together(agent, peers, message)

@@ -95,3 +95,21 @@ int64_t number(const struct imap *m, const char *key)
     imap_get(m, key, &v);
     return v;
 }
+
+struct network_resource *network(struct world *w)
+{
+    struct network_resource *n = model_new(&network_resource_schema, w->a);
+    objs_add(w->a, &fx_group(w->job)->networks, n);
+    return n;
+}
+
+void port(struct world *w, struct objs *to, const char *label, int64_t value, int64_t map_to)
+{
+    struct port *p = model_new(&port_schema, w->a);
+    p->label = label;
+    p->value = value;
+    p->to = map_to;
+    objs_add(w->a, to, p);
+}
+
+/* Each match stays within the limit of one regular expression. */

@@ -27,6 +27,8 @@ struct world {
 
 struct world *world_new(unsigned n_nodes, int64_t count);
 void world_done(struct world **w);
+struct network_resource *network(struct world *w);
+void port(struct world *w, struct objs *to, const char *label, int64_t value, int64_t map_to);
 void feed(struct world *w);
 struct place_request *ask(struct world *w, const char *name);
 void ask_count(struct world *w, int64_t n);
