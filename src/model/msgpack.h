@@ -29,6 +29,9 @@ void model_msgpack_secrets(const struct schema *s, const void *obj, msgpack_shar
  * arena. */
 int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r, void **ret,
                        struct err *err);
+/* Does the same with a limit on the steps (base/budget.h), or without one for 0. */
+int model_from_msgpack_within(const struct schema *s, struct arena *a, struct reader *r,
+                              uint64_t steps, void **ret, struct err *err);
 
 /* Finds the end of one value in bytes that arrive in pieces. Start zeroed and call again with the
  * longer buffer: it goes on where it stopped. 0 with the value's size, -EAGAIN (incomplete),

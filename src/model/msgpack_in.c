@@ -10,6 +10,7 @@
 #include "model/msgpack_head.h"
 
 #define GO_EPOCH INT64_C(62135596800)
+#define TEXT_BYTES_PER_STEP 8 /* Text is copied and searched, and keys are also compared. */
 
 struct in {
     struct arena *a;
@@ -21,10 +22,11 @@ struct in {
     size_t items_left;           /* items still possible: each takes a byte of its own */
 };
 
-static struct in input_of(struct arena *a, struct reader *r, struct err *err)
+static struct in input_of(struct arena *a, struct reader *r, uint64_t steps, struct err *err)
 {
     struct budget_limits max = budget_for_decoding("decoding the message", reader_left(r));
     max.depth = MSGPACK_MAX_DEPTH;
+    max.steps = steps;
     return (struct in){
         .a = a, .r = r, .err = err, .budget = budget_make(max, a), .items_left = reader_left(r)};
 }
@@ -32,6 +34,11 @@ static struct in input_of(struct arena *a, struct reader *r, struct err *err)
 static int reserve(struct in *in, size_t bytes)
 {
     return budget_fits(&in->budget, bytes) ? 0 : budget_error(&in->budget, in->err, -EMSGSIZE);
+}
+
+static int charge(struct in *in, uint64_t steps)
+{
+    return budget_step(&in->budget, steps) ? 0 : budget_error(&in->budget, in->err, -EMSGSIZE);
 }
 
 static int broken(struct in *in)
@@ -76,6 +83,8 @@ static bool is_event(const struct schema *s)
 /* A NUL byte would silently end the C string, and drop what follows it. */
 static int copy_text(struct in *in, struct str s, const char **ret)
 {
+    if (charge(in, 2 + s.n / TEXT_BYTES_PER_STEP) < 0)
+        return -EMSGSIZE;
     char *copy = arena_str(in->a, s);
     if (!copy)
         return -ENOMEM;
@@ -223,7 +232,10 @@ static int counted(struct in *in, const struct mp_head *h, enum mp_kind kind, si
     if (h->n > in->items_left)
         return broken(in);
     in->items_left -= h->n;
-    return reserve(in, h->n * item_size);
+    uint64_t steps_each = 1;
+    for (uint64_t n = h->n; kind == MP_MAP && item_size && n; n /= 2)
+        steps_each++; /* The entries that are kept have to be sorted. */
+    return charge(in, h->n * steps_each) < 0 ? -EMSGSIZE : reserve(in, h->n * item_size);
 }
 
 static int read_value(struct in *in, const struct mp_head *h, struct val *ret);
@@ -302,6 +314,8 @@ static int read_scalar(struct in *in, const struct mp_head *h, struct val *ret)
 
 static int read_value(struct in *in, const struct mp_head *h, struct val *ret)
 {
+    if (charge(in, 2) < 0)
+        return -EMSGSIZE;
     if (h->kind != MP_ARRAY && h->kind != MP_MAP)
         return read_scalar(in, h, ret);
     if (!budget_enter(&in->budget))
@@ -542,6 +556,9 @@ static int read_obj(struct in *in, const struct schema *s, const struct mp_head 
     int e = 0;
     if (!obj)
         return -ENOMEM;
+    /* Fields that were left out are still checked, and encoded if the message is passed on. */
+    if ((e = charge(in, 2 * s->n_fields)) < 0)
+        return e;
     if (h->kind != MP_NIL && (e = counted(in, h, MP_MAP, 0)) < 0)
         return e;
     if (h->kind == MP_NIL && (e = reserve(in, 0)) < 0)
@@ -562,7 +579,13 @@ static int read_obj(struct in *in, const struct schema *s, const struct mp_head 
 int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r, void **ret,
                        struct err *err)
 {
-    struct in in = input_of(a, r, err);
+    return model_from_msgpack_within(s, a, r, 0, ret, err);
+}
+
+int model_from_msgpack_within(const struct schema *s, struct arena *a, struct reader *r,
+                              uint64_t steps, void **ret, struct err *err)
+{
+    struct in in = input_of(a, r, steps, err);
     struct mp_head h;
     int e = head(&in, &h);
     if (e < 0 || (e = read_obj(&in, s, &h, ret)) == 0)
@@ -572,7 +595,7 @@ int model_from_msgpack(const struct schema *s, struct arena *a, struct reader *r
 
 int msgpack_read_val(struct arena *a, struct reader *r, struct val *ret)
 {
-    struct in in = input_of(a, r, NULL);
+    struct in in = input_of(a, r, 0, NULL);
     struct mp_head h;
     int e = head(&in, &h);
     return e < 0 ? e : read_value(&in, &h, ret);

@@ -128,7 +128,7 @@ static void emit_data(struct yamux_stream *s, struct buf *out)
     if (s->s.unsent == 0) {
         buf_free(&s->out);
         s->sent = 0;
-    } else if (s->sent >= NET_HIGH) {
+    } else if (s->sent >= MAX((size_t)NET_HIGH, s->s.unsent)) { /* This keeps the moves linear. */
         buf_consume(&s->out, s->sent);
         s->sent = 0;
     }

@@ -52,7 +52,7 @@ static bool is_refused(const struct answer *a, const struct buf *b, struct rpc_c
         ret->code = 400;
         err_set(&ret->err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %s)", size_text(b->max, size));
     } else if (b->n > NET_LOW && rpc_peer_alive(a->peer) &&
-               net_mux_unsent(a->peer->mux) > UNREAD_MIB << 20) {
+               rpc_is_crowded(b->n, net_mux_unsent(a->peer->mux), UNREAD_MIB << 20)) {
         ret->code = 429;
         err_set(&ret->err, 0, "the connection has too many unread answers (the limit is %d MiB)",
                 UNREAD_MIB);
@@ -123,18 +123,25 @@ static void refuse(struct answer *a, const char *error)
     free(take_ptr(a->method));
 }
 
-static void refuse_size(struct answer *a, int error, size_t max)
+static void refuse_and_end(struct answer *a, int code, const struct err *why)
 {
-    struct rpc_call refused = {.code = 413};
-    char text[ERR_TEXT_MAX + 32], size[24];
-    if (error == -E2BIG)
-        err_set(&refused.err, 0, "request has too many values (the limit is %d)",
-                RPC_REQUEST_VALUES_MAX);
-    else
-        err_set(&refused.err, 0, "request is larger than %s", size_text(max, size));
-    rpc_error_text(&refused, text, sizeof(text));
+    char text[ERR_TEXT_MAX + 32];
+    rpc_error_text(&(struct rpc_call){.code = code, .err = *why}, text, sizeof(text));
     refuse(a, text);
     a->last = true;
+}
+
+static void refuse_size(struct answer *a, int error, size_t held, size_t max)
+{
+    const bool with_others = error != -E2BIG && a->in.counted <= max && held > max;
+    struct err why;
+    char size[24];
+    if (error == -E2BIG)
+        err_set(&why, 0, "request has too many values (the limit is %d)", RPC_VALUES_MAX);
+    else
+        err_set(&why, 0, "request is larger than %s%s", size_text(max, size),
+                with_others ? " together with the others on its connection" : "");
+    refuse_and_end(a, with_others ? 429 : 413, &why);
 }
 
 static int read_head(struct answer *a, struct reader *r)
@@ -166,10 +173,10 @@ static void start_call(struct answer *a, struct reader *r)
         refuse(a, err.text);
         return;
     }
-    if (rpc_take_args(call, a->peer, r, &err) < 0) {
+    int e = rpc_take_args(call, a->peer, r, &err);
+    if (e < 0) {
         rpc_call_free(call);
-        refuse(a, err.text);
-        a->last = true;
+        refuse_and_end(a, e == -EMSGSIZE ? 413 : 500, &err);
         return;
     }
     call->done = on_done;
@@ -214,10 +221,10 @@ static void go_on(struct answer *a)
     size_t held = rpc_values_count(&a->in);
     size_t max = a->s && held > RPC_STRANGER_MAX ? rpc_request_max(a->base.w, a->peer, a->s)
                                                  : RPC_MESSAGE_MAX;
-    if (held > max)
+    if (rpc_is_crowded(a->in.counted, held, max))
         e = -EMSGSIZE;
     if ((e == -EMSGSIZE || e == -E2BIG) && a->s && a->method && !a->call) {
-        refuse_size(a, e, max);
+        refuse_size(a, e, held, max);
     } else if (e < 0 && a->s) {
         log_warn("rpc", "no request of this protocol: remote_addr=%s", a->s->peer->text);
         a->s = net_reset(a->s);
@@ -307,7 +314,7 @@ void rpc_answer_calls(struct rpc_wire *w, struct rpc_peer *peer, struct net_stre
     a->table = w->o.table;
     a->s = s;
     a->selected = selected;
-    a->in = (struct rpc_values){.max_nested = RPC_REQUEST_VALUES_MAX,
+    a->in = (struct rpc_values){.max_nested = RPC_VALUES_MAX,
                                 .net = w->o.net,
                                 .resume = on_turn,
                                 .total = peer ? &peer->collected : NULL};

@@ -8,9 +8,6 @@
 
 /* Of the arguments that open a stream, which arrive before the caller is known. */
 #define OPENING_MAX ((size_t)1 << 20)
-#define CONNECTION_MAX                                                                             \
-    ((size_t)256 << 20) /* This much may wait in all streams of a connection.                      \
-                         */
 
 struct stream_answer {
     struct rpc_answer base;
@@ -198,7 +195,8 @@ static void go_on(struct stream_answer *a)
         room = one(a, &r);
     a->input_paused = room == 0;
     a->reading = false;
-    if (rpc_values_count(&a->in) > CONNECTION_MAX ||
+    const size_t held = rpc_values_count(&a->in);
+    if (rpc_is_crowded(a->in.counted, held, RPC_CONNECTION_MAX) ||
         a->in.counted > (a->started ? RPC_INPUT_MAX : OPENING_MAX))
         e = -EMSGSIZE;
     if ((e < 0 || room < 0) && a->s) {

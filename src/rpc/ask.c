@@ -86,17 +86,11 @@ static void broken(struct line *l)
     answered(l, -EPIPE);
 }
 
-static void on_data(struct net_stream *s, const void *p, size_t n)
+static void read_answer(struct rpc_values *v)
 {
-    struct line *l = s->ctx;
+    struct line *l = container_of(v, struct line, in);
     struct reader r;
     int e;
-    rpc_values_add(&l->in, p, n);
-    net_took(s, n);
-    if (!l->call) { /* nobody asked */
-        line_free(l);
-        return;
-    }
     while ((e = rpc_values_next(&l->in, &r)) == 1) {
         if (!l->have_head) {
             if (read_head(l, &r) < 0) {
@@ -105,15 +99,30 @@ static void on_data(struct net_stream *s, const void *p, size_t n)
             }
             continue;
         }
-        if (l->call->code == 0 && rpc_reply_in(l->call, &r, &l->call->err) < 0)
+        if (l->call->code == 0 && rpc_reply_in(l->call, &r, v->max_nested, &l->call->err) < 0)
             l->call->code = 500;
+        rpc_values_count(v);
         answered(l, 0);
         return;
     }
+    const size_t held = rpc_values_count(v);
+    if (rpc_is_crowded(v->counted, held, RPC_CONNECTION_MAX))
+        e = -EMSGSIZE;
     if (e < 0) {
-        err_set(&l->call->err, e, "%s: the answer cannot be read", s->peer->text);
+        err_set(&l->call->err, e, "%s: the answer cannot be read", l->s->peer->text);
         broken(l);
     }
+}
+
+static void on_data(struct net_stream *s, const void *p, size_t n)
+{
+    struct line *l = s->ctx;
+    rpc_values_add(&l->in, p, n);
+    net_took(s, n);
+    if (l->call)
+        read_answer(&l->in);
+    else
+        line_free(l); /* nobody asked */
 }
 
 static void on_ended(struct net_stream *s, const struct err *why)
@@ -145,7 +154,11 @@ static struct line *line_new(struct rpc_peer *p)
     l->ask.cancel = cancel;
     l->peer = p;
     l->s = s;
-    l->in.max_nested = p->address ? 0 : RPC_NODE_ANSWER_VALUES_MAX; /* Only servers are dialled. */
+    if (!p->address) /* Only servers are dialled. */
+        l->in = (struct rpc_values){.max_nested = RPC_VALUES_MAX,
+                                    .net = p->w->o.net,
+                                    .resume = read_answer,
+                                    .total = &p->answered};
     list_init(&l->link);
     net_hand_over(s, &line_user, l);
     if (!p->plain_streams)

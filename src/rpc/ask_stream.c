@@ -8,6 +8,7 @@
 
 /* Nomad's agents say nothing when all is well until there is output. */
 #define SILENCE (NSEC_SEC)
+#define NODE_MESSAGE_MAX (4 << 20)
 
 struct stream_ask {
     struct rpc_ask ask;
@@ -23,6 +24,7 @@ struct stream_ask {
     size_t untaken;
     bool paused, ended; /* by the reader; by the other side */
     bool reading;
+    bool from_node;
     bool gone; /* given up by somebody who was called from here */
 };
 
@@ -189,6 +191,8 @@ static void go_on(struct stream_ask *a)
         ask_free(a);
         return;
     }
+    if (rpc_values_count(&a->in) > NODE_MESSAGE_MAX && a->from_node)
+        e = -EMSGSIZE;
     if (e < 0) {
         broken(a, e);
         return;
@@ -254,6 +258,7 @@ struct rpc_ask *rpc_ask_stream_new(struct rpc_peer *p, struct rpc_call *call, rp
     a->out = call->stream;
     a->input = call->method->input;
     a->in.max_nested = RPC_STREAM_VALUES_MAX;
+    a->from_node = !p->address;
     a->cb = cb;
     a->ctx = ctx;
     a->tick.tick = on_tick;

@@ -8,7 +8,8 @@
 
 int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r, struct err *err)
 {
-    int e = model_from_msgpack(call->method->args, call->arena, r, &call->args, err);
+    int e = model_from_msgpack_within(call->method->args, call->arena, r, RPC_VALUES_MAX,
+                                      &call->args, err);
     if (e < 0)
         return err_wrap(err, e, "msgpack decode error");
     call->from = peer;
@@ -68,11 +69,12 @@ static int bare_in(struct rpc_call *call, struct reader *r, struct err *err)
                : model_from_msgpack(call->method->reply, call->arena, &map, &call->reply, err);
 }
 
-int rpc_reply_in(struct rpc_call *call, struct reader *r, struct err *err)
+int rpc_reply_in(struct rpc_call *call, struct reader *r, uint64_t steps, struct err *err)
 {
     int e = call->method->flags & RPC_BARE
                 ? bare_in(call, r, err)
-                : model_from_msgpack(call->method->reply, call->arena, r, &call->reply, err);
+                : model_from_msgpack_within(call->method->reply, call->arena, r, steps,
+                                            &call->reply, err);
     return e < 0 ? err_wrap(err, e, "the reply of %s cannot be read", call->method->name) : 0;
 }
 

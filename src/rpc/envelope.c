@@ -132,6 +132,15 @@ size_t rpc_values_count(struct rpc_values *v)
 {
     const size_t before = v->counted;
     v->counted = v->bytes.n - v->at;
+    if (v->counted == 0 || v->at > MAX(v->counted, (size_t)NET_HIGH)) {
+        /* A stream keeps no room for the values that it has read. */
+        struct buf rest = {.failed = v->bytes.failed};
+        if (v->counted)
+            buf_add(&rest, v->bytes.p + v->at, v->counted);
+        buf_free(&v->bytes);
+        v->bytes = rest;
+        v->at = 0;
+    }
     return v->total ? (*v->total += v->counted - before) : v->counted;
 }
 
@@ -166,11 +175,8 @@ int rpc_values_next(struct rpc_values *v, struct reader *ret)
     size_t left = v->bytes.n - v->at, size;
     if (v->bytes.failed)
         return -ENOMEM;
-    if (left == 0) { /* idle streams hold no memory */
-        buf_free(&v->bytes);
-        v->at = 0;
+    if (left == 0)
         return 0;
-    }
     int r = msgpack_scan(&v->scan, v->bytes.p + v->at, left, &size);
     if (v->max_nested && v->scan.seen > v->max_nested)
         return -E2BIG;

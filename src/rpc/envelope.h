@@ -11,8 +11,17 @@
 #define RPC_MESSAGE_MAX ((size_t)64 << 20) /* bytes of one value */
 /* Of the incomplete requests on a connection whose other end has not proved to be an agent. */
 #define RPC_STRANGER_MAX ((size_t)8 << 20)
-/* The time for decoding follows the number of values in a message more than its size. */
-enum { RPC_REQUEST_VALUES_MAX = 8000000, RPC_NODE_ANSWER_VALUES_MAX = 2000000 };
+/* This much may wait in all streams of a connection, and in all answers of a node. */
+#define RPC_CONNECTION_MAX ((size_t)256 << 20)
+/* Limits a request or the answer of a node, both in its values and in the steps of decoding it. */
+enum { RPC_VALUES_MAX = 8000000 };
+
+/* Returns whether a message of `own` bytes is refused when its connection holds `total`. Callers
+ * share the connection of their agent, so small messages get as much room again. */
+static inline bool rpc_is_crowded(size_t own, size_t total, size_t max)
+{
+    return total > (own > (1 << 20) ? max : 2 * max);
+}
 
 struct rpc_request_head {
     uint64_t seq;
@@ -71,6 +80,6 @@ void rpc_values_add(struct rpc_values *v, const void *p, size_t n);
 /* 1 with the next value, borrowed until the next call of either; 0: not all of it is there, or
  * it waits; -EBADMSG, -EMSGSIZE, -E2BIG (`max_nested`), -ENOMEM. */
 int rpc_values_next(struct rpc_values *v, struct reader *ret);
-/* Returns the bytes that are held. If `total` is set, it is the sum for all streams of a
- * connection, and it is updated and returned instead. */
+/* Ends the loan of the last value and returns the bytes that are held. If `total` is set, it is the
+ * sum for all streams of a connection, and it is updated and returned instead. */
 size_t rpc_values_count(struct rpc_values *v);

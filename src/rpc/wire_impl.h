@@ -29,6 +29,7 @@ struct rpc_peer {
     unsigned n_idle;
     size_t collected; /* bytes of requests that are not complete */
     size_t streamed;  /* The same for streams, which must not use up the room of calls. */
+    size_t answered;  /* The same for the answers of a node. */
 };
 
 /* A stream on which the other side calls; the first member of what serves it. */
@@ -72,7 +73,7 @@ int rpc_take_args(struct rpc_call *call, struct rpc_peer *peer, struct reader *r
 
 /* bodies.c: replies are maps, but for a few that are one value. */
 void rpc_reply_out(const struct rpc_call *call, struct buf *b);
-int rpc_reply_in(struct rpc_call *call, struct reader *r, struct err *err);
+int rpc_reply_in(struct rpc_call *call, struct reader *r, uint64_t steps, struct err *err);
 /* A message to a streaming handler, out and in. */
 int rpc_input_out(const struct rpc_input *input, const void *json, size_t n, struct buf *b);
 int rpc_input_in(const struct rpc_input *input, struct reader *r, struct buf *json);

@@ -80,6 +80,18 @@ class Session:
         kind = self.DATA if data else self.WINDOW
         self.line.sendall(self.HEADER.pack(0, kind, flags, stream, len(data)) + data)
 
+    def send_all(self, stream: int, data: bytes) -> None:
+        """Sends on a new stream as its window allows, and discards what arrives meanwhile."""
+        window = 256 << 10
+        while True:
+            if window:
+                self.send(stream, 0, data[:window])
+            if not (data := data[window:]):
+                return
+            _, kind, _, of, length = self.HEADER.unpack(self.reader.read(self.HEADER.size))
+            self.reader.read(length if kind == self.DATA else 0)
+            window = length if (kind, of) == (self.WINDOW, stream) else 0
+
     def receive(self) -> tuple[int, bytes]:
         """Returns the stream and the data of the next frame."""
         _, kind, _, stream, length = self.HEADER.unpack(self.reader.read(self.HEADER.size))

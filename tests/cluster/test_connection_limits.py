@@ -7,6 +7,7 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from urllib.parse import quote
+from uuid import uuid4
 
 import msgpack
 import pytest
@@ -121,6 +122,53 @@ def unknown_fields(count):
 def test_an_rpc_request_has_a_limited_number_of_values(agent):
     error, _ = rpc.call(agent.host, "Status.Leader", {"x": [0] * 8000000})
     assert "too many values (the limit is 8000000)" in error
+
+
+@pytest.mark.parametrize("part", ["meta", "config", "tasks", "texts"])
+def test_sorting_and_defaults_count_towards_decoding_a_request(agent, part):
+    keys = {f"{i:x}": "" for i in range(500000)}
+    tasks = {
+        "meta": [{"Meta": keys}],
+        "config": [{"Config": keys}],
+        "tasks": [{}] * 200000,
+        "texts": [{"Services": [{"Tags": [""] * 3000000}]}],
+    }[part]
+    args = {"Job": {"TaskGroups": [{"Tasks": tasks}]}, "Padding": "x" * 4000000}
+    error, _ = rpc.call(agent.host, "Job.Validate", args)
+    assert "413" in error and "too many steps (the limit is 8000000)" in error
+
+
+def test_large_requests_leave_room_for_a_small_one_on_their_connection(agent):
+    def begin(size):
+        """Sends all but the last byte, which is an x."""
+        stream = next(session.streams)
+        args = msgpack.packb({"Region": "global", "x": "x" * size})
+        session.send(stream, session.SYN)
+        session.send_all(stream, head("Status.Leader") + args[:-1])
+        return stream
+
+    with closing(rpc.Session(agent.host, None)) as session:
+        large, small = begin((8 << 20) - 100000), begin(200000)
+        for stream in small, large:
+            session.send(stream, 0, b"x")
+            assert next(session.messages())[1]["Error"] == ""
+
+
+@pytest.mark.parametrize("keys", [2000, 400000])
+def test_the_answer_of_a_node_has_a_budget(agent, keys):
+    node = {"ID": str(uuid4()), "SecretID": str(uuid4()), "Name": "mock", "Datacenter": "mock"}
+    node["Attributes"] = {"nomad.version": "2.0.0"}
+    meta = {f"{i:x}": "v" for i in range(keys)}
+    with ThreadPoolExecutor() as pool, closing(rpc.Session(agent.host, None)) as session:
+        assert session.call("Node.Register", {"Region": "global", "Node": node})[0] == ""
+        call = pool.submit(agent.http, "GET", f"/v1/client/metadata?node_id={node['ID']}")
+        stream, asked = next(session.messages())
+        session.send_all(stream, msgpack.packb(asked) + msgpack.packb({"Meta": meta}))
+        answer = call.result()[2]
+    if keys == 2000:
+        assert answer["Meta"] == meta
+    else:
+        assert "too many steps (the limit is 8000000)" in str(answer)[:500]
 
 
 def test_large_rpc_requests_that_end_together_do_not_block_writes(agent):
