@@ -121,24 +121,27 @@ static void add_machine(struct qemu_command *k, bool kvm)
     k->failed |= strs_add(k->a, &k->args, "-nographic") < 0;
 }
 
-static const struct port_mapping *find_port(const struct driver_task *t, const char *label)
+static int index_ports(const struct qemu_command *k, struct omap *by_label)
 {
-    const struct allocated_resources *r = t->alloc->resources;
+    const struct allocated_resources *r = k->t->alloc->resources;
     for (size_t i = 0; r && r->shared && i < r->shared->ports.n; i++) {
-        const struct port_mapping *p = r->shared->ports.items[i];
-        if (streq(p->label, label))
-            return p;
+        struct port_mapping *p = r->shared->ports.items[i];
+        if (omap_push(k->a, by_label, p->label, p) < 0)
+            return -ENOMEM;
     }
-    return NULL;
+    return map_sort(k->a, by_label);
 }
 
 static int add_ports(struct qemu_command *k)
 {
     cleanup_buf struct buf b = {0};
+    struct omap by_label = {0};
+    if (index_ports(k, &by_label) < 0)
+        return -ENOMEM;
     buf_printf(&b, "user,id=user.0");
     for (size_t i = 0; i < k->c->port_map.n; i++) {
         const struct skv *m = &k->c->port_map.items[i];
-        const struct port_mapping *p = find_port(k->t, m->key);
+        const struct port_mapping *p = omap_get(&by_label, m->key);
         if (!p)
             return err_set(k->err, -EINVAL,
                            "Unknown port label \"%s\", check the group's network block", m->key);

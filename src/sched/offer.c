@@ -43,48 +43,59 @@ struct allocated_resources *group_resources(struct arena *a, const struct task_g
     return map_sort(a, &r->tasks) < 0 || map_sort(a, &r->task_lifecycles) < 0 ? NULL : r;
 }
 
-struct held {
-    const char *address;
-    int64_t port;
-    size_t count;
+/* Port numbers, on whichever address. */
+struct port_set {
+    uint8_t bits[65536 / 8];
 };
 
-static int is_held_cb(void *ctx, const char *address, int64_t port)
+static bool port_set_has(const struct port_set *s, int64_t port)
 {
-    struct held *h = ctx;
-    h->count +=
-        port == h->port && (isempty(address) || isempty(h->address) || streq(address, h->address));
-    return 0;
+    return s->bits[(uint16_t)port / 8] >> (uint16_t)port % 8 & 1;
 }
 
-static bool ignores_collision(const struct objs *networks, int64_t port)
+static void port_set_add(struct port_set *s, int64_t port)
+{
+    s->bits[(uint16_t)port / 8] |= (uint8_t)(1 << (uint16_t)port % 8);
+}
+
+/* The ports of a previous allocation, which stops before its replacement starts. */
+struct inheritance {
+    struct host_ports *held;
+    struct port_set shared; /* It got these with ignore_collision. */
+};
+
+static int add_held_cb(void *ctx, const char *address, int64_t port)
+{
+    struct inheritance *h = ctx;
+    int64_t number;
+    int e = host_ports_number(&h->held, address, port, &number);
+    return e < 0 ? e : host_ports_add(h->held, number);
+}
+
+static void add_shared(struct inheritance *h, const struct objs *networks)
 {
     OBJS_FOR (const struct network_resource, w, *networks)
         OBJS_FOR (const struct port, p, w->reserved_ports)
-            if (p->value == port && p->ignore_collision)
-                return true;
-    return false;
+            if (p->ignore_collision)
+                port_set_add(&h->shared, p->value);
 }
 
-static bool only_shares(const struct allocated_resources *r, int64_t port)
+/* If memory is short, fewer ports are inherited. */
+static void inheritance_fill(struct inheritance *h, const struct allocated_resources *r)
 {
+    (void)alloc_ports(r, add_held_cb, h);
     for (size_t i = 0; i < r->tasks.n; i++)
-        if (ignores_collision(&((const struct allocated_task *)r->tasks.items[i].value)->networks,
-                              port))
-            return true;
-    return r->shared && ignores_collision(&r->shared->networks, port);
+        add_shared(h, &((const struct allocated_task *)r->tasks.items[i].value)->networks);
+    if (r->shared)
+        add_shared(h, &r->shared->networks);
 }
 
-/* The port is the previous allocation's own, which stops before its replacement starts. One that
- * got the port with ignore_collision passes it on only if nothing else holds it. */
-static bool held_by(const struct allocation *previous, const struct host_ports *all,
-                    const char *address, int64_t port)
+/* A port that was only shared is passed on if nothing else holds it. */
+static bool is_inherited(const struct inheritance *h, const char *address, int64_t port,
+                         size_t holders)
 {
-    struct held h = {.address = address, .port = port};
-    if (previous && alloc_holds_resources(previous))
-        alloc_ports(previous->resources, is_held_cb, &h);
-    return h.count > 0 && (host_ports_count(all, address, port) <= h.count ||
-                           !only_shares(previous->resources, port));
+    const size_t own = h ? host_ports_count(h->held, address, port) : 0;
+    return own > 0 && (holders <= own || !port_set_has(&h->shared, port));
 }
 
 static const struct allocation *previous_here(const struct run *r, uint32_t slot,
@@ -108,20 +119,33 @@ static const char *address_of(const struct node *n, const char *network)
     return NULL;
 }
 
-const struct static_port *run_port_conflict(const struct run *r, uint32_t slot,
-                                            const struct allocation *previous)
+static const struct static_port *find_conflict(const struct run *r, uint32_t slot,
+                                               const struct inheritance *h)
 {
-    previous = previous_here(r, slot, previous);
     for (size_t i = 0; i < r->n_statics; i++) {
         const struct port *p = r->statics[i].port;
         if (p->ignore_collision || !host_ports_has(r->l->ports[slot], NULL, p->value))
             continue;
         const char *address = address_of(r->l->nodes[slot], p->host_network);
-        if (host_ports_has(r->l->ports[slot], address, p->value) &&
-            !held_by(previous, r->l->ports[slot], address, p->value))
+        const size_t holders = host_ports_count(r->l->ports[slot], address, p->value);
+        if (holders && !is_inherited(h, address, p->value, holders))
             return &r->statics[i];
     }
     return NULL;
+}
+
+const struct static_port *run_port_conflict(const struct run *r, uint32_t slot,
+                                            const struct allocation *previous)
+{
+    const struct static_port *conflict = find_conflict(r, slot, NULL);
+    previous = previous_here(r, slot, previous);
+    if (!conflict || !previous || !previous->resources || !alloc_holds_resources(previous))
+        return conflict;
+    struct inheritance h = {0};
+    inheritance_fill(&h, previous->resources);
+    conflict = find_conflict(r, slot, &h);
+    host_ports_free(h.held);
+    return conflict;
 }
 
 uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocation *previous)
@@ -132,21 +156,6 @@ uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocatio
     if (ledger_is_crowded(r->l, slot, previous && alloc_holds_resources(previous)))
         return OUT_ALLOCS;
     return run_has_cores(r, slot, previous) ? 0 : OUT_CORES;
-}
-
-/* The ports that the allocation has so far, on whichever address. */
-struct port_set {
-    uint8_t bits[65536 / 8];
-};
-
-static bool port_set_has(const struct port_set *s, int64_t port)
-{
-    return s->bits[(uint16_t)port / 8] >> (uint16_t)port % 8 & 1;
-}
-
-static void port_set_add(struct port_set *s, int64_t port)
-{
-    s->bits[(uint16_t)port / 8] |= (uint8_t)(1 << (uint16_t)port % 8);
 }
 
 /* A free port of the node's range; the search starts at a place given by the allocation's id, so

@@ -97,25 +97,15 @@ static bool may_map_ports(const struct alloc_runner *ar)
     return maps;
 }
 
-/* Returns the first port of `ours` that is also in `theirs` on the same address, or 0. */
-static int64_t find_shared_port(const struct objs *ours, const struct objs *theirs)
-{
-    OBJS_FOR (const struct port_mapping, a, *ours)
-        OBJS_FOR (const struct port_mapping, b, *theirs)
-            if (a->value == b->value &&
-                (isempty(a->host_ip) || isempty(b->host_ip) || streq(a->host_ip, b->host_ip)))
-                return a->value;
-    return 0;
-}
-
 /* With ignore_collision the scheduler hands out a port that another allocation holds. Programs can
  * agree to share a port, but a mapping would take all of its traffic. */
-static int check_collisions(const struct alloc_runner *ar, struct arena *a, const struct objs *ours,
+static int check_collisions(const struct alloc_runner *ar, struct arena *a, struct objs *ours,
                             struct err *err)
 {
     if (!ar->home.group || !group_ignores_collisions(ar->home.group))
         return 0;
     const bool maps = may_map_ports(ar);
+    network_ports_sort(ours);
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         struct objs theirs = {0};
@@ -128,7 +118,7 @@ static int check_collisions(const struct alloc_runner *ar, struct arena *a, cons
             continue;
         if (network_host_ports(a, other->home.alloc, &theirs) < 0)
             return -ENOMEM;
-        int64_t port = find_shared_port(ours, &theirs);
+        int64_t port = network_ports_find_shared(ours, &theirs);
         if (port)
             return err_set(err, -EADDRINUSE,
                            "port %lld belongs to another allocation; ignore_collision works only "

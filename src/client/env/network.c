@@ -95,6 +95,42 @@ int network_host_ports(struct arena *a, const struct allocation *alloc, struct o
     return r;
 }
 
+static int compare_numbers(const void *left, const void *right)
+{
+    const struct port_mapping *a = *(void *const *)left, *b = *(void *const *)right;
+    return (a->value > b->value) - (a->value < b->value);
+}
+
+static int compare_ports(const void *left, const void *right)
+{
+    const struct port_mapping *a = *(void *const *)left, *b = *(void *const *)right;
+    return a->value != b->value ? compare_numbers(left, right)
+                                : strcmp(nonull(a->host_ip), nonull(b->host_ip));
+}
+
+void network_ports_sort(struct objs *ports)
+{
+    if (ports->n)
+        qsort(ports->items, ports->n, sizeof(*ports->items), compare_ports);
+}
+
+static bool has_port(const struct objs *sorted, const void *port, comparison_fn_t compare)
+{
+    return sorted->n && bsearch(&port, sorted->items, sorted->n, sizeof(port), compare);
+}
+
+int64_t network_ports_find_shared(const struct objs *sorted, const struct objs *others)
+{
+    OBJS_FOR (const struct port_mapping, m, *others) {
+        const struct port_mapping everywhere = {.value = m->value};
+        if (has_port(sorted, m, compare_numbers) &&
+            (isempty(m->host_ip) || has_port(sorted, m, compare_ports) ||
+             has_port(sorted, &everywhere, compare_ports)))
+            return m->value;
+    }
+    return 0;
+}
+
 /* The configuration allows blanks between the ranges, which ranges_have() does not. */
 static bool is_listed(const char *ranges, struct arena *a, int64_t port)
 {

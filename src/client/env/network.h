@@ -35,6 +35,10 @@ const char *network_mapped_address(const struct client_config *cf, const struct 
  * that mapping. */
 bool network_port_is_reserved(const struct client_env *env, struct arena *a,
                               const struct port_mapping *m);
+/* Sorts a list of port_mapping for network_ports_find_shared(). */
+void network_ports_sort(struct objs *ports);
+/* Returns a port that both lists have on the same address, or 0. No address stands for all. */
+int64_t network_ports_find_shared(const struct objs *sorted, const struct objs *others);
 /* Adds a port_mapping for each host port of the allocation, including those of single tasks. */
 int network_host_ports(struct arena *a, const struct allocation *alloc, struct objs *ret);
 /* Returns the allocation's network as the helper needs it, or NULL if memory is short. The agent's

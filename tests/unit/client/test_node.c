@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "client/env/artifact_place.h"
+#include "client/env/network.h"
 #include "client/node/client_gc.h"
 #include "client/node/client_node.h"
 #include "client/node/host_meter.h"
@@ -175,9 +176,39 @@ static void an_artifact_is_not_led_astray(void **state)
     shell("[ ! -e to3/s ]");
 }
 
+static void add_port(struct arena *a, struct objs *to, const char *address, int64_t value)
+{
+    const struct port_mapping m = {.host_ip = address, .value = value};
+    assert_int_equal(objs_add(a, to, arena_memdup(a, &m, sizeof(m))), 0);
+}
+
+/* A comparison of every pair would not end within the test's time limit. */
+static void shared_ports_are_found_in_long_lists(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs ours = {0}, theirs = {0};
+    for (int64_t i = 0; i < 500000; i++) {
+        add_port(a, &ours, "10.0.0.1", 60000 - i % 50000);
+        add_port(a, &theirs, "10.0.0.2", 60000 - i % 50000);
+    }
+    add_port(a, &ours, NULL, 80);
+    network_ports_sort(&ours);
+    assert_int_equal(network_ports_find_shared(&ours, &theirs), 0);
+    static const struct {
+        const char *address;
+        int64_t port, shared;
+    } cases[] = {{"10.0.0.1", 20000, 20000}, {"", 20001, 20001}, {"10.0.0.2", 80, 80}, {"", 81, 0}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct objs one = {0};
+        add_port(a, &one, cases[i].address, cases[i].port);
+        assert_int_equal(network_ports_find_shared(&ours, &one), cases[i].shared);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(shared_ports_are_found_in_long_lists),
         cmocka_unit_test(free_space_is_news_when_it_moved_far),
         cmocka_unit_test(a_reason_is_needed_to_collect),
         cmocka_unit_test(processors_are_judged_by_what_passed_between_two_readings),
