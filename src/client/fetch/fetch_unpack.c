@@ -25,6 +25,7 @@ struct unpack {
     bool raw_is_empty;
     const char *only; /* the one file that is wanted; its name */
     size_t skip;      /* of each path: where a tree on disk begins */
+    int64_t implied;  /* These directories were made for paths, without entries of their own. */
 };
 
 static int refuse(struct err *err, const char *entry, const char *why)
@@ -88,6 +89,18 @@ static int open_beneath(int dir, const char *path, uint64_t flags, mode_t mode)
     return fd < 0 ? -errno : fd;
 }
 
+static int count_implied(struct unpack *u, struct err *err)
+{
+    enum { PER_FILE = 4 };
+    const int64_t max_files = u->limits->max_files;
+    if (max_files <= 0 || u->implied++ / PER_FILE < max_files)
+        return 0;
+    return err_set(err, -EPERM,
+                   "archive refused: its paths imply more than %lld directories (see "
+                   "client.artifact.decompression_file_count_limit)",
+                   (long long)max_files * PER_FILE);
+}
+
 /* Makes the directories above `path`; returns a descriptor of the last and where the name starts.
  */
 static int open_parent(struct unpack *u, const char *path, const char **ret_name, struct err *err)
@@ -97,8 +110,11 @@ static int open_parent(struct unpack *u, const char *path, const char **ret_name
     for (const char *slash; at >= 0 && (slash = strchr(p, '/')); p = slash + 1) {
         char part[PATH_LEN_MAX + 1];
         snprintf(part, sizeof(part), "%.*s", (int)(slash - p), p);
-        if (mkdirat(at, part, 0755) < 0 && errno != EEXIST)
+        const bool made = mkdirat(at, part, 0755) == 0;
+        if (!made && errno != EEXIST)
             return err_errno(err, -errno, "cannot make \"%s\"", path);
+        if (made && count_implied(u, err) < 0)
+            return -EPERM;
         int next = open_beneath(at, part, O_RDONLY | O_DIRECTORY, 0);
         if (next == -ELOOP || next == -ENOTDIR)
             return refuse(err, path, "goes through a link or file");

@@ -299,6 +299,13 @@ static void too_many_files_are_refused(void **state)
     }
     assert_int_equal(unpack(list, ARRAY_LEN(list), 65536, &err), -EPERM);
     assert_non_null(strstr(err.text, "more than 10 files"));
+
+    cleanup_buf struct buf deep = {0};
+    for (size_t i = 0; i < 41; i++)
+        buf_addz(&deep, "deep/");
+    buf_addz(&deep, "file");
+    assert_int_equal(unpack(&(struct entry){deep.p, AE_IFREG}, 1, 65536, &err), -EPERM);
+    assert_non_null(strstr(err.text, "more than 40 directories"));
 }
 
 static void rubbish_is_no_archive(void **state)
