@@ -365,6 +365,20 @@ def test_templates_write_no_more_secrets_than_the_task_has_memory(agent):
     assert "No space left" in run_to_end(agent, "mounted", Resources=own_mount, **large)
 
 
+def test_only_the_first_errors_of_a_rendering_get_an_event(agent):
+    text = '{{ with nomadVar "nomad/jobs/errors" }}{{ .n.Value | parseInt }}{{ end }}'
+    templates = [{"EmbeddedTmpl": text, "DestPath": f"local/{i}"} for i in range(50)]
+    job = small_job(Config={"command": "/bin/sleep", "args": ["1000"]}, Templates=templates)
+    job["TaskGroups"][0]["Count"] = 1
+    agent.put("/v1/var/nomad/jobs/errors", {"Items": {"n": "1"}})
+    agent.put("/v1/jobs", {"Job": job | {"ID": "errors", "Datacenters": ["*"]}})
+    agent.wait_allocs("errors")
+    agent.put("/v1/var/nomad/jobs/errors", {"Items": {"n": "one"}})
+    wait_until(lambda: "stays as it was" in str(agent.allocs("errors")), what="the errors")
+    assert "47 more files stay as they were" in str(agent.allocs("errors"))
+    purge(agent, "errors")
+
+
 def test_env_templates_have_a_limited_number_of_variables(agent):
     many = template("{{ range $i := loop 200001 }}V{{ $i }}=\n{{ end }}", Envvars=True)
     assert "too many variables (the limit is 200000)" in run_to_end(agent, "variables", **many)

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 
+#include "base/hash.h"
 #include "base/name.h"
 
 #define LABELS_MAX 8
@@ -146,29 +147,23 @@ static void choose(struct answer *a, const struct objs *services, const char *ta
     }
 }
 
-static bool is_first_of_its_address(const struct answer *a, size_t i)
-{
-    for (size_t k = 0; k < i; k++)
-        if (streq(a->items[k].r->address, a->items[i].r->address))
-            return false;
-    return true;
-}
-
 /* As many as there is room for: any of them will do. */
 static void add_addresses(struct answer *a)
 {
     const char *alias = NULL;
-    bool any = false;
+    cleanup_map struct map added = {0};
     for (size_t i = 0; i < a->n; i++) {
         const struct found *f = &a->items[i];
         bool wanted =
             a->q->type == ns_t_any || f->family == (a->q->type == ns_t_a ? AF_INET : AF_INET6);
         alias = f->family ? alias : f->r->address;
-        if (f->family && wanted && is_first_of_its_address(a, i))
-            any |=
-                dns_add_address(&a->w, DNS_ANSWER, a->q->name, NAMES_TTL, f->family, &f->address);
+        if (!f->family || !wanted || map_get(&added, str_of(f->r->address)))
+            continue;
+        if (!dns_add_address(&a->w, DNS_ANSWER, a->q->name, NAMES_TTL, f->family, &f->address) ||
+            map_put(&added, str_of(f->r->address), a, NULL) < 0)
+            return;
     }
-    if (!any && alias)
+    if (added.n == 0 && alias)
         dns_add_alias(&a->w, a->q->name, NAMES_TTL, alias);
 }
 

@@ -2,6 +2,7 @@
 #include "client/template/step.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "base/log.h"
 #include "client/template/parts.h"
@@ -190,6 +191,8 @@ static int collect_env(struct task_templates *tt)
 /* A task that runs goes on with what it has: the next change may mend it. */
 static bool tell_errors(struct task_templates *tt)
 {
+    enum { TOLD_MAX = 3 }; /* Each event is searched for secrets. */
+    size_t errors = 0;
     for (size_t i = 0; i < tt->n; i++) {
         cleanup_free char *error = take_ptr(tt->items[i].error);
         if (!error)
@@ -198,11 +201,20 @@ static bool tell_errors(struct task_templates *tt)
             fail(tt, error, true);
             return true;
         }
+        if (++errors > TOLD_MAX)
+            continue;
         cleanup_buf struct buf b = {0};
         buf_printf(&b, "\"%s\" stays as it was: %s", one_template_job(&tt->items[i])->dest, error);
         task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = nonull(b.p)});
-        task_changed(tt->tr);
     }
+    if (errors > TOLD_MAX) {
+        char text[80];
+        snprintf(text, sizeof(text), "%zu more files stay as they were because of errors",
+                 errors - TOLD_MAX);
+        task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = text});
+    }
+    if (errors)
+        task_changed(tt->tr);
     return false;
 }
 

@@ -194,9 +194,24 @@ static void bad_questions_get_an_error_or_nothing(void **state)
     assert_int_equal(q.rcode, ns_r_notimpl);
 }
 
+/* A comparison of every pair would not end within the test's time limit. */
+static void a_service_of_any_size_fills_one_answer(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs all = {0};
+    for (int i = 0; i < 300000; i++)
+        add(a, &all, arena_printf(a, "10.%d.%d.%d", i >> 16, i >> 8 & 255, i & 255), 80, NULL, "");
+    const char *text = ask(a, "api.service.nomad", ns_t_a, false, 0, &all);
+    size_t records = 0;
+    for (; (text = strstr(text, " 10.")); text++)
+        records++;
+    assert_int_equal(records, 29); /* These fit into 512 bytes. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_service_of_any_size_fills_one_answer),
         cmocka_unit_test(a_name_says_service_tag_and_namespace),
         cmocka_unit_test(only_instances_that_may_be_called_are_named),
         cmocka_unit_test(many_instances_fit_any_message),
