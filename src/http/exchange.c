@@ -295,7 +295,11 @@ static enum MHD_Result invoke_there(struct http_exchange *x)
     if (!waits)
         return exchange_refuse(x, 503, "agent is shutting down");
     exchange_ref(x);
-    exchange_post(x, invoke_posted);
+    /* A call that lasts has to begin before the message that its caller has gone. */
+    if (x->call->method->flags & (RPC_STREAM | RPC_BLOCKING))
+        exchange_post(x, invoke_posted);
+    else if (rpc_post_for(x->server->api.rpc, x->call, invoke_posted, exchange_ref(x)) < 0)
+        exchange_unref(x);
     exchange_watch(x);
     return MHD_YES;
 }

@@ -441,7 +441,9 @@ static int read_snappy(struct in *in, const struct mp_head *h, struct str *ret)
 {
     size_t n;
     int e = read_bytes(in, h, ret);
-    if (e < 0 || snappy_uncompressed_length(ret->p, ret->n, &n) != SNAPPY_OK || n > 4 << 20 ||
+    if (e < 0 || snappy_uncompressed_length(ret->p, ret->n, &n) != SNAPPY_OK || n > 4 << 20)
+        return e;
+    if ((e = charge(in, n / TEXT_BYTES_PER_STEP)) < 0 ||
         snappy_validate_compressed_buffer(ret->p, ret->n) != SNAPPY_OK)
         return e;
     if ((e = reserve(in, n)) < 0)

@@ -6,6 +6,8 @@
 #include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
+#define METHOD_NAME_MAX 256
+
 struct answer {
     struct rpc_answer base;
     struct rpc_peer *peer;
@@ -152,6 +154,8 @@ static int read_head(struct answer *a, struct reader *r)
     int e = m ? model_from_msgpack(&rpc_request_head_schema, m, r, (void **)&h, &err) : -ENOMEM;
     if (e < 0)
         return e;
+    if (strlen(nonull(h->method)) > METHOD_NAME_MAX)
+        return -EBADMSG;
     a->seq = h->seq;
     a->noted = h->noted;
     a->max_answer = h->max_answer;
@@ -185,11 +189,8 @@ static void start_call(struct answer *a, struct reader *r)
     a->call = call;
     if (!rpc_let_in(a->base.w, a->s, call, a->noted))
         return;
-    /* Thousands read in one moment when their work was placed: a heartbeat goes first. */
-    if (call->method->flags & RPC_ANY_THREAD)
-        rpc_invoke_later(a->table, call);
-    else
-        rpc_invoke(a->table, call);
+    /* One read of the socket can bring thousands of requests, so they take turns with others. */
+    rpc_invoke_later(a->table, call);
 }
 
 static int one(struct answer *a, struct reader *r)

@@ -153,8 +153,8 @@ static void on_turn(struct net_soon *turn)
 
 static bool waits_for_turn(struct rpc_values *v, size_t size)
 {
-    enum { SMALL_BYTES = 4096 };
-    v->waits = v->net && size > SMALL_BYTES && !v->has_turn;
+    enum { SMALL_BYTES = 4096, FEW_VALUES = 128 };
+    v->waits = v->net && (size > SMALL_BYTES || v->scan.seen > FEW_VALUES) && !v->has_turn;
     v->has_turn = false;
     if (v->waits) {
         v->turn.run = on_turn;

@@ -21,12 +21,22 @@ static struct list *next_message(struct rpc_table *t)
     return first;
 }
 
-static struct list *next_read(struct rpc_table *t)
+static struct list *next_of(struct rpc_table *t, struct fair_queue *q)
 {
     pthread_mutex_lock(&t->lock);
-    struct list *first = fair_queue_pop(&t->reads);
+    struct list *first = fair_queue_pop(q);
     pthread_mutex_unlock(&t->lock);
     return first;
+}
+
+static struct list *next_read(struct rpc_table *t)
+{
+    return next_of(t, &t->reads);
+}
+
+static struct list *next_write(struct rpc_table *t)
+{
+    return next_of(t, &t->writes);
 }
 
 static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t))
@@ -43,7 +53,7 @@ static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table
     }
 }
 
-/* Returns whether any message is due. */
+/* Returns whether any message or write is due. */
 static bool collect_messages(struct rpc_table *t)
 {
     pthread_mutex_lock(&t->lock);
@@ -52,8 +62,9 @@ static bool collect_messages(struct rpc_table *t)
         list_del(n);
         list_add_tail(&t->due, n);
     }
+    const bool has_writes = !fair_queue_is_empty(&t->writes);
     pthread_mutex_unlock(&t->lock);
-    return !list_empty(&t->due);
+    return has_writes || !list_empty(&t->due);
 }
 
 void rpc_drain(struct rpc_table *t)
@@ -62,6 +73,7 @@ void rpc_drain(struct rpc_table *t)
     collect_messages(t);
     do {
         run_slice(t, next_message);
+        run_slice(t, next_write);
         run_slice(t, next_read);
     } while (t->closing && !t->gone && collect_messages(t));
     t->draining--;
@@ -96,17 +108,16 @@ static uint64_t hash_text(const char *text, uint64_t seed)
 int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg), void *arg)
 {
     const struct rpc_common *c = call->args;
-    if (!(call->method->flags & RPC_ANY_THREAD))
-        return rpc_post(t, fn, arg);
+    struct fair_queue *q = call->method->flags & RPC_ANY_THREAD ? &t->reads : &t->writes;
     struct posted *p = malloc(sizeof(*p));
     if (!p)
         return -ENOMEM;
     *p = (struct posted){.fn = fn, .arg = arg};
-    /* Each stage of a read has its own flow, so answers are consumed as fast as they are made. */
+    /* Each stage of a call has its own flow, so answers are consumed as fast as they are made. */
     const uint64_t flow = hash_text(c->ns, hash_text(call->method->name, (uintptr_t)fn));
     const uint64_t owner = hash_text(c->auth_token, 0);
     pthread_mutex_lock(&t->lock);
-    int r = fair_queue_push(&t->reads, owner, flow, &p->queue);
+    int r = fair_queue_push(q, owner, flow, &p->queue);
     pthread_mutex_unlock(&t->lock);
     if (r < 0)
         free(p);

@@ -36,6 +36,7 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     list_init(&t->posted);
     list_init(&t->due);
     fair_queue_init(&t->reads);
+    fair_queue_init(&t->writes);
     return t;
 }
 
@@ -166,7 +167,7 @@ static void run_posted(void *arg)
     struct rpc_call *call = o->call;
     struct rpc_table *table = o->table;
     free(o);
-    if (call->cancelled && call->method->flags & RPC_ANY_THREAD)
+    if (call->cancelled)
         rpc_fail(call, 503, "the caller has left");
     else
         rpc_invoke(table, call);

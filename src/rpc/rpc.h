@@ -198,9 +198,9 @@ int rpc_invoke_sync(struct rpc_table *t, struct rpc_call *call);
 /* Runs fn(arg) on the loop's thread, soon: in the order of these calls, but not all in one turn if
  * it takes long. Any thread may call. -ENOMEM. */
 int rpc_post(struct rpc_table *t, void (*fn)(void *arg), void *arg);
-/* Posts work that belongs to a call. If that is a read, the work waits in a separate queue in which
- * tokens take turns, and so do the namespaces and methods of one token. Thousands of reads then
- * delay neither writes nor the reads of other callers. */
+/* Posts work that belongs to a call. It waits in a queue in which tokens take turns, and so do the
+ * namespaces and methods of one token. Reads have a separate queue, so thousands of them delay no
+ * write. */
 int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg),
                  void *arg);
 bool rpc_on_loop(const struct rpc_table *t);

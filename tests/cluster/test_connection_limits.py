@@ -138,6 +138,39 @@ def test_sorting_and_defaults_count_towards_decoding_a_request(agent, part):
     assert "413" in error and "too many steps (the limit is 8000000)" in error
 
 
+def test_compressed_payloads_count_with_their_full_size(agent):
+    four_mib = b"\xc1\xff\xff\x01" + b"\0x" + b"\xfe\x01\0" * 65535  # This is snappy's format.
+    args = {"Alloc": [{"Job": {"Payload": four_mib}}] * 20}
+    assert "too many steps" in rpc.call(agent.host, "Node.UpdateAlloc", args)[0]
+
+
+def test_the_name_of_a_method_has_a_limited_length(agent):
+    assert rpc.call(agent.host, "x" * 257, {})[0] == "connection closed"
+
+
+@pytest.mark.parametrize("route", ["rpc", "http"])
+def test_costly_writes_take_turns_with_other_writes(agent, route):
+    large = small_job() | {"ID": "costly"}
+    group = large["TaskGroups"][0]
+    tasks = [group["Tasks"][0] | {"Name": f"t{i}"} for i in range(1000)]
+    large["TaskGroups"] = [group | {"Name": f"g{i}", "Tasks": tasks} for i in range(20)]
+    agent.put("/v1/jobs", {"Job": large})
+    args = {"Region": "global", "JobID": "costly", "Target": {"Group": "g0"}, "Count": 40000}
+    body = json.dumps(args)
+    http = f"PUT /v1/job/costly/scale HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}"
+    request = head("Job.Scale") + msgpack.packb(args) if route == "rpc" else http.encode()
+    port = 4647 if route == "rpc" else 4646
+    with ExitStack() as stack:
+        peers = [stack.enter_context(rpc.connect(agent.host, port)) for _ in range(60)]
+        finish_together(agent, peers, request)
+        select.select(peers, [], [], PATIENCE)
+        agent.put("/v1/var/beside", {"Items": {"a": "b"}})
+        assert len(select.select(peers, [], [], 0)[0]) < len(peers)
+        for peer in peers:
+            read_until(peer, b"the limit is")
+    purge(agent, "costly")
+
+
 def test_large_requests_leave_room_for_a_small_one_on_their_connection(agent):
     def begin(size):
         """Sends all but the last byte, which is an x."""
