@@ -52,6 +52,30 @@ struct http_exchange *exchange_ref(struct http_exchange *x)
     return x;
 }
 
+/* Each task has its own connections, so their number does not limit the memory of these bodies. */
+enum { TASK_BODIES_MIB = 256, SMALL_BODY = 128 << 10 };
+
+static void drop_body(struct http_exchange *x)
+{
+    if (x->charged)
+        __atomic_sub_fetch(&x->server->task_bodies, x->charged, __ATOMIC_RELAXED);
+    x->charged = 0;
+    buf_free(&x->body);
+}
+
+void exchange_add_body(struct http_exchange *x, const char *data, size_t n)
+{
+    if (x->is_task && x->received > SMALL_BODY) {
+        x->charged += n;
+        x->crowded |= __atomic_add_fetch(&x->server->task_bodies, n, __ATOMIC_RELAXED) >
+                      TASK_BODIES_MIB << 20;
+    }
+    if (x->crowded)
+        drop_body(x);
+    else
+        buf_add(&x->body, data, n);
+}
+
 void exchange_unref(struct http_exchange *x)
 {
     if (__atomic_sub_fetch(&x->refs, 1, __ATOMIC_ACQ_REL) > 0)
@@ -60,7 +84,7 @@ void exchange_unref(struct http_exchange *x)
     rpc_call_free(x->screen);
     if (x->linger_fd >= 0)
         close(x->linger_fd);
-    buf_free(&x->body);
+    drop_body(x);
     upload_free(&x->upload);
     buf_free(&x->data);
     answer_unref(x->known);
@@ -401,6 +425,12 @@ static enum MHD_Result dispatch(struct http_exchange *x)
         return exchange_refuse(x, 413,
                                arena_printf(req->arena, "request body is larger than %s",
                                             size_text(x->max_body, size)));
+    if (x->crowded)
+        return exchange_refuse(x, 429,
+                               arena_printf(req->arena,
+                                            "the open requests of this node's tasks are too large "
+                                            "(the limit is %d MiB): try again later",
+                                            TASK_BODIES_MIB));
     if (x->body.failed)
         return exchange_refuse(x, 503, "out of memory");
     if (x->is_task && isempty(req->token))

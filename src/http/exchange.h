@@ -27,6 +27,7 @@ struct http_server {
     struct http_watches *watches;
     struct net *net; /* Closes connections whose body was not read; used on the loop only. */
     size_t max_body;
+    size_t task_bodies; /* The sum of `charged` in all exchanges. It is changed atomically. */
     const char *upload_dir;
     uint16_t port;
     bool names_callers;
@@ -70,6 +71,8 @@ struct http_exchange {
     const char *operation;    /* kept for an auditor, as is the event */
     struct http_event *event; /* NULL: there is none */
     size_t max_body, received;
+    size_t charged; /* These bytes of `body` count towards the limit for all tasks. */
+    bool crowded;   /* The body was dropped because of that limit. */
     bool seen, too_large, head_too_large;
     bool screened;           /* The body may be read, or the request is refused already. */
     bool body_unread;        /* The request is refused, and the caller may still be sending. */
@@ -141,6 +144,8 @@ enum MHD_Result exchange_refuse(struct http_exchange *x, int status, const char 
 enum MHD_Result exchange_refuse_call(struct http_exchange *x, struct rpc_call *call);
 /* Applies rpc_enter() to the caller of this request. */
 bool exchange_enter(struct http_exchange *x, struct rpc_call *call);
+/* Keeps the next part of the body in memory, unless the bodies of tasks already take too much. */
+void exchange_add_body(struct http_exchange *x, const char *data, size_t n);
 /* screen.c: called after the headers of a request with a body, and again if the connection is
  * resumed before x->screened is set. */
 enum MHD_Result exchange_screen(struct http_exchange *x);

@@ -158,7 +158,7 @@ static void take_body(struct http_exchange *x, const char *data, size_t n)
     if (x->upload_error)
         return;
     if (x->upload.fd < 0)
-        buf_add(&x->body, data, n);
+        exchange_add_body(x, data, n);
     else
         x->upload_error = upload_add(&x->upload, data, n);
 }

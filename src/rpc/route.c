@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/uuid.h"
+#include "rpc/envelope.h"
 #include "rpc/table.h"
 
 enum { FIRST_WAIT_MS = 10, LONGEST_WAIT_MS = 320 };
@@ -143,6 +144,10 @@ static void ask(struct routed *x, enum rpc_where where, const struct rpc_target 
     const char *kind = where == RPC_PEER ? "node" : "server";
     if (peer && !rpc_peer_has_room(peer, x->call))
         rpc_fail(release(x), 429, "too many requests to the %s are open: try again later", kind);
+    else if (peer && rpc_peer_is_backed_up(peer, x->call))
+        rpc_fail(release(x), 429,
+                 "too much waits to be sent to the %s (the limit is %zu MiB): try again later",
+                 kind, RPC_MESSAGE_MAX >> 20);
     else if (!(x->ask = rpc_peer_ask(peer, x->call, on_answered, x)))
         rpc_fail(release(x), 500, "No path to %s", kind);
 }

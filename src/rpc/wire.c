@@ -161,6 +161,13 @@ bool rpc_peer_has_room(const struct rpc_peer *p, const struct rpc_call *call)
     return net_mux_room(p->mux) > (lasts ? 2 * RESERVED_STREAMS : RESERVED_STREAMS);
 }
 
+bool rpc_peer_is_backed_up(const struct rpc_peer *p, const struct rpc_call *call)
+{
+    const size_t size = arena_used(call->arena);
+    return p->mux && size > NET_HIGH &&
+           rpc_is_crowded(size, net_mux_unsent(p->mux), RPC_MESSAGE_MAX);
+}
+
 struct rpc_peer *rpc_wire_connect(struct rpc_wire *w, const char *address, const char *region,
                                   const struct rpc_call *call)
 {

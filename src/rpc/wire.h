@@ -38,6 +38,9 @@ struct rpc_ask *rpc_wire_ask(struct rpc_wire *w, const char *address, const char
 /* A connection carries a limited number of calls. Blocking queries and streams leave room for short
  * calls, and those leave room for a node's heartbeats and for rpc_wire_ask(). */
 bool rpc_peer_has_room(const struct rpc_peer *p, const struct rpc_call *call);
+/* Returns whether the call is large, and the connection already has more to send than the other end
+ * accepts at a time. */
+bool rpc_peer_is_backed_up(const struct rpc_peer *p, const struct rpc_call *call);
 /* Returns a connection to the server for rpc_peer_ask(), and opens a further one if none has room
  * for the call. At the limit of connections it returns a full one. NULL: memory is short. */
 struct rpc_peer *rpc_wire_connect(struct rpc_wire *w, const char *address, const char *region,

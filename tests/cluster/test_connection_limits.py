@@ -4,7 +4,7 @@
 import json
 import select
 import socket
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import ExitStack, closing, suppress
 from urllib.parse import quote
 from uuid import uuid4
@@ -187,14 +187,28 @@ def test_large_requests_leave_room_for_a_small_one_on_their_connection(agent):
             assert next(session.messages())[1]["Error"] == ""
 
 
-@pytest.mark.parametrize("keys", [2000, 400000])
-def test_the_answer_of_a_node_has_a_budget(agent, keys):
+def register_node(session):
+    """Returns the path of the new node's metadata."""
     node = {"ID": str(uuid4()), "SecretID": str(uuid4()), "Name": "mock", "Datacenter": "mock"}
     node["Attributes"] = {"nomad.version": "2.0.0"}
+    assert session.call("Node.Register", {"Region": "global", "Node": node})[0] == ""
+    return f"/v1/client/metadata?node_id={node['ID']}"
+
+
+def test_large_requests_are_not_passed_on_to_a_backed_up_connection(agent):
+    body = {"Meta": {"k": "x" * 3000000}}
+    with ThreadPoolExecutor(30) as pool, closing(rpc.Session(agent.host, None)) as session:
+        path = register_node(session)
+        calls = [pool.submit(agent.http, "PUT", path, body) for _ in range(30)]
+        status, _, text = next(as_completed(calls, PATIENCE)).result()
+    assert status == 429 and "the limit is 64 MiB" in text
+
+
+@pytest.mark.parametrize("keys", [2000, 400000])
+def test_the_answer_of_a_node_has_a_budget(agent, keys):
     meta = {f"{i:x}": "v" for i in range(keys)}
     with ThreadPoolExecutor() as pool, closing(rpc.Session(agent.host, None)) as session:
-        assert session.call("Node.Register", {"Region": "global", "Node": node})[0] == ""
-        call = pool.submit(agent.http, "GET", f"/v1/client/metadata?node_id={node['ID']}")
+        call = pool.submit(agent.http, "GET", register_node(session))
         stream, asked = next(session.messages())
         session.send_all(stream, msgpack.packb(asked) + msgpack.packb({"Meta": meta}))
         answer = call.result()[2]

@@ -99,6 +99,19 @@ select.select(held, [], [])
 open("/alloc/held", "w").close()
 signal.pause()
 """
+# It begins 80 large requests before it ends any, and then sends one alone.
+HOLD_BODIES = """
+import os, socket
+head = "PUT /v1/jobs HTTP/1.0\\r\\nX-Nomad-Token: %s\\r\\nContent-Length: 4000001\\r\\n\\r\\n"
+for count in 80, 1:
+    held = [socket.socket(socket.AF_UNIX) for _ in range(count)]
+    for connection in held:
+        connection.connect("/secrets/api.sock")
+        connection.sendall((head % os.environ["NOMAD_TOKEN"]).encode() + b"x" * 4000000)
+    for connection in held:
+        connection.sendall(b"x")
+    print(*sorted({connection.makefile().read()[9:12] for connection in held}))
+"""
 ASK_API = """
 import socket
 connection = socket.socket(socket.AF_UNIX)
@@ -222,6 +235,12 @@ def test_each_task_has_its_own_connections_to_the_api(agent):
     events_at_end(agent, "asks")
     wait_until(lambda: output(agent, alloc) == "401\n", what="the answer")
     purge(agent, "fills")
+
+
+def test_the_request_bodies_of_all_tasks_have_a_common_limit(agent):
+    alloc = start(agent, "bodies", python_task("t", HOLD_BODIES, "identity {\n env = true\n}"))
+    events_at_end(agent, "bodies")
+    assert wait_until(lambda: output(agent, alloc), what="the answers") == "400 429\n400\n"
 
 
 def test_a_task_that_locks_its_output_stops_no_other_log(agent):
