@@ -10,6 +10,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "drivers/path_open.h"
+
 #define NEEDED_MODE 0555
 
 /* One word into b; returns the rest of the line, NULL if quotes do not balance. */
@@ -102,7 +104,7 @@ static int try_file(struct arena *a, const char *root, const char *dir, size_t d
     if (!path || !real)
         return -ENOMEM;
     struct stat st;
-    if (stat(real, &st) < 0 || !S_ISREG(st.st_mode))
+    if (path_stat(real, &st) < 0 || !S_ISREG(st.st_mode))
         return -ENOENT;
     *ret = path;
     return st.st_mode & 0111 ? 0 : -EACCES;

@@ -13,6 +13,7 @@
 
 #include "drivers/caps.h"
 #include "drivers/command.h"
+#include "drivers/path_open.h"
 #include "drivers/table.h"
 
 struct exec_config {
@@ -291,7 +292,8 @@ int exec_find_file(const struct driver_host *h, const struct driver_task *t, con
 static bool is_own(struct arena *a, const struct driver_task *t, const char *path)
 {
     const char *own = arena_printf(a, "%s%s", t->task_dir, path);
-    return own && access(own, F_OK) == 0;
+    struct stat st;
+    return own && path_stat(own, &st) == 0;
 }
 
 /* The program as the task sees it: its own directory is the root there. */

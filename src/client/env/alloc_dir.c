@@ -4,13 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/openat2.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include "client/env/subvolume.h"
 #include "client/env/tree_walk.h"
+#include "drivers/path_open.h"
 #include "drivers/secrets_tree.h"
 
 int alloc_dir_of(const char *base, const char *run_dir, const struct uuid *alloc,
@@ -43,8 +42,14 @@ static int open_beneath(int dir, const char *rel, int flags, mode_t mode)
         .mode = flags & O_CREAT ? mode : 0,
         .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS,
     };
-    int fd = (int)syscall(SYS_openat2, dir, rel, &how, sizeof(how));
-    return fd < 0 ? -errno : fd;
+    return path_open(dir, rel, how);
+}
+
+static int refuse_links(const char *rel, struct err *err)
+{
+    return err_set(err, -ELOOP,
+                   "path \"%s\" has too many symbolic links (the limit is %d names up to the last)",
+                   rel, PATH_LINK_NAMES_MAX);
 }
 
 /* mkdir + chmod on the descriptor: the agent's umask does not matter. */
@@ -168,6 +173,8 @@ int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t
     if (root < 0)
         return err_errno(err, root, "allocation directory %s", d->path);
     int fd = open_beneath(root, *rel ? rel : ".", flags, mode);
+    if (fd == -ELOOP)
+        return refuse_links(rel, err);
     if (fd == -EXDEV)
         return err_set(err, fd, "path \"%s\" leads out of the allocation directory", rel);
     return fd < 0 ? err_errno(err, fd, "path \"%s\" of the allocation", rel) : fd;
@@ -180,6 +187,8 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
     if (top < 0)
         return top;
     int fd = open_beneath(top, rel + strspn(rel, "/"), flags, 0);
+    if (fd == -ELOOP)
+        return refuse_links(rel, err);
     if (fd == -EXDEV)
         return err_set(err, fd, "path \"%s/%s\" leads out of the task's directory", dir, rel);
     return fd < 0 ? err_errno(err, fd, "path \"%s/%s\"", dir, rel) : fd;

@@ -3,12 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 
 #include "base/log.h"
@@ -18,6 +20,7 @@
 #include "client/env/records.h"
 #include "base/signals.h"
 #include "client/task/task_env.h"
+#include "drivers/command.h"
 #include "tests/unit/cmocka_all.h"
 
 static char base[64];
@@ -126,6 +129,76 @@ static void nothing_is_reached_or_removed_through_links(void **state)
     assert_int_equal(alloc_dir_destroy(&d, NULL), 0);
     snprintf(link, sizeof(link), "%s/keep", outside);
     assert_int_equal(access(link, F_OK), 0);
+    alloc_dir_free(&d);
+}
+
+static void links_lead_where_the_kernel_would_go(void **state)
+{
+    static const char *const links[][2] = {
+        {"down", "a/b"},  {"again", "down/"},        {"a/b/up", "../../file"}, {"none", "missing"},
+        {"loop", "loop"}, {"shared", "../../alloc"}, {"out", "../../.."},      {"root", "/"},
+    };
+    static const char *const paths[] = {
+        "down",
+        "down/",
+        "down/..",
+        "again//up",
+        "again/up/",
+        "down/../../again/./up",
+        "none",
+        "none/x",
+        "loop",
+        "shared/data",
+        "shared/../web/local/down",
+        "out",
+        "root/tmp",
+        "shared/../..",
+    };
+    static const int flags[] = {O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_PATH | O_NOFOLLOW};
+    struct alloc_dir d = made_dir(42);
+    assert_int_equal(alloc_dir_make_path(&d, "web/local/a/b", NULL), 0);
+    cleanup_fd int top = open(d.path, O_PATH), local = openat(top, "web/local", O_PATH);
+    assert_int_equal(mknodat(local, "file", S_IFREG | 0600, 0), 0);
+    for (size_t i = 0; i < ARRAY_LEN(links); i++)
+        assert_int_equal(symlinkat(links[i][1], local, links[i][0]), 0);
+    for (size_t i = 0; i < ARRAY_LEN(paths) * ARRAY_LEN(flags); i++) {
+        char path[100];
+        struct stat expected, found;
+        const struct open_how how = {.flags = (uint64_t)flags[i % ARRAY_LEN(flags)],
+                                     .resolve = RESOLVE_BENEATH};
+        snprintf(path, sizeof(path), "web/local/%s", paths[i / ARRAY_LEN(flags)]);
+        cleanup_fd int ours = alloc_dir_open(&d, path, (int)how.flags, 0, NULL), theirs = -1;
+        do
+            theirs = (int)syscall(SYS_openat2, top, path, &how, sizeof(how));
+        while (theirs < 0 && errno == EAGAIN);
+        if (MIN(ours, 0) != (theirs < 0 ? -errno : 0))
+            fail_msg("%s with flags %llx: %d instead of %m", path, how.flags, ours);
+        if (fstat(ours, &found) == 0 && fstat(theirs, &expected) == 0)
+            assert_int_equal(found.st_ino, expected.st_ino);
+    }
+    alloc_dir_free(&d);
+}
+
+static void a_long_chain_of_links_is_not_followed(void **state)
+{
+    struct alloc_dir d = made_dir(43);
+    struct err err;
+    const char *found;
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf detour = {0};
+    cleanup_fd int task = alloc_dir_open(&d, "web", O_PATH, 0, NULL);
+    for (int i = 0; i < 60; i++)
+        buf_printf(&detour, "tmp/../");
+    buf_printf(&detour, "near");
+    assert_int_equal(mknodat(task, "program", S_IFREG | 0700, 0), 0);
+    assert_int_equal(symlinkat("program", task, "near"), 0);
+    assert_int_equal(symlinkat(detour.p, task, "far"), 0);
+    const struct command_where where = {.task_dir = arena_printf(a, "%s/web", d.path)};
+    assert_int_equal(command_find(a, &where, "./near", &found, &err), 0);
+    assert_int_equal(command_find(a, &where, "./far", &found, &err), -ENOENT);
+    assert_int_equal(alloc_dir_open(&d, "web/far", O_PATH, 0, &err), -ELOOP);
+    assert_int_equal(alloc_dir_open_confined(&d, "web/far", O_PATH, &err), -ELOOP);
+    assert_non_null(strstr(err.text, "the limit is 100"));
     alloc_dir_free(&d);
 }
 
@@ -640,6 +713,8 @@ int main(void)
         cmocka_unit_test(directories_have_nomads_layout_and_modes),
         cmocka_unit_test(an_allocation_directory_may_be_as_deep_as_the_system_takes),
         cmocka_unit_test(nothing_is_reached_or_removed_through_links),
+        cmocka_unit_test(links_lead_where_the_kernel_would_go),
+        cmocka_unit_test(a_long_chain_of_links_is_not_followed),
         cmocka_unit_test(a_removal_does_not_enter_a_bind_mount),
         cmocka_unit_test(a_tree_of_any_depth_is_removed_with_few_descriptors),
         cmocka_unit_test(secrets_stay_secret_also_through_links),
