@@ -77,6 +77,9 @@ static struct collector *new_collector(struct server *s)
             !isempty(o->authoritative_region) && !streq(o->authoritative_region, o->region),
         .max_ended = (size_t)or_default(o->gc_max_ended, 50000),
     };
+    enum { TYPICAL_BYTES = 5 << 10, MIN_BYTES = 256 << 20 };
+    const size_t objects = MIN(g.max_ended, SIZE_MAX / TYPICAL_BYTES);
+    g.max_ended_bytes = MAX(objects * TYPICAL_BYTES, (size_t)MIN_BYTES);
     return collector_new(s->env, s->state, &g, or_default(o->job_gc_interval, 5 * NSEC_MIN));
 }
 

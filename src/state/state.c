@@ -60,6 +60,17 @@ uint64_t state_serial(const void *object)
     return object ? record_of_data(object)->serial : 0;
 }
 
+size_t state_object_bytes(const void *object)
+{
+    const struct record *r = record_of_data(object);
+    return arena_bytes(r->arena);
+}
+
+uint64_t state_bytes_written(const struct state *st)
+{
+    return st->bytes_written;
+}
+
 struct str state_msgpack(const struct schema *s, const void *object)
 {
     struct record *r = record_of_data(object);

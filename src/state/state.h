@@ -94,6 +94,8 @@ struct job_stats {
 struct state;
 struct state *state_new(void);
 struct state *state_free(struct state *st); /* nothing pinned, no watch left; accepts NULL */
+/* Returns the memory of all objects that were ever stored. Only the core loop may call it. */
+uint64_t state_bytes_written(const struct state *st);
 
 /* --- snapshots, any thread --- */
 struct snap *state_pin(struct state *st);
@@ -112,6 +114,8 @@ const void *state_unref(const void *object); /* NULL in, NULL out */
 /* A number that no other object has or had in this process, and a higher one for one made later;
  * 0 for NULL. */
 uint64_t state_serial(const void *object);
+/* Returns the memory of the object, without an allocation's job. */
+size_t state_object_bytes(const void *object);
 /* The object in msgpack, made once and kept as long as the object; empty when memory is short. Any
  * thread; fits model_msgpack_shared(). */
 struct str state_msgpack(const struct schema *s, const void *object);

@@ -20,6 +20,7 @@ struct state {
     struct store *store;
     VEC(struct store *) replaced; /* by a restore, waiting for their last pin */
     struct arena *scratch;
+    uint64_t bytes_written;
     uint64_t versions_kept;        /* of the job that is stored next; 0: six */
     struct map dirty_index;        /* struct dirty_job, by key */
     VEC(struct dirty_job *) dirty; /* in order of first touch: apply is deterministic */

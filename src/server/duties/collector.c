@@ -22,6 +22,7 @@ struct collector {
     bool leading, running;
     struct env_timer *timer;
     size_t left;              /* objects after the last run */
+    uint64_t written;         /* This was state_bytes_written() when the last run began. */
     VEC(struct asker) asking; /* for a run that has not begun */
     void (*freed_cb)(void *);
     void *freed_ctx;
@@ -173,10 +174,12 @@ static void begin(struct collector *c)
     run->o = c->o;
     if (run->askers.n)
         run->o = (struct garbage_options){.max_ended = SIZE_MAX,
+                                          .max_ended_bytes = SIZE_MAX,
                                           .keep_global_tokens = c->o.keep_global_tokens};
     run->snap = state_pin(c->st);
     run->seen_index = snap_index(run->snap);
     run->now = c->env->now(c->env);
+    c->written = state_bytes_written(c->st);
     c->running = true;
     c->env->work(c->env, search, searched, run);
 }
@@ -186,6 +189,7 @@ static void look(void *ctx)
     struct collector *c = ctx;
     size_t n = count(c);
     bool crowded = n > c->o.max_ended && n > c->left + c->o.max_ended / 4;
+    crowded |= state_bytes_written(c->st) - c->written > c->o.max_ended_bytes / 4;
     c->timer = c->env->timer(c->env, MIN(c->interval, LOOK_EVERY), look, c);
     if (!c->running && (crowded || c->env->mono(c->env) >= c->next))
         begin(c);

@@ -8,6 +8,17 @@
 #include "model/moving.h"
 #include "sched/sched.h"
 
+struct ended {
+    const char *ns;
+    nsec_t changed;
+    size_t bytes;
+};
+
+struct ended_list {
+    struct ended *items;
+    size_t n, cap;
+};
+
 /* One walk over the state. What is older than `cut` goes whatever its threshold; with `times` the
  * walk only notes how old everything is that may ever go. */
 struct walk {
@@ -16,10 +27,10 @@ struct walk {
     const struct garbage_options *o;
     nsec_t now, cut;
     struct garbage *out;
-    struct time_list {
-        nsec_t *items;
-        size_t n, cap;
-    } * times;
+    struct ended_list *times;
+    const char *ns;         /* The walk is in this namespace, and `cut` applies to it. */
+    nsec_t cut_by_count;    /* This cut applies to all namespaces. */
+    struct ended_list cuts; /* These are the cuts of the namespaces that use too much memory. */
 };
 
 static bool is_batch(int32_t type)
@@ -117,9 +128,25 @@ static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_chan
 
 /* --- the walk --- */
 
-static int note(struct walk *w, struct uuids *list, const struct uuid *id, nsec_t changed)
+static void enter_namespace(struct walk *w, const char *ns)
 {
-    return w->times ? vec_push(w->times, changed) : uuids_add(w->a, list, id);
+    w->ns = ns;
+    w->cut = w->cut_by_count;
+    for (size_t i = 0; i < w->cuts.n; i++)
+        if (streq(w->cuts.items[i].ns, ns))
+            w->cut = MAX(w->cut, w->cuts.items[i].changed);
+}
+
+static int note_time(struct walk *w, const void *object, nsec_t changed)
+{
+    const struct ended e = {w->ns, changed, state_object_bytes(object)};
+    return vec_push(w->times, e);
+}
+
+static int note(struct walk *w, struct uuids *list, const void *object, const struct uuid *id,
+                nsec_t changed)
+{
+    return w->times ? note_time(w, object, changed) : uuids_add(w->a, list, id);
 }
 
 static int take_job(struct walk *w, const struct job *j, nsec_t changed)
@@ -129,7 +156,7 @@ static int take_job(struct walk *w, const struct job *j, nsec_t changed)
     const struct evaluation *e;
     int r = 0;
     if (w->times) {
-        r = vec_push(w->times, changed);
+        r = note_time(w, j, changed);
     } else {
         struct job_ref *ref = arena_new_of(w->a, struct job_ref);
         if (!ref || objs_add(w->a, &w->out->jobs, ref) < 0)
@@ -139,10 +166,10 @@ static int take_job(struct walk *w, const struct job *j, nsec_t changed)
     }
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (x = state_next(&it)))
-        r = note(w, &w->out->orphans, &x->id, changed);
+        r = note(w, &w->out->orphans, x, &x->id, changed);
     state_evals_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (e = state_next(&it)))
-        r = note(w, &w->out->evals, &e->id, changed);
+        r = note(w, &w->out->evals, e, &e->id, changed);
     return r;
 }
 
@@ -156,11 +183,11 @@ static int take_parts(struct walk *w, const struct job *j, const char *ns, const
     state_allocs_by_job(&it, w->snap, ns, id);
     while (r == 0 && (x = state_next(&it)))
         if (alloc_goes(w, j, x))
-            r = note(w, &w->out->allocs, &x->id, x->modify_time);
+            r = note(w, &w->out->allocs, x, &x->id, x->modify_time);
     state_evals_by_job(&it, w->snap, ns, id);
     while (r == 0 && (e = state_next(&it)))
         if (eval_goes(w, j, e, &changed))
-            r = note(w, &w->out->evals, &e->id, changed);
+            r = note(w, &w->out->evals, e, &e->id, changed);
     return r;
 }
 
@@ -172,44 +199,74 @@ static int walk_jobs(struct walk *w)
     nsec_t changed;
     int r = 0;
     state_iter_all(&it, w->snap, TABLE_JOBS);
-    while (r == 0 && (j = state_next(&it)))
+    while (r == 0 && (j = state_next(&it))) {
+        enter_namespace(w, j->ns);
         r = job_is_over(j) && job_goes(w, j, &changed) ? take_job(w, j, changed)
                                                        : take_parts(w, j, j->ns, j->id);
+    }
     /* Purged ones leave something behind, too. */
     state_iter_all(&it, w->snap, TABLE_JOB_STATS);
-    while (r == 0 && (s = state_next(&it)))
+    while (r == 0 && (s = state_next(&it))) {
+        enter_namespace(w, s->ns);
         if (!state_get_job(w->snap, s->ns, s->job_id))
             r = take_parts(w, NULL, s->ns, s->job_id);
+    }
     return r;
 }
 
 static int by_time(const void *pa, const void *pb)
 {
-    nsec_t a = *(const nsec_t *)pa, b = *(const nsec_t *)pb;
+    nsec_t a = ((const struct ended *)pa)->changed, b = ((const struct ended *)pb)->changed;
     return (a > b) - (a < b);
 }
 
 /* The time up to which things go so that the newest max_ended stay; what ended last stays even if
  * it is more than that. */
-static nsec_t cut_of(struct time_list *times, size_t max)
+static nsec_t cut_of(struct ended_list *times, size_t max)
 {
     if (times->n <= max)
         return INT64_MIN;
     qsort(times->items, times->n, sizeof(*times->items), by_time);
     for (size_t i = times->n - max; i-- > 0;)
-        if (times->items[i] < times->items[times->n - 1])
-            return times->items[i];
+        if (times->items[i].changed < times->items[times->n - 1].changed)
+            return times->items[i].changed;
     return INT64_MIN;
+}
+
+static int by_namespace_newest_first(const void *a, const void *b)
+{
+    const int order = strcmp(((const struct ended *)a)->ns, ((const struct ended *)b)->ns);
+    return order ? order : by_time(b, a);
+}
+
+/* Adds the newest object of each namespace that does not fit. What ended last always stays. */
+static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_list *cuts)
+{
+    if (times->n)
+        qsort(times->items, times->n, sizeof(*times->items), by_namespace_newest_first);
+    for (size_t i = 0; i < times->n;) {
+        const struct ended *newest = &times->items[i], *cut = NULL;
+        for (size_t bytes = 0; i < times->n && streq(times->items[i].ns, newest->ns); i++) {
+            bytes += times->items[i].bytes;
+            if (!cut && bytes > max && times->items[i].changed < newest->changed)
+                cut = &times->items[i];
+        }
+        if (cut && vec_push(cuts, *cut) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }
 
 static int find_cut(struct walk *w)
 {
-    struct time_list times = {0};
-    w->cut = INT64_MAX;
+    struct ended_list times = {0};
+    w->cut_by_count = INT64_MAX;
     w->times = &times;
     int r = walk_jobs(w);
     w->times = NULL;
-    w->cut = cut_of(&times, w->o->max_ended);
+    w->cut_by_count = cut_of(&times, w->o->max_ended);
+    if (r == 0)
+        r = find_cuts_by_size(&times, w->o->max_ended_bytes, &w->cuts);
     vec_free(&times);
     return r;
 }
@@ -294,8 +351,10 @@ int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_
 {
     struct garbage out = {{0}};
     struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = &out};
-    if (find_cut(&w) < 0 || walk_jobs(&w) < 0 || walk_deployments(&w) < 0 || walk_nodes(&w) < 0 ||
-        walk_tokens(&w) < 0 || garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
+    const bool has_failed = find_cut(&w) < 0 || walk_jobs(&w) < 0;
+    vec_free(&w.cuts);
+    if (has_failed || walk_deployments(&w) < 0 || walk_nodes(&w) < 0 || walk_tokens(&w) < 0 ||
+        garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
         return -ENOMEM;
     *ret = out;
     return 0;

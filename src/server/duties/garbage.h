@@ -11,7 +11,8 @@
  *  - a token that has expired: after token_threshold, one of all regions only in the region that
  *    has made it; a one-time token at once.
  * And one of ours: of all that has ended and may go, only the newest max_ended stay
- * however young they are, so a burst of short work cannot fill the servers' memory. */
+ * however young they are, so a burst of short work cannot fill the servers' memory. Likewise,
+ * a namespace keeps only the newest max_ended_bytes. */
 #pragma once
 #include "server/apply/command.h"
 #include "state/state.h"
@@ -21,6 +22,7 @@ struct garbage_options {
         node_threshold, token_threshold;
     bool keep_global_tokens; /* another region's */
     size_t max_ended;        /* jobs, allocations and evaluations together */
+    size_t max_ended_bytes;  /* This limits their memory in each namespace. */
 };
 
 /* Lists are to be deleted in this order. */

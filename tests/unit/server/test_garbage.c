@@ -16,6 +16,7 @@ static struct garbage_options options = {
     .node_threshold = HOURS(24),
     .token_threshold = HOURS(1),
     .max_ended = 1000,
+    .max_ended_bytes = SIZE_MAX,
 };
 
 /* --- histories --- */
@@ -488,6 +489,37 @@ static void a_burst_is_collected_before_its_time(void **state)
     options = usual;
 }
 
+static void large_objects_displace_only_the_history_of_their_namespace(void **state)
+{
+    struct fx *f = *state;
+    struct garbage_options usual = options;
+    struct duty d;
+    struct command *c = fx_command(f, CMD_EVAL_UPDATE);
+    struct evaluation *other = fx_eval(f, 9, "older");
+    other->ns = "other";
+    other->status = EVAL_COMPLETE;
+    objs_add(f->a, &c->evals, other);
+    fx_apply(f, c);
+    options.max_ended_bytes = 250000;
+    open_duty(&d, f);
+    for (unsigned i = 1; i <= 4; i++) {
+        run_job(f, JOB_BATCH, arena_printf(f->a, "job-%u", i), i);
+        struct allocation *u = model_new(&allocation_schema, f->a);
+        u->id = fx_id('a', i);
+        u->client_status = ALLOC_COMPLETE;
+        u->client_description = arena_printf(f->a, "%100000s", "");
+        c = fx_command(f, CMD_ALLOC_CLIENT);
+        objs_add(f->a, &c->alloc_client.allocs, u);
+        assert_int_equal(fx_apply(f, c)->code, 0);
+    }
+    venv_run(&d.v, d.v.now + 12 * NSEC_SEC);
+    assert_int_equal(jobs(f), 2);
+    assert_non_null(state_get_job(fx_snap(f), "default", "job-3"));
+    assert_non_null(state_get_eval(fx_snap(f), &other->id));
+    close_duty(&d, f);
+    options = usual;
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, fx_setup, fx_teardown)
 
 int main(void)
@@ -509,6 +541,7 @@ int main(void)
         T(what_changed_since_it_was_judged_stays),
         T(the_leader_collects_in_time_and_at_once_when_asked),
         T(a_burst_is_collected_before_its_time),
+        T(large_objects_displace_only_the_history_of_their_namespace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
