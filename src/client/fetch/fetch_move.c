@@ -131,6 +131,28 @@ static int refuse(struct err *err, int r, const char *path, struct archive *a)
     return err_set(err, r, "cannot unpack \"%s\": %s", path, nonull(archive_error_string(a)));
 }
 
+/* archive_read_extract2() would report a refused entry or a full disk as a mere warning. */
+static int extract(struct archive *in, struct archive *disk, struct archive_entry *e,
+                   struct err *err)
+{
+    const char *path = nonull(archive_entry_pathname(e));
+    bool is_written = archive_write_header(disk, e) >= ARCHIVE_WARN;
+    while (is_written) {
+        const void *block;
+        size_t size;
+        la_int64_t offset;
+        const int r = archive_read_data_block(in, &block, &size, &offset);
+        if (r == ARCHIVE_EOF)
+            break;
+        if (r != ARCHIVE_OK)
+            return refuse(err, -EIO, path, in);
+        is_written = archive_write_data_block(disk, block, size, offset) >= ARCHIVE_OK;
+    }
+    if (is_written && archive_write_finish_entry(disk) >= ARCHIVE_WARN)
+        return 0;
+    return refuse(err, archive_errno(disk) == ENOSPC ? -ENOSPC : -EIO, path, disk);
+}
+
 static int unpack(struct archive *in, struct archive *disk, struct move *m, struct err *err)
 {
     struct archive_entry *e;
@@ -152,9 +174,8 @@ static int unpack(struct archive *in, struct archive *disk, struct move *m, stru
         int done = m->renewal ? renewal_entry(m->renewal, in, e, err) : 0;
         if (done < 0)
             return done;
-        r = done ? ARCHIVE_OK : archive_read_extract2(in, e, disk);
-        if (r < ARCHIVE_WARN)
-            return refuse(err, archive_errno(in) == ENOSPC ? -ENOSPC : -EIO, path, in);
+        if (!done && (r = extract(in, disk, e, err)) < 0)
+            return r;
         if (m->renewal && (r = renewal_set_attributes(e, m->tasks, err)) < 0)
             return r;
     }

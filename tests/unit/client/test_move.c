@@ -7,7 +7,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <microhttpd.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -473,6 +475,25 @@ static void an_archive_changes_no_directory_outside(void **state)
     assert_int_equal(look("../from").st_mode & 07777, 0700);
 }
 
+static void an_entry_that_is_refused_fails_a_move_without_a_digest(void **state)
+{
+    static const struct hostile_entry entries[] = {{"../file", S_IFREG | 0644}};
+    assert_int_equal(move_hostile(entries, ARRAY_LEN(entries)), -EIO);
+}
+
+static void a_file_that_cannot_be_written_fails_a_move_without_a_digest(void **state)
+{
+    struct err err = {0};
+    struct rlimit usual;
+    packed.n -= PACK_DIGEST_LEN;
+    signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1, usual.rlim_max}), 0);
+    const int r = move(&moved, &err);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+    assert_int_equal(r, -EIO);
+}
+
 static void an_archive_makes_no_set_id_file(void **state)
 {
     static const struct hostile_entry entries[] = {{"sh", S_IFREG | 06755}};
@@ -485,6 +506,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(all_arrives_as_it_was_over_connections_that_break, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(an_entry_that_is_refused_fails_a_move_without_a_digest,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_file_that_cannot_be_written_fails_a_move_without_a_digest,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_abandoned_archive_is_not_completed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_keeps_its_acls_and_user_attributes, set_up,
                                         tear_down),
