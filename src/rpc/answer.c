@@ -48,16 +48,15 @@ static void leave(struct answer *a)
 /* Returns whether an error has to take the place of the encoded answer. */
 static bool is_refused(const struct answer *a, const struct buf *b, struct rpc_call *ret)
 {
-    enum { UNREAD_MIB = 256 };
     char size[24];
     if (b->is_full) {
         ret->code = 400;
         err_set(&ret->err, 0, RPC_ANSWER_TOO_LARGE " (the limit is %s)", size_text(b->max, size));
     } else if (b->n > NET_LOW && rpc_peer_alive(a->peer) &&
-               rpc_is_crowded(b->n, net_mux_unsent(a->peer->mux), UNREAD_MIB << 20)) {
+               rpc_is_crowded(b->n, net_mux_unsent(a->peer->mux), RPC_CONNECTION_MAX)) {
         ret->code = 429;
-        err_set(&ret->err, 0, "the connection has too many unread answers (the limit is %d MiB)",
-                UNREAD_MIB);
+        err_set(&ret->err, 0, "the connection has too many unread answers (the limit is %s)",
+                size_text(RPC_CONNECTION_MAX, size));
     }
     return ret->code;
 }

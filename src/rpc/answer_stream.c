@@ -161,7 +161,7 @@ static int start_call(struct stream_answer *a, struct reader *r)
     call->ctx = a;
     a->call = call;
     if (rpc_let_in(a->base.w, a->s, call, a->noted))
-        rpc_invoke(a->table, call);
+        rpc_invoke_later(a->table, call);
     return 0;
 }
 

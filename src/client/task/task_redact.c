@@ -51,6 +51,7 @@ static size_t match_length(const char *text, const char *secret, size_t *steps)
 
 static void find_secret(struct search *s, const char *secret)
 {
+    s->steps++;
     if (strnlen(secret, SECRET_MIN) < SECRET_MIN)
         return;
     for (size_t at = s->first[bucket_of(secret)]; at && s->steps <= s->steps_max;
@@ -69,7 +70,7 @@ static void find_secrets(struct search *s, const struct task_runner *tr, size_t 
         *first = i + 1;
     }
     for (size_t k = 0; k < ARRAY_LEN(maps); k++)
-        for (size_t i = 0; i < maps[k]->n; i++)
+        for (size_t i = 0; i < maps[k]->n && s->steps <= s->steps_max; i++)
             find_secret(s, nonull(maps[k]->items[i].value));
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
         find_secret(s, nonull(t->jwt));
