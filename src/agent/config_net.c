@@ -63,16 +63,12 @@ static int check_places(const struct agent_config *c, struct err *err)
 static int check_port_list(const struct agent_config *c, const void *member, const char *list,
                            struct err *err)
 {
-    for (const char *p = nonull(list); *p; p += strspn(p, ", ")) {
-        size_t n = strcspn(p, ", "), dash = strcspn(p, "-, ");
+    for (const char *p = nonull(list), *next = p; *p; p = next) {
         int64_t from, to;
-        if (parse_i64(str_n(p, dash), &from) < 0 ||
-            (dash < n ? parse_i64(str_n(p + dash + 1, n - dash - 1), &to) < 0 : (to = from, 0)) ||
-            from < 1 || to > 65535 || from > to)
+        if (!range_next(&next, &from, &to) || from < 1 || to > 65535)
             return config_refuse(c, member, err,
                                  "wants ports and ranges as in \"22,80,8500-8600\", found \"%.*s\"",
-                                 (int)n, p);
-        p += n;
+                                 (int)strcspn(p, ", "), p);
     }
     return 0;
 }

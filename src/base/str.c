@@ -86,6 +86,15 @@ int ranges_have(const char *ranges, uint64_t number)
     return found;
 }
 
+bool range_next(const char **list, int64_t *ret_from, int64_t *ret_to)
+{
+    const char *p = *list;
+    const size_t n = strcspn(p, ", "), low = strcspn(p, "-, "), high = low < n ? low + 1 : 0;
+    *list = p + n + strspn(p + n, ", ");
+    return parse_i64(str_n(p, low), ret_from) == 0 &&
+           parse_i64(str_n(p + high, n - high), ret_to) == 0 && *ret_from <= *ret_to;
+}
+
 int parse_i64(struct str s, int64_t *ret)
 {
     struct numtext t;

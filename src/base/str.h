@@ -65,6 +65,9 @@ int parse_size(struct str s, int64_t *ret);
 bool list_has(const char *list, const char *word);
 /* Is `number` in "0,10-20"? 1, 0; -EINVAL for other texts; none has NULL and "". */
 int ranges_have(const char *ranges, uint64_t number);
+/* Reads the first range of a list such as "22, 80 8500-8600" and moves *list to the next one.
+ * Returns false if that range is malformed. */
+bool range_next(const char **list, int64_t *ret_from, int64_t *ret_to);
 
 /* Whole-string number parsing: -EINVAL on any other character or on overflow (-ERANGE). */
 int parse_i64(struct str s, int64_t *ret);

@@ -144,7 +144,7 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
                            "port %lld is the agent's own (%s in its configuration) and is never "
                            "mapped",
                            (long long)m->value, setting);
-        if (maps && network_port_is_reserved(ar->home.env, a, m))
+        if (maps && network_port_is_reserved(ar->home.env, m))
             return err_set(err, -EADDRINUSE,
                            "port %lld is reserved on this node; client.override_host_ports in the "
                            "agent's configuration allows the mapping",

@@ -131,15 +131,12 @@ int64_t network_ports_find_shared(const struct objs *sorted, const struct objs *
     return 0;
 }
 
-/* The configuration allows blanks between the ranges, which ranges_have() does not. */
-static bool is_listed(const char *ranges, struct arena *a, int64_t port)
+static bool is_listed(const char *ranges, int64_t port)
 {
-    for (const char *p = nonull(ranges); *(p += strspn(p, ", "));) {
-        size_t n = strcspn(p, ", ");
-        if (ranges_have(arena_strndup(a, p, n), (uint64_t)port) > 0)
+    int64_t from, to;
+    for (const char *p = nonull(ranges); *p;)
+        if (range_next(&p, &from, &to) && from <= port && port <= to)
             return true;
-        p += n;
-    }
     return false;
 }
 
@@ -149,22 +146,21 @@ const char *network_mapped_address(const struct client_config *cf, const struct 
     return cf->host_networks.n ? m->host_ip : NULL;
 }
 
-bool network_port_is_reserved(const struct client_env *env, struct arena *a,
-                              const struct port_mapping *m)
+bool network_port_is_reserved(const struct client_env *env, const struct port_mapping *m)
 {
     const struct node *n = env->node;
     const char *address = network_mapped_address(&env->config, m);
-    if (is_listed(env->config.override_host_ports, a, m->value))
+    if (is_listed(env->config.override_host_ports, m->value))
         return false;
     if (n->reserved && n->reserved->networks &&
-        is_listed(n->reserved->networks->host_ports, a, m->value))
+        is_listed(n->reserved->networks->host_ports, m->value))
         return true;
     if (!n->resources)
         return false;
     OBJS_FOR (const struct node_network, w, n->resources->node_networks)
         OBJS_FOR (const struct node_address, x, w->addresses)
             if ((isempty(address) || streq(address, x->address)) &&
-                is_listed(x->reserved_ports, a, m->value))
+                is_listed(x->reserved_ports, m->value))
                 return true;
     return false;
 }
@@ -185,7 +181,7 @@ struct helper_network *network_of(const struct client_config *cf, struct arena *
             return NULL;
         *p = (struct helper_port){arena_strdup(a, network_mapped_address(cf, m)), m->value,
                                   m->to > 0 ? m->to : m->value,
-                                  is_listed(cf->override_host_ports, a, m->value)};
+                                  is_listed(cf->override_host_ports, m->value)};
     }
     return w;
 }

@@ -33,8 +33,7 @@ const char *network_agent_port_setting(const struct client_config *cf, int64_t p
 const char *network_mapped_address(const struct client_config *cf, const struct port_mapping *m);
 /* Returns whether the operator has reserved the port where it would be mapped, and does not allow
  * that mapping. */
-bool network_port_is_reserved(const struct client_env *env, struct arena *a,
-                              const struct port_mapping *m);
+bool network_port_is_reserved(const struct client_env *env, const struct port_mapping *m);
 /* Sorts a list of port_mapping for network_ports_find_shared(). */
 void network_ports_sort(struct objs *ports);
 /* Returns a port that both lists have on the same address, or 0. No address stands for all. */
