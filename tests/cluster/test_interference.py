@@ -215,7 +215,7 @@ def test_the_trailers_of_a_download_are_limited(agent):
 @pytest.mark.parametrize("file, port", [("tree.tar", 7105), ("large", 7106)])
 def test_an_artifact_is_copied_into_secrets_with_a_limit_of_their_own(agent, file, port):
     block = f'artifact {{\n source = "http://127.0.0.1:{port}/{file}"\n destination = "secrets"\n}}'
-    script = "cd /secrets/d; touch e/new && cat link && stat -c %a e/f"
+    script = "cd /secrets/d; touch e/new && cat link && find . -uid 0 && stat -c %a e/f"
     reader = task("t", "exec", script, f"{block}\n{block}")
     server = python_task("u", SERVE_TREE % port, LIFE % ("prestart", "true"))
     alloc = start(agent, file, server, reader.replace("resources {", "resources {\n secrets = 1\n"))

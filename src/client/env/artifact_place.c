@@ -72,10 +72,17 @@ static int copy_file(int from, const char *name, const struct stat *st, int to, 
     return r < 0 ? r : set_mode_and_owner(out, st);
 }
 
-static int copy_link(int from, const char *name, int to)
+static int copy_link(int from, const char *name, const struct stat *st, int to)
 {
     char text[PATH_MAX] = "";
-    return readlinkat(from, name, text, sizeof(text) - 1) < 0 || symlinkat(text, to, name) < 0
+    struct stat found;
+    if (readlinkat(from, name, text, sizeof(text) - 1) < 0 || symlinkat(text, to, name) < 0)
+        return -errno;
+    /* A running task may have replaced the link with another file, which must keep its owner. */
+    cleanup_fd int made = openat(to, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (made < 0 || fstat(made, &found) < 0)
+        return -errno;
+    return S_ISLNK(found.st_mode) && fchownat(made, "", st->st_uid, st->st_gid, AT_EMPTY_PATH) < 0
                ? -errno
                : 0;
 }
@@ -94,7 +101,8 @@ static int copy_entry(int from, const char *name, int to, struct err *err)
     }
     if (unlinkat(to, name, 0) < 0 && errno != ENOENT)
         return -errno;
-    return S_ISREG(st.st_mode) ? copy_file(from, name, &st, to, err) : copy_link(from, name, to);
+    return S_ISREG(st.st_mode) ? copy_file(from, name, &st, to, err)
+                               : copy_link(from, name, &st, to);
 }
 
 static int merge(int from, const char *name, void *arg, struct err *err)
