@@ -218,7 +218,7 @@ static void go_on(struct answer *a)
         if ((e = one(a, &r)) < 0)
             break;
     a->reading = false;
-    size_t held = rpc_values_count(&a->in);
+    size_t held = rpc_values_release(&a->in);
     size_t max = a->s && held > RPC_STRANGER_MAX ? rpc_request_max(a->base.w, a->peer, a->s)
                                                  : RPC_MESSAGE_MAX;
     if (rpc_is_crowded(a->in.counted, held, max))

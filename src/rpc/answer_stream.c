@@ -195,7 +195,7 @@ static void go_on(struct stream_answer *a)
         room = one(a, &r);
     a->input_paused = room == 0;
     a->reading = false;
-    const size_t held = rpc_values_count(&a->in);
+    const size_t held = rpc_values_release(&a->in);
     if (rpc_is_crowded(a->in.counted, held, RPC_CONNECTION_MAX) ||
         a->in.counted > (a->started ? RPC_INPUT_MAX : OPENING_MAX))
         e = -EMSGSIZE;

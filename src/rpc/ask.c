@@ -101,11 +101,11 @@ static void read_answer(struct rpc_values *v)
         }
         if (l->call->code == 0 && rpc_reply_in(l->call, &r, v->max_nested, &l->call->err) < 0)
             l->call->code = 500;
-        rpc_values_count(v);
+        rpc_values_release(v);
         answered(l, 0);
         return;
     }
-    const size_t held = rpc_values_count(v);
+    const size_t held = rpc_values_release(v);
     if (rpc_is_crowded(v->counted, held, RPC_CONNECTION_MAX))
         e = -EMSGSIZE;
     if (e < 0) {

@@ -191,7 +191,7 @@ static void go_on(struct stream_ask *a)
         ask_free(a);
         return;
     }
-    if (rpc_values_count(&a->in) > NODE_MESSAGE_MAX && a->from_node)
+    if (rpc_values_release(&a->in) > NODE_MESSAGE_MAX && a->from_node)
         e = -EMSGSIZE;
     if (e < 0) {
         broken(a, e);

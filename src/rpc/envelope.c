@@ -128,7 +128,7 @@ void rpc_values_free(struct rpc_values *v)
     *v = (struct rpc_values){0};
 }
 
-size_t rpc_values_count(struct rpc_values *v)
+size_t rpc_values_release(struct rpc_values *v)
 {
     const size_t before = v->counted;
     v->counted = v->bytes.n - v->at;

@@ -73,7 +73,7 @@ struct rpc_values {
     void (*resume)(struct rpc_values *v);
     struct net_soon turn;
     bool waits, has_turn;
-    size_t *total, counted; /* See rpc_values_count(). */
+    size_t *total, counted; /* See rpc_values_release(). */
 };
 void rpc_values_free(struct rpc_values *v);
 void rpc_values_add(struct rpc_values *v, const void *p, size_t n);
@@ -82,4 +82,4 @@ void rpc_values_add(struct rpc_values *v, const void *p, size_t n);
 int rpc_values_next(struct rpc_values *v, struct reader *ret);
 /* Ends the loan of the last value and returns the bytes that are held. If `total` is set, it is the
  * sum for all streams of a connection, and it is updated and returned instead. */
-size_t rpc_values_count(struct rpc_values *v);
+size_t rpc_values_release(struct rpc_values *v);
