@@ -28,6 +28,7 @@ struct job_scaling {
     struct objs events; /* scaling_event, newest first */
     uint64_t create_index, modify_index;
 };
-enum { SCALING_EVENTS_KEPT = 20 }; /* of each group */
+enum { SCALING_EVENTS_KEPT = 20 };     /* of each group */
+enum { SCALING_BYTES_KEPT = 2 << 20 }; /* This limits the encoded events of all groups. */
 
 extern const struct schema job_submission_schema, scaling_event_schema, job_scaling_schema;

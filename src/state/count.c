@@ -113,6 +113,25 @@ static struct job_summary *own_summary(struct state *st, const char *ns, const c
     return s;
 }
 
+/* A summary keeps the groups that its job no longer has, until there are too many. */
+static void forget_removed_groups(struct omap *summary, const struct job *j)
+{
+    enum { REMOVED_MAX = 1000 };
+    cleanup_map struct map current = {0};
+    size_t kept = 0;
+    if (summary->n <= j->task_groups.n + REMOVED_MAX)
+        return;
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        must(map_put(&current, str_of(nonull(g->name)), g, NULL), "pruning a job summary");
+    for (size_t i = 0; i < summary->n; i++) {
+        const struct group_summary *g = summary->items[i].value;
+        if (g->starting || g->running || g->unknown ||
+            map_get(&current, str_of(summary->items[i].key)))
+            summary->items[kept++] = summary->items[i];
+    }
+    summary->n = kept;
+}
+
 void summarise_job(struct state *st, const struct job *j)
 {
     struct key k = key_of_id(j->ns, j->id);
@@ -134,6 +153,8 @@ void summarise_job(struct state *st, const struct job *j)
         if (!counts || !name || omap_push(r->arena, &s->summary, name, counts) < 0)
             must(-ENOMEM, "extending a job summary");
     }
+    if (s)
+        forget_removed_groups(&s->summary, j);
     if (s && map_sort(r->arena, &s->summary) < 0)
         must(-ENOMEM, "extending a job summary");
 }

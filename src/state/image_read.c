@@ -5,8 +5,6 @@
 #include "state/state_impl.h"
 #include "state/image_format.h"
 
-enum { RECORD_MAX = 64 * 1024 * 1024 };
-
 struct state_reader {
     struct state *st; /* being filled in one transaction */
     struct arena *decoded;
@@ -254,8 +252,6 @@ static int next_record(const struct reader *all, struct str *ret_body, size_t *r
         return 0;
     if (reader_varint(&in, &n) < 0)
         return reader_left(all) < 10 ? 0 : -EBADMSG;
-    if (n > RECORD_MAX)
-        return -EBADMSG;
     if (n > reader_left(&in))
         return 0;
     reader_bytes(&in, n, ret_body);

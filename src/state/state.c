@@ -62,8 +62,11 @@ uint64_t state_serial(const void *object)
 
 size_t state_object_bytes(const void *object)
 {
-    const struct record *r = record_of_data(object);
-    return arena_bytes(r->arena);
+    if (!object)
+        return 0;
+    struct record *r = record_of_data(object);
+    const struct wire_form *w = atomic_load(&r->wire);
+    return arena_bytes(r->arena) + (w ? w->n : 0);
 }
 
 uint64_t state_bytes_written(const struct state *st)

@@ -114,7 +114,7 @@ const void *state_unref(const void *object); /* NULL in, NULL out */
 /* A number that no other object has or had in this process, and a higher one for one made later;
  * 0 for NULL. */
 uint64_t state_serial(const void *object);
-/* Returns the memory of the object, without an allocation's job. */
+/* Returns the memory of the object, without an allocation's job, or 0 for NULL. */
 size_t state_object_bytes(const void *object);
 /* The object in msgpack, made once and kept as long as the object; empty when memory is short. Any
  * thread; fits model_msgpack_shared(). */

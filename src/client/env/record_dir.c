@@ -12,8 +12,6 @@
 #include "base/log.h"
 #include "base/write.h"
 
-#define RECORD_MAX (64U << 20)
-
 /* ---- the bytes ---- */
 
 void record_seal(const struct record_kind *k, const void *object, struct buf *out)
@@ -92,8 +90,8 @@ static int read_file(int dir, const char *name, struct buf *b)
     struct stat st;
     if (fd < 0 || fstat(fd, &st) < 0)
         return -errno;
-    if (!S_ISREG(st.st_mode) || st.st_size > RECORD_MAX)
-        return -EFBIG;
+    if (!S_ISREG(st.st_mode))
+        return -EINVAL;
     for (;;) {
         char *p = buf_reserve(b, 65536);
         if (!p)

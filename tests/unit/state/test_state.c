@@ -745,6 +745,61 @@ static struct buf image_of_purged_job(bool restore_before_purge)
     return write_all();
 }
 
+static void an_image_with_a_record_of_any_size_is_read(void **state)
+{
+    enum { SIZE = 65 << 20 };
+    cleanup_free char *text = calloc(1, SIZE + 1);
+    struct job_submission s = {
+        .ns = "default", .job_id = "job1", .source = memset(text, 'x', SIZE)};
+    add_job(1);
+    begin();
+    assert_int_equal(state_upsert_job_submission(st, &s), 0);
+    commit();
+    restore_own_image();
+    cleanup_snap struct snap *v = state_pin(st);
+    assert_int_equal(strlen(state_get_job_submission(v, "default", "job1", 0)->source), SIZE);
+}
+
+static void the_scaling_events_of_a_job_have_a_limited_size(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct scaling_event e = {.message = arena_printf(a, "%60000s", "")};
+    add_job(1);
+    for (int i = 0; i < 50; i++) {
+        e.task_group = arena_printf(a, "g%d", i);
+        begin();
+        state_add_scaling_event(st, "default", "job1", &e);
+        commit();
+    }
+    cleanup_snap struct snap *v = state_pin(st);
+    const struct objs *l = &state_get_job_scaling(v, "default", "job1")->events;
+    assert_int_equal(l->n, 34);
+    assert_string_equal(((struct scaling_event *)l->items[0])->task_group, "g49");
+}
+
+static void a_summary_forgets_removed_groups_unless_they_still_run(void **state)
+{
+    struct fx_job f;
+    struct fx_alloc x;
+    char name[16];
+    add_job(1);
+    begin();
+    assert_int_equal(state_upsert_alloc(st, fx_alloc(&x, 1, 1, 1)), 0);
+    commit();
+    for (int i = 1; i <= 1001; i++) {
+        const struct job *j = fx_job(&f, 1);
+        snprintf(name, sizeof(name), "g%d", i);
+        f.group.name = name;
+        begin();
+        assert_int_equal(state_upsert_job(st, j, JOB_NEW_VERSION), 0);
+        commit();
+        cleanup_snap struct snap *v = state_pin(st);
+        const struct omap *groups = &state_get_job_summary(v, "default", "job1")->summary;
+        assert_int_equal(groups->n, i <= 1000 ? i + 1 : 2);
+        assert_true(omap_get(groups, "web") && omap_get(groups, name));
+    }
+}
+
 static void the_image_of_a_lost_job_does_not_depend_on_earlier_restores(void **state)
 {
     cleanup_buf struct buf never_restored = image_of_purged_job(false);
@@ -885,6 +940,9 @@ int main(void)
         T(a_restored_state_is_the_one_written),
         T(a_state_restored_by_an_entry_can_be_written_and_read),
         T(an_allocations_lost_job_survives_a_restore),
+        T(an_image_with_a_record_of_any_size_is_read),
+        T(the_scaling_events_of_a_job_have_a_limited_size),
+        T(a_summary_forgets_removed_groups_unless_they_still_run),
         T(the_image_of_a_lost_job_does_not_depend_on_earlier_restores),
         T(what_is_used_of_a_quota_is_counted_again),
         T(limits_of_other_devices_count_what_runs_already),
