@@ -16,6 +16,7 @@ struct batch {
     uint64_t index;
     size_t waiting;    /* readers whose next one it is */
     struct buf *texts; /* of its events, while readers are being served; or NULL */
+    size_t bytes;      /* This is the memory of the objects that the entry has stored. */
     size_t n;
     struct event events[];
 };
@@ -38,7 +39,7 @@ struct event_feed {
     event_rights_cb rights;
     void *ctx;
     struct batch *oldest, *kept, *newest; /* those before `kept` only wait for slow readers */
-    size_t size, n_kept, events_behind;
+    size_t size, n_kept, bytes_kept, events_behind, bytes_behind;
     struct batch *written; /* the oldest with texts, or NULL */
     struct list readers;
     size_t n_readers;
@@ -92,13 +93,20 @@ static void end_readers(struct event_feed *f, const struct batch *at, const char
     }
 }
 
+static bool is_too_far_behind(const struct event_feed *f)
+{
+    return f->events_behind > EVENTS_BEHIND_MAX || f->bytes_behind > EVENT_BYTES_MAX;
+}
+
 static void trim(struct event_feed *f, size_t size)
 {
-    for (; f->n_kept > size; f->n_kept--) {
+    for (; f->n_kept > size || (f->n_kept > 1 && f->bytes_kept > EVENT_BYTES_MAX); f->n_kept--) {
+        f->bytes_kept -= f->kept->bytes;
+        f->bytes_behind += f->kept->bytes;
         f->events_behind += f->kept->n;
         f->kept = f->kept->next;
     }
-    while (f->oldest != f->kept && (!f->oldest->waiting || f->events_behind > EVENTS_BEHIND_MAX)) {
+    while (f->oldest != f->kept && (!f->oldest->waiting || is_too_far_behind(f))) {
         struct batch *b = f->oldest;
         if (b->waiting)
             end_readers(f, b, "event dropped from buffer: the reader is too slow");
@@ -106,6 +114,7 @@ static void trim(struct event_feed *f, size_t size)
         f->newest = b->next ? f->newest : NULL;
         f->written = f->written == b ? b->next : f->written;
         f->events_behind -= b->n;
+        f->bytes_behind -= b->bytes;
         forget_texts(b);
         for (size_t i = 0; i < b->n; i++)
             state_unref(b->events[i].object);
@@ -228,6 +237,7 @@ static void append(struct event_feed *f, struct batch *b, bool of_rights)
     f->newest = b;
     f->kept = f->kept ? f->kept : b;
     f->n_kept++;
+    f->bytes_kept += b->bytes;
     list_for_each (l, &f->readers) {
         struct event_reader *r = list_item(l, struct event_reader, link);
         r->doubted |= of_rights;
@@ -251,8 +261,11 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     *b = (struct batch){.index = c->index};
     for (size_t i = 0; i < c->n; i++)
         if (event_of(c, &c->items[i], &b->events[b->n])) {
-            of_rights |= b->events[b->n].kind->needs == CAP_MANAGEMENT;
-            state_ref(b->events[b->n++].object);
+            const struct event *e = &b->events[b->n++];
+            of_rights |= e->kind->needs == CAP_MANAGEMENT;
+            /* A deletion adds no memory, and one collection must not cut off every reader. */
+            b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
+            state_ref(e->object);
         }
     if (b->n)
         append(f, b, of_rights);

@@ -6,7 +6,8 @@
 #include "server/duties/env.h"
 #include "server/event_kinds.h"
 
-enum { EVENTS_BEHIND_MAX = 100000 }; /* a reader that is further behind the buffer is cut off */
+enum { EVENTS_BEHIND_MAX = 100000 };  /* a reader that is further behind the buffer is cut off */
+enum { EVENT_BYTES_MAX = 128 << 20 }; /* This limits the buffer, and also what waits behind it. */
 
 struct event_feed;
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
 #include "base/vec.h"
 #include "model/deployment.h"
 #include "model/moving.h"
@@ -12,6 +13,7 @@ struct ended {
     const char *ns;
     nsec_t changed;
     size_t bytes;
+    const struct job *held; /* Only allocations keep this copy. It counts for the newest. */
 };
 
 struct ended_list {
@@ -110,6 +112,10 @@ static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_chan
     const struct allocation *x;
     const struct evaluation *e;
     nsec_t changed = j->submit_time;
+    state_job_versions(&it, w->snap, j->ns, j->id);
+    for (const struct job *version; (version = state_next(&it));)
+        if (version->tag)
+            return false;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while ((x = state_next(&it))) {
         if (!alloc_client_terminal(x))
@@ -130,23 +136,45 @@ static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_chan
 
 static void enter_namespace(struct walk *w, const char *ns)
 {
-    w->ns = ns;
+    w->ns = nonull(ns);
     w->cut = w->cut_by_count;
     for (size_t i = 0; i < w->cuts.n; i++)
-        if (streq(w->cuts.items[i].ns, ns))
+        if (streq(w->cuts.items[i].ns, w->ns))
             w->cut = MAX(w->cut, w->cuts.items[i].changed);
 }
 
-static int note_time(struct walk *w, const void *object, nsec_t changed)
+static int note_time(struct walk *w, nsec_t changed, size_t bytes, const struct job *held)
 {
-    const struct ended e = {w->ns, changed, state_object_bytes(object)};
+    const struct ended e = {w->ns, changed, bytes, held};
     return vec_push(w->times, e);
 }
 
 static int note(struct walk *w, struct uuids *list, const void *object, const struct uuid *id,
                 nsec_t changed)
 {
-    return w->times ? note_time(w, object, changed) : uuids_add(w->a, list, id);
+    return w->times ? note_time(w, changed, state_object_bytes(object), NULL)
+                    : uuids_add(w->a, list, id);
+}
+
+static int note_alloc(struct walk *w, struct uuids *list, const struct allocation *x,
+                      nsec_t changed)
+{
+    if (!w->times)
+        return uuids_add(w->a, list, &x->id);
+    const struct job *stored = state_get_job_version(w->snap, x->ns, x->job_id, x->job->version);
+    return note_time(w, changed, state_object_bytes(x), x->job != stored ? x->job : NULL);
+}
+
+static size_t job_bytes(const struct walk *w, const struct job *j)
+{
+    struct state_iter it;
+    size_t bytes = state_object_bytes(state_get_job_summary(w->snap, j->ns, j->id)) +
+                   state_object_bytes(state_get_job_scaling(w->snap, j->ns, j->id));
+    state_job_versions(&it, w->snap, j->ns, j->id);
+    for (const struct job *v; (v = state_next(&it));)
+        bytes += state_object_bytes(v) +
+                 state_object_bytes(state_get_job_submission(w->snap, j->ns, j->id, v->version));
+    return bytes;
 }
 
 static int take_job(struct walk *w, const struct job *j, nsec_t changed)
@@ -156,7 +184,7 @@ static int take_job(struct walk *w, const struct job *j, nsec_t changed)
     const struct evaluation *e;
     int r = 0;
     if (w->times) {
-        r = note_time(w, j, changed);
+        r = note_time(w, changed, job_bytes(w, j), NULL);
     } else {
         struct job_ref *ref = arena_new_of(w->a, struct job_ref);
         if (!ref || objs_add(w->a, &w->out->jobs, ref) < 0)
@@ -166,7 +194,7 @@ static int take_job(struct walk *w, const struct job *j, nsec_t changed)
     }
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (x = state_next(&it)))
-        r = note(w, &w->out->orphans, x, &x->id, changed);
+        r = note_alloc(w, &w->out->orphans, x, changed);
     state_evals_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (e = state_next(&it)))
         r = note(w, &w->out->evals, e, &e->id, changed);
@@ -183,7 +211,7 @@ static int take_parts(struct walk *w, const struct job *j, const char *ns, const
     state_allocs_by_job(&it, w->snap, ns, id);
     while (r == 0 && (x = state_next(&it)))
         if (alloc_goes(w, j, x))
-            r = note(w, &w->out->allocs, x, &x->id, x->modify_time);
+            r = note_alloc(w, &w->out->allocs, x, x->modify_time);
     state_evals_by_job(&it, w->snap, ns, id);
     while (r == 0 && (e = state_next(&it)))
         if (eval_goes(w, j, e, &changed))
@@ -239,11 +267,28 @@ static int by_namespace_newest_first(const void *a, const void *b)
     return order ? order : by_time(b, a);
 }
 
+static int charge_held_jobs(struct ended_list *newest_first)
+{
+    cleanup_map struct map charged = {0};
+    for (size_t i = 0; i < newest_first->n; i++) {
+        struct ended *e = &newest_first->items[i];
+        const struct str address = str_n((const char *)&e->held, sizeof(void *));
+        if (!e->held || map_get(&charged, address))
+            continue;
+        if (map_put(&charged, address, e, NULL) < 0)
+            return -ENOMEM;
+        e->bytes += state_object_bytes(e->held);
+    }
+    return 0;
+}
+
 /* Adds the newest object of each namespace that does not fit. What ended last always stays. */
 static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_list *cuts)
 {
     if (times->n)
         qsort(times->items, times->n, sizeof(*times->items), by_namespace_newest_first);
+    if (charge_held_jobs(times) < 0)
+        return -ENOMEM;
     for (size_t i = 0; i < times->n;) {
         const struct ended *newest = &times->items[i], *cut = NULL;
         for (size_t bytes = 0; i < times->n && streq(times->items[i].ns, newest->ns); i++) {
@@ -255,20 +300,6 @@ static int find_cuts_by_size(struct ended_list *times, size_t max, struct ended_
             return -ENOMEM;
     }
     return 0;
-}
-
-static int find_cut(struct walk *w)
-{
-    struct ended_list times = {0};
-    w->cut_by_count = INT64_MAX;
-    w->times = &times;
-    int r = walk_jobs(w);
-    w->times = NULL;
-    w->cut_by_count = cut_of(&times, w->o->max_ended);
-    if (r == 0)
-        r = find_cuts_by_size(&times, w->o->max_ended_bytes, &w->cuts);
-    vec_free(&times);
-    return r;
 }
 
 /* Without it the job would go on with the version that failed. */
@@ -287,14 +318,32 @@ static int walk_deployments(struct walk *w)
     int r = 0;
     state_iter_all(&it, w->snap, TABLE_DEPLOYMENTS);
     while (r == 0 && (d = state_next(&it))) {
+        enter_namespace(w, d->ns);
         bool goes = deployment_terminal(d) && !holds_back(w, d) &&
-                    w->now - d->modify_time > w->o->deployment_threshold;
+                    is_old(w, d->modify_time, w->o->deployment_threshold);
         state_allocs_by_deployment(&allocs, w->snap, &d->id);
         while (goes && (x = state_next(&allocs)))
             goes = alloc_client_terminal(x);
         if (goes)
-            r = uuids_add(w->a, &w->out->deployments, &d->id);
+            r = note(w, &w->out->deployments, d, &d->id, d->modify_time);
     }
+    return r;
+}
+
+static int find_cut(struct walk *w)
+{
+    struct ended_list times = {0};
+    w->cut_by_count = INT64_MAX;
+    w->times = &times;
+    int r = walk_jobs(w);
+    const nsec_t cut = cut_of(&times, w->o->max_ended);
+    if (r == 0)
+        r = walk_deployments(w);
+    w->times = NULL;
+    w->cut_by_count = cut;
+    if (r == 0)
+        r = find_cuts_by_size(&times, w->o->max_ended_bytes, &w->cuts);
+    vec_free(&times);
     return r;
 }
 
@@ -351,9 +400,11 @@ int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_
 {
     struct garbage out = {{0}};
     struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = &out};
-    const bool has_failed = find_cut(&w) < 0 || walk_jobs(&w) < 0;
+    bool has_failed = find_cut(&w) < 0 || walk_jobs(&w) < 0;
+    w.cut_by_count = INT64_MIN; /* Deployments count only by their size. */
+    has_failed = has_failed || walk_deployments(&w) < 0;
     vec_free(&w.cuts);
-    if (has_failed || walk_deployments(&w) < 0 || walk_nodes(&w) < 0 || walk_tokens(&w) < 0 ||
+    if (has_failed || walk_nodes(&w) < 0 || walk_tokens(&w) < 0 ||
         garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
         return -ENOMEM;
     *ret = out;

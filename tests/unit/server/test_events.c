@@ -106,9 +106,31 @@ static void a_slow_reader_misses_nothing_or_is_told(void **state)
     event_feed_free(take_ptr(x->s.events));
 }
 
+static void large_events_leave_the_buffer_and_a_stuck_reader_early(void **state)
+{
+    struct srv *x = *state;
+    struct listener stuck = {.slow = true}, late = {0};
+    event_feed_free(x->s.events);
+    x->s.events = event_feed_new(&x->v.env, x->f->st, 1000, NULL, NULL);
+    listen_from(x, &stuck, "Job", 0);
+    struct node n = *fx_node(x->f, 1);
+    assert_int_equal(smap_set(x->f->a, &n.meta, "text", arena_printf(x->f->a, "%3000000s", "")), 0);
+    for (int i = 0; i < 100; i++) {
+        n.node_class = i % 2 ? "odd" : "even";
+        fx_add_node(x->f, &n);
+        venv_settle(&x->v);
+    }
+    assert_non_null(strstr(stuck.end.text, "too slow"));
+    listen_from(x, &late, "Node", 1);
+    assert_in_range(late.lines, 40, 45);
+    event_feed_free(take_ptr(x->s.events));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(large_events_leave_the_buffer_and_a_stuck_reader_early,
+                                        open_srv, srv_close),
         cmocka_unit_test_setup_teardown(who_comes_late_gets_what_is_kept, open_srv, srv_close),
         cmocka_unit_test_setup_teardown(a_slow_reader_misses_nothing_or_is_told, open_srv,
                                         srv_close),

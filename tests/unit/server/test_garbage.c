@@ -520,6 +520,82 @@ static void large_objects_displace_only_the_history_of_their_namespace(void **st
     options = usual;
 }
 
+static struct garbage find_beyond(struct fx *f, size_t bytes)
+{
+    options.max_ended_bytes = bytes;
+    struct garbage g = find(f, MINUTES(1));
+    options.max_ended_bytes = SIZE_MAX;
+    return g;
+}
+
+static void add_large_version(struct fx *f, const char *id, unsigned n)
+{
+    struct job *j = fx_job(f, id, 1);
+    smap_set(f->a, &j->meta, "text", arena_printf(f->a, "%1000000u", n));
+    fx_add_job(f, j, n);
+}
+
+static void older_versions_count_towards_the_memory_of_a_job(void **state)
+{
+    struct fx *f = *state;
+    for (unsigned i = 10; i <= 30; i += 10) {
+        const char *id = arena_printf(f->a, "job-%u", i);
+        add_large_version(f, id, i);
+        fx_apply(f, fx_plan(f, i, id));
+        fx_add_job(f, fx_job(f, id, 0), i + 1);
+        fx_apply(f, fx_plan(f, i + 1, id));
+        stop_job(f, id, i + 2);
+    }
+    assert_int_equal(find_beyond(f, 2800000).jobs.n, 1);
+}
+
+/* The first allocation holds the job as it was while pending, and the others as it was running. */
+static void an_outdated_copy_of_a_job_counts_once_for_its_allocations(void **state)
+{
+    struct fx *f = *state;
+    fx_add_node(f, fx_node(f, 1));
+    add_large_version(f, "web", 1);
+    for (unsigned i = 1; i <= 3; i++) {
+        evaluate(f, "web", i);
+        place(f, "web", i, 0);
+        if (i > 1)
+            client_says(f, i - 1, ALLOC_COMPLETE);
+    }
+    client_says(f, 3, ALLOC_COMPLETE);
+    run_job(f, JOB_BATCH, "newest", 9);
+    client_says(f, 9, ALLOC_COMPLETE);
+    assert_int_equal(find_beyond(f, 3000000).allocs.n, 0);
+    assert_int_equal(find_beyond(f, 1500000).allocs.n, 1);
+    assert_int_equal(find_beyond(f, 500000).allocs.n, 3);
+}
+
+static void ended_deployments_count_towards_the_memory_of_a_namespace(void **state)
+{
+    struct fx *f = *state;
+    fx_add_job(f, fx_job(f, "web", 1), 1);
+    deploy(f, 1, DEPLOYMENT_SUCCESSFUL);
+    run_job(f, JOB_BATCH, "newest", 9);
+    client_says(f, 9, ALLOC_COMPLETE);
+    assert_int_equal(find_beyond(f, 50000).deployments.n, 0);
+    assert_int_equal(find_beyond(f, 1).deployments.n, 1);
+}
+
+static void a_stopped_job_with_a_tagged_version_stays(void **state)
+{
+    struct fx *f = *state;
+    struct command *c = fx_command(f, CMD_JOB_TAG);
+    fx_add_job(f, fx_job(f, "web", 0), 1);
+    fx_apply(f, fx_plan(f, 1, "web"));
+    c->job_tag.ns = "default";
+    c->job_tag.job_id = "web";
+    c->job_tag.tag = &(struct version_tag){.name = "good"};
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    stop_job(f, "web", 2);
+    struct garbage g = find(f, HOURS(100));
+    assert_int_equal(g.jobs.n, 0);
+    assert_int_equal(g.evals.n, 2);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, fx_setup, fx_teardown)
 
 int main(void)
@@ -540,6 +616,10 @@ int main(void)
         T(a_system_job_remembers_the_nodes_there_are),
         T(what_changed_since_it_was_judged_stays),
         T(the_leader_collects_in_time_and_at_once_when_asked),
+        T(older_versions_count_towards_the_memory_of_a_job),
+        T(an_outdated_copy_of_a_job_counts_once_for_its_allocations),
+        T(ended_deployments_count_towards_the_memory_of_a_namespace),
+        T(a_stopped_job_with_a_tagged_version_stays),
         T(a_burst_is_collected_before_its_time),
         T(large_objects_displace_only_the_history_of_their_namespace),
     };
