@@ -27,8 +27,17 @@ static int open_without_links(int dir, const char *path, struct open_how how)
     }
 }
 
-/* If the name from `begin` to `end` is a link, replaces it with its target and returns 1. *ret_next
- * is the offset of the next name to examine. `path` has room for PATH_MAX bytes. */
+static size_t count_names(struct str path)
+{
+    size_t names = 1;
+    for (size_t i = 0; i < path.n; i++)
+        names += path.p[i] == '/';
+    return names;
+}
+
+/* If the name from `begin` to `end` is a link, replaces it with its target. Returns the number of
+ * names in that target, 0 for no link, or a negative errno. *ret_next is the offset of the next
+ * name to examine. `path` has room for PATH_MAX bytes. */
 static int expand_link(int dir, uint64_t resolve, char *path, size_t begin, size_t end,
                        size_t *ret_next)
 {
@@ -48,25 +57,30 @@ static int expand_link(int dir, uint64_t resolve, char *path, size_t begin, size
     memmove(path + at + length, path + end, rest);
     memcpy(path + at, text, (size_t)length);
     *ret_next = at;
-    return 1;
+    return (int)count_names(str_n(text, (size_t)length));
 }
 
 int path_open(int dir, const char *path, struct open_how how)
 {
     char expanded[PATH_MAX];
+    size_t names = count_names(str_of(path));
+    if (names > PATH_NAMES_MAX && strstr(path, "/../")) /* Each one visits all its ancestors. */
+        return -ELOOP;
     int fd = open_without_links(dir, path, how);
-    if (fd != -ELOOP)
+    if (fd != -ELOOP || names > PATH_NAMES_MAX)
         return fd;
     snprintf(expanded, sizeof(expanded), "%s", path);
-    for (size_t names = 0, next = 0; fd == -ELOOP && names < PATH_LINK_NAMES_MAX; names++) {
+    for (size_t next = 0; fd == -ELOOP && expanded[next];) {
         const size_t begin = next + strspn(expanded + next, "/");
         const size_t end = begin + strcspn(expanded + begin, "/");
         if (!expanded[end] && how.flags & O_NOFOLLOW)
             break;
-        const int r = expand_link(dir, how.resolve, expanded, begin, end, &next);
-        if (r < 0)
-            return r;
-        if (r > 0 || !expanded[end])
+        const int added = expand_link(dir, how.resolve, expanded, begin, end, &next);
+        if (added < 0)
+            return added;
+        if ((names += (size_t)added) > PATH_NAMES_MAX)
+            break;
+        if (added > 0 || !expanded[end])
             fd = open_without_links(dir, expanded, how);
     }
     return fd;

@@ -6,8 +6,8 @@
 #include <linux/openat2.h>
 #include <sys/stat.h>
 
-/* The limit counts the names up to a path's last link, including those in the targets of links. */
-#define PATH_LINK_NAMES_MAX 100
+/* This limits the names of a path that has links or "..", together with those in its links. */
+#define PATH_NAMES_MAX 100
 
 /* Works like openat2(). Returns a descriptor or a negative errno, which is -ELOOP beyond the limit.
  * A link of /proc is followed by its text. */

@@ -47,9 +47,10 @@ static int open_beneath(int dir, const char *rel, int flags, mode_t mode)
 
 static int refuse_links(const char *rel, struct err *err)
 {
-    return err_set(err, -ELOOP,
-                   "path \"%s\" has too many symbolic links (the limit is %d names up to the last)",
-                   rel, PATH_LINK_NAMES_MAX);
+    return err_set(
+        err, -ELOOP,
+        "path \"%.500s\" has too many names, including those in its links (the limit is %d)", rel,
+        PATH_NAMES_MAX);
 }
 
 /* mkdir + chmod on the descriptor: the agent's umask does not matter. */
@@ -177,7 +178,7 @@ int alloc_dir_open(const struct alloc_dir *d, const char *rel, int flags, mode_t
         return refuse_links(rel, err);
     if (fd == -EXDEV)
         return err_set(err, fd, "path \"%s\" leads out of the allocation directory", rel);
-    return fd < 0 ? err_errno(err, fd, "path \"%s\" of the allocation", rel) : fd;
+    return fd < 0 ? err_errno(err, fd, "path \"%.500s\" of the allocation", rel) : fd;
 }
 
 int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *rel, int flags,
@@ -235,7 +236,7 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
             return err_set(err, -EXDEV, "path \"%s\" leads out of the allocation directory", rel);
         const bool is_new = mkdirat(at, part, 0777) == 0;
         if (!is_new && errno != EEXIST)
-            return err_errno(err, -errno, "path \"%s\" of the allocation", rel);
+            return err_errno(err, -errno, "path \"%.500s\" of the allocation", rel);
         int next = openat(at, part, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         if (next < 0)
             return err_set(err, -ENOTDIR, "path \"%s\" passes \"%s\", which is no directory", rel,
@@ -243,7 +244,7 @@ int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *
         close(at);
         at = next;
         if (is_new && fchmod(at, 0777) < 0) /* By now the name may be a task's link. */
-            return err_errno(err, -errno, "path \"%s\" of the allocation", rel);
+            return err_errno(err, -errno, "path \"%.500s\" of the allocation", rel);
     }
     return 0;
 }

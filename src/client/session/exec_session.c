@@ -205,6 +205,16 @@ static void on_timer(void *user)
     ask_for_task(user);
 }
 
+/* The answers of systemd for many sessions arrive together. */
+static void start_in_turn(void *user)
+{
+    struct exec_session *s = user;
+    if (env_loop_is_behind(s->env))
+        env_timer_start(s->timer, start_in_turn, 1);
+    else
+        start(s);
+}
+
 static void on_task_state(void *user, int r, const struct unit_state *state,
                           const struct err *err unused_arg)
 {
@@ -219,7 +229,7 @@ static void on_task_state(void *user, int r, const struct unit_state *state,
         err_set(&text, r, "task \"%s\" is not running.", s->tr->task->name);
         end_with(s, &text);
     } else {
-        start(s);
+        start_in_turn(s);
     }
 }
 

@@ -199,6 +199,11 @@ static void a_long_chain_of_links_is_not_followed(void **state)
     assert_int_equal(alloc_dir_open(&d, "web/far", O_PATH, 0, &err), -ELOOP);
     assert_int_equal(alloc_dir_open_confined(&d, "web/far", O_PATH, &err), -ELOOP);
     assert_non_null(strstr(err.text, "the limit is 100"));
+    /* The same detour counts in the last link, and in a path without links. */
+    const char *direct = arena_printf(a, "%.*sprogram", (int)(detour.n - strlen("near")), detour.p);
+    assert_int_equal(symlinkat(direct, task, "last"), 0);
+    assert_int_equal(alloc_dir_open(&d, "web/last", O_PATH, 0, &err), -ELOOP);
+    assert_int_equal(command_find(a, &where, direct, &found, &err), -ENOENT);
     alloc_dir_free(&d);
 }
 
