@@ -225,18 +225,20 @@ def bench_start(product, plain, options):
 
 
 def bench_drivers(product, options):
-    count, times, spent = 200, {"raw_exec": [], "exec": []}, {"raw_exec": [], "exec": []}
-    for n in range(2 * options.rounds):
-        driver = ("raw_exec", "exec")[n % 2]
+    kinds = ("raw_exec", "exec", "exec with an identity in env", "exec with an identity file")
+    count, times, spent = 200, {k: [] for k in kinds}, {k: [] for k in kinds}
+    for n, kind in enumerate(kinds * options.rounds):
+        driver = kind.split()[0]
         body = job(count, "/bin/sleep", name=f"bench-{driver[:3]}-{n}")
         task = body["Job"]["TaskGroups"][0]["Tasks"][0]
         task.update(Driver=driver, Config={"command": "/bin/sleep", "args": ["infinity"]})
         task["KillSignal"] = "SIGKILL"
+        task["Identity"] = {"Name": "default", "Env": "env" in kind, "File": "file" in kind}
         cpu, began = systemd_seconds(product.host), time.monotonic()
         product.agent.put("/v1/jobs", body)
         product.known(count, body["Job"]["ID"])
-        times[driver].append(time.monotonic() - began)
-        spent[driver].append(systemd_seconds(product.host) - cpu)
+        times[kind].append(time.monotonic() - began)
+        spent[kind].append(systemd_seconds(product.host) - cpu)
         product.stop(body["Job"]["ID"])
     say(f"{count} tasks until the API shows all running, medians of {options.rounds} rounds; load {load()}")
     for driver, all_times in times.items():

@@ -365,6 +365,13 @@ def test_templates_write_no_more_secrets_than_the_task_has_memory(agent):
     assert "No space left" in run_to_end(agent, "mounted", Resources=own_mount, **large)
 
 
+@pytest.mark.parametrize("name, top", [("plain", "secrets"), ("referred", "${TOP}")])
+def test_the_directories_of_templates_count_as_secrets(agent, name, top):
+    deep = [{"EmbeddedTmpl": "x", "DestPath": f"{top}/{i}/{'d/' * 1000}f"} for i in range(11)]
+    small = {"Resources": {"MemoryMB": 10}, "Env": {"TOP": "secrets"}}
+    assert "No space left" in run_to_end(agent, name, Templates=deep, **small)
+
+
 def test_only_the_first_errors_of_a_rendering_get_an_event(agent):
     text = '{{ with nomadVar "nomad/jobs/errors" }}{{ .n.Value | parseInt }}{{ end }}'
     templates = [{"EmbeddedTmpl": text, "DestPath": f"local/{i}"} for i in range(50)]

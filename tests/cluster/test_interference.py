@@ -2,6 +2,7 @@
 """What a task does with its own files and streams reaches neither the host nor other tasks."""
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -81,6 +82,15 @@ while True:
     peer.recv(4096)
     peer.sendall(b"HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\n0\\r\\n")
     peer.sendall(b"A: b\\r\\n" * 20000 + b"\\r\\n")
+"""
+# It removes each token that the agent writes, but keeps it open.
+HOLD_SECRETS = """
+import glob, os, time
+while True:
+    for path in glob.glob("/secrets/*.jwt"):
+        os.open(path, os.O_PATH)
+        os.unlink(path)
+    time.sleep(0.05)
 """
 SERVE_TREE = """
 import http.server, os
@@ -226,6 +236,18 @@ def test_an_artifact_is_copied_into_secrets_with_a_limit_of_their_own(agent, fil
         assert "cannot place" not in events
         wait_until(lambda: output(agent, alloc) == "key\n640\n", what="the artifact's content")
     purge(agent, file)
+
+
+def test_secrets_that_a_task_keeps_open_count_towards_its_limit(agent):
+    identity = 'identity {\n name = "i%d"\n aud = ["%s"]\n file = true\n ttl = "1s"\n}\n'
+    blocks = "".join(identity % (i, "x" * 45000) for i in range(30))
+    text = re.sub(r"memory *= \d+", "memory = 16", python_task("t", HOLD_SECRETS, blocks))
+    alloc = start(agent, "holds", text)
+    full = f"{alloc['ID']}.*cannot write the token.*No space left"
+    wait_until(lambda: re.search(full, agent.host.journal()), what="the limit")
+    purge(agent, "holds")
+    left = ["sh", "-c", "cat /proc/mounts; ls /run/nomad/secrets"]
+    wait_until(lambda: alloc["ID"] not in agent.host.run(*left).stdout, what="free memory")
 
 
 def test_each_task_has_its_own_connections_to_the_api(agent):

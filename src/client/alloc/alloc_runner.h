@@ -80,6 +80,7 @@ struct alloc_runner {
     struct arena *arena;    /* owns home.alloc */
     struct alloc_job *job;  /* what its job is of */
     struct steps steps;
+    size_t next_unmount;                 /* step_alloc_secrets continues with this task. */
     struct alloc_move *move;             /* of step_alloc_data; NULL: none is under way */
     struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */

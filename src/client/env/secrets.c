@@ -156,8 +156,8 @@ struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc
     struct helper_directory *d = ask ? arena_new_of(ask->a, struct helper_directory) : NULL;
     if (!d)
         return NULL;
-    d->base = arena_strdup(ask->a, dir->path);
     d->path = arena_printf(ask->a, "%s/secrets", task);
+    d->base = arena_strdup(ask->a, secrets_top_of(dir, nonull(d->path)));
     return d->base && d->path && objs_add(ask->a, &ask->q.directories, d) == 0 ? d : NULL;
 }
 

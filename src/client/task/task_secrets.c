@@ -7,6 +7,7 @@
 #include "client/env/secrets.h"
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
+#include "client/task/tokens.h"
 
 #define ASK_AGAIN NSEC_MIN
 
@@ -21,8 +22,10 @@ static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask
 {
     struct task_runner *tr = ask->user;
     if (ask->error < 0)
-        log_warn("client", "alloc_id=%s task=%s: its secrets are on disk: %s",
-                 UUID_Z(&tr->home->id), tr->task->name, ask->err.text);
+        log_warn("client", "alloc_id=%s task=%s: its secrets %s: %s", UUID_Z(&tr->home->id),
+                 tr->task->name,
+                 secrets_want_own_mount(tr->task) ? "are on disk" : "have no hard limit",
+                 ask->err.text);
     steps_went(&tr->steps, 0, NULL);
 }
 
@@ -33,12 +36,10 @@ static int64_t own_mount_mb(const struct task *t)
     const struct resources *res = t->resources;
     if (!res)
         return 1;
-    const int64_t mb =
-        res->memory_max_mb < 0 ? res->secrets_mb : MIN(res->secrets_mb, secrets_limit_mb(t));
-    return MIN(MAX(mb, 1), INT32_MAX);
+    return res->memory_max_mb < 0 ? res->secrets_mb : MIN(res->secrets_mb, secrets_limit_mb(t));
 }
 
-static int ask_own(struct task_runner *tr, const struct user_ids *user)
+static int ask_own(struct task_runner *tr, const struct user_ids *user, int64_t mb)
 {
     struct network_ask *ask = network_ask_new(tr->home->env, tr, on_hidden);
     struct helper_directory *d = secrets_add(ask, &tr->home->dir, tr->task->name);
@@ -46,7 +47,7 @@ static int ask_own(struct task_runner *tr, const struct user_ids *user)
         network_ask_free(ask);
         return -ENOMEM;
     }
-    d->mb = own_mount_mb(tr->task);
+    d->mb = MIN(MAX(mb, 1), INT32_MAX);
     d->uid = user->uid;
     d->gid = user->gid;
     d->mode = is_for_all(tr) ? 0777 : 0700; /* as on disk */
@@ -57,11 +58,39 @@ static int ask_own(struct task_runner *tr, const struct user_ids *user)
 
 /* ---- in the node's ---- */
 
+static bool may_be_in_secrets(const char *path)
+{
+    return isempty(path) || strstr(path, "secrets") || strstr(path, "${");
+}
+
+/* The kernel charges the agent for the templates and identities that it writes, and a task can keep
+ * every version of them open. Only the size of a file system limits files without a name. */
+static bool needs_hard_limit(const struct task *t)
+{
+    const struct identity *i;
+    if (!secrets_limit_mb(t) || t->resources->memory_max_mb < 0)
+        return false;
+    OBJS_FOR (const struct template, x, t->templates)
+        if (may_be_in_secrets(x->dest))
+            return true;
+    for (size_t n = 0; (i = task_identity(t, &n));)
+        if (i->file && may_be_in_secrets(i->filepath))
+            return true;
+    return false;
+}
+
 static int link_shared(struct task_runner *tr, struct err *err)
 {
     struct user_ids user = {0};
+    const struct alloc_dir *dir = &tr->home->dir;
+    /* A mount over a directory of an earlier attempt would hide its files. */
+    const bool wants_mount = needs_hard_limit(tr->task) && !secrets_exist(dir, tr->task->name);
     int r = user_find(task_runner_user(tr), &user, err);
-    return r < 0 ? r : secrets_link(&tr->home->dir, tr->task->name, &user, is_for_all(tr), err);
+    if (r == 0)
+        r = secrets_link(dir, tr->task->name, &user, is_for_all(tr), err);
+    return r == 0 && wants_mount && secrets_exist(dir, tr->task->name)
+               ? ask_own(tr, &user, secrets_limit_mb(tr->task))
+               : r;
 }
 
 /* While a task writes, its own limit holds. One that begins again and again gets a new one each
@@ -91,7 +120,8 @@ static void on_size_checked(struct env_work *w, struct client_env *env)
     if (!env)
         return;
     int r = c.exceeds ? secrets_refuse(c.mb, &f.err) : link_shared(c.tr, &f.err);
-    steps_went(&c.tr->steps, r, &f);
+    if (r != STEP_WAITS)
+        steps_went(&c.tr->steps, r, &f);
 }
 
 static int check_size(struct task_runner *tr, int64_t mb)
@@ -161,7 +191,7 @@ static int begin_secrets(void *of, struct step_failure *f)
     struct user_ids user = {0};
     if (secrets_want_own_mount(tr->task)) {
         int r = user_find(task_runner_user(tr), &user, &f->err);
-        return r < 0 ? r : ask_own(tr, &user);
+        return r < 0 ? r : ask_own(tr, &user, own_mount_mb(tr->task));
     }
     return secrets_are_shared(env) || now_mono() < env->secrets.ask_again ? place(tr, &f->err)
                                                                           : wait_for_shared(tr);
