@@ -105,7 +105,7 @@ static int put_own(const struct request_env *e)
             path_is_below(source, e->t->task_dir) && group_mounts_directories(e);
         /* A colon is of the task's name; dockerd would end the path there. */
         if (replaceable || strchr(source, ':'))
-            r = find_source(e, source, &source);
+            r = find_source(e, source == e->t->secrets_dir ? "secrets" : source, &source);
         if (r == 0)
             jw_str(e->w, nonull(arena_printf(e->a, "%s:%s%s%s", source, own[i][1],
                                              isempty(label) ? "" : ":", nonull(label))));

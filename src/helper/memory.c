@@ -69,8 +69,7 @@ static int hide(const struct helper_directory *d)
     cleanup_fd int place = place_open(d->base, d->path, O_PATH);
     if (place < 0 || is_mounted(place))
         return MIN(place, 0);
-    const int r = unmount_renamed(d);
-    cleanup_fd int fs = r < 0 ? r : make(d);
+    cleanup_fd int fs = make(d);
     if (fs < 0)
         return fs;
     return move_mount(fs, "", place, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0

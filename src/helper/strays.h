@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A container that mounts a task's directory can rename `secrets` there, because that is not a
- * mount point in its own namespace. The tmpfs moves along, and this module finds it again. */
+/* Earlier releases mounted secrets in a task's directory. A container that mounts that directory
+ * can rename them, because they are no mount point in its own namespace. This module finds them
+ * again. */
 #pragma once
 
 #define SECRETS_MOUNT_SOURCE "nomad-secrets"

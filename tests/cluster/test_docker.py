@@ -372,8 +372,9 @@ def test_a_script_that_times_out_leaves_no_children(agent):
     purge(agent, "children")
 
 
-def test_a_renamed_mount_of_secrets_is_removed(agent):
-    script = "mv /t/secrets \"$(mktemp -d '/t/a b.XXXXXX')\" && mkdir /t/secrets && exit 7"
+def test_a_container_gets_no_second_mount_by_renaming_its_secrets(agent):
+    script = "test -e /secrets/first && exit 7; touch /secrets/first; mv /t/secrets /t/old"
+    script += " && mkdir /t/secrets && exit 1"
     config = {"image": "box:1", "command": "/bin/sh", "args": ["-c", script], "volumes": [".:/t"]}
     task = {"Name": "t", "Driver": "docker", "Config": config, "Resources": {"SecretsMB": 4}}
     group = {"Name": "g", "Tasks": [task], "ReschedulePolicy": {"Attempts": 0}}

@@ -362,7 +362,7 @@ def test_templates_write_no_more_secrets_than_the_task_has_memory(agent):
     events = run_to_end(agent, "secrets", Resources={"MemoryMB": 10}, **large)
     assert "would hold more than the task's 10 MB" in events
     own_mount = {"MemoryMB": 10, "SecretsMB": 1000}
-    assert "No space left" in run_to_end(agent, "mounted", Resources=own_mount, **large)
+    assert "the task's 10 MB" in run_to_end(agent, "mounted", Resources=own_mount, **large)
 
 
 @pytest.mark.parametrize("name, top", [("plain", "secrets"), ("referred", "${TOP}")])

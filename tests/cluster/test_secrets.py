@@ -213,6 +213,27 @@ def test_secrets_of_an_absurd_size_are_in_memory_too(agent):
     purge(agent, "vast")
 
 
+def test_a_renamed_mount_of_an_earlier_release_is_removed(agent):
+    agent.run_job(job("stray").replace("resources {", "resources {\n secrets = 1"))
+    (alloc,) = agent.wait_allocs("stray")
+    path = alloc_path(agent, alloc, "t/a b")
+    agent.host.run("mount", "--mkdir", "-t", "tmpfs", "nomad-secrets", path)
+    purge(agent, "stray")
+    wait_until(lambda: alloc["ID"] not in agent.host.read("/proc/1/mounts"), what="the unmounting")
+
+
+def test_a_missing_limit_is_added_at_the_next_start(agent):
+    """An agent may die between making the directory and mounting on it."""
+    agent.run_job(job("again", in_task=IDENTITY))
+    (alloc,) = agent.wait_allocs("again")
+    path = f"/run/nomad/secrets/{alloc['ID']}/t/secrets"
+    agent.host.run("umount", "-l", path)
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: agent.host.read(f"{path}/nomad_token"), what="the next start")
+    assert path in agent.host.read("/proc/1/mounts")
+    purge(agent, "again")
+
+
 def test_without_the_helper_they_are_on_disk(agent):
     """The last test here: this host has none from now on. One warning tells of it, not each task."""
     host, warning = agent.host, "the secrets of tasks are on disk"

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/alloc/alloc_data.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+
+#include "client/env/tree_walk.h"
 
 struct root {
     const char *dir, *name;
@@ -27,24 +28,13 @@ int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *r
     return r;
 }
 
-static bool is_empty(int fd)
-{
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    const struct dirent *e = NULL;
-    while (dir && (e = readdir(dir)) && (streq(e->d_name, ".") || streq(e->d_name, "..")))
-        ;
-    if (dir)
-        closedir(dir);
-    return !e;
-}
-
 bool alloc_data_is_there(const struct alloc_dir *from, const struct task_home *to)
 {
     bool empty = true;
     for (size_t i = 0; empty && i <= to->n_tasks; i++) {
         const struct root root = root_of(to, i);
-        empty =
-            is_empty(alloc_dir_open_in(from, root.dir, root.name, O_RDONLY | O_DIRECTORY, NULL));
+        empty = directory_is_empty(
+            alloc_dir_open_in(from, root.dir, root.name, O_RDONLY | O_DIRECTORY, NULL));
     }
     return !empty;
 }

@@ -22,7 +22,7 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
-    network_ask_send(env, ask);
+    network_ask_send_for(env, ask, ar->home.alloc);
     return STEP_WAITS;
 }
 

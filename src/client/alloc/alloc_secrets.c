@@ -22,19 +22,26 @@ static void on_shown(struct client_env *env unused_arg, struct network_ask *ask)
         steps_went(&ar->steps, r, &f);
 }
 
+/* Earlier releases gave these tasks a mount that a container can rename (helper/strays.h). */
+static bool may_have_stray(const struct task *t)
+{
+    return (t->resources && t->resources->secrets_mb > 0) || strchr(t->name, ':');
+}
+
 static int unmount_next(struct alloc_runner *ar)
 {
     enum { BATCH_MAX = 32 }; /* That many directories always fit into one request. */
     struct network_ask *ask = NULL;
     while (ar->next_unmount < ar->home.n_tasks && (!ask || ask->q.directories.n < BATCH_MAX)) {
         const struct task *task = ar->home.tasks[ar->next_unmount++].task;
-        /* The helper also finds a mount that a container has renamed (helper/strays.h). */
-        if (!secrets_are_mounted(&ar->home.dir, task->name) &&
-            !(ar->home.dir.path && secrets_want_own_mount(task)))
-            continue;
-        if (!ask)
+        const struct alloc_dir *dir = &ar->home.dir;
+        const bool is_mounted = secrets_are_mounted(dir, task->name);
+        const bool in_tree = is_mounted && secrets_exist(dir, task->name);
+        const bool on_disk = (is_mounted && !in_tree) || (dir->path && may_have_stray(task));
+        if (!ask && (in_tree || on_disk))
             ask = network_ask_new(ar->home.env, ar, on_shown);
-        if (!secrets_add(ask, &ar->home.dir, task->name)) {
+        if ((in_tree && !secrets_add(ask, dir->secrets, task->name)) ||
+            (on_disk && !secrets_add(ask, dir->path, task->name))) {
             network_ask_free(ask);
             return -ENOMEM;
         }
@@ -42,7 +49,7 @@ static int unmount_next(struct alloc_runner *ar)
     if (!ask)
         return 0;
     ask->q.verb = HELPER_SHOW;
-    network_ask_send(ar->home.env, ask);
+    network_ask_send_for(ar->home.env, ask, ar->home.alloc);
     return STEP_WAITS;
 }
 

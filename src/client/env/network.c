@@ -250,6 +250,8 @@ static void run_ask(struct env_work *w)
 static void on_answer(struct env_work *w, struct client_env *env)
 {
     struct network_ask *ask = container_of(w, struct network_ask, work);
+    if (env && w->ns)
+        env_works_continue(env, w);
     if (env)
         ask->done(env, ask);
     network_ask_free(ask);
@@ -268,6 +270,12 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
         return ask;
     network_ask_free(ask);
     return NULL;
+}
+
+void network_ask_send_for(struct client_env *env, struct network_ask *ask,
+                          const struct allocation *alloc)
+{
+    env_work_queue_fairly(env, &ask->work, nonull(arena_strdup(ask->a, nonull(alloc->ns))));
 }
 
 void network_ask_send(struct client_env *env, struct network_ask *ask)

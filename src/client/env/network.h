@@ -62,4 +62,7 @@ struct network_ask {
 struct network_ask *network_ask_new(const struct client_env *env, void *user,
                                     void (*done)(struct client_env *env, struct network_ask *ask));
 void network_ask_send(struct client_env *env, struct network_ask *ask);
+/* Sends the request when it is the turn of the allocation's namespace. */
+void network_ask_send_for(struct client_env *env, struct network_ask *ask,
+                          const struct allocation *alloc);
 void network_ask_free(struct network_ask *ask); /* one that is not sent */

@@ -150,15 +150,22 @@ const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
 
 /* ---- a task's own mount ---- */
 
-struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc_dir *dir,
-                                     const char *task)
+struct helper_directory *secrets_add(struct network_ask *ask, const char *top, const char *task)
 {
     struct helper_directory *d = ask ? arena_new_of(ask->a, struct helper_directory) : NULL;
     if (!d)
         return NULL;
     d->path = arena_printf(ask->a, "%s/secrets", task);
-    d->base = arena_strdup(ask->a, secrets_top_of(dir, nonull(d->path)));
+    d->base = arena_strdup(ask->a, top);
     return d->base && d->path && objs_add(ask->a, &ask->q.directories, d) == 0 ? d : NULL;
+}
+
+bool secrets_can_be_mounted(const struct alloc_dir *dir, const char *task)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s/secrets", dir->secrets, task);
+    cleanup_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return fd >= 0 && !is_mount(fd) && directory_is_empty(take_fd(&fd));
 }
 
 bool secrets_are_mounted(const struct alloc_dir *dir, const char *task)

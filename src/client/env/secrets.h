@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The directories of tasks for secrets, as they are in memory: in that of the node
- * (drivers/secrets_tree.h), which nomad-helper mounts once, or each in a mount of its own, which
- * has a hard limit but makes work for systemd and for each new mount namespace. */
+ * (drivers/secrets_tree.h), which nomad-helper mounts once. A task may have its own mount there,
+ * which has a hard limit but makes work for systemd and for each new mount namespace. */
 #pragma once
 #include <errno.h>
 
@@ -24,13 +24,9 @@ int secrets_link(const struct alloc_dir *d, const char *task, const struct user_
 /* Returns the MB that the task's secrets may hold, or 0 for no limit. */
 static inline int64_t secrets_limit_mb(const struct task *t)
 {
-    return t->resources ? MAX(MAX(t->resources->memory_mb, t->resources->memory_max_mb), 0) : 0;
-}
-
-/* A task has a mount of its own for a limit, and for a name that dockerd cannot have in a path. */
-static inline bool secrets_want_own_mount(const struct task *t)
-{
-    return (t->resources && t->resources->secrets_mb > 0) || strchr(t->name, ':');
+    const struct resources *r = t->resources;
+    return r ? MAX(MAX(r->memory_mb, r->memory_max_mb < 0 ? r->secrets_mb : r->memory_max_mb), 0)
+             : 0;
 }
 
 static inline int secrets_refuse(int64_t mb, struct err *err)
@@ -48,7 +44,9 @@ const char *secrets_top_of(const struct alloc_dir *d, const char *rel);
 
 /* ---- a task's own mount ---- */
 
-/* Another one of the request. NULL: memory, or there is no request. */
-struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc_dir *dir,
-                                     const char *task);
+/* Adds the task's secrets below `top`, one of the allocation's two paths, to the request. Returns
+ * NULL if memory is short or there is no request. */
+struct helper_directory *secrets_add(struct network_ask *ask, const char *top, const char *task);
+/* Returns whether the task's directory in the node's tree exists, is empty and has no mount yet. */
+bool secrets_can_be_mounted(const struct alloc_dir *dir, const char *task);
 bool secrets_are_mounted(const struct alloc_dir *dir, const char *task);

@@ -158,3 +158,14 @@ int tree_measure(const char *path, const struct tree_usage *max, struct tree_usa
         r = tree_walk(fd, measure_entry, &m);
     return r == -ENOENT || r == -EBUSY ? 0 : r;
 }
+
+bool directory_is_empty(int fd)
+{
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *e = NULL;
+    while (dir && (e = readdir(dir)) && (streq(e->d_name, ".") || streq(e->d_name, "..")))
+        ;
+    if (dir)
+        closedir(dir);
+    return !e;
+}

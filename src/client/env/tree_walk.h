@@ -22,3 +22,6 @@ struct tree_usage {
 /* Adds up the directory `path` and everything below it, except for mounts. A missing directory is
  * empty. Returns -ECANCELED as soon as the tree exceeds `max` in either figure. */
 int tree_measure(const char *path, const struct tree_usage *max, struct tree_usage *ret);
+
+/* Closes `fd`. A negative one counts as an empty directory. */
+bool directory_is_empty(int fd);

@@ -22,37 +22,25 @@ static void on_hidden(struct client_env *env unused_arg, struct network_ask *ask
 {
     struct task_runner *tr = ask->user;
     if (ask->error < 0)
-        log_warn("client", "alloc_id=%s task=%s: its secrets %s: %s", UUID_Z(&tr->home->id),
-                 tr->task->name,
-                 secrets_want_own_mount(tr->task) ? "are on disk" : "have no hard limit",
-                 ask->err.text);
+        task_runner_log(tr, LOGL_WARN, "its secrets have no hard limit: %s", ask->err.text);
     steps_went(&tr->steps, 0, NULL);
 }
 
-/* The kernel charges what the agent writes there to the agent, so the size has to keep templates
- * and artifacts within the task's memory limit. */
-static int64_t own_mount_mb(const struct task *t)
+static int ask_own(struct task_runner *tr, const struct user_ids *user)
 {
-    const struct resources *res = t->resources;
-    if (!res)
-        return 1;
-    return res->memory_max_mb < 0 ? res->secrets_mb : MIN(res->secrets_mb, secrets_limit_mb(t));
-}
-
-static int ask_own(struct task_runner *tr, const struct user_ids *user, int64_t mb)
-{
+    const int64_t limit = secrets_limit_mb(tr->task), wanted = tr->task->resources->secrets_mb;
     struct network_ask *ask = network_ask_new(tr->home->env, tr, on_hidden);
-    struct helper_directory *d = secrets_add(ask, &tr->home->dir, tr->task->name);
+    struct helper_directory *d = secrets_add(ask, tr->home->dir.secrets, tr->task->name);
     if (!d) {
         network_ask_free(ask);
         return -ENOMEM;
     }
-    d->mb = MIN(MAX(mb, 1), INT32_MAX);
+    d->mb = MIN(wanted > 0 ? MIN(wanted, limit) : limit, INT32_MAX);
     d->uid = user->uid;
     d->gid = user->gid;
     d->mode = is_for_all(tr) ? 0777 : 0700; /* as on disk */
     ask->q.verb = HELPER_HIDE;
-    network_ask_send(tr->home->env, ask);
+    network_ask_send_for(tr->home->env, ask, tr->home->alloc);
     return STEP_WAITS;
 }
 
@@ -68,8 +56,10 @@ static bool may_be_in_secrets(const char *path)
 static bool needs_hard_limit(const struct task *t)
 {
     const struct identity *i;
-    if (!secrets_limit_mb(t) || t->resources->memory_max_mb < 0)
+    if (!secrets_limit_mb(t))
         return false;
+    if (t->resources->secrets_mb > 0 || t->resources->memory_max_mb < 0)
+        return t->resources->secrets_mb > 0;
     OBJS_FOR (const struct template, x, t->templates)
         if (may_be_in_secrets(x->dest))
             return true;
@@ -83,13 +73,11 @@ static int link_shared(struct task_runner *tr, struct err *err)
 {
     struct user_ids user = {0};
     const struct alloc_dir *dir = &tr->home->dir;
-    /* A mount over a directory of an earlier attempt would hide its files. */
-    const bool wants_mount = needs_hard_limit(tr->task) && !secrets_exist(dir, tr->task->name);
     int r = user_find(task_runner_user(tr), &user, err);
     if (r == 0)
         r = secrets_link(dir, tr->task->name, &user, is_for_all(tr), err);
-    return r == 0 && wants_mount && secrets_exist(dir, tr->task->name)
-               ? ask_own(tr, &user, secrets_limit_mb(tr->task))
+    return r == 0 && needs_hard_limit(tr->task) && secrets_can_be_mounted(dir, tr->task->name)
+               ? ask_own(tr, &user)
                : r;
 }
 
@@ -149,8 +137,10 @@ static int place(struct task_runner *tr, struct err *err)
     const int64_t mb = secrets_limit_mb(tr->task);
     if (!secrets_are_shared(tr->home->env))
         return task_runner_make_directory(tr, err);
-    return mb > 0 && secrets_exist(&tr->home->dir, tr->task->name) ? check_size(tr, mb)
-                                                                   : link_shared(tr, err);
+    return mb > 0 && secrets_exist(&tr->home->dir, tr->task->name) &&
+                   !secrets_are_mounted(&tr->home->dir, tr->task->name)
+               ? check_size(tr, mb)
+               : link_shared(tr, err);
 }
 
 static void on_shared(struct client_env *env, struct network_ask *ask)
@@ -188,11 +178,6 @@ static int begin_secrets(void *of, struct step_failure *f)
 {
     struct task_runner *tr = of;
     struct client_env *env = tr->home->env;
-    struct user_ids user = {0};
-    if (secrets_want_own_mount(tr->task)) {
-        int r = user_find(task_runner_user(tr), &user, &f->err);
-        return r < 0 ? r : ask_own(tr, &user, own_mount_mb(tr->task));
-    }
     return secrets_are_shared(env) || now_mono() < env->secrets.ask_again ? place(tr, &f->err)
                                                                           : wait_for_shared(tr);
 }

@@ -450,10 +450,14 @@ const char *secrets_top_of(const struct alloc_dir *d, const char *rel)
     return d->path;
 }
 
-struct helper_directory *secrets_add(struct network_ask *ask, const struct alloc_dir *dir,
-                                     const char *task)
+struct helper_directory *secrets_add(struct network_ask *ask, const char *top, const char *task)
 {
     return NULL;
+}
+
+bool secrets_can_be_mounted(const struct alloc_dir *dir, const char *task)
+{
+    return false;
 }
 
 bool secrets_are_mounted(const struct alloc_dir *dir, const char *task)
