@@ -4,29 +4,32 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
 #include "server/volume_move.h"
 
 #define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
 
 enum step {
-    STEP_STORE,  /* the log knows that it is to be made */
-    STEP_ASK,    /* its node makes or changes it */
-    STEP_MARK,   /* The target of a move creates a marker in its directory. */
-    STEP_SEEK,   /* The source looks for it: a shared directory must not be copied over itself. */
-    STEP_FILL,   /* the target takes the data of the one before: of each snapshot, then its own */
-    STEP_KEEP,   /* ... makes the snapshot of them */
-    STEP_SIZE,   /* ... and gives it its size */
-    STEP_SETTLE, /* the log knows that it is */
-    STEP_BACK,   /* the log knows that its data stay where they are */
-    STEP_VERIFY, /* Its node confirms that it has it: the state may be from an old snapshot. */
-    STEP_MATCH,  /* The node with the copy says which directory that is. */
-    STEP_LEAVE,  /* a node deletes its copy, which is of no more use */
-    STEP_LEFT,   /* the log knows that it has */
-    STEP_DOOM,   /* the log knows that it is to be deleted */
-    STEP_DELETE, /* its node deletes it */
-    STEP_FORGET, /* the log knows that it is gone */
-    STEP_NOTE,   /* the log knows what went wrong */
+    STEP_STORE,   /* the log knows that it is to be made */
+    STEP_RESERVE, /* The quota counts the size that it is about to have. */
+    STEP_RELEASE, /* The node has failed, so the quota counts the old size again. */
+    STEP_ASK,     /* its node makes or changes it */
+    STEP_MARK,    /* The target of a move creates a marker in its directory. */
+    STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
+    STEP_FILL,    /* the target takes the data of the one before: of each snapshot, then its own */
+    STEP_KEEP,    /* ... makes the snapshot of them */
+    STEP_SIZE,    /* ... and gives it its size */
+    STEP_SETTLE,  /* the log knows that it is */
+    STEP_BACK,    /* the log knows that its data stay where they are */
+    STEP_VERIFY,  /* Its node confirms that it has it: the state may be from an old snapshot. */
+    STEP_MATCH,   /* The node with the copy says which directory that is. */
+    STEP_LEAVE,   /* a node deletes its copy, which is of no more use */
+    STEP_LEFT,    /* the log knows that it has */
+    STEP_DOOM,    /* the log knows that it is to be deleted */
+    STEP_DELETE,  /* its node deletes it */
+    STEP_FORGET,  /* the log knows that it is gone */
+    STEP_NOTE,    /* the log knows what went wrong */
     STEP_END,
 };
 
@@ -41,7 +44,7 @@ struct work {
     void (*done)(struct rpc_call *call, const struct volume *v);
     size_t snapshot;           /* of STEP_FILL: how many are there */
     struct uuid copy_on;       /* of STEP_LEAVE; zero: nowhere */
-    int64_t growth;            /* The bytes that the node may add before the quota counts them. */
+    struct volume *before;     /* This is the stored volume if a growth is reserved, or NULL. */
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
     bool keep_data;            /* The copy may be that same directory. */
     bool marked;               /* STEP_MARK has created the marker. */
@@ -101,6 +104,7 @@ static enum step step_after(const struct work *w)
 {
     switch (w->step) {
     case STEP_STORE:
+    case STEP_RESERVE:
         return STEP_ASK;
     case STEP_DOOM:
         return w->o.job == VOLUME_ROLLBACK ? STEP_ASK : STEP_DELETE;
@@ -112,10 +116,15 @@ static enum step step_after(const struct work *w)
     }
 }
 
+static bool is_first_entry(const struct work *w)
+{
+    return w->step == STEP_STORE || w->step == STEP_RESERVE;
+}
+
 static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
     struct work *w = ctx;
-    bool first = w->step == STEP_STORE;
+    bool first = is_first_entry(w);
     if (r == -ENOTCONN && first && w->call) {
         struct rpc_call *call = take_ptr(w->call);
         struct server *s = w->s;
@@ -137,7 +146,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     go(w);
 }
 
-static void tell_log(struct work *w, enum volume_op op)
+static void propose(struct work *w, enum volume_op op, struct volume *v)
 {
     struct server *s = w->s;
     struct command *c = command_new(w->arena, CMD_VOLUME);
@@ -146,7 +155,7 @@ static void tell_log(struct work *w, enum volume_op op)
     if (c) {
         c->now = server_stamp(s);
         c->volume.op = (int32_t)op;
-        c->volume.object = w->v;
+        c->volume.object = v;
         c->volume.region = s->o.region;
         c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
         command_encode(c, s->env->command_version, &b);
@@ -154,7 +163,7 @@ static void tell_log(struct work *w, enum volume_op op)
     }
     if (r == 0)
         return;
-    if (w->step == STEP_STORE && w->call) { /* nothing has happened yet */
+    if (is_first_entry(w) && w->call) { /* nothing has happened yet */
         struct rpc_call *call = take_ptr(w->call);
         end(w);
         server_refuse(call, r);
@@ -163,6 +172,20 @@ static void tell_log(struct work *w, enum volume_op op)
     note(w, 500, refusal(r));
     w->step = STEP_END;
     go(w);
+}
+
+static void tell_log(struct work *w, enum volume_op op)
+{
+    propose(w, op, w->v);
+}
+
+/* A volume cannot shrink, so the quota has to count its growth before the node acts. */
+static void reserve(struct work *w)
+{
+    struct volume grown = *w->before;
+    *(grown.capacity ? &grown.capacity : &grown.capacity_max) =
+        MAX(w->v->capacity_min, w->v->capacity_max);
+    propose(w, VOLUME_OP_SET, &grown);
 }
 
 /* --- the node --- */
@@ -273,6 +296,7 @@ static void on_answered(struct rpc_call *call)
     } else if (call->code) {
         w->step = w->o.job == VOLUME_MAKE       ? STEP_DOOM
                   : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* it may be used as it is */
+                  : w->before                   ? STEP_RELEASE
                                                 : STEP_END;
     } else if (w->o.fill && w->o.fill(w->arena, w->v, &w->o, reply, server_stamp(w->s)) < 0) {
         note(w, 503, "out of memory");
@@ -384,6 +408,12 @@ static void go(struct work *w)
     case STEP_STORE:
         tell_log(w, VOLUME_OP_NEW);
         break;
+    case STEP_RESERVE:
+        reserve(w);
+        break;
+    case STEP_RELEASE:
+        propose(w, VOLUME_OP_SET, w->before);
+        break;
     case STEP_ASK:
         ask_node(w, w->o.method);
         break;
@@ -470,31 +500,36 @@ static struct work *new_work(struct server *s, const struct volume *v, const str
     return NULL;
 }
 
-static int64_t growth_of(const struct snap *snap, const struct volume *v)
+static bool grows_under_quota(const struct server *s, const struct snap *snap,
+                              const struct volume *old, const struct volume *v)
 {
-    const struct volume *old = state_get_volume(snap, &v->id);
-    if (!old || (v->capacity_min <= old->capacity_min && v->capacity_max <= old->capacity_max))
-        return 0;
-    return MAX(MAX(v->capacity_min, v->capacity_max) - volume_quota_bytes(old), 0);
+    const struct quota *q = state_quota_of(snap, v->ns);
+    return old && q && quota_volumes_max(q, s->o.region) < INT64_MAX &&
+           (v->capacity_min > old->capacity_min || v->capacity_max > old->capacity_max) &&
+           MAX(v->capacity_min, v->capacity_max) > volume_quota_bytes(old);
 }
 
-/* A change is stored, and checked, only after the node has made it, and a volume cannot shrink. */
-static bool quota_allows_growth(struct server *s, struct rpc_call *call, const struct snap *snap,
-                                const struct volume *v, int64_t growth)
+/* Every entry about a volume contains all of it, and none may fail after the node has acted. */
+static int check_limits(struct server *s, const struct snap *snap, const struct volume *v,
+                        const struct volume_order *o, struct err *err)
 {
-    const struct quota *q = growth ? state_quota_of(snap, v->ns) : NULL;
-    const int64_t limit = q ? quota_volumes_max(q, s->o.region) : INT64_MAX;
-    if (limit == INT64_MAX)
-        return true;
-    int64_t needed = state_quota_sum(snap, q->name).volumes + growth;
+    enum { VOLUME_KIB = 256 };
+    const bool adds =
+        o->job == VOLUME_MAKE || (o->job == VOLUME_CHANGE && !streq(o->method, "SnapshotDelete"));
+    if (adds && model_encoded_size(&volume_schema, v) + strlen(nonull(o->snapshot)) > VOLUME_KIB
+                                                                                          << 10)
+        return err_set(
+            err, -E2BIG,
+            "the volume's definition and list of snapshots are too large (the limit is %d KiB)",
+            VOLUME_KIB);
+    if (o->job != VOLUME_MAKE)
+        return 0;
+    size_t pending = 0;
     list_for_each (it, &s->volume_works) {
         const struct work *other = list_item(it, struct work, link);
-        needed += other->growth && state_quota_of(snap, other->v->ns) == q ? other->growth : 0;
+        pending += other->step == STEP_STORE && uuid_eq(&other->v->node_id, &v->node_id);
     }
-    if (needed > limit)
-        rpc_fail(call, 400, "quota \"%s\": host volumes exhausted (%lld MB needed > %lld MB limit)",
-                 q->name, (long long)(needed >> 20), (long long)(limit >> 20));
-    return needed <= limit;
+    return volume_check_count(snap, &v->node_id, v->ns, pending, err);
 }
 
 void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
@@ -507,18 +542,23 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
                                       [VOLUME_ROLLBACK] = STEP_DOOM};
     struct work *w = NULL;
     struct snap *snap = state_pin(s->state);
-    const int64_t growth = o->job == VOLUME_CHANGE ? growth_of(snap, v) : 0;
+    const struct volume *old = state_get_volume(snap, &v->id);
+    const bool reserves = o->job == VOLUME_CHANGE && grows_under_quota(s, snap, old, v);
+    struct err err;
     if (work_on(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
-    else if (quota_allows_growth(s, call, snap, v, growth) && !(w = new_work(s, v, o)))
+    else if (check_limits(s, snap, v, o, &err) < 0)
+        rpc_fail(call, 400, "%s", err.text);
+    else if (!(w = new_work(s, v, o)))
         rpc_fail(call, 503, "out of memory");
+    else if (reserves && !(w->before = model_copy(&volume_schema, w->arena, old)))
+        note(w, 503, "out of memory");
     state_unpin(snap);
     if (!w)
         return;
-    w->growth = growth;
     w->call = call;
     w->done = done;
-    w->step = first[o->job];
+    w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->job];
     go(w);
 }
 

@@ -264,6 +264,23 @@ static int64_t room_of(const struct snap *snap, const struct node *n)
     return mb;
 }
 
+/* A node's registration lists all its volumes, and it has to fit into one log entry. */
+int volume_check_count(const struct snap *snap, const struct uuid *node, const char *ns,
+                       size_t pending, struct err *err)
+{
+    enum { OF_NAMESPACE_MAX = 1000, ALL_MAX = 5000 };
+    struct state_iter it;
+    size_t all = pending, own = pending;
+    state_volumes_by_node(&it, snap, node);
+    for (const struct volume *v; (v = state_next(&it)); all++)
+        own += streq(v->ns, ns);
+    if (own < OF_NAMESPACE_MAX && all < ALL_MAX)
+        return 0;
+    return err_set(err, -EINVAL,
+                   "node %s has too many volumes (the limit is %d for a namespace, and %d in all)",
+                   UUID_Z(node), OF_NAMESPACE_MAX, ALL_MAX);
+}
+
 static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
                     struct candidates *c)
 {
@@ -272,6 +289,8 @@ static void look_at(const struct snap *snap, const struct node *n, const struct 
         return;
     bool taken = has_name(snap, n, v->name), feasible = !taken && is_feasible(c, n);
     int64_t room = feasible ? room_of(snap, n) : 0;
+    if (feasible && volume_check_count(snap, &n->id, v->ns, 0, NULL) < 0)
+        room = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
     if (!feasible || (c->best && room <= c->room))

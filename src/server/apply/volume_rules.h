@@ -14,3 +14,7 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
  * be able to run that allocation's replacement. -EINVAL with text, -ENOMEM. */
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
                  const struct allocation *user, struct err *err);
+/* Checks that the node may get another volume of the namespace, after `pending` that are not stored
+ * yet. Returns 0 or -EINVAL. */
+int volume_check_count(const struct snap *snap, const struct uuid *node, const char *ns,
+                       size_t pending, struct err *err);

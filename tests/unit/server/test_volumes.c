@@ -925,6 +925,53 @@ static void a_quota_counts_volumes(void **state)
     assert_string_equal(x->text,
                         "quota \"small\": host volumes exhausted (120 MB needed > 100 MB limit)");
     assert_string_equal(node.asked, "Create "); /* no node was asked in vain */
+
+    /* The room for a growth is taken while the node works, and it is free again if that fails. */
+    const struct uuid id = stored(x)->id;
+    node.silent = true;
+    create(x, "a", &id, 90 << 20);
+    node.silent = false;
+    create(x, "b", NULL, 40 << 20);
+    const int beside_growth = x->code;
+    rpc_fail(node.held, 500, "no room");
+    settle(x);
+    assert_int_equal(beside_growth, 400);
+    assert_string_equal(x->text, "no room");
+    assert_int_equal(stored(x)->capacity, 60 << 20);
+    create(x, "a", &id, 70 << 20);
+    assert_int_equal(stored(x)->capacity_min, 70 << 20);
+    create(x, "b", NULL, 30 << 20);
+    assert_int_equal(x->code, 0);
+}
+
+static void a_volume_stays_far_below_the_size_of_a_log_entry(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Create");
+    struct volume_write_args *args = call->args;
+    struct constraint c = {.ltarget = "${node.class}",
+                           .operand = "!=",
+                           .rtarget = arena_printf(x->f->a, "%300000d", 1)};
+    args->volume = model_new(&volume_schema, call->arena);
+    args->volume->name = "data";
+    objs_add(call->arena, &args->volume->constraints, &c);
+    invoke(x, call);
+    assert_non_null(strstr(x->text, "the limit is 256 KiB"));
+    assert_null(stored(x));
+}
+
+static void a_namespace_has_a_limited_number_of_volumes_on_a_node(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    for (int i = 0; i <= 1000; i++) {
+        create(x, arena_printf(x->f->a, "v%d", i), NULL, 0);
+        assert_int_equal(x->code, i < 1000 ? 0 : 400);
+    }
+    assert_non_null(strstr(x->text, "the limit is 1000"));
 }
 
 static void snapshots_are_listed_with_their_volume(void **state)
@@ -974,6 +1021,8 @@ int main(void)
         TEST(a_dead_nodes_volume_is_forgotten_by_force),
         TEST(a_quota_counts_volumes),
         TEST(snapshots_are_listed_with_their_volume),
+        TEST(a_volume_stays_far_below_the_size_of_a_log_entry),
+        TEST(a_namespace_has_a_limited_number_of_volumes_on_a_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
