@@ -12,7 +12,8 @@ struct state_reader {
     bool begun, open, ended;
     uint64_t records, entry_version;
     uint32_t crc;
-    VEC(struct record *) lost_jobs; /* IMAGE_JOB: few */
+    VEC(struct record *) lost_jobs; /* IMAGE_JOB */
+    struct map lost_by_key;         /* Each value points to one of them. See lost_key(). */
 };
 
 struct state_reader *state_reader_new(void)
@@ -34,11 +35,20 @@ struct state_reader *state_reader_free(struct state_reader *r)
     for (size_t i = 0; i < r->lost_jobs.n; i++)
         obj_unref(&r->lost_jobs.items[i]->obj);
     vec_free(&r->lost_jobs);
+    map_free_with_values(&r->lost_by_key);
     buf_free(&r->in);
     arena_free(r->decoded);
     state_free(r->st);
     free(r);
     return NULL;
+}
+
+static struct buf lost_key(const char *ns, const char *id, uint64_t version, uint64_t create_index)
+{
+    struct buf key = {0};
+    buf_printf(&key, "%llu %llu %s %s", (unsigned long long)create_index,
+               (unsigned long long)version, nonull(ns), nonull(id));
+    return key;
 }
 
 /* A table of the stream and an index of it. -EBADMSG */
@@ -73,13 +83,9 @@ static struct record *find_job(struct state_reader *r, const struct allocation *
     struct record *v = table_get(state_txn(r->st), TABLE_JOB_VERSIONS, &k);
     if (v && ((const struct job *)v->data)->create_index == a->job_create_index)
         return record_of(v->held);
-    for (size_t i = 0; i < r->lost_jobs.n; i++) {
-        const struct job *j = r->lost_jobs.items[i]->data;
-        if (streq(j->ns, a->ns) && streq(j->id, a->job_id) && j->version == a->job_version &&
-            j->create_index == a->job_create_index)
-            return r->lost_jobs.items[i];
-    }
-    return NULL;
+    cleanup_buf struct buf key = lost_key(a->ns, a->job_id, a->job_version, a->job_create_index);
+    struct record **lost = map_get(&r->lost_by_key, buf_str(&key));
+    return lost ? *lost : NULL;
 }
 
 /* Gives the allocation its job again. -EBADMSG */
@@ -166,7 +172,13 @@ static int get_job(struct state_reader *r, struct reader *in)
         obj_unref(&rec->obj);
         return -ENOMEM;
     }
-    return 0;
+    const struct job *j = rec->data;
+    cleanup_buf struct buf key = lost_key(j->ns, j->id, j->version, j->create_index);
+    struct record **slot =
+        key.failed ? NULL : map_get_or_create(&r->lost_by_key, key.p, sizeof(void *));
+    if (slot && !*slot)
+        *slot = rec;
+    return slot ? 0 : -ENOMEM;
 }
 
 static int get_key(struct state_reader *r, struct reader *in)
