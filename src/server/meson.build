@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 server_lib = static_library(
   'server',
-  'access.c', 'apply/command.c', 'apply/fsm.c', 'apply/fsm_access.c', 'apply/fsm_alloc.c', 'apply/fsm_common.c', 'apply/fsm_deployment.c', 'apply/fsm_drain.c', 'apply/fsm_job.c',
+  'access.c', 'apply/command.c', 'apply/command_cost.c', 'apply/fsm.c', 'apply/fsm_access.c', 'apply/fsm_alloc.c', 'apply/fsm_common.c', 'apply/fsm_deployment.c', 'apply/fsm_drain.c', 'apply/fsm_job.c',
   'apply/fsm_home.c', 'apply/fsm_named.c', 'apply/fsm_node.c', 'apply/fsm_plan.c', 'apply/fsm_reap.c', 'apply/fsm_settings.c', 'apply/fsm_service.c', 'apply/fsm_variable.c', 'apply/fsm_volume.c',
   'apply/named_rules.c', 'apply/restore.c',
   'cluster.c', 'documents.c', 'duties.c', 'grant.c', 'sent_out.c',

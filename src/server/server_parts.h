@@ -71,6 +71,7 @@ struct server {
     struct pace report_pace;
     struct list searches;     /* node_path.c */
     struct list volume_works; /* volume_work.c */
+    struct map write_loads;   /* write.c keeps a struct write_load for each namespace. */
     struct rpc_router router;
     struct map node_conns;  /* route.c: node id -> the connection it keeps to us */
     struct uuid local_node; /* the client agent in this process; zero: none */

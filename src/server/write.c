@@ -2,14 +2,54 @@
 /* Commands through the log, for calls and for the server's own duties. */
 #include <errno.h>
 
+#include "server/apply/command_cost.h"
 #include "server/server_parts.h"
+
+/* Entries are applied in order, so those of one namespace that wait delay all later ones. */
+enum { LOAD_MAX_MIB = 64 };
+
+struct write_load {
+    size_t bytes; /* This is the cost of the namespace's entries that are not applied yet. */
+    char ns[];
+};
 
 struct writing {
     struct server *s;
     struct rpc_call *call; /* NULL: nobody waits */
     server_applied_cb applied;
     bool derived;
+    struct write_load *load; /* It is NULL if the write is not counted. */
+    size_t cost;
 };
+
+/* A namespace may always have one write in flight. Returns 0, -ENOBUFS or -ENOMEM. */
+static int add_load(struct writing *w, const struct command *c)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    const struct command_cost cost = command_cost(snap, c);
+    if (!cost.ns)
+        return 0;
+    const size_t size = strlen(cost.ns) + 1;
+    struct write_load *load = map_get_or_create(&w->s->write_loads, cost.ns, sizeof(*load) + size);
+    if (!load)
+        return -ENOMEM;
+    if (load->bytes && load->bytes + cost.bytes > LOAD_MAX_MIB << 20)
+        return -ENOBUFS;
+    memcpy(load->ns, cost.ns, size);
+    load->bytes += cost.bytes;
+    w->load = load;
+    w->cost = cost.bytes;
+    return 0;
+}
+
+static void remove_load(const struct writing *w)
+{
+    if (!w->load || (w->load->bytes -= w->cost) > 0)
+        return;
+    free(map_del(&w->s->write_loads, str_of(w->load->ns)));
+    if (!w->s->write_loads.n)
+        map_free(&w->s->write_loads);
+}
 
 nsec_t server_stamp(struct server *s)
 {
@@ -33,6 +73,12 @@ void server_refuse(struct rpc_call *call, int r)
         break;
     case -EAGAIN:
         rpc_fail(call, 429, "too many writes in flight; try again");
+        break;
+    case -ENOBUFS:
+        rpc_fail(call, 429,
+                 "the namespace is changing too many large objects at once (the limit is %d MiB); "
+                 "try again",
+                 LOAD_MAX_MIB);
         break;
     case -ENOSPC:
         rpc_fail(call, 503, "the disk of the leading server is full");
@@ -58,6 +104,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
     struct writing *w = ctx;
     struct rpc_call *call = w->call;
+    remove_load(w);
     if (!call) {
         if (r < 0 && r != -ESHUTDOWN)
             log_warn("server", "own command was not applied: %s", strerror(-r));
@@ -83,15 +130,19 @@ static int propose(const struct writing *how, const struct command *c)
     struct server *s = how->s;
     struct buf b = {0};
     struct writing *w = malloc(sizeof(*w));
-    int r = -ENOMEM;
-    if (w) {
-        *w = *how;
+    if (!w)
+        return -ENOMEM;
+    *w = *how;
+    int r = w->call ? add_load(w, c) : 0;
+    if (r == 0) {
         command_encode(c, s->env->command_version, &b);
         r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, on_applied, w);
     }
     buf_free(&b);
-    if (r < 0)
+    if (r < 0) {
+        remove_load(w);
         free(w);
+    }
     return r;
 }
 

@@ -21,7 +21,7 @@ foreach t : ['deployments', 'scheduling']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'named', 'page', 'query', 'sealed', 'volumes']
+foreach t : ['events', 'named', 'page', 'query', 'sealed', 'volumes', 'write']
   test(
     'server-' + t,
     executable(
