@@ -159,6 +159,11 @@ def events_at_end(agent, name):
     return json.dumps(alloc["TaskStates"])
 
 
+def task_events(agent, name):
+    states = agent.allocs(name)[0]["TaskStates"] or {}
+    return [event["Type"] for state in states.values() for event in state["Events"]]
+
+
 def take_lock_before(agent, alloc, unit):
     """The reader is stopped until the lock is held, so it meets the lock for certain."""
     wait_for_file(agent, alloc, "ready")
@@ -248,6 +253,19 @@ def test_secrets_that_a_task_keeps_open_count_towards_its_limit(agent):
     purge(agent, "holds")
     left = ["sh", "-c", "cat /proc/mounts; ls /run/nomad/secrets"]
     wait_until(lambda: alloc["ID"] not in agent.host.run(*left).stdout, what="free memory")
+
+
+def test_networks_and_mounts_do_not_wait_behind_templates(agent):
+    """A mapping that is made late could replace the one of the port's next owner."""
+    loops = "{{range loop 2000}}{{range loop 2000}}{{end}}{{end}}"
+    slow = f'template {{\n destination = "local/x"\n data = "{loops}"\n}}'
+    start(agent, "renders", *(task(f"t{i}", "exec", "true", slow) for i in range(100)))
+    wait_until(lambda: "Started" in task_events(agent, "renders"), what="a rendering")
+    network = 'network {\n mode = "none"\n}\n'
+    start(agent, "passes", network, task("t", "exec", "true", "identity {\n file = true\n}"))
+    assert "Exit Code: 0" in events_at_end(agent, "passes")
+    assert task_events(agent, "renders").count("Started") < 90
+    purge(agent, "renders", "passes")
 
 
 def test_each_task_has_its_own_connections_to_the_api(agent):

@@ -22,7 +22,7 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
-    network_ask_send_for(env, ask, ar->home.alloc);
+    network_ask_send(env, ask); /* These keep their order, because a port passes between owners. */
     return STEP_WAITS;
 }
 
@@ -66,7 +66,10 @@ static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
 static void on_held(struct alloc_runner *ar, int process, const struct err *err)
 {
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
-    int r = process < 0 ? process : ask(ar, HELPER_ADD, process, on_made);
+    /* The ports of an allocation that has ended meanwhile may belong to another one. */
+    int r = process < 0      ? process
+            : ar->steps.ends ? -ECANCELED
+                             : ask(ar, HELPER_ADD, process, on_made);
     if (r < 0)
         steps_went(&ar->steps, r, &f);
 }

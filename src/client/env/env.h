@@ -89,6 +89,7 @@ struct env_work {
     struct list node; /* env.works */
     struct client_env *env;
     bool waits;     /* not queued yet */
+    bool is_brief;  /* Such fair work has a queue of its own, and one runs at a time. */
     const char *ns; /* Set by env_work_queue_fairly(). */
     void (*run)(struct env_work *w);
     void (*done)(struct env_work *w, struct client_env *env);

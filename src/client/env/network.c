@@ -275,6 +275,7 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,
                           const struct allocation *alloc)
 {
+    ask->work.is_brief = true;
     env_work_queue_fairly(env, &ask->work, nonull(arena_strdup(ask->a, nonull(alloc->ns))));
 }
 

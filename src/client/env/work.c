@@ -28,26 +28,26 @@ void env_works_drop(struct client_env *env)
 
 /* ---- sharing the pool between namespaces ---- */
 
-/* The pool has four threads, and one stays free for records and Raft. */
+/* The pool has four threads, and one stays free for records, Raft and brief work. */
 enum { FAIR_WORKS_MAX = 3, FAIR_WORKS_PER_NAMESPACE = 2 };
 
 /* Returns the waiting work whose namespace has the fewest running. Among those, any other namespace
  * goes before `last`. Returns NULL if none may begin. */
-static struct env_work *next_fair_work(struct client_env *env, const char *last)
+static struct env_work *next_fair_work(struct client_env *env, const char *last, bool is_brief)
 {
     const char *running[FAIR_WORKS_MAX];
     size_t n = 0, best_rank = 2 * (size_t)FAIR_WORKS_PER_NAMESPACE;
     struct env_work *best = NULL;
     list_for_each (it, &env->works) {
         const struct env_work *w = list_item(it, struct env_work, node);
-        if (w->ns && !w->waits)
+        if (w->ns && !w->waits && w->is_brief == is_brief)
             running[n++] = w->ns;
-        if (n == FAIR_WORKS_MAX)
+        if (n == (is_brief ? 1 : FAIR_WORKS_MAX))
             return NULL;
     }
     list_for_each (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
-        if (!w->ns || !w->waits)
+        if (!w->ns || !w->waits || w->is_brief != is_brief)
             continue;
         size_t rank = streq(w->ns, last);
         for (size_t i = 0; i < n; i++)
@@ -62,7 +62,7 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last)
 
 void env_works_continue(struct client_env *env, const struct env_work *ended)
 {
-    for (struct env_work *w; (w = next_fair_work(env, ended->ns));) {
+    for (struct env_work *w; (w = next_fair_work(env, ended->ns, ended->is_brief));) {
         list_del(&w->node);
         w->waits = false;
         if (w->turn)

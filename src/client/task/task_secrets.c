@@ -76,6 +76,8 @@ static int link_shared(struct task_runner *tr, struct err *err)
     int r = user_find(task_runner_user(tr), &user, err);
     if (r == 0)
         r = secrets_link(dir, tr->task->name, &user, is_for_all(tr), err);
+    if (r == 0 && !secrets_exist(dir, tr->task->name) && !secrets_are_mounted(dir, tr->task->name))
+        task_runner_log(tr, LOGL_WARN, "its secrets stay on disk, because there are files in them");
     return r == 0 && needs_hard_limit(tr->task) && secrets_can_be_mounted(dir, tr->task->name)
                ? ask_own(tr, &user)
                : r;
