@@ -8,17 +8,21 @@ enum {
     COMPILE_STEPS_PER_BYTE = 8,
     /* PCRE2 looks up the other case of every code point in a range of a caseless pattern. */
     CASELESS_RANGE_STEPS = 300000,
+    SHORT_CASELESS_RANGE_STEPS = 1200,
+    COMPILED_MAX = 65536, /* PCRE2 refuses a pattern that takes more bytes. */
+    SCANNED_BYTES_PER_STEP = 32,
+    OPTIMIZED_MAX = 256,
     CHARACTERS_PER_STEP = 4,
     /* A character class is searched item by item, so a long one makes every character dearer. */
     CLASS_BYTES_PER_WEIGHT = 16,
 };
 
-static bool may_be_caseless(struct str pattern)
+static bool may_set_option(struct str pattern, char option)
 {
     bool in_options = false;
     for (size_t i = 1; i < pattern.n; i++) {
         char c = pattern.p[i];
-        if (in_options && c == 'i')
+        if (in_options && c == option)
             return true;
         in_options = (c == '?' && pattern.p[i - 1] == '(') ||
                      (in_options && (isalpha((unsigned char)c) || c == '^'));
@@ -26,16 +30,56 @@ static bool may_be_caseless(struct str pattern)
     return false;
 }
 
-/* Counts what may be a range that ends beyond the first 2,048 code points. PCRE2 allows blanks, \E
- * and \Q between the hyphen and the end of a range. */
-static size_t count_wide_ranges(struct str pattern)
+/* Charges what may be a range that ends beyond ASCII, or beyond the first 2,048 code points. PCRE2
+ * allows blanks, \E and \Q between the hyphen and the end of a range. */
+static uint64_t caseless_range_steps(struct str pattern)
 {
-    size_t count = 0;
+    uint64_t steps = 0;
     bool after_hyphen = false;
     for (size_t i = 0; i < pattern.n; i++) {
         unsigned char c = (unsigned char)pattern.p[i];
-        count += after_hyphen && (c >= 0xe0 || c == '{');
+        if (after_hyphen && (c >= 0x80 || c == '{' || c == '\\'))
+            steps += c >= 0xe0 || c == '{' ? CASELESS_RANGE_STEPS : SHORT_CASELESS_RANGE_STEPS;
         after_hyphen = c == '-' || (after_hyphen && c && strchr("\\xoNEQ \t", c));
+    }
+    return steps;
+}
+
+/* Returns the larger number of the quantifier whose brace is at `at`. */
+static uint64_t largest_count(struct str pattern, size_t at)
+{
+    uint64_t largest = 1, count = 0;
+    while (++at < pattern.n && pattern.p[at] && strchr("0123456789, \t", pattern.p[at])) {
+        const unsigned char c = (unsigned char)pattern.p[at];
+        count = isdigit(c) ? MIN(count * 10 + (uint64_t)(c - '0'), (uint64_t)COMPILED_MAX) : 0;
+        largest = MAX(largest, count);
+    }
+    return largest;
+}
+
+/* PCRE2 copies a group or a call that has a count. Returns an upper bound of the copies of any part
+ * of the pattern. \E may stand before the count, and with the option x also blanks and comments. */
+static uint64_t count_copies(struct str pattern)
+{
+    const bool is_extended = may_set_option(pattern, 'x');
+    uint64_t copies = 1;
+    for (size_t i = 1; i < pattern.n; i++)
+        if (pattern.p[i] == '{' && (is_extended || strchr(")>'E", pattern.p[i - 1])))
+            copies = MIN(copies * largest_count(pattern, i), (uint64_t)COMPILED_MAX);
+    return copies;
+}
+
+/* Counts what may refer to a group: calls, backreferences and conditions. */
+static uint64_t count_references(struct str pattern)
+{
+    uint64_t count = 0;
+    for (size_t i = 1; i < pattern.n; i++) {
+        const char *p = pattern.p + i;
+        if (p[-1] == '\\')
+            count += strchr("123456789gk", *p) != NULL;
+        else if (p[-1] == '(' && *p == '?' && i + 2 < pattern.n)
+            count += strchr("0123456789+R&(", p[1]) || (p[1] == 'P' && p[2] != '<') ||
+                     (p[1] == '-' && isdigit((unsigned char)p[2]));
     }
     return count;
 }
@@ -43,11 +87,19 @@ static size_t count_wide_ranges(struct str pattern)
 uint64_t regex_compile_steps(struct str pattern)
 {
     /* Names of groups are compared with each other, hence the square. */
-    uint64_t n = MIN(pattern.n, (size_t)UINT32_MAX);
+    const uint64_t n = MIN(pattern.n, (size_t)UINT32_MAX), copies = count_copies(pattern);
     uint64_t steps = COMPILE_STEPS + n * COMPILE_STEPS_PER_BYTE + n * n / 1024;
-    if (may_be_caseless(pattern))
-        steps += count_wide_ranges(pattern) * CASELESS_RANGE_STEPS;
-    return steps;
+    const uint64_t size = MIN(n * copies, (uint64_t)COMPILED_MAX);
+    if (copies > 1)
+        steps += size;
+    /* PCRE2 scans the compiled pattern for the group of each reference. */
+    steps += MIN(count_references(pattern) * copies, size) * size / SCANNED_BYTES_PER_STEP;
+    return steps + (may_set_option(pattern, 'i') ? caseless_range_steps(pattern) : 0);
+}
+
+bool regex_may_auto_possess(struct str pattern)
+{
+    return pattern.n <= OPTIMIZED_MAX / count_copies(pattern);
 }
 
 /* Returns the number in a final {n} or {n,m}, or 0. */

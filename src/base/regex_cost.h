@@ -6,6 +6,9 @@
 #include "base/str.h"
 
 uint64_t regex_compile_steps(struct str pattern);
+/* That optimization takes quadratic time, which the steps do not include. If this returns false,
+ * compile with PCRE2_NO_AUTO_POSSESS. */
+bool regex_may_auto_possess(struct str pattern);
 
 /* The state of one match. `position` and `item_weight` start at 0. */
 struct regex_meter {

@@ -48,9 +48,9 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
     int r = fn_work(c, regex_compile_steps(pattern) / COMPILE_DISCOUNT);
     if (r < 0)
         return r;
-    x->code =
-        pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n,
-                      PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
+    const uint32_t options = PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT |
+                             (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
+    x->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &code, &at, NULL);
     if (!x->code) {
         PCRE2_UCHAR why[128] = "";
         pcre2_get_error_message(code, why, sizeof(why));

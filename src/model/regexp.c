@@ -35,11 +35,13 @@ static int compile(struct regexp *re, struct err *err)
     PCRE2_UCHAR why[128] = "";
     PCRE2_SPTR text = (PCRE2_SPTR)re->text;
     uint32_t backreferences = 0;
-    re->code = pcre2_compile(text, re->length, OPTIONS | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
+    const uint32_t options =
+        OPTIONS | (regex_may_auto_possess(str_of(re->text)) ? 0 : PCRE2_NO_AUTO_POSSESS);
+    re->code = pcre2_compile(text, re->length, options | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
     re->has_callouts = re->code;
     /* Callouts take space, so a pattern of more than about 8 KB only compiles without them. */
     if (!re->code && code == PCRE2_ERROR_PATTERN_TOO_LARGE)
-        re->code = pcre2_compile(text, re->length, OPTIONS, &code, &at, NULL);
+        re->code = pcre2_compile(text, re->length, options, &code, &at, NULL);
     if (!re->code) {
         pcre2_get_error_message(code, why, sizeof(why));
         return err_set(err, -EINVAL,

@@ -372,6 +372,25 @@ def test_the_directories_of_templates_count_as_secrets(agent, name, top):
     assert "No space left" in run_to_end(agent, name, Templates=deep, **small)
 
 
+CALLS = "".join(f"(?{i})" for i in range(1, 10))
+PATTERNS = {
+    "calls": (f"(?:{CALLS}){{1900}}" + "()" * 9, 1, False),
+    "calls with blanks": (f"(?x)(?:{CALLS}) {{1900}}" + "()" * 9, 1, False),
+    "copies": ("(?:(?:ab){60}){60}", 1000, False),
+    "caseless ranges": ("(?i)" + "[ -\u07ff]" * 200, 200, False),
+    "address": (r"^(\d{1,3}\.){3}\d{1,3}$", 1000, True),
+    "uuid": (r"(?i)^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$", 1000, True),
+}
+
+
+@pytest.mark.parametrize("name", PATTERNS)
+def test_a_pattern_is_charged_for_what_it_expands_to(agent, name):
+    pattern, count, is_valid = PATTERNS[name]
+    rule = {"LTarget": "${node.class}", "Operand": "regexp", "RTarget": pattern}
+    answer = agent.put("/v1/validate/job", {"Job": small_job() | {"Constraints": [rule] * count}})
+    assert not answer["Error"] if is_valid else "steps" in answer["Error"]
+
+
 def test_only_the_first_errors_of_a_rendering_get_an_event(agent):
     text = '{{ with nomadVar "nomad/jobs/errors" }}{{ .n.Value | parseInt }}{{ end }}'
     templates = [{"EmbeddedTmpl": text, "DestPath": f"local/{i}"} for i in range(50)]
