@@ -6,10 +6,14 @@
 #include "server/server_parts.h"
 
 /* Entries are applied in order, so those of one namespace that wait delay all later ones. */
-enum { LOAD_MAX_MIB = 64 };
+enum { LOAD_MAX_MIB = 64, JOB_BUCKETS = 64 };
 
 struct write_load {
     size_t bytes; /* This is the cost of the namespace's entries that are not applied yet. */
+    /* These are the registrations among them, by the hash of the job's ID. */
+    struct incoming_jobs {
+        size_t count, largest;
+    } incoming[JOB_BUCKETS];
     char ns[];
 };
 
@@ -18,7 +22,8 @@ struct writing {
     struct rpc_call *call; /* NULL: nobody waits */
     server_applied_cb applied;
     bool derived;
-    struct write_load *load; /* It is NULL if the write is not counted. */
+    struct write_load *load;        /* It is NULL if the write is not counted. */
+    struct incoming_jobs *incoming; /* It is NULL unless the write registers a job. */
     size_t cost;
 };
 
@@ -33,17 +38,28 @@ static int add_load(struct writing *w, const struct command *c)
     struct write_load *load = map_get_or_create(&w->s->write_loads, cost.ns, sizeof(*load) + size);
     if (!load)
         return -ENOMEM;
-    if (load->bytes && load->bytes + cost.bytes > LOAD_MAX_MIB << 20)
+    const struct str id = str_of(nonull(cost.job_id));
+    struct incoming_jobs *incoming = &load->incoming[hash_bytes(id.p, id.n, 0) % JOB_BUCKETS];
+    /* The call holds the job that it registers, and it grows each time that it is repeated. */
+    const size_t own = arena_used(w->call->arena);
+    const size_t bytes = MAX(own, MAX(cost.bytes, incoming->largest));
+    if (load->bytes && load->bytes + bytes > LOAD_MAX_MIB << 20)
         return -ENOBUFS;
     memcpy(load->ns, cost.ns, size);
-    load->bytes += cost.bytes;
+    load->bytes += bytes;
     w->load = load;
-    w->cost = cost.bytes;
+    w->cost = bytes;
+    if (c->type == CMD_JOB_REGISTER) {
+        *incoming = (struct incoming_jobs){incoming->count + 1, MAX(incoming->largest, own)};
+        w->incoming = incoming;
+    }
     return 0;
 }
 
 static void remove_load(const struct writing *w)
 {
+    if (w->incoming && --w->incoming->count == 0)
+        w->incoming->largest = 0;
     if (!w->load || (w->load->bytes -= w->cost) > 0)
         return;
     free(map_del(&w->s->write_loads, str_of(w->load->ns)));
@@ -111,7 +127,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     } else if (r == -ENOTCONN) {
         rpc_invoke(w->s->rpc, call); /* to whoever leads now */
     } else if (r == 0 && res->outdated && w->derived) {
-        rpc_invoke(w->s->rpc, call); /* somebody was faster */
+        rpc_invoke_later(w->s->rpc, call); /* somebody was faster */
     } else if (r < 0) {
         refuse(w->s, call, r);
     } else if (res->code) {

@@ -6,14 +6,26 @@
 /* A command may name an older version or go back to one, so the largest counts. */
 static struct command_cost cost_of_job(const struct snap *snap, const char *ns, const char *id)
 {
-    struct command_cost cost = {0};
+    struct command_cost cost = {ns, id};
     struct state_iter it;
     state_job_versions(&it, snap, ns, id);
     for (const struct job *version; (version = state_next(&it));)
-        cost = (struct command_cost){version->ns, MAX(cost.bytes, state_object_bytes(version))};
-    if (cost.ns)
+        cost.bytes = MAX(cost.bytes, state_object_bytes(version));
+    if (cost.bytes)
         cost.bytes += state_object_bytes(state_get_job_summary(snap, ns, id)) +
                       state_object_bytes(state_get_job_scaling(snap, ns, id));
+    return cost;
+}
+
+static struct command_cost cost_of_stop(const struct snap *snap, const struct command *c)
+{
+    struct command_cost cost = cost_of_job(snap, c->job_deregister.ns, c->job_deregister.job_id);
+    struct state_iter it;
+    if (!c->job_deregister.no_shutdown_delay)
+        return cost;
+    state_allocs_by_job(&it, snap, cost.ns, cost.job_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        cost.bytes += alloc_terminal(x) ? 0 : state_object_bytes(x);
     return cost;
 }
 
@@ -23,7 +35,7 @@ static struct command_cost cost_of_allocations(const struct snap *snap, const st
     for (size_t i = 0; i < ids->n; i++) {
         const struct allocation *x = state_get_alloc(snap, &ids->items[i]);
         if (x)
-            cost = (struct command_cost){x->ns, cost.bytes + state_object_bytes(x)};
+            cost = (struct command_cost){x->ns, x->job_id, cost.bytes + state_object_bytes(x)};
     }
     return cost;
 }
@@ -33,7 +45,7 @@ static struct command_cost cost_of_deployment(const struct snap *snap, const str
     const struct deployment *d = state_get_deployment(snap, &c->deployment.id);
     if (!d)
         return (struct command_cost){0};
-    return (struct command_cost){d->ns,
+    return (struct command_cost){d->ns, d->job_id,
                                  state_object_bytes(d) + cost_of_job(snap, d->ns, d->job_id).bytes +
                                      cost_of_allocations(snap, &c->deployment.healthy).bytes +
                                      cost_of_allocations(snap, &c->deployment.unhealthy).bytes};
@@ -45,7 +57,7 @@ struct command_cost command_cost(const struct snap *snap, const struct command *
     case CMD_JOB_REGISTER:
         return cost_of_job(snap, c->job_register.job->ns, c->job_register.job->id);
     case CMD_JOB_DEREGISTER:
-        return cost_of_job(snap, c->job_deregister.ns, c->job_deregister.job_id);
+        return cost_of_stop(snap, c);
     case CMD_JOB_STABLE:
         return cost_of_job(snap, c->job_stable.ns, c->job_stable.job_id);
     case CMD_JOB_TAG:

@@ -5,7 +5,7 @@
 #include "state/state.h"
 
 struct command_cost {
-    const char *ns; /* It is borrowed from the snapshot, and NULL if the command changes no job. */
+    const char *ns, *job_id; /* They are borrowed, and NULL if the command changes no job. */
     size_t bytes;
 };
 

@@ -60,7 +60,7 @@ void world_free(struct world *w)
         w->hosts[i].alive = false;
     server_free_duties(&the_server, freed, &done);
     while (venv_step(&w->v))
-        ;
+        world_turn();
     if (!done)
         abort(); /* something is in flight for ever */
     access_cache_free(&the_server.access);
@@ -85,6 +85,7 @@ void world_run(struct world *w, nsec_t t)
         if (w->v.seen - seen > 20000)
             world_fail(w, "the loop spins: 20000 events in no time");
         venv_step(&w->v);
+        world_turn();
     }
     if (!w->failure[0])
         w->v.now = until;

@@ -89,7 +89,8 @@ struct rpc_table *world_table(void)
 void world_turn(void)
 {
     struct rpc_table *t = world_table();
-    while (!list_empty(&t->posted) || !list_empty(&t->due) || !fair_queue_is_empty(&t->reads))
+    while (!list_empty(&t->posted) || !list_empty(&t->due) || !fair_queue_is_empty(&t->reads) ||
+           !fair_queue_is_empty(&t->writes))
         uv_run(&the_loop, UV_RUN_NOWAIT);
 }
 

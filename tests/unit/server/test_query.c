@@ -489,6 +489,10 @@ static void scaling_at_the_time_of_a_deploy_is_preserved_too(void **state)
     register_web(x, 4, 100, false, false, &scaled);
     register_web(x, 1, 200, true, false, &deployed);
     venv_run(&x->v, x->v.now + NSEC_SEC);
+    /* The outdated call waits for its turn before it is repeated. */
+    assert_int_equal(state_get_job(fx_snap(x->f), "default", "web")->version, 1);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
     assert_int_equal(deployed.code, 0);
     const struct job *j = state_get_job(fx_snap(x->f), "default", "web");
     assert_int_equal(((const struct task_group *)j->task_groups.items[0])->count, 4);

@@ -12,35 +12,52 @@ static void on_done(struct rpc_call *call)
     rpc_call_free(call);
 }
 
+static struct rpc_call *new_call(struct srv *x)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "Test.Write");
+    assert_non_null(rpc_reply(call));
+    call->done = on_done;
+    return call;
+}
+
 /* All calls are proposed before the first is applied. */
-static void mark_stable(struct srv *x, const char *job, int times)
+static void write_often(struct srv *x, const struct command *c, int times)
 {
     applied = refused = 0;
-    for (int i = 0; i < times; i++) {
-        struct rpc_call *call = rpc_call_new(x->rpc, "Test.Write");
-        struct command *c = command_new(call->arena, CMD_JOB_STABLE);
-        assert_non_null(rpc_reply(call));
-        call->done = on_done;
-        c->job_stable.ns = "default";
-        c->job_stable.job_id = job;
-        server_write(&x->s, call, c, NULL);
-    }
+    for (int i = 0; i < times; i++)
+        server_write(&x->s, new_call(x), c, NULL);
     venv_settle(&x->v);
 }
 
-static void small_changes_of_a_large_job_cannot_pile_up_in_the_log(void **state)
+static void mark_stable(struct srv *x, const char *job, int times)
+{
+    write_often(x, &(struct command){.type = CMD_JOB_STABLE, .job_stable = {"default", job}},
+                times);
+}
+
+static struct job *large_job(struct fx *f)
+{
+    struct job *j = fx_job(f, "large", 1);
+    smap_set(f->a, &j->meta, "text", arena_printf(f->a, "%3000000s", ""));
+    return j;
+}
+
+static void lead(struct srv *x)
 {
     static const struct rpc_method method = {
         .name = "Test.Write", .args = &volume_args_schema, .reply = &volume_reply_schema};
-    struct srv *x = *state = srv_open();
-    struct job *large = fx_job(x->f, "large", 1);
-    smap_set(x->f->a, &large->meta, "text", arena_printf(x->f->a, "%3000000s", ""));
-    fx_add_job(x->f, large, 1);
-    fx_add_job(x->f, fx_job(x->f, "small", 1), 2);
     rpc_register(x->rpc, &method, 1, &x->s);
     x->v.index = x->f->index;
     x->v.leading = true;
     x->v.env.command_version = COMMAND_VERSION;
+}
+
+static void small_changes_of_a_large_job_cannot_pile_up_in_the_log(void **state)
+{
+    struct srv *x = *state = srv_open();
+    fx_add_job(x->f, large_job(x->f), 1);
+    fx_add_job(x->f, fx_job(x->f, "small", 1), 2);
+    lead(x);
     for (int round = 0; round < 2; round++) {
         mark_stable(x, "large", 100);
         assert_in_range(applied, 19, 22);
@@ -50,9 +67,40 @@ static void small_changes_of_a_large_job_cannot_pile_up_in_the_log(void **state)
     assert_int_equal(applied, 100);
 }
 
+static void a_job_counts_before_it_is_stored(void **state)
+{
+    struct srv *x = *state = srv_open();
+    lead(x);
+    struct rpc_call *call = new_call(x);
+    struct command *c = command_new(call->arena, CMD_JOB_REGISTER);
+    c->job_register.job = model_copy(&job_schema, call->arena, large_job(x->f));
+    server_write(&x->s, call, c, NULL);
+    mark_stable(x, "large", 100);
+    assert_in_range(applied, 19, 22);
+}
+
+static void a_stop_without_delay_counts_the_allocations(void **state)
+{
+    struct srv *x = *state = srv_open();
+    fx_add_node(x->f, fx_node(x->f, 1));
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    struct command *c = fx_plan(x->f, 1, "web");
+    struct allocation *large = fx_alloc(x->f, 1, "web", 1, 0);
+    large->desired_description = arena_printf(x->f->a, "%3000000s", "");
+    objs_add(x->f->a, &c->plan.placed, large);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    lead(x);
+    const struct command stop = {.type = CMD_JOB_DEREGISTER,
+                                 .job_deregister = {"default", "web", .no_shutdown_delay = true}};
+    write_often(x, &stop, 100);
+    assert_in_range(applied, 19, 22);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(a_job_counts_before_it_is_stored, srv_close),
+        cmocka_unit_test_teardown(a_stop_without_delay_counts_the_allocations, srv_close),
         cmocka_unit_test_teardown(small_changes_of_a_large_job_cannot_pile_up_in_the_log,
                                   srv_close),
     };
