@@ -491,7 +491,7 @@ static void scaling_at_the_time_of_a_deploy_is_preserved_too(void **state)
     venv_run(&x->v, x->v.now + NSEC_SEC);
     /* The outdated call waits for its turn before it is repeated. */
     assert_int_equal(state_get_job(fx_snap(x->f), "default", "web")->version, 1);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
+    turn(x);
     venv_run(&x->v, x->v.now + NSEC_SEC);
     assert_int_equal(deployed.code, 0);
     const struct job *j = state_get_job(fx_snap(x->f), "default", "web");
