@@ -13,6 +13,8 @@ enum {
     SCANNED_BYTES_PER_STEP = 32,
     OPTIMIZED_MAX = 256,
     CHARACTERS_PER_STEP = 4,
+    GROUPS_PER_STEP = 16,
+    LIGHT_ITEM_WEIGHT = 4,
     /* A character class is searched item by item, so a long one makes every character dearer. */
     CLASS_BYTES_PER_WEIGHT = 16,
 };
@@ -102,17 +104,60 @@ bool regex_may_auto_possess(struct str pattern)
     return pattern.n <= OPTIMIZED_MAX / count_copies(pattern);
 }
 
-/* Returns the number in a final {n} or {n,m}, or 0. */
+static bool contains(struct str pattern, const char *text)
+{
+    return pattern.n && memmem(pattern.p, pattern.n, text, strlen(text));
+}
+
+struct regex_meter regex_meter_make(struct str pattern)
+{
+    struct regex_meter m = {.pattern = pattern,
+                            .may_rescan = count_references(pattern) || contains(pattern, "(*") ||
+                                          contains(pattern, "(?<=") || contains(pattern, "(?<!") ||
+                                          contains(pattern, "(?<*"),
+                            .has_graphemes = contains(pattern, "\\X"),
+                            .heaviest_item = LIGHT_ITEM_WEIGHT};
+    bool after_bracket = false;
+    for (size_t i = 0; i < pattern.n; i++) {
+        const unsigned char c = (unsigned char)pattern.p[i];
+        m.groups += c == '(';
+        m.wide_items += after_bracket &&
+                        (c >= 0xc0 || (pattern.p[i - 1] == '\\' && strchr("pPxoNhHvV4567", c)));
+        after_bracket |= c == '[';
+    }
+    return m;
+}
+
+/* Returns what any step may cost beyond the distance that it moves. */
+static uint64_t hidden_steps(const struct regex_meter *m)
+{
+    const uint64_t n = m->subject_length;
+    const uint64_t characters = m->has_graphemes ? n * n : m->may_rescan ? n : 0;
+    return m->groups / GROUPS_PER_STEP + characters / CHARACTERS_PER_STEP;
+}
+
+uint64_t regex_unmetered_steps(const struct regex_meter *m)
+{
+    const double n = (double)m->subject_length;
+    const double each = MAX(n / 64, 1.0) / 8 + (double)hidden_steps(m) +
+                        (double)m->wide_items * n / CHARACTERS_PER_STEP;
+    return (uint64_t)MIN((n + 1) * (double)m->pattern.n * each, (double)UINT32_MAX);
+}
+
+/* Returns the n of the item's {n} or {n,m}, or 0. A comment may follow it, so the largest counts.
+ */
 static size_t minimum_repeats(struct str item)
 {
-    const char *brace = item.n > 3 ? memrchr(item.p, '{', item.n) : NULL;
-    size_t count = 0;
-    for (const char *p = brace ? brace + 1 : NULL; p && p < item.p + item.n; p++) {
-        if (!isdigit((unsigned char)*p) || count > UINT16_MAX)
-            break;
-        count = count * 10 + (size_t)(*p - '0');
+    size_t largest = 0, count = 0;
+    bool in_count = false;
+    for (size_t i = 0; i < item.n; i++) {
+        const unsigned char c = (unsigned char)item.p[i];
+        count =
+            in_count && isdigit(c) ? MIN(count * 10 + (size_t)(c - '0'), (size_t)UINT16_MAX) : 0;
+        in_count = c == '{' || (in_count && (isdigit(c) || isblank(c)));
+        largest = MAX(largest, count);
     }
-    return count;
+    return largest;
 }
 
 uint64_t regex_meter_steps(struct regex_meter *m, size_t position, size_t item_offset,
@@ -122,11 +167,13 @@ uint64_t regex_meter_steps(struct regex_meter *m, size_t position, size_t item_o
      * nothing, so the text that it may read before it fails is charged in advance. */
     size_t moved = position > m->position ? position - m->position : 0;
     size_t left = m->subject_length - position, weight = 1 + item_length / CLASS_BYTES_PER_WEIGHT;
-    size_t ahead = m->has_backreferences
-                       ? left
-                       : MIN(left, minimum_repeats(str_n(m->pattern.p + item_offset, item_length)));
+    size_t ahead = MIN(left, minimum_repeats(str_n(m->pattern.p + item_offset, item_length)));
+    if (weight > m->heaviest_item) { /* Its first run alone could exceed any budget. */
+        m->heaviest_item = weight;
+        ahead = m->subject_length;
+    }
     uint64_t steps = weight + (moved * m->item_weight + ahead * weight) / CHARACTERS_PER_STEP;
     m->position = position;
     m->item_weight = weight;
-    return steps;
+    return steps + hidden_steps(m);
 }

@@ -14,9 +14,19 @@ bool regex_may_auto_possess(struct str pattern);
 struct regex_meter {
     struct str pattern;
     size_t subject_length;
-    bool has_backreferences;
-    size_t position, item_weight;
+    size_t groups;     /* Each step copies the positions of all groups. */
+    size_t wide_items; /* A class may have that many items that are not in its bitmap. */
+    bool may_rescan;   /* A step may read the whole subject without moving, as a lookbehind does. */
+    bool has_graphemes; /* \X may read the whole subject for each character. */
+    size_t position, item_weight, heaviest_item;
 };
+
+/* The caller sets `subject_length`. */
+struct regex_meter regex_meter_make(struct str pattern);
+/* Returns the steps to charge in advance for a match without callouts. It may backtrack once per
+ * byte of the pattern at each position of the subject, which suffices for a list of alternatives.
+ */
+uint64_t regex_unmetered_steps(const struct regex_meter *m);
 
 /* Returns the steps to charge at a callout: `position` is its offset in the subject, and the next
  * item of the pattern has `item_length` bytes at `item_offset`. */

@@ -18,7 +18,8 @@ enum { MATCH_SETUP_STEPS = 8 };
 
 struct regexp {
     pcre2_code *code;
-    bool has_callouts, has_backreferences;
+    bool has_callouts;
+    struct regex_meter meter; /* Each match begins with a copy. */
     size_t length;
     char text[];
 };
@@ -34,7 +35,6 @@ static int compile(struct regexp *re, struct err *err)
     PCRE2_SIZE at;
     PCRE2_UCHAR why[128] = "";
     PCRE2_SPTR text = (PCRE2_SPTR)re->text;
-    uint32_t backreferences = 0;
     const uint32_t options =
         OPTIONS | (regex_may_auto_possess(str_of(re->text)) ? 0 : PCRE2_NO_AUTO_POSSESS);
     re->code = pcre2_compile(text, re->length, options | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
@@ -48,8 +48,7 @@ static int compile(struct regexp *re, struct err *err)
                        "regular expression \"%.500s\" does not parse: %s at character %zu",
                        re->text, (const char *)why, at + 1);
     }
-    pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &backreferences);
-    re->has_backreferences = backreferences;
+    re->meter = regex_meter_make(str_n(re->text, re->length));
     return 0;
 }
 
@@ -86,22 +85,13 @@ static int charge_cb(pcre2_callout_block *at, void *data)
     return budget_step(m->budget, steps) ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
-/* Without callouts a match may backtrack once per byte of the pattern at each position of the
- * subject, which is enough for a long list of alternatives. That much is charged in advance. */
-static uint64_t steps_in_advance(const struct regexp *re, size_t n)
-{
-    uint64_t setup = MATCH_SETUP_STEPS + n / BUDGET_STEP_BYTES;
-    return re->has_callouts ? setup : setup + (n + 1) * (re->length / 8) * (1 + n / 64);
-}
-
 bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget)
 {
-    if (!budget_step(budget, steps_in_advance(re, subject.n)))
+    struct match m = {.meter = re->meter, .budget = budget};
+    m.meter.subject_length = subject.n;
+    const uint64_t unmetered = re->has_callouts ? 0 : regex_unmetered_steps(&m.meter);
+    if (!budget_step(budget, MATCH_SETUP_STEPS + subject.n / BUDGET_STEP_BYTES + unmetered))
         return false;
-    struct match m = {.meter = {.pattern = str_n(re->text, re->length),
-                                .subject_length = subject.n,
-                                .has_backreferences = re->has_backreferences},
-                      .budget = budget};
     pcre2_match_data *data = pcre2_match_data_create(1, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
     int rc = -1;

@@ -391,6 +391,27 @@ def test_a_pattern_is_charged_for_what_it_expands_to(agent, name):
     assert not answer["Error"] if is_valid else "steps" in answer["Error"]
 
 
+MATCHES = {
+    "graphemes": (r"\X+\d", "\U0001F1E6", 500),
+    "script run": (r"^(*sr:.+)\d", "a", 10000),
+    "comment": (r"\pL{9000}(?#{)|\d$", "a" * 8999 + "1", 3),
+    "lookbehind": (r"(?<=a{20000})\d?|\d", "\u00e9", 19000),
+    "groups": (r"a{0,200}?\d" + "()" * 2000, "a", 1000),
+}
+
+
+@pytest.mark.parametrize("name", MATCHES)
+def test_a_match_is_charged_for_work_that_does_not_advance(agent, name):
+    pattern, unit, count = MATCHES[name]
+    path = "/v1/jobs?prefix=matched&filter=" + quote(f"Meta.text matches `{pattern}`")
+    for text, status in ((unit[0] + "1", 200), (unit * count, 400)):
+        job = small_job() | {"ID": "matched", "Meta": {"text": text}}
+        job["TaskGroups"][0]["Count"] = 0
+        agent.put("/v1/jobs", {"Job": job})
+        assert agent.http("GET", path)[0] == status
+    purge(agent, "matched")
+
+
 def test_only_the_first_errors_of_a_rendering_get_an_event(agent):
     text = '{{ with nomadVar "nomad/jobs/errors" }}{{ .n.Value | parseInt }}{{ end }}'
     templates = [{"EmbeddedTmpl": text, "DestPath": f"local/{i}"} for i in range(50)]
