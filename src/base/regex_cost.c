@@ -71,18 +71,25 @@ static uint64_t count_copies(struct str pattern)
     return copies;
 }
 
+static bool may_be_call(struct str pattern, size_t at)
+{
+    const char *p = pattern.p + at;
+    if (at + 3 >= pattern.n)
+        return false;
+    if (p[0] == '\\')
+        return p[1] == 'g' && strchr("<'", p[2]);
+    return p[0] == '(' && p[1] == '?' &&
+           (strchr("0123456789+R&(", p[2]) || (p[2] == 'P' && p[3] != '<') ||
+            (p[2] == '-' && isdigit((unsigned char)p[3])));
+}
+
 /* Counts what may refer to a group: calls, backreferences and conditions. */
 static uint64_t count_references(struct str pattern)
 {
     uint64_t count = 0;
-    for (size_t i = 1; i < pattern.n; i++) {
-        const char *p = pattern.p + i;
-        if (p[-1] == '\\')
-            count += strchr("123456789gk", *p) != NULL;
-        else if (p[-1] == '(' && *p == '?' && i + 2 < pattern.n)
-            count += strchr("0123456789+R&(", p[1]) || (p[1] == 'P' && p[2] != '<') ||
-                     (p[1] == '-' && isdigit((unsigned char)p[2]));
-    }
+    for (size_t i = 0; i + 1 < pattern.n; i++)
+        count += may_be_call(pattern, i) ||
+                 (pattern.p[i] == '\\' && strchr("123456789gk", pattern.p[i + 1]));
     return count;
 }
 
@@ -109,17 +116,18 @@ static bool contains(struct str pattern, const char *text)
     return pattern.n && memmem(pattern.p, pattern.n, text, strlen(text));
 }
 
-struct regex_meter regex_meter_make(struct str pattern)
+struct regex_meter regex_meter_make(struct str pattern, bool has_backreferences)
 {
     struct regex_meter m = {.pattern = pattern,
-                            .may_rescan = count_references(pattern) || contains(pattern, "(*") ||
-                                          contains(pattern, "(?<=") || contains(pattern, "(?<!") ||
-                                          contains(pattern, "(?<*"),
+                            .may_rescan = has_backreferences || contains(pattern, "(?<=") ||
+                                          contains(pattern, "(?<!") || contains(pattern, "(?<*"),
                             .has_graphemes = contains(pattern, "\\X"),
                             .heaviest_item = LIGHT_ITEM_WEIGHT};
     bool after_bracket = false;
     for (size_t i = 0; i < pattern.n; i++) {
         const unsigned char c = (unsigned char)pattern.p[i];
+        const bool is_named_assertion = i >= 2 && islower(c) && !memcmp(pattern.p + i - 2, "(*", 2);
+        m.may_rescan |= is_named_assertion || may_be_call(pattern, i);
         m.groups += c == '(';
         m.wide_items += after_bracket &&
                         (c >= 0xc0 || (pattern.p[i - 1] == '\\' && strchr("pPxoNhHvV4567", c)));

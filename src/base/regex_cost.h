@@ -22,7 +22,7 @@ struct regex_meter {
 };
 
 /* The caller sets `subject_length`. */
-struct regex_meter regex_meter_make(struct str pattern);
+struct regex_meter regex_meter_make(struct str pattern, bool has_backreferences);
 /* Returns the steps to charge in advance for a match without callouts. It may backtrack once per
  * byte of the pattern at each position of the subject, which suffices for a list of alternatives.
  */

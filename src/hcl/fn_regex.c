@@ -60,7 +60,9 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
     x->limits = pcre2_match_context_create(NULL);
     if (!x->match || !x->limits)
         return err_set(c->s.err, -ENOMEM, "out of memory");
-    x->meter = regex_meter_make(pattern);
+    uint32_t backreferences = 0;
+    pcre2_pattern_info(x->code, PCRE2_INFO_BACKREFMAX, &backreferences);
+    x->meter = regex_meter_make(pattern, backreferences);
     pcre2_set_callout(x->limits, charge_cb, x);
     pcre2_set_heap_limit(x->limits, HEAP_LIMIT_KIB);
     return 0;

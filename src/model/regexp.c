@@ -48,7 +48,9 @@ static int compile(struct regexp *re, struct err *err)
                        "regular expression \"%.500s\" does not parse: %s at character %zu",
                        re->text, (const char *)why, at + 1);
     }
-    re->meter = regex_meter_make(str_n(re->text, re->length));
+    uint32_t backreferences = 0;
+    pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &backreferences);
+    re->meter = regex_meter_make(str_n(re->text, re->length), backreferences);
     return 0;
 }
 

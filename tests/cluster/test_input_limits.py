@@ -412,6 +412,16 @@ def test_a_match_is_charged_for_work_that_does_not_advance(agent, name):
     purge(agent, "matched")
 
 
+@pytest.mark.parametrize("pattern", [r"[(*]", r"\\group", r"\177"])
+def test_a_pattern_that_only_looks_costly_reads_a_long_text(agent, pattern):
+    job = small_job() | {"ID": "read", "Meta": {"text": "ab" * 10000}}
+    job["TaskGroups"][0]["Count"] = 0
+    agent.put("/v1/jobs", {"Job": job})
+    condition = quote(f"Meta.text matches `aa|{pattern}|b$`")
+    assert len(agent.get(f"/v1/jobs?prefix=read&filter={condition}")) == 1
+    purge(agent, "read")
+
+
 def test_only_the_first_errors_of_a_rendering_get_an_event(agent):
     text = '{{ with nomadVar "nomad/jobs/errors" }}{{ .n.Value | parseInt }}{{ end }}'
     templates = [{"EmbeddedTmpl": text, "DestPath": f"local/{i}"} for i in range(50)]
