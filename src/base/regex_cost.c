@@ -147,7 +147,8 @@ static uint64_t hidden_steps(const struct regex_meter *m)
 uint64_t regex_unmetered_steps(const struct regex_meter *m)
 {
     const double n = (double)m->subject_length;
-    const double each = MAX(n / 64, 1.0) / 8 + (double)hidden_steps(m) +
+    const size_t scans = 1 + m->subject_length / 64;
+    const double each = (double)scans / 8 + (double)hidden_steps(m) +
                         (double)m->wide_items * n / CHARACTERS_PER_STEP;
     return (uint64_t)MIN((n + 1) * (double)m->pattern.n * each, (double)UINT32_MAX);
 }
