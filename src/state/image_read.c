@@ -12,8 +12,7 @@ struct state_reader {
     bool begun, open, ended;
     uint64_t records, entry_version;
     uint32_t crc;
-    VEC(struct record *) lost_jobs; /* IMAGE_JOB */
-    struct map lost_by_key;         /* Each value points to one of them. See lost_key(). */
+    struct map lost_jobs; /* It maps lost_key() to a reference to the record of an IMAGE_JOB. */
 };
 
 struct state_reader *state_reader_new(void)
@@ -32,10 +31,10 @@ struct state_reader *state_reader_free(struct state_reader *r)
         return NULL;
     if (r->open)
         state_abort(r->st);
-    for (size_t i = 0; i < r->lost_jobs.n; i++)
-        obj_unref(&r->lost_jobs.items[i]->obj);
-    vec_free(&r->lost_jobs);
-    map_free_with_values(&r->lost_by_key);
+    size_t at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&r->lost_jobs, &at));)
+        obj_unref(&(*(struct record **)slot->value)->obj);
+    map_free_with_values(&r->lost_jobs);
     buf_free(&r->in);
     arena_free(r->decoded);
     state_free(r->st);
@@ -84,7 +83,7 @@ static struct record *find_job(struct state_reader *r, const struct allocation *
     if (v && ((const struct job *)v->data)->create_index == a->job_create_index)
         return record_of(v->held);
     cleanup_buf struct buf key = lost_key(a->ns, a->job_id, a->job_version, a->job_create_index);
-    struct record **lost = map_get(&r->lost_by_key, buf_str(&key));
+    struct record **lost = map_get(&r->lost_jobs, buf_str(&key));
     return lost ? *lost : NULL;
 }
 
@@ -168,16 +167,14 @@ static int get_job(struct state_reader *r, struct reader *in)
     int q = decode(r, &job_schema, in, &rec);
     if (q < 0)
         return q;
-    if (vec_push(&r->lost_jobs, rec) < 0) {
-        obj_unref(&rec->obj);
-        return -ENOMEM;
-    }
     const struct job *j = rec->data;
     cleanup_buf struct buf key = lost_key(j->ns, j->id, j->version, j->create_index);
     struct record **slot =
-        key.failed ? NULL : map_get_or_create(&r->lost_by_key, key.p, sizeof(void *));
+        key.failed ? NULL : map_get_or_create(&r->lost_jobs, key.p, sizeof(void *));
     if (slot && !*slot)
         *slot = rec;
+    else
+        obj_unref(&rec->obj);
     return slot ? 0 : -ENOMEM;
 }
 
