@@ -18,8 +18,8 @@ enum step {
     STEP_MARK,    /* The target of a move creates a marker in its directory. */
     STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
     STEP_FILL,    /* the target takes the data of the one before: of each snapshot, then its own */
-    STEP_KEEP,    /* ... makes the snapshot of them */
-    STEP_SIZE,    /* ... and gives it its size */
+    STEP_KEEP,    /* The target creates a snapshot of the copied data. */
+    STEP_SIZE,    /* The target sets the volume's capacity. */
     STEP_SETTLE,  /* the log knows that it is */
     STEP_BACK,    /* the log knows that its data stay where they are */
     STEP_VERIFY,  /* Its node confirms that it has it: the state may be from an old snapshot. */

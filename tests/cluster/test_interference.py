@@ -83,7 +83,7 @@ while True:
     peer.sendall(b"HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\n0\\r\\n")
     peer.sendall(b"A: b\\r\\n" * 20000 + b"\\r\\n")
 """
-# It removes each token that the agent writes, but keeps it open.
+# It polls for the tokens that the agent writes, and removes each but keeps it open.
 HOLD_SECRETS = """
 import glob, os, time
 while True:

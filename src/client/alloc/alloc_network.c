@@ -22,7 +22,7 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
-    network_ask_send(env, ask); /* These keep their order, because a port passes between owners. */
+    network_ask_send(env, ask); /* These begin in order, because a port passes between owners. */
     return STEP_WAITS;
 }
 
