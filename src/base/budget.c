@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/budget.h"
 
+#include <time.h>
+
+#include "base/clock.h"
+
 enum { POLL_STEPS = 1 << 16, MIB = 1 << 20 };
 
 static bool refuse(struct budget *b, enum budget_state why)
@@ -35,6 +39,40 @@ bool budget_check(struct budget *b)
         return refuse(b, BUDGET_CANCELLED);
     schedule_check(b);
     return true;
+}
+
+static nsec_t read_clock(clockid_t id)
+{
+    struct timespec t = {0};
+    (void)clock_gettime(id, &t);
+    return t.tv_sec * NSEC_SEC + t.tv_nsec;
+}
+
+/* Returns the thread's processor time since the last sample. Reading it is a system call, so it is
+ * sampled only when the kernel's tick has advanced, and 0 is returned otherwise. */
+static nsec_t sample_time(void)
+{
+    static _Thread_local nsec_t last_tick, last_used;
+    const nsec_t tick = read_clock(CLOCK_MONOTONIC_COARSE), before = last_used;
+    if (tick != last_tick)
+        last_used = read_clock(CLOCK_THREAD_CPUTIME_ID);
+    last_tick = tick;
+    return MAX(last_used - before, (nsec_t)0);
+}
+
+void budget_start_timing(void)
+{
+    (void)sample_time();
+}
+
+bool budget_charge_time(struct budget *b)
+{
+    /* The free time absorbs the error of sampling, so ordinary work keeps its exact count. */
+    enum { FREE_NSEC = 50 * NSEC_MSEC, NSEC_PER_STEP = 40 };
+    b->measured_nsec += (uint64_t)sample_time();
+    if (b->measured_nsec > FREE_NSEC)
+        b->steps = MAX(b->steps, (b->measured_nsec - FREE_NSEC) / NSEC_PER_STEP);
+    return budget_step(b, 0);
 }
 
 bool budget_enter(struct budget *b)

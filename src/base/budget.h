@@ -5,8 +5,8 @@
  *
  * A step is a small, fixed amount of work, such as visiting a node or scanning BUDGET_STEP_BYTES of
  * text. Steps are counted instead of time, so an input is accepted or refused on every machine
- * alike. After the first refusal a budget refuses every further charge. A budget is not
- * thread-safe. */
+ * alike; budget_charge_time() is the one exception. After the first refusal a budget refuses every
+ * further charge. A budget is not thread-safe. */
 #pragma once
 #include "base/arena.h"
 #include "base/err.h"
@@ -43,6 +43,7 @@ struct budget {
     unsigned depth;
     uint64_t steps;
     uint64_t next_check; /* The step count at which budget_step() next leaves its fast path. */
+    uint64_t measured_nsec;
     const struct arena *arena;
     size_t arena_base, held;
 };
@@ -74,6 +75,13 @@ static inline bool budget_scan(struct budget *b, size_t n)
 {
     return budget_step(b, n / BUDGET_STEP_BYTES);
 }
+
+/* These bound the work of a library whose steps can only be estimated. The second adds up the
+ * thread's processor time since the last call of either, and raises the steps if that time is far
+ * beyond the estimate. Both are cheap enough for an inner loop. The result depends on the machine,
+ * so code that applies a log entry must not use them. */
+void budget_start_timing(void);
+bool budget_charge_time(struct budget *b);
 
 /* Enters one level of recursion. After a success the caller must call budget_leave(). */
 bool budget_enter(struct budget *b);

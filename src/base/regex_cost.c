@@ -9,12 +9,12 @@ enum {
     /* PCRE2 looks up the other case of every code point in a range of a caseless pattern. */
     CASELESS_RANGE_STEPS = 300000,
     SHORT_CASELESS_RANGE_STEPS = 1200,
-    COMPILED_MAX = 65536, /* PCRE2 refuses a pattern that takes more bytes. */
+    COMPILED_MAX = 65536, /* A compiled pattern has at most about that many items. */
     SCANNED_BYTES_PER_STEP = 32,
     OPTIMIZED_MAX = 256,
     CHARACTERS_PER_STEP = 4,
-    GROUPS_PER_STEP = 16,
-    LIGHT_ITEM_WEIGHT = 4,
+    UNINTERRUPTED_COMPARISONS_MAX = 500000000,
+    GRAPHEME_SUBJECT_MAX = 16384,
     /* A character class is searched item by item, so a long one makes every character dearer. */
     CLASS_BYTES_PER_WEIGHT = 16,
 };
@@ -111,78 +111,23 @@ bool regex_may_auto_possess(struct str pattern)
     return pattern.n <= OPTIMIZED_MAX / count_copies(pattern);
 }
 
-static bool contains(struct str pattern, const char *text)
+size_t regex_subject_max(struct str pattern, size_t compiled_units)
 {
-    return pattern.n && memmem(pattern.p, pattern.n, text, strlen(text));
+    /* One item compares each character with at most the whole pattern. \X is the exception: it may
+     * read the whole subject again for each character. */
+    const size_t length = UNINTERRUPTED_COMPARISONS_MAX / compiled_units;
+    const bool has_graphemes = pattern.n && memmem(pattern.p, pattern.n, "\\X", 2);
+    return has_graphemes ? MIN(length, (size_t)GRAPHEME_SUBJECT_MAX) : length;
 }
 
-struct regex_meter regex_meter_make(struct str pattern, bool has_backreferences)
+bool regex_meter_charge(struct regex_meter *m, size_t position, size_t item_length)
 {
-    struct regex_meter m = {.pattern = pattern,
-                            .may_rescan = has_backreferences || contains(pattern, "(?<=") ||
-                                          contains(pattern, "(?<!") || contains(pattern, "(?<*"),
-                            .has_graphemes = contains(pattern, "\\X"),
-                            .heaviest_item = LIGHT_ITEM_WEIGHT};
-    bool after_bracket = false;
-    for (size_t i = 0; i < pattern.n; i++) {
-        const unsigned char c = (unsigned char)pattern.p[i];
-        const bool is_named_assertion = i >= 2 && islower(c) && !memcmp(pattern.p + i - 2, "(*", 2);
-        m.may_rescan |= is_named_assertion || may_be_call(pattern, i);
-        m.groups += c == '(';
-        m.wide_items += after_bracket &&
-                        (c >= 0xc0 || (pattern.p[i - 1] == '\\' && strchr("pPxoNhHvV4567", c)));
-        after_bracket |= c == '[';
-    }
-    return m;
-}
-
-/* Returns what any step may cost beyond the distance that it moves. */
-static uint64_t hidden_steps(const struct regex_meter *m)
-{
-    const uint64_t n = m->subject_length;
-    const uint64_t characters = m->has_graphemes ? n * n : m->may_rescan ? n : 0;
-    return m->groups / GROUPS_PER_STEP + characters / CHARACTERS_PER_STEP;
-}
-
-uint64_t regex_unmetered_steps(const struct regex_meter *m)
-{
-    const double n = (double)m->subject_length;
-    const size_t scans = 1 + m->subject_length / 64;
-    const double each = (double)scans / 8 + (double)hidden_steps(m) +
-                        (double)m->wide_items * n / CHARACTERS_PER_STEP;
-    return (uint64_t)MIN((n + 1) * (double)m->pattern.n * each, (double)UINT32_MAX);
-}
-
-/* Returns the n of the item's {n} or {n,m}, or 0. A comment may follow it, so the largest counts.
- */
-static size_t minimum_repeats(struct str item)
-{
-    size_t largest = 0, count = 0;
-    bool in_count = false;
-    for (size_t i = 0; i < item.n; i++) {
-        const unsigned char c = (unsigned char)item.p[i];
-        count =
-            in_count && isdigit(c) ? MIN(count * 10 + (size_t)(c - '0'), (size_t)UINT16_MAX) : 0;
-        in_count = c == '{' || (in_count && (isdigit(c) || isblank(c)));
-        largest = MAX(largest, count);
-    }
-    return largest;
-}
-
-uint64_t regex_meter_steps(struct regex_meter *m, size_t position, size_t item_offset,
-                           size_t item_length)
-{
-    /* An item that matches shows its work by the distance to the next callout. One that fails shows
-     * nothing, so the text that it may read before it fails is charged in advance. */
-    size_t moved = position > m->position ? position - m->position : 0;
-    size_t left = m->subject_length - position, weight = 1 + item_length / CLASS_BYTES_PER_WEIGHT;
-    size_t ahead = MIN(left, minimum_repeats(str_n(m->pattern.p + item_offset, item_length)));
-    if (weight > m->heaviest_item) { /* Its first run alone could exceed any budget. */
-        m->heaviest_item = weight;
-        ahead = m->subject_length;
-    }
-    uint64_t steps = weight + (moved * m->item_weight + ahead * weight) / CHARACTERS_PER_STEP;
+    /* An item that matches shows its work by the distance to the next callout. */
+    const size_t moved = position > m->position ? position - m->position : 0;
+    const size_t weight = 1 + item_length / CLASS_BYTES_PER_WEIGHT;
+    const uint64_t steps = weight + moved * m->item_weight / CHARACTERS_PER_STEP;
     m->position = position;
     m->item_weight = weight;
-    return steps + hidden_steps(m);
+    m->steps += steps;
+    return budget_step(m->budget, steps) && budget_charge_time(m->budget);
 }

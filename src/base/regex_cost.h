@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The cost of PCRE2's work, in the steps of base/budget.h. PCRE2's own match limit starts again at
  * each position of the subject and counts a scan of any length as one, so it does not bound a
- * match. A pattern is therefore compiled with automatic callouts, and each callout is charged. */
+ * match. A pattern is therefore compiled with automatic callouts, and each callout is charged.
+ *
+ * The steps are an estimate that fits ordinary patterns. What bounds all others is the measured
+ * processor time, which is charged at each callout and after each compilation. */
 #pragma once
+#include "base/budget.h"
 #include "base/str.h"
 
 uint64_t regex_compile_steps(struct str pattern);
@@ -10,25 +14,17 @@ uint64_t regex_compile_steps(struct str pattern);
  * compile with PCRE2_NO_AUTO_POSSESS. */
 bool regex_may_auto_possess(struct str pattern);
 
-/* The state of one match. `position` and `item_weight` start at 0. */
+/* Returns the length of the longest subject for which the work between two callouts stays short.
+ * Both sizes are in PCRE2's code units. */
+size_t regex_subject_max(struct str pattern, size_t compiled_units);
+
+/* The state of one match. The caller sets `budget` and calls budget_start_timing(). */
 struct regex_meter {
-    struct str pattern;
-    size_t subject_length;
-    size_t groups;     /* Each step copies the positions of all groups. */
-    size_t wide_items; /* A class may have that many items that are not in its bitmap. */
-    bool may_rescan;   /* A step may read the whole subject without moving, as a lookbehind does. */
-    bool has_graphemes; /* \X may read the whole subject for each character. */
-    size_t position, item_weight, heaviest_item;
+    struct budget *budget;
+    uint64_t steps; /* This match's estimated steps, which do not depend on the machine. */
+    size_t position, item_weight;
 };
 
-/* The caller sets `subject_length`. */
-struct regex_meter regex_meter_make(struct str pattern, bool has_backreferences);
-/* Returns the steps to charge in advance for a match without callouts. It may backtrack once per
- * byte of the pattern at each position of the subject, which suffices for a list of alternatives.
- */
-uint64_t regex_unmetered_steps(const struct regex_meter *m);
-
-/* Returns the steps to charge at a callout: `position` is its offset in the subject, and the next
- * item of the pattern has `item_length` bytes at `item_offset`. */
-uint64_t regex_meter_steps(struct regex_meter *m, size_t position, size_t item_offset,
-                           size_t item_length);
+/* Charges a callout: `position` is its offset in the subject, and `item_length` is the length of
+ * the pattern's next item. Returns false if the match must stop. */
+bool regex_meter_charge(struct regex_meter *m, size_t position, size_t item_length);

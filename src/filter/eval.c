@@ -159,8 +159,9 @@ static int compare(const struct walk *w, const struct expr *e, const struct thin
     case OP_CONTAINS:
         return contains(w, t, e->value);
     case OP_MATCHES:
-        return t->type == THING_TEXT ? regexp_matches(e->re, thing_text(t, &scratch), w->budget)
-                                     : -EINVAL;
+        return t->type == THING_TEXT
+                   ? regexp_matches(e->re, thing_text(t, &scratch), w->budget, UINT64_MAX)
+                   : -EINVAL;
     case OP_EMPTY:
         return is_empty(w, t);
     case OP_NIL:

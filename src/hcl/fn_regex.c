@@ -15,9 +15,8 @@ enum {
 };
 
 struct regex {
-    const struct call *c;
     struct regex_meter meter;
-    int r;
+    size_t subject_max;
     pcre2_code *code;
     pcre2_match_data *match;
     pcre2_match_context *limits;
@@ -34,9 +33,9 @@ static void regex_free(struct regex *x)
 static int charge_cb(pcre2_callout_block *block, void *data)
 {
     struct regex *x = data;
-    x->r = fn_work(x->c, regex_meter_steps(&x->meter, block->current_position,
-                                           block->pattern_position, block->next_item_length));
-    return x->r < 0 ? PCRE2_ERROR_CALLOUT : 0;
+    return regex_meter_charge(&x->meter, block->current_position, block->next_item_length)
+               ? 0
+               : PCRE2_ERROR_CALLOUT;
 }
 
 static int compile(const struct call *c, struct str pattern, struct regex *x)
@@ -50,7 +49,10 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
         return r;
     const uint32_t options = PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT |
                              (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
+    budget_start_timing();
     x->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &code, &at, NULL);
+    if (!budget_charge_time(x->meter.budget))
+        return site_exhausted(&c->s);
     if (!x->code) {
         PCRE2_UCHAR why[128] = "";
         pcre2_get_error_message(code, why, sizeof(why));
@@ -60,9 +62,9 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
     x->limits = pcre2_match_context_create(NULL);
     if (!x->match || !x->limits)
         return err_set(c->s.err, -ENOMEM, "out of memory");
-    uint32_t backreferences = 0;
-    pcre2_pattern_info(x->code, PCRE2_INFO_BACKREFMAX, &backreferences);
-    x->meter = regex_meter_make(pattern, backreferences);
+    size_t size = 1;
+    pcre2_pattern_info(x->code, PCRE2_INFO_SIZE, &size);
+    x->subject_max = regex_subject_max(pattern, size);
     pcre2_set_callout(x->limits, charge_cb, x);
     pcre2_set_heap_limit(x->limits, HEAP_LIMIT_KIB);
     return 0;
@@ -128,10 +130,10 @@ static int replace_all(const struct call *c, struct regex *x, struct str s, stru
     while (r == 0 && at <= s.n) {
         int hit = pcre2_match(x->code, (PCRE2_SPTR)s.p, s.n, at, at ? PCRE2_NO_UTF_CHECK : 0,
                               x->match, x->limits);
+        if (!budget_charge_time(x->meter.budget))
+            return site_exhausted(&c->s);
         if (hit == PCRE2_ERROR_NOMATCH)
             break;
-        if (x->r < 0)
-            return x->r;
         if (hit < 0)
             return fn_fail(c, 1, "matching the pattern takes too much work");
         size_t from = MAX(pos[0], at), to = MAX(pos[1], from);
@@ -154,7 +156,7 @@ static int replace_all(const struct call *c, struct regex *x, struct str s, stru
 
 static int fn_regex_replace(const struct call *c, struct val *ret)
 {
-    cleanup_with(regex_free) struct regex x = {.c = c};
+    cleanup_with(regex_free) struct regex x = {.meter.budget = &c->s.c->budget};
     cleanup_buf struct buf b = {0};
     struct str t[3] = {0};
     int r = 0;
@@ -164,7 +166,9 @@ static int fn_regex_replace(const struct call *c, struct val *ret)
         r = fn_fail(c, 0, "the text is longer than %d KiB", SUBJECT_MAX / 1024);
     if (r == 0)
         r = compile(c, t[1], &x);
-    x.meter.subject_length = t[0].n;
+    if (r == 0 && t[0].n > x.subject_max)
+        r = fn_fail(c, 0, "the text is too long for this pattern (the limit is %zu bytes)",
+                    x.subject_max);
     if (r == 0)
         r = replace_all(c, &x, t[0], t[2], &b);
     return r < 0 ? r : site_buf(&c->s, &b, ret);

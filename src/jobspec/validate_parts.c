@@ -25,8 +25,10 @@ bool path_escapes(const char *path)
 static int check_constraint(struct findings *f, const char *ltarget, const char *operand,
                             const char *rtarget, struct err *err)
 {
-    uint64_t steps = constraint_compile_steps(ltarget, operand, rtarget);
-    return findings_charge(f, steps) ? constraint_validate(ltarget, operand, rtarget, err) : 0;
+    uint64_t steps = constraint_compile_steps(ltarget, rtarget);
+    return findings_charge(f, steps)
+               ? constraint_validate(ltarget, operand, rtarget, &f->budget, err)
+               : 0;
 }
 
 void validate_constraints(struct findings *f, const struct objs *list, bool at_task)

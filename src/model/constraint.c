@@ -45,10 +45,15 @@ static const struct {
 /* These apply to each compilation and to each match. */
 static const struct budget_limits regexp_limits = {"the regular expression", .steps = 1500000};
 
-static struct regexp *compile_regexp(const char *text, struct err *err)
+static struct regexp *compile_regexp(const char *text, struct budget *budget, struct err *err)
 {
-    struct budget budget = budget_make(regexp_limits, NULL);
-    return regexp_new(text, &budget, err);
+    struct budget own = budget_make(regexp_limits, NULL), whole = constraint_budget(0);
+    budget = budget ? budget : &whole;
+    if (budget_step(&own, regex_compile_steps(str_of(text))))
+        return regexp_new(text, budget, err);
+    (void)budget_step(budget, strlen(text));
+    budget_error(&own, err, -EINVAL);
+    return NULL;
 }
 
 static enum constraint_op find_operator(const char *text)
@@ -116,16 +121,26 @@ static bool target_escapes(const struct target *t)
            ((t->kind == TGT_ATTR || t->kind == TGT_META) && has_prefix(t->text, "unique."));
 }
 
-int constraint_compile(struct arena *a, const char *ltarget, const char *operand,
-                       const char *rtarget, struct compiled *ret)
+uint64_t constraint_compile_steps(const char *ltarget, const char *rtarget)
 {
-    struct compiled c = {.op = find_operator(operand)};
+    enum { BASE_STEPS = 60 };
+    return BASE_STEPS + (strlen(nonull(ltarget)) + strlen(nonull(rtarget))) / BUDGET_STEP_BYTES;
+}
+
+int constraint_compile_within(struct arena *a, struct budget *budget, const char *ltarget,
+                              const char *operand, const char *rtarget, struct compiled *ret)
+{
+    if (budget && !budget_step(budget, constraint_compile_steps(ltarget, rtarget)))
+        return -E2BIG;
+    struct compiled c = {.op = find_operator(operand), .budget = budget};
     c.text = arena_printf(a, "%s %s %s", nonull(ltarget), nonull(operand), nonull(rtarget));
     if (!c.text || target_parse(a, ltarget, &c.l) < 0 || target_parse(a, rtarget, &c.r) < 0)
         return -ENOMEM;
     c.escapes = target_escapes(&c.l) || target_escapes(&c.r);
     if (c.op == COP_REGEXP && c.r.kind == TGT_LITERAL) {
-        c.re = compile_regexp(c.r.text, NULL);
+        c.re = compile_regexp(c.r.text, budget, NULL);
+        if (budget && budget->state != BUDGET_OK)
+            return -E2BIG;
         if (!c.re)
             c.op = COP_INVALID;
     }
@@ -140,23 +155,10 @@ struct budget constraint_budget(size_t n_nodes)
     return budget_make(limits, NULL);
 }
 
-uint64_t constraint_compile_steps(const char *ltarget, const char *operand, const char *rtarget)
+int constraint_compile(struct arena *a, const char *ltarget, const char *operand,
+                       const char *rtarget, struct compiled *ret)
 {
-    enum { BASE_STEPS = 60 };
-    const struct str right = str_of(nonull(rtarget));
-    return BASE_STEPS + (strlen(nonull(ltarget)) + right.n) / BUDGET_STEP_BYTES +
-           (streq(operand, "regexp") ? regex_compile_steps(right) : 0);
-}
-
-int constraint_compile_within(struct arena *a, struct budget *budget, const char *ltarget,
-                              const char *operand, const char *rtarget, struct compiled *ret)
-{
-    if (!budget_step(budget, constraint_compile_steps(ltarget, operand, rtarget)))
-        return -E2BIG;
-    int r = constraint_compile(a, ltarget, operand, rtarget, ret);
-    if (r == 0)
-        ret->budget = budget;
-    return r;
+    return constraint_compile_within(a, NULL, ltarget, operand, rtarget, ret);
 }
 
 void constraint_clear(struct compiled *c)
@@ -167,13 +169,10 @@ void constraint_clear(struct compiled *c)
 
 static bool check_regexp(const struct compiled *c, const char *l, const char *r)
 {
-    struct budget budget = budget_make(regexp_limits, NULL);
-    struct regexp *own = c->re ? NULL : compile_regexp(r, NULL), *re = c->re ? c->re : own;
-    bool yes = re && regexp_matches(re, str_of(l), &budget);
+    struct budget whole = constraint_budget(0), *budget = c->budget ? c->budget : &whole;
+    struct regexp *own = c->re ? NULL : compile_regexp(r, budget, NULL), *re = c->re ? c->re : own;
+    bool yes = re && regexp_matches(re, str_of(l), budget, regexp_limits.steps);
     regexp_free(own);
-    if (c->budget)
-        (void)budget_step(c->budget, MIN(budget.steps, regexp_limits.steps) +
-                                         (c->re ? 0 : regex_compile_steps(str_of(r))));
     return yes;
 }
 
@@ -332,12 +331,13 @@ static int validate_target(const char *text, struct err *err)
 }
 
 /* The value a node is compared with, when it is written out. */
-static int validate_value(enum constraint_op op, const char *text, struct err *err)
+static int validate_value(enum constraint_op op, const char *text, struct budget *budget,
+                          struct err *err)
 {
     int64_t n;
     switch (op) {
     case COP_REGEXP: {
-        struct regexp *re = compile_regexp(text, err);
+        struct regexp *re = compile_regexp(text, budget, err);
         bool parses = re;
         regexp_free(re);
         return parses ? 0 : -EINVAL;
@@ -361,7 +361,7 @@ static int validate_value(enum constraint_op op, const char *text, struct err *e
 }
 
 int constraint_validate(const char *ltarget, const char *operand, const char *rtarget,
-                        struct err *err)
+                        struct budget *budget, struct err *err)
 {
     enum constraint_op op = find_operator(operand);
     bool alone = op == COP_IS_SET || op == COP_IS_NOT_SET;
@@ -376,5 +376,5 @@ int constraint_validate(const char *ltarget, const char *operand, const char *rt
         return err_set(err, -EINVAL, "operator %s does not take a value (RTarget)", operand);
     if (validate_target(ltarget, err) < 0 || validate_target(rtarget, err) < 0)
         return -EINVAL;
-    return has_prefix(rtarget, "${") ? 0 : validate_value(op, nonull(rtarget), err);
+    return has_prefix(rtarget, "${") ? 0 : validate_value(op, nonull(rtarget), budget, err);
 }

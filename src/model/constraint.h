@@ -64,13 +64,14 @@ struct compiled {
 
 /* Returns the budget for checking the constraints of one job or volume against that many nodes. */
 struct budget constraint_budget(size_t n_nodes);
-/* Returns the steps that compiling a constraint costs. */
-uint64_t constraint_compile_steps(const char *ltarget, const char *operand, const char *rtarget);
+/* Returns the steps that compiling a constraint costs, apart from its regular expression. */
+uint64_t constraint_compile_steps(const char *ltarget, const char *rtarget);
 
 /* What a job file may not say: an unknown operator or target, a missing value, a regexp or version
- * that does not parse. -EINVAL with a text. */
+ * that does not parse. -EINVAL with a text. A regular expression is charged to `budget`, which may
+ * be NULL. */
 int constraint_validate(const char *ltarget, const char *operand, const char *rtarget,
-                        struct err *err);
+                        struct budget *budget, struct err *err);
 
 /* Texts live in `a`; the regexp needs constraint_clear(). -ENOMEM. */
 int constraint_compile(struct arena *a, const char *ltarget, const char *operand,

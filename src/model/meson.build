@@ -8,6 +8,6 @@ model_lib = static_library(
   'launch.c', 'login.c', 'provider.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [base, calendar, snappy, jansson, pcre2],
+  dependencies: [base, calendar, snappy, jansson, pcre2_wide],
 )
-model = declare_dependency(link_with: model_lib, dependencies: [base, calendar, snappy, jansson, pcre2])
+model = declare_dependency(link_with: model_lib, dependencies: [base, calendar, snappy, jansson, pcre2_wide])

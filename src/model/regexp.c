@@ -3,72 +3,110 @@
 
 #include <errno.h>
 
-#define PCRE2_CODE_UNIT_WIDTH 8
+/* The 8-bit library holds only about 8 KB of pattern with callouts, which is too little for a list
+ * of hosts. A match without callouts could not be interrupted. */
+#define PCRE2_CODE_UNIT_WIDTH 32
 #include <pcre2.h>
 
 #include "base/regex_cost.h"
+#include "base/text.h"
 
 #define MATCH_LIMIT 100000
 #define DEPTH_LIMIT 1000
 #define HEAP_LIMIT_KIB 1024
-#define OPTIONS                                                                                    \
-    (PCRE2_UTF | PCRE2_MATCH_INVALID_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_DOLLAR_ENDONLY)
+#define OPTIONS (PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_DOLLAR_ENDONLY | PCRE2_AUTO_CALLOUT)
 
-enum { MATCH_SETUP_STEPS = 8 };
+enum { MATCH_SETUP_STEPS = 8, COMPILED_MAX_KIB = 1536 };
 
 struct regexp {
     pcre2_code *code;
-    bool has_callouts;
-    struct regex_meter meter; /* Each match begins with a copy. */
-    size_t length;
-    char text[];
+    size_t subject_max;
 };
 
 struct match {
     struct regex_meter meter;
-    struct budget *budget;
+    uint64_t max_steps;
 };
 
-static int compile(struct regexp *re, struct err *err)
+/* Returns the allocated code points. As in Go, an invalid byte becomes U+FFFD. */
+static PCRE2_UCHAR *decode(struct str text, size_t *ret_length)
 {
-    int code;
-    PCRE2_SIZE at;
-    PCRE2_UCHAR why[128] = "";
-    PCRE2_SPTR text = (PCRE2_SPTR)re->text;
+    PCRE2_UCHAR *points = malloc((text.n + 1) * sizeof(*points));
+    size_t n = 0;
+    for (; points && n < text.n && !(text.p[n] & 0x80); n++)
+        points[n] = (PCRE2_UCHAR)text.p[n];
+    for (struct str rest = str_n(nonull(text.p) + n, text.n - n); points && rest.n;)
+        points[n++] = utf8_next(&rest);
+    *ret_length = n;
+    return points;
+}
+
+/* PCRE2 computes the size before it expands a pattern, so this refuses a large one in time. */
+static void *allocate_limited(size_t size, void *data unused_arg)
+{
+    return size <= (size_t)COMPILED_MAX_KIB * 1024 ? malloc(size) : NULL;
+}
+
+static void release(void *memory, void *data unused_arg)
+{
+    free(memory);
+}
+
+static int compile_error(const char *text, int code, size_t at, struct err *err)
+{
+    PCRE2_UCHAR wide[128] = {0};
+    char why[ARRAY_LEN(wide)];
+    if (code == PCRE2_ERROR_HEAP_FAILED)
+        return err_set(
+            err, -EINVAL,
+            "regular expression \"%.500s\" is too large when compiled (the limit is %d KiB)", text,
+            COMPILED_MAX_KIB);
+    pcre2_get_error_message(code, wide, ARRAY_LEN(wide));
+    for (size_t i = 0; i < ARRAY_LEN(wide); i++)
+        why[i] = (char)wide[i];
+    return err_set(err, -EINVAL,
+                   "regular expression \"%.500s\" does not parse: %s at character %zu", text, why,
+                   at + 1);
+}
+
+static int compile(const char *text, pcre2_code **ret, struct err *err)
+{
+    int code = PCRE2_ERROR_NOMEMORY;
+    size_t length, at = 0;
+    const struct str pattern = str_of(text);
+    if (utf8_bad(pattern) < pattern.n)
+        return err_set(err, -EINVAL, "the regular expression is not valid UTF-8");
+    cleanup_free PCRE2_UCHAR *points = decode(pattern, &length);
+    pcre2_general_context *memory = pcre2_general_context_create(allocate_limited, release, NULL);
+    pcre2_compile_context *context = memory ? pcre2_compile_context_create(memory) : NULL;
     const uint32_t options =
-        OPTIONS | (regex_may_auto_possess(str_of(re->text)) ? 0 : PCRE2_NO_AUTO_POSSESS);
-    re->code = pcre2_compile(text, re->length, options | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
-    re->has_callouts = re->code;
-    /* Callouts take space, so a pattern of more than about 8 KB only compiles without them. */
-    if (!re->code && code == PCRE2_ERROR_PATTERN_TOO_LARGE)
-        re->code = pcre2_compile(text, re->length, options, &code, &at, NULL);
-    if (!re->code) {
-        pcre2_get_error_message(code, why, sizeof(why));
-        return err_set(err, -EINVAL,
-                       "regular expression \"%.500s\" does not parse: %s at character %zu",
-                       re->text, (const char *)why, at + 1);
-    }
-    uint32_t backreferences = 0;
-    pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &backreferences);
-    re->meter = regex_meter_make(str_n(re->text, re->length), backreferences);
-    return 0;
+        OPTIONS | (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
+    *ret = points && context ? pcre2_compile(points, length, options, &code, &at, context) : NULL;
+    pcre2_compile_context_free(context);
+    pcre2_general_context_free(memory);
+    return *ret ? 0 : compile_error(text, code, at, err);
 }
 
 struct regexp *regexp_new(const char *text, struct budget *budget, struct err *err)
 {
-    struct str pattern = str_of(text);
-    if (!budget_step(budget, regex_compile_steps(pattern))) {
-        budget_error(budget, err, -EINVAL);
-        return NULL;
-    }
-    struct regexp *re = calloc(1, sizeof(*re) + pattern.n + 1);
+    const uint64_t steps = regex_compile_steps(str_of(text));
+    size_t size = 0;
+    struct regexp *re = calloc(1, sizeof(*re));
     if (!re) {
         err_set(err, -ENOMEM, "out of memory");
         return NULL;
     }
-    re->length = pattern.n;
-    memcpy(re->text, text, pattern.n);
-    return compile(re, err) < 0 ? regexp_free(re) : re;
+    budget_start_timing();
+    if (budget_step(budget, steps) && compile(text, &re->code, err) == 0)
+        pcre2_pattern_info(re->code, PCRE2_INFO_SIZE, &size);
+    /* Each code unit costs at least one step, which limits the memory of many patterns. */
+    const uint64_t units = size / sizeof(PCRE2_UCHAR);
+    if (!budget_step(budget, units - MIN(units, steps)) || !budget_charge_time(budget))
+        budget_error(budget, err, -EINVAL);
+    if (!re->code || budget->state != BUDGET_OK)
+        return regexp_free(re);
+    re->subject_max = regex_subject_max(str_of(text), units);
+    return re;
 }
 
 struct regexp *regexp_free(struct regexp *re)
@@ -82,29 +120,34 @@ struct regexp *regexp_free(struct regexp *re)
 static int charge_cb(pcre2_callout_block *at, void *data)
 {
     struct match *m = data;
-    uint64_t steps = regex_meter_steps(&m->meter, at->current_position, at->pattern_position,
-                                       at->next_item_length);
-    return budget_step(m->budget, steps) ? 0 : PCRE2_ERROR_CALLOUT;
+    const bool is_paid = regex_meter_charge(&m->meter, at->current_position, at->next_item_length);
+    return is_paid && m->meter.steps <= m->max_steps ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
-bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget)
+bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget,
+                    uint64_t max_steps)
 {
-    struct match m = {.meter = re->meter, .budget = budget};
-    m.meter.subject_length = subject.n;
-    const uint64_t unmetered = re->has_callouts ? 0 : regex_unmetered_steps(&m.meter);
-    if (!budget_step(budget, MATCH_SETUP_STEPS + subject.n / BUDGET_STEP_BYTES + unmetered))
+    struct match m = {.meter.budget = budget, .max_steps = max_steps};
+    size_t length;
+    if (subject.n > re->subject_max) {
+        (void)budget_step(budget, max_steps);
         return false;
+    }
+    if (!budget_step(budget, MATCH_SETUP_STEPS + subject.n / BUDGET_STEP_BYTES))
+        return false;
+    budget_start_timing();
+    cleanup_free PCRE2_UCHAR *points = decode(subject, &length);
     pcre2_match_data *data = pcre2_match_data_create(1, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
     int rc = -1;
-    if (data && limits) {
+    if (points && data && limits) {
         pcre2_set_callout(limits, charge_cb, &m);
-        pcre2_set_match_limit(limits, re->has_callouts ? MATCH_LIMIT : (uint32_t)re->length);
+        pcre2_set_match_limit(limits, MATCH_LIMIT);
         pcre2_set_depth_limit(limits, DEPTH_LIMIT);
         pcre2_set_heap_limit(limits, HEAP_LIMIT_KIB);
-        rc = pcre2_match(re->code, (PCRE2_SPTR)nonull(subject.p), subject.n, 0, 0, data, limits);
+        rc = pcre2_match(re->code, points, length, 0, PCRE2_NO_UTF_CHECK, data, limits);
     }
     pcre2_match_data_free(data);
     pcre2_match_context_free(limits);
-    return rc >= 0;
+    return budget_charge_time(budget) && rc >= 0;
 }

@@ -11,5 +11,7 @@ struct regexp *regexp_new(const char *text, struct budget *budget, struct err *e
 /* Returns NULL; accepts NULL. */
 struct regexp *regexp_free(struct regexp *re);
 /* Returns whether the pattern occurs anywhere in the subject. The result is false if the budget
- * ends first, or if PCRE2 reaches its own limits of backtracking. */
-bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget);
+ * ends first, if this match takes more than `max_steps`, or if PCRE2 reaches its own limits of
+ * backtracking. */
+bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget,
+                    uint64_t max_steps);

@@ -156,7 +156,7 @@ static int run_constraint(struct arena *a, struct str text)
     char *right = arena_str(a, text);
     const char *left = strsep(&right, "|"), *op = strsep(&right, "|");
     struct compiled c;
-    if (constraint_validate(left, op, right, NULL) < 0 ||
+    if (constraint_validate(left, op, right, NULL, NULL) < 0 ||
         constraint_compile(a, left, op, right, &c) < 0)
         return -EINVAL;
     constraint_check(&c, model_new(&node_schema, a));

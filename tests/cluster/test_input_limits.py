@@ -392,11 +392,13 @@ def test_a_pattern_is_charged_for_what_it_expands_to(agent, name):
 
 
 MATCHES = {
-    "graphemes": (r"\X+\d", "\U0001F1E6", 500),
-    "script run": (r"^(*sr:.+)\d", "a", 10000),
-    "comment": (r"\pL{9000}(?#{)|\d$", "a" * 8999 + "1", 3),
-    "lookbehind": (r"(?<=a{20000})\d?|\d", "\u00e9", 19000),
-    "groups": (r"a{0,200}?\d" + "()" * 2000, "a", 1000),
+    "graphemes": (r"\X+\d", "\U0001F1E6", 4000),
+    "script run": (r"^(*sr:.+)\d", "a", 300000),
+    "comment": (r"\pL{60000}(?#{)|\d$", "a" * 59999 + "1", 16),
+    "lookbehind": (r"(?<=b\pL{9000}|\pL{9000}b)|\d", "a", 900000),
+    "groups": (r"a{0,200}?\d" + "()" * 2000, "a", 12000),
+    "skipped alternatives": ("(?:" + "|" * 5000 + r")\b\B|1", "a", 300),
+    "wide class": ("[^" + r"\H" * 200 + r"]+\d|1", "\u3000", 4000),
 }
 
 
@@ -412,7 +414,29 @@ def test_a_match_is_charged_for_work_that_does_not_advance(agent, name):
     purge(agent, "matched")
 
 
-@pytest.mark.parametrize("pattern", [r"[(*]", r"\\group", r"\177"])
+LARGE_PATTERNS = {
+    "assertions": "(?:|){13}" + r"\B" * 14000 + r"\b|$",
+    "alternatives": "(?:" + "|" * 20000 + r")\b\B|$|N",
+}
+
+
+@pytest.mark.parametrize("name", LARGE_PATTERNS)
+def test_the_match_of_a_large_pattern_is_interrupted(agent, name):
+    rule = {"LTarget": "a" * 16, "Operand": "regexp", "RTarget": LARGE_PATTERNS[name]}
+    job = small_job() | {"ID": "large", "Datacenters": ["*"]}
+    job["TaskGroups"][0] |= {"Count": 1, "Affinities": [rule | {"Weight": 1}] * 12}
+    status, _, body = agent.http("PUT", "/v1/job/large/plan", {"Job": job})
+    assert status == 400 and "scheduling the job takes too many steps" in str(body)
+
+
+def test_a_pattern_is_refused_before_it_expands(agent):
+    pattern = "(?:" + "a{0}" * 1000 + "){9000}"
+    rule = {"LTarget": "a", "Operand": "regexp", "RTarget": pattern}
+    answer = agent.put("/v1/validate/job", {"Job": small_job() | {"Constraints": [rule]}})
+    assert "too large when compiled (the limit is 1536 KiB)" in answer["Error"]
+
+
+@pytest.mark.parametrize("pattern", [r"(?<=b)b", r"[(*]", r"\\group", r"\177"])
 def test_a_pattern_that_only_looks_costly_reads_a_long_text(agent, pattern):
     job = small_job() | {"ID": "read", "Meta": {"text": "ab" * 10000}}
     job["TaskGroups"][0]["Count"] = 0

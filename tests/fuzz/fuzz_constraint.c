@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err err = {{0}};
     const char *op = line(a, &data, &size), *value = line(a, &data, &size);
     smap_set(a, &n->attributes, "x", line(a, &data, &size));
-    if (constraint_validate("${attr.x}", op, value, &err) < 0) {
+    if (constraint_validate("${attr.x}", op, value, NULL, &err) < 0) {
         if (!*err.text)
             abort();
         return 0;

@@ -37,13 +37,14 @@ static bool is_name(const char *z)
 static int check_constraints(const struct volume *v, struct err *err)
 {
     struct err why;
+    struct budget budget = constraint_budget(0);
     OBJS_FOR (const struct constraint, c, v->constraints) {
         if (has_prefix(nonull(c->operand), "distinct_"))
             return err_set(err, -EINVAL,
                            "volume validation failed: invalid constraint %s: host volumes of the "
                            "same name are always on distinct hosts",
                            c->operand);
-        if (constraint_validate(c->ltarget, c->operand, c->rtarget, &why) < 0)
+        if (constraint_validate(c->ltarget, c->operand, c->rtarget, &budget, &why) < 0)
             return err_set(err, -EINVAL, "volume validation failed: invalid constraint: %s",
                            why.text);
     }

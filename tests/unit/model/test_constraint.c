@@ -175,7 +175,7 @@ static void what_a_job_file_may_not_say_is_refused_with_its_reason(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct err err = {{0}};
-        int r = constraint_validate(cases[i].l, cases[i].op, cases[i].r, &err);
+        int r = constraint_validate(cases[i].l, cases[i].op, cases[i].r, NULL, &err);
         assert_int_equal(r, cases[i].error ? -EINVAL : 0);
         if (cases[i].error && !has_prefix(err.text, cases[i].error))
             fail_msg("%s %s %s: %s", cases[i].l, cases[i].op, cases[i].r, err.text);

@@ -168,7 +168,7 @@ static void a_pattern_that_is_slow_to_compile_is_refused(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     struct err err = {{0}};
     const char *slow = arena_printf(a, "(?i)%s", repeated(a, "[ -\\x{10ffff}]", 20));
-    assert_int_equal(constraint_validate("a", "regexp", slow, &err), -EINVAL);
+    assert_int_equal(constraint_validate("a", "regexp", slow, NULL, &err), -EINVAL);
     assert_has(err.text, "takes too many steps");
 }
 
