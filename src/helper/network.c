@@ -301,6 +301,10 @@ static int keep_one(struct networks *n, const struct bridge *b, const struct hel
                     struct err *err)
 {
     struct address at;
+    cleanup_fd int ns = -1;
+    /* If the network was removed while this request waited, its address may have a new owner. */
+    if (netns_find(n->dir, &w->alloc, &ns) == -ENOENT)
+        return 0;
     subnet_address(&b->subnet, w->address, &at);
     unmap_ports(n->nft, b->table.z, &w->withdrawn, &at);
     int r = links_attach(n->host, b->index, link_name_of(at.ip).z, err);

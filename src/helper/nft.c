@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "helper/nft.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
+#include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <netlink/attr.h>
@@ -19,6 +21,66 @@ struct nft {
     uint64_t state;
 };
 
+static struct nl_msg *request_new(int type, uint8_t family)
+{
+    struct nfgenmsg g = {.nfgen_family = family, .version = NFNETLINK_V0};
+    struct nl_msg *m = nlmsg_alloc_simple(NFNL_SUBSYS_NFTABLES << 8 | type, NLM_F_REQUEST);
+    if (m && nlmsg_append(m, &g, sizeof(g), NLMSG_ALIGNTO) == 0)
+        return m;
+    nlmsg_free(m);
+    return NULL;
+}
+
+/* The callback is not called if the kernel answers with an error. */
+static void request_run(struct nft *n, struct nl_msg *m, nl_recvmsg_msg_cb_t cb, void *user)
+{
+    nl_socket_modify_cb(n->sock, NL_CB_VALID, NL_CB_CUSTOM, cb, user);
+    if (nl_send_auto(n->sock, m) >= 0)
+        nl_recvmsgs_default(n->sock);
+}
+
+/* ---- single elements ---- */
+
+struct lookup {
+    void *value;
+    size_t size;
+    bool found;
+};
+
+static int on_element(struct nl_msg *m, void *user)
+{
+    static const int path[] = {NFTA_LIST_ELEM, NFTA_SET_ELEM_DATA, NFTA_DATA_VALUE};
+    struct lookup *l = user;
+    const struct nlattr *at =
+        nlmsg_find_attr(nlmsg_hdr(m), sizeof(struct nfgenmsg), NFTA_SET_ELEM_LIST_ELEMENTS);
+    for (size_t i = 0; at && i < ARRAY_LEN(path); i++)
+        at = nla_find(nla_data(at), nla_len(at), path[i]);
+    l->found = nla_memcpy(l->value, at, (int)l->size) == (int)l->size;
+    return NL_STOP;
+}
+
+static bool put_key(struct nl_msg *m, struct str key)
+{
+    struct nlattr *list = nla_nest_start(m, NFTA_SET_ELEM_LIST_ELEMENTS);
+    struct nlattr *element = nla_nest_start(m, NFTA_LIST_ELEM);
+    struct nlattr *data = nla_nest_start(m, NFTA_SET_ELEM_KEY);
+    return list && element && data && nla_put(m, NFTA_DATA_VALUE, (int)key.n, key.p) == 0 &&
+           nla_nest_end(m, data) == 0 && nla_nest_end(m, element) == 0 &&
+           nla_nest_end(m, list) == 0;
+}
+
+bool nft_lookup(struct nft *n, const char *table, const char *map, struct str key, void *ret_value,
+                size_t size)
+{
+    struct lookup l = {.value = ret_value, .size = size};
+    struct nl_msg *m = request_new(NFT_MSG_GETSETELEM, NFPROTO_INET);
+    if (m && nla_put_string(m, NFTA_SET_ELEM_LIST_TABLE, table) == 0 &&
+        nla_put_string(m, NFTA_SET_ELEM_LIST_SET, map) == 0 && put_key(m, key))
+        request_run(n, m, on_element, &l);
+    nlmsg_free(m);
+    return l.found;
+}
+
 /* ---- generations ---- */
 
 static int on_generation(struct nl_msg *m, void *user)
@@ -32,14 +94,9 @@ static int on_generation(struct nl_msg *m, void *user)
 static uint32_t generation(struct nft *n)
 {
     uint32_t id = 0;
-    struct nfgenmsg g = {.nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0};
-    struct nl_msg *m =
-        nlmsg_alloc_simple(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN, NLM_F_REQUEST);
-    if (!m)
-        return 0;
-    nl_socket_modify_cb(n->sock, NL_CB_VALID, NL_CB_CUSTOM, on_generation, &id);
-    if (nlmsg_append(m, &g, sizeof(g), NLMSG_ALIGNTO) == 0 && nl_send_auto(n->sock, m) >= 0)
-        nl_recvmsgs_default(n->sock);
+    struct nl_msg *m = request_new(NFT_MSG_GETGEN, AF_UNSPEC);
+    if (m)
+        request_run(n, m, on_generation, &id);
     nlmsg_free(m);
     return id;
 }

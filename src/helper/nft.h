@@ -2,6 +2,7 @@
 /* The kernel's packet filter, by libnftables. */
 #pragma once
 #include "base/err.h"
+#include "base/str.h"
 
 struct nft;
 
@@ -12,6 +13,10 @@ struct nft *nft_free(struct nft *n); /* accepts NULL, returns NULL */
 int nft_run(struct nft *n, const char *commands, struct err *err);
 /* What the last commands printed. */
 const char *nft_output(const struct nft *n);
+/* Reads the first `size` bytes of a key's value in a map of an inet table. The key is in the
+ * kernel's encoding. Returns whether it was found. "get element" would read the whole map. */
+bool nft_lookup(struct nft *n, const char *table, const char *map, struct str key, void *ret_value,
+                size_t size);
 /* A number that differs once anybody else has changed anything, whatever we did since. */
 uint64_t nft_state(struct nft *n);
 void nft_forget(struct nft *n); /* as if somebody had */

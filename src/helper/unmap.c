@@ -4,73 +4,83 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 
-typedef bool element_filter(const void *ctx, const struct rules_element *e);
+/* The elements that one transaction deletes from a map. */
+struct removal {
+    struct nft *nft;
+    const char *table, *map;
+    struct buf keys;
+    struct map seen; /* A key that is deleted twice would fail the transaction. */
+};
 
-static void delete_elements(struct nft *nft, const char *table, const char *map,
-                            element_filter *matches, const void *ctx)
+static void removal_run(struct removal *r)
 {
-    struct rules_element e;
-    cleanup_buf struct buf command = {0}, keys = {0};
-    buf_printf(&command, "list map inet %s %s", table, map);
-    const char *at = !command.failed && nft_run(nft, command.p, NULL) == 0 ? nft_output(nft) : "";
-    while (rules_next_element(&at, &e))
-        if (matches(ctx, &e))
-            buf_printf(&keys, "%s" STR_FMT, keys.n ? ", " : "", STR_ARG(e.key));
-    buf_reset(&command);
-    buf_printf(&command, "delete element inet %s %s { %s }", table, map, nonull(keys.p));
-    if (keys.n && !keys.failed && !command.failed)
-        (void)nft_run(nft, command.p, NULL);
+    cleanup_buf struct buf command = {0};
+    buf_printf(&command, "delete element inet %s %s { %s }", r->table, r->map, nonull(r->keys.p));
+    if (r->keys.n && !r->keys.failed && !command.failed)
+        (void)nft_run(r->nft, command.p, NULL);
+    buf_free(&r->keys);
+    map_free_with_values(&r->seen);
 }
 
-static bool is_lost(const void *addresses, const struct rules_element *e)
+static void removal_add(struct removal *r, struct str key)
 {
-    return !map_get(addresses, e->address);
+    buf_printf(&r->keys, "%s" STR_FMT, r->keys.n ? ", " : "", STR_ARG(key));
 }
 
 void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses)
 {
-    for (size_t i = 0; rules_maps[i]; i++)
-        delete_elements(nft, table, rules_maps[i], is_lost, addresses);
-}
-
-struct selection {
-    struct map keys; /* They are written as nft lists them. */
-    const struct address *to;
-};
-
-static bool is_selected(const void *ctx, const struct rules_element *e)
-{
-    const struct selection *s = ctx;
-    return map_get(&s->keys, e->key) &&
-           (!s->to || str_eqz(e->address, s->to->ip) || str_eqz(e->address, s->to->ip6));
-}
-
-static void select_port(struct selection *s, const struct helper_port *p)
-{
-    static const int protocols[] = {IPPROTO_TCP, IPPROTO_UDP};
-    char canonical[INET6_ADDRSTRLEN], key[128];
-    struct in6_addr ip6;
-    const char *address = nonull(p->address);
-    if (inet_pton(AF_INET6, address, &ip6) == 1)
-        address = nonull(inet_ntop(AF_INET6, &ip6, canonical, sizeof(canonical)));
-    for (size_t i = 0; i < ARRAY_LEN(protocols); i++) {
-        snprintf(key, sizeof(key), "%s%s%d . %lld", address, *address ? " . " : "", protocols[i],
-                 (long long)p->host);
-        (void)map_get_or_create(&s->keys, key, 0);
+    for (size_t i = 0; rules_maps[i]; i++) {
+        struct removal r = {.nft = nft, .table = table, .map = rules_maps[i]};
+        struct rules_element e;
+        cleanup_buf struct buf list = {0};
+        buf_printf(&list, "list map inet %s %s", table, r.map);
+        const char *at = !list.failed && nft_run(nft, list.p, NULL) == 0 ? nft_output(nft) : "";
+        while (rules_next_element(&at, &e))
+            if (!map_get(addresses, e.address))
+                removal_add(&r, e.key);
+        removal_run(&r);
     }
+}
+
+/* Adds the port's element if the map has it and it leads to `to`. */
+static void select_element(struct removal *r, const struct helper_port *p, int protocol,
+                           const struct address *to)
+{
+    enum { PART = 4 }; /* The kernel pads each part of a key to a multiple of four bytes. */
+    const int family = has_suffix(r->map, "6") ? AF_INET6 : AF_INET;
+    const size_t size = family == AF_INET6 ? sizeof(struct in6_addr) : sizeof(struct in_addr);
+    const size_t at = isempty(p->address) ? 0 : size;
+    const uint16_t port = htons((uint16_t)p->host);
+    char key[sizeof(struct in6_addr) + PART + PART] = {0}, address[INET6_ADDRSTRLEN] = "",
+                                              text[128];
+    struct in6_addr target, wanted;
+    if (at && (inet_pton(family, p->address, key) != 1 ||
+               !inet_ntop(family, key, address, sizeof(address))))
+        return;
+    if (to && inet_pton(family, family == AF_INET6 ? to->ip6 : to->ip, &wanted) != 1)
+        return;
+    key[at] = (char)protocol;
+    memcpy(key + at + PART, &port, sizeof(port));
+    if (!nft_lookup(r->nft, r->table, r->map, str_n(key, at + PART + PART), &target, size) ||
+        (to && memcmp(&target, &wanted, size) != 0))
+        return;
+    snprintf(text, sizeof(text), "%s%s%d . %lld", address, at ? " . " : "", protocol,
+             (long long)p->host);
+    if (!map_get(&r->seen, str_of(text)) && map_get_or_create(&r->seen, text, 0))
+        removal_add(r, str_of(text));
 }
 
 void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
                  const struct address *to)
 {
-    struct selection s = {.to = to};
-    bool uses[2] = {false, false}; /* The maps without an address, and those with one. */
-    OBJS_FOR (const struct helper_port, p, *ports) {
-        select_port(&s, p);
-        uses[!isempty(p->address)] = true;
+    for (size_t i = 0; rules_maps[i]; i++) {
+        struct removal r = {.nft = nft, .table = table, .map = rules_maps[i]};
+        OBJS_FOR (const struct helper_port, p, *ports) {
+            if (isempty(p->address) == has_prefix(r.map, "address_"))
+                continue;
+            select_element(&r, p, IPPROTO_TCP, to);
+            select_element(&r, p, IPPROTO_UDP, to);
+        }
+        removal_run(&r);
     }
-    for (size_t i = 0; rules_maps[i]; i++)
-        if (uses[has_prefix(rules_maps[i], "address_")])
-            delete_elements(nft, table, rules_maps[i], is_selected, &s);
-    map_free_with_values(&s.keys);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* This module removes port mappings from a bridge's table. Each nft command costs time in
- * proportion to the whole map, so a map is listed once and its elements are deleted in one
- * transaction. */
+/* This module removes port mappings from a bridge's table. A map can have over 100,000 elements and
+ * takes seconds to list, so the ports of one allocation are looked up by their keys. */
 #pragma once
 #include "base/hash.h"
 #include "helper/nft.h"
