@@ -365,6 +365,13 @@ def test_templates_write_no_more_secrets_than_the_task_has_memory(agent):
     assert "the task's 10 MB" in run_to_end(agent, "mounted", Resources=own_mount, **large)
 
 
+def test_a_mount_for_secrets_is_no_larger_than_the_tasks_memory(agent):
+    script = "exit $(df -m --output=size $NOMAD_SECRETS_DIR | tail -1)"
+    config = {"command": "/bin/sh", "args": ["-c", script]}
+    own_mount = {"MemoryMB": 20, "SecretsMB": 100}
+    assert "Exit Code: 20" in run_to_end(agent, "capped", Resources=own_mount, Config=config)
+
+
 @pytest.mark.parametrize("name, top", [("plain", "secrets"), ("referred", "${TOP}")])
 def test_the_directories_of_templates_count_as_secrets(agent, name, top):
     deep = [{"EmbeddedTmpl": "x", "DestPath": f"{top}/{i}/{'d/' * 1000}f"} for i in range(11)]
