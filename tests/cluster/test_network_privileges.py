@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Port mappings and health checks give a job no more access than its tasks have."""
 
+import re
+
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
@@ -27,6 +29,7 @@ http.server.ThreadingHTTPServer((address, int(port)), Handler).serve_forever()
 PROGRAM = "/usr/share/nomad-test/redirect.py"
 PORTS = """client {
   override_host_ports = "22, 7002-7003"
+  max_kill_timeout    = "2s"
   reserved {
     reserved_ports = "7003, 7004 7005"
   }
@@ -141,6 +144,40 @@ def test_thousands_of_mappings_are_removed_together(agent):
     wait_until(lambda: mappings() == 1, what="their removal")
     assert responder(agent.host, 7011) == "stays"
     purge(agent, "many", "stays")
+
+
+def test_a_lost_allocation_gives_its_port_up_before_the_next_owner_starts(agent):
+    run_bridged(agent, "lost", "static = 7012", 'shutdown_delay = "1h"\n')
+    wait_until(lambda: responder(agent.host, 7012) == "lost", what="the mapping")
+    agent.put("/v1/namespace/other", {"Name": "other"})
+    agent.put(f"/v1/node/{agent.allocs('lost')[0]['NodeID']}/purge", {})
+    agent.cli("job", "stop", "-detach", "lost")
+    restart_with(agent, SETTINGS)
+    script = f"exec /usr/bin/python3 {PROGRAM} next 0.0.0.0 7012"
+    text = job("next", script, in_group='network {\n port "p" { static = 7012 }\n}\n', memory=64)
+    agent.run_job(text.replace("{", '{\n namespace = "other"\n', 1))
+    path = "/v1/job/next/allocations?namespace=other"
+    wait_until(lambda: "'Started'" in str(agent.get(path)), what="the next owner")
+    assert wait_until(lambda: responder(agent.host, 7012), what="an answer") == "next"
+    assert "to release port 7012" in str(agent.get(path))
+    agent.cli("job", "stop", "-detach", "-purge", "-namespace=other", "next")
+
+
+def test_a_stalled_helper_does_not_take_the_thread_pool(agent):
+    def count_ended():
+        return len(re.findall(r'job "bridged", group \S+ ended', agent.host.journal()))
+
+    agent.run_job(job("bridged", count=6, in_group='network {\n mode = "bridge"\n}\n'))
+    agent.wait_allocs("bridged", count=6)
+    agent.host.run("systemctl", "kill", "--signal=STOP", "nomad-helper.service")
+    try:
+        agent.cli("job", "stop", "-detach", "bridged")
+        wait_until(lambda: count_ended() == 6, what="the tasks' end")
+        agent.run_job(job("plain"))
+        agent.wait_allocs("plain")
+    finally:
+        agent.host.run("systemctl", "kill", "--signal=CONT", "nomad-helper.service")
+    purge(agent, "bridged", "plain")
 
 
 def test_a_check_does_not_change_anything_through_the_agents_api(agent):

@@ -22,7 +22,7 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
-    network_ask_send(env, ask); /* These begin in order, because a port passes between owners. */
+    network_ask_send_for(env, ask, ar->home.alloc);
     return STEP_WAITS;
 }
 
@@ -66,7 +66,6 @@ static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
 static void on_held(struct alloc_runner *ar, int process, const struct err *err)
 {
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
-    /* The ports of an allocation that has ended meanwhile may belong to another one. */
     int r = process < 0      ? process
             : ar->steps.ends ? -ECANCELED
                              : ask(ar, HELPER_ADD, process, on_made);
@@ -74,97 +73,12 @@ static void on_held(struct alloc_runner *ar, int process, const struct err *err)
         steps_went(&ar->steps, r, &f);
 }
 
-static bool ignores_collisions(const struct objs *networks)
-{
-    OBJS_FOR (const struct network_resource, w, *networks)
-        OBJS_FOR (const struct port, p, w->reserved_ports)
-            if (p->ignore_collision)
-                return true;
-    return false;
-}
-
-static bool group_ignores_collisions(const struct task_group *g)
-{
-    OBJS_FOR (const struct task, t, g->tasks)
-        if (t->resources && ignores_collisions(&t->resources->networks))
-            return true;
-    return ignores_collisions(&g->networks);
-}
-
-/* The ports of a container are published by its engine, also in a group of the mode "host". */
-static bool may_map_ports(const struct alloc_runner *ar)
-{
-    bool maps = has_own(ar);
-    for (size_t i = 0; !maps && i < ar->home.n_tasks; i++)
-        maps = !network_is_hosts(ar->home.group, ar->home.tasks[i].task);
-    return maps;
-}
-
-/* With ignore_collision the scheduler hands out a port that another allocation holds. Programs can
- * agree to share a port, but a mapping would take all of its traffic. */
-static int check_collisions(const struct alloc_runner *ar, struct arena *a, struct objs *ours,
-                            struct err *err)
-{
-    if (!ar->home.group || !group_ignores_collisions(ar->home.group))
-        return 0;
-    const bool maps = may_map_ports(ar);
-    network_ports_sort(ours);
-    list_for_each (it, &ar->allocs->all) {
-        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        struct objs theirs = {0};
-        if (!maps && !has_own(other))
-            continue;
-        /* An allocation that still waits checks for itself later if it ignores collisions. */
-        if (other == ar || other->done || !other->home.group ||
-            (group_ignores_collisions(other->home.group) && !other->ready &&
-             other->steps.doing != STEPS_BEGIN))
-            continue;
-        if (network_host_ports(a, other->home.alloc, &theirs) < 0)
-            return -ENOMEM;
-        int64_t port = network_ports_find_shared(ours, &theirs);
-        if (port)
-            return err_set(err, -EADDRINUSE,
-                           "port %lld belongs to another allocation; ignore_collision works only "
-                           "if both are on the host's network",
-                           (long long)port);
-    }
-    return 0;
-}
-
-/* The scheduler avoids these conflicts, unless the job ignores collisions or was placed before the
- * node reserved the port. */
-static int check_ports(const struct alloc_runner *ar, struct err *err)
-{
-    struct objs ports = {0};
-    cleanup_arena struct arena *a = arena_new(0);
-    if (!a || network_host_ports(a, ar->home.alloc, &ports) < 0)
-        return -ENOMEM;
-    const bool maps = may_map_ports(ar);
-    OBJS_FOR (const struct port_mapping, m, ports) {
-        const char *setting = network_agent_port_setting(&ar->home.env->config, m->value);
-        if (maps && setting)
-            return err_set(err, -EADDRINUSE,
-                           "port %lld is the agent's own (%s in its configuration) and is never "
-                           "mapped",
-                           (long long)m->value, setting);
-        if (maps && network_port_is_reserved(ar->home.env, m))
-            return err_set(err, -EADDRINUSE,
-                           "port %lld is reserved on this node; client.override_host_ports in the "
-                           "agent's configuration allows the mapping",
-                           (long long)m->value);
-    }
-    return check_collisions(ar, a, &ports, err);
-}
-
 static int make_network(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
-    int r = check_ports(ar, &f->err);
-    if (r < 0)
-        return r;
     if (!has_own(ar) && network_has_files(ar->home.group))
         return network_files_make(ar->home.env, &ar->home.id, ar->home.group, NULL, &f->err);
-    r = has_own(ar) ? alloc_holder_start(ar, on_held, &f->err) : 0;
+    int r = has_own(ar) ? alloc_holder_start(ar, on_held, &f->err) : 0;
     return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made) : r;
 }
 

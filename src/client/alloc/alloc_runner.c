@@ -186,7 +186,8 @@ static void wake_followers(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready && comes_after(other, ar))
+        if (!other->ready &&
+            (comes_after(other, ar) || uuid_eq(&other->ports.holder, &ar->home.id)))
             allocs_soon(ar->allocs, other);
     }
 }
@@ -489,7 +490,9 @@ static void on_again(void *user)
 /* Also while what a lost bus has cut short is being undone: then it begins after that. */
 static void set_up(struct alloc_runner *ar)
 {
-    if (ar->steps.doing != STEPS_BEGIN && !previous_runs(ar) && units_is_up(ar->home.env->units))
+    if (ar->steps.doing == STEPS_BEGIN)
+        steps_retry(&ar->steps);
+    else if (!previous_runs(ar) && units_is_up(ar->home.env->units))
         steps_begin(&ar->steps);
 }
 
@@ -619,6 +622,19 @@ static void go_on_tasks(struct alloc_runner *ar)
         task_runner_resume(&ar->home.tasks[i], NULL);
 }
 
+static void end_without_delay(struct alloc_runner *ar)
+{
+    const struct task_note cause = {.type = NOTE_DRIVER_MESSAGE,
+                                    .text = "Another allocation is waiting for a port of this one"};
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        if (tr->fsm.state == TFS_DEAD || (tr->fsm.killed && tr->fsm.state != TFS_KILL_DELAY))
+            continue;
+        task_runner_note(tr, &cause);
+        task_runner_kill(tr, NULL, -1);
+    }
+}
+
 void alloc_runner_evaluate(struct alloc_runner *ar)
 {
     struct alloc_fsm_answer answer;
@@ -627,6 +643,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     if (!ar->allocs->units_known && !ar->home.env->stopping)
         return;
     go_on_tasks(ar);
+    if (ar->ports.are_revoked)
+        end_without_delay(ar);
     restart_sidecars(ar);
     nsec_t again = alloc_runner_is_stopping(ar) ? 0 : alloc_runner_check_clock(ar);
     if (again)

@@ -72,6 +72,16 @@ struct own_turn {
     struct client_timer *timer;
 };
 
+/* The state of step_alloc_ports. */
+struct port_claim {
+    struct uuid holder; /* This allocation has the port `awaited`. */
+    int64_t awaited;
+    nsec_t deadline; /* By the wall clock, or 0 if nothing had to be awaited. */
+    struct client_timer *timer;
+    bool are_taken;
+    bool are_revoked; /* Another namespace has waited long enough, so all tasks are killed. */
+};
+
 struct alloc_runner {
     struct task_home home;
     struct allocs *allocs;
@@ -110,6 +120,7 @@ struct alloc_runner {
     const char *client_description;
     uint64_t version, sent_version; /* of what the servers should know */
     struct own_turn turn;
+    struct port_claim ports;
     struct service_book *services; /* client/service; NULL: it has none */
     struct stats_seen seen;
     struct slice_share share;
@@ -172,6 +183,8 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
 extern const struct step step_alloc_user;
 /* alloc_owner.c: gives the data of an earlier allocation to that user. */
 extern const struct step step_alloc_owner;
+/* alloc_ports.c: checks the host ports, and waits until no other allocation maps them. */
+extern const struct step step_alloc_ports;
 
 /* alloc_holder.c: 0: its tasks need none; STEP_WAITS: cb comes, with a process or an error */
 #define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */

@@ -16,10 +16,12 @@ static void on_shown(struct client_env *env unused_arg, struct network_ask *ask)
     for (size_t i = 0; ask->error == -ENOTCONN && i < ar->home.n_tasks; i++)
         if (secrets_are_mounted(&ar->home.dir, ar->home.tasks[i].task->name))
             r = -EIO;
-    if (ask->error == 0)
-        r = unmount_next(ar);
-    if (r != STEP_WAITS)
-        steps_went(&ar->steps, r, &f);
+    /* A batch that fails must not keep the later tasks' mounts. */
+    const int next = ask->error == -ENOTCONN ? 0 : unmount_next(ar);
+    if (next != STEP_WAITS)
+        steps_went(&ar->steps, r < 0 ? r : next, &f);
+    else if (r < 0)
+        steps_undo_failed(&ar->steps, &f.err);
 }
 
 /* Earlier releases gave these tasks a mount that a container can rename (helper/strays.h). */

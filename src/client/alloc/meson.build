@@ -8,7 +8,7 @@ client_sources += files(
   'alloc_job.c',
   'alloc_move.c',
   'alloc_network.c',
-  'alloc_owner.c',
+  'alloc_owner.c', 'alloc_ports.c',
   'alloc_runner.c',
   'alloc_secrets.c',
   'alloc_steps.c',

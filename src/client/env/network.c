@@ -250,7 +250,7 @@ static void run_ask(struct env_work *w)
 static void on_answer(struct env_work *w, struct client_env *env)
 {
     struct network_ask *ask = container_of(w, struct network_ask, work);
-    if (env && w->ns)
+    if (env)
         env_works_continue(env, w);
     if (env)
         ask->done(env, ask);
@@ -263,8 +263,10 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
     struct network_ask *ask = calloc(1, sizeof(*ask));
     if (!ask)
         return NULL;
-    *ask = (struct network_ask){
-        .work = {.run = run_ask, .done = on_answer}, .a = arena_new(0), .user = user, .done = done};
+    *ask = (struct network_ask){.work = {.run = run_ask, .done = on_answer, .is_brief = true},
+                                .a = arena_new(0),
+                                .user = user,
+                                .done = done};
     ask->run_dir = ask->a ? arena_strdup(ask->a, env->config.run_dir) : NULL;
     if (ask->run_dir)
         return ask;
@@ -275,11 +277,10 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,
                           const struct allocation *alloc)
 {
-    ask->work.is_brief = true;
     env_work_queue_fairly(env, &ask->work, nonull(arena_strdup(ask->a, nonull(alloc->ns))));
 }
 
 void network_ask_send(struct client_env *env, struct network_ask *ask)
 {
-    env_work_queue(env, &ask->work);
+    env_work_queue_fairly(env, &ask->work, "");
 }

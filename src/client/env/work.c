@@ -60,6 +60,20 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last,
     return best;
 }
 
+/* Puts the namespace's waiting work of the same queue behind that of the other namespaces. */
+static void end_turn(struct client_env *env, const struct env_work *begun)
+{
+    list_for_each_safe (it, &env->works) {
+        struct env_work *w = list_item(it, struct env_work, node);
+        if (w == begun) /* It was the last one. */
+            return;
+        if (w->ns && w->waits && w->is_brief == begun->is_brief && streq(w->ns, begun->ns)) {
+            list_del(&w->node);
+            list_add_tail(&env->works, &w->node);
+        }
+    }
+}
+
 void env_works_continue(struct client_env *env, const struct env_work *ended)
 {
     for (struct env_work *w; (w = next_fair_work(env, ended->ns, ended->is_brief));) {
@@ -68,6 +82,7 @@ void env_works_continue(struct client_env *env, const struct env_work *ended)
         if (w->turn)
             w->turn(w);
         env_work_queue(env, w);
+        end_turn(env, w);
     }
 }
 

@@ -8,13 +8,11 @@
 #include "client/vault/task_vault.h"
 
 const struct step *const client_alloc_steps[] = {
-    &step_alloc_record, &step_alloc_directory,
-    &step_alloc_memory, &step_alloc_secrets,
-    &step_alloc_consul, &step_alloc_vault,
-    &step_alloc_user,   &step_alloc_data,
-    &step_alloc_owner,  &step_alloc_tasks,
-    &step_alloc_slice,  &step_alloc_network,
-    &step_alloc_shares, NULL,
+    &step_alloc_record,  &step_alloc_directory, &step_alloc_memory,
+    &step_alloc_secrets, &step_alloc_consul,    &step_alloc_vault,
+    &step_alloc_user,    &step_alloc_data,      &step_alloc_owner,
+    &step_alloc_tasks,   &step_alloc_slice,     &step_alloc_ports,
+    &step_alloc_network, &step_alloc_shares,    NULL,
 };
 
 const struct step *const client_task_steps[] = {

@@ -43,12 +43,16 @@ static bool is_due(const struct steps *s, size_t i)
     return s->begun >> i & 1 && (s->all || s->rows[i]->each);
 }
 
+void steps_undo_failed(struct steps *s, const struct err *err)
+{
+    log_error("client", "%s: cannot be undone: %s", s->rows[s->at]->name, err->text);
+    s->broken = true;
+}
+
 static void undone(struct steps *s, int r, const struct err *err)
 {
-    if (r < 0) {
-        log_error("client", "%s: cannot be undone: %s", s->rows[s->at]->name, err->text);
-        s->broken = true;
-    }
+    if (r < 0)
+        steps_undo_failed(s, err);
     s->begun &= ~(UINT64_C(1) << s->at);
     s->done &= ~(UINT64_C(1) << s->at);
 }
@@ -200,6 +204,16 @@ void steps_went(struct steps *s, int r, const struct step_failure *f)
         s->done |= UINT64_C(1) << s->at;
     s->at++;
     begin_more(s);
+}
+
+void steps_retry(struct steps *s)
+{
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    if (s->doing != STEPS_BEGIN || !s->waits || !s->rows[s->at]->retry)
+        return;
+    int r = s->rows[s->at]->retry(s->of, &f);
+    if (r != STEP_WAITS)
+        steps_went(s, r, &f);
 }
 
 void steps_found(struct steps *s)

@@ -23,6 +23,9 @@ struct step {
     /* 0, STEP_WAITS (then steps_went() once, later), or a negative errno and what of `f` is not as
      * it should be: it says NOTE_SETUP_FAILURE, not final, and without a text the errno's. */
     int (*begin)(void *of, struct step_failure *f);
+    /* For a begin that waits for a condition instead of calling steps_went(). steps_retry() calls
+     * it, and it returns what begin would. */
+    int (*retry)(void *of, struct step_failure *f);
     /* begin waits and is not wanted any more, or the agent ends. NULL: its end is awaited. */
     void (*cancel)(void *of);
     /* The task's process runs. A new agent finds it so, too. */
@@ -64,8 +67,11 @@ void steps_init(struct steps *s, const struct step *const *rows, const struct st
 bool steps_are_done_once(const struct steps *s);
 bool steps_wait_to_begin(const struct steps *s, const struct step *row);
 void steps_begin(struct steps *s);
+void steps_retry(struct steps *s);
 /* The row that waits has ended. r: 0 or a negative errno, with f for a begin, which may be NULL. */
 void steps_went(struct steps *s, int r, const struct step_failure *f);
+/* A part of the current undo has failed, and the row continues with the rest. */
+void steps_undo_failed(struct steps *s, const struct err *err);
 void steps_started(struct steps *s);
 /* An earlier agent may have begun all of them: each is to be undone. */
 void steps_found(struct steps *s);

@@ -33,7 +33,7 @@ static void on_ended(struct client_env *env)
 }
 
 /* Each letter of `namespaces` is the namespace of one work. */
-static void queue(const char *namespaces)
+static void queue(const char *namespaces, bool is_brief)
 {
     static const struct env_ops ops = {.ended = on_ended};
     static const char *const names[] = {"a", "b", "c"};
@@ -42,7 +42,8 @@ static void queue(const char *namespaces)
     world.env = (struct client_env){.loop = &world.loop, .ops = &ops};
     list_init(&world.env.works);
     for (size_t i = 0; namespaces[i]; i++) {
-        world.works[i] = (struct env_work){.run = run, .done = on_done, .turn = on_turn};
+        world.works[i] =
+            (struct env_work){.run = run, .done = on_done, .turn = on_turn, .is_brief = is_brief};
         env_work_queue_fairly(&world.env, &world.works[i], names[namespaces[i] - 'a']);
     }
 }
@@ -56,17 +57,24 @@ static void finish(void)
 
 static void one_namespace_leaves_a_thread_to_the_others(void **state)
 {
-    queue("aaaaaaab");
+    queue("aaaaaaab", false);
     assert_string_equal(world.begun, "aab");
     finish();
 }
 
 static void a_namespace_without_a_thread_gets_the_next_one(void **state)
 {
-    queue("aabaabbc");
+    queue("aabaabbc", false);
     assert_string_equal(world.begun, "aab");
     finish();
     assert_int_equal(world.begun[3], 'c');
+}
+
+static void two_busy_namespaces_do_not_keep_a_third_waiting(void **state)
+{
+    queue("aaaabbbc", true);
+    finish();
+    assert_string_equal(world.begun, "abacbaba");
 }
 
 int main(void)
@@ -74,6 +82,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_namespace_leaves_a_thread_to_the_others),
         cmocka_unit_test(a_namespace_without_a_thread_gets_the_next_one),
+        cmocka_unit_test(two_busy_namespaces_do_not_keep_a_third_waiting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+/* This step gives an allocation its host ports. It refuses those that must not be mapped, and waits
+ * while another allocation of the node still has a mapping for one of them. The servers hand a port
+ * on as soon as they consider its holder lost. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "client/alloc/alloc_runner.h"
+
+/* ---- ports that are refused ---- */
+
+static bool ignores_collisions(const struct objs *networks)
+{
+    OBJS_FOR (const struct network_resource, w, *networks)
+        OBJS_FOR (const struct port, p, w->reserved_ports)
+            if (p->ignore_collision)
+                return true;
+    return false;
+}
+
+static bool group_ignores_collisions(const struct task_group *g)
+{
+    OBJS_FOR (const struct task, t, g->tasks)
+        if (t->resources && ignores_collisions(&t->resources->networks))
+            return true;
+    return ignores_collisions(&g->networks);
+}
+
+/* The ports of a container are published by its engine, also in a group of the mode "host". */
+static bool may_map_ports(const struct alloc_runner *ar)
+{
+    bool maps = !streq(network_mode_of(ar->home.group), "host");
+    for (size_t i = 0; !maps && i < ar->home.n_tasks; i++)
+        maps = !network_is_hosts(ar->home.group, ar->home.tasks[i].task);
+    return maps;
+}
+
+/* With ignore_collision the scheduler hands out a port that another allocation holds. Programs can
+ * agree to share a port, but a mapping would take all of its traffic. */
+static int check_collisions(const struct alloc_runner *ar, struct arena *a, struct objs *ours,
+                            struct err *err)
+{
+    if (!ar->home.group || !group_ignores_collisions(ar->home.group))
+        return 0;
+    const bool maps = may_map_ports(ar);
+    network_ports_sort(ours);
+    list_for_each (it, &ar->allocs->all) {
+        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        struct objs theirs = {0};
+        if (!maps && streq(network_mode_of(other->home.group), "host"))
+            continue;
+        /* An allocation that still waits checks for itself later if it ignores collisions. */
+        if (other == ar || other->done || !other->home.group ||
+            (group_ignores_collisions(other->home.group) && !other->ready &&
+             other->steps.doing != STEPS_BEGIN))
+            continue;
+        if (network_host_ports(a, other->home.alloc, &theirs) < 0)
+            return -ENOMEM;
+        int64_t port = network_ports_find_shared(ours, &theirs);
+        if (port)
+            return err_set(err, -EADDRINUSE,
+                           "port %lld belongs to another allocation; ignore_collision works only "
+                           "if both are on the host's network",
+                           (long long)port);
+    }
+    return 0;
+}
+
+/* The scheduler avoids these conflicts, unless the job ignores collisions or was placed before the
+ * node reserved the port. */
+static int check_ports(const struct alloc_runner *ar, struct err *err)
+{
+    struct objs ports = {0};
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a || network_host_ports(a, ar->home.alloc, &ports) < 0)
+        return -ENOMEM;
+    const bool maps = may_map_ports(ar);
+    OBJS_FOR (const struct port_mapping, m, ports) {
+        const char *setting = network_agent_port_setting(&ar->home.env->config, m->value);
+        if (maps && setting)
+            return err_set(err, -EADDRINUSE,
+                           "port %lld is the agent's own (%s in its configuration) and is never "
+                           "mapped",
+                           (long long)m->value, setting);
+        if (maps && network_port_is_reserved(ar->home.env, m))
+            return err_set(err, -EADDRINUSE,
+                           "port %lld is reserved on this node; client.override_host_ports in the "
+                           "agent's configuration allows the mapping",
+                           (long long)m->value);
+    }
+    return check_collisions(ar, a, &ports, err);
+}
+
+/* ---- ports that are still mapped ---- */
+
+static bool holds_ports(const struct alloc_runner *ar)
+{
+    return !ar->gone && (ar->ports.are_taken || ar->home.network || alloc_runner_has_begun(ar));
+}
+
+static bool is_ending(const struct alloc_runner *ar)
+{
+    return ar->done || alloc_runner_is_stopping(ar);
+}
+
+/* Finds an allocation that may still map one of these ports, or NULL, and sets `ports.awaited`. */
+static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret)
+{
+    struct objs ours = {0};
+    cleanup_arena struct arena *a = arena_new(0);
+    *ret = NULL;
+    if (!a || network_host_ports(a, ar->home.alloc, &ours) < 0)
+        return -ENOMEM;
+    if (!ours.n || !ar->home.group)
+        return 0;
+    /* check_collisions() has judged those that run. Nobody is ended for such a job. */
+    const bool only_done = group_ignores_collisions(ar->home.group);
+    network_ports_sort(&ours);
+    list_for_each (it, &ar->allocs->all) {
+        struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        struct objs theirs = {0};
+        if (!holds_ports(other) || (only_done && !other->done) || !may_map_ports(other))
+            continue;
+        if (network_host_ports(a, other->home.alloc, &theirs) < 0)
+            return -ENOMEM;
+        ar->ports.awaited = network_ports_find_shared(&ours, &theirs);
+        if (ar->ports.awaited) {
+            *ret = other;
+            break;
+        }
+    }
+    return 0;
+}
+
+static void begin_waiting(struct alloc_runner *ar)
+{
+    char text[96];
+    ar->ports.deadline = now_wall() + ar->home.env->config.max_kill_timeout;
+    snprintf(text, sizeof(text), "Waiting for another allocation to release port %lld",
+             (long long)ar->ports.awaited);
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        task_runner_note(&ar->home.tasks[i],
+                         &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
+    alloc_runner_changed(ar);
+}
+
+/* A shutdown_delay or a poststop task can last for any time, so another namespace only waits for
+ * them until the deadline. The holder may not have been told to stop by then. */
+static void enforce_deadline(struct alloc_runner *ar, struct alloc_runner *holder)
+{
+    const nsec_t now = now_wall();
+    if (streq(ar->home.alloc->ns, holder->home.alloc->ns) || holder->ports.are_revoked ||
+        !ar->home.env->config.max_kill_timeout)
+        return;
+    if (now < ar->ports.deadline || !alloc_runner_is_stopping(holder)) {
+        alloc_runner_look_at(ar, &ar->ports.timer, MAX(ar->ports.deadline, now + NSEC_SEC));
+        return;
+    }
+    holder->ports.are_revoked = true;
+    allocs_soon(ar->allocs, holder);
+}
+
+static int try_to_take(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    struct alloc_runner *holder = allocs_find(ar->allocs, &ar->ports.holder);
+    if ((!holder || !holds_ports(holder)) && find_holder(ar, &holder) < 0)
+        return -ENOMEM;
+    ar->ports.are_taken = !holder;
+    if (!holder)
+        return 0;
+    if (is_ending(ar) && !is_ending(holder))
+        return err_set(&f->err, -EADDRINUSE, "port %lld has passed to another allocation",
+                       (long long)ar->ports.awaited);
+    ar->ports.holder = holder->home.id;
+    if (!ar->ports.deadline)
+        begin_waiting(ar);
+    enforce_deadline(ar, holder);
+    return STEP_WAITS;
+}
+
+static int take_ports(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    int r = check_ports(ar, &f->err);
+    return r < 0 || holds_ports(ar) ? r : try_to_take(ar, f);
+}
+
+static void stop_waiting(void *of)
+{
+    struct alloc_runner *ar = of;
+    env_timer_free(take_ptr(ar->ports.timer));
+}
+
+const struct step step_alloc_ports = {.name = "ports",
+                                      .each = true,
+                                      .begin = take_ports,
+                                      .retry = try_to_take,
+                                      .cancel = stop_waiting,
+                                      .leave = stop_waiting};
