@@ -110,6 +110,17 @@ void rules_after(struct voter *m, const struct raft_entry *e, const struct fsm_r
     a->state = hash;
 }
 
+/* Batch work still counts as running while its poststop task does, but it has no services then. */
+static bool main_tasks_have_ended(const struct allocation *a, const struct task_group *group)
+{
+    OBJS_FOR (const struct task, t, group->tasks) {
+        const struct task_state *s = omap_get(&a->task_states, t->name);
+        if (!t->lifecycle && (!s || s->state != TASK_DEAD))
+            return false;
+    }
+    return true;
+}
+
 /* What runs is found, once, and nothing else is: check_state() sees to that of what has ended. */
 static void check_registered(struct region *g)
 {
@@ -124,7 +135,7 @@ static void check_registered(struct region *g)
         state_services_by_alloc(&found, snap, &a->id);
         while (state_next(&found))
             n++;
-        if (group && n != (runs ? group->services.n : 0))
+        if (group && n != (runs && !main_tasks_have_ended(a, group) ? group->services.n : 0))
             world_fail(&g->w, "at rest: allocation %s is %s and has %zu services", UUID_Z(&a->id),
                        enum_text(&alloc_client_texts, a->client_status), n);
     }
