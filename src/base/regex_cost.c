@@ -59,6 +59,14 @@ static uint64_t largest_count(struct str pattern, size_t at)
     return largest;
 }
 
+/* The word boundaries [[:<:]] and [[:>:]] are compiled as groups. */
+static bool may_end_group(struct str text)
+{
+    const char *end = text.p + text.n;
+    return strchr(")>'E", end[-1]) ||
+           (text.n >= 4 && strchr("<>", end[-4]) && memcmp(end - 3, ":]]", 3) == 0);
+}
+
 /* PCRE2 copies a group or a call that has a count. Returns an upper bound of the copies of any part
  * of the pattern. \E may stand before the count, and with the option x also blanks and comments. */
 static uint64_t count_copies(struct str pattern)
@@ -66,7 +74,7 @@ static uint64_t count_copies(struct str pattern)
     const bool is_extended = may_set_option(pattern, 'x');
     uint64_t copies = 1;
     for (size_t i = 1; i < pattern.n; i++)
-        if (pattern.p[i] == '{' && (is_extended || strchr(")>'E", pattern.p[i - 1])))
+        if (pattern.p[i] == '{' && (is_extended || may_end_group(str_n(pattern.p, i))))
             copies = MIN(copies * largest_count(pattern, i), (uint64_t)COMPILED_MAX);
     return copies;
 }
@@ -104,6 +112,11 @@ uint64_t regex_compile_steps(struct str pattern)
     /* PCRE2 scans the compiled pattern for the group of each reference. */
     steps += MIN(count_references(pattern) * copies, size) * size / SCANNED_BYTES_PER_STEP;
     return steps + (may_set_option(pattern, 'i') ? caseless_range_steps(pattern) : 0);
+}
+
+bool regex_may_refer_to_groups(struct str pattern)
+{
+    return count_references(pattern) > 0;
 }
 
 bool regex_may_auto_possess(struct str pattern)

@@ -10,6 +10,9 @@
 #include "base/str.h"
 
 uint64_t regex_compile_steps(struct str pattern);
+/* To find the shortest possible match, PCRE2 follows references again and again, which can take
+ * minutes. If this returns true, compile with PCRE2_NO_START_OPTIMIZE. */
+bool regex_may_refer_to_groups(struct str pattern);
 /* That optimization takes quadratic time, which the steps do not include. If this returns false,
  * compile with PCRE2_NO_AUTO_POSSESS. */
 bool regex_may_auto_possess(struct str pattern);

@@ -48,6 +48,8 @@ static int compile(const struct call *c, struct str pattern, struct regex *x)
     if (r < 0)
         return r;
     const uint32_t options = PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT |
+                             PCRE2_DOLLAR_ENDONLY |
+                             (regex_may_refer_to_groups(pattern) ? PCRE2_NO_START_OPTIMIZE : 0) |
                              (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
     budget_start_timing();
     x->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &code, &at, NULL);

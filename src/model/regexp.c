@@ -11,12 +11,14 @@
 #include "base/regex_cost.h"
 #include "base/text.h"
 
-#define MATCH_LIMIT 100000
-#define DEPTH_LIMIT 1000
-#define HEAP_LIMIT_KIB 1024
 #define OPTIONS (PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_DOLLAR_ENDONLY | PCRE2_AUTO_CALLOUT)
 
-enum { MATCH_SETUP_STEPS = 8, COMPILED_MAX_KIB = 1536 };
+enum {
+    MATCH_SETUP_STEPS = 8,
+    HEAP_LIMIT_KIB = 16 * 1024,
+    COMPILED_MAX_KIB = 1536,
+    COMPILED_WITH_REFERENCES_MAX_KIB = 96, /* Each reference costs a scan of the whole pattern. */
+};
 
 struct regexp {
     pcre2_code *code;
@@ -41,10 +43,11 @@ static PCRE2_UCHAR *decode(struct str text, size_t *ret_length)
     return points;
 }
 
-/* PCRE2 computes the size before it expands a pattern, so this refuses a large one in time. */
-static void *allocate_limited(size_t size, void *data unused_arg)
+/* PCRE2 computes the size before it expands a pattern, so this refuses a large one in time. Only
+ * the compilation allocates with it, because a match has its own contexts. */
+static void *allocate_limited(size_t size, void *max_kib)
 {
-    return size <= (size_t)COMPILED_MAX_KIB * 1024 ? malloc(size) : NULL;
+    return size <= *(size_t *)max_kib * 1024 ? malloc(size) : NULL;
 }
 
 static void release(void *memory, void *data unused_arg)
@@ -52,15 +55,15 @@ static void release(void *memory, void *data unused_arg)
     free(memory);
 }
 
-static int compile_error(const char *text, int code, size_t at, struct err *err)
+static int compile_error(const char *text, int code, size_t at, size_t max_kib, struct err *err)
 {
     PCRE2_UCHAR wide[128] = {0};
     char why[ARRAY_LEN(wide)];
     if (code == PCRE2_ERROR_HEAP_FAILED)
         return err_set(
             err, -EINVAL,
-            "regular expression \"%.500s\" is too large when compiled (the limit is %d KiB)", text,
-            COMPILED_MAX_KIB);
+            "regular expression \"%.500s\" is too large when compiled (the limit is %zu KiB)", text,
+            max_kib);
     pcre2_get_error_message(code, wide, ARRAY_LEN(wide));
     for (size_t i = 0; i < ARRAY_LEN(wide); i++)
         why[i] = (char)wide[i];
@@ -77,14 +80,17 @@ static int compile(const char *text, pcre2_code **ret, struct err *err)
     if (utf8_bad(pattern) < pattern.n)
         return err_set(err, -EINVAL, "the regular expression is not valid UTF-8");
     cleanup_free PCRE2_UCHAR *points = decode(pattern, &length);
-    pcre2_general_context *memory = pcre2_general_context_create(allocate_limited, release, NULL);
+    const bool refers = regex_may_refer_to_groups(pattern);
+    size_t max_kib = refers ? COMPILED_WITH_REFERENCES_MAX_KIB : COMPILED_MAX_KIB;
+    pcre2_general_context *memory =
+        pcre2_general_context_create(allocate_limited, release, &max_kib);
     pcre2_compile_context *context = memory ? pcre2_compile_context_create(memory) : NULL;
-    const uint32_t options =
-        OPTIONS | (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
+    const uint32_t options = OPTIONS | (refers ? PCRE2_NO_START_OPTIMIZE : 0) |
+                             (regex_may_auto_possess(pattern) ? 0 : PCRE2_NO_AUTO_POSSESS);
     *ret = points && context ? pcre2_compile(points, length, options, &code, &at, context) : NULL;
     pcre2_compile_context_free(context);
     pcre2_general_context_free(memory);
-    return *ret ? 0 : compile_error(text, code, at, err);
+    return *ret ? 0 : compile_error(text, code, at, max_kib, err);
 }
 
 struct regexp *regexp_new(const char *text, struct budget *budget, struct err *err)
@@ -139,15 +145,15 @@ bool regexp_matches(const struct regexp *re, struct str subject, struct budget *
     cleanup_free PCRE2_UCHAR *points = decode(subject, &length);
     pcre2_match_data *data = pcre2_match_data_create(1, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
-    int rc = -1;
+    int rc = PCRE2_ERROR_NOMEMORY;
     if (points && data && limits) {
         pcre2_set_callout(limits, charge_cb, &m);
-        pcre2_set_match_limit(limits, MATCH_LIMIT);
-        pcre2_set_depth_limit(limits, DEPTH_LIMIT);
         pcre2_set_heap_limit(limits, HEAP_LIMIT_KIB);
         rc = pcre2_match(re->code, points, length, 0, PCRE2_NO_UTF_CHECK, data, limits);
     }
     pcre2_match_data_free(data);
     pcre2_match_context_free(limits);
+    if (rc < 0 && rc != PCRE2_ERROR_NOMATCH)
+        (void)budget_step(budget, max_steps - MIN(max_steps, m.meter.steps));
     return budget_charge_time(budget) && rc >= 0;
 }

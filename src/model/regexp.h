@@ -10,8 +10,8 @@ struct regexp;
 struct regexp *regexp_new(const char *text, struct budget *budget, struct err *err);
 /* Returns NULL; accepts NULL. */
 struct regexp *regexp_free(struct regexp *re);
-/* Returns whether the pattern occurs anywhere in the subject. The result is false if the budget
- * ends first, if this match takes more than `max_steps`, or if PCRE2 reaches its own limits of
- * backtracking. */
+/* Returns whether the pattern occurs anywhere in the subject. A match that cannot be finished
+ * within the budget, `max_steps` or PCRE2's own limits is false and costs all of `max_steps`. A
+ * caller that negates the result must pass UINT64_MAX, so that the budget reports this. */
 bool regexp_matches(const struct regexp *re, struct str subject, struct budget *budget,
                     uint64_t max_steps);

@@ -403,7 +403,7 @@ MATCHES = {
     "script run": (r"^(*sr:.+)\d", "a", 300000),
     "comment": (r"\pL{60000}(?#{)|\d$", "a" * 59999 + "1", 16),
     "lookbehind": (r"(?<=b\pL{9000}|\pL{9000}b)|\d", "a", 900000),
-    "groups": (r"a{0,200}?\d" + "()" * 2000, "a", 12000),
+    "groups": (r"a{0,200}?\d(?:x" + "()" * 2000 + ")?", "a", 12000),
     "skipped alternatives": ("(?:" + "|" * 5000 + r")\b\B|1", "a", 300),
     "wide class": ("[^" + r"\H" * 200 + r"]+\d|1", "\u3000", 4000),
 }
@@ -441,6 +441,18 @@ def test_a_pattern_is_refused_before_it_expands(agent):
     rule = {"LTarget": "a", "Operand": "regexp", "RTarget": pattern}
     answer = agent.put("/v1/validate/job", {"Job": small_job() | {"Constraints": [rule]}})
     assert "too large when compiled (the limit is 1536 KiB)" in answer["Error"]
+
+
+@pytest.mark.parametrize(
+    "start, error",
+    [("a" * 5000, "the limit is 96 KiB"), ("a[[:<:]]{45000}", "too many steps")],
+    ids=["literal", "word boundaries"],
+)
+def test_a_pattern_with_references_has_a_smaller_size_limit(agent, start, error):
+    """PCRE2 scans the whole compiled pattern for each reference, and cannot be interrupted."""
+    rule = {"LTarget": "a", "Operand": "regexp", "RTarget": start + r"(b)\1"}
+    answer = agent.put("/v1/validate/job", {"Job": small_job() | {"Constraints": [rule]}})
+    assert error in answer["Error"]
 
 
 @pytest.mark.parametrize("pattern", [r"(?<=b)b", r"[(*]", r"\\group", r"\177"])

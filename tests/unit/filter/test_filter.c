@@ -272,6 +272,14 @@ static void long_texts_and_regular_expressions_are_charged(void **state)
     refused(x, repeated(x->a, "ID == a or ", 10000), "too long (the limit is 64 KiB)");
 }
 
+static void an_unfinished_match_is_never_taken_for_a_mismatch(void **state)
+{
+    struct fixture *x = *state;
+    x->job->name = repeated(x->a, "a", 600);
+    assert_int_equal(filter_rows(x, "Name not matches `^(\\w|-)+$`", 1), 0);
+    assert_int_equal(filter_rows(x, "Name not matches `(*LIMIT_DEPTH=9)^(\\w|-)+$`", 1), -E2BIG);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -285,6 +293,7 @@ int main(void)
         T(the_steps_of_a_request_are_limited_over_all_rows),
         T(an_ordinary_filter_works_on_a_list_of_any_length),
         T(long_texts_and_regular_expressions_are_charged),
+        T(an_unfinished_match_is_never_taken_for_a_mismatch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

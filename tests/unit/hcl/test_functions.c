@@ -47,6 +47,7 @@ static void strings(void **state)
         {"replace(\"ab\", \"\", \"-\")", "\"-a-b-\""},
         {"regex_replace(\"ab12\", \"([a-z]+)([0-9]+)\", \"$2-$1\")", "\"12-ab\""},
         {"regex_replace(\"abc\", \"(?P<x>b)\", \"[$${x}]\")", "\"a[b]c\""},
+        {"regex_replace(\"a\\n\", \"a$\", \"x\") == \"a\\n\"", "true"},
         {"regex_replace(\"baaac\", \"a*\", \"x\")", "\"xbxcx\""},
         {"regex_replace(\"\u00e9\", \"\", \"-\")", "\"-\u00e9-\""},
         {"regex_replace(\"a\", \"(\", \"\")", "!the pattern is not valid"},
