@@ -151,7 +151,8 @@ int constraint_compile_within(struct arena *a, struct budget *budget, const char
 struct budget constraint_budget(size_t n_nodes)
 {
     const struct budget_limits limits = {"checking the constraints, affinities and ports",
-                                         .steps = 20000000 + 50000 * (uint64_t)n_nodes};
+                                         .steps = 20000000 +
+                                                  CONSTRAINT_STEPS_PER_NODE * (uint64_t)n_nodes};
     return budget_make(limits, NULL);
 }
 

@@ -64,6 +64,7 @@ struct compiled {
 
 /* Returns the budget for checking the constraints of one job or volume against that many nodes. */
 struct budget constraint_budget(size_t n_nodes);
+enum { CONSTRAINT_STEPS_PER_NODE = 50000 };
 /* Returns the steps that compiling a constraint costs, apart from its regular expression. */
 uint64_t constraint_compile_steps(const char *ltarget, const char *rtarget);
 

@@ -309,6 +309,7 @@ static int join_requests(struct reconciler *r)
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
+    enum { STEPS_PER_ALLOC = 2000 };
     assert(in->eval && in->node_cb && in->open_cb && in->planned_cb);
     assert(in->allocs || !in->n_allocs);
     const struct job *j = in->job;
@@ -321,12 +322,14 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .batch = j && j->type == JOB_BATCH,
         .everywhere = j && job_runs_everywhere(j),
         .seed = {in->seed[0], in->seed[1]},
-        .budget = sched_budget(in->n_nodes + in->n_allocs, in->n_allocs, a),
+        .budget = sched_budget(in->n_nodes, in->n_allocs, a),
     };
+    r.budget.max.steps += STEPS_PER_ALLOC * (uint64_t)in->n_allocs;
     rollout_init(&r);
     bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&
               rollout_finish(&r) == 0;
     feasible_free(r.checker);
+    map_free(&r.checked);
     map_free(&r.living);
     map_free(&r.surplus);
     map_free(&r.taken);

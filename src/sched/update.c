@@ -49,10 +49,33 @@ struct feasible *group_checker(struct reconciler *r, const struct task_group *g)
     return r->checker = f;
 }
 
+struct node_check {
+    const struct task_group *group;
+    bool fits;
+};
+
+/* The budget grows with the nodes that are checked, which a job cannot multiply like its count. */
+static struct node_check *last_check(struct reconciler *r, const struct node *n)
+{
+    struct node_check *check = map_get(&r->checked, uuid_key(&n->id));
+    if (check)
+        return check;
+    if (!r->in->n_nodes) /* Otherwise it has them already. */
+        r->budget.max.steps += CONSTRAINT_STEPS_PER_NODE;
+    check = arena_new_of(r->a, struct node_check);
+    return check && map_put(&r->checked, uuid_key(&n->id), check, NULL) == 0 ? check : NULL;
+}
+
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n)
 {
+    struct node_check *last = last_check(r, n);
+    if (last && last->group == g)
+        return last->fits;
     const struct feasible *f = group_checker(r, g);
-    return f && feasible_here(f, n);
+    const bool fits = f && feasible_here(f, n);
+    if (last)
+        *last = (struct node_check){g, fits};
+    return fits;
 }
 
 enum change update_class(struct reconciler *r, const struct task_group *g,

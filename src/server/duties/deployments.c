@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "model/constraint.h"
 #include "sched/sched.h"
 #include "server/duties/places.h"
 #include "state/by_group.h"
@@ -16,6 +17,7 @@ struct look {
     nsec_t now;
     uint64_t *seed;
     struct duty_result *out;
+    struct map budgets; /* By namespace, for the constraints that one pass checks. */
 };
 
 /* The allocations of a group that count. */
@@ -124,6 +126,17 @@ static int look_for_end(struct look *l)
     return c ? objs_add(l->a, &l->out->commands, c) : -ENOMEM;
 }
 
+static int has_too_few_places(struct look *l, const struct task_group *g, struct objs allocs,
+                              int64_t wanted)
+{
+    struct budget *budget = map_get_or_create(&l->budgets, nonull(l->d->ns), sizeof(*budget));
+    if (!budget)
+        return -ENOMEM;
+    if (!budget->max.steps)
+        *budget = constraint_budget(0);
+    return places_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget);
+}
+
 static int look_at(struct look *l)
 {
     bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
@@ -142,7 +155,7 @@ static int look_at(struct look *l)
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
         bool late_here = !enough && is_late(l, s, c);
         int too_many = !enough && job_runs_everywhere(l->job)
-                           ? places_too_few(l->snap, l->d, l->job, g, allocs, s->desired_total)
+                           ? has_too_few_places(l, g, allocs, s->desired_total)
                            : 0;
         if (too_many < 0)
             return too_many;
@@ -176,6 +189,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
         if (deployment_runs(l.d) && l.job)
             r = look_at(&l);
     }
+    map_free_with_values(&l.budgets);
     return r;
 }
 

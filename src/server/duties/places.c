@@ -69,17 +69,19 @@ static int find_places(struct places *p, const struct snap *snap, const struct d
 }
 
 int places_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
-                   const struct task_group *g, struct objs allocs, int64_t wanted)
+                   const struct task_group *g, struct objs allocs, int64_t wanted,
+                   struct budget *budget)
 {
     struct feasible *f = NULL;
-    struct budget budget = constraint_budget(0); /* Beyond it there are assumed to be enough. */
-    int r = feasible_new(j, g, &budget, NULL, &f);
+    if (budget->state != BUDGET_OK)
+        return 0;
+    int r = feasible_new(j, g, budget, NULL, &f);
     if (r < 0)
         return r == -ENOMEM ? r : 0;
     struct places p = {f, 0, arena_array(f->arena, struct values, f->n_distinct + 1)};
     r = p.by_property ? find_places(&p, snap, d, allocs, wanted) : -ENOMEM;
     if (r == 0)
-        r = !budget.state && count_places(&p) < wanted;
+        r = !budget->state && count_places(&p) < wanted;
     for (size_t i = 0; p.by_property && i < f->n_distinct; i++)
         map_free(&p.by_property[i].taken);
     feasible_free(f);

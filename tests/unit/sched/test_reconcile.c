@@ -404,6 +404,17 @@ static void whoever_lives_against_a_distinct_constraint_is_replaced(void **state
     }
 }
 
+static void an_update_checks_the_constraints_once_for_each_node(void **state)
+{
+    enum { COUNT = 60, LENGTH = 1000000 }; /* The budget allows 20 checks of such a list. */
+    WORLD(w, JOB_SERVICE, COUNT);
+    for (unsigned i = 0; i < COUNT; i++)
+        add(&w, w.job, i % 2, i);
+    w.job = fx_next(w.a, w.job);
+    ask_for(&w, &w.job->constraints, arena_printf(w.a, "a,%*s", LENGTH, "b"), "set_contains", "a");
+    expect(run(&w), (struct desired_updates){.in_place = COUNT});
+}
+
 static void groups_of_a_job_with_distinct_hosts_part(void **state)
 {
     WORLD(w, JOB_SERVICE, 1);
@@ -1065,6 +1076,7 @@ int main(void)
         cmocka_unit_test(a_canary_stands_in_for_what_is_left_of_a_purged_job),
         cmocka_unit_test(a_canary_that_came_after_the_promotion_is_stopped),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
+        cmocka_unit_test(an_update_checks_the_constraints_once_for_each_node),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),
         cmocka_unit_test(batch_work_of_a_node_that_dies_while_it_drains_is_not_replaced),
