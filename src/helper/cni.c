@@ -119,6 +119,11 @@ const char *cni_record_type(const json_t *record, size_t plugin)
     return text_of(plugin_of(record, plugin), "type");
 }
 
+bool cni_record_maps_ports(const json_t *record, size_t plugin)
+{
+    return plugin_maps_ports(plugin_of(record, plugin));
+}
+
 const char *cni_record_text(const json_t *record, const char *key)
 {
     return text_of(record, key);

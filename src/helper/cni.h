@@ -31,6 +31,7 @@ bool cni_list_maps_ports(const json_t *list);
 json_t *cni_record_new(json_t *list, const struct helper_request *q);
 size_t cni_record_plugins(const json_t *record);
 const char *cni_record_type(const json_t *record, size_t plugin);
+bool cni_record_maps_ports(const json_t *record, size_t plugin);
 const char *cni_record_text(const json_t *record, const char *key); /* "Path", "Args"; "" if none */
 /* Standard input of a plugin: its configuration with the result of those before it. */
 int cni_input(const json_t *record, size_t plugin, struct buf *ret);

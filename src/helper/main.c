@@ -14,11 +14,42 @@
 #include "helper/memory.h"
 #include "helper/network.h"
 #include "helper/volume.h"
+#include "helper/workers.h"
 
 #define IDLE_MS 60000
 #define LISTEN_FD 3 /* systemd's first */
 
-static void answer(struct networks *n, struct str bytes, struct buf *out)
+struct helper {
+    const char *dir;
+    struct networks *networks;
+    struct list workers;
+};
+
+static void send_answer(int to, struct helper_answer *x, int r, struct err *err)
+{
+    cleanup_buf struct buf out = {0};
+    if (r < 0 && !*err->text)
+        err_errno(err, r, "nomad-helper");
+    x->answered = true;
+    x->error = r;
+    x->text = err->text;
+    model_encode(&helper_answer_schema, x, &out);
+    if (!out.failed && send(to, out.p, out.n, MSG_NOSIGNAL) < 0)
+        log_warn("helper", "an answer was not taken: %s", strerror(errno));
+}
+
+/* Returns the request's allocation if it needs a worker, and otherwise NULL. */
+static const struct uuid *find_plugin_work(const struct helper *h, const struct helper_request *q)
+{
+    if (q->verb != HELPER_ADD && q->verb != HELPER_REMOVE)
+        return NULL;
+    const struct uuid *alloc = &((const struct helper_network *)q->networks.items[0])->alloc;
+    const bool has_plugins = q->plugins || workers_are_busy_with(&h->workers, alloc) ||
+                             networks_have_plugins(h->networks, alloc);
+    return has_plugins ? alloc : NULL;
+}
+
+static void answer(struct helper *h, struct str bytes, int to)
 {
     struct err err = {0};
     struct helper_request *q;
@@ -27,30 +58,42 @@ static void answer(struct networks *n, struct str bytes, struct buf *out)
     if (!x)
         return;
     int r = helper_request_read(a, bytes, &q, &err);
+    const struct uuid *alloc = r == 0 ? find_plugin_work(h, q) : NULL;
+    if (alloc)
+        r = workers_fork(&h->workers, alloc);
+    if (r > 0)
+        return;
+    const bool is_worker = alloc && r == 0;
+    if (is_worker) /* It must not share the netlink sockets. */
+        r = networks_new(h->dir, &h->networks, &err);
     if (r == 0)
         r = q->verb == HELPER_LIMIT ? volume_limit(q->volume, &x->used, &err)
             : q->directories.n      ? memory_do(q, &err)
-                                    : networks_do(n, q, a, x, &err);
-    if (r < 0 && !*err.text)
-        err_errno(&err, r, "nomad-helper");
-    x->answered = true;
-    x->error = r;
-    x->text = err.text;
-    model_encode(&helper_answer_schema, x, out);
+                                    : networks_do(h->networks, q, a, x, &err);
+    send_answer(to, x, r, &err);
+    if (is_worker)
+        _exit(0);
 }
 
 /* Only root can connect; one that then stalls may not hold up the others. */
-static void serve(struct networks *n, int from, char *room)
+static void serve(struct helper *h, int from, char *room)
 {
     static const struct timeval patience = {.tv_sec = 1};
-    cleanup_buf struct buf out = {0};
     (void)setsockopt(from, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     (void)setsockopt(from, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
     ssize_t got = recv(from, room, HELPER_MESSAGE_MAX, 0);
     if (got > 0)
-        answer(n, str_n(room, (size_t)got), &out);
-    if (out.n && !out.failed && send(from, out.p, out.n, MSG_NOSIGNAL) < 0)
-        log_warn("helper", "an answer was not taken: %s", strerror(errno));
+        answer(h, str_n(room, (size_t)got), from);
+}
+
+/* Returns false when the helper has been idle for long enough to end. */
+static bool await_request(struct helper *h)
+{
+    for (;;) {
+        const int ready = poll(&(struct pollfd){.fd = LISTEN_FD, .events = POLLIN}, 1, IDLE_MS);
+        if (!workers_reap(&h->workers) || ready != 0)
+            return ready > 0;
+    }
 }
 
 static int check_socket(void)
@@ -66,8 +109,8 @@ static int check_socket(void)
 int main(int argc, char **argv)
 {
     struct err err;
-    struct networks *n;
-    const char *dir = argc == 3 && streq(argv[1], "--dir") ? argv[2] : "/run/nomad";
+    struct helper h = {.dir = argc == 3 && streq(argv[1], "--dir") ? argv[2] : "/run/nomad"};
+    list_init(&h.workers);
     if (argc != 1 && argc != 3) {
         fprintf(stderr, "usage: nomad-helper [--dir DIRECTORY]\n");
         return 2;
@@ -76,17 +119,16 @@ int main(int argc, char **argv)
         log_error("helper", "no socket: nomad-helper.socket starts this program");
         return 1;
     }
-    if (networks_new(dir, &n, &err) < 0) {
+    if (networks_new(h.dir, &h.networks, &err) < 0) {
         log_error("helper", "%s", err.text);
         return 1;
     }
-    struct pollfd ready = {.fd = LISTEN_FD, .events = POLLIN};
     char *room = malloc(HELPER_MESSAGE_MAX);
-    while (room && poll(&ready, 1, IDLE_MS) > 0) {
+    while (room && await_request(&h)) {
         cleanup_fd int from = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);
         if (from >= 0)
-            serve(n, from, room);
+            serve(&h, from, room);
     }
     free(room);
-    networks_free(n);
+    networks_free(h.networks);
 }

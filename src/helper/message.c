@@ -29,6 +29,7 @@ static const struct field network_fields[] = {
     F(4, ports, "Ports", NULL, FT_OBJS, N, .sub = &port_of_schema),
     F(5, process, "Process", NULL, FT_INT, N),
     F(6, withdrawn, "Withdrawn", NULL, FT_OBJS, N, .sub = &port_of_schema),
+    F(7, outdated_addresses, "OutdatedAddresses", NULL, FT_STRS, N),
 };
 static SCHEMA(network_schema, "HelperNetwork", network_fields);
 #undef S

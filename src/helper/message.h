@@ -38,6 +38,8 @@ struct helper_network {
     const char *address, *address6; /* HELPER_KEEP: as they were answered */
     struct objs ports;              /* helper_port */
     struct objs withdrawn;          /* HELPER_KEEP unmaps these ports (helper_port). */
+    /* An earlier configuration may have mapped the ports there; "" stands for all addresses. */
+    struct strs outdated_addresses;
 };
 struct helper_bridge {
     const char *name, *subnet, *subnet6; /* "172.26.64.0/20"; subnet6 "": IPv4 alone */

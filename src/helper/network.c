@@ -212,7 +212,7 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
         subnet_parse(q->bridge->subnet, q->bridge->subnet6, &subnet, NULL) == 0) {
         subnet_address(&subnet, ip, &at);
         unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
-        unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->withdrawn, &at);
+        unmap_outdated_ports(n->nft, rules_table_of(q->bridge->name).z, w, &at);
     }
     r = links_remove(in, err);
     nl_socket_free(in);
@@ -306,7 +306,7 @@ static int keep_one(struct networks *n, const struct bridge *b, const struct hel
     if (netns_find(n->dir, &w->alloc, &ns) == -ENOENT)
         return 0;
     subnet_address(&b->subnet, w->address, &at);
-    unmap_ports(n->nft, b->table.z, &w->withdrawn, &at);
+    unmap_outdated_ports(n->nft, b->table.z, w, &at);
     int r = links_attach(n->host, b->index, link_name_of(at.ip).z, err);
     return r < 0 ? r : open_ports(n, b->table.z, w, &at, err);
 }
@@ -377,6 +377,11 @@ static int try_bridge(void *ctx, struct err *err)
     nft_free(nft);
     nl_socket_free(s);
     return r;
+}
+
+bool networks_have_plugins(const struct networks *n, const struct uuid *alloc)
+{
+    return plugins_have_record(n->dir, alloc);
 }
 
 int networks_do(struct networks *n, const struct helper_request *q, struct arena *a,

@@ -11,3 +11,5 @@ struct networks *networks_free(struct networks *n); /* accepts NULL, returns NUL
 /* The answer's error and text are the caller's to fill. */
 int networks_do(struct networks *n, const struct helper_request *q, struct arena *a,
                 struct helper_answer *ret, struct err *err);
+/* Returns whether CNI plugins have something to remove for the allocation. */
+bool networks_have_plugins(const struct networks *n, const struct uuid *alloc);

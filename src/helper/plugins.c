@@ -28,11 +28,16 @@ struct job {
     json_t *record;
 };
 
-static void job_begin(struct job *j, const char *dir, const struct uuid *alloc)
+static void job_init(struct job *j, const char *dir, const struct uuid *alloc)
 {
     *j = (struct job){.alloc = *alloc, .until = now_mono() + PATIENCE};
     snprintf(j->ns, sizeof(j->ns), "%s/%s", dir, UUID_Z(alloc));
     snprintf(j->file, sizeof(j->file), "%s.cni", j->ns);
+}
+
+static void job_begin(struct job *j, const char *dir, const struct uuid *alloc)
+{
+    job_init(j, dir, alloc);
     j->record = json_load_file(j->file, 0, NULL);
 }
 
@@ -148,8 +153,9 @@ static int run_plugin(const struct job *j, size_t i, const char *command, struct
 
 /* ---- all of them ---- */
 
-/* Each gets its turn; the first error is told. */
-static int undo(struct job *j, struct err *err)
+/* Each gets its turn; the first error is told. If there will be another try, the address is kept
+ * while a port may lead to it, so that its next owner does not receive that traffic. */
+static int undo(struct job *j, bool will_retry, struct err *err)
 {
     int r = 0;
     for (size_t i = cni_record_plugins(j->record); i-- > 0;) {
@@ -157,6 +163,8 @@ static int undo(struct job *j, struct err *err)
         int one = run_plugin(j, i, "DEL", &why);
         if (one < 0 && r == 0)
             r = err_set(err, one, "%s", why.text);
+        if (one < 0 && (will_retry || one == -ETIMEDOUT) && cni_record_maps_ports(j->record, i))
+            break;
     }
     json_object_set_new(j->record, "Namespace", json_integer(0));
     if (r < 0)
@@ -185,7 +193,7 @@ static int run_all(struct job *j, json_t *list, const struct helper_request *q, 
 static int give_up(struct job *j)
 {
     struct err err = {0};
-    int r = undo(j, &err);
+    int r = undo(j, false, &err);
     if (r < 0)
         log_warn("helper", "network of allocation %s: %s", UUID_Z(&j->alloc), err.text);
     if (r < 0 && r != -ETIMEDOUT)
@@ -228,11 +236,18 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
     return r < 0 ? err_wrap(err, r, "network cni/%s", q->plugins->name) : 0;
 }
 
+bool plugins_have_record(const char *dir, const struct uuid *alloc)
+{
+    struct job j;
+    job_init(&j, dir, alloc);
+    return access(j.file, F_OK) == 0;
+}
+
 int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err)
 {
     struct job j;
     job_begin(&j, dir, alloc);
-    int r = j.record ? undo(&j, err) : 0;
+    int r = j.record ? undo(&j, true, err) : 0;
     json_decref(j.record);
     return r;
 }

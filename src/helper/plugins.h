@@ -10,3 +10,4 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
                 struct helper_answer *ret, struct err *err);
 /* None there is success. The record stays if it fails, so a later try finds it. */
 int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err);
+bool plugins_have_record(const char *dir, const struct uuid *alloc);

@@ -70,17 +70,35 @@ static void select_element(struct removal *r, const struct helper_port *p, int p
         removal_add(r, str_of(text));
 }
 
-void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
-                 const struct address *to)
+/* `address` replaces that of each port, unless it is NULL. */
+static void unmap_at(struct nft *nft, const char *table, const struct objs *ports,
+                     const char *address, const struct address *to)
 {
     for (size_t i = 0; rules_maps[i]; i++) {
         struct removal r = {.nft = nft, .table = table, .map = rules_maps[i]};
-        OBJS_FOR (const struct helper_port, p, *ports) {
-            if (isempty(p->address) == has_prefix(r.map, "address_"))
+        OBJS_FOR (const struct helper_port, port, *ports) {
+            const struct helper_port p = {.address = address ?: port->address, .host = port->host};
+            if (isempty(p.address) == has_prefix(r.map, "address_"))
                 continue;
-            select_element(&r, p, IPPROTO_TCP, to);
-            select_element(&r, p, IPPROTO_UDP, to);
+            select_element(&r, &p, IPPROTO_TCP, to);
+            select_element(&r, &p, IPPROTO_UDP, to);
         }
         removal_run(&r);
+    }
+}
+
+void unmap_ports(struct nft *nft, const char *table, const struct objs *ports,
+                 const struct address *to)
+{
+    unmap_at(nft, table, ports, NULL, to);
+}
+
+void unmap_outdated_ports(struct nft *nft, const char *table, const struct helper_network *w,
+                          const struct address *to)
+{
+    unmap_ports(nft, table, &w->withdrawn, to);
+    for (size_t i = 0; i < w->outdated_addresses.n; i++) {
+        unmap_at(nft, table, &w->ports, nonull(w->outdated_addresses.items[i]), to);
+        unmap_at(nft, table, &w->withdrawn, nonull(w->outdated_addresses.items[i]), to);
     }
 }
