@@ -35,6 +35,18 @@ PORTS = """client {
   }
 """
 SETTINGS = 'local_operators = "*"\n' + CONFIG.replace("client {", PORTS)
+# A restart of the agent ends a delay that has begun, but not a poststop task.
+LINGERING = """
+shutdown_delay = "1h"
+task "after" {
+  driver = "raw_exec"
+  lifecycle { hook = "poststop" }
+  config {
+    command = "/bin/sleep"
+    args    = ["1h"]
+  }
+}
+"""
 ADDRESSED = """
 service {
   name     = "%s"
@@ -147,12 +159,15 @@ def test_thousands_of_mappings_are_removed_together(agent):
 
 
 def test_a_lost_allocation_gives_its_port_up_before_the_next_owner_starts(agent):
-    run_bridged(agent, "lost", "static = 7012", 'shutdown_delay = "1h"\n')
+    run_bridged(agent, "lost", "static = 7012", LINGERING)
     wait_until(lambda: responder(agent.host, 7012) == "lost", what="the mapping")
     agent.put("/v1/namespace/other", {"Name": "other"})
     agent.put(f"/v1/node/{agent.allocs('lost')[0]['NodeID']}/purge", {})
     agent.cli("job", "stop", "-detach", "lost")
-    restart_with(agent, SETTINGS)
+    # The mapping is for all addresses, so it also holds the port on a new address of the node.
+    agent.host.run("ip", "link", "add", "moved0", "up", "type", "bridge")
+    agent.host.run("ip", "address", "add", "10.98.0.1/24", "dev", "moved0")
+    restart_with(agent, SETTINGS.replace("client {", 'client {\n network_interface = "moved0"'))
     script = f"exec /usr/bin/python3 {PROGRAM} next 0.0.0.0 7012"
     text = job("next", script, in_group='network {\n port "p" { static = 7012 }\n}\n', memory=64)
     agent.run_job(text.replace("{", '{\n namespace = "other"\n', 1))
@@ -161,6 +176,8 @@ def test_a_lost_allocation_gives_its_port_up_before_the_next_owner_starts(agent)
     assert wait_until(lambda: responder(agent.host, 7012), what="an answer") == "next"
     assert "to release port 7012" in str(agent.get(path))
     agent.cli("job", "stop", "-detach", "-purge", "-namespace=other", "next")
+    agent.host.run("ip", "link", "delete", "moved0")
+    restart_with(agent, SETTINGS)
 
 
 def test_a_stalled_helper_does_not_take_the_thread_pool(agent):

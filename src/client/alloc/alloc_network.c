@@ -3,7 +3,9 @@
  * allocation's slice is, so one without a slice is nobody's (client/node/client_networks.c). */
 #include <errno.h>
 
+#include "base/log.h"
 #include "client/alloc/alloc_runner.h"
+#include "client/alloc/stale_networks.h"
 
 static bool has_own(const struct alloc_runner *ar)
 {
@@ -15,14 +17,21 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
 {
     struct client_env *env = ar->home.env;
     struct network_ask *ask = network_ask_new(env, ar, done);
-    if (!ask || network_request(env, ask->a, ar->home.alloc, verb, &ask->q) < 0) {
+    if (!ask || network_request(env, ask->a, ar->home.alloc, verb, &ask->q) < 0 ||
+        (ar->found && network_add_outdated_addresses(&env->config, ask->a, ar->home.alloc,
+                                                     ask->q.networks.items[0]) < 0)) {
         network_ask_free(ask);
         return -ENOMEM;
     }
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
+    ask->work.is_brief = !has_prefix(network_mode_of(ar->home.group), "cni/");
     network_ask_send_for(env, ask, ar->home.alloc);
+    if (verb == HELPER_REMOVE) /* Another namespace may be waiting for a port. */
+        env_work_advance(&ask->work);
+    else
+        ar->network_request = ask;
     return STEP_WAITS;
 }
 
@@ -56,6 +65,7 @@ static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
 {
     struct alloc_runner *ar = ask->user;
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = ask->err};
+    ar->network_request = NULL;
     int r = ask->error < 0 ? ask->error : take(ar, ask->answer, &f.err);
     if (ask->error < 0)
         err_wrap(&f.err, r, "network of the allocation");
@@ -82,11 +92,31 @@ static int make_network(void *of, struct step_failure *f)
     return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made) : r;
 }
 
+static void withdraw_request(void *of)
+{
+    const struct alloc_runner *ar = of;
+    if (ar->network_request)
+        network_ask_withdraw(ar->network_request);
+}
+
+void alloc_network_abandon(struct alloc_runner *ar)
+{
+    if (!has_own(ar))
+        return;
+    ar->allocs->left = true;
+    if (stale_networks_add(&ar->allocs->stale_networks, &ar->home.env->config, ar->home.alloc) < 0)
+        log_error("client", "cannot keep the ports of allocation %s: out of memory",
+                  UUID_Z(&ar->home.id));
+}
+
 static void on_removed(struct client_env *env unused_arg, struct network_ask *ask)
 {
     struct alloc_runner *ar = ask->user;
     const struct step_failure f = {.err = ask->err};
-    ar->allocs->left |= ask->error < 0;
+    if (ask->error < 0)
+        alloc_network_abandon(ar);
+    else
+        stale_networks_remove(&ar->allocs->stale_networks, &ar->home.id);
     steps_went(&ar->steps, ask->error == -ENOTCONN ? -EIO : ask->error, &f);
 }
 
@@ -98,5 +128,8 @@ static int remove_network(void *of, struct err *err unused_arg)
     return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed) : 0;
 }
 
-const struct step step_alloc_network = {
-    .name = "network", .each = true, .begin = make_network, .undo = remove_network};
+const struct step step_alloc_network = {.name = "network",
+                                        .each = true,
+                                        .begin = make_network,
+                                        .hurry = withdraw_request,
+                                        .undo = remove_network};

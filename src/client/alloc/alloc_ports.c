@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "client/alloc/alloc_runner.h"
+#include "client/alloc/stale_networks.h"
 
 /* ---- ports that are refused ---- */
 
@@ -54,7 +55,7 @@ static int check_collisions(const struct alloc_runner *ar, struct arena *a, stru
             (group_ignores_collisions(other->home.group) && !other->ready &&
              other->steps.doing != STEPS_BEGIN))
             continue;
-        if (network_host_ports(a, other->home.alloc, &theirs) < 0)
+        if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
             return -ENOMEM;
         int64_t port = network_ports_find_shared(ours, &theirs);
         if (port)
@@ -72,7 +73,7 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
 {
     struct objs ports = {0};
     cleanup_arena struct arena *a = arena_new(0);
-    if (!a || network_host_ports(a, ar->home.alloc, &ports) < 0)
+    if (!a || network_claimed_ports(&ar->home.env->config, a, ar->home.alloc, &ports) < 0)
         return -ENOMEM;
     const bool maps = may_map_ports(ar);
     OBJS_FOR (const struct port_mapping, m, ports) {
@@ -103,25 +104,33 @@ static bool is_ending(const struct alloc_runner *ar)
     return ar->done || alloc_runner_is_stopping(ar);
 }
 
-/* Finds an allocation that may still map one of these ports, or NULL, and sets `ports.awaited`. */
-static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret)
+/* Finds an allocation that may still map one of these ports, or NULL, and sets `ports.awaited`.
+ * A mapping whose removal has failed is an error, because it may stay for any time. */
+static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret, struct err *err)
 {
     struct objs ours = {0};
     cleanup_arena struct arena *a = arena_new(0);
     *ret = NULL;
-    if (!a || network_host_ports(a, ar->home.alloc, &ours) < 0)
+    if (!a || network_claimed_ports(&ar->home.env->config, a, ar->home.alloc, &ours) < 0)
         return -ENOMEM;
     if (!ours.n || !ar->home.group)
         return 0;
     /* check_collisions() has judged those that run. Nobody is ended for such a job. */
     const bool only_done = group_ignores_collisions(ar->home.group);
     network_ports_sort(&ours);
+    const int64_t stale =
+        stale_networks_find_port(&ar->allocs->stale_networks, ar->home.alloc->ns, &ours);
+    if (stale)
+        return err_set(err, -EADDRINUSE,
+                       "port %lld may still be mapped to a network that could not be removed; the "
+                       "agent's log says why",
+                       (long long)stale);
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         struct objs theirs = {0};
         if (!holds_ports(other) || (only_done && !other->done) || !may_map_ports(other))
             continue;
-        if (network_host_ports(a, other->home.alloc, &theirs) < 0)
+        if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
             return -ENOMEM;
         ar->ports.awaited = network_ports_find_shared(&ours, &theirs);
         if (ar->ports.awaited) {
@@ -164,8 +173,9 @@ static int try_to_take(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
     struct alloc_runner *holder = allocs_find(ar->allocs, &ar->ports.holder);
-    if ((!holder || !holds_ports(holder)) && find_holder(ar, &holder) < 0)
-        return -ENOMEM;
+    const int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &holder, &f->err);
+    if (r < 0)
+        return r;
     ar->ports.are_taken = !holder;
     if (!holder)
         return 0;

@@ -213,7 +213,8 @@ static void on_failed(void *of, const struct step *step unused_arg, const struct
 {
     struct alloc_runner *ar = of;
     if (f->error != -ECONNRESET && f->error != -ENOTCONN) { /* else again when the bus is back */
-        ar->ready = true;
+        ar->ready = ar->setup_failed = true;
+        ar->setup_error = strdup(f->err.text);
         fail_all(ar, f->err.text);
     }
     allocs_soon(ar->allocs, ar);
@@ -412,6 +413,7 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
     list_del(&ar->dirty_node);
     free(ar->home.tasks);
     free(ar->checks_record);
+    free(ar->setup_error);
     alloc_dir_free(&ar->home.dir);
     ar->allocs->networks -= ar->home.network != NULL;
     task_network_free(ar->home.network);
@@ -572,10 +574,12 @@ static void on_end_recorded(void *user, int r)
         allocs_soon(ar->allocs, ar);
     ar->recording_end = false;
     ar->end_recorded = true;
-    if (r < 0)
+    if (r < 0) {
+        alloc_network_abandon(ar);
         is_gone(ar);
-    else
+    } else {
         clear_away(ar);
+    }
 }
 
 /* A failure as a warning, with the tasks to blame. */
@@ -661,6 +665,8 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         if (!ar->ready)
             return;
     }
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        steps_retry(&ar->home.tasks[i].steps);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (t[i].begin && (ar->ready || ar->home.tasks[i].fsm.killed))
             task_runner_event(&ar->home.tasks[i], &(struct task_fsm_event){.type = TFE_BEGIN});

@@ -24,6 +24,7 @@ struct allocs_ops {
     void (*forget)(struct alloc_runner *ar); /* it and its tasks are about to be freed */
 };
 
+struct network_ask;
 struct user_creation;
 
 struct allocs {
@@ -35,8 +36,9 @@ struct allocs {
     struct arena *tokens_arena;
     struct smap move_tokens; /* by ID of those that take data from other nodes */
     size_t networks;         /* allocations that have, or had, one of their own */
-    bool left;               /* a network that could not be removed */
-    bool units_known;        /* before, nothing begins: it may run already */
+    struct list stale_networks;
+    bool left;        /* a network that could not be removed */
+    bool units_known; /* before, nothing begins: it may run already */
 };
 
 int allocs_init(struct allocs *all, struct client_env *env, const struct allocs_ops *ops);
@@ -95,11 +97,14 @@ struct alloc_runner {
     struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
-    size_t undoing;  /* tasks whose steps are being undone, for step_alloc_tasks */
-    bool found;      /* an earlier agent had it */
-    bool ready;      /* directory and slice are there */
-    bool removed;    /* the servers forgot it: destroy once all is dead */
-    bool data_taken; /* A replacement on this node has its ephemeral disk. */
+    struct network_ask *network_request; /* step_alloc_network awaits its answer, or it is NULL. */
+    char *setup_error; /* Why `setup_failed` is set. It is allocated, and may be NULL. */
+    bool setup_failed; /* `ready` is set too, but no task may start. */
+    size_t undoing;    /* tasks whose steps are being undone, for step_alloc_tasks */
+    bool found;        /* an earlier agent had it */
+    bool ready;        /* directory and slice are there */
+    bool removed;      /* the servers forgot it: destroy once all is dead */
+    bool data_taken;   /* A replacement on this node has its ephemeral disk. */
     bool destroying;
     bool freeing;       /* Its record can no longer be encoded. */
     bool held;          /* its host restarted: it waits for what the servers want now */
@@ -178,6 +183,12 @@ void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
 extern const struct step step_alloc_record, step_alloc_directory, step_alloc_secrets,
     step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
     step_alloc_shares;
+
+/* alloc_steps.c: this step of a task waits until its allocation is set up, or fails with it. */
+extern const struct step step_allocation;
+
+/* alloc_network.c: leaves the removal of the network, if there is one, to the node's sweep. */
+void alloc_network_abandon(struct alloc_runner *ar);
 
 /* alloc_user.c: creates the user of the allocation's namespace. */
 extern const struct step step_alloc_user;

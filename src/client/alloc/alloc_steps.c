@@ -221,3 +221,26 @@ static int begin_shares(void *of, struct step_failure *f unused_arg)
 }
 
 const struct step step_alloc_shares = {.name = "shares", .each = true, .begin = begin_shares};
+
+/* ---- the first step of each task ---- */
+
+/* After a reboot, tasks resume their attempts whatever has become of the steps above. */
+static int await_allocation(void *of, struct step_failure *f)
+{
+    const struct task_runner *tr = of;
+    const struct alloc_runner *ar = container_of(tr->home, struct alloc_runner, home);
+    f->final = true;
+    if (ar->setup_failed)
+        return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
+    return ar->ready ? 0 : STEP_WAITS;
+}
+
+static void stop_awaiting(void *of unused_arg)
+{
+}
+
+const struct step step_allocation = {.name = "allocation",
+                                     .each = true,
+                                     .begin = await_allocation,
+                                     .retry = await_allocation,
+                                     .cancel = stop_awaiting};

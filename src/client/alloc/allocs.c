@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "client/alloc/stale_networks.h"
+
 /* A long pass yields to the event loop, so that heartbeats go on whatever the allocations cost. */
 static void on_soon(void *user)
 {
@@ -49,6 +51,7 @@ int allocs_init(struct allocs *all, struct client_env *env, const struct allocs_
     list_init(&all->all);
     list_init(&all->dirty);
     list_init(&all->jobs);
+    list_init(&all->stale_networks);
     all->soon = env_timer_new(env, all);
     all->again = env_timer_new(env, all);
     return all->soon && all->again ? 0 : -ENOMEM;
@@ -72,6 +75,8 @@ int allocs_take_tokens(struct allocs *all, const struct smap *tokens)
 
 void allocs_free(struct allocs *all)
 {
+    if (all->env)
+        stale_networks_retain(&all->stale_networks, &(struct uuids){0});
     arena_free(all->tokens_arena);
     all->soon = env_timer_free(all->soon);
     all->again = env_timer_free(all->again);

@@ -14,4 +14,5 @@ client_sources += files(
   'alloc_steps.c',
   'alloc_user.c',
   'allocs.c',
+  'stale_networks.c',
 )

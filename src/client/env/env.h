@@ -102,6 +102,8 @@ void env_work_queue(struct client_env *env, struct env_work *w);
  * have their share of the pool. `ns` must live as long as the work. Its `done` must call
  * env_works_continue() while there is an env. */
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
+/* Fair work that still waits becomes the next of its namespace. */
+void env_work_advance(struct env_work *w);
 void env_works_continue(struct client_env *env, const struct env_work *ended);
 void env_works_drop(struct client_env *env);
 /* Removes a tree, also one that is not there. Takes over the path; NULL is fine. */

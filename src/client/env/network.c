@@ -146,6 +146,22 @@ const char *network_mapped_address(const struct client_config *cf, const struct 
     return cf->host_networks.n ? m->host_ip : NULL;
 }
 
+int network_claimed_ports(const struct client_config *cf, struct arena *a,
+                          const struct allocation *alloc, struct objs *ret)
+{
+    const bool maps =
+        !streq(network_mode_of(job_find_group(alloc->job, alloc->task_group)), "host");
+    int r = network_host_ports(a, alloc, ret);
+    for (size_t i = 0; r == 0 && i < ret->n; i++) {
+        const struct port_mapping *m = ret->items[i];
+        const char *address = maps ? network_mapped_address(cf, m) : m->host_ip;
+        const struct port_mapping copy = {.host_ip = arena_strdup(a, address), .value = m->value};
+        ret->items[i] = arena_memdup(a, &copy, sizeof(copy));
+        r = ret->items[i] ? 0 : -ENOMEM;
+    }
+    return r;
+}
+
 bool network_port_is_reserved(const struct client_env *env, const struct port_mapping *m)
 {
     const struct node *n = env->node;
@@ -184,6 +200,22 @@ struct helper_network *network_of(const struct client_config *cf, struct arena *
                                   is_listed(cf->override_host_ports, m->value)};
     }
     return w;
+}
+
+int network_add_outdated_addresses(const struct client_config *cf, struct arena *a,
+                                   const struct allocation *alloc, struct helper_network *w)
+{
+    if (!alloc->resources || !alloc->resources->shared)
+        return 0;
+    OBJS_FOR (const struct port_mapping, m, alloc->resources->shared->ports) {
+        const char *other = network_mapped_address(cf, m) ? "" : m->host_ip;
+        if (isempty(m->host_ip) || strs_has(&w->outdated_addresses, other))
+            continue;
+        const char *copy = arena_strdup(a, other);
+        if (!copy || strs_add(a, &w->outdated_addresses, copy) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }
 
 /* As Nomad: first the job's, which take the place of none of ours. */
@@ -244,7 +276,8 @@ void network_ask_free(struct network_ask *ask)
 static void run_ask(struct env_work *w)
 {
     struct network_ask *ask = container_of(w, struct network_ask, work);
-    ask->error = helper_ask(ask->run_dir, &ask->q, ask->a, &ask->answer, &ask->err);
+    if (ask->error == 0)
+        ask->error = helper_ask(ask->run_dir, &ask->q, ask->a, &ask->answer, &ask->err);
 }
 
 static void on_answer(struct env_work *w, struct client_env *env)
@@ -278,6 +311,13 @@ void network_ask_send_for(struct client_env *env, struct network_ask *ask,
                           const struct allocation *alloc)
 {
     env_work_queue_fairly(env, &ask->work, nonull(arena_strdup(ask->a, nonull(alloc->ns))));
+}
+
+void network_ask_withdraw(struct network_ask *ask)
+{
+    if (ask->work.waits)
+        ask->error = -ECANCELED;
+    env_work_advance(&ask->work);
 }
 
 void network_ask_send(struct client_env *env, struct network_ask *ask)

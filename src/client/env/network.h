@@ -40,10 +40,18 @@ void network_ports_sort(struct objs *ports);
 int64_t network_ports_find_shared(const struct objs *sorted, const struct objs *others);
 /* Adds a port_mapping for each host port of the allocation, including those of single tasks. */
 int network_host_ports(struct arena *a, const struct allocation *alloc, struct objs *ret);
+/* The same for an empty list, but with copies that have no address if they are mapped on all. Two
+ * such ports collide although the node's address has changed between their placements. */
+int network_claimed_ports(const struct client_config *cf, struct arena *a,
+                          const struct allocation *alloc, struct objs *ret);
 /* Returns the allocation's network as the helper needs it, or NULL if memory is short. The agent's
  * own ports are in `withdrawn` instead of `ports`. */
 struct helper_network *network_of(const struct client_config *cf, struct arena *a,
                                   const struct allocation *alloc);
+/* For a network that an earlier agent made: adds the addresses on which its ports are mapped if
+ * client.host_network has been added or removed since. Returns 0 or -ENOMEM. */
+int network_add_outdated_addresses(const struct client_config *cf, struct arena *a,
+                                   const struct allocation *alloc, struct helper_network *w);
 
 /* One question on its way, on the thread pool. */
 struct network_ask {
@@ -61,9 +69,12 @@ struct network_ask {
 /* NULL when memory is short. Fill in q, then send it. */
 struct network_ask *network_ask_new(const struct client_env *env, void *user,
                                     void (*done)(struct client_env *env, struct network_ask *ask));
-/* The helper serves one request at a time, so the node itself and the namespaces take turns. */
+/* The helper serves one request at a time, so the node itself and the namespaces take turns. Clear
+ * `work.is_brief` if the request may run CNI plugins, which the helper does beside other work. */
 void network_ask_send(struct client_env *env, struct network_ask *ask);
 /* Sends the request when it is the turn of the allocation's namespace. */
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,
                           const struct allocation *alloc);
+/* A request that still waits for its turn fails soon with -ECANCELED. Any other continues. */
+void network_ask_withdraw(struct network_ask *ask);
 void network_ask_free(struct network_ask *ask); /* one that is not sent */

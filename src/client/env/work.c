@@ -60,6 +60,11 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last,
     return best;
 }
 
+static bool waits_in_queue_of(const struct env_work *w, const struct env_work *other)
+{
+    return w->ns && w->waits && w->is_brief == other->is_brief && streq(w->ns, other->ns);
+}
+
 /* Puts the namespace's waiting work of the same queue behind that of the other namespaces. */
 static void end_turn(struct client_env *env, const struct env_work *begun)
 {
@@ -67,7 +72,7 @@ static void end_turn(struct client_env *env, const struct env_work *begun)
         struct env_work *w = list_item(it, struct env_work, node);
         if (w == begun) /* It was the last one. */
             return;
-        if (w->ns && w->waits && w->is_brief == begun->is_brief && streq(w->ns, begun->ns)) {
+        if (waits_in_queue_of(w, begun)) {
             list_del(&w->node);
             list_add_tail(&env->works, &w->node);
         }
@@ -93,6 +98,20 @@ void env_work_queue_fairly(struct client_env *env, struct env_work *w, const cha
     w->waits = true;
     list_add_tail(&env->works, &w->node);
     env_works_continue(env, w);
+}
+
+void env_work_advance(struct env_work *w)
+{
+    list_for_each (it, &w->env->works) {
+        const struct env_work *first = list_item(it, struct env_work, node);
+        if (first == w || !w->waits)
+            return;
+        if (waits_in_queue_of(first, w)) {
+            list_del(&w->node);
+            list_add_tail(it, &w->node);
+            return;
+        }
+    }
 }
 
 /* ---- removing trees ---- */

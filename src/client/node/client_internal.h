@@ -63,6 +63,7 @@ struct client {
     struct {
         struct client_timer *timer, *sweep;
         uint64_t sweep_ms, looks;
+        size_t clearing;     /* Removals of the sweep that have not been answered. */
         struct arena *arena; /* has: */
         struct uuids found;  /* allocations with a network, perhaps of nobody */
         uint64_t state;      /* of the kernel's, when all was there */

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "client/alloc/stale_networks.h"
 #include "client/env/secrets.h"
 #include "client/node/client_internal.h"
 #include "systemd/socket_unit.h"
@@ -61,14 +62,18 @@ static void tell_bridge(struct client *c)
 
 /* ---- what is there belongs to somebody ---- */
 
+static void on_sweep_timer(void *user);
+
+/* The removal names no ports. The next sweep unmaps those of a bridge, and then releases them. */
 static void on_cleared(struct client_env *env, struct network_ask *ask)
 {
     struct client *c = above(env);
-    if (ask->error == 0)
-        return;
-    log_warn("client", "network of an allocation that is gone: %s", ask->err.text);
-    c->allocs.left = true;
-    client_keep_networks(c);
+    if (ask->error < 0)
+        log_warn("client", "network of an allocation that is gone: %s", ask->err.text);
+    else
+        c->networks.sweep_ms = SWEEP_MIN_MS;
+    if (--c->networks.clearing == 0 && !env->stopping)
+        env_timer_start(c->networks.sweep, on_sweep_timer, c->networks.sweep_ms);
 }
 
 static void clear(struct client *c, const struct uuid *alloc)
@@ -76,12 +81,16 @@ static void clear(struct client *c, const struct uuid *alloc)
     struct network_ask *ask = ask_new(c, HELPER_REMOVE, on_cleared);
     network_files_remove(&c->env, alloc);
     struct helper_network *w = ask ? arena_new_of(ask->a, struct helper_network) : NULL;
-    if (w)
-        w->alloc = *alloc;
-    if (w && objs_add(ask->a, &ask->q.networks, w) == 0)
-        send_ask(c, ask);
-    else
+    if (!w || objs_add(ask->a, &ask->q.networks, w) < 0) {
         network_ask_free(ask);
+        return;
+    }
+    const struct allocation owner = {
+        .ns = stale_networks_namespace(&c->allocs.stale_networks, alloc)};
+    w->alloc = *alloc;
+    ask->work.is_brief = false;
+    c->networks.clearing++;
+    network_ask_send_for(&c->env, ask, &owner);
 }
 
 static bool has_slice(const struct uuid *alloc, const struct unit_item *items, size_t n)
@@ -92,8 +101,6 @@ static bool has_slice(const struct uuid *alloc, const struct unit_item *items, s
     return false;
 }
 
-static void on_sweep_timer(void *user);
-
 /* Listed after the networks, so another agent's new one has its slice by now. Slices that a killed
  * agent has left may be on their way out. */
 static void on_units(void *user, int r, const struct unit_item *items, size_t n,
@@ -102,6 +109,8 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     struct client *c = user;
     const struct uuids *found = &c->networks.found;
     bool again = r < 0;
+    if (c->networks.clearing) /* The last of those removals starts another sweep. */
+        return;
     for (size_t i = 0; r == 0 && i < found->n; i++) {
         const struct uuid *alloc = &found->items[i];
         const struct alloc_runner *ar = client_find(c, alloc);
@@ -120,7 +129,13 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
 static void on_listed(struct client_env *env, struct network_ask *ask)
 {
     struct client *c = above(env);
-    if (ask->error < 0 || ask->answer->allocs.n == 0)
+    if (ask->error < 0) {
+        c->allocs.left |= !list_empty(&c->allocs.stale_networks);
+        client_keep_networks(c);
+        return;
+    }
+    stale_networks_retain(&c->allocs.stale_networks, &ask->answer->allocs);
+    if (ask->answer->allocs.n == 0)
         return;
     arena_free(c->networks.arena);
     c->networks.arena = take_ptr(ask->a);
@@ -146,7 +161,8 @@ static bool is_kept(const struct alloc_runner *ar)
 static int add_network(struct network_ask *ask, const struct alloc_runner *ar)
 {
     struct helper_network *w = network_of(&ar->home.env->config, ask->a, ar->home.alloc);
-    if (!w)
+    if (!w || (ar->found && network_add_outdated_addresses(&ar->home.env->config, ask->a,
+                                                           ar->home.alloc, w) < 0))
         return -ENOMEM;
     w->address = arena_strdup(ask->a, ar->home.network->address);
     w->address6 = arena_strdup(ask->a, ar->home.network->address6);

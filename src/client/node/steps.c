@@ -7,18 +7,19 @@
 #include "client/template/step.h"
 #include "client/vault/task_vault.h"
 
+/* The ports come before the slice, because a new agent takes the slice as proof of their check. */
 const struct step *const client_alloc_steps[] = {
     &step_alloc_record,  &step_alloc_directory, &step_alloc_memory,
     &step_alloc_secrets, &step_alloc_consul,    &step_alloc_vault,
     &step_alloc_user,    &step_alloc_data,      &step_alloc_owner,
-    &step_alloc_tasks,   &step_alloc_slice,     &step_alloc_ports,
+    &step_alloc_tasks,   &step_alloc_ports,     &step_alloc_slice,
     &step_alloc_network, &step_alloc_shares,    NULL,
 };
 
 const struct step *const client_task_steps[] = {
-    &step_check,   &step_directory, &step_secrets,       &step_identity,
-    &step_consul,  &step_vault,     &step_secret_values, &step_api,
-    &step_payload, &step_artifacts, &step_templates,     &step_volumes,
-    &step_image,   &step_logs,      &step_weight,        &step_sessions,
-    NULL,
+    &step_allocation, &step_check,   &step_directory, &step_secrets,
+    &step_identity,   &step_consul,  &step_vault,     &step_secret_values,
+    &step_api,        &step_payload, &step_artifacts, &step_templates,
+    &step_volumes,    &step_image,   &step_logs,      &step_weight,
+    &step_sessions,   NULL,
 };

@@ -124,6 +124,8 @@ void steps_undo(struct steps *s, bool all)
     else if (s->doing == STEPS_BEGIN && s->waits && !s->rows[s->at]->cancel) {
         s->ends = true;
         s->all = all;
+        if (s->rows[s->at]->hurry)
+            s->rows[s->at]->hurry(s->of);
     } else {
         undo(s, all);
     }

@@ -28,6 +28,8 @@ struct step {
     int (*retry)(void *of, struct step_failure *f);
     /* begin waits and is not wanted any more, or the agent ends. NULL: its end is awaited. */
     void (*cancel)(void *of);
+    /* Without `cancel`, this tells begin that only its end is still awaited. */
+    void (*hurry)(void *of);
     /* The task's process runs. A new agent finds it so, too. */
     void (*started)(void *of);
     /* 0, STEP_WAITS, or a negative errno, which is logged. Comes after a begin that failed or was

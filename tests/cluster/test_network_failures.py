@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Slow plugins, failed removals and changed settings give no job the ports or time of another."""
+
+import json
+from itertools import count
+
+import pytest
+from cluster import Agent, wait_until
+from conftest import need_binary
+from jobs import CONFIG, NO_RETRY, events, job, purge, ready
+from test_network_privileges import restart_with
+from test_networks import has_network, left
+
+# Records each call. A file named after the job makes ADD wait or DEL fail.
+MAPPER = """#!/usr/bin/python3
+import json, os, sys, time
+command = os.environ["CNI_COMMAND"]
+job = dict(pair.split("=") for pair in os.environ["CNI_ARGS"].split(";"))["NOMAD_JOB_ID"]
+with open("/run/calls", "a") as calls:
+    print(command, job, file=calls)
+while command == "ADD" and os.path.exists(f"/run/wait-{job}"):
+    time.sleep(0.05)
+if command == "ADD":
+    print(json.dumps(json.load(sys.stdin)["prevResult"]))
+elif os.path.exists(f"/run/fail-{job}"):
+    sys.exit(1)
+"""
+IPAM = {"type": "host-local", "ranges": [[{"subnet": "10.77.0.0/24"}]]}
+PLUGINS = [
+    {"type": "bridge", "bridge": "own0", "ipam": IPAM},
+    {"type": "mapper", "capabilities": {"portMappings": True}},
+]
+
+
+@pytest.fixture(scope="module")
+def agent(host):
+    need_binary()
+    network = {"cniVersion": "1.0.0", "name": "own", "plugins": PLUGINS}
+    host.write("/opt/cni/config/own.conflist", json.dumps(network))
+    host.write("/opt/cni/bin/mapper", MAPPER, "0755")
+    host.write("/run/calls", "")
+    started = ready(Agent(host, args=[], config=CONFIG).start())
+    wait_until(lambda: has_network(started, "cni/own"), what="the network on the node")
+    started.put("/v1/namespace/other", {"Name": "other"})
+    return started
+
+
+def network_job(name, mode, port="", **options):
+    network = f'network {{\n mode = "{mode}"\n port "p" {{ {port} }}\n}}\n'
+    return job(name, in_group=NO_RETRY + network, **options)
+
+
+def try_in_other_namespace(agent, name, mode, port=""):
+    """Runs a batch job to its end and returns its allocation."""
+    options = {"script": "true", "kind": "batch", "in_job": 'namespace = "other"'}
+    agent.run_job(network_job(name, mode, port, **options))
+
+    def ended():
+        allocs = agent.get(f"/v1/job/{name}/allocations?namespace=other")
+        return [a for a in allocs if a["ClientStatus"] in ("complete", "failed")]
+
+    return wait_until(ended, what=f"the end of {name}")[0]
+
+
+def count_calls(agent, call):
+    return agent.host.read("/run/calls").splitlines().count(call)
+
+
+def addresses(agent):
+    names = agent.host.run("ls", "/var/lib/cni/networks/own").stdout.split()
+    return [name for name in names if name.startswith("10.")]
+
+
+def test_a_slow_plugin_delays_only_its_own_namespace(agent):
+    agent.host.write("/run/wait-slow", "")
+    try:
+        agent.run_job(network_job("slow", "cni/own", count=6))
+        wait_until(lambda: count_calls(agent, "ADD slow"), what="the slow plugin")
+        for name, mode in ("bridged", "bridge"), ("plugged", "cni/own"):
+            assert try_in_other_namespace(agent, name, mode)["ClientStatus"] == "complete"
+        assert "did not end in time" not in agent.host.journal()
+        agent.cli("job", "stop", "-detach", "slow")
+        ended = 'job "slow", group'
+        wait_until(lambda: agent.host.journal().count(ended) == 6, what="the tasks' end")
+    finally:
+        agent.host.run("rm", "/run/wait-slow")
+    agent.wait_allocs("slow", "complete", count=6)
+    assert count_calls(agent, "ADD slow") == 2  # The others were stopped before their turn.
+    assert not addresses(agent)
+    purge(agent, "slow")
+
+
+def test_a_restarted_agent_waits_for_the_plugins_of_its_predecessor(agent):
+    agent.host.write("/run/wait-twice", "")
+    agent.run_job(network_job("twice", "cni/own"))
+    wait_until(lambda: count_calls(agent, "ADD twice"), what="the slow plugin")
+    restart_with(agent, CONFIG)
+    assert try_in_other_namespace(agent, "beside", "cni/own")["ClientStatus"] == "complete"
+    agent.host.run("rm", "/run/wait-twice")
+    agent.wait_allocs("twice")
+    assert (count_calls(agent, "ADD twice"), count_calls(agent, "DEL twice")) == (1, 0)
+    purge(agent, "twice")
+    wait_until(lambda: not left(agent.host), what="the removal")
+
+
+def test_a_port_and_address_stay_claimed_until_their_mapping_is_removed(agent):
+    agent.run_job(network_job("stuck", "cni/own", "static = 7001"))
+    agent.wait_allocs("stuck")
+    agent.host.write("/run/fail-stuck", "")
+    try:
+        agent.cli("job", "stop", "-detach", "stuck")
+        agent.wait_allocs("stuck", "complete")
+        refused = try_in_other_namespace(agent, "early", "host", "static = 7001")
+        assert "port 7001 may still be mapped" in str(refused["TaskStates"])
+        assert len(addresses(agent)) == 1
+    finally:
+        agent.host.run("rm", "/run/fail-stuck")
+    wait_until(lambda: not left(agent.host), what="the removal")
+    assert not addresses(agent)
+    tries = (try_in_other_namespace(agent, f"late{i}", "host", "static = 7001") for i in count())
+    wait_until(lambda: next(tries)["ClientStatus"] == "complete", what="the port's release")
+    purge(agent, "stuck")
+
+
+def test_a_mapping_follows_a_change_of_the_host_networks(agent):
+    def maps_in_use():
+        def has_port(name):
+            return "7002" in agent.host.run("nft", "list", "map", "inet", "nomad", name).stdout
+
+        return list(filter(has_port, ("ports4", "address_ports4")))
+
+    agent.run_job(network_job("moved", "bridge", "static = 7002"))
+    agent.wait_allocs("moved")
+    local = 'client {\n host_network "local" { cidr = "127.0.0.1/32" }\n'
+    restart_with(agent, CONFIG.replace("client {", local))
+    wait_until(lambda: maps_in_use() == ["address_ports4"], what="a mapping of one address")
+    restart_with(agent, CONFIG)
+    agent.cli("job", "stop", "-detach", "moved")
+    agent.wait_allocs("moved", "complete")
+    assert not maps_in_use()
+    purge(agent, "moved")
+
+
+def test_no_task_resumes_after_a_reboot_if_its_allocation_is_refused(agent):
+    agent.run_job(network_job("back", "bridge", "static = 7003"))
+    (alloc,) = agent.wait_allocs("back")
+    agent.stop()
+    agent.host.restart()
+    agent.config = CONFIG.replace("client {", 'client {\n reserved { reserved_ports = "7003" }\n')
+    ready(agent.start())
+    agent.wait_allocs("back", "failed")
+    assert "port 7003 is reserved" in str(events(agent, alloc, "Setup Failure"))
+    assert len(events(agent, alloc, "Started")) == 1
