@@ -306,8 +306,8 @@ REGION = [
     (
         "an allocation whose slice systemd has forgotten is set up again",
         "src/client/alloc/alloc_runner.c",
-        "ar->steps.doing != STEPS_BEGIN &&",
-        "ar->steps.doing == STEPS_REST &&",
+        "if (ar->steps.doing == STEPS_BEGIN)",
+        "if (ar->steps.doing != STEPS_REST)",
     ),
     (
         "a processor that a task has reserved is its alone",

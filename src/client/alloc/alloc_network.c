@@ -99,11 +99,10 @@ static void withdraw_request(void *of)
         network_ask_withdraw(ar->network_request);
 }
 
-void alloc_network_abandon(struct alloc_runner *ar)
+void alloc_network_mark_stale(struct alloc_runner *ar)
 {
     if (!has_own(ar))
         return;
-    ar->allocs->left = true;
     if (stale_networks_add(&ar->allocs->stale_networks, &ar->home.env->config, ar->home.alloc) < 0)
         log_error("client", "cannot keep the ports of allocation %s: out of memory",
                   UUID_Z(&ar->home.id));
@@ -113,8 +112,9 @@ static void on_removed(struct client_env *env unused_arg, struct network_ask *as
 {
     struct alloc_runner *ar = ask->user;
     const struct step_failure f = {.err = ask->err};
+    ar->allocs->left |= ask->error < 0;
     if (ask->error < 0)
-        alloc_network_abandon(ar);
+        alloc_network_mark_stale(ar);
     else
         stale_networks_remove(&ar->allocs->stale_networks, &ar->home.id);
     steps_went(&ar->steps, ask->error == -ENOTCONN ? -EIO : ask->error, &f);

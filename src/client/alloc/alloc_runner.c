@@ -575,7 +575,7 @@ static void on_end_recorded(void *user, int r)
     ar->recording_end = false;
     ar->end_recorded = true;
     if (r < 0) {
-        alloc_network_abandon(ar);
+        alloc_network_mark_stale(ar);
         is_gone(ar);
     } else {
         clear_away(ar);

@@ -187,8 +187,9 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
 /* alloc_steps.c: this step of a task waits until its allocation is set up, or fails with it. */
 extern const struct step step_allocation;
 
-/* alloc_network.c: leaves the removal of the network, if there is one, to the node's sweep. */
-void alloc_network_abandon(struct alloc_runner *ar);
+/* alloc_network.c: keeps the ports of a network that outlasts the allocation from other namespaces.
+ */
+void alloc_network_mark_stale(struct alloc_runner *ar);
 
 /* alloc_user.c: creates the user of the allocation's namespace. */
 extern const struct step step_alloc_user;
