@@ -76,7 +76,7 @@ static inline bool budget_scan(struct budget *b, size_t n)
     return budget_step(b, n / BUDGET_STEP_BYTES);
 }
 
-/* These bound the work of a library whose steps can only be estimated. The second adds up the
+/* These bound work whose steps can only be estimated. The second adds up the
  * thread's processor time since the last call of either, and raises the steps if that time is far
  * beyond the estimate. Both are cheap enough for an inner loop. The result depends on the machine,
  * so code that applies a log entry must not use them. */

@@ -246,13 +246,30 @@ static int check_group_placement(const struct task_group *g, size_t distinct, st
     return r;
 }
 
+/* Those of every system job are matched on the event loop whenever a node changes. */
+static int check_datacenters(const struct strs *names, struct err *err)
+{
+    enum { TOTAL_MAX_KIB = 16 };
+    size_t bytes = 0;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < names->n; i++) {
+        r = check_name("a datacenter", names->items[i], err);
+        bytes += strlen(nonull(names->items[i]));
+    }
+    if (r < 0 || bytes <= TOTAL_MAX_KIB << 10)
+        return r;
+    return err_set(err, -EINVAL,
+                   "the job's datacenters are too long together (the limit is %d KiB)",
+                   TOTAL_MAX_KIB);
+}
+
 /* The scheduler goes through these for each node or allocation. */
 static int check_placement(const struct job *j, struct err *err)
 {
     size_t distinct = 0;
     int r = count_distinct(&j->constraints, &distinct, err);
-    for (size_t i = 0; r == 0 && i < j->datacenters.n; i++)
-        r = check_name("a datacenter", j->datacenters.items[i], err);
+    if (r == 0)
+        r = check_datacenters(&j->datacenters, err);
     OBJS_FOR (const struct task_group, g, j->task_groups)
         r = r == 0 && g ? check_group_placement(g, distinct, err) : r;
     return r;

@@ -151,9 +151,16 @@ int constraint_compile_within(struct arena *a, struct budget *budget, const char
 struct budget constraint_budget(size_t n_nodes)
 {
     const struct budget_limits limits = {"checking the constraints, affinities and ports",
-                                         .steps = 20000000 +
-                                                  CONSTRAINT_STEPS_PER_NODE * (uint64_t)n_nodes};
+                                         .steps = 20000000 + 50000 * (uint64_t)n_nodes};
     return budget_make(limits, NULL);
+}
+
+struct budget *constraint_budget_of_namespace(struct map *budgets, const char *ns)
+{
+    struct budget *budget = map_get_or_create(budgets, nonull(ns), sizeof(*budget));
+    if (budget && !budget->max.steps)
+        *budget = constraint_budget(0);
+    return budget;
 }
 
 int constraint_compile(struct arena *a, const char *ltarget, const char *operand,
@@ -177,11 +184,17 @@ static bool check_regexp(const struct compiled *c, const char *l, const char *r)
     return yes;
 }
 
-/* Lists and versions are parsed for each check; other texts are only compared. */
+/* Numbers, lists and versions are parsed for each check; other texts are only compared. */
+static bool parses_operands(enum constraint_op op)
+{
+    return op == COP_LT || op == COP_LE || op == COP_GT || op == COP_GE ||
+           (op >= COP_VERSION && op <= COP_SET_ANY);
+}
+
 static uint64_t check_steps(const struct compiled *c, const char *l, const char *r)
 {
-    const bool parses = c->op >= COP_VERSION && c->op <= COP_SET_ANY;
-    return 2 + (parses ? strlen(nonull(l)) + strlen(nonull(r)) : 0);
+    const size_t bytes = strlen(nonull(l)) + (c->re ? 0 : strlen(nonull(r)));
+    return 2 + (parses_operands(c->op) ? bytes : bytes / BUDGET_STEP_BYTES);
 }
 
 enum { NEITHER = 2 }; /* not a number */
@@ -234,12 +247,12 @@ static bool set_has(const char *set, struct str wanted)
     return false;
 }
 
-/* Returns whether `index` holds every element. A short set is cheaper to search than to index. */
-static bool index_long_set(const char *set, struct map *index)
+/* Returns whether `index` holds every element. A few short searches are cheaper than that. */
+static bool index_long_set(const char *set, const char *wanted, struct map *index)
 {
-    enum { LONG_SET_BYTES = 128 };
+    enum { SEARCHED_MAX = 1024 };
     struct str s;
-    if (strnlen(set, LONG_SET_BYTES) < LONG_SET_BYTES)
+    if (strnlen(set, SEARCHED_MAX) * strnlen(wanted, SEARCHED_MAX) < SEARCHED_MAX)
         return false;
     while (next_element(&set, &s))
         if (map_put(index, s, index, NULL) < 0)
@@ -250,7 +263,7 @@ static bool index_long_set(const char *set, struct map *index)
 static bool set_contains(const char *set, const char *wanted, bool all)
 {
     cleanup_map struct map index = {0};
-    bool indexed = strchr(wanted, ',') && index_long_set(set, &index);
+    bool indexed = strchr(wanted, ',') && index_long_set(set, wanted, &index);
     struct str s;
     while (next_element(&wanted, &s))
         if ((indexed ? map_get(&index, s) != NULL : set_has(set, s)) != all)
@@ -258,12 +271,8 @@ static bool set_contains(const char *set, const char *wanted, bool all)
     return all;
 }
 
-bool constraint_check(const struct compiled *c, const struct node *n)
+static bool compare(const struct compiled *c, const char *l, const char *r)
 {
-    struct uuid_text lid, rid;
-    const char *l = target_value(&c->l, n, &lid), *r = target_value(&c->r, n, &rid);
-    if (c->budget && !budget_step(c->budget, check_steps(c, l, r)))
-        return false;
     switch (c->op) {
     case COP_DISTINCT_HOSTS:
     case COP_DISTINCT_PROPERTY:
@@ -300,6 +309,19 @@ bool constraint_check(const struct compiled *c, const struct node *n)
     default:
         return false;
     }
+}
+
+bool constraint_check(const struct compiled *c, const struct node *n)
+{
+    struct uuid_text lid, rid;
+    const char *l = target_value(&c->l, n, &lid), *r = target_value(&c->r, n, &rid);
+    if (c->budget && !budget_step(c->budget, check_steps(c, l, r)))
+        return false;
+    if (!c->budget || !parses_operands(c->op))
+        return compare(c, l, r);
+    budget_start_timing();
+    const bool holds = compare(c, l, r);
+    return budget_charge_time(c->budget) && holds;
 }
 
 /* --- validation --- */

@@ -14,6 +14,7 @@
  * All but != and is_not_set want both values to be there. */
 #pragma once
 #include "base/budget.h"
+#include "base/hash.h"
 #include "base/name.h" /* datacenter patterns */
 #include "model/node.h"
 
@@ -64,7 +65,9 @@ struct compiled {
 
 /* Returns the budget for checking the constraints of one job or volume against that many nodes. */
 struct budget constraint_budget(size_t n_nodes);
-enum { CONSTRAINT_STEPS_PER_NODE = 50000 };
+/* Returns the namespace's budget for one pass of a duty, or NULL if memory is short. The caller
+ * frees `budgets` with map_free_with_values(). */
+struct budget *constraint_budget_of_namespace(struct map *budgets, const char *ns);
 /* Returns the steps that compiling a constraint costs, apart from its regular expression. */
 uint64_t constraint_compile_steps(const char *ltarget, const char *rtarget);
 

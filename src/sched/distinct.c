@@ -85,10 +85,23 @@ static bool is_out_of_reach(const struct reconciler *r, const struct allocation 
     return r->everywhere && !node_is_ready(n) && !node_is_lost(n) && !moves;
 }
 
+static int compare_groups(const void *left, const void *right)
+{
+    const struct allocation *a = *(void *const *)left, *b = *(void *const *)right;
+    return strcmp(nonull(a->task_group), nonull(b->task_group));
+}
+
+/* This goes group by group, because only one group's constraints are compiled at a time. */
 static int enter_settled(struct reconciler *r)
 {
-    for (size_t i = 0; !r->taken_known && i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
+    if (r->taken_known)
+        return 0;
+    void **sorted = arena_memdup(r->a, r->in->allocs, r->in->n_allocs * sizeof(*sorted));
+    if (!sorted)
+        return -ENOMEM;
+    qsort(sorted, r->in->n_allocs, sizeof(*sorted), compare_groups);
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = sorted[i];
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
         const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
         if (g && n && (update_class(r, g, x) == 0 || is_out_of_reach(r, x, n)) &&

@@ -255,6 +255,15 @@ static bool in_datacenters(const struct job *j, const struct node *n)
     return j->datacenters.n == 0; /* the job file's default is "*" */
 }
 
+uint64_t job_targets_steps(const struct job *j)
+{
+    enum { BYTES_PER_STEP = 8 };
+    uint64_t steps = j->datacenters.n;
+    for (size_t i = 0; i < j->datacenters.n; i++)
+        steps += strlen(nonull(j->datacenters.items[i])) / BYTES_PER_STEP;
+    return steps;
+}
+
 bool job_targets(const struct job *j, const struct node *n)
 {
     return node_in_pool(n, j->node_pool) && in_datacenters(j, n);
@@ -274,7 +283,7 @@ size_t feasible_class(const struct feasible *f, const struct node *n)
 {
     if (!node_in_pool(n, f->job->node_pool))
         return FEAS_OTHER_POOL;
-    if (!budget_step(f->budget, f->job->datacenters.n) || !in_datacenters(f->job, n))
+    if (!budget_step(f->budget, job_targets_steps(f->job)) || !in_datacenters(f->job, n))
         return FEAS_OTHER_DC;
     for (size_t i = 0; i < f->n_drivers; i++)
         if (!has_driver(n, f->drivers[i], f->driver_keys[i]))

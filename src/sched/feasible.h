@@ -56,6 +56,8 @@ struct feasible *feasible_free(struct feasible *f);
 
 /* Is the node in one of the job's datacenters and in its pool? */
 bool job_targets(const struct job *j, const struct node *n);
+/* Returns the steps that job_targets() costs. */
+uint64_t job_targets_steps(const struct job *j);
 /* FEAS_OK, FEAS_OTHER_* or a reason. */
 size_t feasible_class(const struct feasible *f, const struct node *n);
 size_t feasible_node(const struct feasible *f, const struct node *n);

@@ -309,7 +309,6 @@ static int join_requests(struct reconciler *r)
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
-    enum { STEPS_PER_ALLOC = 2000 };
     assert(in->eval && in->node_cb && in->open_cb && in->planned_cb);
     assert(in->allocs || !in->n_allocs);
     const struct job *j = in->job;
@@ -322,9 +321,8 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .batch = j && j->type == JOB_BATCH,
         .everywhere = j && job_runs_everywhere(j),
         .seed = {in->seed[0], in->seed[1]},
-        .budget = sched_budget(in->n_nodes, in->n_allocs, a),
+        .budget = sched_budget(in->n_nodes + in->n_allocs, in->n_allocs, a),
     };
-    r.budget.max.steps += STEPS_PER_ALLOC * (uint64_t)in->n_allocs;
     rollout_init(&r);
     bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&
               rollout_finish(&r) == 0;

@@ -240,9 +240,9 @@ static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct
     for (size_t i = 0; i < e.count; i++)
         if (!(e.names[i] = member_name(r, g, (int64_t)i)))
             return -ENOMEM;
+    const uint64_t target_steps = job_targets_steps(r->in->job);
     for (size_t i = 0; i < hosts->n; i++)
-        if (!budget_step(&r->budget,
-                         e.count * (4 + r->in->job->datacenters.n + hosts->items[i].n)) ||
+        if (!budget_step(&r->budget, e.count * (4 + target_steps + hosts->items[i].n)) ||
             see_host(&e, &hosts->items[i]) < 0)
             return -ENOMEM;
     if (place_all(&e) < 0)

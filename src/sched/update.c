@@ -54,14 +54,11 @@ struct node_check {
     bool fits;
 };
 
-/* The budget grows with the nodes that are checked, which a job cannot multiply like its count. */
 static struct node_check *last_check(struct reconciler *r, const struct node *n)
 {
     struct node_check *check = map_get(&r->checked, uuid_key(&n->id));
     if (check)
         return check;
-    if (!r->in->n_nodes) /* Otherwise it has them already. */
-        r->budget.max.steps += CONSTRAINT_STEPS_PER_NODE;
     check = arena_new_of(r->a, struct node_check);
     return check && map_put(&r->checked, uuid_key(&n->id), check, NULL) == 0 ? check : NULL;
 }

@@ -436,6 +436,27 @@ def test_the_match_of_a_large_pattern_is_interrupted(agent, name):
     assert status == 400 and "scheduling the job takes too many steps" in str(body)
 
 
+def test_comparisons_are_charged_for_their_text(agent):
+    rule = {"LTarget": "${node.unique.name}", "Operand": "<", "RTarget": "1" * 30000, "Weight": 1}
+    job = small_job() | {"Datacenters": ["*"], "Affinities": [rule] * 100}
+    job["TaskGroups"][0]["Count"] = 1
+    answer = agent.http("PUT", "/v1/job/small/plan", {"Job": with_groups(job, 5)})
+    assert_refused(answer, "too many steps")
+
+
+def test_the_datacenters_of_a_job_have_a_total_size(agent):
+    job = small_job() | {"Datacenters": ["*" * 500] * 40}
+    assert_refused(agent.http("PUT", "/v1/jobs", {"Job": job}), "the limit is 16 KiB")
+
+
+def test_a_volume_has_a_small_budget_for_its_constraints(agent):
+    """They are checked on the event loop."""
+    rule = {"LTarget": "a" * 1000, "Operand": "regexp", "RTarget": r"a{0,99}?(?=1)|$"}
+    volume = {"Name": "costly", "PluginID": "mkdir", "Constraints": [rule] * 60}
+    answer = agent.http("PUT", "/v1/volume/host/create", {"Volume": volume})
+    assert_refused(answer, "the limit is 3000000")
+
+
 def test_a_pattern_is_refused_before_it_expands(agent):
     pattern = "(?:" + "a{0}" * 1000 + "){9000}"
     rule = {"LTarget": "a", "Operand": "regexp", "RTarget": pattern}

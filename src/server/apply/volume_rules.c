@@ -7,6 +7,11 @@
 #include "sched/feasible.h"
 #include "server/apply/fsm_home.h"
 
+static struct budget loop_budget(void)
+{
+    return budget_make((struct budget_limits){"checking the constraints", .steps = 3000000}, NULL);
+}
+
 /* --- what is asked for --- */
 
 static const char *refusal_of_capabilities(const struct volume *v)
@@ -37,7 +42,7 @@ static bool is_name(const char *z)
 static int check_constraints(const struct volume *v, struct err *err)
 {
     struct err why;
-    struct budget budget = constraint_budget(0);
+    struct budget budget = loop_budget();
     OBJS_FOR (const struct constraint, c, v->constraints) {
         if (has_prefix(nonull(c->operand), "distinct_"))
             return err_set(err, -EINVAL,
@@ -206,7 +211,7 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 /* --- where --- */
 
 struct candidates {
-    struct budget budget;
+    struct budget *budget;
     struct compiled *constraints; /* the plugin's first */
     size_t n;
     struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
@@ -225,7 +230,7 @@ static int compile(struct arena *a, const struct volume *v, struct candidates *c
         return -ENOMEM;
     c->n++;
     OBJS_FOR (const struct constraint, x, v->constraints) {
-        int r = constraint_compile_within(a, &c->budget, x->ltarget, x->operand, x->rtarget,
+        int r = constraint_compile_within(a, c->budget, x->ltarget, x->operand, x->rtarget,
                                           &c->constraints[c->n]);
         if (r < 0)
             return r;
@@ -330,20 +335,23 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
 }
 
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct allocation *user, struct err *err)
+                 const struct allocation *user, struct budget *budget, struct err *err)
 {
-    struct candidates c = {.budget = constraint_budget(0)};
+    struct budget own = loop_budget();
+    struct candidates c = {.budget = budget ? budget : &own};
+    if (c.budget->state)
+        return budget_error(c.budget, err, -EINVAL);
     const struct job *j = user ? state_get_job(snap, user->ns, user->job_id) : NULL;
     const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
-    int r = g && feasible_new(j, g, &c.budget, err, &c.user) < 0 ? -EINVAL : 0;
+    int r = g && feasible_new(j, g, c.budget, err, &c.user) < 0 ? -EINVAL : 0;
     if (r == 0)
         r = compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
                                   : choose(snap, v, &c, err);
     if (r == -EINVAL && g)
         err_wrap(err, r, "for group \"%s\" of job \"%s\"", g->name, j->id);
     feasible_free(c.user);
-    if (c.budget.state)
-        r = budget_error(&c.budget, err, -EINVAL);
+    if (c.budget->state)
+        r = budget_error(c.budget, err, -EINVAL);
     for (size_t i = 0; i < c.n; i++)
         constraint_clear(&c.constraints[i]);
     return r;

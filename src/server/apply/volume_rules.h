@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What a volume must be like to be made, and where: pure. Rules and texts are Nomad's. */
 #pragma once
+#include "base/budget.h"
 #include "base/err.h"
 #include "state/state.h"
 
@@ -11,9 +12,10 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 
 /* Gives a new volume its node, unless it names one: that with most room among those that have its
  * plugin, meet its constraints and have none of its name. Unless `user` is NULL, the node must also
- * be able to run that allocation's replacement. -EINVAL with text, -ENOMEM. */
+ * be able to run that allocation's replacement. On the event loop, `budget` is NULL, which stands
+ * for a small one. -EINVAL with text, -ENOMEM. */
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct allocation *user, struct err *err);
+                 const struct allocation *user, struct budget *budget, struct err *err);
 /* Checks that the node may get another volume of the namespace, after `pending` that are not stored
  * yet. Returns 0 or -EINVAL. */
 int volume_check_count(const struct snap *snap, const struct uuid *node, const char *ns,

@@ -129,12 +129,8 @@ static int look_for_end(struct look *l)
 static int has_too_few_places(struct look *l, const struct task_group *g, struct objs allocs,
                               int64_t wanted)
 {
-    struct budget *budget = map_get_or_create(&l->budgets, nonull(l->d->ns), sizeof(*budget));
-    if (!budget)
-        return -ENOMEM;
-    if (!budget->max.steps)
-        *budget = constraint_budget(0);
-    return places_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget);
+    struct budget *budget = constraint_budget_of_namespace(&l->budgets, l->d->ns);
+    return budget ? places_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget) : -ENOMEM;
 }
 
 static int look_at(struct look *l)

@@ -5,6 +5,7 @@
 
 #include "model/moving.h"
 #include "server/apply/fsm_volumes.h"
+#include "model/constraint.h"
 #include "server/apply/volume_rules.h"
 
 #define LEFT_MAX 20 /* that are named */
@@ -51,7 +52,8 @@ static const struct allocation *find_waiting_user(struct arena *a, const struct 
 /* Gives `v` another node than it has and than `but`. Nomad's own agents cannot take data over.
  * -EINVAL with text, -ENOMEM. */
 static int place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct node *drained, const struct uuid *but, struct err *err)
+                 const struct node *drained, const struct uuid *but, struct budget *budget,
+                 struct err *err)
 {
     const struct objs own = v->constraints;
     v->node_id = (struct uuid){0};
@@ -66,7 +68,7 @@ static int place(struct arena *a, const struct snap *snap, struct volume *v,
         r = add_constraint(a, &v->constraints, "${node.unique.id}",
                            "!=", arena_strdup(a, UUID_Z(but)));
     if (r == 0)
-        r = volume_place(a, snap, v, find_waiting_user(a, snap, v, drained), err);
+        r = volume_place(a, snap, v, find_waiting_user(a, snap, v, drained), budget, err);
     v->constraints = own;
     return r;
 }
@@ -78,7 +80,7 @@ bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volum
     if (!from || !v->failing_since || now < v->failing_since + MOVE_PATIENCE)
         return false;
     return move_is_vain(from, v->failing_since, now) ||
-           place(a, snap, &other, from, &v->node_id, NULL) == 0;
+           place(a, snap, &other, from, &v->node_id, NULL, NULL) == 0;
 }
 
 /* --- one volume --- */
@@ -90,6 +92,7 @@ struct look {
     nsec_t now;
     struct objs *commands;
     struct drained_volumes *ret;
+    struct map budgets; /* By namespace. What does not fit follows once the others have moved. */
 };
 
 static int order(struct look *l, const struct volume *v, struct volume *now)
@@ -116,7 +119,8 @@ static int send_away(struct look *l, const struct volume *v, const char **ret_wh
     bool failed = !uuid_is_zero(&v->failed_node) && v->failing_since >= l->n->drain->started_at;
     struct volume *now = model_copy(&volume_schema, l->a, v);
     struct err err = {0};
-    if (!now)
+    struct budget *budget = constraint_budget_of_namespace(&l->budgets, v->ns);
+    if (!now || !budget)
         return -ENOMEM;
     if (failed && !drain_has_time(l->n, l->now)) {
         const struct node *to = state_get_node(l->snap, &v->failed_node);
@@ -125,9 +129,9 @@ static int send_away(struct look *l, const struct volume *v, const char **ret_wh
                          to ? nonull(to->name) : UUID_Z(&v->failed_node), nonull(v->failure));
         return *ret_why ? smap_set(l->a, &l->ret->left, DRAIN_FAILED, "true") : -ENOMEM;
     }
-    int r = place(l->a, l->snap, now, l->n, failed ? &v->failed_node : &none, &err);
+    int r = place(l->a, l->snap, now, l->n, failed ? &v->failed_node : &none, budget, &err);
     if (r == -EINVAL && failed)
-        r = place(l->a, l->snap, now, l->n, &none, &err);
+        r = place(l->a, l->snap, now, l->n, &none, budget, &err);
     if (r == -EINVAL && !(*ret_why = arena_strdup(l->a, err.text)))
         return -ENOMEM;
     return r == 0 ? order(l, v, now) : r == -EINVAL ? 0 : r;
@@ -195,6 +199,7 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     state_volumes_by_node(&it, snap, &n->id);
     while (r == 0 && (v = state_next(&it)))
         r = look_at(&l, v);
+    map_free_with_values(&l.budgets);
     state_iter_all(&it, snap, TABLE_VOLUMES);
     while (r == 0 && (v = state_next(&it)))
         ret->moving |= streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &n->id);

@@ -159,7 +159,7 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
         r = check_users(call, snap, v, old, err);
     if (r == 0 && !old)
         r = registers ? check_foreign_users(call->arena, snap, v, err)
-                      : volume_place(call->arena, snap, v, NULL, err);
+                      : volume_place(call->arena, snap, v, NULL, NULL, err);
     if (r < 0)
         return r;
     o->job = old ? VOLUME_CHANGE : VOLUME_MAKE;

@@ -415,6 +415,26 @@ static void an_update_checks_the_constraints_once_for_each_node(void **state)
     expect(run(&w), (struct desired_updates){.in_place = COUNT});
 }
 
+static void distinct_places_are_counted_group_by_group(void **state)
+{
+    enum { COUNT = 30, LENGTH = 1000000 };
+    WORLD(w, JOB_SERVICE, COUNT);
+    struct task_group *other = model_copy(&task_group_schema, w.a, fx_group(w.job));
+    other->name = "h";
+    objs_add(w.a, &w.job->task_groups, other);
+    for (unsigned i = 0; i < COUNT; i++) {
+        add(&w, w.job, 0, i);
+        struct allocation *x = add(&w, w.job, 0, i);
+        x->id.b[0] ^= 1;
+        x->name = arena_printf(w.a, "web.h[%u]", i);
+        x->task_group = "h";
+    }
+    w.job = fx_next(w.a, w.job);
+    ask_for(&w, &w.job->constraints, arena_printf(w.a, "a,%*s", LENGTH, "b"), "set_contains", "a");
+    ask_for(&w, &w.job->constraints, "${node.datacenter}", "distinct_property", "100");
+    expect(run(&w), (struct desired_updates){.in_place = COUNT});
+}
+
 static void groups_of_a_job_with_distinct_hosts_part(void **state)
 {
     WORLD(w, JOB_SERVICE, 1);
@@ -1077,6 +1097,7 @@ int main(void)
         cmocka_unit_test(a_canary_that_came_after_the_promotion_is_stopped),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(an_update_checks_the_constraints_once_for_each_node),
+        cmocka_unit_test(distinct_places_are_counted_group_by_group),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),
         cmocka_unit_test(batch_work_of_a_node_that_dies_while_it_drains_is_not_replaced),
