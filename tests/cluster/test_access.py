@@ -163,6 +163,12 @@ def test_a_node_reads_the_data_that_are_meant_for_it(closed):
     )[0]
     log = f"/v1/client/fs/logs/{after['ID']}?task=t&type=stdout&plain=true"
     wait_until(lambda: closed[0].http("GET", log)[2] == "kept\n", what="the data")
+    # The right to read has ended, so the task must not wait for it again after a reboot.
+    new_home = next(a for a in closed[1:] if a is not home)
+    new_home.stop()
+    new_home.host.restart()
+    new_home.start()
+    wait_until(lambda: closed[0].http("GET", log)[2] == "kept\n" * 2, what="the task's return")
     closed[0].put(f"/v1/node/{alloc['NodeID']}/drain", {"DrainSpec": None, "MarkEligible": True})
 
 

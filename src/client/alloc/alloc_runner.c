@@ -109,6 +109,7 @@ static void encode_record(void *runner, struct buf *out)
                                .received_at = ar->received_at,
                                .removed = ar->removed,
                                .timed_out = ar->timed_out,
+                               .setup_unfinished = ar->setup_unfinished,
                                .namespace_user = *ar->home.namespace_user,
                                .checks = ar->checks_record};
     struct alloc_deployment_status health = {.healthy = (int8_t)ar->health,
@@ -206,6 +207,7 @@ static void on_ready(void *of)
 {
     struct alloc_runner *ar = of;
     ar->ready = true;
+    ar->setup_unfinished = false;
     allocs_soon(ar->allocs, ar);
 }
 
@@ -359,6 +361,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->received_at = rec->received_at;
         ar->removed = rec->removed;
         ar->timed_out = rec->timed_out;
+        ar->setup_unfinished = rec->setup_unfinished;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
     }
     if (rec ? rec->namespace_user : task_home_wants_namespace_user(&ar->home))
@@ -444,8 +447,9 @@ bool alloc_runner_takes_data(const struct alloc_runner *ar)
 bool alloc_runner_moves_data(const struct alloc_runner *ar)
 {
     struct uuid id;
-    return !ar->ready && alloc_runner_takes_data(ar) && ar->home.group->ephemeral_disk->migrate &&
-           !alloc_runner_source(ar, &id) && !uuid_is_zero(&id);
+    return !ar->ready && !alloc_runner_has_begun(ar) && alloc_runner_takes_data(ar) &&
+           ar->home.group->ephemeral_disk->migrate && !alloc_runner_source(ar, &id) &&
+           !uuid_is_zero(&id);
 }
 
 static bool output_is_on_its_way(const struct alloc_runner *ar)

@@ -20,7 +20,9 @@ static void on_recorded(void *user, int r)
 
 static int write_record(void *of, struct step_failure *f unused_arg)
 {
-    int r = alloc_runner_save(of, on_recorded, of);
+    struct alloc_runner *ar = of;
+    ar->setup_unfinished = true;
+    int r = alloc_runner_save(ar, on_recorded, ar);
     return r < 0 ? r : STEP_WAITS;
 }
 

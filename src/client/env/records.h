@@ -51,6 +51,7 @@ struct alloc_record {
     nsec_t received_at;
     bool removed; /* the servers forgot it: only clean-up is left */
     bool timed_out;
+    bool setup_unfinished;
     bool namespace_user; /* task_home.namespace_user */
     const char *checks;  /* how they stand, in the words of client/check; NULL: there are none */
 };

@@ -110,13 +110,28 @@ static bool has_slice(const struct alloc_runner *ar, const struct unit_item *ite
     return find_item(items, n, slice.z);
 }
 
+static bool has_attempt(const struct task_runner *tr)
+{
+    return tr->fsm.state != TFS_WAIT && tr->fsm.state != TFS_DEAD;
+}
+
+/* The last agent ended while it was setting the allocation up again after a reboot. No unit can
+ * have started since, because a start is recorded first. */
+static bool was_returning(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; ar->setup_unfinished && i < ar->home.n_tasks; i++)
+        if (has_attempt(&ar->home.tasks[i]))
+            return true;
+    return false;
+}
+
 static void resume(struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
-    bool begun = false, lost = !has_slice(ar, items, n);
+    bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         ar->home.tasks[i].lost = lost;
         ar->held |= lost && ar->home.tasks[i].fsm.state != TFS_DEAD;
-        begun |= ar->home.tasks[i].fsm.state != TFS_WAIT && ar->home.tasks[i].fsm.state != TFS_DEAD;
+        begun |= has_attempt(&ar->home.tasks[i]);
     }
     ar->ready = begun && !lost;
     for (size_t i = 0; i < ar->home.n_tasks && !ar->held; i++)

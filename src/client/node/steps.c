@@ -7,7 +7,6 @@
 #include "client/template/step.h"
 #include "client/vault/task_vault.h"
 
-/* The ports come before the slice, because a new agent takes the slice as proof of their check. */
 const struct step *const client_alloc_steps[] = {
     &step_alloc_record,  &step_alloc_directory, &step_alloc_memory,
     &step_alloc_secrets, &step_alloc_consul,    &step_alloc_vault,
