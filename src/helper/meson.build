@@ -11,7 +11,7 @@ helper = declare_dependency(link_with: helper_lib, include_directories: root_inc
 # What only root can do.
 helper_root_lib = static_library(
   'helper-root',
-  'doors.c', 'forwarding.c', 'links.c', 'listeners.c', 'memory.c', 'netns.c', 'network.c', 'nft.c', 'place.c', 'plugins.c', 'strays.c', 'unmap.c', 'volume.c', 'workers.c',
+  'doors.c', 'flows.c', 'forwarding.c', 'links.c', 'listeners.c', 'memory.c', 'netns.c', 'network.c', 'nft.c', 'place.c', 'plugins.c', 'strays.c', 'unmap.c', 'volume.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [helper, libnl, libnl_route, libnftables],

@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "helper/doors.h"
+#include "helper/flows.h"
 #include "helper/forwarding.h"
 #include "helper/links.h"
 #include "helper/listeners.h"
@@ -190,6 +191,7 @@ static int add(struct networks *n, const struct helper_request *q, struct arena 
         return plugins_add(n->dir, q, ns, a, ret, err);
     if (r < 0 || !q->bridge)
         return r;
+    flows_forget(at.ip, at.ip6, &w->ports);
     ret->interface = INSIDE_NAME;
     ret->address = arena_strdup(a, at.ip);
     ret->address6 = arena_strdup(a, at.ip6);
@@ -213,6 +215,8 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
         subnet_address(&subnet, ip, &at);
         unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
         unmap_outdated_ports(n->nft, rules_table_of(q->bridge->name).z, w, &at);
+        if (w->ports.n) /* The next owner of the address removes any other flows. */
+            flows_forget(at.ip, at.ip6, &w->ports);
     }
     r = links_remove(in, err);
     nl_socket_free(in);

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "helper/cni_dir.h"
+#include "helper/flows.h"
 #include "helper/links.h"
 #include "helper/listeners.h"
 
@@ -225,12 +226,15 @@ int plugins_add(const char *dir, const struct helper_request *q, int ns, struct 
     struct job j;
     if (fstat(ns, &st) < 0)
         return -errno;
-    job_begin(&j, dir, &((const struct helper_network *)q->networks.items[0])->alloc);
+    const struct helper_network *w = q->networks.items[0];
+    job_begin(&j, dir, &w->alloc);
     int r = 0;
     if (json_integer_value(json_object_get(j.record, "Namespace")) != (json_int_t)st.st_ino)
         r = connect_to(&j, q, st.st_ino, err);
     if (r == 0)
         r = cni_addresses(j.record, a, ret, err);
+    if (r == 0)
+        flows_forget(ret->address, ret->address6, &w->ports);
     json_decref(j.record);
     ret->interface = INSIDE_NAME;
     return r < 0 ? err_wrap(err, r, "network cni/%s", q->plugins->name) : 0;
@@ -248,6 +252,10 @@ int plugins_remove(const char *dir, const struct uuid *alloc, struct err *err)
     struct job j;
     job_begin(&j, dir, alloc);
     int r = j.record ? undo(&j, true, err) : 0;
+    struct helper_answer was = {0};
+    cleanup_arena struct arena *a = j.record ? arena_new(0) : NULL;
+    if (a && cni_addresses(j.record, a, &was, NULL) == 0)
+        flows_forget(was.address, was.address6, &(struct objs){0});
     json_decref(j.record);
     return r;
 }

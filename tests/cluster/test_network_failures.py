@@ -25,6 +25,15 @@ if command == "ADD":
 elif os.path.exists(f"/run/fail-{job}"):
     sys.exit(1)
 """
+# The sender keeps one socket, so the kernel sees one flow.
+SENDER = """
+import socket, time
+sender = socket.socket(type=socket.SOCK_DGRAM)
+while True:
+    sender.sendto(b"x", ("127.0.0.1", 7004))
+    time.sleep(0.01)
+"""
+RECEIVER = "import socket; s = socket.socket(type=2); s.bind((str(), 7004)); s.recv(1)"
 IPAM = {"type": "host-local", "ranges": [[{"subnet": "10.77.0.0/24"}]]}
 PLUGINS = [
     {"type": "bridge", "bridge": "own0", "ipam": IPAM},
@@ -37,6 +46,10 @@ def agent(host):
     need_binary()
     network = {"cniVersion": "1.0.0", "name": "own", "plugins": PLUGINS}
     host.write("/opt/cni/config/own.conflist", json.dumps(network))
+    bridge = PLUGINS[0] | {"bridge": "real0", "isGateway": True}
+    bridge["ipam"] = IPAM | {"ranges": [[{"subnet": "10.78.0.0/24"}]]}
+    network |= {"name": "real", "plugins": [bridge, PLUGINS[1] | {"type": "portmap"}]}
+    host.write("/opt/cni/config/real.conflist", json.dumps(network))
     host.write("/opt/cni/bin/mapper", MAPPER, "0755")
     host.write("/run/calls", "")
     started = ready(Agent(host, args=[], config=CONFIG).start())
@@ -50,9 +63,9 @@ def network_job(name, mode, port="", **options):
     return job(name, in_group=NO_RETRY + network, **options)
 
 
-def try_in_other_namespace(agent, name, mode, port=""):
+def try_in_other_namespace(agent, name, mode, port="", script="true"):
     """Runs a batch job to its end and returns its allocation."""
-    options = {"script": "true", "kind": "batch", "in_job": 'namespace = "other"'}
+    options = {"script": script, "kind": "batch", "in_job": 'namespace = "other"'}
     agent.run_job(network_job(name, mode, port, **options))
 
     def ended():
@@ -122,6 +135,15 @@ def test_a_port_and_address_stay_claimed_until_their_mapping_is_removed(agent):
     purge(agent, "stuck")
 
 
+def test_a_udp_flow_follows_its_port_from_owner_to_owner(agent):
+    agent.host.start_unit("sender", "/usr/bin/python3", "-c", SENDER)
+    script = f"timeout 20 /usr/bin/python3 -c '{RECEIVER}'"
+    for i, mode in enumerate(("bridge", "bridge", "host", "cni/real", "host", "bridge")):
+        alloc = try_in_other_namespace(agent, f"udp{i}", mode, "static = 7004", script)
+        assert alloc["ClientStatus"] == "complete", f"owner {i} received nothing"
+    agent.host.run("systemctl", "stop", "sender")
+
+
 def test_a_mapping_follows_a_change_of_the_host_networks(agent):
     def maps_in_use():
         def has_port(name):
@@ -139,6 +161,22 @@ def test_a_mapping_follows_a_change_of_the_host_networks(agent):
     agent.wait_allocs("moved", "complete")
     assert not maps_in_use()
     purge(agent, "moved")
+
+
+def test_a_new_agent_finishes_the_setup_that_followed_a_reboot(agent):
+    agent.run_job(network_job("resumed", "cni/own", count=4))
+    allocs = agent.wait_allocs("resumed", count=4)
+    agent.stop()
+    agent.host.restart()
+    for name in "calls", "wait-resumed":
+        agent.host.write(f"/run/{name}", "")
+    ready(agent.start())
+    wait_until(lambda: count_calls(agent, "ADD resumed") == 2, what="the slow plugins")
+    restart_with(agent, CONFIG)
+    agent.host.run("rm", "/run/wait-resumed")
+    wait_until(lambda: all(len(events(agent, a, "Started")) == 2 for a in allocs), what="the tasks")
+    assert count_calls(agent, "ADD resumed") == 4
+    purge(agent, "resumed")
 
 
 def test_no_task_resumes_after_a_reboot_if_its_allocation_is_refused(agent):
