@@ -419,12 +419,17 @@ static void one_address_holds_so_many_connections(void **state)
     char z[256] = "";
     int fds[3];
     assert_non_null(other.server);
-    for (size_t i = 0; i < 3; i++)
+    /* The threads accept connections in any order, so each one is answered before the next. */
+    for (size_t i = 0; i < 2; i++) {
         fds[i] = dial(&client, 0);
+        say(fds[i], "GET /v1/operator/license HTTP/1.1\r\nHost: x\r\n\r\n");
+        assert_true(recv(fds[i], z, sizeof(z) - 1, 0) > 0);
+        assert_non_null(strstr(z, "501 "));
+    }
+    fds[2] = dial(&client, 0);
+    struct pollfd refused = {.fd = fds[2], .events = POLLIN};
+    assert_int_equal(poll(&refused, 1, 30000), 1);
     assert_true(recv(fds[2], z, sizeof(z), 0) <= 0);
-    say(fds[0], "GET /v1/operator/license HTTP/1.1\r\nHost: x\r\n\r\n");
-    assert_true(recv(fds[0], z, sizeof(z) - 1, 0) > 0);
-    assert_non_null(strstr(z, "501 "));
     for (size_t i = 0; i < 3; i++)
         close(fds[i]);
     http_server_free(other.server);
