@@ -51,8 +51,8 @@ static void select_element(struct removal *r, const struct helper_port *p, int p
     const size_t size = family == AF_INET6 ? sizeof(struct in6_addr) : sizeof(struct in_addr);
     const size_t at = isempty(p->address) ? 0 : size;
     const uint16_t port = htons((uint16_t)p->host);
-    char key[sizeof(struct in6_addr) + PART + PART] = {0}, address[INET6_ADDRSTRLEN] = "",
-                                              text[128];
+    char key[sizeof(struct in6_addr) + PART + PART] = {0};
+    char address[INET6_ADDRSTRLEN] = "", text[128];
     struct in6_addr target, wanted;
     if (at && (inet_pton(family, p->address, key) != 1 ||
                !inet_ntop(family, key, address, sizeof(address))))

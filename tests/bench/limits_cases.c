@@ -190,7 +190,7 @@ const struct limits_case limits_cases[] = {
     {"job: schedules", 9, run_validate, {GROUP "\"Tasks\":[", "{\"Name\":\"t#\",\"Driver\":\"exec\",\"Schedule\":{\"Cron\":{\"Start\":\"0 0 0 1 1 * 2099\",\"End\":\"0 1\",\"Timezone\":\"Europe/Vienna\"}}},", "{" TASK_FIELDS "}]}]}"}},
     {"diff: groups", 50, run_diff, {JOB "\"TaskGroups\":[", "{\"Name\":\"g#\"},", "{}]}"}},
     {"diff: constraints", 99, run_diff, {JOB "\"Constraints\":[", "{\"RTarget\":\"#\"},", "{}]}"}},
-    {"diff: list of strings", 200, run_diff, {JOB "\"Datacenters\":[", "\"dc#\",", "\"z\"]}"}},
+    {"diff: list of strings", 200, run_diff, {JOB "\"ParameterizedJob\":{\"MetaOptional\":[", "\"k#\",", "\"z\"]}}"}},
     {"diff: driver arguments", 200, run_diff, {TASK "\"Config\":{\"args\":[", "\"#\",", "\"z\"]}}]}]}"}},
     {"job file: groups", 50, run_job_file, {"job \"j\" {\n", "group \"g#\" {\ntask \"t\" {\ndriver = \"exec\"\n}\n}\n", "}\n"}},
     {"job file: env blocks", 100, run_job_file, {FILE_TASK, "env {\nK# = 1\n}\n", "}\n}\n"}},

@@ -188,8 +188,7 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
 /* alloc_steps.c: this step of a task waits until its allocation is set up, or fails with it. */
 extern const struct step step_allocation;
 
-/* alloc_network.c: keeps the ports of a network that outlasts the allocation from other namespaces.
- */
+/* alloc_network.c: denies other namespaces the ports of a network that was not removed. */
 void alloc_network_mark_stale(struct alloc_runner *ar);
 
 /* alloc_user.c: creates the user of the allocation's namespace. */

@@ -3,9 +3,9 @@
 
 #include <errno.h>
 
+#include "model/constraint.h"
 #include "model/moving.h"
 #include "server/apply/fsm_volumes.h"
-#include "model/constraint.h"
 #include "server/apply/volume_rules.h"
 
 #define LEFT_MAX 20 /* that are named */

@@ -2,6 +2,7 @@
 /* Volumes that nodes make, from the call to the state. The node is a mock. */
 #include "rpc/messages_volume.h"
 #include "server/duties/drain.h"
+#include "server/duties/drain_volumes.h"
 #include "server/methods/job_submitted.h"
 #include "server/volume_work.h"
 #include "tests/unit/cmocka_all.h"
@@ -535,6 +536,48 @@ static void a_volume_goes_only_where_its_job_can_run(void **state)
     assert_true(uuid_eq(&stored(x)->node_id, &there));
 }
 
+/* The job's constraint costs 1,500,000 steps on node 2, for each of its volumes. */
+static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
+{
+    enum { VOLUMES = 20 };
+    struct srv *x = *state;
+    struct arena *a = x->f->a;
+    struct node *from = maker(x->f, 1), *to = maker(x->f, 2);
+    struct job *j = fx_job(x->f, "db", 1);
+    struct task_group *g = j->task_groups.items[0];
+    struct constraint costly = {"${meta.long}", "\\X", "regexp"};
+    objs_add(a, &g->constraints, &costly);
+    smap_set(a, &to->meta, "long", arena_printf(a, "%20000d", 0));
+    fx_add_node(x->f, from);
+    begin(x);
+    for (int i = 0; i < VOLUMES; i++) {
+        struct volume_request *q = model_new(&volume_request_schema, a);
+        struct host_volume *h = model_new(&host_volume_schema, a);
+        q->type = "host";
+        q->source = h->name = arena_printf(a, "v%d", i);
+        create(x, h->name, NULL, 0);
+        h->id = node.last;
+        omap_set(a, &g->volumes, h->name, q);
+        omap_set(a, &from->host_volumes, h->name, h);
+    }
+    fx_add_node(x->f, from);
+    fx_add_node(x->f, to);
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_plan(x->f, 1, "db");
+    objs_add(a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
+    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
+    tell_of_work(x, 1, ALLOC_FAILED);
+
+    struct objs commands = {0};
+    struct drained_volumes result = {0};
+    assert_int_equal(drain_volumes(a, fx_snap(x->f), node_1(x), 0, &commands, &result), 0);
+    assert_int_equal(result.left.n, VOLUMES);
+    size_t checked = 0;
+    for (size_t i = 0; i < result.left.n; i++)
+        checked += !strstr(result.left.items[i].value, "too many steps");
+    assert_int_equal(checked, 20000000 / 1500000);
+}
+
 static int check_move(struct srv *x, const char *token)
 {
     struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.CheckMove");
@@ -1010,6 +1053,7 @@ int main(void)
         TEST(data_that_cannot_leave_stay_and_the_drain_says_so),
         TEST(another_node_gets_what_one_cannot_have),
         TEST(a_volume_goes_only_where_its_job_can_run),
+        TEST(the_volumes_of_a_drained_namespace_share_one_budget),
         TEST(a_token_is_valid_only_during_the_move_to_its_node),
         TEST(a_copy_is_kept_unless_the_volumes_node_has_the_volume),
         TEST(only_a_marker_decides_whether_equal_directories_are_copied),
