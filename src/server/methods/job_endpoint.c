@@ -262,6 +262,10 @@ static void handle_register(void *impl, struct rpc_call *call)
         register_in_regions(s, call);
         return;
     }
+    if (job_spans_regions(j) && multiregion_find(j->multiregion, s->o.region) < 0) {
+        rpc_fail(call, 400, "the job's multiregion block does not list region \"%s\"", s->o.region);
+        return;
+    }
     struct registration how = {
         .job_modify_index = args->enforce_index ? args->job_modify_index : UINT64_MAX,
         .eval_priority = args->eval_priority,

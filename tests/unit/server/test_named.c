@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Namespaces and node pools through the method table. */
+#include "model/multiregion.h"
 #include "server/apply/fsm_home.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
@@ -95,6 +96,23 @@ static int run_job(struct srv *x, const char *ns, const char *pool, const char *
     ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->size_mb = 300;
     ((struct job_register_args *)call->args)->job = j;
     return finish(x, call);
+}
+
+static void a_relayed_job_must_list_the_region_that_stores_it(void **state)
+{
+    struct srv *x = *state;
+    x->s.o.region = "global";
+    for (int is_listed = 0; is_listed <= 1; is_listed++) {
+        struct rpc_call *call = begin(x, "Job.Register");
+        struct job_register_args *args = call->args;
+        struct job_region region = {.name = is_listed ? "global" : "elsewhere"};
+        struct job *j = args->job = fx_job(x->f, "web", 1);
+        ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->size_mb = 300;
+        j->multiregion = model_new(&multiregion_schema, x->f->a);
+        objs_add(x->f->a, &j->multiregion->regions, &region);
+        args->this_region = true;
+        assert_int_equal(finish(x, call), is_listed ? 0 : 400);
+    }
 }
 
 static void some_are_always_there_and_stay(void **state)
@@ -362,6 +380,7 @@ static void a_search_looks_where_it_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        T(a_relayed_job_must_list_the_region_that_stores_it),
         T(some_are_always_there_and_stay),
         T(names_are_checked),
         T(a_namespace_goes_when_its_jobs_are_over),
