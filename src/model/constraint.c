@@ -193,7 +193,10 @@ static bool parses_operands(enum constraint_op op)
 
 static uint64_t check_steps(const struct compiled *c, const char *l, const char *r)
 {
+    enum { SET_BYTES_PER_STEP = 4 };
     const size_t bytes = strlen(nonull(l)) + (c->re ? 0 : strlen(nonull(r)));
+    if (c->op == COP_SET_ALL || c->op == COP_SET_ANY)
+        return 2 + bytes / SET_BYTES_PER_STEP;
     return 2 + (parses_operands(c->op) ? bytes : bytes / BUDGET_STEP_BYTES);
 }
 

@@ -306,6 +306,27 @@ static int join_requests(struct reconciler *r)
     return 0;
 }
 
+static size_t count_used_nodes(const struct reconcile_input *in)
+{
+    cleanup_map struct map nodes = {0};
+    for (size_t i = 0; i < in->n_allocs; i++)
+        if (!alloc_terminal(in->allocs[i]))
+            (void)map_put(&nodes, uuid_key(&in->allocs[i]->node_id), &nodes, NULL);
+    return nodes.n;
+}
+
+/* Each allocation may need a check of its node. A job chooses its count, so beyond a limit only
+ * different nodes enlarge the budget. */
+static struct budget make_budget(const struct arena *a, const struct reconcile_input *in)
+{
+    enum { COUNTED_MAX = 2000 };
+    const size_t checks =
+        in->n_allocs <= COUNTED_MAX ? in->n_allocs : COUNTED_MAX + count_used_nodes(in);
+    struct budget b = sched_budget(in->n_nodes + checks, in->n_allocs, a);
+    b.cancel = in->cancel;
+    return b;
+}
+
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
@@ -321,7 +342,7 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .batch = j && j->type == JOB_BATCH,
         .everywhere = j && job_runs_everywhere(j),
         .seed = {in->seed[0], in->seed[1]},
-        .budget = sched_budget(in->n_nodes + in->n_allocs, in->n_allocs, a),
+        .budget = make_budget(a, in),
     };
     rollout_init(&r);
     bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&

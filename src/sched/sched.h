@@ -12,6 +12,7 @@
  *
  * Rules and texts are those of Nomad's schedulers (1.0.18, 2.0.5). */
 #pragma once
+#include "base/budget.h"
 #include "base/err.h"
 #include "model/eval.h"
 
@@ -55,6 +56,7 @@ struct reconcile_input {
     bool deploys;     /* jobs get new ones: all servers can read them in the log */
     nsec_t now;       /* wall clock */
     uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
+    struct budget_cancel cancel;
 };
 
 struct stop_request {

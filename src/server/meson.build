@@ -6,7 +6,7 @@ server_lib = static_library(
   'apply/named_rules.c', 'apply/restore.c',
   'cluster.c', 'documents.c', 'duties.c', 'grant.c', 'sent_out.c',
   'duties/blocked.c', 'duties/broker.c', 'duties/collector.c', 'duties/deployments.c', 'duties/drain.c', 'duties/drain_volumes.c',
-  'duties/duty.c', 'duties/feed.c', 'duties/garbage.c', 'duties/heartbeat.c', 'duties/locks.c',
+  'duties/duty.c', 'duties/feed.c', 'duties/garbage.c', 'duties/gate.c', 'duties/heartbeat.c', 'duties/locks.c',
   'duties/places.c', 'duties/plan_command.c', 'duties/run.c', 'duties/scheduling.c', 'duties/turns.c',
   'identity.c', 'key_care.c', 'key_sharing.c', 'keyring.c', 'leave.c', 'login.c', 'login_secrets.c', 'machine.c',
   'extra_claims.c', 'follow.c',

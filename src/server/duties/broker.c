@@ -7,17 +7,23 @@
 #include "base/list.h"
 #include "base/vec.h"
 
+#define OVERDUE_AFTER NSEC_SEC
+enum { OVERDUE_MAX = 2 };
+
 struct queue;
+struct tenant;
 
 struct item {
     struct uuid id;
     char *job; /* "namespace\0job": at most one outstanding for each */
     struct str job_key;
+    struct tenant *tenant;
     int64_t priority;
     uint64_t create_index;
     nsec_t due; /* wall clock; 0: at once */
     int attempts;
     bool outstanding;
+    bool overdue;       /* It is outstanding through broker_next_overdue(). */
     bool again;         /* while outstanding: pending once more after the next ack */
     bool removed;       /* while outstanding: gone with the next ack */
     struct queue *in;   /* NULL: outstanding, or behind its job */
@@ -32,11 +38,21 @@ struct queue {
     bool (*before)(const struct item *a, const struct item *b);
 };
 
+/* A namespace that has evaluations. */
+struct tenant {
+    struct queue ready;
+    struct list link; /* It is in the broker's `waiting` while `ready` is not empty. */
+    size_t n_items, n_outstanding;
+    nsec_t overdue_at; /* It is 0 until all runs are found busy while evaluations are ready. */
+};
+
 struct broker {
     struct map by_id;    /* uuid bytes -> item */
     struct map busy_job; /* job_key -> outstanding item */
-    struct queue ready, later;
-    size_t n_behind;
+    struct map tenants;  /* by namespace */
+    struct list waiting; /* The tenant that was served last is at the end. */
+    struct queue later;
+    size_t n_behind, n_overdue;
 };
 
 /* --- queues --- */
@@ -90,6 +106,10 @@ static void take_out(struct item *it)
     struct item *last = q->items.items[--q->items.n];
     if (last != it)
         settle(q, it->at, last);
+    if (it->tenant->ready.items.n == 0) {
+        list_del(&it->tenant->link);
+        it->tenant->overdue_at = 0;
+    }
 }
 
 /* --- items --- */
@@ -98,14 +118,30 @@ struct broker *broker_new(void)
 {
     struct broker *b = calloc(1, sizeof(*b));
     if (b) {
-        b->ready.before = is_better;
+        list_init(&b->waiting);
         b->later.before = is_sooner;
     }
     return b;
 }
 
-static void free_item(struct item *it)
+static int join_tenant(struct broker *b, struct item *it)
 {
+    struct tenant *t = it->tenant = map_get_or_create(&b->tenants, it->job, sizeof(*t));
+    if (!t)
+        return -ENOMEM;
+    if (t->n_items++ == 0) {
+        t->ready.before = is_better;
+        list_init(&t->link);
+    }
+    return vec_reserve(&t->ready.items, t->n_items);
+}
+
+static void free_item(struct broker *b, struct item *it)
+{
+    if (it->tenant && --it->tenant->n_items == 0) {
+        vec_free(&it->tenant->ready.items);
+        free(map_del(&b->tenants, str_of(it->job)));
+    }
     free(it->job);
     free(it);
 }
@@ -117,10 +153,10 @@ struct broker *broker_free(struct broker *b)
     if (!b)
         return NULL;
     while ((slot = map_next(&b->by_id, &i)))
-        free_item(slot->value);
+        free_item(b, slot->value);
     map_free(&b->by_id);
     map_free(&b->busy_job);
-    vec_free(&b->ready.items);
+    map_free(&b->tenants);
     vec_free(&b->later.items);
     free(b);
     return NULL;
@@ -140,7 +176,9 @@ static void put(struct broker *b, struct item *it)
     else if (busy)
         add_behind(b, busy, it);
     else
-        push(&b->ready, it);
+        push(&it->tenant->ready, it);
+    if (it->tenant->ready.items.n && list_empty(&it->tenant->link))
+        list_add_tail(&b->waiting, &it->tenant->link);
 }
 
 /* Those whose time has come. */
@@ -188,10 +226,9 @@ int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now)
         return -ENOMEM;
     if (it->due == 0 && e->wait)
         it->due = now + e->wait;
-    if (vec_reserve(&b->ready.items, b->by_id.n + 1) < 0 ||
-        vec_reserve(&b->later.items, b->by_id.n + 1) < 0 ||
+    if (join_tenant(b, it) < 0 || vec_reserve(&b->later.items, b->by_id.n + 1) < 0 ||
         map_put(&b->by_id, uuid_key(&it->id), it, NULL) < 0) {
-        free_item(it);
+        free_item(b, it);
         return -ENOMEM;
     }
     put(b, it);
@@ -201,7 +238,9 @@ int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now)
 static void release_job(struct broker *b, struct item *it)
 {
     map_del(&b->busy_job, it->job_key);
-    it->outstanding = false;
+    it->tenant->n_outstanding--;
+    b->n_overdue -= it->overdue;
+    it->outstanding = it->overdue = false;
     list_for_each_safe (l, &it->behind) {
         list_del(l);
         b->n_behind--;
@@ -220,7 +259,7 @@ static void forget(struct broker *b, struct item *it)
         list_del(&it->link);
         b->n_behind--;
     }
-    free_item(it);
+    free_item(b, it);
 }
 
 void broker_remove(struct broker *b, const struct uuid *eval_id)
@@ -232,24 +271,72 @@ void broker_remove(struct broker *b, const struct uuid *eval_id)
         it->again = !(it->removed = true);
 }
 
+/* Returns false if memory is short. */
+static bool hand_out(struct broker *b, struct item *it, struct uuid *ret_id)
+{
+    if (map_put(&b->busy_job, it->job_key, it, NULL) < 0)
+        return false;
+    list_del(&it->tenant->link);
+    list_add_tail(&b->waiting, &it->tenant->link);
+    take_out(it);
+    it->outstanding = true;
+    it->tenant->n_outstanding++;
+    it->attempts++;
+    *ret_id = it->id;
+    return true;
+}
+
+static struct item *best_ready(const struct broker *b)
+{
+    struct item *best = NULL;
+    list_for_each (l, &b->waiting) {
+        struct item *it = list_item(l, struct tenant, link)->ready.items.items[0];
+        if (!best || is_better(it, best))
+            best = it;
+    }
+    return best;
+}
+
 bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id, int *ret_attempt)
 {
     promote(b, now);
-    while (b->ready.items.n) {
-        struct item *it = b->ready.items.items[0], *busy = map_get(&b->busy_job, it->job_key);
-        if (!busy && map_put(&b->busy_job, it->job_key, it, NULL) < 0)
-            return false; /* later */
-        take_out(it);
-        if (busy) {
-            add_behind(b, busy, it);
-            continue;
+    for (struct item *it; (it = best_ready(b));) {
+        struct item *busy = map_get(&b->busy_job, it->job_key);
+        if (!busy) {
+            *ret_attempt = it->attempts + 1;
+            return hand_out(b, it, ret_id);
         }
-        it->outstanding = true;
-        *ret_attempt = ++it->attempts;
-        *ret_id = it->id;
-        return true;
+        take_out(it);
+        add_behind(b, busy, it);
     }
     return false;
+}
+
+static bool may_overtake(const struct broker *b, const struct tenant *t)
+{
+    return t->n_outstanding == 0 && b->n_overdue < OVERDUE_MAX;
+}
+
+bool broker_next_overdue(struct broker *b, nsec_t now, struct uuid *ret_id)
+{
+    promote(b, now);
+    list_for_each (l, &b->waiting) {
+        struct tenant *t = list_item(l, struct tenant, link);
+        struct item *it = t->ready.items.items[0];
+        if (!t->overdue_at || t->overdue_at > now + OVERDUE_AFTER) /* The clock can go back. */
+            t->overdue_at = now + OVERDUE_AFTER;
+        if (now < t->overdue_at || !may_overtake(b, t))
+            continue;
+        it->overdue = hand_out(b, it, ret_id);
+        b->n_overdue += it->overdue;
+        return it->overdue;
+    }
+    return false;
+}
+
+size_t broker_count_overdue(const struct broker *b)
+{
+    return b->n_overdue;
 }
 
 void broker_ack(struct broker *b, const struct uuid *eval_id)
@@ -283,13 +370,20 @@ int broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now)
 
 nsec_t broker_wake_time(const struct broker *b)
 {
-    return b->later.items.n ? b->later.items.items[0]->due : INT64_MAX;
+    nsec_t at = b->later.items.n ? b->later.items.items[0]->due : INT64_MAX;
+    list_for_each (l, &b->waiting) {
+        const struct tenant *t = list_item(l, struct tenant, link);
+        if (t->overdue_at && may_overtake(b, t))
+            at = MIN(at, t->overdue_at);
+    }
+    return at;
 }
 
 void broker_stats(const struct broker *b, struct broker_stats *ret)
 {
-    *ret = (struct broker_stats){.ready = b->ready.items.n,
-                                 .waiting = b->later.items.n,
-                                 .outstanding = b->busy_job.n,
-                                 .behind_job = b->n_behind};
+    *ret =
+        (struct broker_stats){.ready = b->by_id.n - b->later.items.n - b->busy_job.n - b->n_behind,
+                              .waiting = b->later.items.n,
+                              .outstanding = b->busy_job.n,
+                              .behind_job = b->n_behind};
 }

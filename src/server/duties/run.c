@@ -90,6 +90,7 @@ void run_reconcile(void *ctx)
         .deploys = r->s->env->command_version >= 5,
         .now = r->now,
         .seed = {r->seed[0], r->seed[1]},
+        .cancel = r->cancel,
     };
     if ((r->code = gather_allocs(r)) < 0)
         return;
@@ -132,10 +133,11 @@ void run_place_input(struct eval_run *r)
         .stops = r->todo->stop,
         .n_stops = r->todo->n_stop,
         .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
+        .cancel = r->cancel,
     };
 }
 
-void run_place(void *ctx)
+static void run_place(void *ctx)
 {
     struct eval_run *r = ctx;
     r->placed = NULL;
@@ -143,6 +145,64 @@ void run_place(void *ctx)
         return;
     r->code = placer_place(r->lead->placer, r->arena, &r->in, &r->err, &r->placed);
 }
+
+/* --- turns on the threads --- */
+
+static void skip_work(void *ctx)
+{
+    struct eval_run *r = ctx;
+    r->code = err_set(&r->err, -ECANCELED, "the request was cancelled");
+}
+
+static bool is_wanted(const struct eval_run *r)
+{
+    return run_is_current(r) && !(r->cancel.cancelled && r->cancel.cancelled(r->cancel.ctx));
+}
+
+static void leave_worker(void *ctx)
+{
+    struct eval_run *r = ctx;
+    gate_leave(&r->s->workers, &r->ticket);
+    r->done(r);
+}
+
+static void begin_on_worker(void *ctx)
+{
+    struct eval_run *r = ctx;
+    r->s->env->work(r->s->env, is_wanted(r) ? r->work : skip_work, leave_worker, r);
+}
+
+void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx))
+{
+    r->work = work;
+    r->done = done;
+    gate_enter(&r->s->workers, &r->ticket, r->eval->ns, begin_on_worker, r);
+}
+
+static void leave_placer(void *ctx)
+{
+    struct eval_run *r = ctx;
+    gate_leave(&r->s->placer, &r->ticket);
+    r->done(r);
+}
+
+static void begin_on_placer(void *ctx)
+{
+    struct eval_run *r = ctx;
+    struct server_env *env = r->s->env;
+    r->in.now = env->now(env);
+    r->in.seed[0] = env->random(env);
+    r->in.seed[1] = env->random(env);
+    env->place(env, is_wanted(r) ? run_place : skip_work, leave_placer, r);
+}
+
+void run_on_placer(struct eval_run *r, void (*done)(void *ctx))
+{
+    r->done = done;
+    gate_enter(&r->s->placer, &r->ticket, r->eval->ns, begin_on_placer, r);
+}
+
+/* --- the stages of a run --- */
 
 static void finished(struct eval_run *r, bool retry)
 {
@@ -152,8 +212,8 @@ static void finished(struct eval_run *r, bool retry)
             broker_nack(r->lead->broker, &r->eval_id, s->env->now(s->env));
         else
             broker_ack(r->lead->broker, &r->eval_id);
-        scheduling_pump_soon(s);
     }
+    scheduling_pump_soon(s); /* A new leadership also waits for the runs of the last one. */
     run_free(r);
     scheduling_landed(s);
 }
@@ -286,7 +346,6 @@ static void after_place(void *ctx)
 
 static void place_next(struct eval_run *r)
 {
-    struct server_env *env = r->s->env;
     if (!run_is_current(r)) {
         finished(r, true);
         return;
@@ -298,10 +357,7 @@ static void place_next(struct eval_run *r)
         r->in.first = r->placed->next;
         r->in.failed = r->placed->failed;
     }
-    r->in.now = env->now(env);
-    r->in.seed[0] = env->random(env);
-    r->in.seed[1] = env->random(env);
-    env->place(env, run_place, after_place, r);
+    run_on_placer(r, after_place);
 }
 
 static void go_on(struct eval_run *r)
@@ -371,5 +427,5 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
         return;
     }
     r->job = (struct job *)state_get_job(r->snap, r->eval->ns, r->eval->job_id);
-    s->env->work(s->env, run_reconcile, after_reconcile, r);
+    run_on_worker(r, run_reconcile, after_reconcile);
 }

@@ -45,9 +45,8 @@ static void on_wake(void *ctx)
 
 static void arm_wake(struct scheduling *s)
 {
-    /* With all runs busy, whichever ends first pumps; when paused, the entry that ends that. */
-    bool may_run = s->n_runs < RUNS_MAX && !s->paused;
-    nsec_t at = may_run ? broker_wake_time(s->lead->broker) : INT64_MAX;
+    /* When paused, the entry that ends the pause pumps. */
+    nsec_t at = s->paused ? INT64_MAX : broker_wake_time(s->lead->broker);
     if (s->wake_timer && at == s->wake_at)
         return;
     if (s->wake_timer)
@@ -58,12 +57,19 @@ static void arm_wake(struct scheduling *s)
         s->wake_timer = s->env->timer(s->env, MAX(at - s->env->now(s->env), (nsec_t)0), on_wake, s);
 }
 
+static bool take_next(struct scheduling *s, struct uuid *ret)
+{
+    struct broker *b = s->lead->broker;
+    const nsec_t now = s->env->now(s->env);
+    int attempt;
+    return s->n_runs < RUNS_MAX + broker_count_overdue(b) ? broker_next(b, now, ret, &attempt)
+                                                          : broker_next_overdue(b, now, ret);
+}
+
 static void pump(struct scheduling *s)
 {
     struct uuid id;
-    int attempt;
-    while (s->lead && !s->paused && s->n_runs < RUNS_MAX &&
-           broker_next(s->lead->broker, s->env->now(s->env), &id, &attempt))
+    while (s->lead && !s->paused && take_next(s, &id))
         run_start(s, &id, 1);
     if (s->lead)
         arm_wake(s);
@@ -290,6 +296,9 @@ struct scheduling *scheduling_new(struct server_env *env, struct state *st)
         return NULL;
     s->env = env;
     s->st = st;
+    gate_init(&s->workers, 3, 2); /* The pool has four threads, and other duties need one. */
+    gate_init(&s->placer, 3, 2);
+    gate_init(&s->dry_runs, 4, 2);
     s->listener.cb = on_changes;
     state_listen(st, &s->listener);
     return s;

@@ -5,10 +5,11 @@
 #include "server/duties/blocked.h"
 #include "server/duties/broker.h"
 #include "server/duties/feed.h"
+#include "server/duties/gate.h"
 #include "server/duties/scheduling.h"
 
 enum {
-    RUNS_MAX = 4,          /* evaluations worked on at the same time */
+    RUNS_MAX = 4,          /* evaluations worked on at the same time, apart from overdue ones */
     PLAN_ATTEMPTS_MAX = 5, /* tries of an evaluation whose placements are refused */
 };
 #define FOLLOW_UP_WAIT (60 * NSEC_SEC) /* before a new evaluation tries again */
@@ -36,6 +37,7 @@ struct scheduling {
     struct env_timer *pump_timer, *wake_timer, *rescan_timer;
     nsec_t wake_at;
     size_t n_runs, in_flight; /* in flight: every message out to a thread or the log */
+    struct gate workers, placer, dry_runs;
     struct scheduling_stats stats;
     void (*freed_cb)(void *);
     void *freed_ctx;
@@ -63,7 +65,10 @@ struct eval_run {
     bool last; /* the plan entry on its way ends the evaluation */
     int code;
     struct err err;
+    struct gate_ticket ticket; /* For the workers or the placer. */
+    void (*work)(void *ctx), (*done)(void *ctx);
     scheduling_plan_cb plan_cb; /* dry runs */
+    struct budget_cancel cancel;
     void *plan_ctx;
 };
 
@@ -74,7 +79,10 @@ static inline bool run_is_current(const struct eval_run *r)
 /* Worker and placer halves, shared by real and dry runs. */
 void run_reconcile(void *ctx);
 void run_place_input(struct eval_run *r); /* r->in out of r->todo */
-void run_place(void *ctx);
+/* Both wait for the turn of the run's namespace, and call `done` on the loop. They skip the work
+ * and set -ECANCELED if the leadership has ended or nobody waits for the result by then. */
+void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx));
+void run_on_placer(struct eval_run *r, void (*done)(void *ctx));
 void run_free(struct eval_run *r);
 void scheduling_landed(struct scheduling *s); /* one message less in flight */
 

@@ -9,7 +9,7 @@ struct dry_run {
     struct eval_run run;
     const struct job *submitted; /* NULL: no diff is wanted. */
     struct job_diff *diff;
-    struct budget_cancel cancel;
+    struct gate_ticket ticket;
 };
 
 /* Runs on a worker, because the diff of a large job takes too long for the event loop. */
@@ -19,6 +19,7 @@ static void compare_and_reconcile(void *ctx)
     struct dry_run *d = container_of(r, struct dry_run, run);
     const struct job *j = d->submitted;
     struct budget budget = diff_budget(r->arena);
+    budget.cancel = r->cancel;
     if (j)
         d->diff = job_diff(r->arena, state_get_job(r->snap, j->ns, j->id), j, true, &budget);
     if (budget.state)
@@ -49,7 +50,8 @@ static void answer(void *ctx)
     struct scheduling *s = r->s;
     struct dry_run *d = container_of(r, struct dry_run, run);
     struct plan_answer a = {.diff = d->diff, .err = r->err};
-    a.code = !run_is_current(r) ? 503 : r->code == -E2BIG ? 400 : r->code < 0 ? 500 : 0;
+    const bool is_refused = r->code == -E2BIG || r->code == -ECANCELED;
+    a.code = !run_is_current(r) ? 503 : is_refused ? 400 : r->code < 0 ? 500 : 0;
     if (a.code == 503)
         err_set(&a.err, 0, "No cluster leader");
     if (a.code == 0) {
@@ -60,28 +62,28 @@ static void answer(void *ctx)
             (a.diff && job_diff_annotate(r->arena, a.diff, a.annotations) < 0))
             a.code = 503, err_set(&a.err, 0, "out of memory");
     }
+    gate_leave(&s->dry_runs, &d->ticket);
     r->plan_cb(r->plan_ctx, &a);
     state_unpin(r->snap);
     free(d); /* the arena is the caller's */
-    s->n_runs--;
     scheduling_landed(s);
 }
 
 static void after_reconcile(void *ctx)
 {
     struct eval_run *r = ctx;
-    struct server_env *env = r->s->env;
     if (!run_is_current(r) || r->code < 0 || !r->todo->n_place) {
         answer(r);
         return;
     }
     run_place_input(r);
-    r->in.now = r->now;
-    r->in.seed[0] = env->random(env);
-    r->in.seed[1] = env->random(env);
     r->in.dry_run = true;
-    r->in.cancel = container_of(r, struct dry_run, run)->cancel;
-    env->place(env, run_place, answer, r);
+    run_on_placer(r, answer);
+}
+
+static void begin(void *ctx)
+{
+    run_on_worker(ctx, compare_and_reconcile, after_reconcile);
 }
 
 static struct evaluation *plan_eval(struct arena *a, const struct job *j)
@@ -113,17 +115,16 @@ void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, 
     }
     struct eval_run *r = &d->run;
     d->submitted = with_diff ? job : NULL;
-    d->cancel = cancel;
     env_uuid(s->env, &e->id);
     *r = (struct eval_run){.s = s, .lead = s->lead, .arena = a, .eval = e, .job = job};
     r->lead_serial = s->lead->serial;
+    r->cancel = cancel;
     r->plan_cb = cb;
     r->plan_ctx = ctx;
     r->snap = state_pin(s->st);
     r->now = s->env->now(s->env);
     r->seed[0] = s->env->random(s->env);
     r->seed[1] = s->env->random(s->env);
-    s->n_runs++;
     s->in_flight++;
-    s->env->work(s->env, compare_and_reconcile, after_reconcile, r);
+    gate_enter(&s->dry_runs, &d->ticket, job->ns, begin, r);
 }

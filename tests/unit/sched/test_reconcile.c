@@ -9,7 +9,7 @@
 struct world {
     struct arena *a;
     struct job *job;
-    const struct allocation *allocs[64];
+    const struct allocation *allocs[4096];
     size_t n;
     struct node *nodes[64];
     size_t n_nodes;
@@ -77,9 +77,8 @@ static struct allocation *nth(struct world *w, size_t i)
     return (struct allocation *)w->allocs[i];
 }
 
-static struct desired_updates *run(struct world *w)
+static int try_run(struct world *w, struct err *err)
 {
-    struct err err = {""};
     struct reconcile_input in = {
         .ns = "default",
         .job_id = "web",
@@ -96,7 +95,12 @@ static struct desired_updates *run(struct world *w)
         .deployment = w->deployment,
         .seed = {1, 2},
     };
-    assert_int_equal(reconcile(w->a, &in, &err, &w->r), 0);
+    return reconcile(w->a, &in, err, &w->r);
+}
+
+static struct desired_updates *run(struct world *w)
+{
+    assert_int_equal(try_run(w, NULL), 0);
     return w->r->n_groups ? &w->r->groups[0].updates : NULL;
 }
 
@@ -406,7 +410,7 @@ static void whoever_lives_against_a_distinct_constraint_is_replaced(void **state
 
 static void an_update_checks_the_constraints_once_for_each_node(void **state)
 {
-    enum { COUNT = 60, LENGTH = 1000000 }; /* The budget allows 20 checks of such a list. */
+    enum { COUNT = 60, LENGTH = 4000000 }; /* The budget allows 20 checks of such a list. */
     WORLD(w, JOB_SERVICE, COUNT);
     for (unsigned i = 0; i < COUNT; i++)
         add(&w, w.job, i % 2, i);
@@ -415,9 +419,24 @@ static void an_update_checks_the_constraints_once_for_each_node(void **state)
     expect(run(&w), (struct desired_updates){.in_place = COUNT});
 }
 
+static void a_jobs_count_enlarges_its_budget_only_up_to_a_limit(void **state)
+{
+    WORLD(w, JOB_SERVICE, 4000);
+    struct err err = {0};
+    fill(&w, 4000);
+    w.job = fx_next(w.a, w.job);
+    const char *text = arena_printf(w.a, "%*s", 1 << 20, "a");
+    for (size_t i = 0; i < w.n_nodes; i++)
+        smap_set(w.a, &w.nodes[i]->meta, "long", text);
+    for (unsigned i = 0; i < 10; i++) /* Together they cost 168,000,000 steps on the 16 nodes. */
+        ask_for(&w, &w.job->constraints, "${meta.long}", "<", "b");
+    assert_int_equal(try_run(&w, &err), -E2BIG);
+    assert_non_null(strstr(err.text, "too many steps (the limit is 120"));
+}
+
 static void distinct_places_are_counted_group_by_group(void **state)
 {
-    enum { COUNT = 30, LENGTH = 1000000 };
+    enum { COUNT = 30, LENGTH = 4000000 };
     WORLD(w, JOB_SERVICE, COUNT);
     struct task_group *other = model_copy(&task_group_schema, w.a, fx_group(w.job));
     other->name = "h";
@@ -1097,6 +1116,7 @@ int main(void)
         cmocka_unit_test(a_canary_that_came_after_the_promotion_is_stopped),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(an_update_checks_the_constraints_once_for_each_node),
+        cmocka_unit_test(a_jobs_count_enlarges_its_budget_only_up_to_a_limit),
         cmocka_unit_test(distinct_places_are_counted_group_by_group),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),

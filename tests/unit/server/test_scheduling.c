@@ -402,11 +402,139 @@ static void a_system_job_goes_as_far_as_its_quota(void **state)
     assert_int_equal(n_living(x, "web"), 4);
 }
 
+/* --- fairness between namespaces --- */
+
+static struct job *job_of_team(struct lead *x)
+{
+    struct job *j = fx_job(x->l.f, "small", 1);
+    j->ns = "team";
+    return j;
+}
+
+static void register_job_of_team(struct lead *x, int64_t priority)
+{
+    struct command *c = fx_command(x->l.f, CMD_JOB_REGISTER);
+    struct evaluation *e = fx_eval(x->l.f, 1000, "small");
+    give_quota(x, "team", NULL);
+    c->job_register.job = job_of_team(x);
+    e->ns = "team";
+    e->priority = priority;
+    objs_add(x->l.f->a, &c->evals, e);
+    leader_apply(&x->l, c);
+}
+
+static void run_until_team_is_served(struct lead *x)
+{
+    const struct uuid id = fx_id('e', 1000);
+    while (state_get_eval(fx_snap(x->l.f), &id)->status != EVAL_COMPLETE)
+        assert_true(venv_step(&x->l.v));
+}
+
+static void register_backlog(struct lead *x, unsigned delay_ms)
+{
+    x->l.v.delay_ms = delay_ms;
+    add_nodes(x, 1, 50);
+    for (unsigned i = 1; i <= 100; i++)
+        register_job(x, fx_job(x->l.f, arena_printf(x->l.f->a, "job%u", i), 1), i);
+}
+
+static void a_slow_backlog_does_not_block_another_namespace(void **state)
+{
+    struct lead *x = *state;
+    register_backlog(x, 10000);
+    register_job_of_team(x, 1);
+    run_until_team_is_served(x);
+    assert_in_range(x->plans, 1, 6);
+    assert_int_equal(x->l.v.works_max, 3); /* The pool's fourth thread is left to other duties. */
+}
+
+static void priorities_decide_between_namespaces_in_a_short_backlog(void **state)
+{
+    struct lead *x = *state;
+    register_job_of_team(x, 1);
+    register_backlog(x, 1);
+    run_until_team_is_served(x);
+    assert_in_range(x->plans, 97, 101);
+}
+
+struct answers {
+    unsigned succeeded, failed;
+    bool is_abandoned;
+};
+
+static void count_answer_cb(void *ctx, const struct plan_answer *answer)
+{
+    struct answers *n = ctx;
+    n->succeeded += answer->code == 0;
+    n->failed += answer->code != 0;
+}
+
+static bool is_abandoned_cb(void *ctx)
+{
+    return ((struct answers *)ctx)->is_abandoned;
+}
+
+static void plan_jobs(struct lead *x, struct job *j, unsigned count, struct answers *n)
+{
+    for (unsigned i = 0; i < count; i++)
+        scheduling_dry_run(x->l.s, x->l.f->a, j, false, (struct budget_cancel){is_abandoned_cb, n},
+                           count_answer_cb, n);
+}
+
+static void plans_block_neither_the_plans_nor_the_jobs_of_another_namespace(void **state)
+{
+    struct lead *x = *state;
+    struct answers many = {0}, team = {0};
+    x->l.v.delay_ms = 1000;
+    add_nodes(x, 1, 1);
+    plan_jobs(x, fx_job(x->l.f, "web", 1), 100, &many);
+    plan_jobs(x, job_of_team(x), 1, &team);
+    register_job_of_team(x, 50);
+    run_until_team_is_served(x);
+    while (!team.succeeded)
+        assert_true(venv_step(&x->l.v));
+    assert_in_range(many.succeeded, 0, 8);
+    run_for(x, NSEC_HOUR);
+    assert_int_equal(many.succeeded, 100);
+}
+
+static void plans_that_nobody_waits_for_are_skipped(void **state)
+{
+    struct lead *x = *state;
+    struct answers n = {0};
+    plan_jobs(x, fx_job(x->l.f, "web", 0), 10, &n);
+    n.is_abandoned = true;
+    run_for(x, NSEC_SEC);
+    assert_in_range(n.failed, 8, 10);
+}
+
+static void waiting_work_ends_with_its_leadership(void **state)
+{
+    struct lead *x = *state;
+    struct answers n = {0};
+    register_backlog(x, 1000);
+    for (unsigned round = 1; round <= 10; round++) {
+        plan_jobs(x, fx_job(x->l.f, "web", 1), 10, &n);
+        run_for(x, round * NSEC_SEC);
+        scheduling_stop(x->l.s);
+        run_for(x, NSEC_MIN);
+        assert_int_equal(n.succeeded + n.failed, 10 * round);
+        scheduling_start(x->l.s);
+    }
+    run_for(x, NSEC_HOUR);
+    assert_int_equal(n_living(x, "job100"), 1);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        T(a_slow_backlog_does_not_block_another_namespace),
+        T(priorities_decide_between_namespaces_in_a_short_backlog),
+        T(plans_block_neither_the_plans_nor_the_jobs_of_another_namespace),
+        T(plans_that_nobody_waits_for_are_skipped),
+        T(waiting_work_ends_with_its_leadership),
         T(a_job_waits_for_its_quota),
         T(a_quota_is_for_all_jobs_of_its_namespaces),
         T(a_lowered_quota_does_not_stop_updates),
