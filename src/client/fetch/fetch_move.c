@@ -39,6 +39,7 @@ struct move {
     struct renewal *renewal; /* of a whole directory, where something like it may be; else NULL */
     VEC(struct directory) directories;
     struct map literal; /* It becomes pack_owner.literal for the comparison. */
+    bool has_end_marker;
     char chunk[CHUNK];
     char last[PACK_DIGEST_LEN + 1]; /* bytes that were read */
 };
@@ -179,6 +180,8 @@ static int unpack(struct archive *in, struct archive *disk, struct move *m, stru
         if (m->renewal && (r = renewal_set_attributes(e, m->tasks, err)) < 0)
             return r;
     }
+    /* libarchive also accepts a stream that just stops between two entries. */
+    m->has_end_marker = archive_filter_bytes(in, 0) > archive_read_header_position(in);
     if (archive_write_close(disk) < ARCHIVE_WARN)
         return refuse(err, -EIO, "", disk);
     return m->renewal ? renewal_finish(m->renewal, err) : 0;
@@ -239,7 +242,7 @@ static int compare(const struct move *m, int dir, struct err *err)
     if (r < 0)
         return r;
     /* Nomad's agents send an ephemeral disk without a digest, and they never send a volume. */
-    if (streq(own, m->last) || (!m->last[0] && !pack_is_volume(&m->s->moved)))
+    if (streq(own, m->last) || (!m->last[0] && m->has_end_marker && !pack_is_volume(&m->s->moved)))
         return 0;
     const bool has_digest = strspn(m->last, "0123456789abcdef") == PACK_DIGEST_LEN;
     return err_set(err, -EBADMSG,

@@ -412,6 +412,14 @@ static void a_foreign_archive_has_no_digest(void **state)
         fail_msg("%s", err.text);
 }
 
+static void an_archive_without_a_digest_needs_its_end_marker(void **state)
+{
+    struct err err = {0};
+    const char *content = memmem(packed.p, packed.n, "one", 3);
+    packed.n = (size_t)(content - packed.p) + 512;
+    assert_int_equal(move(&moved, &err), -EBADMSG);
+}
+
 static void a_volume_needs_its_digest(void **state)
 {
     struct err err = {0};
@@ -528,6 +536,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_fifo_loses_its_set_id_bits, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_archive_without_a_digest_needs_its_end_marker, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_needs_its_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(packing_goes_on_at_any_byte, set_up, tear_down),
