@@ -244,7 +244,7 @@ static struct client_config client_config_of(struct agent *a)
                       .bounds_max = c->client.template.wait_bounds.max},
         .launcher = find_helper(a->arena, "src/launcher", "nomad-launcher"),
         .bridge = {c->client.bridge_network_name, c->client.bridge_network_subnet,
-                   c->client.bridge_network_subnet_ipv6},
+                   c->client.bridge_network_subnet_ipv6, c->client.bridge_network_source_ports},
         .cni_config_dir = c->client.cni_config_dir,
         .cni_path = c->client.cni_path,
         .common_plugin_dir = c->client.common_plugin_dir,

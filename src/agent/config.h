@@ -109,6 +109,7 @@ struct agent_config {
         bool default_ineligible;
         struct smap meta, options, chroot_env;
         const char *bridge_network_name, *bridge_network_subnet, *bridge_network_subnet_ipv6;
+        const char *bridge_network_source_ports;
         const char *host_volumes_dir, *host_volume_plugin_dir, *host_volume_thin_pool;
         bool gc_volumes_on_node_gc;
         const char *cni_path, *cni_config_dir, *common_plugin_dir;

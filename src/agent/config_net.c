@@ -128,7 +128,22 @@ static int check_bridge(const struct agent_config *c, struct err *err)
         return config_refuse(c, four, err, "= %s", why.text);
     if (subnet_parse(*four, *six, &subnet, &why) < 0)
         return config_refuse(c, six, err, "= %s", why.text);
+    const char *const *ports = &c->client.bridge_network_source_ports;
+    if (source_ports_parse(*ports, &(struct source_ports){0}, &why) < 0)
+        return config_refuse(c, ports, err, "= %s", why.text);
     return 0;
+}
+
+int config_warn_source_ports(struct arena *a, struct agent_config *c)
+{
+    struct source_ports p;
+    if (!c->client.enabled ||
+        source_ports_parse(c->client.bridge_network_source_ports, &p, NULL) < 0 ||
+        c->client.max_dynamic_port < p.min || c->client.min_dynamic_port > p.max)
+        return 0;
+    return strs_add(a, &c->warnings,
+                    "the dynamic ports overlap client.bridge_network_source_ports, so a task on "
+                    "the bridge can disturb the ports of other allocations");
 }
 
 int config_check_net(const struct agent_config *c, struct err *err)

@@ -524,6 +524,10 @@ static const struct setting own[] = {
     SETTING(client.bridge_network_subnet_ipv6, "Client.BridgeNetworkAllocSubnetIPv6", FT_STR, NULL,
             USE_START,
             "IPv6 addresses of those allocations, such as `fd00:a110:c8::/64`; none if empty"),
+    SETTING(client.bridge_network_source_ports, "Client.BridgeNetworkSourcePorts", FT_STR,
+            "32768-60999", USE_START,
+            "Ports of the node from which those allocations connect to other machines. No service "
+            "should listen there. Nomad has no such setting"),
     SETTING(client.override_host_ports, "Client.OverrideHostPorts", FT_STR, NULL, USE_START,
             "Ports, such as `53,8000-8100`, that may be mapped to an allocation although a program "
             "on the host listens on them. The agent's own ports are never mapped. Nomad has no "

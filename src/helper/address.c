@@ -9,6 +9,16 @@
 
 #define KEPT 3 /* the subnet, the bridge, the broadcast */
 
+int source_ports_parse(const char *text, struct source_ports *ret, struct err *err)
+{
+    const char *rest = isempty(text) ? "32768-60999" : text;
+    if (range_next(&rest, &ret->min, &ret->max) && !*rest && ret->min > 0 && ret->min < ret->max &&
+        ret->max <= UINT16_MAX)
+        return 0;
+    return err_set(err, -EINVAL, "\"%s\" is not one range of ports, such as \"32768-60999\"",
+                   nonull(text));
+}
+
 bool bridge_name_is_valid(const char *name)
 {
     static const char allowed[] =

@@ -24,7 +24,14 @@ struct link_name {
     char z[16];
 };
 
+/* The ports of the node from which the bridge's allocations reach other machines. */
+struct source_ports {
+    int64_t min, max;
+};
+
 bool bridge_name_is_valid(const char *name);
+/* Parses one range. An empty text stands for Linux's ephemeral ports, "32768-60999". */
+int source_ports_parse(const char *text, struct source_ports *ret, struct err *err);
 /* "172.26.64.0/20", "fd00::/64" or "". What of an address is behind the bits is ignored. */
 int subnet_parse(const char *subnet, const char *subnet6, struct subnet *ret, struct err *err);
 /* The bridge's own. */

@@ -82,6 +82,13 @@ void forwarding_end(const char *dir)
     (void)unlink(path);
 }
 
+void forwarding_ignore_routers(const char *bridge)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), SYS "ipv6/conf/%s/accept_ra", bridge);
+    (void)set(path, "0", NULL); /* The kernel may have no IPv6. */
+}
+
 int forwarding_allow_loopback(const char *bridge, struct err *err)
 {
     char path[PATH_MAX];

@@ -39,6 +39,7 @@ static const struct field bridge_fields[] = {
     F(1, name, "Name", NULL, FT_STR, N),
     F(2, subnet, "Subnet", NULL, FT_STR, N),
     F(3, subnet6, "SubnetIPv6", NULL, FT_STR, N),
+    F(4, source_ports, "SourcePorts", NULL, FT_STR, N),
 };
 static SCHEMA(bridge_schema, "HelperBridge", bridge_fields);
 #undef S
@@ -141,7 +142,8 @@ static int check_bridge(const struct helper_bridge *b, struct err *err)
     if (!bridge_name_is_valid(b->name))
         return err_set(err, -EINVAL, "bridge name \"%s\": 1 to 15 letters, digits, \"-\", \"_\"",
                        nonull(b->name));
-    return subnet_parse(b->subnet, b->subnet6, &subnet, err);
+    const int r = source_ports_parse(b->source_ports, &(struct source_ports){0}, err);
+    return r < 0 ? r : subnet_parse(b->subnet, b->subnet6, &subnet, err);
 }
 
 static int check_plugins(const struct helper_request *q, struct err *err)

@@ -83,8 +83,8 @@ static int make_table(struct networks *n, const struct bridge *b, struct err *er
     int r = forwarding_begin(n->dir, b->subnet.bits6, &closed, err);
     if (r < 0)
         return r;
-    snprintf(key, sizeof(key), "%s %s %s %d", b->asked->name, b->asked->subnet,
-             nonull(b->asked->subnet6), closed);
+    snprintf(key, sizeof(key), "%s %s %s %s %d", b->asked->name, b->asked->subnet,
+             nonull(b->asked->subnet6), nonull(b->asked->source_ports), closed);
     if (streq(key, n->table) && n->state == nft_state(n->nft))
         return 0;
     rules_print(b->asked, &b->subnet, closed, &rules);
@@ -109,8 +109,10 @@ static int ensure_bridge(struct networks *n, const struct helper_bridge *asked, 
         r = links_bridge(n->host, asked->name, &b->subnet, &b->index, &made, err);
     if (r == 0)
         r = forwarding_allow_loopback(asked->name, err);
-    if (made)
+    if (made) {
+        forwarding_ignore_routers(asked->name);
         nft_forget(n->nft); /* links have lost it */
+    }
     return r < 0 ? r : make_table(n, b, err);
 }
 
@@ -215,7 +217,9 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
         subnet_address(&subnet, ip, &at);
         unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
         unmap_outdated_ports(n->nft, rules_table_of(q->bridge->name).z, w, &at);
-        if (w->ports.n) /* The next owner of the address removes any other flows. */
+        /* The search takes 10 ms or more. Without mapped ports, all flows are within the source
+         * ports, and the next owner of the address removes them. */
+        if (w->ports.n)
             flows_forget(at.ip, at.ip6, &w->ports);
     }
     r = links_remove(in, err);

@@ -4,6 +4,9 @@
 #include <stdio.h>
 
 static const char *const protocols[] = {"tcp", "udp"};
+/* The sets senders4 and senders6 hold the UDP ports that have the same number inside and on all
+ * addresses of the node. Their owners may send from them. */
+#define SENDERS "senders%u { type ipv%u_addr . inet_proto . inet_service; }\n"
 const char *const rules_maps[] = {"ports4", "ports6", "address_ports4", "address_ports6", NULL};
 
 struct rules_table rules_table_of(const char *bridge)
@@ -24,6 +27,7 @@ static void add_maps(struct buf *out)
         buf_printf(out,
                    "map address_ports%u { type ipv%u_addr . %s : ipv%u_addr . inet_service; }\n", v,
                    v, inside, v);
+        buf_printf(out, "set " SENDERS, v, v);
     }
 }
 
@@ -44,18 +48,35 @@ static void add_mapping(struct buf *out)
                     "fib daddr type local jump mapped\n}\n");
 }
 
+/* Connection tracking takes every packet that mirrors an outgoing flow for its answer. A task that
+ * could choose its source port on the node would receive what a peer sends to that port. */
+static void add_translation(const struct helper_bridge *b, struct buf *out)
+{
+    struct source_ports p = {0};
+    out->failed |= source_ports_parse(b->source_ports, &p, NULL) < 0;
+    buf_printf(out, "chain translate {\n");
+    for (unsigned v = 4; v <= 6; v += 2)
+        buf_printf(out,
+                   "ip%s saddr . meta l4proto . udp sport @senders%u masquerade to :udp sport\n",
+                   v == 6 ? "6" : "", v);
+    /* These protocols have ports: TCP, UDP, DCCP, SCTP and UDP-Lite. */
+    buf_printf(out, "meta l4proto { 6, 17, 33, 132, 136 } masquerade to :%lld-%lld\n",
+               (long long)p.min, (long long)p.max);
+    buf_printf(out, "masquerade\n}\n");
+}
+
 /* What reaches an allocation through a mapped port from where its answer would not come back the
  * same way (the machine's loopback, an allocation) has the bridge's address instead. */
 static void add_sources(const struct helper_bridge *b, const struct subnet *s, struct buf *out)
 {
     buf_printf(out, "chain postrouting { type nat hook postrouting priority srcnat;\n");
-    buf_printf(out, "oifname \"%s\" ct status dnat ip saddr { 127.0.0.0/8, %s } masquerade\n",
+    buf_printf(out, "oifname \"%s\" ct status dnat ip saddr { 127.0.0.0/8, %s } goto translate\n",
                b->name, b->subnet);
-    buf_printf(out, "oifname != \"%s\" ip saddr %s masquerade\n", b->name, b->subnet);
+    buf_printf(out, "oifname != \"%s\" ip saddr %s goto translate\n", b->name, b->subnet);
     if (s->bits6) {
-        buf_printf(out, "oifname \"%s\" ct status dnat ip6 saddr %s masquerade\n", b->name,
+        buf_printf(out, "oifname \"%s\" ct status dnat ip6 saddr %s goto translate\n", b->name,
                    b->subnet6);
-        buf_printf(out, "oifname != \"%s\" ip6 saddr %s masquerade\n", b->name, b->subnet6);
+        buf_printf(out, "oifname != \"%s\" ip6 saddr %s goto translate\n", b->name, b->subnet6);
     }
     buf_printf(out, "}\n");
 }
@@ -90,6 +111,7 @@ void rules_print(const struct helper_bridge *b, const struct subnet *s, bool clo
     buf_printf(out, "add table inet %s\nflush table inet %s\ntable inet %s {\n", t.z, t.z, t.z);
     add_maps(out);
     add_mapping(out);
+    add_translation(b, out);
     add_sources(b, s, out);
     add_guard(b->name, out);
     if (closed)
@@ -113,6 +135,18 @@ static void add_port(const char *table, unsigned version, const struct helper_po
         buf_printf(out, " : %s . %lld", ip, (long long)p->inside);
     }
     buf_printf(out, " }\n");
+    if (!one && p->host == p->inside)
+        buf_printf(out, "add element inet %s senders%u { %s . udp . %lld }\n", table, version, ip,
+                   (long long)p->host);
+}
+
+/* The set and its elements are added first, because deleting a missing one is an error. */
+void rules_delete_senders(const char *table, unsigned version, const char *elements,
+                          struct buf *out)
+{
+    buf_printf(out, "add set inet %s " SENDERS, table, version, version);
+    buf_printf(out, "add element inet %s senders%u { %s }\n", table, version, elements);
+    buf_printf(out, "delete element inet %s senders%u { %s }\n", table, version, elements);
 }
 
 void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,

@@ -21,6 +21,10 @@ extern const char *const rules_maps[]; /* up to NULL */
 void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,
                      struct buf *out);
 
+/* Withdraws the right to send from mapped UDP ports. `elements` is "ADDRESS . 17 . PORT, ...". */
+void rules_delete_senders(const char *table, unsigned version, const char *elements,
+                          struct buf *out);
+
 /* In nft's list of a map: where each element leads. */
 struct rules_element {
     struct str key, address;

@@ -8,23 +8,29 @@
 struct removal {
     struct nft *nft;
     const char *table, *map;
-    struct buf keys;
+    struct buf keys, senders;
     struct map seen; /* A key that is deleted twice would fail the transaction. */
 };
 
 static void removal_run(struct removal *r)
 {
     cleanup_buf struct buf command = {0};
-    buf_printf(&command, "delete element inet %s %s { %s }", r->table, r->map, nonull(r->keys.p));
+    buf_printf(&command, "delete element inet %s %s { %s }\n", r->table, r->map, nonull(r->keys.p));
+    if (r->senders.n && !r->senders.failed)
+        rules_delete_senders(r->table, has_suffix(r->map, "6") ? 6 : 4, r->senders.p, &command);
     if (r->keys.n && !r->keys.failed && !command.failed)
         (void)nft_run(r->nft, command.p, NULL);
     buf_free(&r->keys);
+    buf_free(&r->senders);
     map_free_with_values(&r->seen);
 }
 
-static void removal_add(struct removal *r, struct str key)
+static void removal_add(struct removal *r, struct str key, struct str target)
 {
     buf_printf(&r->keys, "%s" STR_FMT, r->keys.n ? ", " : "", STR_ARG(key));
+    if (has_prefix(key.p, "17 . ")) /* It is a UDP port on all addresses. */
+        buf_printf(&r->senders, "%s" STR_FMT " . " STR_FMT, r->senders.n ? ", " : "",
+                   STR_ARG(target), STR_ARG(key));
 }
 
 void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addresses)
@@ -37,7 +43,7 @@ void unmap_lost_ports(struct nft *nft, const char *table, const struct map *addr
         const char *at = !list.failed && nft_run(nft, list.p, NULL) == 0 ? nft_output(nft) : "";
         while (rules_next_element(&at, &e))
             if (!map_get(addresses, e.address))
-                removal_add(&r, e.key);
+                removal_add(&r, e.key, e.address);
         removal_run(&r);
     }
 }
@@ -67,7 +73,7 @@ static void select_element(struct removal *r, const struct helper_port *p, int p
     snprintf(text, sizeof(text), "%s%s%d . %lld", address, at ? " . " : "", protocol,
              (long long)p->host);
     if (!map_get(&r->seen, str_of(text)) && map_get_or_create(&r->seen, text, 0))
-        removal_add(r, str_of(text));
+        removal_add(r, str_of(text), str_of(inet_ntop(family, &target, address, sizeof(address))));
 }
 
 /* `address` replaces that of each port, unless it is NULL. */

@@ -79,14 +79,15 @@ def row(name, values, unit):
 
 
 def starts(agent, mode):
-    """Allocations a second until the servers know that all run."""
+    """Allocations a second until the servers know that all run, and until they are removed."""
     began = time.monotonic()
     agent.run_job(STARTS % (mode, mode))
     agent.wait_allocs(mode, "running", COUNT, 120)
     took = time.monotonic() - began
     agent.cli("job", "stop", "-purge", "-detach", mode)
     cluster.wait_until(lambda: not agent.host.units("nomad-*-t-*.service"), 120, "their end")
-    return COUNT / took
+    cluster.wait_until(lambda: "nmd" not in agent.host.read("/proc/net/dev"), 120, "their networks")
+    return COUNT / took, COUNT / (time.monotonic() - began - took)
 
 
 def bytes_through(host, address, port):
@@ -113,9 +114,10 @@ def main():
         for _ in range(rounds):
             for mode, values in found.items():
                 values.append(starts(agent, mode))
-        print("allocations started a second, 100 at once")
-        row("network of the machine", found["host"], "/s")
-        row("bridge", found["bridge"], "/s")
+        for i, verb in enumerate(("started", "removed")):
+            print(f"allocations {verb} a second, 100 at once")
+            row("network of the machine", [rates[i] for rates in found["host"]], "/s")
+            row("bridge", [rates[i] for rates in found["bridge"]], "/s")
         agent.run_job(SERVERS)
         agent.wait_allocs("servers")
         here.start_unit("bare-iperf", "/usr/bin/iperf3", "-s", "-p", "6202")

@@ -202,6 +202,7 @@ static int copy_config(struct client *c, const struct client_config *from, struc
                             &to->bridge.name,
                             &to->bridge.subnet,
                             &to->bridge.subnet6,
+                            &to->bridge.source_ports,
                             &to->cni_config_dir,
                             &to->cni_path,
                             &to->volumes_dir,

@@ -123,11 +123,21 @@ static void forwarding_is_closed_only_where_we_opened_it(void **state unused_arg
 {
     cleanup_free char *open = table("", false), *closed = table("fd00::/64", true);
     assert_null(strstr(open, "chain forward"));
-    assert_null(strstr(open, "ip6 saddr"));
+    assert_null(strstr(open, "\"nomad\" ip6 saddr"));
     assert_non_null(strstr(closed, "chain forward"));
-    assert_non_null(strstr(closed, "oifname != \"nomad\" ip6 saddr fd00::/64 masquerade"));
+    assert_non_null(strstr(closed, "oifname != \"nomad\" ip6 saddr fd00::/64 goto translate"));
     assert_string_equal(rules_table_of("nomad").z, "nomad");
     assert_string_equal(rules_table_of("ip").z, "nomad-ip");
+}
+
+static void source_ports_are_one_range(void **state unused_arg)
+{
+    static const char *const bad[] = {"80", "0-9", "9-1", "1-65536", "1-2,4-5", "1-2 drop", "x"};
+    struct source_ports p;
+    for (size_t i = 0; i < ARRAY_LEN(bad); i++)
+        assert_int_equal(source_ports_parse(bad[i], &p, NULL), -EINVAL);
+    assert_int_equal(source_ports_parse(NULL, &p, NULL), 0);
+    assert_true(p.min == 32768 && p.max == 60999);
 }
 
 /* ---- requests ---- */
@@ -227,6 +237,7 @@ int main(void)
         cmocka_unit_test(both_addresses_belong_together),
         cmocka_unit_test(a_subnet_that_cannot_serve_is_refused),
         cmocka_unit_test(a_port_is_an_element),
+        cmocka_unit_test(source_ports_are_one_range),
         cmocka_unit_test(elements_are_read_back),
         cmocka_unit_test(forwarding_is_closed_only_where_we_opened_it),
         cmocka_unit_test(a_request_is_checked),
