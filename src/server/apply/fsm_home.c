@@ -59,7 +59,8 @@ static bool may_mean_host(const char *mode)
 static bool container_mode_allowed(const struct namespace_capabilities *c, const char *mode)
 {
     const struct strs *enabled = &c->enabled_network_modes, *disabled = &c->disabled_network_modes;
-    if (strs_has(disabled, mode))
+    const bool is_dockers_bridge = streq(mode, "bridge") || streq(mode, "default");
+    if (strs_has(disabled, mode) || (is_dockers_bridge && strs_has(disabled, "docker/bridge")))
         return false;
     if (strs_has(enabled, mode) || streq(mode, "none"))
         return true;

@@ -263,6 +263,11 @@ static void network_modes_hold_without_a_network_block_and_for_containers(void *
         assert_null(implied_network_error(x, "bridge", "backend"));
         assert_true(!implied_network_error(x, "bridge", "other") == (limits[i] == &disabled));
     }
+    enabled.disabled_network_modes = (struct strs){(const char *[]){"docker/bridge"}, 1};
+    assert_int_equal(put_rules(x, &enabled, NULL, NULL), 0);
+    assert_null(implied_network_error(x, "bridge", ""));
+    assert_non_null(implied_network_error(x, "bridge", "bridge"));
+    assert_non_null(implied_network_error(x, "bridge", "default"));
     assert_int_equal(put_rules(x, &all, NULL, NULL), 0);
     assert_null(implied_network_error(x, NULL, "container:other"));
 }
