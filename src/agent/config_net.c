@@ -138,12 +138,18 @@ int config_warn_source_ports(struct arena *a, struct agent_config *c)
 {
     struct source_ports p;
     if (!c->client.enabled ||
-        source_ports_parse(c->client.bridge_network_source_ports, &p, NULL) < 0 ||
-        c->client.max_dynamic_port < p.min || c->client.min_dynamic_port > p.max)
+        source_ports_parse(c->client.bridge_network_source_ports, &p, NULL) < 0)
         return 0;
-    return strs_add(a, &c->warnings,
-                    "the dynamic ports overlap client.bridge_network_source_ports, so a task on "
-                    "the bridge can disturb the ports of other allocations");
+    const int64_t own[] = {c->ports.http, c->ports.rpc, c->ports.serf};
+    bool overlaps = c->client.max_dynamic_port >= p.min && c->client.min_dynamic_port <= p.max;
+    for (size_t i = 0; i < ARRAY_LEN(own); i++)
+        overlaps |= own[i] >= p.min && own[i] <= p.max;
+    if (!overlaps)
+        return 0;
+    return strs_add(
+        a, &c->warnings,
+        "the agent's ports or the dynamic ports overlap client.bridge_network_source_ports, so a "
+        "task on the bridge can intercept their traffic");
 }
 
 int config_check_net(const struct agent_config *c, struct err *err)

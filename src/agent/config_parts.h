@@ -24,5 +24,5 @@ int config_check_net(const struct agent_config *c, struct err *err);
 int config_check_host(struct arena *a, const struct agent_config *c, struct err *err);
 /* Warns of addresses to listen on that this machine does not have: the file may be another's. */
 int config_warn_addresses(struct arena *a, struct agent_config *c);
-/* Adds a warning if the dynamic ports overlap the source ports of the bridge. */
+/* Adds a warning if the dynamic or own ports overlap the source ports of the bridge. */
 int config_warn_source_ports(struct arena *a, struct agent_config *c);

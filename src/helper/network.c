@@ -122,6 +122,7 @@ static int open_ports(struct networks *n, const char *table, const struct helper
                       const struct address *at, struct err *err)
 {
     cleanup_buf struct buf add = {0};
+    rules_change_link("add", table, at, &add);
     rules_add_ports(table, w, at, &add);
     int r = run(n, &add, err);
     if (r != -EEXIST)
@@ -209,6 +210,7 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
     struct nl_sock *in = NULL;
     struct subnet subnet;
     struct address at;
+    cleanup_buf struct buf untie = {0};
     int r = netns_socket(ns, &in, err);
     if (r < 0)
         return r;
@@ -217,12 +219,15 @@ static int disconnect(struct networks *n, const struct helper_request *q, int ns
         subnet_address(&subnet, ip, &at);
         unmap_ports(n->nft, rules_table_of(q->bridge->name).z, &w->ports, &at);
         unmap_outdated_ports(n->nft, rules_table_of(q->bridge->name).z, w, &at);
+        rules_change_link("delete", rules_table_of(q->bridge->name).z, &at, &untie);
         /* The search takes 10 ms or more. Without mapped ports, all flows are within the source
          * ports, and the next owner of the address removes them. */
         if (w->ports.n)
             flows_forget(at.ip, at.ip6, &w->ports);
     }
     r = links_remove(in, err);
+    if (r == 0)
+        (void)run(n, &untie, NULL);
     nl_socket_free(in);
     return r;
 }
@@ -292,6 +297,9 @@ static int clear(struct networks *n, const struct helper_request *q, struct aren
     int r = netns_each(n->dir, count_namespace, &c);
     if (r < 0 || ret->allocs.n)
         return r;
+    buf_printf(&delete, "delete table bridge %s", rules_table_of(q->bridge->name).z);
+    (void)run(n, &delete, NULL); /* It exists only with IPv6. */
+    buf_reset(&delete);
     buf_printf(&delete, "delete table inet %s", rules_table_of(q->bridge->name).z);
     r = run(n, &delete, err);
     *n->table = '\0';

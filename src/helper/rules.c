@@ -7,6 +7,7 @@ static const char *const protocols[] = {"tcp", "udp"};
 /* The sets senders4 and senders6 hold the UDP ports that have the same number inside and on all
  * addresses of the node. Their owners may send from them. */
 #define SENDERS "senders%u { type ipv%u_addr . inet_proto . inet_service; }\n"
+#define ROUTABLE_SOURCE "ip6 saddr != { ::, fe80::/10 }"
 const char *const rules_maps[] = {"ports4", "ports6", "address_ports4", "address_ports6", NULL};
 
 struct rules_table rules_table_of(const char *bridge)
@@ -82,10 +83,13 @@ static void add_sources(const struct helper_bridge *b, const struct subnet *s, s
 }
 
 /* The bridge may send packets of 127.0.0.0/8, so that mapped ports answer there. An allocation
- * must not use that to reach what listens on the machine's loopback alone (CVE-2020-8558). */
+ * must not use that to reach what listens on the machine's loopback alone (CVE-2020-8558). Nor may
+ * it send from an IPv6 address that is not on the bridge. */
 static void add_guard(const char *bridge, struct buf *out)
 {
     buf_printf(out, "chain guard { type filter hook prerouting priority raw;\n");
+    buf_printf(out, "iifname \"%s\" " ROUTABLE_SOURCE " fib saddr . iif oif missing drop\n",
+               bridge);
     buf_printf(out, "iifname \"%s\" ip daddr 127.0.0.0/8 drop\n", bridge);
     buf_printf(out, "iifname \"%s\" ip saddr 127.0.0.0/8 drop\n}\n", bridge);
 }
@@ -104,6 +108,19 @@ static void add_closure(const char *bridge, struct buf *out)
     buf_printf(out, "drop\n}\n");
 }
 
+/* Unlike in IPv4, a task needs no capability to send from any IPv6 address (IP_FREEBIND). Only a
+ * table of the bridge family sees the link on which a packet has arrived. */
+static void add_link_table(const char *table, struct buf *out)
+{
+    buf_printf(out, "add table bridge %s\nflush table bridge %s\ntable bridge %s {\n", table, table,
+               table);
+    buf_printf(out, "set links { type ifname; }\n"
+                    "set addresses { type ipv6_addr . ifname; }\n"
+                    "chain guard { type filter hook prerouting priority filter;\n");
+    buf_printf(out,
+               ROUTABLE_SOURCE " iifname @links ip6 saddr . iifname != @addresses drop\n}\n}\n");
+}
+
 void rules_print(const struct helper_bridge *b, const struct subnet *s, bool closed,
                  struct buf *out)
 {
@@ -117,6 +134,19 @@ void rules_print(const struct helper_bridge *b, const struct subnet *s, bool clo
     if (closed)
         add_closure(b->name, out);
     buf_printf(out, "}\n");
+    if (s->bits6)
+        add_link_table(t.z, out);
+}
+
+void rules_change_link(const char *verb, const char *table, const struct address *at,
+                       struct buf *out)
+{
+    const struct link_name link = link_name_of(at->ip);
+    if (!*at->ip6)
+        return;
+    buf_printf(out, "%s element bridge %s links { \"%s\" }\n", verb, table, link.z);
+    buf_printf(out, "%s element bridge %s addresses { %s . \"%s\" }\n", verb, table, at->ip6,
+               link.z);
 }
 
 /* ---- mapped ports ---- */

@@ -16,6 +16,11 @@ struct rules_table rules_table_of(const char *bridge);
 void rules_print(const struct helper_bridge *b, const struct subnet *s, bool closed,
                  struct buf *out);
 
+/* Ties an allocation's link to its IPv6 address, if it has one. `verb` is "add" or "delete". A link
+ * is named after its address, so elements that are left behind do no harm. */
+void rules_change_link(const char *verb, const char *table, const struct address *at,
+                       struct buf *out);
+
 extern const char *const rules_maps[]; /* up to NULL */
 /* "add element ..." for the ports of an allocation with that address. */
 void rules_add_ports(const char *table, const struct helper_network *n, const struct address *at,

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Outgoing traffic of a bridge does not occupy a port of the node that somebody else owns."""
+"""Outgoing traffic of a bridge uses no port or address that somebody else owns."""
+
+import uuid
 
 import cluster
 import pytest
@@ -37,6 +39,23 @@ s.bind(("", int(port)))
 s.connect((address, int(to)))
 s.send(b"1")
 print(s.recv(9).decode())
+"""
+# No capability is needed to send from another's IPv6 address. The last datagram is genuine.
+FORGE = """
+import socket, sys
+for source in [*sys.argv[2:], "::"]:
+    s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+    s.setsockopt(socket.SOL_IP, 15, 1)  # IP_FREEBIND
+    s.bind((source, 0))
+    s.sendto(source.encode(), socket.getaddrinfo(sys.argv[1], 9002)[0][4])
+"""
+RECORD = """
+import socket, sys
+s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+s.bind(("", 9002))
+with open(sys.argv[1], "w") as log:
+    while True:
+        print(s.recv(99).decode(), file=log, flush=True)
 """
 FIREWALL = """
 table ip closed {
@@ -101,6 +120,56 @@ def test_a_pending_connection_does_not_receive_one_for_the_node(pair):
     purge(agent, "open")
 
 
+def ipv6_address(host, device, scope, prefix=()):
+    argv = *prefix, "ip", "-6", "-br", "address", "show", device, "scope", scope, "-tentative"
+    return wait_until(lambda: host.run(*argv).stdout.split()[2:])[0].split("/")[0]
+
+
+def received_sources(agent, sender, receiver, address, forged, prefix=()):
+    """Sends FORGE's datagrams until three genuine ones have arrived, and returns all sources."""
+    unit = f"record-{uuid.uuid4()}"
+    receiver.write(f"/run/{unit}", "")
+    receiver.start_unit(unit, *prefix, "/usr/bin/python3", "-c", RECORD, f"/run/{unit}")
+
+    def send():
+        agent.host.run(*sender[:-1], FORGE, address, *forged, check=False)
+        seen = receiver.read(f"/run/{unit}").split()
+        return seen.count("::") >= 3 and set(seen)
+
+    try:
+        return wait_until(send, what="genuine datagrams")
+    finally:
+        receiver.run("systemctl", "stop", unit)
+
+
+def test_a_task_sends_only_from_its_own_ipv6_address(pair):
+    agent, peer = pair
+    node, sender, victim = agent.host, start(agent, "forger"), start(agent, "victim")[:2]
+    inside = ipv6_address(node, "eth0", "global", victim)
+    forged = ["fd99::1", "fd99::7", inside]
+
+    def count_links():
+        return node.run("nft", "list", "set", "bridge", "nomad", "links").stdout.count("nmd")
+
+    for _ in "as made", "as restored":
+        assert received_sources(agent, sender, peer, "fd99::2", forged) == {"::"}
+        assert received_sources(agent, sender, node, "fd99::1", forged) == {"::"}
+        assert received_sources(agent, sender, node, inside, forged, victim) == {"::"}
+        node.run("nft", "flush", "ruleset")
+        wait_until(lambda: count_links() == 2, what="the restored rules")
+    purge(agent, "forger", "victim")
+    wait_until(lambda: count_links() == 0, what="the removal")
+
+
+def test_the_host_receives_no_forged_source_without_an_ipv6_subnet(pair):
+    agent, _ = pair
+    restart_with(agent, CONFIG)
+    sender = start(agent, "local")
+    address = ipv6_address(agent.host, "nomad", "link") + "%eth0"
+    assert received_sources(agent, sender, agent.host, address, ["fd99::1", "fd99::2"]) == {"::"}
+    purge(agent, "local")
+
+
 def test_the_bridge_accepts_no_router_advertisements(pair):
     agent, _ = pair
     start(agent, "any")
@@ -113,7 +182,7 @@ def test_the_operator_chooses_the_source_ports(pair):
     ask = start(agent, "low")
     setting = 'client {\n bridge_network_source_ports = "1-65535"\n'
     restart_with(agent, SETTINGS.replace("client {", setting))
-    assert "the dynamic ports overlap" in agent.host.journal()
+    assert "overlap client.bridge_network_source_ports" in agent.host.journal()
     ports = iter(range(100, 1000))
     wait_until(lambda: seen_port(agent, ask, TCP, next(ports)) < 1000, what="a privileged port")
     purge(agent, "low")
