@@ -123,7 +123,9 @@ static void forwarding_is_closed_only_where_we_opened_it(void **state unused_arg
 {
     cleanup_free char *open = table("", false), *closed = table("fd00::/64", true);
     assert_null(strstr(open, "chain forward"));
-    assert_null(strstr(open, "\"nomad\" ip6 saddr"));
+    assert_null(strstr(open, "oifname != \"nomad\" ip6"));
+    assert_null(strstr(open, "dnat ip6 saddr"));
+    assert_null(strstr(open, "table bridge"));
     assert_non_null(strstr(closed, "chain forward"));
     assert_non_null(strstr(closed, "oifname != \"nomad\" ip6 saddr fd00::/64 goto translate"));
     assert_string_equal(rules_table_of("nomad").z, "nomad");
