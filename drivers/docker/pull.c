@@ -45,8 +45,12 @@ static void say(struct pull *p)
 /* One asks the registry; the others then find the image here. -ETIMEDOUT. */
 static int lock(struct pull *p, struct err *err)
 {
-    char path[4096];
-    snprintf(path, sizeof(path), "%s/image-%016llx.lock", p->o->lock_dir,
+    /* With the hash alone, a job could hold any image's lock by pulling from a slow registry. */
+    char path[4096], name[200];
+    snprintf(name, sizeof(name), "%s", p->image.name);
+    for (char *slash = name; (slash = strchr(slash, '/'));)
+        *slash = '+';
+    snprintf(path, sizeof(path), "%s/image-%s-%016llx.lock", p->o->lock_dir, name,
              (unsigned long long)hash_bytes(p->image.name, strlen(p->image.name), 0));
     (void)mkdir(p->o->lock_dir, 0700);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);

@@ -3,6 +3,8 @@
 #pragma once
 #include "base/str.h"
 
+/* Whoever chooses a part of the input can choose the result. Where a collision would affect
+ * somebody else, compare the inputs too, or use SHA-256. */
 uint64_t hash_bytes(const void *p, size_t n, uint64_t seed);
 /* CRC-32C (Castagnoli); start with crc = 0. Uses the SSE4.2 instruction where there is one. */
 uint32_t crc32c(uint32_t crc, const void *p, size_t n);

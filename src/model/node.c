@@ -239,29 +239,46 @@ int64_t node_core_mhz(const struct node *n)
     return c && c->total_cores > 0 ? c->shares / c->total_cores : 0;
 }
 
-static uint64_t hash_text(const char *z, uint64_t h)
+static void describe_text(const char *z, struct buf *out)
 {
-    return hash_bytes(nonull(z), strlen(nonull(z)) + 1, h);
+    buf_add(out, nonull(z), strlen(nonull(z)) + 1);
 }
 
-static uint64_t hash_smap(const struct smap *m, uint64_t h)
+static void describe_smap(const struct smap *m, struct buf *out)
 {
     for (size_t i = 0; i < m->n; i++)
-        if (!has_prefix(m->items[i].key, "unique."))
-            h = hash_text(m->items[i].value, hash_text(m->items[i].key, h));
-    return hash_text("\n", h);
+        if (!has_prefix(m->items[i].key, "unique.")) {
+            describe_text(m->items[i].key, out);
+            describe_text(m->items[i].value, out);
+        }
+    describe_text("\n", out);
+}
+
+void node_describe_class(const struct node *n, struct buf *out)
+{
+    describe_text(n->datacenter, out);
+    describe_text(n->node_pool, out);
+    describe_text(n->node_class, out);
+    describe_smap(&n->attributes, out);
+    describe_smap(&n->meta, out);
+    for (size_t i = 0; i < n->drivers.n; i++) {
+        const struct driver_info *d = n->drivers.items[i].value;
+        describe_text(n->drivers.items[i].key, out);
+        describe_text(d->detected && d->healthy ? "1" : "0", out);
+        describe_smap(&d->attributes, out);
+    }
+    for (size_t i = 0; i < n->host_volumes.n; i++)
+        describe_text(n->host_volumes.items[i].key, out);
 }
 
 const char *node_computed_class(struct arena *a, const struct node *n)
 {
-    uint64_t h = hash_text(n->node_class, hash_text(n->node_pool, hash_text(n->datacenter, 1)));
-    h = hash_smap(&n->meta, hash_smap(&n->attributes, h));
-    for (size_t i = 0; i < n->drivers.n; i++) {
-        const struct driver_info *d = n->drivers.items[i].value;
-        h = hash_text(d->detected && d->healthy ? "1" : "0", hash_text(n->drivers.items[i].key, h));
-        h = hash_smap(&d->attributes, h);
-    }
-    for (size_t i = 0; i < n->host_volumes.n; i++)
-        h = hash_text(n->host_volumes.items[i].key, h);
+    cleanup_buf struct buf texts = {0};
+    uint64_t h = 1;
+    node_describe_class(n, &texts);
+    if (texts.failed)
+        return NULL;
+    for (const char *z = texts.p; z < texts.p + texts.n; z += strlen(z) + 1)
+        h = hash_bytes(z, strlen(z) + 1, h);
     return arena_printf(a, "v1:%llu", (unsigned long long)h);
 }

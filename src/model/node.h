@@ -140,6 +140,8 @@ struct capacity {
 struct capacity node_capacity(const struct node *n);
 /* What one of its processors is worth on average; 0: not known. */
 int64_t node_core_mhz(const struct node *n);
-/* Hash of datacenter, pool, class, attributes, meta, drivers without the `unique.` keys, as text.
- */
+/* Appends the datacenter, pool, class, attributes, meta, drivers and volume names, without the
+ * `unique.` keys. Each text ends with a NUL. */
+void node_describe_class(const struct node *n, struct buf *out);
+/* Returns a hash of that as text. A node can choose it, so it must not decide a placement. */
 const char *node_computed_class(struct arena *a, const struct node *n);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 #include <math.h>
+#include <openssl/sha.h>
 
 #include "base/hash.h"
 #include "sched/feasible.h"
@@ -380,31 +381,33 @@ bool feasible_here(const struct feasible *f, const struct node *n)
     return feasible_class(f, n) == FEAS_OK && feasible_node(f, n) == FEAS_OK;
 }
 
-static void sign(uint64_t sig[2], const char *text)
+/* The tag says what the text is, so that different groups never have the same description. */
+static void describe(struct buf *out, int tag, const char *text)
 {
-    size_t n = strlen(nonull(text)) + 1;
-    sig[0] = hash_bytes(nonull(text), n, sig[0]);
-    sig[1] = hash_bytes(nonull(text), n, sig[1] + 1);
+    buf_add(out, &tag, sizeof(tag));
+    buf_add(out, nonull(text), strlen(nonull(text)) + 1);
 }
 
-void feasible_signature(const struct feasible *f, uint64_t ret[2])
+int feasible_signature(const struct feasible *f, uint64_t ret[2])
 {
-    uint64_t sig[2] = {1, 2};
-    sign(sig, f->job->node_pool);
-    sign(sig, f->devices ? "devices" : "");
+    enum { DATACENTER = -1, DRIVER = -2 };
+    cleanup_buf struct buf b = {0};
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    describe(&b, f->devices, f->job->node_pool);
     for (size_t i = 0; i < f->job->datacenters.n; i++)
-        sign(sig, f->job->datacenters.items[i]);
-    sign(sig, "\n");
+        describe(&b, DATACENTER, f->job->datacenters.items[i]);
     for (size_t i = 0; i < f->n_drivers; i++)
-        sign(sig, f->drivers[i]);
-    sign(sig, "\n");
+        describe(&b, DRIVER, f->drivers[i]);
     for (size_t i = 0; i < f->n_by_class; i++) {
-        /* the parts apart: the printed text alone is ambiguous */
-        sign(sig, f->by_class[i].l.text);
-        sign(sig, f->by_class[i].text);
-        sign(sig, f->by_class[i].r.text);
+        const struct compiled *c = &f->by_class[i];
+        describe(&b, (int)c->op, NULL);
+        describe(&b, (int)c->l.kind, c->l.text);
+        describe(&b, (int)c->r.kind, c->r.text);
     }
-    memcpy(ret, sig, sizeof(sig));
+    if (b.failed || !SHA256((const unsigned char *)b.p, b.n, digest))
+        return -ENOMEM;
+    memcpy(ret, digest, 2 * sizeof(*ret));
+    return 0;
 }
 
 double feasible_affinity(const struct feasible *f, const struct node *n)

@@ -65,7 +65,8 @@ size_t feasible_node(const struct feasible *f, const struct node *n);
 bool feasible_here(const struct feasible *f, const struct node *n);
 /* Returns whether the group could run on the node if its volumes were there. */
 bool feasible_given_volumes(const struct feasible *f, const struct node *n);
-/* Two groups with the same signature get the same feasible_class() from every node. */
-void feasible_signature(const struct feasible *f, uint64_t ret[2]);
+/* Two groups with the same signature get the same feasible_class() from every node. All
+ * namespaces share those results, so it is a cryptographic digest. Returns 0 or -ENOMEM. */
+int feasible_signature(const struct feasible *f, uint64_t ret[2]);
 /* sum(weight of what matches) / sum(|weight|); 0 without affinities. */
 double feasible_affinity(const struct feasible *f, const struct node *n);

@@ -191,18 +191,19 @@ static int slot_release(struct ledger *l, uint32_t slot)
     return 0;
 }
 
-static struct node_class *class_new(struct ledger *l, const char *text)
+static struct node_class *class_new(struct ledger *l, const char *text, struct str digest)
 {
     struct node_class *c = calloc(1, sizeof(*c));
     char *copy = strdup(text);
     size_t i = l->class_list.n;
     if (!c || !copy || vec_reserve(&l->class_list, i + 1) < 0 ||
-        map_put(&l->classes, str_of(copy), c, NULL) < 0) {
+        map_put(&l->classes, str_n(memcpy(c->digest, digest.p, digest.n), digest.n), c, NULL) < 0) {
         free(c);
         free(copy);
         return NULL;
     }
-    *c = (struct node_class){copy, (uint32_t)l->n_classes++};
+    c->text = copy;
+    c->id = (uint32_t)l->n_classes++;
     for (l->class_list.n++; i > 0 && strcmp(l->class_list.items[i - 1]->text, text) > 0; i--)
         l->class_list.items[i] = l->class_list.items[i - 1];
     l->class_list.items[i] = c;
@@ -219,8 +220,14 @@ static int class_of(struct ledger *l, const struct node *n, uint32_t *ret)
         if (!text)
             return -ENOMEM;
     }
-    struct node_class *c = map_get(&l->classes, str_of(text));
-    if (!c && !(c = class_new(l, text)))
+    cleanup_buf struct buf description = {0};
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    node_describe_class(n, &description);
+    if (description.failed || !SHA256((const unsigned char *)description.p, description.n, digest))
+        return -ENOMEM;
+    const struct str key = str_n((const char *)digest, sizeof(digest));
+    struct node_class *c = map_get(&l->classes, key);
+    if (!c && !(c = class_new(l, text, key)))
         return -ENOMEM;
     *ret = c->id;
     return 0;

@@ -2,6 +2,8 @@
 /* The ledger's arrays, as the placer reads them. All are 64-byte aligned and `cap` long, a
  * multiple of 64; unused slots have capacity -1, so nothing ever fits there. */
 #pragma once
+#include <openssl/sha.h>
+
 #include "base/hash.h"
 #include "base/vec.h"
 #include "sched/host_ports.h"
@@ -13,8 +15,9 @@
 #define CORES_MAX 8192
 
 struct node_class {
-    char *text;
+    char *text; /* The computed class, which different classes can share. */
     uint32_t id;
+    unsigned char digest[SHA256_DIGEST_LENGTH]; /* Of node_describe_class(). */
 };
 
 /* A quota, and what is used of it. */
@@ -53,7 +56,7 @@ struct ledger {
 
     VEC(uint32_t) free_slots;
     struct map by_id;                    /* struct slot_entry by uuid */
-    struct map classes;                  /* struct node_class by text */
+    struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_classes, n_nodes;
     struct map jobs;          /* struct members by "ns\0job\0" */

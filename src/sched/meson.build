@@ -7,8 +7,8 @@ sched_lib = static_library(
   'update.c', 'volumes.c', 'volumes_run.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, math],
+  dependencies: [model, math, openssl],
   c_args: cc.get_supported_arguments('-Wno-psabi'),
   override_options: ['optimization=3'],
 )
-sched = declare_dependency(link_with: sched_lib, dependencies: [model, math])
+sched = declare_dependency(link_with: sched_lib, dependencies: [model, math, openssl])

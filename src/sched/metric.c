@@ -296,7 +296,11 @@ static int fresh_classes(const struct run *r, struct arena *a, struct imap *to)
         return -ENOMEM;
     for (size_t i = 0; i < l->class_list.n; i++) {
         const struct node_class *c = l->class_list.items[i];
-        if (class_seen(r, c))
+        if (!class_seen(r, c))
+            continue;
+        if (to->n && streq(to->items[to->n - 1].key, c->text))
+            to->items[to->n - 1].value |= class_ok(r, c);
+        else
             to->items[to->n++] = (struct ikv){arena_strdup(a, c->text), class_ok(r, c)};
     }
     return 0;

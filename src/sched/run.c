@@ -435,7 +435,8 @@ static struct class_memo *memo_find(struct scratch *x, const uint64_t sig[2])
 static int memo_take(struct run *r)
 {
     uint64_t sig[2];
-    feasible_signature(r->f, sig);
+    if (feasible_signature(r->f, sig) < 0)
+        return -ENOMEM;
     struct class_memo *m = memo_find(r->x, sig);
     m->used_at = ++r->x->memo_clock;
     if (m->n < r->x->class_cap) {

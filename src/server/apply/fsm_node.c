@@ -14,8 +14,11 @@ static void add_eval(struct fsm_apply *f, const struct node *n, const struct job
     if (!e)
         abort();
     uuid_from_seed(seed, &e->id);
-    if (state_get_eval(f->snap, &e->id))
-        return;
+    for (const struct evaluation *old; (old = state_get_eval(f->snap, &e->id));) {
+        if (streq(old->ns, j->ns) && streq(old->job_id, j->id))
+            return;
+        uuid_from_seed(seed, &e->id); /* Another job's ID was chosen to collide. */
+    }
     e->ns = j->ns;
     e->job_id = j->id;
     e->type = j->type;

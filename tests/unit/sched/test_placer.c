@@ -200,6 +200,27 @@ static void pools_keep_apart(void **state)
     assert_int_equal(placed(w, 0)->metrics->nodes_in_pool, 1);
 }
 
+/* A node can choose its computed class, because the hash can be inverted. */
+static void a_forged_class_neither_joins_nor_blocks_another_pool(void **state)
+{
+    for (unsigned forger = 0; forger < 2; forger++) {
+        WORLD(w, 2, 2);
+        struct constraint apart = {.operand = "distinct_hosts"};
+        objs_add(w->a, &w->job->constraints, &apart);
+        w->nodes[forger]->node_pool = "dev";
+        for (unsigned i = 0; i < 2; i++) {
+            w->nodes[i]->computed_class = "v1:1";
+            assert_int_equal(ledger_node(w->ledger, &w->nodes[i]->id, w->nodes[i]), 0);
+        }
+        ask_count(w, 2);
+        place(w);
+        assert_int_equal(w->r->allocs.n, 1);
+        assert_int_equal(node_of(placed(w, 0)), 1 - forger);
+        assert_int_equal(w->r->class_eligibility.n, 1);
+        assert_int_equal(number(&w->r->class_eligibility, "v1:1"), 1);
+    }
+}
+
 static void drivers_may_be_attributes(void **state)
 {
     WORLD(w, 3, 1);
@@ -1011,6 +1032,7 @@ int main(void)
         cmocka_unit_test(a_datacenter_without_nodes_is_named),
         cmocka_unit_test(a_unique_constraint_escapes_the_classes),
         cmocka_unit_test(pools_keep_apart),
+        cmocka_unit_test(a_forged_class_neither_joins_nor_blocks_another_pool),
         cmocka_unit_test(drivers_may_be_attributes),
         cmocka_unit_test(host_volumes_must_exist_and_be_writable),
         cmocka_unit_test(distinct_hosts_takes_each_node_once),

@@ -457,6 +457,24 @@ static void priorities_decide_between_namespaces_in_a_short_backlog(void **state
     assert_in_range(x->plans, 97, 101);
 }
 
+/* An evaluation's ID is derived from its job's. These two collide in the entry with index 100. */
+static void a_job_cannot_suppress_the_evaluation_of_another(void **state)
+{
+    static const char *const ids[] = {"00019495x26ZRz0t", "payments-service"};
+    struct lead *x = *state;
+    for (unsigned i = 0; i < ARRAY_LEN(ids); i++) {
+        struct job *j = fx_job(x->l.f, ids[i], 1);
+        j->type = JOB_SYSTEM;
+        register_job(x, j, i + 1);
+    }
+    run_for(x, NSEC_SEC);
+    x->l.v.index = 99;
+    add_nodes(x, 1, 1);
+    run_for(x, NSEC_SEC);
+    for (unsigned i = 0; i < ARRAY_LEN(ids); i++)
+        assert_int_equal(n_living(x, ids[i]), 1);
+}
+
 struct answers {
     unsigned succeeded, failed;
     bool is_abandoned;
@@ -533,6 +551,7 @@ int main(void)
         T(a_slow_backlog_does_not_block_another_namespace),
         T(priorities_decide_between_namespaces_in_a_short_backlog),
         T(plans_block_neither_the_plans_nor_the_jobs_of_another_namespace),
+        T(a_job_cannot_suppress_the_evaluation_of_another),
         T(plans_that_nobody_waits_for_are_skipped),
         T(waiting_work_ends_with_its_leadership),
         T(a_job_waits_for_its_quota),
