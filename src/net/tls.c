@@ -16,6 +16,9 @@ struct tls_stream {
     struct net *net;
     struct net_stream *below;
     SSL *ssl;
+    struct tls_config *config; /* It is referenced. */
+    unsigned generation;       /* Of the configuration that has last judged the peer. */
+    bool is_distrusted;
     BIO *in, *out;        /* records; the session's */
     struct buf early;     /* written before the handshake was done */
     struct net_soon more; /* goes on reading after the owner caught up */
@@ -39,8 +42,19 @@ static void tls_free(struct tls_stream *t)
 {
     net_soon_cancel(&t->more);
     SSL_free(t->ssl);
+    tls_config_free(t->config);
     buf_free(&t->early);
     free(t);
+}
+
+/* After the handshake, this judges the peer's certificate again if there has been a reload. */
+static bool check_trust(struct tls_stream *t)
+{
+    const unsigned generation = tls_config_generation(t->config);
+    if (generation != t->generation)
+        t->is_distrusted |= !tls_config_trusts(t->config, t->ssl);
+    t->generation = generation;
+    return !t->is_distrusted;
 }
 
 /* ---- out ---- */
@@ -59,7 +73,9 @@ static void send_records(struct tls_stream *t)
 static void encrypt(struct tls_stream *t, const void *p, size_t n)
 {
     size_t done;
-    if (n && SSL_write_ex(t->ssl, p, n, &done) != 1)
+    if (!check_trust(t))
+        net_soon(t->net, &t->more); /* That ends the stream. */
+    else if (n && SSL_write_ex(t->ssl, p, n, &done) != 1)
         ERR_clear_error(); /* broken: reading finds out and says so */
     send_records(t);
 }
@@ -161,12 +177,23 @@ static bool read_some(struct tls_stream *t)
     return false;
 }
 
+static void end_distrusted(struct tls_stream *t)
+{
+    struct err why;
+    err_set(&why, -ECONNRESET, "TLS with %s: its certificate is no longer of our CA (tls.ca_file)",
+            t->s.peer->text);
+    end(t, &why);
+}
+
 static void go_on(struct tls_stream *t)
 {
     if (t->reading || t->ended)
         return;
     t->reading = true;
-    if (peer_of(t)->secured || shake_hands(t) == 1)
+    const bool is_secured = peer_of(t)->secured || shake_hands(t) == 1;
+    if (is_secured && !check_trust(t))
+        end_distrusted(t);
+    else if (is_secured)
         while (!t->closed && !t->ended && t->untaken < NET_HIGH && read_some(t))
             ;
     t->reading = false;
@@ -259,8 +286,10 @@ static const struct net_layer tls_layer = {tls_write, tls_took, tls_close};
 static struct tls_stream *stream_new(struct net *n, struct net_stream *below, struct tls_config *c)
 {
     struct tls_stream *t = calloc(1, sizeof(*t));
-    if (t)
+    if (t) {
+        t->generation = tls_config_generation(c);
         t->ssl = tls_config_session(c);
+    }
     if (!t || !t->ssl || !(t->in = BIO_new(BIO_s_mem())) || !(t->out = BIO_new(BIO_s_mem()))) {
         if (t) {
             BIO_free(t->in);
@@ -274,6 +303,7 @@ static struct tls_stream *stream_new(struct net *n, struct net_stream *below, st
     SSL_set_bio(t->ssl, t->in, t->out);
     t->s.layer = &tls_layer;
     t->s.peer = below->peer;
+    t->config = tls_config_ref(c);
     t->net = n;
     t->below = below;
     t->more.run = on_more;

@@ -14,8 +14,8 @@ struct tls_options {
 };
 
 int tls_config_new(const struct tls_options *o, struct tls_config **ret, struct err *err);
-/* Reads the files again; open connections keep what they have. On an error all stays. Any thread.
- */
+/* Reads the files again; on an error all stays. Any thread. Open connections keep what they have,
+ * but one whose peer's CA is gone ends instead of reading or writing anything more. */
 int tls_config_reload(struct tls_config *c, const struct tls_options *o, struct err *err);
 
 /* What others will ask of our certificate. */

@@ -10,6 +10,7 @@
 struct tls_config {
     pthread_mutex_t lock;
     SSL_CTX *ctx; /* (lock) */
+    _Atomic unsigned references, generation;
 };
 
 const char *tls_error_text(void)
@@ -127,6 +128,7 @@ int tls_config_new(const struct tls_options *o, struct tls_config **ret, struct 
     }
     pthread_mutex_init(&c->lock, NULL);
     c->ctx = ctx;
+    c->references = 1;
     *ret = c;
     return 0;
 }
@@ -140,6 +142,7 @@ int tls_config_reload(struct tls_config *c, const struct tls_options *o, struct 
     pthread_mutex_lock(&c->lock);
     SSL_CTX *old = c->ctx;
     c->ctx = fresh;
+    c->generation++;
     pthread_mutex_unlock(&c->lock);
     SSL_CTX_free(old);
     return 0;
@@ -147,7 +150,7 @@ int tls_config_reload(struct tls_config *c, const struct tls_options *o, struct 
 
 struct tls_config *tls_config_free(struct tls_config *c)
 {
-    if (!c)
+    if (!c || --c->references > 0)
         return NULL;
     SSL_CTX_free(c->ctx);
     pthread_mutex_destroy(&c->lock);
@@ -170,4 +173,34 @@ SSL *tls_config_session(struct tls_config *c)
     SSL *ssl = SSL_new(ctx);
     SSL_CTX_free(ctx);
     return ssl;
+}
+
+struct tls_config *tls_config_ref(struct tls_config *c)
+{
+    c->references++;
+    return c;
+}
+
+unsigned tls_config_generation(const struct tls_config *c)
+{
+    return c->generation;
+}
+
+bool tls_config_trusts(struct tls_config *c, const SSL *ssl)
+{
+    X509 *peer = SSL_get0_peer_certificate(ssl);
+    if (!peer)
+        return true;
+    SSL_CTX *ctx = tls_config_context(c);
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool trusts = check && X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(ctx), peer,
+                                               SSL_get_peer_cert_chain(ssl)) == 1;
+    if (trusts) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+        trusts = X509_verify_cert(check) == 1;
+    }
+    X509_STORE_CTX_free(check);
+    SSL_CTX_free(ctx);
+    ERR_clear_error();
+    return trusts;
 }

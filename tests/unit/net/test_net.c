@@ -335,6 +335,38 @@ static void test_new_certificates_are_for_new_connections(void **state)
     tls_config_free(t.config);
 }
 
+static void test_a_removed_ca_ends_its_connections(void **state)
+{
+    struct world *w = *state;
+    struct err err;
+    rig_new_ca(&w->rig, "ca");
+    rig_new_ca(&w->rig, "other");
+    struct secured t = {w, make_tls(w, "server.global.nomad"), true};
+    struct tls_config *client = make_tls(w, "client.global.nomad");
+    struct rig_end *ends[2];
+    listen_with(w, (struct net_listen_options){.accepted = on_accepted_tls, .ctx = &t});
+    for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
+        ends[i] = dial_tls(w, client, NULL);
+        say(ends[i], "x");
+        rig_wait(&w->rig, w->n_served > i && w->served[i].heard.n == 1);
+    }
+    struct tls_options o = rig_tls_options(&w->rig, "ca", "server.global.nomad");
+    assert_int_equal(tls_config_reload(t.config, &o, &err), 0);
+    say(ends[0], "y");
+    rig_wait(&w->rig, w->served[0].heard.n == 2);
+
+    o = rig_tls_options(&w->rig, "other", "server.global.nomad");
+    assert_int_equal(tls_config_reload(t.config, &o, &err), 0);
+    tls_config_free(t.config);
+    tls_config_free(client);
+    say(ends[0], "request");
+    say(&w->served[1], "secret");
+    rig_wait(&w->rig, ends[1]->heard.n || (w->served[0].ended && w->served[1].ended));
+    assert_int_equal(ends[1]->heard.n, 0);
+    assert_int_equal(w->served[0].heard.n, 2);
+    assert_non_null(strstr(w->served[0].why, "no longer"));
+}
+
 /* ---- the first byte ---- */
 
 static void take(void *ctx, struct net_stream *s, const void *p, size_t n)
@@ -553,6 +585,7 @@ int main(void)
         T(test_a_server_of_another_name_is_refused),
         T(test_a_client_without_certificate_is_refused),
         T(test_a_certificate_of_another_ca_is_refused),
+        T(test_a_removed_ca_ends_its_connections),
         T(test_new_certificates_are_for_new_connections),
         T(test_the_first_byte_chooses_and_the_rest_follows),
         T(test_who_says_nothing_is_dropped),
