@@ -119,7 +119,7 @@ static int run_remove(struct cli *c)
 }
 
 static const struct flag_def remove_flags[] = {
-    {"force", FLAG_BOOL, NULL, "Even if variables are encrypted with it: they are lost then"},
+    {"force", FLAG_BOOL, NULL, "Even if variables or identities depend on it: they are lost then"},
     {NULL},
 };
 const struct cli_command cmd_operator_root_remove = {"operator root keyring remove",

@@ -213,8 +213,7 @@ static int rekey(struct look *l, const struct root_key *k)
 
 /* --- the end of a key --- */
 
-/* Somebody may live who was given an identity before the key went out of use. */
-static bool has_signed(const struct snap *snap, const struct root_key *k)
+bool key_may_have_signed(const struct snap *snap, const struct root_key *k)
 {
     struct state_iter it;
     const struct allocation *a;
@@ -227,7 +226,7 @@ static bool has_signed(const struct snap *snap, const struct root_key *k)
 static int forget(struct look *l, const struct root_key *k)
 {
     nsec_t due = MAX(k->create_time, k->publish_time) + l->c->rotate_after + l->c->keep_for;
-    if (due > l->now || state_is_sealed(l->snap, &k->id) || has_signed(l->snap, k)) {
+    if (due > l->now || state_is_sealed(l->snap, &k->id) || key_may_have_signed(l->snap, k)) {
         again_at(l, MAX(due, l->now + LATER));
         return 0;
     }

@@ -240,13 +240,14 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
     return RPC_PEER;
 }
 
-/* Who has proved to be a node can be reached where it called from. */
+/* Who has proved to be a node can be reached where it called from. Only this region can judge
+ * the proof. */
 static void served(void *ctx, const struct rpc_call *call)
 {
     struct server *s = ctx;
     const struct node_register_args *args = call->args;
     const struct rpc_common *c = call->args;
-    if (call->method->subject.kind != SUBJECT_NODE_SESSION || c->forwarded)
+    if (call->method->subject.kind != SUBJECT_NODE_SESSION || c->forwarded || !is_ours(s, call))
         return;
     const struct uuid *id = call->method->args == &node_register_args_schema
                                 ? (args->node ? &args->node->id : NULL)

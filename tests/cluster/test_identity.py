@@ -150,3 +150,15 @@ identity {{
     else:
         assert len(agent.host.read(alloc_path(agent, alloc, "t/local/starts"))) == 1
     purge(agent, mode)
+
+
+def test_a_key_that_a_task_may_need_is_removed_only_by_force(agent):
+    agent.run_job(job("signed", in_task=SHOWN))
+    agent.wait_allocs("signed")
+    (old,) = agent.get("/v1/operator/keyring/keys")
+    agent.put("/v1/operator/keyring/rotate")
+    path = f"/v1/operator/keyring/key/{old['KeyID']}"
+    status, _, text = agent.http("DELETE", path)
+    assert status == 400 and "running allocations" in text
+    assert agent.http("DELETE", f"{path}?force=true")[0] == 200
+    purge(agent, "signed")

@@ -4,7 +4,10 @@
 import base64
 import hashlib
 import uuid
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
+import fleet
 import pytest
 import rpc
 from cluster import Agent, wait_until
@@ -89,6 +92,23 @@ def test_the_id_of_a_purged_node_reveals_no_jobs_of_another_pool(agent, pool):
     error, _ = rpc.call(agent.host, "Alloc.GetAllocs", own | {"AllocIDs": [alloc["ID"]]})
     assert (alloc["ID"] in (listed["Allocs"] or {})) == (pool == "prod")
     assert ("Permission denied" in error) == (pool == "dev")
+
+
+def test_the_answer_of_another_region_proves_no_node(hosts):
+    here, there = hosts(2)
+    home = fleet.server(here, "bootstrap_expect = 1").start()
+    abroad = fleet.server(there, "bootstrap_expect = 1", 'region = "far"').start()
+    for server in home, abroad:
+        server.wait_leader()
+    home.put(f"/v1/agent/join?address={there.address}")
+    node = made_up_node()
+    poll = {"NodeID": node["ID"], "Region": "far"}
+    owner, stranger = rpc.Session(here, None), rpc.Session(here, None)
+    with ThreadPoolExecutor() as pool, closing(owner), closing(stranger):
+        assert owner.call("Node.Register", {"Node": node})[0] == ""
+        wait_until(lambda: stranger.call("Node.GetClientAllocs", poll)[0] == "", what="the region")
+        pool.submit(home.http, "GET", f"/v1/client/stats?node_id={node['ID']}")
+        assert owner.reject_request()["NodeID"] == node["ID"]
 
 
 def test_no_token_reads_a_volume_that_does_not_move(agent):

@@ -1,24 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <openssl/sha.h>
+
 #include "base/hash.h"
 #include "sched/feasible.h"
 #include "server/apply/fsm_volumes.h"
 
 enum { EVENTS_MAX = 10 };
 
-/* One for each job of an entry; its id follows from the entry, as every server makes its own. */
+/* Every server derives the same ID from the entry and the job. A job's ID can be chosen so that the
+ * first hash collides, which must not cost another namespace its evaluation. */
+static struct uuid derive_eval_id(struct fsm_apply *f, const struct job *j)
+{
+    const uint64_t index = f->result->index, h = hash_bytes(j->ns, strlen(j->ns) + 1, index);
+    uint64_t seed[2] = {hash_bytes(j->id, strlen(j->id), h), index};
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    struct uuid id;
+    uuid_from_seed(seed, &id);
+    const struct evaluation *taken = state_get_eval(f->snap, &id);
+    if (!taken || streq(taken->ns, j->ns))
+        return id;
+    const char *text =
+        arena_printf(f->arena, "%llu %s %s", (unsigned long long)index, j->ns, j->id);
+    if (!text || !SHA256((const unsigned char *)text, strlen(text), digest))
+        abort();
+    memcpy(id.b, digest, sizeof(id.b));
+    return id;
+}
+
+/* An entry adds at most one for each job. */
 static void add_eval(struct fsm_apply *f, const struct node *n, const struct job *j)
 {
-    uint64_t index = f->result->index, h = hash_bytes(j->ns, strlen(j->ns) + 1, index);
-    uint64_t seed[2] = {hash_bytes(j->id, strlen(j->id), h), index};
     struct evaluation *e = model_new(&evaluation_schema, f->arena);
     if (!e)
         abort();
-    uuid_from_seed(seed, &e->id);
-    for (const struct evaluation *old; (old = state_get_eval(f->snap, &e->id));) {
-        if (streq(old->ns, j->ns) && streq(old->job_id, j->id))
-            return;
-        uuid_from_seed(seed, &e->id); /* Another job's ID was chosen to collide. */
-    }
+    e->id = derive_eval_id(f, j);
+    if (state_get_eval(f->snap, &e->id))
+        return;
     e->ns = j->ns;
     e->job_id = j->id;
     e->type = j->type;

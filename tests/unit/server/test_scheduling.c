@@ -457,22 +457,24 @@ static void priorities_decide_between_namespaces_in_a_short_backlog(void **state
     assert_in_range(x->plans, 97, 101);
 }
 
-/* An evaluation's ID is derived from its job's. These two collide in the entry with index 100. */
+/* An evaluation's ID is derived from its job's. These two jobs collide in the entry with index 100.
+ */
 static void a_job_cannot_suppress_the_evaluation_of_another(void **state)
 {
-    static const char *const ids[] = {"00019495x26ZRz0t", "payments-service"};
+    static const char *const ids[] = {"00009157bTMnDdqe", "payments-service"};
     struct lead *x = *state;
+    give_quota(x, "a", NULL);
     for (unsigned i = 0; i < ARRAY_LEN(ids); i++) {
         struct job *j = fx_job(x->l.f, ids[i], 1);
         j->type = JOB_SYSTEM;
+        j->ns = i ? "default" : "a";
         register_job(x, j, i + 1);
     }
     run_for(x, NSEC_SEC);
     x->l.v.index = 99;
     add_nodes(x, 1, 1);
     run_for(x, NSEC_SEC);
-    for (unsigned i = 0; i < ARRAY_LEN(ids); i++)
-        assert_int_equal(n_living(x, ids[i]), 1);
+    assert_int_equal(n_living(x, ids[1]), 1);
 }
 
 struct answers {
