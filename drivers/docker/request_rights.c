@@ -2,6 +2,7 @@
 /* What a container may do: capabilities, namespaces of the host, security options. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 
 #include "drivers/caps.h"
 #include "drivers/docker/request.h"
@@ -9,12 +10,16 @@
 
 #define PROFILE_MAX 262144
 
+static int find_allowed_caps(const struct request_env *e, uint64_t *ret, struct err *err)
+{
+    *ret = CAPS_DEFAULT;
+    return e->o->allow_caps.n > 0 ? caps_parse(&e->o->allow_caps, "allow_caps", ret, err) : 0;
+}
+
 static int find_caps(const struct request_env *e, uint64_t *ret, struct err *err)
 {
-    uint64_t allowed = CAPS_DEFAULT;
-    int r = 0;
-    if (e->o->allow_caps.n > 0)
-        r = caps_parse(&e->o->allow_caps, "allow_caps", &allowed, err);
+    uint64_t allowed;
+    const int r = find_allowed_caps(e, &allowed, err);
     return r < 0 ? r : caps_of_task(allowed, &e->c->cap_add, &e->c->cap_drop, ret, err);
 }
 
@@ -130,6 +135,26 @@ static int put_security(const struct request_env *e)
     return r;
 }
 
+/* dockerd sets these with its own privileges. As a proxy for ARP or NDP, a container would answer
+ * for the addresses of its neighbours and receive their traffic. */
+static int check_sysctls(const struct request_env *e)
+{
+    uint64_t allowed;
+    if (docker_trusts_jobs(e->o) ||
+        (find_allowed_caps(e, &allowed, NULL) == 0 && allowed >> CAP_NET_ADMIN & 1))
+        return 0;
+    for (size_t i = 0; i < e->c->sysctl.n; i++) {
+        const char *name = e->c->sysctl.items[i].key;
+        if ((strstr(name, "proxy_arp") || strstr(name, "proxy_ndp")) &&
+            !streq(e->c->sysctl.items[i].value, "0"))
+            return err_set(e->err, -EPERM,
+                           "sysctl \"%.200s\" is not allowed on this node (net_admin in allow_caps "
+                           "in the agent's configuration of the driver)",
+                           name);
+    }
+    return 0;
+}
+
 static int put_runtime(const struct request_env *e)
 {
     const char *runtime = e->c->runtime;
@@ -156,5 +181,7 @@ int request_put_rights(const struct request_env *e)
         r = put_modes(e);
     if (r == 0)
         r = put_security(e);
+    if (r == 0)
+        r = check_sysctls(e);
     return r < 0 ? r : put_runtime(e);
 }

@@ -219,6 +219,9 @@ static void what_is_not_allowed_is_refused(void **state)
         {"\"runtime\":\"runsc\"", "requested runtime \"runsc\" is not allowed"},
         {"\"network_mode\":\"container:db-other\"", "(allowed_modes.network in"},
         {"\"cgroupns\":\"host\"", "(allowed_modes.cgroupns in"},
+        {"\"sysctl\":{\"net.ipv4.conf.eth0.proxy_arp_pvlan\":\"1\"}", "(net_admin in allow_caps"},
+        {"\"sysctl\":{\"net/ipv4/conf/all/proxy_arp/\":\"1\"}", "(net_admin in allow_caps"},
+        {"\"sysctl\":{\"net.ipv6.conf.default.proxy_ndp\":\"1\"}", "(net_admin in allow_caps"},
         {"\"security_opt\":[\"seccomp=unconfined\"]", "(allow_security_opts in"},
         {"\"security_opt\":[\"seccomp=/etc/nomad.d/a.json\"]", "(allow_security_opts in"},
         {"\"security_opt\":[\"no-new-privileges\",\"label:disable\"]", "(allow_security_opts in"},
@@ -272,11 +275,13 @@ static void each_permission_allows_what_it_names(void **state)
         {"\"logging\":{\"type\":\"gelf\",\"config\":{\"gelf-address\":\"udp://x\"}}", "udp://x"},
         {"\"logging\":{\"type\":\"splunk\"}", "is not allowed"},
         {"\"ulimit\":{\"rtprio\":\"1\"}", "\"Name\":\"rtprio\""},
+        {"\"sysctl\":{\"net.ipv4.conf.all.proxy_arp\":\"1\"}", "proxy_arp\":\"1\""},
     };
     static const char *networks[] = {"container:vpn-*"}, *modes[] = {"host"}, *loggers[] = {"gelf"},
                       *opts[] = {"apparmor=web", "seccomp=/etc/docker/*"};
     const struct docker_options o = {
         .allowed_modes = {.network = {networks, 1}, .cgroupns = {modes, 1}},
+        .allow_caps = {(const char *[]){"net_admin"}, 1},
         .allow_security_opts = {opts, 2},
         .allow_logging_drivers = {loggers, 1},
         .allow_realtime = true};
