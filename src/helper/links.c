@@ -26,18 +26,23 @@ static int failed(struct err *err, int code, const char *what, const char *which
     return err_set(err, r, "%s %s: %s", what, which, nl_geterror(code));
 }
 
-static int set_up(struct nl_sock *s, int index)
+static int set_flags(struct nl_sock *s, int index, unsigned flags)
 {
     struct rtnl_link *it = rtnl_link_alloc(), *change = rtnl_link_alloc();
     int r = it && change ? 0 : -NLE_NOMEM;
     if (r == 0) {
         rtnl_link_set_ifindex(it, index);
-        rtnl_link_set_flags(change, IFF_UP);
+        rtnl_link_set_flags(change, flags);
         r = rtnl_link_change(s, it, change, 0);
     }
     rtnl_link_put(it);
     rtnl_link_put(change);
     return r;
+}
+
+static int set_up(struct nl_sock *s, int index)
+{
+    return set_flags(s, index, IFF_UP);
 }
 
 /* ---- addresses and routes ---- */
@@ -144,12 +149,13 @@ static struct link_name port_of(int bridge, char end)
     return n;
 }
 
+/* Its other end must not answer for the host's addresses, because the rules drop its packets. */
 static int add_port(struct nl_sock *host, int bridge)
 {
     struct link_name port = port_of(bridge, 'p'), other = port_of(bridge, 'q');
-    int index = index_of(host, port.z);
+    int index = index_of(host, other.z);
     if (index > 0)
-        return 0;
+        return set_flags(host, index, IFF_UP | IFF_NOARP);
     struct rtnl_link *l = rtnl_link_veth_alloc();
     struct rtnl_link *peer = l ? rtnl_link_veth_get_peer(l) : NULL;
     int r = peer ? 0 : -NLE_NOMEM;
@@ -164,7 +170,7 @@ static int add_port(struct nl_sock *host, int bridge)
     if (l)
         rtnl_link_veth_release(l);
     index = r < 0 ? r : index_of(host, other.z);
-    return index < 0 ? index : set_up(host, index);
+    return index < 0 ? index : set_flags(host, index, IFF_UP | IFF_NOARP);
 }
 
 int links_bridge(struct nl_sock *host, const char *name, const struct subnet *s, int *ret_index,

@@ -88,6 +88,7 @@ static void add_sources(const struct helper_bridge *b, const struct subnet *s, s
 static void add_guard(const char *bridge, struct buf *out)
 {
     buf_printf(out, "chain guard { type filter hook prerouting priority raw;\n");
+    buf_printf(out, "iifname \"nmq*\" drop\n"); /* It is the host's end of the idle port. */
     buf_printf(out, "iifname \"%s\" " ROUTABLE_SOURCE " fib saddr . iif oif missing drop\n",
                bridge);
     buf_printf(out, "iifname \"%s\" ip daddr 127.0.0.0/8 drop\n", bridge);

@@ -165,8 +165,11 @@ def test_the_host_receives_no_forged_source_without_an_ipv6_subnet(pair):
     agent, _ = pair
     restart_with(agent, CONFIG)
     sender = start(agent, "local")
-    address = ipv6_address(agent.host, "nomad", "link") + "%eth0"
-    assert received_sources(agent, sender, agent.host, address, ["fd99::1", "fd99::2"]) == {"::"}
+    for filtered in 1, 0:  # Without br_netfilter, multicast also arrives on the bridge's idle port.
+        agent.host.run("sysctl", "-e", f"net.bridge.bridge-nf-call-ip6tables={filtered}")
+        for address in ipv6_address(agent.host, "nomad", "link"), "ff02::1":
+            forged = ["fd99::1", "fd99::2"]
+            assert received_sources(agent, sender, agent.host, f"{address}%eth0", forged) == {"::"}
     purge(agent, "local")
 
 
