@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "base/name.h"
 #include "drivers/docker/container.h"
 #include "drivers/limit_options.h"
 #include "model/json.h"
@@ -231,6 +232,9 @@ static int put_ulimits(const struct request_env *e)
     for (size_t i = 0; i < e->c->ulimit.n; i++) {
         const struct skv *u = &e->c->ulimit.items[i];
         int64_t soft, hard;
+        /* dockerd folds case by Unicode's rules, so it knows other spellings of "rtprio". */
+        if (!name_is_valid(str_of(u->key), ""))
+            return err_set(e->err, -EINVAL, "ulimit: there is no \"%.200s\"", u->key);
         int r = ulimit_parse(u, &soft, &hard, e->err);
         if (r < 0)
             return r;

@@ -235,6 +235,7 @@ static void what_is_not_allowed_is_refused(void **state)
         {"\"logging\":{\"type\":\"local\",\"config\":{\"tag\":\"{{.ID}}/{{ .Name }}\"}}",
          "\"tag\":\"{{.ID}}/{{ .Name }}\""},
         {"\"ulimit\":{\"rtprio\":\"0:1\"}", "(allow_realtime in"},
+        {"\"ulimit\":{\"rtpr\\u0131o\":\"99\"}", "ulimit: there is no"},
         {"\"pids_limit\":11", "pids_limit cannot be greater than 10"},
     };
     const struct docker_options o = {.pids_limit = 10};
