@@ -115,28 +115,35 @@ struct net_stream *rpc_wire_dial(struct rpc_wire *w, const char *address, const 
     return s;
 }
 
-/* The first connection to a server has the bare address as its key. */
-static const char *connection_key(const char *address, unsigned number, char (*scratch)[300])
+/* A connection serves only the region for which its certificate is verified. Returns the allocated
+ * key, or NULL if memory is short. */
+static char *connection_key(const char *address, const char *region, unsigned number)
 {
-    if (number == 0)
-        return address;
-    snprintf(*scratch, sizeof(*scratch), "%u %s", number, address);
-    return *scratch;
+    char *key;
+    return asprintf(&key, "%u %zu %s %s", number, strlen(address), address, nonull(region)) < 0
+               ? NULL
+               : key;
+}
+
+static struct rpc_peer *find_peer(const struct rpc_wire *w, const char *address, const char *region,
+                                  unsigned number)
+{
+    cleanup_free char *key = connection_key(address, region, number);
+    return key ? map_get(&w->by_address, str_of(key)) : NULL;
 }
 
 static struct rpc_peer *peer_at(struct rpc_wire *w, const char *address, const char *region,
                                 unsigned number)
 {
-    char scratch[300];
-    const char *key = connection_key(address, number, &scratch);
-    struct rpc_peer *p = map_get(&w->by_address, str_of(key));
-    if (p)
+    cleanup_free char *key = connection_key(address, region, number);
+    struct rpc_peer *p = key ? map_get(&w->by_address, str_of(key)) : NULL;
+    if (p || !key)
         return p;
     struct net_stream *s = rpc_wire_dial(w, address, region, NET_MUX);
     if (!s || !(p = peer_new(w, s, true)))
         return NULL;
-    p->address = strdup(key);
-    if (!p->address || map_put(&w->by_address, str_of(p->address), p, NULL) < 0) {
+    p->address = take_ptr(key);
+    if (map_put(&w->by_address, str_of(p->address), p, NULL) < 0) {
         free(take_ptr(p->address));
         forget(p);
         return NULL;
@@ -179,11 +186,10 @@ struct rpc_peer *rpc_wire_connect(struct rpc_wire *w, const char *address, const
 
 void rpc_wire_hang_up(struct rpc_wire *w, const char *address)
 {
-    char scratch[300];
     /* A call that fails here may own `address`. */
     cleanup_free char *copy = strdup(address);
     for (unsigned i = 0; copy && i < CONNECTIONS_PER_SERVER; i++) {
-        struct rpc_peer *p = map_get(&w->by_address, str_of(connection_key(copy, i, &scratch)));
+        struct rpc_peer *p = find_peer(w, copy, w->o.region, i);
         if (p)
             forget(p);
     }
@@ -191,7 +197,7 @@ void rpc_wire_hang_up(struct rpc_wire *w, const char *address)
 
 const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *address)
 {
-    return rpc_peer_net(map_get(&w->by_address, str_of(address)));
+    return rpc_peer_net(find_peer(w, address, w->o.region, 0));
 }
 
 /* ---- being called ---- */

@@ -52,7 +52,8 @@ struct rpc_ask *rpc_peer_ask(struct rpc_peer *p, struct rpc_call *call, rpc_answ
  * NULL: memory. */
 struct net_stream *rpc_wire_dial(struct rpc_wire *w, const char *address, const char *region,
                                  enum net_selector selector);
-/* Closes the connections to a server. Calls in progress fail, and the next one dials again. */
+/* Closes the connections to a server of this region. Calls in progress fail, and the next one dials
+ * again. */
 void rpc_wire_hang_up(struct rpc_wire *w, const char *address);
 /* No callback follows; the other side is told that nobody waits. */
 void rpc_ask_cancel(struct rpc_ask *a);
@@ -66,7 +67,8 @@ bool rpc_wire_is_server(const struct rpc_wire *w, const struct net_peer *peer, c
 /* Stricter, for what nobody else may see: where there is TLS, only the certificate counts. */
 bool rpc_wire_proves_server(const struct rpc_wire *w, const struct net_peer *peer,
                             const char *region);
-/* Who answers there, on a connection that rpc_wire_ask() has made; NULL: there is none now. */
+/* Who answers there, on a connection that rpc_wire_ask() has made for this region; NULL: there is
+ * none now. */
 const struct net_peer *rpc_wire_peer_at(const struct rpc_wire *w, const char *address);
 
 struct rpc_peer *rpc_peer_ref(struct rpc_peer *p); /* NULL allowed in all four */

@@ -542,11 +542,7 @@ static void test_over_tls_servers_prove_their_region(void **state)
     assert_int_equal(index_of(&a), 4);
     assert_true(tls_peer_is(rpc_peer_net(w->server.caller), "client.west.nomad"));
     drop(&a);
-    w->client.wire = rpc_wire_free(w->client.wire);
-    w->client.wire = rpc_wire_new(&(struct rpc_wire_options){.net = w->rig.net,
-                                                             .table = w->client.table,
-                                                             .tls = w->client_tls,
-                                                             .verify_server_hostname = true});
+    /* The open connection to that address proves nothing about another region. */
     prepare(&w->client, &b, "T.Count", "");
     b.ask = rpc_wire_ask(w->client.wire, w->address, "east", b.call, on_answered, &b);
     rig_wait(&w->rig, b.done);
