@@ -180,7 +180,8 @@ static bool read_some(struct tls_stream *t)
 static void end_distrusted(struct tls_stream *t)
 {
     struct err why;
-    err_set(&why, -ECONNRESET, "TLS with %s: its certificate is no longer of our CA (tls.ca_file)",
+    err_set(&why, -ECONNRESET,
+            "TLS with %s: the connection began under a CA that is no longer in tls.ca_file",
             t->s.peer->text);
     end(t, &why);
 }

@@ -156,8 +156,11 @@ def test_a_key_that_a_task_may_need_is_removed_only_by_force(agent):
     agent.run_job(job("signed", in_task=SHOWN))
     agent.wait_allocs("signed")
     (old,) = agent.get("/v1/operator/keyring/keys")
+    agent.put("/v1/var/sealed", {"Items": {"a": "b"}})
     agent.put("/v1/operator/keyring/rotate")
     path = f"/v1/operator/keyring/key/{old['KeyID']}"
+    assert "-force would lose them" in agent.http("DELETE", path)[2]
+    agent.http("DELETE", "/v1/var/sealed")
     status, _, text = agent.http("DELETE", path)
     assert status == 400 and "running allocations" in text
     assert agent.http("DELETE", f"{path}?force=true")[0] == 200

@@ -190,6 +190,10 @@ static void handle_delete(void *impl, struct rpc_call *call)
     c->root_keys.force = args->force;
     if (uuid_is_zero(&args->id))
         rpc_fail(call, 400, "root key ID is required");
+    else if (!args->force && is_retired && state_is_sealed(snap, &k->id))
+        rpc_fail(call, 400,
+                 "root key in use, cannot delete: variables or login secrets are encrypted with "
+                 "it, and -force would lose them; rotate with -full first");
     else if (!args->force && is_retired && key_may_have_signed(snap, k))
         rpc_fail(call, 400,
                  "root key in use, cannot delete: running allocations may have identities that it "

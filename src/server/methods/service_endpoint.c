@@ -17,6 +17,16 @@ static bool too_old(const struct server *s, struct rpc_call *call)
     return true;
 }
 
+/* Agents derive an ID from its allocation, so a node could take one while a task restarts. */
+static bool names_another_alloc(const struct service_registration *r)
+{
+    static const char prefix[] = "_nomad-task-";
+    struct uuid named;
+    const char *rest = has_prefix(nonull(r->id), prefix) ? r->id + strlen(prefix) : "";
+    const size_t n = strnlen(rest, sizeof(struct uuid_text) - 1);
+    return uuid_parse(str_n(rest, n), &named) == 0 && !uuid_eq(&named, &r->alloc_id);
+}
+
 /* The gate has checked the allocations. An ID must not take the place of another node's. */
 static bool replaces_anothers(const struct rpc_call *call, const struct snap *snap)
 {
@@ -25,7 +35,7 @@ static bool replaces_anothers(const struct rpc_call *call, const struct snap *sn
         const struct allocation *a = state_get_alloc(snap, &r->alloc_id);
         const struct service_registration *old =
             a ? state_get_service(snap, a->ns, nonull(r->id)) : NULL;
-        if (old && !uuid_eq(&old->node_id, &a->node_id))
+        if ((old && !uuid_eq(&old->node_id, &a->node_id)) || names_another_alloc(r))
             return true;
     }
     return false;

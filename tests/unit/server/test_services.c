@@ -292,14 +292,19 @@ static void only_its_own_node_speaks_for_an_allocation(void **state)
     }
     assert_int_equal(count(w), 1);
 
-    /* The other node has an allocation of its own, but the ID is taken. */
-    struct rpc_call *call = call_of(w, "ServiceRegistration.Upsert", &a);
-    struct service_registration *same_id = instance(call->arena, "web", 3);
-    struct uuid secret = fx_id('s', 2);
-    same_id->id = "_nomad-task-1-web";
-    objs_add(call->arena, &((struct services_upsert_args *)call->args)->services, same_id);
-    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&secret));
-    asked_for(w, call, "Permission denied: another node has registered the service");
+    /* The other node has an allocation of its own, but the ID is taken or names another one. */
+    const struct uuid victim = fx_id('a', 1), secret = fx_id('s', 2);
+    const char *ids[] = {"_nomad-task-1-web",
+                         arena_printf(w->f->a, "_nomad-task-%s-t-api-http", UUID_Z(&victim))};
+    struct rpc_call *call;
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        call = call_of(w, "ServiceRegistration.Upsert", &a);
+        struct service_registration *same_id = instance(call->arena, "web", 3);
+        same_id->id = ids[i];
+        objs_add(call->arena, &((struct services_upsert_args *)call->args)->services, same_id);
+        rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&secret));
+        asked_for(w, call, "Permission denied: another node has registered the service");
+    }
 
     call = call_of(w, "ServiceRegistration.DeleteByID", &a);
     ((struct service_id_args *)call->args)->id = "_nomad-task-1-web";
