@@ -14,12 +14,16 @@ static bool is_name(const char *z)
     return true;
 }
 
-/* Its first part is a host if it looks like one. */
+/* This chooses the agent's credentials, so it must agree with dockerd about where they go. The
+ * first part is a host unless it could be a user of Docker Hub. Newer daemons count upper case as a
+ * host. */
 static const char *registry_of(struct arena *a, const char *name)
 {
     size_t n = strcspn(name, "/");
     const char *first = arena_strndup(a, name, n);
-    bool host = name[n] && first && (strpbrk(first, ".:") || streq(first, "localhost"));
+    bool host = name[n] && first &&
+                (first[strspn(first, "abcdefghijklmnopqrstuvwxyz0123456789_-")] ||
+                 streq(first, "localhost"));
     return host ? first : "docker.io";
 }
 

@@ -218,6 +218,8 @@ static void images_have_names(void **state)
         {"https://r.example.com:5000/a/b", "r.example.com:5000/a/b:latest", "r.example.com:5000",
          true},
         {"localhost/a@sha256:00ff", "localhost/a@sha256:00ff", "localhost", false},
+        {"localHost/a:1", "localHost/a:1", "localHost", false},
+        {"redis:RC1", "redis:RC1", "docker.io", false},
         {"", NULL},
         {"a b", NULL},
         {"a?x=1", NULL},

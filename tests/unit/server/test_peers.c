@@ -61,7 +61,8 @@ static void start(struct world *w, unsigned n)
     s->id = fx_id('s', n);
     s->region = "global";
     rpc_register(s->rpc, methods, ARRAY_LEN(methods), s);
-    s->wire = rpc_wire_new(&(struct rpc_wire_options){.net = w->rig.net, .table = s->rpc});
+    s->wire = rpc_wire_new(
+        &(struct rpc_wire_options){.net = w->rig.net, .table = s->rpc, .region = s->region});
     s->dispatcher = net_dispatcher_new(&(struct net_dispatch_options){.net = w->rig.net});
     rpc_wire_serve(s->wire, s->dispatcher);
     const struct net_listen_options o = {
