@@ -193,7 +193,7 @@ static void handle_delete(void *impl, struct rpc_call *call)
     else if (!args->force && is_retired && state_is_sealed(snap, &k->id))
         rpc_fail(call, 400,
                  "root key in use, cannot delete: variables or login secrets are encrypted with "
-                 "it, and -force would lose them; rotate with -full first");
+                 "it, and -force would lose them; rotate with -now -full first");
     else if (!args->force && is_retired && key_may_have_signed(snap, k))
         rpc_fail(call, 400,
                  "root key in use, cannot delete: running allocations may have identities that it "

@@ -24,7 +24,7 @@ static bool names_another_alloc(const struct service_registration *r)
     struct uuid named;
     const char *rest = has_prefix(nonull(r->id), prefix) ? r->id + strlen(prefix) : "";
     const size_t n = strnlen(rest, sizeof(struct uuid_text) - 1);
-    return uuid_parse(str_n(rest, n), &named) == 0 && !uuid_eq(&named, &r->alloc_id);
+    return n && uuid_parse(str_n(rest, n), &named) == 0 && !uuid_eq(&named, &r->alloc_id);
 }
 
 /* The gate has checked the allocations. An ID must not take the place of another node's. */
