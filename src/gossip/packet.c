@@ -6,7 +6,7 @@
 
 #include "gossip/lzw.h"
 
-enum { NESTING_MAX = 4, ENCRYPTED_HEAD = 5 };
+enum { NESTING_MAX = 4, MESSAGES_MAX = 512, ENCRYPTED_HEAD = 5 };
 
 void gossip_write(struct buf *out, enum gossip_type type, const struct schema *s, const void *m)
 {
@@ -31,6 +31,7 @@ struct opening {
     gossip_message_cb cb;
     void *ctx;
     size_t left; /* bytes that may still be expanded */
+    unsigned messages;
 };
 
 static int open_message(struct opening *o, struct str m, int depth);
@@ -75,7 +76,7 @@ static int open_checked(struct opening *o, struct str body, int depth)
 
 static int open_message(struct opening *o, struct str m, int depth)
 {
-    if (m.n == 0 || depth > NESTING_MAX)
+    if (m.n == 0 || depth > NESTING_MAX || ++o->messages > MESSAGES_MAX)
         return -EBADMSG;
     struct str body = str_n(m.p + 1, m.n - 1);
     switch ((uint8_t)*m.p) {

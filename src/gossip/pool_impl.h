@@ -6,6 +6,9 @@
 
 enum { SEEN = 512, INTENTS = 128, RELAYS = 256, HEALTH_MAX = 8, CONFIRMATIONS = 8, META_MAX = 512 };
 
+/* Much of the pool's work is linear in its size for each message, or for each item of a state. */
+enum { MEMBERS_MAX = 1024, LISTED_MAX = 2 * MEMBERS_MAX, NAME_MAX_BYTES = 128 };
+
 enum swim_state { SWIM_ALIVE, SWIM_SUSPECT, SWIM_DEAD, SWIM_LEFT }; /* numbers of the wire */
 
 struct pool_member {

@@ -17,6 +17,8 @@ void pool_witness(uint64_t *clock, uint64_t seen)
 static bool keep_intent(struct pool *p, const struct serf_intent *i, bool leave)
 {
     size_t at = 0;
+    if (strlen(nonull(i->node)) > NAME_MAX_BYTES)
+        return false;
     while (at < p->n_intents && !streq(p->intents[at].name, i->node))
         at++;
     if (at == p->n_intents) {

@@ -4,7 +4,7 @@
 
 #include "gossip/pool_impl.h"
 
-enum { NAME_MAX_BYTES = 128, LIFEGUARD_MAX = 6 };
+enum { LIFEGUARD_MAX = 6 };
 
 struct pool_member *pool_member_free(struct pool_member *m)
 {
@@ -149,8 +149,25 @@ bool pool_is_stale(const struct pool *p, const struct pool_member *m, nsec_t now
     return m->state >= SWIM_DEAD && now - m->since > p->t->dead_interval;
 }
 
+/* Forgets the member that has been gone for the longest time. Returns whether there is one. */
+static bool make_room(struct pool *p)
+{
+    struct pool_member *oldest = NULL;
+    for (size_t i = 0; i < p->members.n; i++) {
+        struct pool_member *m = p->members.items[i];
+        if (m != p->self && m->state >= SWIM_DEAD && (!oldest || m->since < oldest->since))
+            oldest = m;
+    }
+    if (!oldest)
+        return false;
+    pool_forget(p, oldest);
+    return true;
+}
+
 static struct pool_member *add_member(struct pool *p, const struct gossip_alive *a)
 {
+    if (p->members.n >= MEMBERS_MAX && !make_room(p))
+        return NULL;
     struct pool_member *m = calloc(1, sizeof(*m));
     char *name = strdup(a->node);
     if (!m || !name)

@@ -18,6 +18,10 @@ static void enqueue(struct pool *p, const char *about, struct buf *message)
 {
     struct pool_broadcast b = {.order = ++p->order};
     size_t oldest = 0;
+    if (message->n > GOSSIP_DATAGRAM) { /* It could never be sent. */
+        buf_free(message);
+        return;
+    }
     for (size_t i = p->queue.n; about && i-- > 0;)
         if (p->queue.items[i].about && streq(p->queue.items[i].about, about))
             drop(p, i);

@@ -87,6 +87,8 @@ static int read_state(struct arena *a, struct str message, struct their_state *r
     const struct gossip_push_pull *h = v;
     if (h->nodes > reader_left(&r))
         return err_set(err, -EBADMSG, "more members are announced than there is room for");
+    if (h->nodes > LISTED_MAX)
+        return err_set(err, -EPERM, "the state has too many members (the limit is %d)", LISTED_MAX);
     ret->nodes = arena_array(a, struct gossip_alive *, h->nodes + 1);
     if (!ret->nodes)
         return err_set(err, -ENOMEM, "out of memory");
@@ -121,7 +123,7 @@ static void merge_serf(struct pool *p, nsec_t now, struct arena *a, struct str s
         state.n && *state.p == SERF_PUSH_PULL
             ? pool_decode(&serf_push_pull_schema, a, str_n(state.p + 1, state.n - 1))
             : NULL;
-    if (!s)
+    if (!s || MAX(s->left.n, s->status_times.n) > LISTED_MAX)
         return;
     pool_witness(&p->clock, s->time - (s->time > 0));
     pool_witness(&p->event_clock, s->event_time - (s->event_time > 0));

@@ -26,7 +26,7 @@ struct wanted { /* of the configuration, or a member before this server was rest
 struct regions {
     struct server *s;
     struct gossip *g;
-    struct env_timer *timer;
+    struct env_timer *timer, *save_timer;
     char keyring[4096], members[4096]; /* files */
     char warned[256];                  /* of whom it was said that he cannot be in our region */
     char address[GOSSIP_ADDR_TEXT], found[GOSSIP_ADDR_TEXT];
@@ -135,8 +135,10 @@ static void server_address(const struct gossip_member *m, char ret[GOSSIP_ADDR_T
 }
 
 /* For the next start: who was joined by hand is in no configuration. */
-static void remember_members(const struct regions *r)
+static void remember_members(void *ctx)
 {
+    struct regions *r = ctx;
+    r->save_timer = NULL;
     const struct pool *p = gossip_pool(r->g);
     cleanup_arena struct arena *a = arena_new(0);
     struct strs all = {0};
@@ -171,7 +173,8 @@ static void on_member(void *ctx, const struct gossip_member *m)
         return;
     server_address(m, address);
     log_info("server", "%s at %s: %s", m->name, address, member_status_text(m->status));
-    remember_members(r);
+    if (!r->save_timer) /* One message can change many members. */
+        r->save_timer = r->s->env->timer(r->s->env, 0, remember_members, r);
     hint(r->s, m);
 }
 
@@ -447,6 +450,10 @@ void regions_stop(struct server *s)
         return;
     if (r->timer)
         s->env->cancel(s->env, r->timer);
+    if (r->save_timer) {
+        s->env->cancel(s->env, r->save_timer);
+        remember_members(r);
+    }
     gossip_free(r->g);
     free(r->wanted);
     free(r);

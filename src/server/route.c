@@ -205,7 +205,8 @@ static enum rpc_where to_region(struct server *s, struct rpc_call *call, const c
                                 struct rpc_target *ret)
 {
     rpc_common_of(call)->region = region;
-    ret->address = regions_server(s->regions, region);
+    /* Certificates ignore case, so gossip could lead such a call back here again and again. */
+    ret->address = strcasecmp(region, s->o.region) ? regions_server(s->regions, region) : NULL;
     ret->region = region;
     ret->abroad = true;
     return ret->address ? RPC_SERVER : nowhere(call, 500, "No path to region");

@@ -228,6 +228,28 @@ static void a_datagram_of_serf_is_understood(void **state)
     assert_string_equal("s1.eu us1.us ", heard.p);
 }
 
+static void count_cb(void *ctx, enum gossip_type type, struct str body)
+{
+    ++*(unsigned *)ctx;
+}
+
+static void a_datagram_holds_a_limited_number_of_messages(void **state)
+{
+    const struct keyring none = {0};
+    cleanup_buf struct buf full = {0}, nested = {0};
+    struct str parts[255];
+    unsigned count = 0;
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        parts[i] = str_n("\x00\x80", 2);
+    gossip_compound(parts, ARRAY_LEN(parts), &full);
+    assert_int_equal(gossip_datagram_open(&none, buf_str(&full), count_cb, &count), 0);
+    assert_int_equal(count, 255);
+    parts[0] = parts[1] = parts[2] = buf_str(&full);
+    gossip_compound(parts, 3, &nested);
+    assert_int_equal(gossip_datagram_open(&none, buf_str(&nested), count_cb, &count), -EBADMSG);
+    assert_in_range(count, 255, 255 + 512);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +258,7 @@ int main(void)
         cmocka_unit_test(sealed_text_is_what_go_makes_of_it),
         cmocka_unit_test(any_key_opens_and_the_first_one_seals),
         cmocka_unit_test(a_datagram_may_be_checked_compressed_and_compound),
+        cmocka_unit_test(a_datagram_holds_a_limited_number_of_messages),
         cmocka_unit_test(a_datagram_of_serf_is_understood),
         cmocka_unit_test(plain_text_is_not_taken_where_there_are_keys),
         cmocka_unit_test(a_state_on_a_connection_ends_where_its_head_says),
