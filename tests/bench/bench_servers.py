@@ -730,6 +730,10 @@ def access():
         ratio = statistics.median(b / a for a, b in rates)
         middle = [statistics.median(one) for one in zip(*rates)]
         row(f"{what} a second, without and with", "%.0f %.0f" % tuple(middle), f"{ratio:.2f}")
+        # The reads would otherwise compete with the evaluations that the registrations have left.
+        for server, secret in ((plain, ""), (closed, manager)):
+            pause = {"PauseEvalBroker": True}
+            server.http("PUT", "/v1/operator/scheduler/configuration", pause, token=secret)
     del os.environ["NOMAD_TOKEN"]
 
 
