@@ -11,11 +11,12 @@
 
 #include "base/str.h"
 #include "base/uuid.h"
-#include "model/json.h"
+#include "drivers/docker/image_ids.h"
 
 /* Each file of this directory has the name that is pulled, and then the IDs that the node had
  * before. It is locked while the pull runs. */
 #define PULLS ".pulls"
+#define INCOMPLETE "incomplete\n" /* This line ends a list of IDs that dockerd failed to give. */
 
 /* A file that exists but cannot be read allows nobody. */
 static bool is_allowed(const char *dir, const char *id, const char *ns)
@@ -47,34 +48,27 @@ int image_access_grant(const char *dir, const char *id, const char *ns, struct e
 
 enum { UNKNOWN = 1 };
 
-static void add_id(struct val image, struct buf *out)
-{
-    const struct val *id = val_get(image, str_of("Id"));
-    if (id && id->type == VAL_STR && !strchr(id->s.p, '/'))
-        buf_printf(out, "%s\n", id->s.p);
-}
-
 /* Appends a line with the ID of the named image if it exists, or with NULL of each image. Fails
  * only if dockerd is away, so that one job's odd image does not stop the others. Returns UNKNOWN
  * after an internal error of dockerd. */
 static int list_ids(struct engine *e, const char *name, struct buf *out, struct err *err)
 {
-    cleanup_arena struct arena *a = arena_new(0);
-    cleanup_buf struct buf answer = {0};
-    struct val v = val_null();
-    const char *path =
-        a ? arena_printf(a, "/images/%s%sjson", nonull(name), name ? "/" : "") : NULL;
-    if (!path)
+    cleanup_buf struct buf path = {0};
+    struct image_ids ids = {.id_depth = name ? 1 : 2};
+    struct engine_stream s;
+    struct str piece;
+    buf_printf(&path, "/images/%s%sjson", nonull(name), name ? "/" : "");
+    if (path.failed)
         return -ENOMEM;
-    int r = engine_call(e, "GET", path, (struct str){0}, &answer, err);
+    int r = engine_open(e, &(struct engine_request){.method = "GET", .path = path.p}, &s, err);
+    if (r == 200)
+        while ((r = engine_read(e, &s, &piece)) > 0)
+            image_ids_feed(&ids, piece, out);
+    engine_close(&s);
     if (engine_is_away(r) || r == -ECANCELED)
         return r;
-    if (r != 200)
-        return r < 0 || r >= 500 ? UNKNOWN : 0;
-    (void)val_from_json(a, buf_str(&answer), &v, NULL);
-    add_id(v, out);
-    for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
-        add_id(v.list.items[i], out);
+    if (r < 0 || r >= 500)
+        return UNKNOWN;
     return out->failed ? -ENOMEM : 0;
 }
 
@@ -86,6 +80,8 @@ int image_access_announce(struct engine *e, const char *dir, const char *name, s
     int r = list_ids(e, name, &ids, err);
     if (r < 0 || (r = list_ids(e, NULL, &ids, err)) < 0)
         return r;
+    if (r == UNKNOWN)
+        buf_addz(&ids, INCOMPLETE);
     uuid_random(&id);
     snprintf(path, sizeof(path), "%s/" PULLS, dir);
     (void)mkdir(dir, 0700);
@@ -106,7 +102,8 @@ static int protect_arrival(struct engine *e, const char *dir, char *announcement
     cleanup_buf struct buf ids = {0};
     const char *name = strsep(&announcement, "\n");
     int r = list_ids(e, name, &ids, err);
-    if (r == UNKNOWN) /* Any new image may be the private one. A pull opens a public one again. */
+    /* Any new image may be the private one. A pull opens a public one again. */
+    if (r == UNKNOWN && !has_suffix(nonull(announcement), INCOMPLETE))
         r = list_ids(e, NULL, &ids, err);
     for (char *rest = ids.p, *id; r == 0 && (id = strsep(&rest, "\n"));)
         r = strstr(nonull(announcement), id) ? 0 : image_access_grant(dir, id, "", err);

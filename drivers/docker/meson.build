@@ -2,7 +2,7 @@
 # What the agent and the program beside each container share, and the program.
 docker_lib = static_library(
   'docker',
-  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_ref.c', 'log_frames.c', 'order.c',
+  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_ids.c', 'image_ref.c', 'log_frames.c', 'order.c',
   'pull_status.c', 'registry_auth.c', 'tidy.c',
   include_directories: root_inc,
   implicit_include_directories: false,

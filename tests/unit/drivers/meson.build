@@ -16,7 +16,7 @@ test(
 )
 test(
   'image-access',
-  executable('test-image-access', 'test_image_access.c', dependencies: [docker, cmocka], link_args: '-Wl,--wrap=engine_call'),
+  executable('test-image-access', 'test_image_access.c', dependencies: [docker, cmocka], link_args: '-Wl,--wrap=engine_open,--wrap=engine_read'),
   suite: 'unit',
 )
 test(

@@ -9,13 +9,24 @@
 /* What dockerd says about one image and about all. NULL stands for an internal error. */
 static const char *one_image, *all_images;
 
-__typeof__(engine_call) __wrap_engine_call;
-int __wrap_engine_call(struct engine *e, const char *method, const char *path, struct str body,
-                       struct buf *answer, struct err *err)
+__typeof__(engine_open) __wrap_engine_open;
+int __wrap_engine_open(struct engine *e, const struct engine_request *q, struct engine_stream *ret,
+                       struct err *err)
 {
-    const char *text = streq(path, "/images/json") ? all_images : one_image;
-    buf_addz(answer, nonull(text));
+    const char *text = streq(q->path, "/images/json") ? all_images : one_image;
+    *ret = (struct engine_stream){.fd = -1, .left = str_of(nonull(text))};
     return text ? 200 : 500;
+}
+
+/* Delivers one byte at a time. */
+__typeof__(engine_read) __wrap_engine_read;
+int __wrap_engine_read(struct engine *e, struct engine_stream *s, struct str *ret)
+{
+    if (!s->left.n)
+        return 0;
+    *ret = str_n(s->left.p++, 1);
+    s->left.n--;
+    return 1;
 }
 
 /* Leaves the announcement of a pull whose process has died. */
@@ -55,12 +66,37 @@ static void an_announcement_stays_until_dockerd_answers(void **state)
     assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
 }
 
+static void an_unknown_list_is_not_taken_for_an_empty_one(void **state)
+{
+    const char *list = take_ptr(all_images);
+    assert_int_equal(close(image_access_announce(NULL, *state, "private:2", NULL)), 0);
+    all_images = list;
+    assert_int_equal(image_access_check(NULL, *state, "sha256:old", "other", NULL), 1);
+    one_image = "{\"Id\":\"sha256:new\"}";
+    assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
+}
+
+static void the_metadata_of_an_image_affects_no_other(void **state)
+{
+    cleanup_buf struct buf huge = {0};
+    buf_printf(&huge, "{\"Env\":[\"%*s\\\"]}\\\\\"],", 17 << 20, "");
+    buf_addz(
+        &huge,
+        "\"Labels\":{\"Id\":\"sha256:built\"},\"Id\": \"sha256:new\",\"Parent\":\"sha256:built\"}");
+    one_image = huge.p;
+    all_images = "[{\"Id\":\"sha256:built\"},{\"Id\":\"sha256:new\"}]";
+    assert_int_equal(image_access_check(NULL, *state, "sha256:built", "other", NULL), 1);
+    assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(new_images_become_private_if_the_pulled_one_is_unknown),
+        T(an_unknown_list_is_not_taken_for_an_empty_one),
+        T(the_metadata_of_an_image_affects_no_other),
         T(an_announcement_stays_until_dockerd_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
