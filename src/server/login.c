@@ -335,6 +335,8 @@ static struct auth_method *method_of(struct server *s, struct rpc_call *call, co
         rpc_fail(call, 400, "auth-method \"%s\" not found", nonull(args->method));
     else if (!streq(m->type, type))
         rpc_fail(call, 400, "unsupported auth-method type: %s", m->type);
+    else if (!m->config) /* Copies from another region are not validated. */
+        rpc_fail(call, 500, "auth-method \"%s\" has no configuration", m->name);
     else if (!(copy = model_copy(&auth_method_schema, call->arena, m)))
         rpc_fail(call, 503, "out of memory");
     return copy;

@@ -262,6 +262,10 @@ static void handle_register(void *impl, struct rpc_call *call)
         register_in_regions(s, call);
         return;
     }
+    if (j->version > INT64_MAX / 2) { /* Later versions must not wrap around. */
+        rpc_fail(call, 400, "another region reports an impossible version of the job");
+        return;
+    }
     if (job_spans_regions(j) && multiregion_find(j->multiregion, s->o.region) < 0) {
         rpc_fail(call, 400, "the job's multiregion block does not list region \"%s\"", s->o.region);
         return;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'login', 'node', 'peers', 'report', 'restore', 'route', 'services', 'turns', 'variables', 'vault']
+foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'node', 'peers', 'report', 'restore', 'route', 'services', 'turns', 'variables', 'vault']
   test(
     'server-' + t,
     executable(
@@ -21,7 +21,7 @@ foreach t : ['deployments', 'scheduling']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'named', 'page', 'query', 'sealed', 'volumes', 'write']
+foreach t : ['events', 'login', 'named', 'page', 'query', 'sealed', 'volumes', 'write']
   test(
     'server-' + t,
     executable(

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Auth methods and binding rules in the log: what points to what. */
+#include "rpc/messages_login.h"
 #include "server/documents.h"
 #include "server/sent_out.h"
 #include "tests/unit/cmocka_all.h"
-#include "tests/unit/server/fixture.h"
+#include "tests/unit/server/served.h"
 
 static struct auth_method *method(struct fx *f, const char *name, bool is_default)
 {
@@ -84,6 +85,29 @@ static void a_copy_may_come_in_any_order(void **state)
     assert_true(has_rule(f, 1));
 }
 
+static void note_answer_cb(struct rpc_call *call)
+{
+    *(struct err *)call->ctx = call->err;
+    rpc_call_free(call);
+}
+
+static void a_copied_method_without_a_configuration_refuses_logins(void **state)
+{
+    struct srv *x = *state = srv_open();
+    struct err err = {0};
+    x->s.o.acl = true;
+    rpc_register(x->rpc, auth_methods, n_auth_methods, &x->s);
+    assert_int_equal(put_method(x->f, "bare", false), 0);
+    struct rpc_call *call = rpc_call_new(x->rpc, "ACL.Login");
+    struct login_args *args = call->args;
+    args->method = "bare";
+    args->token = "eyJhbGciOiJub25lIn0.e30.AA";
+    call->done = note_answer_cb;
+    call->ctx = &err;
+    rpc_invoke(x->rpc, call);
+    assert_non_null(strstr(err.text, "has no configuration"));
+}
+
 static void a_key_set_is_kept_for_minutes_and_asked_for_again_when_a_key_is_missing(void **state)
 {
     struct documents d;
@@ -129,6 +153,8 @@ int main(void)
         T(one_method_is_the_default),
         T(a_rule_comes_after_its_method_and_goes_with_it),
         T(a_copy_may_come_in_any_order),
+        cmocka_unit_test_teardown(a_copied_method_without_a_configuration_refuses_logins,
+                                  srv_close),
         cmocka_unit_test(a_browser_may_come_back_for_five_minutes),
         cmocka_unit_test(a_key_set_is_kept_for_minutes_and_asked_for_again_when_a_key_is_missing),
     };

@@ -98,20 +98,26 @@ static int run_job(struct srv *x, const char *ns, const char *pool, const char *
     return finish(x, call);
 }
 
-static void a_relayed_job_must_list_the_region_that_stores_it(void **state)
+static void a_relayed_job_needs_this_region_and_a_plausible_version(void **state)
 {
     struct srv *x = *state;
     x->s.o.region = "global";
-    for (int is_listed = 0; is_listed <= 1; is_listed++) {
+    static const struct {
+        const char *region;
+        uint64_t version;
+        int code;
+    } rows[] = {{"elsewhere", 0, 400}, {"global", UINT64_MAX, 400}, {"global", 7, 0}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct rpc_call *call = begin(x, "Job.Register");
         struct job_register_args *args = call->args;
-        struct job_region region = {.name = is_listed ? "global" : "elsewhere"};
+        struct job_region region = {.name = rows[i].region};
         struct job *j = args->job = fx_job(x->f, "web", 1);
         ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->size_mb = 300;
         j->multiregion = model_new(&multiregion_schema, x->f->a);
         objs_add(x->f->a, &j->multiregion->regions, &region);
+        j->version = rows[i].version;
         args->this_region = true;
-        assert_int_equal(finish(x, call), is_listed ? 0 : 400);
+        assert_int_equal(finish(x, call), rows[i].code);
     }
 }
 
@@ -385,7 +391,7 @@ static void a_search_looks_where_it_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(a_relayed_job_must_list_the_region_that_stores_it),
+        T(a_relayed_job_needs_this_region_and_a_plausible_version),
         T(some_are_always_there_and_stay),
         T(names_are_checked),
         T(a_namespace_goes_when_its_jobs_are_over),
