@@ -3,7 +3,6 @@
 #include <math.h>
 #include <openssl/sha.h>
 
-#include "base/hash.h"
 #include "sched/feasible.h"
 
 /* Each driver and each constraint has a reason of its own behind the fixed ones. */

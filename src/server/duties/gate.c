@@ -28,15 +28,16 @@ void gate_enter(struct gate *g, struct gate_ticket *t, const char *ns, void (*be
                 void *ctx)
 {
     unsigned own = 0;
-    *t = (struct gate_ticket){.ns = nonull(ns), .begin = begin, .ctx = ctx};
+    *t = (struct gate_ticket){.gate = g, .ns = nonull(ns), .begin = begin, .ctx = ctx};
     list_for_each (it, &g->admitted)
         own += streq(list_item(it, struct gate_ticket, node)->ns, t->ns);
     list_add_tail(own < g->per_namespace ? &g->admitted : &g->held, &t->node);
     begin_next(g);
 }
 
-void gate_leave(struct gate *g, struct gate_ticket *t)
+void gate_leave(struct gate_ticket *t)
 {
+    struct gate *g = t->gate;
     assert(!t->begin);
     list_del(&t->node);
     list_for_each (it, &g->held)

@@ -13,6 +13,7 @@ struct gate {
 
 struct gate_ticket {
     struct list node;
+    struct gate *gate;
     const char *ns;
     void (*begin)(void *ctx); /* It is NULL once it has been called. */
     void *ctx;
@@ -23,4 +24,4 @@ void gate_init(struct gate *g, unsigned limit, unsigned per_namespace);
 void gate_enter(struct gate *g, struct gate_ticket *t, const char *ns, void (*begin)(void *ctx),
                 void *ctx);
 /* Ends the work of a ticket whose `begin` has been called. */
-void gate_leave(struct gate *g, struct gate_ticket *t);
+void gate_leave(struct gate_ticket *t);

@@ -159,17 +159,17 @@ static bool is_wanted(const struct eval_run *r)
     return run_is_current(r) && !(r->cancel.cancelled && r->cancel.cancelled(r->cancel.ctx));
 }
 
-static void leave_worker(void *ctx)
+static void end_turn(void *ctx)
 {
     struct eval_run *r = ctx;
-    gate_leave(&r->s->workers, &r->ticket);
+    gate_leave(&r->ticket);
     r->done(r);
 }
 
 static void begin_on_worker(void *ctx)
 {
     struct eval_run *r = ctx;
-    r->s->env->work(r->s->env, is_wanted(r) ? r->work : skip_work, leave_worker, r);
+    r->s->env->work(r->s->env, is_wanted(r) ? r->work : skip_work, end_turn, r);
 }
 
 void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx))
@@ -179,13 +179,6 @@ void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(voi
     gate_enter(&r->s->workers, &r->ticket, r->eval->ns, begin_on_worker, r);
 }
 
-static void leave_placer(void *ctx)
-{
-    struct eval_run *r = ctx;
-    gate_leave(&r->s->placer, &r->ticket);
-    r->done(r);
-}
-
 static void begin_on_placer(void *ctx)
 {
     struct eval_run *r = ctx;
@@ -193,7 +186,7 @@ static void begin_on_placer(void *ctx)
     r->in.now = env->now(env);
     r->in.seed[0] = env->random(env);
     r->in.seed[1] = env->random(env);
-    env->place(env, is_wanted(r) ? run_place : skip_work, leave_placer, r);
+    env->place(env, is_wanted(r) ? run_place : skip_work, end_turn, r);
 }
 
 void run_on_placer(struct eval_run *r, void (*done)(void *ctx))

@@ -62,7 +62,7 @@ static void answer(void *ctx)
             (a.diff && job_diff_annotate(r->arena, a.diff, a.annotations) < 0))
             a.code = 503, err_set(&a.err, 0, "out of memory");
     }
-    gate_leave(&s->dry_runs, &d->ticket);
+    gate_leave(&d->ticket);
     r->plan_cb(r->plan_ctx, &a);
     state_unpin(r->snap);
     free(d); /* the arena is the caller's */

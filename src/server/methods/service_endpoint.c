@@ -23,7 +23,7 @@ static bool names_another_alloc(const struct service_registration *r)
     static const char prefix[] = "_nomad-task-";
     struct uuid named;
     const char *rest = has_prefix(nonull(r->id), prefix) ? r->id + strlen(prefix) : "";
-    const size_t n = strnlen(rest, sizeof(struct uuid_text) - 1);
+    const size_t n = strnlen(rest, UUID_TEXT_LEN);
     return n && uuid_parse(str_n(rest, n), &named) == 0 && !uuid_eq(&named, &r->alloc_id);
 }
 
