@@ -24,7 +24,7 @@ static const char *registry_of(struct arena *a, const char *name)
     bool host = name[n] && first &&
                 (first[strspn(first, "abcdefghijklmnopqrstuvwxyz0123456789_-")] ||
                  streq(first, "localhost"));
-    return host ? first : "docker.io";
+    return host && !streq(first, "index.docker.io") ? first : "docker.io";
 }
 
 int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, struct err *err)

@@ -219,6 +219,7 @@ static void images_have_names(void **state)
          true},
         {"localhost/a@sha256:00ff", "localhost/a@sha256:00ff", "localhost", false},
         {"localHost/a:1", "localHost/a:1", "localHost", false},
+        {"index.docker.io/a/b:1", "index.docker.io/a/b:1", "docker.io", false},
         {"redis:RC1", "redis:RC1", "docker.io", false},
         {"", NULL},
         {"a b", NULL},
