@@ -9,6 +9,7 @@
 #include "drivers/docker/dial.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
+#include "drivers/docker/image_lock.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/options.h"
 #include "drivers/docker/order.h"
@@ -159,6 +160,7 @@ static void tidy(const struct driver_host *h)
     units_loaded_free(units.list);
     images_tidy(&e, image_dir(h, a), o->gc.image_delay);
     image_access_tidy(&e, access_dir(h, a));
+    image_locks_tidy(h->run_dir);
 }
 
 static int check_image(const struct docker_config *c, struct err *err)

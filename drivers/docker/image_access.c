@@ -11,7 +11,7 @@
 
 #include "base/str.h"
 #include "base/uuid.h"
-#include "drivers/docker/image_ids.h"
+#include "drivers/docker/list_ids.h"
 
 /* Each file of this directory has the name that is pulled, and then the IDs that the node had
  * before. It is locked while the pull runs. */
@@ -54,17 +54,10 @@ enum { UNKNOWN = 1 };
 static int list_ids(struct engine *e, const char *name, struct buf *out, struct err *err)
 {
     cleanup_buf struct buf path = {0};
-    struct image_ids ids = {.id_depth = name ? 1 : 2};
-    struct engine_stream s;
-    struct str piece;
     buf_printf(&path, "/images/%s%sjson", nonull(name), name ? "/" : "");
     if (path.failed)
         return -ENOMEM;
-    int r = engine_open(e, &(struct engine_request){.method = "GET", .path = path.p}, &s, err);
-    if (r == 200)
-        while ((r = engine_read(e, &s, &piece)) > 0)
-            image_ids_feed(&ids, piece, out);
-    engine_close(&s);
+    int r = engine_list_ids(e, path.p, out, err);
     if (engine_is_away(r) || r == -ECANCELED)
         return r;
     if (r < 0 || r >= 500)

@@ -2,8 +2,8 @@
 # What the agent and the program beside each container share, and the program.
 docker_lib = static_library(
   'docker',
-  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_ids.c', 'image_ref.c', 'log_frames.c', 'order.c',
-  'pull_status.c', 'registry_auth.c', 'tidy.c',
+  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_lock.c', 'image_ref.c', 'list_ids.c',
+  'log_frames.c', 'order.c', 'pull_status.c', 'registry_auth.c', 'tidy.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model],

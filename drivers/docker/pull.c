@@ -5,14 +5,12 @@
 #include <linux/openat2.h>
 #include <poll.h>
 #include <stdio.h>
-#include <sys/file.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include "base/hash.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
+#include "drivers/docker/image_lock.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/pull_status.h"
 #include "drivers/docker/tidy.h"
@@ -45,24 +43,14 @@ static void say(struct pull *p)
 /* One asks the registry; the others then find the image here. -ETIMEDOUT. */
 static int lock(struct pull *p, struct err *err)
 {
-    /* With the hash alone, a job could hold any image's lock by pulling from a slow registry. */
-    char path[4096], name[200];
-    snprintf(name, sizeof(name), "%s", p->image.name);
-    for (char *slash = name; (slash = strchr(slash, '/'));)
-        *slash = '+';
-    snprintf(path, sizeof(path), "%s/image-%s-%016llx.lock", p->o->lock_dir, name,
-             (unsigned long long)hash_bytes(p->image.name, strlen(p->image.name), 0));
-    (void)mkdir(p->o->lock_dir, 0700);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return err_errno(err, -errno, "%s", path);
-    while (flock(fd, LOCK_EX | LOCK_NB) < 0) { /* closed with the process */
+    int fd; /* closed with the process */
+    while ((fd = image_lock_try(p->o->lock_dir, p->image.name, err)) == -EAGAIN) {
         if (now_mono() > p->end)
             return err_set(err, -ETIMEDOUT, "another download of it takes too long");
         say(p);
         poll(NULL, 0, RETRY_MS);
     }
-    return 0;
+    return MIN(fd, 0);
 }
 
 static int take_image(struct pull *p, struct str json, struct err *err)

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "drivers/docker/container.h"
+#include "drivers/docker/list_ids.h"
 #include "model/json.h"
 
 /* ---- images ---- */
@@ -90,17 +91,22 @@ static bool is_dangling(const struct container_tidy *t, const struct val *c)
            !t->has_unit(t->user, unit);
 }
 
-void containers_tidy(struct engine *e, const struct container_tidy *t)
+/* The list with the filter {"KEY":["VALUE"]} is at LIST_BY(KEY) VALUE LIST_END. */
+#define LIST_BY(key) "/containers/json?all=1&filters=%7B%22" key "%22%3A%5B%22"
+#define LIST_END "%22%5D%7D"
+
+/* Returns -EMSGSIZE if the list is too large to read. */
+static int tidy_listed(struct engine *e, const char *path, const struct container_tidy *t)
 {
-    static const char path[] = "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22" LABEL_NODE
-                               "%22%5D%7D"; /* {"label":["nomad.node_id"]} */
     struct err err;
     struct val all;
     cleanup_buf struct buf b = {0};
     cleanup_arena struct arena *a = arena_new(0);
-    if (!a || engine_call(e, "GET", path, (struct str){0}, &b, &err) != 200 ||
-        val_from_json(a, buf_str(&b), &all, &err) < 0 || all.type != VAL_LIST)
-        return;
+    const int status = a ? engine_call(e, "GET", path, (struct str){0}, &b, &err) : -ENOMEM;
+    if (status != 200)
+        return MIN(status, 0);
+    if (val_from_json(a, buf_str(&b), &all, &err) < 0 || all.type != VAL_LIST)
+        return -EMSGSIZE;
     for (size_t i = 0; i < all.list.n; i++) {
         const char *id = text_at(&all.list.items[i], "Id");
         if (!id || !is_dangling(t, &all.list.items[i]))
@@ -109,8 +115,25 @@ void containers_tidy(struct engine *e, const struct container_tidy *t)
                  t->dry_run ? "" : "; removing it");
         int r = t->dry_run ? 0 : container_remove(e, id, &err);
         if (r == -ECANCELED)
-            return;
+            return r;
         if (r < 0)
             log_warn("docker", "cannot remove container %.12s: %s", id, err.text);
+    }
+    return 0;
+}
+
+void containers_tidy(struct engine *e, const struct container_tidy *t)
+{
+    static const char all[] = LIST_BY("label") LABEL_NODE LIST_END;
+    cleanup_buf struct buf ids = {0};
+    if (tidy_listed(e, all, t) != -EMSGSIZE || engine_list_ids(e, all, &ids, NULL) != 200)
+        return;
+    /* The labels of one job's containers must not hide the containers of the others. */
+    for (char *rest = ids.p, *id; !isempty(id = strsep(&rest, "\n"));) {
+        char one[320];
+        snprintf(one, sizeof(one), "%s%s%s", LIST_BY("id"), id, LIST_END);
+        const int r = tidy_listed(e, one, t);
+        if (r < 0 && r != -EMSGSIZE)
+            return;
     }
 }

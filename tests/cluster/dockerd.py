@@ -102,8 +102,8 @@ for port in (5000, *names):
 def api(host, path, method="GET", body=None):
     argv = ["curl", "-s", "-X", method, "--unix-socket", SOCKET, f"http://d{path}"]
     if body is not None:
-        argv += ["-H", "Content-Type: application/json", "-d", json.dumps(body)]
-    out = host.run(*argv).stdout
+        argv += ["-H", "Content-Type: application/json", "-d", "@-"]
+    out = host.run(*argv, stdin="" if body is None else json.dumps(body)).stdout
     return json.loads(out) if out else None
 
 

@@ -298,9 +298,26 @@ def test_what_nobody_needs_is_removed(agent, registry):
 
     wait_until(lambda: image not in images(), 20, "the image's removal")
     assert "box:1" in images()
+    locks = ("find", "/run/nomad", "-maxdepth", "1", "-name", "image-*.lock")
+    wait_until(lambda: not agent.host.run(*locks).stdout, 20, "the removal of the images' locks")
     agent.config = AGENT
     for name in others:
         api(agent.host, f"/containers/{name}", "DELETE")
+    restart_hard(agent)
+
+
+def test_large_labels_do_not_prevent_the_removal_of_containers(agent):
+    """A container inherits the labels of its image, whose author chooses their size."""
+    labels = {"nomad.node_id": agent.get("/v1/nodes")[0]["ID"], "nomad.unit": "gone.service"}
+    sizes = {"small": 0, "large-1": 9 << 20, "large-2": 9 << 20}
+    for name, size in sizes.items():
+        body = {"Image": "box:1", "Cmd": ["true"], "Labels": {**labels, "more": "x" * size}}
+        api(agent.host, f"/containers/create?name={name}", "POST", body)
+    assert sizes.keys() <= containers(agent.host).keys()
+    agent.config = AGENT.replace("config {", "config {" + TIDY, 1)
+    restart_hard(agent)
+    wait_until(lambda: not sizes.keys() & containers(agent.host).keys(), 30, "their removal")
+    agent.config = AGENT
     restart_hard(agent)
 
 

@@ -176,7 +176,8 @@ static int fill(struct driver_look *l, struct client *c)
     if (r < 0)
         return r;
     l->host.chroot_env = NULL;
-    l->host.run_dir = l->host.only = l->host.except = NULL;
+    l->host.only = l->host.except = NULL;
+    l->host.run_dir = arena_strdup(l->a, c->env.config.host.run_dir);
     l->host.state_dir = arena_strdup(l->a, c->env.config.host.state_dir);
     l->host.node_id = arena_strdup(l->a, c->env.config.host.node_id);
     l->host.stop_fd = eventfd(0, EFD_CLOEXEC);

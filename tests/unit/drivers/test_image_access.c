@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A private image stays private when dockerd answers with an internal error. */
+/* The files about images: who may use one when dockerd gives odd answers, and who pulls it. */
+#include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 
 #include "drivers/docker/image_access.h"
+#include "drivers/docker/image_lock.h"
 #include "tests/unit/cmocka_all.h"
 
 /* What dockerd says about one image and about all. NULL stands for an internal error. */
@@ -91,9 +95,24 @@ static void the_metadata_of_an_image_affects_no_other(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_lock_is_removed_only_when_nobody_holds_it(void **state)
+{
+    struct stat st;
+    cleanup_fd int held = image_lock_try(*state, "team/a:1", NULL),
+                   released = image_lock_try(*state, "team+a:1", NULL);
+    assert_true(held >= 0);
+    assert_int_equal(flock(released, LOCK_UN), 0);
+    image_locks_tidy(*state);
+    assert_int_equal(image_lock_try(*state, "team/a:1", NULL), -EAGAIN);
+    assert_int_equal(fstat(released, &st), 0);
+    assert_int_equal(st.st_nlink, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_lock_is_removed_only_when_nobody_holds_it, set_up,
+                                        tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
         T(the_metadata_of_an_image_affects_no_other),
