@@ -31,6 +31,7 @@ struct volume_data_args {
     const char *snapshot; /* ... of that; empty: of the volume */
 };
 struct node_volume_reply {
+    struct rpc_meta m; /* It is not encoded. */
     struct uuid id;
     const char *name, *host_path;
     int64_t capacity; /* bytes; 0: not limited */

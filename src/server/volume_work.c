@@ -2,6 +2,7 @@
 #include "server/volume_work.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 
 #include "server/apply/volume_rules.h"
@@ -265,6 +266,9 @@ static void on_answered(struct rpc_call *call)
         arena_free(w->arena);
         return;
     }
+    if (!call->code && w->step == STEP_ASK && strlen(nonull(reply->host_path)) >= PATH_MAX)
+        call->code = err_set(&call->err, 500, "the node's path is too long (the limit is %d bytes)",
+                             PATH_MAX - 1);
     /* Without a record or a directory there is no copy, and a plugin could only delete shared data.
      */
     const bool has_no_copy =
@@ -288,7 +292,7 @@ static void on_answered(struct rpc_call *call)
     } else if (w->step == STEP_MARK || w->step == STEP_SEEK) {
         w->step = call->code ? STEP_END : step_after_marker(w, reply);
     } else if (w->step == STEP_FILL || w->step == STEP_KEEP || w->step == STEP_SIZE) {
-        if (w->step == STEP_SIZE)
+        if (w->step == STEP_SIZE && !call->code)
             w->v->capacity = reported_capacity(reply);
         w->step = call->code ? STEP_END : step_after_fill(w);
     } else if (deletes) {

@@ -270,6 +270,7 @@ static void on_used(struct rpc_call *asked)
     struct rpc_call *call = asked->ctx;
     const struct node_volume_reply *r = asked->reply;
     struct node_volume_reply *reply = call->reply;
+    call->cancel = NULL;
     if (asked->code) {
         rpc_fail(call, asked->code, "%s", asked->err.text);
     } else {
@@ -279,6 +280,11 @@ static void on_used(struct rpc_call *asked)
         rpc_finish(call);
     }
     rpc_call_free(asked);
+}
+
+static void cancel_usage(struct rpc_call *call)
+{
+    rpc_cancel(call->waiter);
 }
 
 static void handle_usage(void *impl, struct rpc_call *call)
@@ -292,6 +298,8 @@ static void handle_usage(void *impl, struct rpc_call *call)
         return;
     asked->done = on_used;
     asked->ctx = call;
+    call->cancel = cancel_usage;
+    call->waiter = asked;
     rpc_invoke(s->rpc, asked);
 }
 

@@ -329,10 +329,32 @@ static void a_reply_has_secrets_only_if_its_method_says_so(void **state)
     rpc_each(((struct srv *)*state)->rpc, check_reply, *state);
 }
 
+static void assert_room_for_meta(void *ctx, const struct rpc_method *m)
+{
+    enum { FIRST_META_FIELD = 101 };
+    if (!m->reply)
+        return;
+    bool fits = m->reply->size >= sizeof(struct rpc_meta);
+    for (const struct field *f = m->reply->fields; f < m->reply->fields + m->reply->n_fields; f++)
+        fits &= f->num >= FIRST_META_FIELD || f->offset >= sizeof(struct rpc_meta);
+    if (!fits)
+        print_error("the reply of %s does not begin with rpc_meta\n", m->name);
+    *(bool *)ctx &= fits;
+}
+
+/* The HTTP layer reads its headers from there, including a pointer. */
+static void every_reply_begins_with_its_metadata(void **state)
+{
+    bool all_fit = true;
+    rpc_each(((struct srv *)*state)->rpc, assert_room_for_meta, &all_fit);
+    assert_true(all_fit);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, open_srv, close_srv)
     const struct CMUnitTest tests[] = {
+        T(every_reply_begins_with_its_metadata),
         T(every_method_declares_its_subject_and_capability),
         T(an_incomplete_row_is_refused_to_everybody),
         T(no_method_is_checked_in_the_namespace_that_the_caller_claims),

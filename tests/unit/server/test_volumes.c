@@ -13,7 +13,9 @@ static struct {
     int code;
     const char *text;
     const char *fails; /* only this method; NULL: all */
-    char asked[2000];  /* "Create Delete " */
+    int successes;     /* So many such calls succeed first. */
+    const char *path;
+    char asked[2000]; /* "Create Delete " */
     struct uuid last;
     char snapshots[200]; /* that it was asked about */
     bool by_chance;      /* act() */
@@ -25,6 +27,13 @@ static struct {
 } node;
 
 static void act(struct srv *x, struct rpc_call *call);
+
+/* That is how a failure arrives from another agent. */
+static void fail_without_reply(struct rpc_call *call)
+{
+    call->reply = NULL;
+    rpc_fail(call, node.code, "%s", node.text);
+}
 
 static void handle(void *impl, struct rpc_call *call)
 {
@@ -45,15 +54,15 @@ static void handle(void *impl, struct rpc_call *call)
         snprintf(node.move_token, sizeof(node.move_token), "%s", args->from_token);
     assert_false(uuid_is_zero(&args->node_id));
     r->id = args->id;
-    r->host_path = "/srv/volumes/1";
+    r->host_path = node.path ?: "/srv/volumes/1";
     r->capacity = args->capacity_min;
     r->used = 1 << 20;
     r->inode = node.inode;
     r->marker_done = args->create_marker && node.creates_marker;
     if (node.silent)
         node.held = call;
-    else if (node.code && (!node.fails || streq(node.fails, name)))
-        rpc_fail(call, node.code, "%s", node.text);
+    else if (node.code && (!node.fails || streq(node.fails, name)) && node.successes-- <= 0)
+        fail_without_reply(call);
     else
         rpc_finish(call);
 }
@@ -363,10 +372,8 @@ static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
     assert_true(uuid_eq(&stored(x)->node_id, &there));
 }
 
-/* Each is made of the volume as it was, and only then the volume has its size. */
-static void snapshots_go_along_in_their_order(void **state)
+static void send_with_snapshots(struct srv *x)
 {
-    struct srv *x = *state;
     static const char *const names[] = {"monday", "tuesday"};
     send_to_node_2(x, true);
     struct command *c = fx_command(x->f, CMD_VOLUME);
@@ -381,6 +388,55 @@ static void snapshots_go_along_in_their_order(void **state)
     c->volume.object = v;
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     begin(x);
+}
+
+static void a_move_survives_a_failure_of_each_step(void **state)
+{
+    enum { STEPS = 9 };
+    struct srv *x = *state;
+    send_with_snapshots(x);
+    node.inode = node.creates_marker = true;
+    node.code = 500;
+    node.text = "no room";
+    for (int i = 0; i <= STEPS; i++) {
+        assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+        node.successes = i;
+        lead(x);
+    }
+    assert_true(isempty(stored(x)->unfinished));
+}
+
+static void a_path_that_no_node_can_have_is_not_stored(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    node.path = arena_printf(x->f->a, "/%05000d", 0);
+    create(x, "data", NULL, 0);
+    assert_string_equal(x->text, "the node's path is too long (the limit is 4095 bytes)");
+    assert_null(stored(x));
+}
+
+static void a_question_about_the_usage_ends_with_its_caller(void **state)
+{
+    struct srv *x = *state;
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Usage");
+    ((struct volume_args *)call->args)->id = stored(x)->id;
+    node.silent = true;
+    invoke(x, call);
+    rpc_cancel(call);
+    assert_true(node.held->cancelled);
+    rpc_finish(node.held);
+}
+
+/* Each is made of the volume as it was, and only then the volume has its size. */
+static void snapshots_go_along_in_their_order(void **state)
+{
+    struct srv *x = *state;
+    send_with_snapshots(x);
     lead(x);
     assert_string_equal(node.asked,
                         "Create Usage Fill Snapshot Fill Snapshot Fill Create Usage Delete ");
@@ -1067,6 +1123,9 @@ int main(void)
         TEST(snapshots_are_listed_with_their_volume),
         TEST(a_volume_stays_far_below_the_size_of_a_log_entry),
         TEST(a_namespace_has_a_limited_number_of_volumes_on_a_node),
+        TEST(a_path_that_no_node_can_have_is_not_stored),
+        TEST(a_question_about_the_usage_ends_with_its_caller),
+        TEST(a_move_survives_a_failure_of_each_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
