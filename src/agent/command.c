@@ -149,6 +149,26 @@ static void keep_memory_small(void)
     mallopt(M_TRIM_THRESHOLD, 128 * 1024);
 }
 
+/* Jobs can occupy ten threads on a client and three on a server. The rest write records and Raft's
+ * snapshots. */
+#define POOL_THREADS "16"
+
+static void do_nothing(uv_work_t *w unused_arg)
+{
+}
+
+/* libuv reads the size from the environment at the first use. Tasks must not inherit the variable,
+ * because Node.js would obey it. */
+static void start_thread_pool(uv_loop_t *loop)
+{
+    static const char variable[] = "UV_THREADPOOL_SIZE";
+    static uv_work_t first;
+    if (getenv(variable) || setenv(variable, POOL_THREADS, 0) < 0)
+        return;
+    (void)uv_queue_work(loop, &first, do_nothing, NULL);
+    unsetenv(variable);
+}
+
 static int run(const struct agent_config *c)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
@@ -163,6 +183,7 @@ static int run(const struct agent_config *c)
     keep_memory_small();
     if (uv_loop_init(&loop) < 0)
         return 1;
+    start_thread_pool(&loop);
     if (agent_start(&loop, c, &r.agent, &err) < 0) {
         fprintf(stderr, "==> Error starting agent: %s\n", err.text);
         notify_status("%s", err.text);

@@ -170,7 +170,7 @@ static int place(struct alloc_move *m, struct err *err)
     if (lstat(path, &st) == 0 && user_find("nobody", &nobody, NULL) == 0 && st.st_uid == nobody.uid)
         ar->home.user = "nobody";
     int r = alloc_data_take(&m->aside, &ar->home, err);
-    env_remove_later(ar->home.env, take_ptr(m->aside.path));
+    env_remove_fairly(ar->home.env, take_ptr(m->aside.path), ar->home.alloc->ns);
     return r;
 }
 
@@ -181,7 +181,7 @@ static void on_moved(void *user, const struct errand_result *result)
     m->unit = NULL;
     if (result->error == 0 && !uuid_is_zero(&m->older) &&
         !alloc_data_is_there(&m->aside, &m->ar->home)) {
-        env_remove_later(m->ar->home.env, take_ptr(m->aside.path));
+        env_remove_fairly(m->ar->home.env, take_ptr(m->aside.path), m->ar->home.alloc->ns);
         look_back(m, NULL);
         return;
     }
@@ -193,7 +193,7 @@ static void on_moved(void *user, const struct errand_result *result)
         return;
     }
     if (m->aside.path)
-        env_remove_later(m->ar->home.env, take_ptr(m->aside.path));
+        env_remove_fairly(m->ar->home.env, take_ptr(m->aside.path), m->ar->home.alloc->ns);
     failed(m, *err.text ? err.text : result->text);
 }
 
@@ -362,7 +362,7 @@ static void clear_away(const struct alloc_runner *ar)
         char *path = NULL;
         if (has_prefix(e->d_name, ALLOC_DIR_MOVE_PREFIX) &&
             asprintf(&path, "%s/%s", ar->home.dir.path, e->d_name) >= 0)
-            env_remove_later(ar->home.env, path);
+            env_remove_fairly(ar->home.env, path, ar->home.alloc->ns);
     }
     if (dir)
         closedir(dir);

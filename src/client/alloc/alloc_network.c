@@ -26,7 +26,8 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
-    ask->work.is_brief = !has_prefix(network_mode_of(ar->home.group), "cni/");
+    if (has_prefix(network_mode_of(ar->home.group), "cni/"))
+        ask->work.lane = LANE_PROGRAMS;
     network_ask_send_for(env, ask, ar->home.alloc);
     if (verb == HELPER_REMOVE) /* Another namespace may be waiting for a port. */
         env_work_advance(&ask->work);

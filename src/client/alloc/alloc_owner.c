@@ -77,6 +77,7 @@ static void on_owner_work_done(struct env_work *w, struct client_env *env)
     const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = o->err};
     struct alloc_runner *ar = o->ar;
     const int r = o->error;
+    env_works_continue(env, w);
     arena_free(o->a);
     if (env)
         steps_went(&ar->steps, r, &f);
@@ -132,17 +133,18 @@ static int begin_owner(void *of, struct step_failure *f)
     struct owner_work *o = a ? arena_new_of(a, struct owner_work) : NULL;
     if (!o)
         return -ENOMEM;
-    *o = (struct owner_work){.work = {.run = run_owner_work, .done = on_owner_work_done},
-                             .ar = ar,
-                             .a = a,
-                             .dir.path = arena_strdup(a, ar->home.dir.path)};
+    *o = (struct owner_work){
+        .work = {.run = run_owner_work, .done = on_owner_work_done, .lane = LANE_TREES},
+        .ar = ar,
+        .a = a,
+        .dir.path = arena_strdup(a, ar->home.dir.path)};
     int r = o->dir.path ? user_find(ar->home.namespace_user, &o->to, &f->err) : -ENOMEM;
     if (r == 0)
         r = list_changes(o, &ar->home, ar->home.user);
     if (r < 0)
         return r;
     a = NULL;
-    env_work_queue(ar->home.env, &o->work);
+    env_work_queue_fairly(ar->home.env, &o->work, ar->home.alloc->ns);
     return STEP_WAITS;
 }
 

@@ -67,14 +67,16 @@ static void on_removed(struct env_work *w, struct client_env *env)
     const struct step_failure f = {.err = d->err};
     struct alloc_runner *ar = d->ar;
     int r = d->error;
+    env_works_continue(env, w);
     alloc_dir_free(&d->dir);
     free(d);
     if (env)
         steps_went(&ar->steps, r, &f);
 }
 
-/* Takes over dir. */
-static int remove_later(struct alloc_runner *ar, struct alloc_dir dir, struct err *err)
+/* Takes over dir. Memory is freed at once, but a directory on disk can have any size. */
+static int remove_later(struct alloc_runner *ar, struct alloc_dir dir, bool is_in_memory,
+                        struct err *err)
 {
     struct removal *d = dir.path ? calloc(1, sizeof(*d)) : NULL;
     if (!d) {
@@ -82,9 +84,12 @@ static int remove_later(struct alloc_runner *ar, struct alloc_dir dir, struct er
         return err_errno(err, -ENOMEM, "%s", ar->home.dir.path);
     }
     d->dir = dir;
-    d->work = (struct env_work){.run = run_removal, .done = on_removed};
+    d->work = (struct env_work){.run = run_removal, .done = on_removed, .lane = LANE_TREES};
     d->ar = ar;
-    env_work_queue(ar->home.env, &d->work);
+    if (is_in_memory)
+        env_work_queue(ar->home.env, &d->work);
+    else
+        env_work_queue_fairly(ar->home.env, &d->work, ar->home.alloc->ns);
     return STEP_WAITS;
 }
 
@@ -94,7 +99,7 @@ static int remove_directory(void *of, struct err *err)
     const struct client_config *cf = &ar->home.env->config;
     struct alloc_dir dir = {0};
     (void)alloc_dir_of(cf->alloc_dir, cf->run_dir, &ar->home.id, &dir);
-    return remove_later(ar, dir, err);
+    return remove_later(ar, dir, false, err);
 }
 
 const struct step step_alloc_directory = {
@@ -108,7 +113,7 @@ static int remove_secrets(void *of, struct err *err)
     struct alloc_runner *ar = of;
     const char *path = ar->home.dir.secrets;
     return path && access(path, F_OK) == 0
-               ? remove_later(ar, (struct alloc_dir){.path = strdup(path)}, err)
+               ? remove_later(ar, (struct alloc_dir){.path = strdup(path)}, true, err)
                : 0;
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 #include "base/hash.h"
 #include "base/list.h"
+#include "base/name.h"
 #include "client/client.h"
 #include "client/env/record_store.h"
 #include "rpc/rpc.h"
@@ -82,15 +83,25 @@ bool env_timer_is_set(const struct client_timer *t);
  * wait should start a timer instead. */
 bool env_loop_is_behind(const struct client_env *env);
 
+/* Work whose duration a job chooses waits in one of these queues, each of which has its own share
+ * of the thread pool. */
+enum work_lane {
+    LANE_PROGRAMS, /* It waits for a renderer or for CNI plugins. */
+    LANE_NETWORKS, /* The helper answers these one at a time. */
+    LANE_ARTIFACTS,
+    LANE_TREES, /* It copies, measures or removes what tasks have written. */
+};
+
 /* `run` on the thread pool, then `done` on the loop; env is NULL there when the client is gone:
  * only free what is yours. Embedded in the caller's object, which has both functions set. */
 struct env_work {
     uv_work_t work;
     struct list node; /* env.works */
     struct client_env *env;
-    bool waits;     /* not queued yet */
-    bool is_brief;  /* Such fair work has a queue of its own, and one runs at a time. */
-    const char *ns; /* Set by env_work_queue_fairly(). */
+    bool waits; /* not queued yet */
+    enum work_lane lane;
+    bool is_fair; /* env_work_queue_fairly() sets this and `ns`. */
+    char ns[NAME_MAX_LENGTH + 1];
     void (*run)(struct env_work *w);
     void (*done)(struct env_work *w, struct client_env *env);
     void (*hurry)(struct env_work *w); /* on the loop: the client is to stop; NULL is fine */
@@ -99,14 +110,16 @@ struct env_work {
 void env_works_hurry(struct client_env *env);
 void env_work_queue(struct client_env *env, struct env_work *w);
 /* For work whose duration a job chooses. It waits while its namespace, or all namespaces together,
- * have their share of the pool. `ns` must live as long as the work. Its `done` must call
- * env_works_continue() while there is an env. */
+ * have their share of its lane. Its `done` must call env_works_continue(). */
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
 /* Fair work that still waits becomes the next of its namespace. */
 void env_work_advance(struct env_work *w);
+/* Does nothing without an env, or if the work was not queued fairly. */
 void env_works_continue(struct client_env *env, const struct env_work *ended);
 void env_works_drop(struct client_env *env);
 /* Removes a tree, also one that is not there. Takes over the path; NULL is fine. */
 void env_remove_later(struct client_env *env, char *path);
-/* The same once that unit is gone, which is told to end. */
+/* The same for a tree whose size a job of that namespace has chosen. `ns` may be NULL. */
+void env_remove_fairly(struct client_env *env, char *path, const char *ns);
+/* As env_remove_later(), once that unit is gone, which is told to end. */
 void env_remove_after(struct client_env *env, const char *unit, char *path);

@@ -283,8 +283,7 @@ static void run_ask(struct env_work *w)
 static void on_answer(struct env_work *w, struct client_env *env)
 {
     struct network_ask *ask = container_of(w, struct network_ask, work);
-    if (env)
-        env_works_continue(env, w);
+    env_works_continue(env, w);
     if (env)
         ask->done(env, ask);
     network_ask_free(ask);
@@ -296,7 +295,7 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
     struct network_ask *ask = calloc(1, sizeof(*ask));
     if (!ask)
         return NULL;
-    *ask = (struct network_ask){.work = {.run = run_ask, .done = on_answer, .is_brief = true},
+    *ask = (struct network_ask){.work = {.run = run_ask, .done = on_answer, .lane = LANE_NETWORKS},
                                 .a = arena_new(0),
                                 .user = user,
                                 .done = done};
@@ -310,7 +309,7 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,
                           const struct allocation *alloc)
 {
-    env_work_queue_fairly(env, &ask->work, nonull(arena_strdup(ask->a, nonull(alloc->ns))));
+    env_work_queue_fairly(env, &ask->work, alloc->ns);
 }
 
 void network_ask_withdraw(struct network_ask *ask)

@@ -69,8 +69,8 @@ struct network_ask {
 /* NULL when memory is short. Fill in q, then send it. */
 struct network_ask *network_ask_new(const struct client_env *env, void *user,
                                     void (*done)(struct client_env *env, struct network_ask *ask));
-/* The helper serves one request at a time, so the node itself and the namespaces take turns. Clear
- * `work.is_brief` if the request may run CNI plugins, which the helper does beside other work. */
+/* The helper serves one request at a time, so the node itself and the namespaces take turns. Choose
+ * LANE_PROGRAMS if the request may run CNI plugins, which the helper does beside other work. */
 void network_ask_send(struct client_env *env, struct network_ask *ask);
 /* Sends the request when it is the turn of the allocation's namespace. */
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,

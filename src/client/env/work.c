@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What may take long is done by the thread pool, also when the client goes meanwhile. */
+#include <stdio.h>
+
 #include "base/log.h"
 #include "client/env/alloc_dir.h"
 #include "client/env/env.h"
@@ -28,26 +30,27 @@ void env_works_drop(struct client_env *env)
 
 /* ---- sharing the pool between namespaces ---- */
 
-/* The pool has four threads, and one stays free for records, Raft and brief work. */
+/* These limits apply to each lane. POOL_THREADS in agent/command.c leaves room for all lanes. */
 enum { FAIR_WORKS_MAX = 3, FAIR_WORKS_PER_NAMESPACE = 2 };
 
 /* Returns the waiting work whose namespace has the fewest running. Among those, any other namespace
  * goes before `last`. Returns NULL if none may begin. */
-static struct env_work *next_fair_work(struct client_env *env, const char *last, bool is_brief)
+static struct env_work *next_fair_work(struct client_env *env, const char *last,
+                                       enum work_lane lane)
 {
     const char *running[FAIR_WORKS_MAX];
     size_t n = 0, best_rank = 2 * (size_t)FAIR_WORKS_PER_NAMESPACE;
     struct env_work *best = NULL;
     list_for_each (it, &env->works) {
         const struct env_work *w = list_item(it, struct env_work, node);
-        if (w->ns && !w->waits && w->is_brief == is_brief)
+        if (w->is_fair && !w->waits && w->lane == lane)
             running[n++] = w->ns;
-        if (n == (is_brief ? 1 : FAIR_WORKS_MAX))
+        if (n == (lane == LANE_NETWORKS ? 1 : FAIR_WORKS_MAX))
             return NULL;
     }
     list_for_each (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
-        if (!w->ns || !w->waits || w->is_brief != is_brief)
+        if (!w->is_fair || !w->waits || w->lane != lane)
             continue;
         size_t rank = streq(w->ns, last);
         for (size_t i = 0; i < n; i++)
@@ -62,7 +65,7 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last,
 
 static bool waits_in_queue_of(const struct env_work *w, const struct env_work *other)
 {
-    return w->ns && w->waits && w->is_brief == other->is_brief && streq(w->ns, other->ns);
+    return w->is_fair && w->waits && w->lane == other->lane && streq(w->ns, other->ns);
 }
 
 /* Puts the namespace's waiting work of the same queue behind that of the other namespaces. */
@@ -81,7 +84,9 @@ static void end_turn(struct client_env *env, const struct env_work *begun)
 
 void env_works_continue(struct client_env *env, const struct env_work *ended)
 {
-    for (struct env_work *w; (w = next_fair_work(env, ended->ns, ended->is_brief));) {
+    if (!env || !ended->is_fair)
+        return;
+    for (struct env_work *w; (w = next_fair_work(env, ended->ns, ended->lane));) {
         list_del(&w->node);
         w->waits = false;
         if (w->turn)
@@ -94,7 +99,8 @@ void env_works_continue(struct client_env *env, const struct env_work *ended)
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns)
 {
     w->env = env;
-    w->ns = ns;
+    w->is_fair = true;
+    snprintf(w->ns, sizeof(w->ns), "%s", nonull(ns));
     w->waits = true;
     list_add_tail(&env->works, &w->node);
     env_works_continue(env, w);
@@ -131,6 +137,7 @@ static void remove_tree(struct env_work *w)
 
 static void removed(struct env_work *w, struct client_env *env)
 {
+    env_works_continue(env, w);
     if (env)
         env->ops->freed(env);
     struct removal *r = container_of(w, struct removal, work);
@@ -142,7 +149,8 @@ static struct removal *removal_new(char *path)
 {
     struct removal *r = path ? calloc(1, sizeof(*r)) : NULL;
     if (r)
-        *r = (struct removal){.work = {.run = remove_tree, .done = removed}, .dir.path = path};
+        *r = (struct removal){.work = {.run = remove_tree, .done = removed, .lane = LANE_TREES},
+                              .dir.path = path};
     else
         free(path);
     return r;
@@ -154,6 +162,13 @@ void env_remove_later(struct client_env *env, char *path)
     if (!r)
         return;
     env_work_queue(env, &r->work);
+}
+
+void env_remove_fairly(struct client_env *env, char *path, const char *ns)
+{
+    struct removal *r = removal_new(path);
+    if (r)
+        env_work_queue_fairly(env, &r->work, ns);
 }
 
 static void on_unit_gone(void *user, int r unused_arg, const struct err *err unused_arg)

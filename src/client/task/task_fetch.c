@@ -172,6 +172,7 @@ static void on_placed(struct env_work *w, struct client_env *env)
     struct placement *p = container_of(w, struct placement, work);
     struct task_runner *tr = env ? p->tr : NULL;
     struct task_fetch *f = tr ? tr->fetch : NULL;
+    env_works_continue(env, w);
     if (tr) {
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
@@ -195,14 +196,15 @@ static int place(struct task_fetch *f, struct one *o)
     struct placement *p = calloc(1, sizeof(*p));
     if (!p)
         return -ENOMEM;
-    *p = (struct placement){.work = {.run = run_placement, .done = on_placed},
-                            .tr = f->tr,
-                            .from = strdup(o->target),
-                            .rel = strdup(o->rel),
-                            .subdir = strdup(nonull(o->spec.subdir)),
-                            .uid = f->user.uid,
-                            .gid = f->user.gid,
-                            .memory_mb = o->memory_mb};
+    *p = (struct placement){
+        .work = {.run = run_placement, .done = on_placed, .lane = LANE_ARTIFACTS},
+        .tr = f->tr,
+        .from = strdup(o->target),
+        .rel = strdup(o->rel),
+        .subdir = strdup(nonull(o->spec.subdir)),
+        .uid = f->user.uid,
+        .gid = f->user.gid,
+        .memory_mb = o->memory_mb};
     const struct client_config *cf = &h->env->config;
     if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &h->id, &p->root) < 0 || !p->from || !p->rel ||
         !p->subdir) {
@@ -211,7 +213,7 @@ static int place(struct task_fetch *f, struct one *o)
     }
     f->placing = p;
     h->placements++;
-    env_work_queue(h->env, &p->work);
+    env_work_queue_fairly(h->env, &p->work, h->alloc->ns);
     return 0;
 }
 

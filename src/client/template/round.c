@@ -413,13 +413,12 @@ int templates_render(struct task_templates *tt, round_cb done)
     *r = (struct round){
         .work = {.run = run, .done = on_rendered, .turn = on_turn}, .tr = tt->tr, .done = done};
     r->a = arena_new(0);
-    const char *ns = r->a ? arena_strdup(r->a, nonull(tt->tr->home->alloc->ns)) : NULL;
-    if (!ns) {
+    if (!r->a) {
         round_free(r);
         return -ENOMEM;
     }
     tt->round = r;
     tt->tr->home->placements++;
-    env_work_queue_fairly(tt->tr->home->env, &r->work, ns);
+    env_work_queue_fairly(tt->tr->home->env, &r->work, tt->tr->home->alloc->ns);
     return 0;
 }

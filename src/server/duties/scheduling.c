@@ -296,7 +296,7 @@ struct scheduling *scheduling_new(struct server_env *env, struct state *st)
         return NULL;
     s->env = env;
     s->st = st;
-    gate_init(&s->workers, 3, 2); /* The pool has four threads, and other duties need one. */
+    gate_init(&s->workers, 3, 2); /* POOL_THREADS in agent/command.c leaves room for these. */
     gate_init(&s->placer, 3, 2);
     gate_init(&s->dry_runs, 4, 2);
     s->listener.cb = on_changes;

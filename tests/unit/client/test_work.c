@@ -33,7 +33,7 @@ static void on_ended(struct client_env *env)
 }
 
 /* Each letter of `namespaces` is the namespace of one work. */
-static void queue(const char *namespaces, bool is_brief)
+static void queue(const char *namespaces, enum work_lane lane)
 {
     static const struct env_ops ops = {.ended = on_ended};
     static const char *const names[] = {"a", "b", "c"};
@@ -43,7 +43,7 @@ static void queue(const char *namespaces, bool is_brief)
     list_init(&world.env.works);
     for (size_t i = 0; namespaces[i]; i++) {
         world.works[i] =
-            (struct env_work){.run = run, .done = on_done, .turn = on_turn, .is_brief = is_brief};
+            (struct env_work){.run = run, .done = on_done, .turn = on_turn, .lane = lane};
         env_work_queue_fairly(&world.env, &world.works[i], names[namespaces[i] - 'a']);
     }
 }
@@ -57,14 +57,14 @@ static void finish(void)
 
 static void one_namespace_leaves_a_thread_to_the_others(void **state)
 {
-    queue("aaaaaaab", false);
+    queue("aaaaaaab", LANE_PROGRAMS);
     assert_string_equal(world.begun, "aab");
     finish();
 }
 
 static void a_namespace_without_a_thread_gets_the_next_one(void **state)
 {
-    queue("aabaabbc", false);
+    queue("aabaabbc", LANE_PROGRAMS);
     assert_string_equal(world.begun, "aab");
     finish();
     assert_int_equal(world.begun[3], 'c');
@@ -72,9 +72,19 @@ static void a_namespace_without_a_thread_gets_the_next_one(void **state)
 
 static void two_busy_namespaces_do_not_keep_a_third_waiting(void **state)
 {
-    queue("aaaabbbc", true);
+    queue("aaaabbbc", LANE_NETWORKS);
     finish();
     assert_string_equal(world.begun, "abacbaba");
+}
+
+static void a_full_lane_does_not_delay_another(void **state)
+{
+    queue("aabbccc", LANE_TREES);
+    struct env_work *w = &world.works[WORKS - 1];
+    *w = (struct env_work){.run = run, .done = on_done, .turn = on_turn, .lane = LANE_PROGRAMS};
+    env_work_queue_fairly(&world.env, w, "a");
+    assert_string_equal(world.begun, "aaba");
+    finish();
 }
 
 int main(void)
@@ -83,6 +93,7 @@ int main(void)
         cmocka_unit_test(one_namespace_leaves_a_thread_to_the_others),
         cmocka_unit_test(a_namespace_without_a_thread_gets_the_next_one),
         cmocka_unit_test(two_busy_namespaces_do_not_keep_a_third_waiting),
+        cmocka_unit_test(a_full_lane_does_not_delay_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
