@@ -3,7 +3,7 @@
 
 import socket
 import uuid
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 
 import cluster
 import pytest
@@ -124,7 +124,10 @@ def test_deleting_a_volume_ends_the_transfer_into_it(agent):
     with silent, ThreadPoolExecutor() as pool:
         fill = pool.submit(one.ask, "Fill", 30)
         with silent.accept()[0]:
+            show = ("systemctl", "show", f"nomad*volume-{one.id}*", "-pMemoryMax,OOMScoreAdjust")
+            limits = agent.host.run(*show).stdout.split()
             one.ask("Delete")
+            assert limits == [f"MemoryMax={1 << 30}", "OOMScoreAdjust=1000"]
             assert "the volume is being deleted" in str(fill.exception())
             wait_until(lambda: not agent.host.units(f"nomad*volume-{one.id}*"))
 
@@ -175,12 +178,16 @@ def test_programs_are_asked_as_nomad_asks_them(agent):
         Volume(agent, "boxed", "box").ask("Create")
 
 
+def ask_and_leave(volume, verb):
+    with pytest.raises((OSError, EOFError, RuntimeError)):
+        volume.ask(verb, patience=0.5)
+
+
 def begin(agent, volume, verb):
     """Kills the agent while the program does it, and starts the next one."""
     agent.host.run("rm", "-f", "/srv/said")
     agent.host.write("/srv/wait", "")
-    with pytest.raises((OSError, EOFError, RuntimeError)):
-        volume.ask(verb, patience=0.5)
+    ask_and_leave(volume, verb)
     wait_until(lambda: there(agent, "/srv/said"), what="the program to run")
     agent.kill()
     agent.host.run("rm", "/srv/wait")
@@ -277,3 +284,84 @@ def test_a_task_waits_for_a_volume_that_comes_back_slowly(agent):
     wait_until(lambda: runs() == 3, what="the second run")
     assert [alloc["ID"] for alloc in agent.wait_allocs("patient")] == [patient["ID"]]
     purge(agent, "patient", "stopped")
+    delete_when_unused(agent, made)
+
+
+def delete_when_unused(agent, volume):
+    delete = ("volume", "delete", "-type=host", volume["ID"])
+    wait_until(lambda: agent.cli(*delete, check=False).returncode == 0, what="the volume's end")
+    wait_until(lambda: not Volume(agent, volume["Name"]).on_node(), what="the node without it")
+
+
+@pytest.fixture
+def shelved(agent):
+    """A volume that the servers know, and whose plugin waits from now on."""
+    agent.host.write("/tmp/slow.hcl", SPEC.replace('"quota"', '"shelf"'))
+    agent.cli("volume", "create", "/tmp/slow.hcl")
+    (made,) = agent.get("/v1/volumes?type=host")
+    agent.host.run("rm", "/srv/said")
+    agent.host.write("/srv/wait", "")
+    yield Volume(agent, "data", "shelf", ID=made["ID"])
+    agent.host.run("rm", "-f", "/srv/wait")
+    agent.cli("job", "stop", "-purge", "-detach", "user", check=False)
+    delete_when_unused(agent, made)
+
+
+USER = job("user", "exec sleep 100000", in_group=WANTS + NO_RETRY, in_task=MOUNT)
+
+
+def test_no_task_starts_during_a_change_that_needs_the_volume_alone(agent, shelved):
+    """A restore and a copy for a snapshot are such changes too."""
+    ask_and_leave(shelved, "Delete")
+    wait_until(lambda: there(agent, "/srv/said"), what="the plugin to run")
+    agent.run_job(USER)
+    (alloc,) = wait_until(lambda: agent.get("/v1/job/user/allocations"))
+    wait_until(lambda: any("waiting for" in e["DisplayMessage"] for e in events(agent, alloc)))
+    agent.host.run("rm", "/srv/wait")
+    agent.wait_allocs("user", status="failed")
+    assert "Started" not in [e["Type"] for e in events(agent, alloc)]
+
+
+def test_a_volume_in_use_is_safe_from_a_request_whose_caller_has_left(agent, shelved):
+    agent.run_job(USER)
+    agent.wait_allocs("user")
+    ask_and_leave(shelved, "Create")
+    ask_and_leave(shelved, "Delete")  # It waits for the first request.
+    agent.host.run("rm", "/srv/wait")
+    assert shelved.ask("Usage")["UsedBytes"] >= 0
+
+
+def test_a_namespace_runs_few_plugins_at_a_time(agent):
+    volumes = [Volume(agent, f"many-{i}", "shelf", Namespace="a") for i in range(12)]
+    other = Volume(agent, "other", "guide", Namespace="b")
+    agent.host.write("/srv/wait", "")
+    with ThreadPoolExecutor(len(volumes)) as pool:
+        made = pool.map(lambda v: v.ask("Create"), volumes)
+        records = f"{agent.data_dir}/client/volumes"
+        wait_until(lambda: all(v.id in agent.host.run("ls", records).stdout for v in volumes))
+        other.ask("Create")
+        running = agent.host.units("nomad*shelf*")
+        agent.host.run("rm", "/srv/wait")
+        assert len(list(made)) == 12
+    for volume in [*volumes, other]:
+        volume.ask("Delete")
+    assert len(running) == 8
+
+
+def test_a_plugin_is_not_given_the_path_that_another_node_reported(agent):
+    """The servers pass that path on when a volume moves, and when they undo a failed move."""
+    volume = Volume(agent, "broken", "shelf", HostPath="/srv/elsewhere")
+    with pytest.raises(RuntimeError, match="the shelf is empty"):
+        volume.ask("Create")
+    volume.ask("Delete")
+    assert "DHV_CREATED_PATH=\n" in agent.host.read("/srv/said")
+
+
+def test_questions_about_the_usage_do_not_pile_up(agent, shelved):
+    ask_and_leave(shelved, "Create")
+    with ThreadPoolExecutor(65) as pool:
+        questions = [pool.submit(shelved.ask, "Usage", 20) for _ in range(65)]
+        first = next(as_completed(questions)).exception()
+        agent.host.run("rm", "/srv/wait")
+    assert "429,too many requests for the usage" in str(first)
+    assert sum(not question.exception() for question in questions) == 64

@@ -134,6 +134,43 @@ def test_a_volume_does_not_share_the_project_of_its_directory(vm, volume):
     volume.ask("Delete")
 
 
+@pytest.mark.parametrize("plugin", [EXT4], indirect=True, ids=["ext4"])
+def test_a_volume_that_claims_anothers_project_does_not_change_its_size(vm, plugin, volume):
+    """A container can set the project of its volume's directory."""
+    other = Volumes(vm, plugin)
+    other.id = "12345678" + other.id[8:]
+    other.path = f"{HERE}/{other.id}"
+    other.ask("Create", 20, Name="other")
+    project = vm.run("lsattr", "-dp", other.path).split()[0]
+    volume.ask("Create", 1)
+    vm.run("chattr", "-p", project, volume.path)
+    volume.ask("Create", 2)
+    has_room = other.fill(12)
+    vm.run("chattr", "-p", project, volume.path)
+    volume.ask("Delete")
+    is_limited = not other.fill(12)
+    other.ask("Delete")
+    assert has_room and is_limited
+
+
+@pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
+def test_a_copied_snapshot_has_every_kind_of_file(vm, plugin):
+    volume = Volumes(vm, plugin if plugin == "quota" else "mkdir")
+    volume.ask("Create", 20)
+    vm.sh(
+        f"cd {volume.path}; mkdir d; touch db; chattr +C db || true; echo rows >db; ln db d/again;"
+        "mkfifo d/pipe; ln d/pipe pipe; ln -s /etc d/link; chown -hR 12:34 d; chmod 4750 db"
+    )
+    listing = f"cd {volume.path}; cat db; find -printf '%P %y %m %U %G %n %T@ %l\\n' | sort"
+    before = vm.sh(listing)
+    volume.ask("Snapshot", Snapshot="all")
+    vm.sh(f"rm -r {volume.path}/*")
+    volume.ask("Restore", Snapshot="all")
+    after = vm.sh(listing)
+    volume.ask("Delete")
+    assert after == before
+
+
 # Another node, as far as this one can tell: what the volume is there, and what it was on Monday.
 SOURCE = """
 import socket

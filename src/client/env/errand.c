@@ -315,7 +315,7 @@ int errand_start(struct client_env *env, const struct errand_spec *spec,
     e->label = strdup(spec->name);
     buf_add_str(&e->order, spec->order);
     int r = e->label && !e->order.failed ? 0 : -ENOMEM;
-    if (r == 0 && spec->slot.alloc)
+    if (r == 0 && (spec->slot.alloc || spec->slot.ns))
         r = slot_acquire(env, &spec->slot, on_slot, e, &e->slot);
     if (r == 0)
         r = start(e, err);

@@ -42,7 +42,8 @@ struct errand_spec {
     const struct uuid *alloc; /* whose slice it runs in; NULL: the node's own */
     const char *name;         /* "artifact:web" */
     struct str order;
-    struct slot_request slot; /* If it has an allocation, the unit starts once this is granted. */
+    /* If it names an allocation or a namespace, the unit starts once this is granted. */
+    struct slot_request slot;
 };
 
 /* Everything is copied but `ops`. */

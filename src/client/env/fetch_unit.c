@@ -22,6 +22,7 @@ struct fetch_unit {
     char number[16];
     uint64_t caps;
     uint64_t memory_max; /* 0: no limit */
+    bool moves_disk;     /* The slice of the allocation limits it, and a failure loses the data. */
 };
 
 static struct fetch_unit *unit_free(struct fetch_unit *u)
@@ -74,7 +75,7 @@ static void describe(void *user, struct unit_spec *s)
     s->limits.tasks_max = 64;
     s->limits.memory_max = u->memory_max;
     /* Nothing is reserved for a download, so it ends before any task when memory is short. */
-    s->set_oom_score_adjust = u->user_name;
+    s->set_oom_score_adjust = !u->moves_disk;
     s->oom_score_adjust = OOM_SCORE_FIRST_VICTIM;
     s->sandbox.close_devices = true;
     s->sandbox.network_namespace_path = u->network_path;
@@ -124,7 +125,8 @@ static int start(struct fetch_unit *u, const struct fetch_unit_spec *spec, struc
         return -ENOMEM;
     int r = encode_input(u, spec, &b, err);
     snprintf(name, sizeof(name), ERRAND_ARTIFACT "%s", spec->task);
-    const struct errand_spec e = {.alloc = spec->alloc, .name = name, .order = buf_str(&b)};
+    const struct errand_spec e = {
+        .alloc = spec->alloc, .name = name, .order = buf_str(&b), .slot = spec->slot};
     return r < 0 ? r : errand_start(u->env, &e, &ops, u, &u->errand, err);
 }
 
@@ -140,7 +142,8 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     u->env = env;
     u->ops = ops;
     u->user = user;
-    if (!spec->order->moved.n && spec->extra_memory_mb >= 0)
+    u->moves_disk = spec->order->moved.n && spec->alloc;
+    if (!u->moves_disk && spec->extra_memory_mb >= 0)
         u->memory_max = (uint64_t)(FETCHER_MB + spec->extra_memory_mb) << 20;
     u->target = strdup(spec->target);
     u->network_path = spec->network.namespace_path ? strdup(spec->network.namespace_path) : NULL;

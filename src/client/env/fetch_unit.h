@@ -20,6 +20,7 @@ struct fetch_unit_spec {
     const char *task;               /* for its name */
     struct fetch_network network;
     int64_t extra_memory_mb; /* It is added to the fetcher's own memory limit; -1 lifts that. */
+    struct slot_request slot;
 };
 
 struct fetch_unit_ops {

@@ -19,6 +19,7 @@ struct level {
 };
 
 struct walk {
+    tree_enter_cb *enter;
     tree_visit_cb *visit;
     void *ctx;
     int dir; /* The current directory. */
@@ -86,6 +87,8 @@ static int descend(struct walk *w, int parent, const char *name)
     if (w->dir >= 0)
         close(w->dir);
     w->dir = take_fd(&fd);
+    if (w->enter && w->levels.n > 1)
+        note_result(w, w->enter(w->ctx, name));
     note_result(w, read_directory(w));
     return 0;
 }
@@ -119,7 +122,12 @@ static int step(struct walk *w)
 
 int tree_walk(int root, tree_visit_cb *visit, void *ctx)
 {
-    struct walk w = {.visit = visit, .ctx = ctx, .dir = -1};
+    return tree_walk_entering(root, NULL, visit, ctx);
+}
+
+int tree_walk_entering(int root, tree_enter_cb *enter, tree_visit_cb *visit, void *ctx)
+{
+    struct walk w = {.enter = enter, .visit = visit, .ctx = ctx, .dir = -1};
     int r = descend(&w, root, ".");
     while (r == 0 && w.error != -ECANCELED && w.pending.n > 0)
         r = step(&w);

@@ -14,6 +14,10 @@ typedef int tree_visit_cb(void *ctx, int dir, const char *name, bool is_director
  * for a directory on which something is mounted. It stops with -ESTALE if a directory is moved. */
 int tree_walk(int root, tree_visit_cb *visit, void *ctx);
 
+/* Receives the name of a directory before its contents are visited, and returns as a visit does. */
+typedef int tree_enter_cb(void *ctx, const char *name);
+int tree_walk_entering(int root, tree_enter_cb *enter, tree_visit_cb *visit, void *ctx);
+
 struct tree_usage {
     int64_t entries;
     int64_t bytes; /* The blocks that the entries occupy. */

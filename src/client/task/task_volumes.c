@@ -106,14 +106,14 @@ bool task_keeps_projects(const struct task_runner *tr, struct arena *a,
     return false;
 }
 
-/* ---- A step: the task waits for volumes that the agent is still restoring after its start. If
- * that fails, the attempt fails on the missing volume and the restart policy applies. ---- */
+/* ---- A step: the task waits for volumes that the agent is restoring, copying or deleting. If one
+ * is missing afterwards, the attempt fails and the restart policy applies. ---- */
 
 static const char *awaited_volume(const struct task_runner *tr, struct arena *a)
 {
     OBJS_FOR (const struct volume_mount, m, tr->task->volume_mounts) {
         const char *name = name_of(tr, a, m);
-        if (name && volume_keeper_is_restoring(tr->home->env->volumes, name))
+        if (name && volume_keeper_must_wait(tr->home->env->volumes, name))
             return name;
     }
     return NULL;

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "client/volume/keeper_parts.h"
+#include "client/volume/volume_dir.h"
 
 /* ---- may it? ---- */
 
@@ -57,8 +58,9 @@ static int check_path(struct volume_change *ch)
 static int check_users(struct volume_change *ch)
 {
     const struct volume_keeper *k = ch->k;
-    const char *user =
-        ch->call && ch->volume ? k->ops->user_of(k->env, ch->a, ch->volume->record->name) : NULL;
+    const char *user = ch->is_requested && ch->volume
+                           ? k->ops->user_of(k->env, ch->a, ch->volume->record->name)
+                           : NULL;
     return user ? refuse(ch, 409,
                          err_set(&ch->err, -EBUSY, "volume \"%s\" is in use by %s",
                                  ch->volume->record->name, user))
@@ -76,7 +78,7 @@ static int merge(struct volume_change *ch)
     struct volume_record *all = model_copy(&volume_record_schema, ch->a, had);
     if (!all)
         return refuse(ch, 503, -ENOMEM);
-    if (ch->call && changes && isempty(had->plugin_id) != (ch->what == KEEPER_REGISTER))
+    if (ch->is_requested && changes && isempty(had->plugin_id) != (ch->what == KEEPER_REGISTER))
         return refuse(ch, 409,
                       err_set(&ch->err, -EEXIST, "volume \"%s\" was %s", had->name,
                               isempty(had->plugin_id) ? "registered, not made by a plugin"
@@ -92,6 +94,20 @@ static int merge(struct volume_change *ch)
     if (ch->what == KEEPER_REGISTER && !isempty(path))
         all->host_path = path;
     ch->want = all;
+    return 0;
+}
+
+/* Without a record, the path in a request may be one that another node has reported, and a plugin
+ * would delete it as root. A volume that moves here keeps a path, because rest_of() needs one. */
+static int replace_foreign_path(struct volume_change *ch)
+{
+    const struct maker_order o = {.volume = ch->want,
+                                  .volumes_dir = nonull(ch->k->env->config.volumes_dir)};
+    const char *own = volume_dir_path(&o, ch->a);
+    if (!own)
+        return refuse(ch, 503, -ENOMEM);
+    if (!isempty(ch->want->host_path) && !streq(ch->want->host_path, own))
+        ch->want->host_path = ch->what == KEEPER_CREATE ? own : NULL;
     return 0;
 }
 
@@ -120,6 +136,8 @@ static int prepare(struct volume_change *ch)
     }
     if (r == 0 && registers)
         r = check_path(ch);
+    else if (r == 0 && !ch->volume)
+        r = replace_foreign_path(ch);
     if (r == 0 && volume_change_is_alone(ch))
         r = check_users(ch);
     if (r == 0 && !ch->volume && !(ch->volume = known_volume_new(ch->k, ch->want)))
@@ -157,13 +175,34 @@ void volume_changes_go_on(struct volume_keeper *k)
 
 /* ---- the request ---- */
 
-/* Its caller has left; the change goes on. */
+/* Its caller has left; the change goes on, unless it is a question that still waits. */
 static void on_cancel(struct rpc_call *call)
 {
     struct volume_change *ch = call->waiter;
     ch->call = NULL;
     call->cancel = NULL;
     rpc_fail(call, 503, "the caller has left");
+    if (ch->what == KEEPER_USAGE && !ch->begun)
+        volume_change_drop(ch);
+}
+
+/* The servers send one change of a volume at a time, but they pass on every user's question. */
+static bool refuses_question(const struct volume_keeper *k, struct rpc_call *call)
+{
+    enum { QUESTIONS_MAX = 64 };
+    const struct node_volume_args *args = call->args;
+    size_t n = 0;
+    list_for_each (it, &k->changes) {
+        const struct volume_change *ch = list_item(it, struct volume_change, node);
+        n += ch->what == KEEPER_USAGE && streq(ch->want->ns, args->c.ns);
+    }
+    if (n < QUESTIONS_MAX || args->create_marker || args->remove_marker)
+        return false;
+    rpc_fail(
+        call, 429,
+        "too many requests for the usage of this namespace's volumes are open (the limit is %d)",
+        QUESTIONS_MAX);
+    return true;
 }
 
 static struct volume_record *record_of(struct arena *a, const struct node_volume_args *args)
@@ -183,6 +222,8 @@ static struct volume_record *record_of(struct arena *a, const struct node_volume
 void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct rpc_call *call)
 {
     const struct node_volume_args *args = call->args;
+    if (what == KEEPER_USAGE && refuses_question(k, call))
+        return;
     struct volume_change *ch = volume_change_new(k, what);
     if (ch && (ch->want = record_of(ch->a, args)))
         ch->snapshot = arena_strdup(ch->a, args->snapshot);
@@ -200,6 +241,7 @@ void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct r
     ch->create_marker = args->create_marker;
     ch->remove_marker = args->remove_marker;
     ch->call = call;
+    ch->is_requested = true;
     call->cancel = on_cancel;
     call->waiter = ch;
     volume_changes_go_on(k);

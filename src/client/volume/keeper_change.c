@@ -107,8 +107,9 @@ static void on_made(struct env_work *w, struct client_env *env)
 {
     struct volume_change *ch = container_of(w, struct volume_change, work);
     ch->works = false;
+    env_works_continue(env, w);
     for (size_t i = 0; env && i < ch->result.garbage.n; i++) /* else the next start finds it */
-        env_remove_later(env, strdup(ch->result.garbage.items[i]));
+        env_remove_fairly(env, strdup(ch->result.garbage.items[i]), ch->want->ns);
     if (!env || !ch->k) {
         volume_change_drop(ch);
         return;
@@ -158,7 +159,8 @@ static int ask_plugin(struct volume_change *ch)
     struct plugin_command c = {.dir = cf->volume_plugin_dir,
                                .name = ch->want->plugin_id,
                                .operation = plugin_operation(ch->order.verb),
-                               .timeout = PLUGIN_TIMEOUT};
+                               .timeout = PLUGIN_TIMEOUT,
+                               .ns = ch->want->ns};
     if (isempty(c.name))
         return err_set(&ch->err, -EOPNOTSUPP, "not supported: snapshots of registered volumes");
     if (!c.operation)
@@ -193,9 +195,12 @@ static bool act(struct volume_change *ch)
         return r == 0;
     }
     if (maker) {
-        ch->work = (struct env_work){.run = run_maker, .done = on_made};
+        ch->work = (struct env_work){.run = run_maker, .done = on_made, .lane = LANE_TREES};
         ch->works = true;
-        env_work_queue(ch->k->env, &ch->work);
+        if (verb == MAKER_MEASURE || verb == MAKER_SNAPSHOT || verb == MAKER_RESTORE)
+            env_work_queue_fairly(ch->k->env, &ch->work, ch->want->ns);
+        else
+            env_work_queue(ch->k->env, &ch->work);
         return true;
     }
     int r = ask_plugin(ch);
@@ -271,7 +276,7 @@ static void end(struct volume_change *ch)
     if (ch->error)
         log_warn("client", "volume \"%s\" (%s): %s", nonull(ch->want->name), UUID_Z(&ch->want->id),
                  ch->err.text);
-    else if (p->done && ch->call)
+    else if (p->done && ch->is_requested)
         log_info("client", "volume \"%s\" (%s) %s", ch->want->name, UUID_Z(&ch->want->id), p->done);
     if (ch->volume)
         ch->volume->now = NULL;

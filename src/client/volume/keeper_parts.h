@@ -41,6 +41,7 @@ struct volume_change {
     struct volume_keeper *k; /* NULL: it is gone */
     enum keeper_task what;
     struct rpc_call *call; /* NULL: nobody waits */
+    bool is_requested;     /* It came from the servers, even if its caller has left. */
     struct arena *a;
     struct volume_record *want;  /* the volume, as it is once all went well */
     struct known_volume *volume; /* NULL: it waits for its turn */

@@ -49,6 +49,8 @@ int maker_order_read(struct arena *a, struct str bytes, struct maker_order **ret
 
 /* ---- its unit ---- */
 
+const struct slot_limits maker_slots = {"volume plugins", .per_namespace = 8};
+
 struct maker_unit {
     struct errand *errand;
     maker_unit_cb cb;
@@ -100,7 +102,8 @@ int maker_unit_start(struct client_env *env, const struct maker_order *o, maker_
     if (!u)
         return -ENOMEM;
     *u = (struct maker_unit){.cb = cb, .user = user, .program = env->config.self};
-    const struct errand_spec s = {.name = label, .order = buf_str(&order)};
+    const struct errand_spec s = {
+        .name = label, .order = buf_str(&order), .slot = {&maker_slots, .ns = o->volume->ns}};
     int r = errand_start(env, &s, &ops, u, &u->errand, err);
     if (r < 0)
         free(u);

@@ -4,7 +4,11 @@
  * agent's limits is its. An agent that died over it ends it on its next start (ERRAND_VOLUME). */
 #pragma once
 #include "client/env/env.h"
+#include "client/env/slot.h"
 #include "client/volume/maker.h"
+
+/* The limit for these units and those of plugins together. */
+extern const struct slot_limits maker_slots;
 
 struct maker_unit;
 /* `error`: 0 or a negative errno, which `text` tells. `bytes`: what the volume may take, of

@@ -16,6 +16,7 @@ client_sources += files(
   'plugin_run.c',
   'quota.c',
   'tool.c',
+  'tree_clone.c',
   'volume_copy.c',
   'volume_dir.c',
   'volume_fill.c',

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "client/env/errand.h"
+#include "client/volume/maker_unit.h"
 #include "client/volume/plugin.h"
 #include "systemd/launch.h"
 
@@ -113,7 +114,8 @@ static int start(struct plugin_run *r, struct client_env *env, const struct plug
                              .env = variables.items};
     e = launch_encode(&l, &order, err);
     snprintf(label, sizeof(label), ERRAND_VOLUME "%s", c->name);
-    const struct errand_spec s = {.name = label, .order = buf_str(&order)};
+    const struct errand_spec s = {
+        .name = label, .order = buf_str(&order), .slot = {&maker_slots, .ns = c->ns}};
     return e < 0 ? e : errand_start(env, &s, &ops, r, &r->errand, err);
 }
 

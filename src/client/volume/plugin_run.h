@@ -11,6 +11,7 @@ struct plugin_command {
     const char *operation;   /* its only argument */
     struct strs environment; /* "NAME=value" */
     nsec_t timeout;
+    const char *ns; /* The volume's namespace, or NULL for a fingerprint. */
 };
 /* `error`: 0 or a negative errno, which `text` tells with the last line that the program wrote to
  * standard error. The run is freed already; `out` is borrowed. */

@@ -58,6 +58,24 @@ static uint32_t project_of(int dir)
     return ioctl(dir, FS_IOC_FSGETXATTR, &attr) < 0 ? 0 : attr.fsx_projid;
 }
 
+static uint32_t candidate_project(const struct volume_record *v, uint32_t attempt)
+{
+    uint32_t from;
+    memcpy(&from, v->id.b, sizeof(from));
+    return FIRST_PROJECT | ((from + attempt) & (FIRST_PROJECT - 1));
+}
+
+/* Returns 0 for a project that the volume cannot have been given: a container can set any, and the
+ * limit of that one may be somebody else's. */
+static uint32_t own_project(const struct maker_order *o, int dir)
+{
+    const uint32_t project = project_of(dir);
+    for (uint32_t i = 0; i < TRIES; i++)
+        if (project == candidate_project(o->volume, i))
+            return project;
+    return 0;
+}
+
 static int set_project(int dir, uint32_t project)
 {
     struct fsxattr attr;
@@ -80,13 +98,11 @@ static int limit(const struct maker_order *o, struct arena *a, uint32_t project,
 static int begin_project(const struct maker_order *o, struct arena *a, int dir, int64_t bytes,
                          struct err *err)
 {
-    uint32_t from;
     int r = -EEXIST;
     struct helper_volume v = {
         .path = arena_strdup(a, UUID_Z(&o->volume->id)), .bytes = bytes, .fresh = true};
-    memcpy(&from, o->volume->id.b, sizeof(from));
     for (uint32_t i = 0; r == -EEXIST && i < TRIES; i++) {
-        uint32_t project = FIRST_PROJECT | ((from + i) & (FIRST_PROJECT - 1));
+        uint32_t project = candidate_project(o->volume, i);
         r = set_project(dir, project);
         if (r < 0)
             return err_errno(err, r, "project of volume \"%s\"", o->volume->name);
@@ -117,12 +133,13 @@ static int make(const struct maker_order *o, struct arena *a, struct maker_resul
             "needs its own; `chattr -P` turns that off",
             o->volumes_dir, project);
     }
+    project = own_project(o, dir);
     int r = project ? limit(o, a, project, -1, &used, err) : begin_project(o, a, dir, bytes, err);
     if (r == 0)
         r = volume_size_check(v, used, err);
     if (r == 0 && project)
         r = limit(o, a, project, bytes, NULL, err);
-    if (r < 0 && !project)
+    if (r < 0 && is_new)
         (void)rmdir(ret->path);
     ret->capacity = bytes;
     return r;
@@ -148,14 +165,14 @@ static int run(const struct maker_order *o, struct arena *a, struct maker_result
     if (o->verb == MAKER_MAKE)
         return make(o, a, ret, err);
     cleanup_fd int dir = open(ret->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    uint32_t project = dir < 0 ? 0 : project_of(dir);
+    uint32_t project = dir < 0 ? 0 : own_project(o, dir);
     if (o->verb == MAKER_REMOVE) {
         if (project) /* another volume may have that number one day */
             (void)limit(o, a, project, 0, NULL, NULL);
         return volume_dir_remove(o, a, ret->path, ret, err);
     }
     if (!project)
-        return err_set(err, -ENOENT, "%s is no project", ret->path);
+        return err_set(err, -ENOENT, "%s is not in its own project", ret->path);
     return o->verb == MAKER_MEASURE   ? limit(o, a, project, -1, &ret->used, err)
            : o->verb == MAKER_RESTORE ? restore(o, a, project, ret, err)
                                       : volume_copy(o, a, ret->path, ret, err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A tool of the machine's, on the thread pool. */
+/* A tool of the machine's, for a maker that runs in its own unit. */
 #pragma once
 #include "base/buf.h"
 #include "base/err.h"

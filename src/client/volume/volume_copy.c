@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
-#include "client/volume/tool.h"
+#include "client/volume/tree_clone.h"
 #include "client/volume/volume_dir.h"
 
 int volume_snapshot_path(const struct maker_order *o, struct arena *a, const char **ret,
@@ -56,14 +56,14 @@ static int inherit(const char *from, const char *to)
 static int copy(const struct maker_order *o, struct arena *a, const char *from, const char *to,
                 const char *like, struct maker_result *ret, struct err *err)
 {
-    const char *content = arena_printf(a, "%s/.", from);
-    int r = content ? volume_put_aside(o, a, to, ret, err) : -ENOMEM;
+    int r = volume_put_aside(o, a, to, ret, err);
     if (r == 0 && mkdir(to, 0700) < 0)
         r = err_errno(err, -errno, "%s", to);
     if (r == 0 && like && (r = inherit(like, to)) < 0)
         err_errno(err, r, "%s", to);
-    const char *const argv[] = {"cp", "--archive", "--reflink=always", "--", content, to, NULL};
-    return r < 0 ? r : tool_run(argv, err);
+    if (r == 0 && (r = tree_clone(from, to, err)) < 0)
+        (void)volume_put_aside(o, a, to, ret, NULL);
+    return r;
 }
 
 int volume_snapshot_parents(const struct maker_order *o, struct err *err)

@@ -10,7 +10,11 @@
 #include "client/env/move_order.h"
 #include "client/env/user.h"
 #include "client/volume/volume_copy.h"
+#include "drivers/limits.h"
 #include "rpc/messages_volume.h"
+
+/* The receiver remembers the path of every directory until the end. */
+enum { RECEIVER_MB = 1024 };
 
 struct fill {
     struct list node; /* env.fills */
@@ -68,14 +72,19 @@ static void answer(struct fill *f, int r, const char *why)
 static void on_done(void *user, const struct errand_result *result)
 {
     struct fill *f = user;
+    struct err why;
     f->unit = NULL;
+    if (result->oom_killed)
+        err_set(&why, 0, "receiving it needs too much memory (the limit is %d MiB)", RECEIVER_MB);
+    else
+        err_set(&why, 0, "%s", result->text);
     if (result->error < 0)
         log_warn("client", "volume \"%s\" (%s): its data did not come: %s", f->name, UUID_Z(&f->id),
-                 result->text);
+                 why.text);
     else
         log_info("client", "volume \"%s\" (%s) has its data from another node", f->name,
                  UUID_Z(&f->id));
-    answer(f, result->error, result->text);
+    answer(f, result->error, why.text);
     fill_free(f);
 }
 
@@ -101,6 +110,7 @@ static int start(struct fill *f, const struct host_volume *v, const struct node_
                  struct err *err)
 {
     static const struct fetch_unit_ops ops = {.done = on_done};
+    static const struct slot_limits limits = {"moves of volumes", .per_namespace = 4};
     const char *all = ".", *task = arena_printf(f->a, "volume-%s", UUID_Z(&f->id)),
                *snapshot = escape(f->a, f->snapshot);
     struct strs roots = {0};
@@ -114,7 +124,11 @@ static int start(struct fill *f, const struct host_volume *v, const struct node_
     int r = task && from.path && snapshot ? strs_add(f->a, &roots, all) : -ENOMEM;
     if (r == 0)
         r = move_order_of(f->env, f->a, &from, &roots, &f->order, err);
-    const struct fetch_unit_spec s = {.order = &f->order, .target = v->path, .task = task};
+    const struct fetch_unit_spec s = {.order = &f->order,
+                                      .target = v->path,
+                                      .task = task,
+                                      .extra_memory_mb = RECEIVER_MB - FETCHER_MB,
+                                      .slot = {&limits, .ns = nonull(args->c.ns)}};
     return r < 0 ? r : fetch_unit_start(f->env, &s, &ops, f, &f->unit, err);
 }
 

@@ -161,10 +161,10 @@ bool volume_keeper_clear(struct volume_keeper *k)
     return k->listed && !list_empty(&k->changes);
 }
 
-bool volume_keeper_is_restoring(const struct volume_keeper *k, const char *name)
+bool volume_keeper_must_wait(const struct volume_keeper *k, const char *name)
 {
     const struct known_volume *v = known_volume_named(k, name);
-    return v && !v->there && v->now;
+    return v && v->now && (!v->there || volume_change_is_alone(v->now));
 }
 
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)
@@ -216,7 +216,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
 
 static void remove_garbage(void *ctx, char *path)
 {
-    env_remove_later(ctx, path);
+    env_remove_fairly(ctx, path, NULL);
 }
 
 bool volume_keeper_start(struct volume_keeper *k)

@@ -10,7 +10,7 @@ struct volume_keeper;
 struct volume_keeper_ops {
     void (*news)(struct client_env *env);  /* volume_keeper_add() has others than before */
     void (*ready)(struct client_env *env); /* volume_keeper_start() says true from now on */
-    /* A change has ended, so volume_keeper_is_restoring() may have turned false. */
+    /* A change has ended, so volume_keeper_must_wait() may have turned false. */
     void (*settled)(struct client_env *env);
     /* Who uses it here, for people, in `a`; NULL: nobody. */
     const char *(*user_of)(struct client_env *env, struct arena *a, const char *volume);
@@ -24,8 +24,9 @@ struct volume_keeper *volume_keeper_free(struct volume_keeper *k);
 /* Once the units of systemd can be asked for: are all volumes there that can be? Nothing that could
  * use one starts before, but a program that hangs holds up nobody for long. */
 bool volume_keeper_start(struct volume_keeper *k);
-/* Tells whether the volume of that name is not there yet, but is being brought back right now. */
-bool volume_keeper_is_restoring(const struct volume_keeper *k, const char *name);
+/* Tells whether the volume of that name is being brought back, or changed in a way that allows no
+ * user. */
+bool volume_keeper_must_wait(const struct volume_keeper *k, const char *name);
 /* Returns the volume of that name as its record has it, even if it is not there yet, or NULL. */
 const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, struct arena *a,
                                                  const char *name);

@@ -40,6 +40,11 @@ test(
   suite: 'unit',
 )
 test(
+  'client-tree_clone',
+  executable('test-client-tree_clone', 'test_tree_clone.c', dependencies: [client, cmocka], link_args: '-Wl,--wrap=ioctl'),
+  suite: 'unit',
+)
+test(
   'client-fetch',
   executable('test-client-fetch', 'test_fetch.c', dependencies: [fetch, microhttpd, cmocka]),
   suite: 'unit',
