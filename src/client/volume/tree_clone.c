@@ -192,20 +192,19 @@ static int copy_contents(struct clone *c, int from)
 int tree_clone(const char *from, const char *to, struct err *err)
 {
     struct entry root;
-    cleanup_free struct clone *c = calloc(1, sizeof(*c));
+    struct clone c = {.err = err};
     cleanup_fd int fd = open_entry(AT_FDCWD, from, &root);
-    if (!c || fd < 0)
-        return err_errno(err, c ? fd : -ENOMEM, "%s", from);
-    c->err = err;
-    if ((c->to = open(to, O_PATH | O_DIRECTORY | O_CLOEXEC)) < 0)
+    if (fd < 0)
+        return err_errno(err, fd, "%s", from);
+    if ((c.to = open(to, O_PATH | O_DIRECTORY | O_CLOEXEC)) < 0)
         return err_errno(err, -errno, "%s", to);
     (void)removexattr(to, "system.posix_acl_default"); /* It may have inherited both. */
     (void)removexattr(to, "system.posix_acl_access");
-    int r = copy_contents(c, fd);
+    int r = copy_contents(&c, fd);
     if (r == 0)
-        r = copy_attributes(c, &root, ".");
-    close(c->to);
+        r = copy_attributes(&c, &root, ".");
+    close(c.to);
     if (r == -EBUSY)
         return err_set(err, r, "cannot copy %s: a file system is mounted inside it", from);
-    return r == 0 || c->error ? c->error : err_errno(err, r, "cannot copy %s", from);
+    return r == 0 || c.error ? c.error : err_errno(err, r, "cannot copy %s", from);
 }
