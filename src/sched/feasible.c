@@ -309,32 +309,46 @@ static bool volumes_fit(const struct task_group *g, const struct node *n)
     return true;
 }
 
-static bool has_alias(const struct node *n, const char *alias)
+/* Charges one search of the node's networks. Returns false if there is to be none. */
+static bool charge_networks(const struct feasible *f, const struct node *n, const char *name)
 {
-    if (isempty(alias) || streq(alias, "default"))
-        return true;
-    if (!n->resources)
+    const struct node_resources *r = n->resources;
+    if (!r || f->budget->state)
         return false;
+    size_t items = r->networks.n + r->node_networks.n;
+    OBJS_FOR (const struct node_network, w, r->node_networks)
+        items += w->addresses.n;
+    /* The ordinary charge for a port covers the few addresses that most nodes have. */
+    return budget_step(f->budget, items / 32 * (8 + strlen(name) / BUDGET_STEP_BYTES));
+}
+
+const struct node_address *feasible_find_alias(const struct feasible *f, const struct node *n,
+                                               const char *alias)
+{
+    if (!charge_networks(f, n, alias))
+        return NULL;
     OBJS_FOR (const struct node_network, w, n->resources->node_networks)
         OBJS_FOR (const struct node_address, x, w->addresses)
             if (streq(x->alias, alias))
-                return true;
-    return false;
+                return x;
+    return NULL;
 }
 
-static bool ports_have_alias(const struct node *n, const struct objs *ports)
+static bool ports_have_alias(const struct feasible *f, const struct node *n,
+                             const struct objs *ports)
 {
     OBJS_FOR (const struct port, p, *ports)
-        if (!has_alias(n, p->host_network))
+        if (!isempty(p->host_network) && !streq(p->host_network, "default") &&
+            !feasible_find_alias(f, n, p->host_network))
             return false;
     return true;
 }
 
-static bool has_mode(const struct node *n, const char *mode)
+static bool has_mode(const struct feasible *f, const struct node *n, const char *mode)
 {
     if (streq(mode, "host") || streq(mode, "none"))
         return true;
-    if (!n->resources)
+    if (!charge_networks(f, n, mode))
         return false;
     OBJS_FOR (const struct network_resource, w, n->resources->networks)
         if (streq(network_mode(w), mode))
@@ -355,8 +369,8 @@ static size_t check_node(const struct feasible *f, const struct node *n, bool wi
     if (with_volumes && !volumes_fit(f->group, n))
         return R_VOLUMES;
     OBJS_FOR (const struct network_resource, w, f->networks)
-        if (!has_mode(n, network_mode(w)) || !ports_have_alias(n, &w->reserved_ports) ||
-            !ports_have_alias(n, &w->dynamic_ports))
+        if (!has_mode(f, n, network_mode(w)) || !ports_have_alias(f, n, &w->reserved_ports) ||
+            !ports_have_alias(f, n, &w->dynamic_ports))
             return R_NETWORK;
     return FEAS_OK;
 }

@@ -70,3 +70,6 @@ bool feasible_given_volumes(const struct feasible *f, const struct node *n);
 int feasible_signature(const struct feasible *f, uint64_t ret[2]);
 /* sum(weight of what matches) / sum(|weight|); 0 without affinities. */
 double feasible_affinity(const struct feasible *f, const struct node *n);
+/* Returns the node's address in that host network. Returns NULL also if the budget is exhausted. */
+const struct node_address *feasible_find_alias(const struct feasible *f, const struct node *n,
+                                               const char *alias);

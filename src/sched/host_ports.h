@@ -7,8 +7,10 @@
 struct host_ports;
 
 struct host_ports *host_ports_free(struct host_ports *p);
-/* A port of an address as one number, which stays the same as long as *p lives. *p is made when it
- * is NULL. -ENOMEM. */
+/* Forgets the addresses on which no port is taken. */
+void host_ports_prune(struct host_ports *p);
+/* A port of an address as one number, which stays the same until the address is pruned. *p is made
+ * when it is NULL. -ENOMEM. */
 int host_ports_number(struct host_ports **p, const char *address, int64_t port, int64_t *ret);
 int host_ports_add(struct host_ports *p, int64_t number); /* -ENOMEM */
 void host_ports_drop(struct host_ports *p, int64_t number);

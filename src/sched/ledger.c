@@ -350,7 +350,9 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     l->class_id[slot] = class;
     set_capacity(l, slot, node);
     count_free_cores(l, slot);
-    return node_ports(l, slot, node, false);
+    const int r = node_ports(l, slot, node, false);
+    host_ports_prune(l->ports[slot]);
+    return r;
 }
 
 typedef int port_cb(void *ctx, const char *address, int64_t port);

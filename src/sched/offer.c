@@ -104,15 +104,13 @@ static const struct allocation *previous_here(const struct run *r, uint32_t slot
     return previous && uuid_eq(&previous->node_id, &r->l->ids[slot]) ? previous : NULL;
 }
 
-static const char *address_of(const struct node *n, const char *network)
+static const char *address_of(const struct run *r, uint32_t slot, const char *network)
 {
-    const char *alias = isempty(network) ? "default" : network;
-    if (!n->resources)
-        return NULL;
-    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
-        OBJS_FOR (const struct node_address, x, w->addresses)
-            if (streq(x->alias, alias))
-                return x->address;
+    const struct node *n = r->l->nodes[slot];
+    const struct node_address *x =
+        feasible_find_alias(r->f, n, isempty(network) ? "default" : network);
+    if (x || !n->resources || r->x->budget.state)
+        return x ? x->address : NULL;
     OBJS_FOR (const struct network_resource, w, n->resources->networks)
         if ((isempty(w->mode) || streq(w->mode, "host")) && !isempty(w->ip))
             return w->ip;
@@ -126,7 +124,7 @@ static const struct static_port *find_conflict(const struct run *r, uint32_t slo
         const struct port *p = r->statics[i].port;
         if (p->ignore_collision || !host_ports_has(r->l->ports[slot], NULL, p->value))
             continue;
-        const char *address = address_of(r->l->nodes[slot], p->host_network);
+        const char *address = address_of(r, slot, p->host_network);
         const size_t holders = host_ports_count(r->l->ports[slot], address, p->value);
         if (holders && !is_inherited(h, address, p->value, holders))
             return &r->statics[i];
@@ -170,9 +168,11 @@ static int64_t dynamic_port(const struct run *r, uint32_t slot, const struct uui
     if (lo > hi || hi > 65535)
         return -EADDRINUSE;
     uint64_t n = (uint64_t)(hi - lo + 1), at = hash_bytes(id, sizeof(*id), position) % n;
+    const size_t lookup_cost = 1 + strlen(nonull(address)) / BUDGET_STEP_BYTES;
     for (uint64_t i = 0; i < 2 * n; i++, at = at + 1 == n ? 0 : at + 1) {
         int64_t port = lo + (int64_t)at;
-        if (i % PROBES_PER_CHARGE == 0 && !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4))
+        if (i % PROBES_PER_CHARGE == 0 &&
+            !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4 * (i < n ? 1 : lookup_cost)))
             break;
         if (!port_set_has(own, port) &&
             !host_ports_has(r->l->ports[slot], i < n ? NULL : address, port))
@@ -185,7 +185,7 @@ static int add_mapping(struct run *r, uint32_t slot, struct allocated_shared *s,
                        const struct uuid *id, struct port_set *own)
 {
     struct port_mapping *m = arena_new_of(r->a, struct port_mapping);
-    const char *address = address_of(r->l->nodes[slot], p->host_network);
+    const char *address = address_of(r, slot, p->host_network);
     if (!m)
         return -ENOMEM;
     if (id) {
@@ -210,7 +210,7 @@ static int offer_network(struct run *r, uint32_t slot, const struct uuid *id,
     struct network_resource *w = model_copy(&network_resource_schema, r->a, ask);
     if (!w || objs_add(r->a, &s->networks, w) < 0)
         return -ENOMEM;
-    w->ip = arena_strdup(r->a, address_of(r->l->nodes[slot], NULL));
+    w->ip = arena_strdup(r->a, address_of(r, slot, NULL));
     int e = 0;
     OBJS_FOR (struct port, p, w->reserved_ports)
         if (e == 0)

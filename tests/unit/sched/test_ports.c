@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests which static and dynamic ports the placer hands out. */
+#include "sched/ledger_impl.h"
 #include "tests/unit/cmocka_all.h"
 
 #include "placing.h"
@@ -174,9 +175,36 @@ static void an_update_does_not_inherit_a_port_that_was_only_shared(void **state)
     assert_int_equal(w->r->allocs.n, 1);
 }
 
+static void a_node_forgets_the_addresses_that_it_no_longer_has(void **state)
+{
+    WORLD(w, 1, 1);
+    feed(w);
+    const struct uuid id = w->nodes[0]->id;
+    struct host_ports **ports = &w->ledger->ports[ledger_slot(w->ledger, &id)];
+    for (int round = 0; round < 10; round++) {
+        struct node *n = model_copy(&node_schema, w->a, w->nodes[0]);
+        struct node_network *net = model_new(&node_network_schema, w->a);
+        for (int i = 0; i < 20; i++) {
+            struct node_address *x = model_new(&node_address_schema, w->a);
+            x->address = arena_printf(w->a, "10.0.%d.%d", round, i);
+            x->reserved_ports = arena_printf(w->a, "80,80,%d", 100 + round);
+            objs_add(w->a, &net->addresses, x);
+        }
+        objs_add(w->a, &n->resources->node_networks, net);
+        assert_int_equal(ledger_node(w->ledger, &id, n), 0);
+        assert_int_equal(host_ports_count(*ports, NULL, 80), 40);
+        assert_int_equal(host_ports_count(*ports, NULL, 99 + round), 0);
+        assert_int_equal(host_ports_count(*ports, "10.0.3.7", 80), round == 3 ? 2 : 0);
+    }
+    int64_t number;
+    assert_int_equal(host_ports_number(ports, "10.1.0.0", 0, &number), 0);
+    assert_in_range(number >> 16, 0, 40);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_node_forgets_the_addresses_that_it_no_longer_has),
         cmocka_unit_test(static_ports_collide),
         cmocka_unit_test(a_static_port_is_taken_on_its_own_address_only),
         cmocka_unit_test(dynamic_ports_are_used_twice_only_where_addresses_differ),
