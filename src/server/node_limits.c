@@ -49,6 +49,7 @@ static struct node_size measure_node(const struct node *n)
     measure_name(&z, n->name);
     measure_name(&z, n->datacenter);
     measure_name(&z, n->node_class);
+    measure_name(&z, n->http_addr);
     for (size_t i = 0; i < n->attributes.n; i++) {
         const struct skv *kv = &n->attributes.items[i];
         if (has_prefix(kv->key, "numa.node") && has_suffix(kv->key, ".cores"))

@@ -132,6 +132,27 @@ def test_deleting_a_volume_ends_the_transfer_into_it(agent):
             wait_until(lambda: not agent.host.units(f"nomad*volume-{one.id}*"))
 
 
+def test_the_source_of_a_move_does_not_choose_the_request(agent):
+    """Its address is what it has told the servers, and the receiver runs as root."""
+    with Namespace(agent.host.leader):
+        source = socket.create_server(("127.0.0.1", 0))
+    source.settimeout(30)
+    address = f"127.0.0.1:{source.getsockname()[1]}"
+    one = Volume(agent, "led", FromAddress=address + "/chosen#", FromToken="t")
+    one.ask("Create")
+    wait_until(one.on_node)
+    with source, ThreadPoolExecutor() as pool:
+        with pytest.raises(RuntimeError, match="is not a host and a port"):
+            one.ask("Fill", 10)
+        one.spec["FromAddress"] = address
+        fill = pool.submit(one.ask, "Fill", 10)
+        with source.accept()[0] as connection:
+            connection.recv(4096)
+            connection.sendall(b"HTTP/1.0 302 Found\r\nLocation: /chosen\r\n\r\n")
+        assert "redirects" in str(fill.exception())
+    one.ask("Delete")
+
+
 def test_a_directory_that_is_there_is_registered_and_stays(agent):
     agent.host.write("/srv/old/file", "kept\n")
     one = Volume(agent, "old", plugin="", HostPath="/srv/old")

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/name.h"
 #include "client/env/alloc_file.h"
 #include "client/env/user.h"
 
@@ -38,6 +39,10 @@ int move_order_of(const struct client_env *env, struct arena *a, const struct mo
                *token = arena_strdup(a, from->token);
     struct user_ids tasks;
     *ret = (struct fetch_spec){.tries = TRIES, .backoff = NSEC_SEC, .moved = *roots};
+    /* The other node has chosen it, and more than that would choose the request too. */
+    if (!name_is_valid(str_of(nonull(from->address)), ".-_:[]%"))
+        return err_set(err, -EINVAL, "the other node's address \"%s\" is not a host and a port",
+                       nonull(from->address));
     int r = user_find(from->user, &tasks, err);
     if (r == 0 && from->tls)
         r = add_certificates(cf, a, from->address, ret, err);
