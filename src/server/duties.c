@@ -177,7 +177,10 @@ STATE_DUTY(launcher)
 
 static int make_drainer(struct server *s)
 {
-    return (s->drainer = duty_new(s->env, s->state, &drain_rules, NULL)) ? 0 : -ENOMEM;
+    if (!(s->drainer = duty_new(s->env, s->state, &drain_rules, s)))
+        return -ENOMEM;
+    duty_delegate(s->drainer, CMD_VOLUME, volume_propose_move);
+    return 0;
 }
 
 static int make_turns(struct server *s)

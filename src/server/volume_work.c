@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "model/moving.h"
 #include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
 #include "server/volume_move.h"
@@ -15,6 +16,7 @@ enum step {
     STEP_STORE,   /* the log knows that it is to be made */
     STEP_RESERVE, /* The quota counts the size that it is about to have. */
     STEP_RELEASE, /* The node has failed, so the quota counts the old size again. */
+    STEP_CLEAR,   /* Its node deletes an unlisted snapshot of that name, left by a lost answer. */
     STEP_ASK,     /* its node makes or changes it */
     STEP_MARK,    /* The target of a move creates a marker in its directory. */
     STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
@@ -49,6 +51,8 @@ struct work {
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
     bool keep_data;            /* The copy may be that same directory. */
     bool marked;               /* STEP_MARK has created the marker. */
+    env_proposed_cb move_cb;   /* volume_propose_move() sets these two. */
+    void *move_ctx;
     enum step step;
     bool noted;
     int code; /* the first thing that went wrong */
@@ -147,7 +151,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     go(w);
 }
 
-static void propose(struct work *w, enum volume_op op, struct volume *v)
+static int send_command(struct work *w, enum volume_op op, struct volume *v, env_proposed_cb cb)
 {
     struct server *s = w->s;
     struct command *c = command_new(w->arena, CMD_VOLUME);
@@ -160,8 +164,14 @@ static void propose(struct work *w, enum volume_op op, struct volume *v)
         c->volume.region = s->o.region;
         c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
         command_encode(c, s->env->command_version, &b);
-        r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, on_applied, w);
+        r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, cb, w);
     }
+    return r;
+}
+
+static void propose(struct work *w, enum volume_op op, struct volume *v)
+{
+    const int r = send_command(w, op, v, on_applied);
     if (r == 0)
         return;
     if (is_first_entry(w) && w->call) { /* nothing has happened yet */
@@ -287,6 +297,8 @@ static void on_answered(struct rpc_call *call)
     } else if (w->step == STEP_MATCH) {
         w->keep_data |= has_no_copy || is_same_directory(w, reply);
         w->step = STEP_LEAVE;
+    } else if (w->step == STEP_CLEAR) {
+        w->step = call->code ? STEP_END : STEP_ASK;
     } else if (w->step == STEP_LEAVE) {
         w->step = STEP_LEFT;
     } else if (w->step == STEP_MARK || w->step == STEP_SEEK) {
@@ -418,6 +430,9 @@ static void go(struct work *w)
     case STEP_RELEASE:
         propose(w, VOLUME_OP_SET, w->before);
         break;
+    case STEP_CLEAR:
+        ask_node(w, "SnapshotDelete");
+        break;
     case STEP_ASK:
         ask_node(w, w->o.method);
         break;
@@ -536,6 +551,13 @@ static int check_limits(struct server *s, const struct snap *snap, const struct 
     return volume_check_count(snap, &v->node_id, v->ns, pending, err);
 }
 
+/* A move waits for changes, so one after another could prolong a drain for ever. */
+static bool drain_is_overdue(struct server *s, const struct snap *snap, const struct volume *v)
+{
+    const struct node *n = state_get_node(snap, &v->node_id);
+    return n && n->drain && !drain_has_time(n, s->env->now(s->env));
+}
+
 void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
                  const struct volume_order *o,
                  void (*done)(struct rpc_call *call, const struct volume *v))
@@ -551,6 +573,9 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     struct err err;
     if (work_on(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
+    else if (o->job == VOLUME_CHANGE && drain_is_overdue(s, snap, v))
+        rpc_fail(call, 409, "the node of volume %s is finishing a drain: try again",
+                 UUID_Z(&v->id));
     else if (check_limits(s, snap, v, o, &err) < 0)
         rpc_fail(call, 400, "%s", err.text);
     else if (!(w = new_work(s, v, o)))
@@ -563,7 +588,36 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     w->call = call;
     w->done = done;
     w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->job];
+    if (streq(o->method, "Snapshot"))
+        w->step = STEP_CLEAR;
     go(w);
+}
+
+static void on_move_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    const struct work w = *(struct work *)ctx;
+    end(ctx);
+    w.move_cb(w.move_ctx, r, res);
+}
+
+int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, void *cb_ctx)
+{
+    struct server *s = ctx;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct volume *v = c->volume.object, *stored = state_get_volume(snap, &v->id);
+    if (!stored || stored->modify_index != v->modify_index || work_on(s, &v->id))
+        return -EAGAIN;
+    /* The work keeps other changes away until the command is applied. */
+    struct work *w = new_work(s, v, &(struct volume_order){.job = VOLUME_TAKE});
+    if (!w)
+        return -ENOMEM;
+    w->step = STEP_END;
+    w->move_cb = cb;
+    w->move_ctx = cb_ctx;
+    const int r = send_command(w, VOLUME_OP_SET, w->v, on_move_applied);
+    if (r < 0)
+        end(w);
+    return r;
 }
 
 void server_end_volumes(struct server *s)

@@ -33,6 +33,9 @@ int volume_take_answer(struct arena *a, struct volume *v, const struct volume_or
 void volume_work(struct server *s, struct rpc_call *call, const struct volume *v,
                  const struct volume_order *o,
                  void (*done)(struct rpc_call *call, const struct volume *v));
+/* Proposes a drain's command, which replaces the whole volume. Returns -EAGAIN if that has changed
+ * since the drain looked at it, or is being changed. `ctx` is the server. */
+duty_proposer volume_propose_move;
 /* A call of the method `name` of the volume's node, still to be invoked. NULL: memory. */
 struct rpc_call *volume_question(struct server *s, const struct volume *v, const char *name,
                                  const char *snapshot);

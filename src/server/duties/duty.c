@@ -12,6 +12,8 @@ struct duty {
     struct state *st;
     const struct duty_rules *rules;
     void *ctx;
+    enum command_type delegated;
+    duty_proposer *proposer; /* NULL if nothing is delegated. */
     struct store_listener listener;
     bool leading, busy, again; /* again: something changed since the run's snapshot */
     struct env_timer *timer;
@@ -91,15 +93,15 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
         end(run);
 }
 
-static void propose(struct duty_run *run, struct command *c)
+static int propose(struct duty_run *run, struct command *c)
 {
+    if (run->d->proposer && c->type == (int32_t)run->d->delegated)
+        return run->d->proposer(run->d->ctx, c, on_applied, run);
     struct server_env *env = run->d->env;
     cleanup_buf struct buf b = {0};
     c->now = env_stamp(env);
     command_encode(c, env->command_version, &b);
-    int r = b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_applied, run);
-    run->r = MIN(run->r, r);
-    run->proposed += r == 0;
+    return b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_applied, run);
 }
 
 static void decide(void *ctx)
@@ -114,8 +116,11 @@ static void decided(void *ctx)
     struct duty_run *run = ctx;
     run->proposed = 1; /* ourselves */
     if (run->r == 0 && run->d->leading)
-        OBJS_FOR (struct command, c, run->result.commands)
-            propose(run, c);
+        OBJS_FOR (struct command, c, run->result.commands) {
+            const int r = propose(run, c);
+            run->r = MIN(run->r, r);
+            run->proposed += r == 0;
+        }
     state_unpin(run->snap); /* the commands borrow from it */
     on_applied(run, 0, NULL);
 }
@@ -157,6 +162,12 @@ struct duty *duty_new(struct server_env *env, struct state *st, const struct dut
     *d = (struct duty){.env = env, .st = st, .rules = rules, .ctx = ctx, .listener.cb = on_changes};
     state_listen(st, &d->listener);
     return d;
+}
+
+void duty_delegate(struct duty *d, enum command_type type, duty_proposer *proposer)
+{
+    d->delegated = type;
+    d->proposer = proposer;
 }
 
 void duty_start(struct duty *d)

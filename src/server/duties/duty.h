@@ -27,6 +27,10 @@ struct evaluation *duty_eval(struct arena *a, uint64_t seed[2], const struct job
 
 struct duty *duty_new(struct server_env *env, struct state *st, const struct duty_rules *rules,
                       void *ctx);
+/* Proposes a command in the duty's place, and returns as server_env.propose does. */
+typedef int duty_proposer(void *ctx, const struct command *c, env_proposed_cb cb, void *cb_ctx);
+/* Commands of this type go to `proposer`, which gets duty_new()'s ctx. */
+void duty_delegate(struct duty *d, enum command_type type, duty_proposer *proposer);
 void duty_start(struct duty *d);
 void duty_stop(struct duty *d);
 /* Stopped before. Calls back once nothing of it is in flight. */

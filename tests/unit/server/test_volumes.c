@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Volumes that nodes make, from the call to the state. The node is a mock. */
+#include <errno.h>
+
 #include "rpc/messages_volume.h"
 #include "server/duties/drain.h"
 #include "server/duties/drain_volumes.h"
@@ -462,7 +464,8 @@ static void lead_for(struct srv *x, nsec_t time)
 {
     const nsec_t end = x->v.now + time;
     struct duty *volumes = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s),
-                *drain = duty_new(&x->v.env, x->f->st, &drain_rules, NULL);
+                *drain = duty_new(&x->v.env, x->f->st, &drain_rules, &x->s);
+    duty_delegate(drain, CMD_VOLUME, volume_propose_move);
     x->s.leader = true;
     duty_start(volumes);
     duty_start(drain);
@@ -515,6 +518,53 @@ static void drain_node_1(struct srv *x, nsec_t deadline, unsigned others)
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     begin(x);
     node.asked[0] = 0;
+}
+
+static void take_snapshot(struct srv *x, const char *name)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Snapshot");
+    struct volume_snapshot_args *args = call->args;
+    args->id = stored(x)->id;
+    args->name = name;
+    invoke(x, call);
+}
+
+static void a_move_waits_for_a_snapshot_and_takes_it_along(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid there = fx_id('n', 2);
+    drain_node_1(x, NSEC_HOUR, 1);
+    lead_for(x, 2 * NSEC_SEC);
+    node.silent = true;
+    take_snapshot(x, "slow");
+    node.silent = false;
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, 5 * NSEC_SEC);
+    rpc_finish(node.held);
+    lead_for(x, NSEC_MIN);
+    assert_int_equal(x->code, 0);
+    assert_true(uuid_eq(&stored(x)->node_id, &there));
+    assert_non_null(strstr(node.asked, "Fill Snapshot Fill Create"));
+    assert_null(strstr(strstr(node.asked, " Delete ") + 1, " Delete "));
+}
+
+static void a_move_that_was_decided_before_a_snapshot_is_refused(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 1);
+    struct command *c = command_new(x->f->a, CMD_VOLUME);
+    c->volume.object = model_copy(&volume_schema, x->f->a, stored(x));
+    take_snapshot(x, "new");
+    assert_int_equal(volume_propose_move(&x->s, c, NULL, NULL), -EAGAIN);
+}
+
+/* A user could otherwise keep the volume busy, and the drain would never end. */
+static void a_volume_is_not_changed_after_the_deadline_of_a_drain(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, -1, 1);
+    take_snapshot(x, "late");
+    assert_int_equal(x->code, 409);
 }
 
 static const struct node *node_1(struct srv *x)
@@ -1091,7 +1141,7 @@ static void snapshots_are_listed_with_their_volume(void **state)
         assert_int_equal(stored(x)->snapshots.n, i < 2);
         assert_true(isempty(stored(x)->unfinished));
     }
-    assert_string_equal(node.asked, "Create Snapshot Restore SnapshotDelete ");
+    assert_string_equal(node.asked, "Create SnapshotDelete Snapshot Restore SnapshotDelete ");
 }
 
 int main(void)
@@ -1123,6 +1173,9 @@ int main(void)
         TEST(snapshots_are_listed_with_their_volume),
         TEST(a_volume_stays_far_below_the_size_of_a_log_entry),
         TEST(a_namespace_has_a_limited_number_of_volumes_on_a_node),
+        TEST(a_move_that_was_decided_before_a_snapshot_is_refused),
+        TEST(a_move_waits_for_a_snapshot_and_takes_it_along),
+        TEST(a_volume_is_not_changed_after_the_deadline_of_a_drain),
         TEST(a_path_that_no_node_can_have_is_not_stored),
         TEST(a_question_about_the_usage_ends_with_its_caller),
         TEST(a_move_survives_a_failure_of_each_step),
