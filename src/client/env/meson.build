@@ -4,6 +4,7 @@ client_sources += files(
   'alloc_file.c',
   'artifact_cache.c',
   'artifact_place.c',
+  'dir_stack.c',
   'env.c',
   'errand.c',
   'fetch_sandbox.c',

@@ -4,27 +4,18 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include "base/str.h"
-#include "base/vec.h"
-
-/* A directory on the path from the root to the current one. */
-struct level {
-    dev_t device;
-    ino_t inode;
-    size_t first_pending; /* Its subdirectories begin at this index of walk.pending. */
-};
+#include "client/env/dir_stack.h"
 
 struct walk {
     tree_enter_cb *enter;
     tree_visit_cb *visit;
     void *ctx;
-    int dir; /* The current directory. */
-    VEC(struct level) levels;
-    VEC(char *) pending; /* Names of subdirectories that have not been visited. */
+    struct dir_stack path;
+    VEC(size_t) first_pending; /* For each level, the index at which its subdirectories begin. */
+    VEC(char *) pending;       /* Names of subdirectories that have not been visited. */
     int error;
 };
 
@@ -32,14 +23,6 @@ static void note_result(struct walk *w, int r)
 {
     if (r == -ECANCELED || (r < 0 && r != -ENOENT && w->error == 0))
         w->error = r;
-}
-
-static int open_directory(int parent, const char *name)
-{
-    const struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
-                                 .resolve = RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS};
-    int fd = (int)syscall(SYS_openat2, parent, name, &how, sizeof(how));
-    return fd >= 0 ? fd : errno == EXDEV ? -EBUSY : -errno;
 }
 
 static bool is_directory(int dir, const struct dirent *e)
@@ -62,59 +45,51 @@ static int add_pending(struct walk *w, const char *name)
 /* Visits the files of the current directory and remembers its subdirectories. */
 static int read_directory(struct walk *w)
 {
-    cleanup_fd int fd = fcntl(w->dir, F_DUPFD_CLOEXEC, 3);
+    const int dir = dir_stack_top(&w->path);
+    cleanup_fd int fd = fcntl(dir, F_DUPFD_CLOEXEC, 3);
     DIR *list = fd < 0 ? NULL : fdopendir(fd);
     if (!list)
         return -errno;
     take_fd(&fd);
-    for (const struct dirent *e; w->error != -ECANCELED && (e = readdir(list));)
+    errno = 0;
+    for (const struct dirent *e; w->error != -ECANCELED && (e = readdir(list)); errno = 0)
         if (!streq(e->d_name, ".") && !streq(e->d_name, ".."))
-            note_result(w, is_directory(w->dir, e) ? add_pending(w, e->d_name)
-                                                   : w->visit(w->ctx, w->dir, e->d_name, false));
+            note_result(w, is_directory(dir, e) ? add_pending(w, e->d_name)
+                                                : w->visit(w->ctx, dir, e->d_name, false));
+    const int r = -errno;
     closedir(list);
-    return 0;
+    return r;
 }
 
 /* After an error the current directory is unchanged. */
-static int descend(struct walk *w, int parent, const char *name)
+static int descend(struct walk *w, const char *name)
 {
-    struct stat st;
-    cleanup_fd int fd = open_directory(parent, name);
-    if (fd < 0 || fstat(fd, &st) < 0)
-        return fd < 0 ? fd : -errno;
-    if (vec_push(&w->levels, ((struct level){st.st_dev, st.st_ino, w->pending.n})) < 0)
-        return -ENOMEM;
-    if (w->dir >= 0)
-        close(w->dir);
-    w->dir = take_fd(&fd);
-    if (w->enter && w->levels.n > 1)
+    int r = vec_push(&w->first_pending, w->pending.n);
+    if (r == 0 && (r = dir_stack_push(&w->path, name)) < 0)
+        w->first_pending.n--;
+    if (r < 0)
+        return r;
+    if (w->enter && w->first_pending.n > 1)
         note_result(w, w->enter(w->ctx, name));
     note_result(w, read_directory(w));
     return 0;
 }
 
-/* If a task has moved the current directory, ".." may be outside the tree. */
 static int ascend(struct walk *w)
 {
-    struct stat st;
-    const struct level *above = &w->levels.items[--w->levels.n - 1];
-    cleanup_fd int fd = open_directory(w->dir, "..");
-    if (fd < 0 || fstat(fd, &st) < 0 || st.st_dev != above->device || st.st_ino != above->inode)
-        return -ESTALE;
-    close(w->dir);
-    w->dir = take_fd(&fd);
-    return 0;
+    w->first_pending.n--;
+    return dir_stack_pop(&w->path);
 }
 
 /* A name stays in `pending` while the walk is inside its directory. */
 static int step(struct walk *w)
 {
-    const bool is_done = w->pending.n == w->levels.items[w->levels.n - 1].first_pending;
+    const bool is_done = w->pending.n == w->first_pending.items[w->first_pending.n - 1];
     char *name = w->pending.items[w->pending.n - 1];
-    int r = is_done ? ascend(w) : descend(w, w->dir, name);
+    int r = is_done ? ascend(w) : descend(w, name);
     if (is_done ? r < 0 : r == 0)
         return r;
-    note_result(w, is_done ? w->visit(w->ctx, w->dir, name, true) : r);
+    note_result(w, is_done ? w->visit(w->ctx, dir_stack_top(&w->path), name, true) : r);
     free(name);
     w->pending.n--;
     return 0;
@@ -127,16 +102,15 @@ int tree_walk(int root, tree_visit_cb *visit, void *ctx)
 
 int tree_walk_entering(int root, tree_enter_cb *enter, tree_visit_cb *visit, void *ctx)
 {
-    struct walk w = {.enter = enter, .visit = visit, .ctx = ctx, .dir = -1};
-    int r = descend(&w, root, ".");
+    struct walk w = {.enter = enter, .visit = visit, .ctx = ctx, .path.root = root};
+    int r = descend(&w, ".");
     while (r == 0 && w.error != -ECANCELED && w.pending.n > 0)
         r = step(&w);
     while (w.pending.n > 0)
         free(w.pending.items[--w.pending.n]);
     vec_free(&w.pending);
-    vec_free(&w.levels);
-    if (w.dir >= 0)
-        close(w.dir);
+    vec_free(&w.first_pending);
+    dir_stack_free(&w.path);
     return r < 0 ? r : w.error;
 }
 

@@ -11,7 +11,8 @@ typedef int tree_visit_cb(void *ctx, int dir, const char *name, bool is_director
 
 /* Visits everything below `root`, which is borrowed and may be an O_PATH descriptor. A directory is
  * visited after its contents. The walk continues after an error and returns the first one: -EBUSY
- * for a directory on which something is mounted. It stops with -ESTALE if a directory is moved. */
+ * for a directory on which something is mounted. It may stop with -ESTALE if a directory is moved.
+ */
 int tree_walk(int root, tree_visit_cb *visit, void *ctx);
 
 /* Receives the name of a directory before its contents are visited, and returns as a visit does. */

@@ -10,10 +10,11 @@
 #include <sys/xattr.h>
 
 #include "base/uuid.h"
+#include "client/env/dir_stack.h"
 #include "client/env/tree_walk.h"
 
 struct clone {
-    int to; /* The copy of the directory that the walk is in. */
+    struct dir_stack to; /* It leads to the copy of the directory that the walk is in. */
     /* This temporary directory has a link to each copy of a file with several names, so they take
      * no memory. The link is named after the original's inode. */
     int linked;
@@ -21,6 +22,11 @@ struct clone {
     struct err *err;
     char names[XATTR_LIST_MAX], value[XATTR_SIZE_MAX];
 };
+
+static int target(const struct clone *c)
+{
+    return dir_stack_top(&c->to);
+}
 
 /* An entry that stays the same whatever happens to its name. */
 struct entry {
@@ -61,7 +67,7 @@ static int copy_attributes(struct clone *c, const struct entry *from, const char
     const struct stat *st = &from->st;
     const struct timespec times[2] = {st->st_atim, st->st_mtim};
     struct entry to;
-    cleanup_fd int fd = open_entry(c->to, name, &to);
+    cleanup_fd int fd = open_entry(target(c), name, &to);
     if (fd < 0)
         return fd;
     if (fchownat(fd, "", st->st_uid, st->st_gid, AT_EMPTY_PATH) < 0)
@@ -71,7 +77,7 @@ static int copy_attributes(struct clone *c, const struct entry *from, const char
         return r;
     if (!S_ISLNK(st->st_mode) && chmod(to.path, st->st_mode & ALLPERMS) < 0)
         return -errno;
-    return utimensat(c->to, name, times, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
+    return utimensat(target(c), name, times, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
 }
 
 /* ---- files ---- */
@@ -90,7 +96,7 @@ static int clone_data(const struct clone *c, const struct entry *from, const cha
     cleanup_fd int in = open(from->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (in < 0)
         return -errno;
-    cleanup_fd int out = openat(c->to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    cleanup_fd int out = openat(target(c), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (out < 0)
         return -errno;
     copy_nocow_flag(in, out);
@@ -102,12 +108,13 @@ static int create_file(struct clone *c, const struct entry *from, const char *na
     if (S_ISREG(from->st.st_mode))
         return clone_data(c, from, name);
     if (!S_ISLNK(from->st.st_mode))
-        return mknodat(c->to, name, from->st.st_mode & S_IFMT, from->st.st_rdev) < 0 ? -errno : 0;
+        return mknodat(target(c), name, from->st.st_mode & S_IFMT, from->st.st_rdev) < 0 ? -errno
+                                                                                         : 0;
     const ssize_t n = readlinkat(from->fd, "", c->value, sizeof(c->value) - 1);
     if (n < 0)
         return -errno;
     c->value[n] = '\0';
-    return symlinkat(c->value, c->to, name) < 0 ? -errno : 0;
+    return symlinkat(c->value, target(c), name) < 0 ? -errno : 0;
 }
 
 static int copy_file(struct clone *c, const struct entry *from, const char *name)
@@ -118,14 +125,14 @@ static int copy_file(struct clone *c, const struct entry *from, const char *name
              (unsigned long long)from->st.st_ino);
     if (has_other_names) {
         /* At the file system's limit, the temporary link itself becomes the last name. */
-        if (linkat(c->linked, key, c->to, name, 0) == 0 ||
-            (errno == EMLINK && renameat2(c->linked, key, c->to, name, RENAME_NOREPLACE) == 0))
+        if (linkat(c->linked, key, target(c), name, 0) == 0 ||
+            (errno == EMLINK && renameat2(c->linked, key, target(c), name, RENAME_NOREPLACE) == 0))
             return 0;
         if (errno != ENOENT)
             return -errno;
     }
     const int r = create_file(c, from, name);
-    if (r == 0 && has_other_names && linkat(c->to, name, c->linked, key, 0) < 0)
+    if (r == 0 && has_other_names && linkat(target(c), name, c->linked, key, 0) < 0)
         return -errno;
     return r < 0 ? r : copy_attributes(c, from, name);
 }
@@ -140,20 +147,10 @@ static int stop_on_error(struct clone *c, int r, const char *name)
     return -ECANCELED;
 }
 
-static int change_directory(struct clone *c, const char *name)
-{
-    const int fd = openat(c->to, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0)
-        return -errno;
-    close(c->to);
-    c->to = fd;
-    return 0;
-}
-
 static int enter_cb(void *ctx, const char *name)
 {
     struct clone *c = ctx;
-    const int r = mkdirat(c->to, name, 0700) < 0 ? -errno : change_directory(c, name);
+    const int r = mkdirat(target(c), name, 0700) < 0 ? -errno : dir_stack_push(&c->to, name);
     return stop_on_error(c, r, name);
 }
 
@@ -166,7 +163,7 @@ static int visit_cb(void *ctx, int dir, const char *name, bool is_directory)
         return stop_on_error(c, fd < 0 ? fd : -ESTALE, name);
     if (!is_directory)
         return stop_on_error(c, copy_file(c, &from, name), name);
-    const int r = change_directory(c, "..");
+    const int r = dir_stack_pop(&c->to);
     return stop_on_error(c, r < 0 ? r : copy_attributes(c, &from, name), name);
 }
 
@@ -179,31 +176,34 @@ static int copy_contents(struct clone *c, int from)
 {
     struct uuid id;
     uuid_random(&id);
-    if (mkdirat(c->to, UUID_Z(&id), 0700) < 0)
+    if (mkdirat(target(c), UUID_Z(&id), 0700) < 0)
         return -errno;
-    cleanup_fd int linked = openat(c->to, UUID_Z(&id), O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fd int linked = openat(target(c), UUID_Z(&id), O_PATH | O_DIRECTORY | O_CLOEXEC);
     c->linked = linked;
     int r = linked < 0 ? -errno : tree_walk_entering(from, enter_cb, visit_cb, c);
     if (r == 0)
         r = tree_walk(linked, unlink_cb, NULL);
-    return r == 0 && unlinkat(c->to, UUID_Z(&id), AT_REMOVEDIR) < 0 ? -errno : r;
+    return r == 0 && unlinkat(target(c), UUID_Z(&id), AT_REMOVEDIR) < 0 ? -errno : r;
 }
 
 int tree_clone(const char *from, const char *to, struct err *err)
 {
     struct entry root;
-    struct clone c = {.err = err};
     cleanup_fd int fd = open_entry(AT_FDCWD, from, &root);
     if (fd < 0)
         return err_errno(err, fd, "%s", from);
-    if ((c.to = open(to, O_PATH | O_DIRECTORY | O_CLOEXEC)) < 0)
+    cleanup_fd int to_fd = open(to, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (to_fd < 0)
         return err_errno(err, -errno, "%s", to);
     (void)removexattr(to, "system.posix_acl_default"); /* It may have inherited both. */
     (void)removexattr(to, "system.posix_acl_access");
-    int r = copy_contents(&c, fd);
+    struct clone c = {.to.root = to_fd, .err = err};
+    int r = dir_stack_push(&c.to, ".");
+    if (r == 0)
+        r = copy_contents(&c, fd);
     if (r == 0)
         r = copy_attributes(&c, &root, ".");
-    close(c.to);
+    dir_stack_free(&c.to);
     if (r == -EBUSY)
         return err_set(err, r, "cannot copy %s: a file system is mounted inside it", from);
     return r == 0 || c.error ? c.error : err_errno(err, r, "cannot copy %s", from);

@@ -65,7 +65,8 @@ static void a_copy_has_the_same_files_and_attributes(void **state)
 
 static void paths_may_have_any_length(void **state)
 {
-    shell("cd from; n=$(printf %0250d 0); for i in {1..20}; do mkdir $n; cd $n; done; >f; ln f g");
+    shell("cd from; n=$(printf %0250d 0); for i in {1..40}; do mkdir -p a$i/b $n z$i; cd $n; done; "
+          ">f; ln f g");
     assert_int_equal(tree_clone("from", "to", NULL), 0);
     shell(SAME_ATTRIBUTES);
 }
