@@ -24,6 +24,18 @@ const char *volume_move_token(struct arena *a, const struct volume *v, const str
     return move_token_new(a, &id, &source->secret_id);
 }
 
+int64_t volume_move_marker(const struct volume *v, const struct node *source)
+{
+    const struct {
+        struct uuid volume, secret;
+        uint64_t index;
+    } input = {v->id, source ? source->secret_id : (struct uuid){{0}}, v->modify_index};
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    int64_t number;
+    memcpy(&number, SHA256((const unsigned char *)&input, sizeof(input), digest), sizeof(number));
+    return (number & INT64_MAX) | 1;
+}
+
 static int read_check(struct server *s unused_arg, struct rpc_call *call, const struct snap *snap,
                       struct state_key *ret_key)
 {

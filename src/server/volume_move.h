@@ -9,5 +9,9 @@
 /* `source` is the node v->from_node. Returns NULL when memory is short. */
 const char *volume_move_token(struct arena *a, const struct volume *v, const struct node *source);
 
+/* Returns the number of the file with which the nodes test whether they share the directory. A task
+ * cannot guess it, and a repeated attempt uses the same one. `source` may be NULL. */
+int64_t volume_move_marker(const struct volume *v, const struct node *source);
+
 /* Handles HostVolume.CheckMove, whose AuthToken is the token to check. */
 void volume_move_handle_check(void *impl, struct rpc_call *call);

@@ -367,6 +367,12 @@ struct rpc_call *volume_question(struct server *s, const struct volume *v, const
     return call;
 }
 
+static int64_t marker_of(const struct work *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    return volume_move_marker(w->v, state_get_node(snap, &w->v->from_node));
+}
+
 static int add_step_arguments(const struct work *w, struct arena *arena, struct node_volume_args *a)
 {
     switch (w->step) {
@@ -376,11 +382,11 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
             a->capacity_min = a->capacity_max = a->capacity = 0;
         return 0;
     case STEP_MARK:
-        a->create_marker = (int64_t)w->v->modify_index;
+        a->create_marker = marker_of(w);
         return 0;
     case STEP_SEEK:
         a->node_id = w->v->from_node;
-        a->remove_marker = (int64_t)w->v->modify_index;
+        a->remove_marker = marker_of(w);
         return 0;
     case STEP_FILL:
         return add_origin(w->s, w->v, arena, a);

@@ -100,6 +100,7 @@ def test_a_volume_goes_back_to_its_snapshot(volume):
             volume.ask("Snapshot", Snapshot="monday")
         volume.ask("Delete")
         return
+    volume.ask("SnapshotDelete", Snapshot="monday")  # The servers always begin with that.
     volume.ask("Snapshot", Snapshot="monday")
     assert volume.vm.run("ls", f"{HERE}/.snapshots/{volume.id}/monday") == "early\n"
     volume.vm.run("rm", f"{volume.path}/early")
@@ -151,6 +152,21 @@ def test_a_volume_that_claims_anothers_project_does_not_change_its_size(vm, plug
     is_limited = not other.fill(12)
     other.ask("Delete")
     assert has_room and is_limited
+
+
+@pytest.mark.parametrize("plugin", [EXT4, BTRFS], indirect=True, ids=["ext4", "btrfs"])
+def test_a_node_tells_whether_it_shares_a_volumes_directory(volume):
+    """Otherwise a drain would delete the only copy."""
+    volume.ask("Create", 20)
+    marked, found = volume.ask("Usage", CreateMarker=7), volume.ask("Usage", RemoveMarker=7)
+    volume.ask("Delete")
+    assert marked["MarkerDone"] and found["MarkerDone"] and found["Inode"] and found["BirthTime"]
+
+
+@pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+def test_a_parameter_cannot_forge_the_answer_of_a_plugin(volume):
+    with pytest.raises(RuntimeError, match="fs"):
+        volume.ask("Create", 20, Parameters={"fs": "x\nOK 1\n"})
 
 
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])

@@ -130,6 +130,8 @@ static void take_line(struct errand *e, const char *line)
 {
     long long a = 0, b = 0;
     int error = 0, text = 0;
+    if (e->answered) /* The text of a failure may repeat a caller's input, with line breaks. */
+        return;
     if (sscanf(line, "P %lld %lld", &a, &b) == 2) {
         if (e->ops->progress)
             e->ops->progress(e->user, a, b);

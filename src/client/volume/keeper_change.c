@@ -101,6 +101,8 @@ static void run_maker(struct env_work *w)
     struct volume_change *ch = container_of(w, struct volume_change, work);
     const struct volume_maker *m = maker_of(ch->want, ch->order.verb);
     ch->error = m->run(&ch->order, ch->a, &ch->result, &ch->err);
+    if (ch->error == 0 && ch->order.verb == MAKER_MEASURE)
+        ch->error = volume_dir_identify(&ch->order, &ch->result, &ch->err);
 }
 
 static void on_made(struct env_work *w, struct client_env *env)

@@ -60,7 +60,8 @@ static void handle(void *impl, struct rpc_call *call)
     r->capacity = args->capacity_min;
     r->used = 1 << 20;
     r->inode = node.inode;
-    r->marker_done = args->create_marker && node.creates_marker;
+    /* The volume has markers with the numbers that a task can guess. */
+    r->marker_done = args->create_marker ? node.creates_marker : args->remove_marker < 1000000;
     if (node.silent)
         node.held = call;
     else if (node.code && (!node.fails || streq(node.fails, name)) && node.successes-- <= 0)
