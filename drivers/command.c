@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/plain_file.h"
 #include "drivers/path_open.h"
 
 #define NEEDED_MODE 0555
@@ -133,7 +134,7 @@ static int search_path(struct arena *a, const struct command_where *w, const cha
 static int make_executable(const char *dir, const char *rel)
 {
     const struct open_how how = {
-        .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY,
+        .flags = O_PATH | O_CLOEXEC,
         .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV,
     };
     struct stat st;
@@ -143,9 +144,10 @@ static int make_executable(const char *dir, const char *rel)
         return -EACCES;
     if ((st.st_mode & NEEDED_MODE) == NEEDED_MODE)
         return 0;
-    if (!S_ISREG(st.st_mode) || st.st_nlink != 1 || (st.st_mode & (S_ISUID | S_ISGID)))
+    cleanup_fd int file = plain_file_open(fd, &st);
+    if (file < 0 || st.st_nlink != 1 || (st.st_mode & (S_ISUID | S_ISGID)))
         return -EACCES;
-    return fchmod(fd, (st.st_mode & 07777) | NEEDED_MODE) < 0 ? -EACCES : 0;
+    return fchmod(file, (st.st_mode & 07777) | NEEDED_MODE) < 0 ? -EACCES : 0;
 }
 
 /* As Nomad: whatever is found there is made executable for everyone. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/syscall.h>
 
+#include "base/plain_file.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
@@ -117,7 +118,7 @@ static int follow(struct pull *p, const struct engine_request *q, struct err *er
 static int load(struct pull *p, struct err *err)
 {
     /* The task's directory is the task's: no link of it leads out. */
-    const struct open_how how = {.flags = O_RDONLY | O_CLOEXEC,
+    const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
                                  .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
     cleanup_fd int dir = open(p->o->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
                    fd = (int)syscall(SYS_openat2, dir, p->o->load, &how, sizeof(how));
@@ -128,12 +129,16 @@ static int load(struct pull *p, struct err *err)
                        "load: there is no /local/%s; an artifact stays an archive only with "
                        "options { archive = false }",
                        p->o->load);
-    if (fd < 0)
-        return err_errno(err, -errno, "load: %s", p->o->load);
+    struct stat st;
+    cleanup_fd int file = fd < 0 ? -errno : plain_file_open(fd, &st);
+    if (file == -EINVAL)
+        return err_set(err, file, "load: %s is not a regular file", p->o->load);
+    if (file < 0)
+        return err_errno(err, file, "load: %s", p->o->load);
     const struct engine_request q = {.method = "POST",
                                      .path = "/images/load?quiet=1",
                                      .type = "application/x-tar",
-                                     .body_fd = fd,
+                                     .body_fd = file,
                                      .has_fd = true};
     int r = follow(p, &q, err);
     if (r == 0 && is_here(p, err) == 0)

@@ -109,7 +109,8 @@ static int open_current(struct target *t)
         return next_file(t, 0);
     r = open_file(t, h.number, 0);
     if (r < 0)
-        return r == -EEXIST || r == -ELOOP || r == -ENXIO || r == -EISDIR || r == -EWOULDBLOCK
+        return r == -EEXIST || r == -ELOOP || r == -ENXIO || r == -EISDIR || r == -EWOULDBLOCK ||
+                       r == -EPERM
                    ? next_file(t, h.number + 1)
                    : r;
     use_file(t, r, h.number);

@@ -204,22 +204,6 @@ int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flag
     return part ? alloc_dir_open_in(d, part, *rest ? rest : ".", flags, err) : -ENOMEM;
 }
 
-int plain_file_open(int path_fd, struct stat *ret)
-{
-    char link[40];
-    struct stat st;
-    if (fstat(path_fd, &st) < 0)
-        return -errno;
-    if (!S_ISREG(st.st_mode))
-        return -EINVAL;
-    snprintf(link, sizeof(link), "/proc/self/fd/%d", path_fd);
-    int fd = open(link, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* A task may hold a lease. */
-    if (fd < 0)
-        return -errno;
-    *ret = st;
-    return fd;
-}
-
 int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *err)
 {
     cleanup_fd int at = open_top(d, rel);

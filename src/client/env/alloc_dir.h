@@ -44,9 +44,6 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
  * begins: a task's directory, its secrets, or the shared directory. The agent writes only to paths
  * that were opened like this, because it trusts the directories above these parts. */
 int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flags, struct err *err);
-/* Reading what an O_PATH descriptor stands for. Tasks may leave anything in their directories, and
- * with a device or a FIFO the opening alone does something: -EINVAL for all but plain files. */
-int plain_file_open(int path_fd, struct stat *ret);
 /* Makes each missing directory of rel (0777), beneath. */
 int alloc_dir_make_path(const struct alloc_dir *d, const char *rel, struct err *err);
 /* Opens a directory like alloc_dir_open_confined(), and makes it first if it is missing. */

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "base/plain_file.h"
 #include "base/write.h"
 
 /* The directory may be the task's: what lies there is not followed. */

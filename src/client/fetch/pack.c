@@ -14,6 +14,7 @@
 
 #include "base/budget.h"
 #include "base/hash.h"
+#include "base/plain_file.h"
 #include "base/vec.h"
 #include "client/fetch/xattrs.h"
 
@@ -253,7 +254,7 @@ static int begin_entry(struct pack *p, struct err *err)
     if (r == 0 && S_ISDIR(st.st_mode))
         return enter(p, err);
     if (r == 0 && p->file_left) {
-        p->file = open_below(p, p->path.p, O_RDONLY | O_NONBLOCK); /* A task may hold a lease. */
+        p->file = plain_file_open(fd, &st);
         r = p->file < 0 ? err_errno(err, p->file, "%s", p->path.p) : 0;
     }
     return r;

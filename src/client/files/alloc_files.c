@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/plain_file.h"
 #include "base/vec.h"
 
 void file_mode_text(uint32_t mode, char ret[16])

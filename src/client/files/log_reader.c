@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/plain_file.h"
 #include "base/vec.h"
 #include "client/env/alloc_dir.h"
 

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "base/plain_file.h"
 #include "client/env/secrets.h"
 #include "client/env/records.h"
 #include "tests/sim/host/box.h"

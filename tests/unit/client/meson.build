@@ -51,7 +51,7 @@ test(
 )
 test(
   'client-move',
-  executable('test-client-move', 'test_move.c', dependencies: [fetch, microhttpd, cmocka]),
+  executable('test-client-move', 'test_move.c', dependencies: [fetch, microhttpd, cmocka], link_args: '-Wl,--wrap=archive_write_header'),
   suite: 'unit',
 )
 test(

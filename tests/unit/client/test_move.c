@@ -509,6 +509,25 @@ static void an_archive_makes_no_set_id_file(void **state)
     assert_int_equal(look("sh").st_mode & 07777, 0755);
 }
 
+static const char *replaced; /* This file is replaced once its header has been written. */
+
+__typeof__(archive_write_header) __wrap_archive_write_header, __real_archive_write_header;
+int __wrap_archive_write_header(struct archive *a, struct archive_entry *e)
+{
+    if (replaced && streq(archive_entry_pathname(e), replaced))
+        assert_int_equal(renameat(from, "web/secrets/token", from, take_ptr(replaced)), 0);
+    return __real_archive_write_header(a, e);
+}
+
+/* A container could put a block device there. */
+static void the_file_that_was_examined_is_the_one_that_is_read(void **state)
+{
+    replaced = "alloc/data/no/read";
+    pack_all(&moved);
+    assert_null(replaced);
+    assert_non_null(memmem(packed.p, packed.n, "three", 5));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -543,6 +562,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(packing_goes_on_at_any_byte, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_changes_no_directory_outside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_makes_no_set_id_file, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_file_that_was_examined_is_the_one_that_is_read, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
