@@ -164,6 +164,29 @@ def test_a_node_tells_whether_it_shares_a_volumes_directory(volume):
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+def test_a_thin_volume_is_not_far_larger_than_its_pool(volume):
+    """Formatting alone would take the node's memory and fill the pool."""
+    with pytest.raises(RuntimeError, match="10 times the size of its thin pool"):
+        volume.ask("Create", 8000)
+    volume.ask("Create", 20)
+    with pytest.raises(RuntimeError, match="10 times the size of its thin pool"):
+        volume.ask("Create", 8000)
+    volume.ask("Delete")
+
+
+@pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+def test_the_files_of_a_thin_volume_do_not_decide_its_type(vm, volume):
+    volume.ask("Create", 20)
+    raid = "struct.pack('<9I', 0xA92B4EFC, 0, 90, 0, 0, 1, 1, 1, 1024).ljust(1024, bytes(1))"
+    script = f"import struct; open('{volume.path}/f', 'wb').write({raid} * 30000)"
+    vm.run("python3", "-c", script, check=False)
+    vm.run("sync")
+    assert "linux_raid_member" in vm.run("blkid", "-p", f"/dev/disks/nomad-{volume.id}")
+    volume.ask("Snapshot", Snapshot="odd")
+    volume.ask("Delete")
+
+
+@pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
 def test_a_parameter_cannot_forge_the_answer_of_a_plugin(volume):
     with pytest.raises(RuntimeError, match="fs"):
         volume.ask("Create", 20, Parameters={"fs": "x\nOK 1\n"})

@@ -7,6 +7,7 @@
 #include "client/volume/keeper_parts.h"
 #include "client/volume/plugin.h"
 #include "client/volume/volume_dir.h"
+#include "client/volume/volume_identity.h"
 
 #define PLUGIN_TIMEOUT NSEC_MIN /* as in Nomad */
 #define UNCHANGED (-1)
@@ -102,7 +103,7 @@ static void run_maker(struct env_work *w)
     const struct volume_maker *m = maker_of(ch->want, ch->order.verb);
     ch->error = m->run(&ch->order, ch->a, &ch->result, &ch->err);
     if (ch->error == 0 && ch->order.verb == MAKER_MEASURE)
-        ch->error = volume_dir_identify(&ch->order, &ch->result, &ch->err);
+        ch->error = volume_identify(&ch->order, &ch->result, &ch->err);
 }
 
 static void on_made(struct env_work *w, struct client_env *env)

@@ -14,7 +14,8 @@
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_limit.h"
 
-#define FULL 95 /* percent of a pool: what is left is for the volumes that there are */
+#define FULL 95           /* percent of a pool: what is left is for the volumes that there are */
+#define POOL_SIZES_MAX 10 /* Formatting takes memory and room in proportion to the size. */
 
 struct lvm {
     const struct maker_order *o;
@@ -44,13 +45,18 @@ static int look(struct lvm *l, struct err *err)
     return r;
 }
 
-/* `path`: "group/pool". */
-static int check_pool(const struct lvm *l, const char *path, struct err *err)
+/* `path`: "group/pool". `bytes` is the size that a volume is to get, or 0. */
+static int check_pool(const struct lvm *l, const char *path, int64_t bytes, struct err *err)
 {
     const struct lvm_volume *pool = lvm_find_path(&l->all, path);
     if (!pool || !pool->is_pool)
         return err_set(err, -ENOENT, "there is no thin pool \"%s\" (client.host_volume_thin_pool)",
                        path);
+    if (bytes / POOL_SIZES_MAX > pool->size)
+        return err_set(
+            err, -EINVAL,
+            "a volume may have at most %d times the size of its thin pool \"%s\" (%lld MiB)",
+            POOL_SIZES_MAX, path, (long long)(pool->size >> 20));
     return pool->full < FULL
                ? 0
                : err_set(err, -ENOSPC,
@@ -60,16 +66,17 @@ static int check_pool(const struct lvm *l, const char *path, struct err *err)
 }
 
 /* There is room in the pool that it is in. */
-static int check_room(const struct lvm *l, const struct lvm_volume *v, struct err *err)
+static int check_room(const struct lvm *l, const struct lvm_volume *v, int64_t bytes,
+                      struct err *err)
 {
     const char *pool = arena_printf(l->a, "%s/%s", v->group, v->pool);
-    return pool ? check_pool(l, pool, err) : -ENOMEM;
+    return pool ? check_pool(l, pool, bytes, err) : -ENOMEM;
 }
 
 static int probe(const struct lvm *l, struct maker_result *ret, struct err *err)
 {
     const char *path = nonull(l->o->thin_pool);
-    int r = check_pool(l, path, err);
+    int r = check_pool(l, path, 0, err);
     if (r == 0)
         ret->used = (int64_t)lvm_find_path(&l->all, path)->full;
     return r;
@@ -115,7 +122,7 @@ static int fit(const struct lvm *l, int64_t bytes, struct err *err)
         return err_set(err, -EOPNOTSUPP, "not supported: a volume of LVM that becomes smaller");
     int r = size ? 0 : -ENOMEM;
     if (r == 0 && whole(v, bytes) > v->size) {
-        r = check_room(l, v, err);
+        r = check_room(l, v, bytes > l->o->volume->capacity ? bytes : 0, err);
         if (r == 0)
             r = RUN(err, "lvextend", "--size", size, v->path);
     }
@@ -171,7 +178,7 @@ static int create(struct lvm *l, int64_t bytes, struct err *err)
     if (r == 0 && !bytes)
         return err_set(err, -EINVAL, "a volume of LVM needs a size: capacity_min or capacity_max");
     if (r == 0)
-        r = check_pool(l, pool, err);
+        r = check_pool(l, pool, bytes, err);
     if (r == 0)
         r = RUN(err, "lvcreate", "--yes", "--type", "thin", "--thinpool", pool, "--virtualsize",
                 size, "--name", l->name, "--addtag", LVM_UNFINISHED);
@@ -240,7 +247,7 @@ static int snapshot(const struct lvm *l, const char *name, struct maker_result *
     const struct lvm_volume *there = lvm_find(&l->all, name);
     const struct lvm_volume made = {.path = arena_printf(l->a, "%s/%s", l->volume->group, name),
                                     .active = true};
-    int r = there || !made.path ? 0 : check_room(l, l->volume, err);
+    int r = there || !made.path ? 0 : check_room(l, l->volume, 0, err);
     if (r == 0 && !there)
         r = !made.path ? -ENOMEM
                        : RUN(err, "lvcreate", "--snapshot", "--setactivationskip", "n", "--name",

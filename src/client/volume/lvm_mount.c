@@ -20,7 +20,8 @@ static bool is_mounted(const char *path)
 }
 
 /* A volume keeps the restrictions that the operator has put on the directory of the volumes. */
-static int mount_as(const char *device, const char *path, const char *options, struct err *err)
+static int mount_as(const char *device, const char *path, const char *type, const char *options,
+                    struct err *err)
 {
     char all[64];
     struct statvfs below;
@@ -28,15 +29,18 @@ static int mount_as(const char *device, const char *path, const char *options, s
         return err_errno(err, -errno, "%s", path);
     snprintf(all, sizeof(all), "%s%s%s", options, below.f_flag & ST_NOSUID ? ",nosuid" : "",
              below.f_flag & ST_NODEV ? ",nodev" : "");
-    return tool_run((const char *const[]){"mount", "--options", all, device, path, NULL}, err);
+    return tool_run(
+        (const char *const[]){"mount", "--types", type, "--options", all, device, path, NULL}, err);
 }
 
 /* Files that are deleted make room in the pool: "discard". XFS refuses a volume and its snapshot
- * beside each other unless it is told so, in a word that ext4 does not know. */
+ * beside each other unless it is told so, in a word that ext4 does not know. The type is not
+ * probed, because a task's files can look like any signature. */
 static int mount_it(const char *device, const char *path, bool read_only, struct err *err)
 {
-    int r = mount_as(device, path, read_only ? "ro" : "discard", err);
-    return r < 0 && mount_as(device, path, read_only ? "ro,nouuid" : "discard,nouuid", NULL) == 0
+    int r = mount_as(device, path, "ext4", read_only ? "ro" : "discard", err);
+    return r < 0 && mount_as(device, path, "xfs", read_only ? "ro,nouuid" : "discard,nouuid",
+                             NULL) == 0
                ? 0
                : r;
 }

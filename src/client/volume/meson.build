@@ -20,6 +20,7 @@ client_sources += files(
   'volume_copy.c',
   'volume_dir.c',
   'volume_fill.c',
+  'volume_identity.c',
   'volume_keeper.c',
   'volume_limit.c',
   'volume_look.c',

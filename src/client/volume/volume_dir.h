@@ -28,5 +28,3 @@ int64_t volume_dir_used(const char *path);
 bool volume_dir_is_empty(const char *path);
 /* What is put aside by volume_dir_remove(), and an agent that died did not remove. */
 void volume_dir_each_garbage(const char *volumes_dir, void (*fn)(void *ctx, char *path), void *ctx);
-/* Completes a measurement with the identity of ret->path, and handles the order's marker. */
-int volume_dir_identify(const struct maker_order *o, struct maker_result *ret, struct err *err);
