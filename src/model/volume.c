@@ -44,9 +44,21 @@ static const struct field claim_fields[] = {
 SCHEMA(volume_claim_schema, "TaskGroupHostVolumeClaim", claim_fields);
 #undef S
 
+static const char *suffix_of(const struct volume_request *q, const char *alloc_name)
+{
+    return q->per_alloc ? strrchr(nonull(alloc_name), '[') : NULL;
+}
+
+bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)
+{
+    const size_t n = strlen(nonull(q->source));
+    return strncmp(name, nonull(q->source), n) == 0 &&
+           streq(name + n, nonull(suffix_of(q, alloc_name)));
+}
+
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name)
 {
-    const char *suffix = q->per_alloc ? strrchr(nonull(alloc_name), '[') : NULL;
+    const char *suffix = suffix_of(q, alloc_name);
     return suffix ? arena_printf(a, "%s%s", nonull(q->source), suffix) : nonull(q->source);
 }
 

@@ -110,6 +110,8 @@ void volume_parameters_json(const struct smap *parameters, struct buf *out);
 /* How nodes call what the allocation of that name asks for; with `per_alloc` each has its own:
  * "data[3]". Of `a` or borrowed; NULL: memory. */
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name);
+/* Compares volume_source() with `name`, without building it. */
+bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
 
 /* May it be used like that, once it is there? NULL: yes; else why not, for people. */
 const char *volume_refusal(const struct volume *v, const struct volume_request *q);

@@ -9,17 +9,27 @@ enum {
     NAME_BYTES_MAX = 512,
     ADDRESSES_MAX = 4096,
     RESERVED_PORTS_MAX = 1000000,
+    PORT_RANGES_MAX = 65536, /* The scheduler may need a page of counters for each. */
     CPUS_MAX = 8192,
     ATTRIBUTES_MAX = 10000,
 };
 
 struct node_size {
-    size_t name_bytes, addresses, reserved_ports, cpus;
+    size_t name_bytes, addresses, reserved_ports, port_ranges, cpus;
+    int64_t last_port;
 };
 
 static int count_cb(void *ctx, int64_t number unused_arg)
 {
     return ++*(size_t *)ctx > RESERVED_PORTS_MAX ? -E2BIG : 0;
+}
+
+static int count_port_cb(void *ctx, int64_t port)
+{
+    struct node_size *z = ctx;
+    z->port_ranges += port != z->last_port + 1;
+    z->last_port = port;
+    return count_cb(&z->reserved_ports, port);
 }
 
 static void measure_name(struct node_size *z, const char *name)
@@ -37,7 +47,7 @@ static void measure_resources(struct node_size *z, const struct node_resources *
         OBJS_FOR (const struct node_address, x, w->addresses) {
             measure_name(z, x->address);
             measure_name(z, x->alias);
-            (void)port_ranges(x->reserved_ports, count_cb, &z->reserved_ports);
+            (void)port_ranges(x->reserved_ports, count_port_cb, z);
         }
     }
     z->addresses = MAX(z->addresses, r->networks.n);
@@ -56,7 +66,7 @@ static struct node_size measure_node(const struct node *n)
             (void)port_ranges(kv->value, count_cb, &z.cpus);
     }
     if (n->reserved && n->reserved->networks)
-        (void)port_ranges(n->reserved->networks->host_ports, count_cb, &z.reserved_ports);
+        (void)port_ranges(n->reserved->networks->host_ports, count_port_cb, &z);
     if (n->resources)
         measure_resources(&z, n->resources);
     return z;
@@ -72,6 +82,7 @@ int node_check_limits(const struct node *n, struct err *err)
         {"bytes in its name, datacenter, class or an address", z.name_bytes, NAME_BYTES_MAX},
         {"addresses", z.addresses, ADDRESSES_MAX},
         {"reserved ports on all of its addresses", z.reserved_ports, RESERVED_PORTS_MAX},
+        {"ranges of reserved ports", z.port_ranges, PORT_RANGES_MAX},
         {"CPUs", z.cpus, CPUS_MAX},
         {"attributes", n->attributes.n, ATTRIBUTES_MAX},
     };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/volume_move.h"
 
+#include <errno.h>
 #include <openssl/sha.h>
 
 #include "rpc/messages_volume.h"
@@ -34,6 +35,21 @@ int64_t volume_move_marker(const struct volume *v, const struct node *source)
     int64_t number;
     memcpy(&number, SHA256((const unsigned char *)&input, sizeof(input), digest), sizeof(number));
     return (number & INT64_MAX) | 1;
+}
+
+int volume_move_check_new_node(const struct snap *snap, const struct node *n, struct err *err)
+{
+    const char *pool = isempty(n->node_pool) ? "default" : n->node_pool;
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_VOLUMES);
+    for (const struct volume *v; (v = state_next(&it));)
+        if ((uuid_eq(&v->node_id, &n->id) || uuid_eq(&v->from_node, &n->id)) &&
+            (streq(v->unfinished, VOLUME_MOVE) || v->copies.n) && !streq(v->node_pool, pool))
+            return err_set(err, -EBUSY,
+                           "this node ID cannot leave the pool \"%s\" until volume %s has finished "
+                           "its move or is deleted",
+                           v->node_pool, UUID_Z(&v->id));
+    return 0;
 }
 
 static int read_check(struct server *s unused_arg, struct rpc_call *call, const struct snap *snap,

@@ -10,7 +10,8 @@
 #include "server/duties/drain_volumes.h"
 #include "server/volume_move.h"
 
-#define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
+#define RETRY_AFTER (15 * NSEC_SEC)       /* what a node has not finished */
+#define OTHER_NODE_TIMEOUT (5 * NSEC_MIN) /* for the source of a move, or a node with a copy */
 
 enum step {
     STEP_STORE,   /* the log knows that it is to be made */
@@ -42,6 +43,7 @@ struct work {
     struct arena *arena;   /* holds this */
     struct rpc_call *call; /* whose it is; NULL: the duty's */
     struct rpc_call *asked;
+    nsec_t asked_at;
     struct volume *v;
     struct volume_order o;
     void (*done)(struct rpc_call *call, const struct volume *v);
@@ -414,6 +416,7 @@ static void ask_node(struct work *w, const char *name)
     call->done = on_answered;
     call->ctx = w;
     w->asked = call;
+    w->asked_at = w->s->env->mono(w->s->env);
     rpc_invoke(w->s->rpc, call);
 }
 
@@ -755,14 +758,25 @@ static const struct node *worker_of(const struct snap *snap, const struct volume
     return n && !node_is_away(n) ? n : NULL;
 }
 
+/* A node can keep its connection open and never answer, even after it has left the cluster. */
+static bool waits_in_vain(const struct work *w, const struct snap *snap, const struct volume *v)
+{
+    const struct node_volume_args *args = w->asked->args;
+    if (streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
+        return true;
+    if (uuid_eq(&args->node_id, &v->node_id))
+        return false;
+    return !state_get_node(snap, &args->node_id) ||
+           w->s->env->mono(w->s->env) > w->asked_at + OTHER_NODE_TIMEOUT;
+}
+
 static void finish(struct server *s, struct arena *a, const struct snap *snap,
                    const struct volume *v)
 {
     const struct uuid *copy = old_copy_of(snap, v);
     const struct work *w = work_on(s, &v->id);
     bool vain;
-    /* A node that has left the cluster can keep its connection open and never answer. */
-    if (w && w->asked && streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
+    if (w && w->asked && waits_in_vain(w, snap, v))
         rpc_cancel(w->asked);
     if (w)
         return;
@@ -805,7 +819,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
         bool vain;
         ret->busy |= is_unfinished(v);
         if (is_unfinished(v) &&
-            (worker_of(snap, v) || old_copy_of(snap, v) || returns(a, snap, v, now, &vain)) &&
+            (worker_of(snap, v) || v->copies.n || returns(a, snap, v, now, &vain)) &&
             uuids_add(a, &ids, &v->id) < 0)
             return -ENOMEM;
     }
@@ -832,8 +846,8 @@ static bool cares(const struct store_change *c, bool busy)
     const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
                       *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
     if (busy && c->table == TABLE_NODES)
-        return now && (!old || node_is_away(now) != node_is_away(old) ||
-                       node_is_ready(now) != node_is_ready(old));
+        return !now || !old || node_is_away(now) != node_is_away(old) ||
+               node_is_ready(now) != node_is_ready(old);
     bool failed = before && v->failing_since && !streq(v->failure, before->failure);
     return v && is_unfinished(v) && !failed;
 }

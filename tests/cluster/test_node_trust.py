@@ -40,6 +40,7 @@ def reserving(times):
 TOO_LARGE = {
     "reserved ports": reserving(16),
     "addresses": {"NodeResources": {"NodeNetworks": [{"Addresses": [{"Address": "x"}] * 4097}]}},
+    "ranges": {"ReservedResources": {"Networks": {"ReservedHostPorts": "1," * 70000}}},
     "CPUs": {"Attributes": {"numa.node0.cores": "0-65535"}},
     "bytes": {"Datacenter": "x" * 513},
     "attributes": {"Attributes": {str(i): "" for i in range(10001)}},

@@ -36,11 +36,11 @@ static void on_settled(struct client_env *env)
     }
 }
 
-static bool uses(const struct alloc_runner *ar, struct arena *a, const char *volume)
+static bool uses(const struct alloc_runner *ar, const char *volume)
 {
     const struct task_group *g = ar->home.group;
     for (size_t i = 0; g && i < g->volumes.n; i++)
-        if (streq(volume_source(a, g->volumes.items[i].value, ar->home.alloc->name), volume))
+        if (volume_source_is(g->volumes.items[i].value, ar->home.alloc->name, volume))
             return true;
     return false;
 }
@@ -49,7 +49,7 @@ static const char *user_of(struct client_env *env, struct arena *a, const char *
 {
     list_for_each (it, &above(env)->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!ar->done && uses(ar, a, volume))
+        if (!ar->done && uses(ar, volume))
             return arena_printf(a, "allocation %s", UUID_Z(&ar->home.id));
     }
     return NULL;

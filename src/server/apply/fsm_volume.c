@@ -22,13 +22,12 @@ static const char *name_for(struct arena *a, const struct volume_request *q, con
     return name;
 }
 
-const struct volume_request *volume_use_of(struct arena *a, const struct allocation *x,
-                                           const char *name)
+const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
 {
     const struct omap *all = requests_of(x);
     for (size_t i = 0; i < all->n; i++) {
         const struct volume_request *q = all->items[i].value;
-        if (streq(q->type, "host") && streq(name_for(a, q, x->name), name))
+        if (streq(q->type, "host") && volume_source_is(q, x->name, name))
             return q;
     }
     return NULL;
@@ -40,7 +39,7 @@ int volume_users(struct arena *a, const struct snap *snap, const struct volume *
     const struct allocation *x;
     state_allocs_by_node(&it, snap, &v->node_id);
     while ((x = state_next(&it)))
-        if (volumes_are_used_by(x) && streq(x->ns, v->ns) && volume_use_of(a, x, v->name) &&
+        if (volumes_are_used_by(x) && streq(x->ns, v->ns) && volume_use_of(x, v->name) &&
             objs_add(a, ret, (void *)x) < 0)
             return -ENOMEM;
     return 0;

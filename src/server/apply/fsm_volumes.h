@@ -9,8 +9,7 @@ int volume_users(struct arena *a, const struct snap *snap, const struct volume *
                  struct objs *ret);
 
 /* What the allocation asks of the volume that its node knows by this name; NULL: nothing. */
-const struct volume_request *volume_use_of(struct arena *a, const struct allocation *x,
-                                           const char *name);
+const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
 
 bool nodes_have_same_volumes(const struct node *a, const struct node *b);
 /* The node says what it has, or its status is another. */

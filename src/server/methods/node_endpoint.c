@@ -11,6 +11,7 @@
 #include "server/node_limits.h"
 #include "server/node_proof.h"
 #include "server/subject.h"
+#include "server/volume_move.h"
 
 static bool node_error(struct rpc_call *call, int code, const char *text)
 {
@@ -86,6 +87,11 @@ static void handle_register(void *impl, struct rpc_call *call)
     const struct node *old = args->node ? state_get_node(snap, &args->node->id) : NULL;
     if (!check_node(s, call, args->node, old) || !server_welcomes_node(s, call, snap, args->node))
         return;
+    struct err err;
+    if (!old && volume_move_check_new_node(snap, args->node, &err) < 0) {
+        rpc_fail(call, 409, "%s", err.text);
+        return;
+    }
     if (!reply || !c || fill_servers(s, call, reply) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;

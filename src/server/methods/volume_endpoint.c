@@ -116,14 +116,13 @@ static int check_users(struct rpc_call *call, const struct snap *snap, const str
 
 /* A task finds its volume by name when it restarts. Its node compares the namespaces then, but it
  * cannot do so for every registered volume (volume_keeper_is_foreign()). */
-static int check_foreign_users(struct arena *a, const struct snap *snap, const struct volume *v,
-                               struct err *err)
+static int check_foreign_users(const struct snap *snap, const struct volume *v, struct err *err)
 {
     struct state_iter it;
     const struct allocation *x;
     state_allocs_by_node(&it, snap, &v->node_id);
     while ((x = state_next(&it)))
-        if (volumes_are_used_by(x) && !streq(x->ns, v->ns) && volume_use_of(a, x, v->name))
+        if (volumes_are_used_by(x) && !streq(x->ns, v->ns) && volume_use_of(x, v->name))
             return err_set(
                 err, -EINVAL,
                 "cannot register volume \"%s\": an allocation of another namespace still "
@@ -158,7 +157,7 @@ static int complete(struct server *s, struct rpc_call *call, struct volume *v, b
     if (r == 0 && old)
         r = check_users(call, snap, v, old, err);
     if (r == 0 && !old)
-        r = registers ? check_foreign_users(call->arena, snap, v, err)
+        r = registers ? check_foreign_users(snap, v, err)
                       : volume_place(call->arena, snap, v, NULL, NULL, err);
     if (r < 0)
         return r;

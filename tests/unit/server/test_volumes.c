@@ -765,6 +765,78 @@ static void fail_cancelled(struct rpc_call *call)
     rpc_fail(call, 500, "cancelled");
 }
 
+static void purge_node(struct srv *x, unsigned n)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', n);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+}
+
+static void another_pool_cannot_take_over_either_end_of_a_move(void **state)
+{
+    struct srv *x = *state;
+    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    send_to_node_2(x, true);
+    for (unsigned n = 1; n <= 2; n++) {
+        purge_node(x, n);
+        struct rpc_call *call = rpc_call_new(x->rpc, "Node.Register");
+        struct node *other = ((struct node_register_args *)call->args)->node = maker(x->f, n);
+        other->node_pool = "other";
+        other->secret_id = fx_id('s', 9);
+        invoke(x, call);
+        assert_int_equal(x->code, 409);
+    }
+}
+
+static void a_silent_node_with_an_old_copy_does_not_hold_the_volume(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.silent = true;
+    while (!strstr(node.asked, "Delete")) {
+        if (node.held)
+            rpc_finish(take_ptr(node.held));
+        lead_for(x, NSEC_SEC);
+    }
+    node.held->cancel = fail_cancelled;
+    node.silent = false;
+    lead_for(x, 20 * NSEC_MIN);
+    take_snapshot(x, "new");
+    assert_int_equal(x->code, 0);
+}
+
+static void a_drain_does_not_multiply_volumes_by_their_users(void **state)
+{
+    enum { N = 100 };
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 0);
+    struct job *j = fx_job(x->f, "many", N);
+    struct task_group *g = j->task_groups.items[0];
+    struct volume_request *q = model_new(&volume_request_schema, x->f->a);
+    q->type = "host";
+    q->source = "other";
+    q->per_alloc = true;
+    for (int i = 0; i < N; i++)
+        omap_set(x->f->a, &g->volumes, arena_printf(x->f->a, "v%d", i), q);
+    fx_add_job(x->f, j, 2);
+    state_begin(x->f->st, ++x->f->index, 0);
+    for (unsigned i = 0; i < N; i++) {
+        struct allocation *a = fx_alloc(x->f, 10 + i, "many", 1, i);
+        struct volume v = {
+            .id = fx_id('v', i), .ns = a->ns, .name = a->name, .node_id = a->node_id};
+        a->job = (struct job *)state_get_job(fx_snap(x->f), a->ns, a->job_id);
+        state_upsert_alloc(x->f->st, a);
+        state_upsert_volume(x->f->st, &v);
+    }
+    state_commit(x->f->st);
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct node n = *node_1(x);
+    struct drained_volumes result;
+    assert_int_equal(drain_volumes(a, fx_snap(x->f), &n, x->v.now, &(struct objs){0}, &result), 0);
+    assert_in_range(arena_used(a), 0, 1 << 20);
+}
+
 static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
 {
     struct srv *x = *state;
@@ -776,10 +848,7 @@ static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
     assert_string_equal(node.asked, "Create Usage Fill ");
     node.held->cancel = fail_cancelled;
     node.silent = false;
-    struct command *c = fx_command(x->f, CMD_NODE_PURGE);
-    c->node_purge.id = fx_id('n', 2);
-    assert_int_equal(fx_apply(x->f, c)->code, 0);
-    begin(x);
+    purge_node(x, 2);
     assert_int_equal(check_move(x, node.move_token), 403);
     lead_for(x, NSEC_MIN);
     assert_true(isempty(stored(x)->unfinished));
@@ -1174,6 +1243,9 @@ int main(void)
         TEST(snapshots_are_listed_with_their_volume),
         TEST(a_volume_stays_far_below_the_size_of_a_log_entry),
         TEST(a_namespace_has_a_limited_number_of_volumes_on_a_node),
+        TEST(a_drain_does_not_multiply_volumes_by_their_users),
+        TEST(a_silent_node_with_an_old_copy_does_not_hold_the_volume),
+        TEST(another_pool_cannot_take_over_either_end_of_a_move),
         TEST(a_move_that_was_decided_before_a_snapshot_is_refused),
         TEST(a_move_waits_for_a_snapshot_and_takes_it_along),
         TEST(a_volume_is_not_changed_after_the_deadline_of_a_drain),
