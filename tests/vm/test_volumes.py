@@ -187,6 +187,15 @@ def test_the_files_of_a_thin_volume_do_not_decide_its_type(vm, volume):
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+def test_a_thin_volume_may_have_xfs(vm, volume):
+    volume.ask("Create", 320, Parameters={"fs": "xfs"})
+    volume.ask("Snapshot", Snapshot="beside")
+    kinds = vm.run("stat", "-fc", "%T", volume.path, f"{HERE}/.snapshots/{volume.id}/beside")
+    volume.ask("Delete")
+    assert kinds == "xfs\nxfs\n"
+
+
+@pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
 def test_a_parameter_cannot_forge_the_answer_of_a_plugin(volume):
     with pytest.raises(RuntimeError, match="fs"):
         volume.ask("Create", 20, Parameters={"fs": "x\nOK 1\n"})

@@ -21,12 +21,23 @@ foreach t : ['deployments', 'scheduling']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'login', 'named', 'page', 'query', 'sealed', 'volumes', 'write']
+foreach t : ['events', 'login', 'named', 'page', 'query', 'sealed', 'write']
   test(
     'server-' + t,
     executable(
       'test-server-' + t,
       'test_' + t + '.c', 'fixture.c', 'served.c',
+      dependencies: [server_test, net_test, cmocka],
+    ),
+    suite: 'unit',
+  )
+endforeach
+foreach t : ['volume_moves', 'volumes']
+  test(
+    'server-' + t,
+    executable(
+      'test-server-' + t,
+      'test_' + t + '.c', 'fixture.c', 'served.c', 'volume_mock.c',
       dependencies: [server_test, net_test, cmocka],
     ),
     suite: 'unit',

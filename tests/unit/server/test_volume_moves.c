@@ -1,0 +1,766 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes that go to another node in a drain. The nodes are a mock. */
+#include <errno.h>
+
+#include "server/duties/drain.h"
+#include "server/duties/drain_volumes.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/volume_mock.h"
+
+/* As a drain of node 1 orders it. */
+static void send_to_node_2(struct srv *x, bool drained)
+{
+    fx_add_node(x->f, maker(x->f, 1));
+    fx_add_node(x->f, maker(x->f, 2));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    if (drained) {
+        struct command *drain = fx_command(x->f, CMD_NODE_DRAIN);
+        drain->node_drain.id = fx_id('n', 1);
+        drain->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+        assert_int_equal(fx_apply(x->f, drain)->code, 0);
+    }
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    v->node_id = fx_id('n', 2);
+    v->from_node = fx_id('n', 1);
+    v->unfinished = VOLUME_MOVE;
+    c->volume.op = VOLUME_OP_SET;
+    c->volume.object = v;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.asked[0] = 0;
+}
+
+static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    lead(x);
+    assert_string_equal(node.asked, "Create Usage Fill Usage Delete ");
+    assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
+    const struct uuid there = fx_id('n', 2);
+    assert_true(uuid_eq(&stored(x)->node_id, &there));
+}
+
+static void send_with_snapshots(struct srv *x)
+{
+    static const char *const names[] = {"monday", "tuesday"};
+    send_to_node_2(x, true);
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    v->capacity_min = 5 << 20;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        struct volume_snapshot *s = model_new(&volume_snapshot_schema, x->f->a);
+        s->name = names[i];
+        objs_add(x->f->a, &v->snapshots, s);
+    }
+    c->volume.op = VOLUME_OP_SET;
+    c->volume.object = v;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+}
+
+static void a_move_survives_a_failure_of_each_step(void **state)
+{
+    enum { STEPS = 9 };
+    struct srv *x = *state;
+    send_with_snapshots(x);
+    node.inode = node.creates_marker = true;
+    node.code = 500;
+    node.text = "no room";
+    for (int i = 0; i <= STEPS; i++) {
+        assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+        node.successes = i;
+        lead(x);
+    }
+    assert_true(isempty(stored(x)->unfinished));
+}
+
+/* Each is made of the volume as it was, and only then the volume has its size. */
+static void snapshots_go_along_in_their_order(void **state)
+{
+    struct srv *x = *state;
+    send_with_snapshots(x);
+    lead(x);
+    assert_string_equal(node.asked,
+                        "Create Usage Fill Snapshot Fill Snapshot Fill Create Usage Delete ");
+    assert_string_equal(node.snapshots, "monday monday tuesday tuesday ");
+    assert_int_equal(stored(x)->snapshots.n, 2);
+    assert_int_equal(stored(x)->capacity, 5 << 20);
+}
+
+/* The drain was canceled before the data had left. */
+static void a_volume_whose_node_is_back_stays(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, false);
+    lead(x);
+    assert_string_equal(node.asked, "Usage Delete ");
+    assert_true(isempty(stored(x)->unfinished) && uuid_is_zero(&stored(x)->from_node));
+    const struct uuid here = fx_id('n', 1);
+    assert_true(uuid_eq(&stored(x)->node_id, &here));
+}
+
+/* Both duties of the leader, while time passes. */
+static void lead_for(struct srv *x, nsec_t time)
+{
+    const nsec_t end = x->v.now + time;
+    struct duty *volumes = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s),
+                *drain = duty_new(&x->v.env, x->f->st, &drain_rules, &x->s);
+    duty_delegate(drain, CMD_VOLUME, volume_propose_move);
+    x->s.leader = true;
+    duty_start(volumes);
+    duty_start(drain);
+    while (x->v.now < end) {
+        venv_run(&x->v, x->v.now + NSEC_SEC);
+        turn(x);
+    }
+    duty_stop(volumes);
+    duty_stop(drain);
+    settle(x);
+    duty_free(volumes, free, NULL);
+    duty_free(drain, free, NULL);
+}
+
+static void tell_of_work(struct srv *x, unsigned n, int32_t status)
+{
+    struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
+    struct allocation *a = model_new(&allocation_schema, x->f->a);
+    a->id = fx_id('a', n);
+    a->client_status = status;
+    a->deployment_status = model_new(&alloc_deployment_status_schema, x->f->a);
+    a->deployment_status->healthy = 1;
+    objs_add(x->f->a, &c->alloc_client.allocs, a);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+}
+
+/* A job that had its data on node 1, which is drained. */
+static void drain_node_1(struct srv *x, nsec_t deadline, unsigned others)
+{
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    struct uuid id = stored(x)->id;
+    report(x, 1, &id, "data");
+    for (unsigned i = 2; i < 2 + others; i++)
+        fx_add_node(x->f, maker(x->f, i));
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j);
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_plan(x->f, 1, "db");
+    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
+    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
+    tell_of_work(x, 1, ALLOC_RUNNING);
+    c = fx_command(x->f, CMD_NODE_DRAIN);
+    c->now = x->v.now;
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+    c->node_drain.strategy->deadline = deadline;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.asked[0] = 0;
+}
+
+static void take_snapshot(struct srv *x, const char *name)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Snapshot");
+    struct volume_snapshot_args *args = call->args;
+    args->id = stored(x)->id;
+    args->name = name;
+    invoke(x, call);
+}
+
+static void a_move_waits_for_a_snapshot_and_takes_it_along(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid there = fx_id('n', 2);
+    drain_node_1(x, NSEC_HOUR, 1);
+    lead_for(x, 2 * NSEC_SEC);
+    node.silent = true;
+    take_snapshot(x, "slow");
+    node.silent = false;
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, 5 * NSEC_SEC);
+    rpc_finish(node.held);
+    lead_for(x, NSEC_MIN);
+    assert_int_equal(x->code, 0);
+    assert_true(uuid_eq(&stored(x)->node_id, &there));
+    assert_non_null(strstr(node.asked, "Fill Snapshot Fill Create"));
+    assert_null(strstr(strstr(node.asked, " Delete ") + 1, " Delete "));
+}
+
+static void a_move_that_was_decided_before_a_snapshot_is_refused(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 1);
+    struct command *c = command_new(x->f->a, CMD_VOLUME);
+    c->volume.object = model_copy(&volume_schema, x->f->a, stored(x));
+    take_snapshot(x, "new");
+    assert_int_equal(volume_propose_move(&x->s, c, NULL, NULL), -EAGAIN);
+}
+
+/* A user could otherwise keep the volume busy, and the drain would never end. */
+static void a_volume_is_not_changed_after_the_deadline_of_a_drain(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, -1, 1);
+    take_snapshot(x, "late");
+    assert_int_equal(x->code, 409);
+}
+
+static const struct node *node_1(struct srv *x)
+{
+    const struct uuid id = fx_id('n', 1);
+    return state_get_node(fx_snap(x->f), &id);
+}
+
+/* Nobody may believe that they have left. */
+static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid here = fx_id('n', 1), there = fx_id('n', 2);
+    drain_node_1(x, -NSEC_SEC, 1);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "10.0.0.1:4646: Couldn't connect to server";
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, NSEC_MIN);
+    assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+    assert_string_equal(stored(x)->failure, node.text);
+    const int64_t since = stored(x)->failing_since;
+    assert_true(since > 0);
+    assert_non_null(node_1(x)->drain);
+    lead_for(x, 5 * NSEC_MIN);
+    assert_null(node_1(x)->drain);
+    assert_true(uuid_eq(&stored(x)->node_id, &here) && !stored(x)->copies.n);
+    assert_true(uuid_eq(&stored(x)->failed_node, &there));
+    assert_int_equal(stored(x)->failing_since, since);
+    assert_non_null(strstr(node.asked, "Fill Usage Delete "));
+    const struct node_event *e = node_1(x)->events.items[node_1(x)->events.n - 1];
+    const char *key = arena_printf(x->f->a, "volume data (%.8s)", UUID_Z(&stored(x)->id));
+    assert_string_equal(smap_get(&e->details, key), "its data could not go to node node-2: "
+                                                    "10.0.0.1:4646: Couldn't connect to server");
+    assert_string_equal(smap_get(&e->details, "transfer_failed"), "true");
+}
+
+/* As long as the drain has time, the next one is tried. */
+static void another_node_gets_what_one_cannot_have(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid here = fx_id('n', 1);
+    drain_node_1(x, NSEC_HOUR, 2);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "no room";
+    lead_for(x, NSEC_MIN);
+    const struct uuid first = stored(x)->node_id;
+    lead_for(x, 5 * NSEC_MIN);
+    const struct uuid second = stored(x)->node_id;
+    assert_false(uuid_eq(&first, &second) || uuid_eq(&second, &here));
+    node.code = 0;
+    lead_for(x, NSEC_MIN);
+    assert_true(uuid_eq(&stored(x)->node_id, &second) && isempty(stored(x)->unfinished));
+    assert_true(isempty(stored(x)->failure) && !stored(x)->failing_since && !stored(x)->copies.n);
+    assert_null(node_1(x)->drain);
+}
+
+static void a_volume_goes_only_where_its_job_can_run(void **state)
+{
+    struct srv *x = *state;
+    struct node *without_driver = maker(x->f, 2);
+    drain_node_1(x, NSEC_HOUR, 0);
+    without_driver->drivers = (struct omap){0};
+    fx_add_node(x->f, without_driver);
+    fx_add_node(x->f, maker(x->f, 3));
+    begin(x);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, NSEC_MIN);
+    const struct uuid there = fx_id('n', 3);
+    assert_true(uuid_eq(&stored(x)->node_id, &there));
+}
+
+/* The job's constraint costs 1,500,000 steps on node 2, for each of its volumes. */
+static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
+{
+    enum { VOLUMES = 20 };
+    struct srv *x = *state;
+    struct arena *a = x->f->a;
+    struct node *from = maker(x->f, 1), *to = maker(x->f, 2);
+    struct job *j = fx_job(x->f, "db", 1);
+    struct task_group *g = j->task_groups.items[0];
+    struct constraint costly = {"${meta.long}", "\\X", "regexp"};
+    objs_add(a, &g->constraints, &costly);
+    smap_set(a, &to->meta, "long", arena_printf(a, "%20000d", 0));
+    fx_add_node(x->f, from);
+    begin(x);
+    for (int i = 0; i < VOLUMES; i++) {
+        struct volume_request *q = model_new(&volume_request_schema, a);
+        struct host_volume *h = model_new(&host_volume_schema, a);
+        q->type = "host";
+        q->source = h->name = arena_printf(a, "v%d", i);
+        create(x, h->name, NULL, 0);
+        h->id = node.last;
+        omap_set(a, &g->volumes, h->name, q);
+        omap_set(a, &from->host_volumes, h->name, h);
+    }
+    fx_add_node(x->f, from);
+    fx_add_node(x->f, to);
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_plan(x->f, 1, "db");
+    objs_add(a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
+    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
+    tell_of_work(x, 1, ALLOC_FAILED);
+
+    struct objs commands = {0};
+    struct drained_volumes result = {0};
+    assert_int_equal(drain_volumes(a, fx_snap(x->f), node_1(x), 0, &commands, &result), 0);
+    assert_int_equal(result.left.n, VOLUMES);
+    size_t checked = 0;
+    for (size_t i = 0; i < result.left.n; i++)
+        checked += !strstr(result.left.items[i].value, "too many steps");
+    assert_int_equal(checked, 20000000 / 1500000);
+}
+
+static int check_move(struct srv *x, const char *token)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.CheckMove");
+    assert_non_null(call);
+    *(struct volume_data_args *)call->args = (struct volume_data_args){
+        .c.auth_token = token, .id = stored(x)->id, .node_id = fx_id('n', 1)};
+    invoke(x, call);
+    return x->code;
+}
+
+static void a_token_is_valid_only_during_the_move_to_its_node(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 2);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "no room";
+    lead_for(x, NSEC_MIN);
+    const char *first = arena_strdup(x->f->a, node.move_token);
+    assert_int_equal(check_move(x, first), 0);
+    lead_for(x, 5 * NSEC_MIN);
+    assert_int_equal(check_move(x, first), 403);
+    assert_int_equal(check_move(x, node.move_token), 0);
+    node.code = 0;
+    lead_for(x, NSEC_MIN);
+    assert_int_equal(check_move(x, node.move_token), 403);
+}
+
+static void a_moving_volume_is_not_changed(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    const struct uuid id = stored(x)->id;
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Snapshot");
+    assert_non_null(call);
+    *(struct volume_snapshot_args *)call->args =
+        (struct volume_snapshot_args){.id = id, .name = "nightly"};
+    invoke(x, call);
+    assert_int_equal(x->code, 409);
+    create(x, "data", &id, 1 << 20);
+    assert_in_range(x->code, 400, 409);
+    assert_string_equal(node.asked, "");
+    assert_string_equal(stored(x)->unfinished, VOLUME_MOVE);
+}
+
+/* A restored snapshot of the servers can describe a move that has finished since. */
+static void a_copy_is_kept_unless_the_volumes_node_has_the_volume(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, false);
+    node.code = 404;
+    node.fails = "Usage";
+    node.text = "unknown volume";
+    lead_for(x, NSEC_MIN);
+    assert_null(strstr(node.asked, "Delete"));
+    assert_int_equal(stored(x)->copies.n, 1);
+}
+
+/* Two clones of a disk image have the same inode numbers. */
+static void only_a_marker_decides_whether_equal_directories_are_copied(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.inode = 2;
+    lead_for(x, NSEC_SEC);
+    assert_null(strstr(node.asked, "Fill"));
+    assert_non_null(strstr(stored(x)->failure, "cannot create a file"));
+    node.creates_marker = true;
+    lead_for(x, NSEC_MIN);
+    assert_non_null(strstr(node.asked, "Fill"));
+    assert_true(isempty(stored(x)->unfinished));
+}
+
+static void fail_cancelled(struct rpc_call *call)
+{
+    rpc_fail(call, 500, "cancelled");
+}
+
+static void purge_node(struct srv *x, unsigned n)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', n);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+}
+
+static void another_pool_cannot_take_over_either_end_of_a_move(void **state)
+{
+    struct srv *x = *state;
+    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    send_to_node_2(x, true);
+    for (unsigned n = 1; n <= 2; n++) {
+        purge_node(x, n);
+        struct rpc_call *call = rpc_call_new(x->rpc, "Node.Register");
+        struct node *other = ((struct node_register_args *)call->args)->node = maker(x->f, n);
+        other->node_pool = "other";
+        other->secret_id = fx_id('s', 9);
+        invoke(x, call);
+        assert_int_equal(x->code, 409);
+    }
+}
+
+static void a_silent_node_with_an_old_copy_does_not_hold_the_volume(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.silent = true;
+    while (!strstr(node.asked, "Delete")) {
+        if (node.held)
+            rpc_finish(take_ptr(node.held));
+        lead_for(x, NSEC_SEC);
+    }
+    node.held->cancel = fail_cancelled;
+    node.silent = false;
+    lead_for(x, 20 * NSEC_MIN);
+    take_snapshot(x, "new");
+    assert_int_equal(x->code, 0);
+}
+
+static void a_drain_does_not_multiply_volumes_by_their_users(void **state)
+{
+    enum { N = 100 };
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 0);
+    struct job *j = fx_job(x->f, "many", N);
+    struct task_group *g = j->task_groups.items[0];
+    struct volume_request *q = model_new(&volume_request_schema, x->f->a);
+    q->type = "host";
+    q->source = "other";
+    q->per_alloc = true;
+    for (int i = 0; i < N; i++)
+        omap_set(x->f->a, &g->volumes, arena_printf(x->f->a, "v%d", i), q);
+    fx_add_job(x->f, j, 2);
+    state_begin(x->f->st, ++x->f->index, 0);
+    for (unsigned i = 0; i < N; i++) {
+        struct allocation *a = fx_alloc(x->f, 10 + i, "many", 1, i);
+        struct volume v = {
+            .id = fx_id('v', i), .ns = a->ns, .name = a->name, .node_id = a->node_id};
+        a->job = (struct job *)state_get_job(fx_snap(x->f), a->ns, a->job_id);
+        state_upsert_alloc(x->f->st, a);
+        state_upsert_volume(x->f->st, &v);
+    }
+    state_commit(x->f->st);
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct node n = *node_1(x);
+    struct drained_volumes result;
+    assert_int_equal(drain_volumes(a, fx_snap(x->f), &n, x->v.now, &(struct objs){0}, &result), 0);
+    assert_in_range(arena_used(a), 0, 1 << 20);
+}
+
+static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.silent = true;
+    lead_for(x, NSEC_SEC);
+    rpc_finish(take_ptr(node.held));
+    rpc_finish(take_ptr(node.held));
+    assert_string_equal(node.asked, "Create Usage Fill ");
+    node.held->cancel = fail_cancelled;
+    node.silent = false;
+    purge_node(x, 2);
+    assert_int_equal(check_move(x, node.move_token), 403);
+    lead_for(x, NSEC_MIN);
+    assert_true(isempty(stored(x)->unfinished));
+    assert_true(uuid_eq(&stored(x)->node_id, &node_1(x)->id));
+}
+
+static void a_purge_does_not_forget_a_volume_that_is_still_elsewhere(void **state)
+{
+    struct srv *x = *state;
+    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    send_to_node_2(x, true);
+    struct node *target = maker(x->f, 2);
+    target->gc_volumes = true;
+    fx_add_node(x->f, target);
+    begin(x);
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.Deregister");
+    assert_non_null(call);
+    ((struct node_args *)call->args)->node_id = target->id;
+    invoke(x, call);
+    assert_non_null(stored(x));
+    assert_int_equal(x->code, 409);
+}
+
+/* The one that they were on their way to dies, and its part of them goes when it is back. */
+static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
+{
+    struct srv *x = *state;
+    drain_node_1(x, NSEC_HOUR, 2);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    node.code = 500;
+    node.fails = "Fill";
+    node.text = "it broke";
+    lead_for(x, NSEC_MIN);
+    const struct uuid first = stored(x)->node_id;
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    c->node_status.id = first;
+    c->node_status.status = NODE_DOWN;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.fails = "Delete";
+    lead_for(x, NSEC_MIN);
+    assert_false(uuid_eq(&stored(x)->node_id, &first));
+    assert_true(isempty(stored(x)->unfinished)); /* it may be used */
+    assert_null(node_1(x)->drain);
+    assert_int_equal(stored(x)->copies.n, 2);
+    const struct uuid id = stored(x)->id;
+    about(x, "HostVolume.Delete", &id, false); /* nobody would delete the copies */
+    assert_int_equal(x->code, 409);
+    c->node_status.status = NODE_READY;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    node.code = 0;
+    node.asked[0] = 0;
+    lead_for(x, NSEC_MIN);
+    assert_string_equal(node.asked, "Usage Delete Usage Delete ");
+    assert_int_equal(stored(x)->copies.n, 0);
+}
+
+/* --- any history --- */
+
+enum { HOSTS = 4 };
+
+/* What the hosts have of the one volume, whatever the servers say. The first is nobody. */
+static struct {
+    bool exists[HOSTS], data[HOSTS], down[HOSTS];
+    unsigned allocs; /* that there were */
+    unsigned moves;
+    bool calm;
+} hosts;
+
+static unsigned host_of(const struct uuid *id)
+{
+    for (unsigned i = 1; i < HOSTS; i++) {
+        const struct uuid one = fx_id('n', i);
+        if (uuid_eq(id, &one))
+            return i;
+    }
+    return 0;
+}
+
+/* Where jobs will find it. */
+static void its_data_are_safe(struct srv *x)
+{
+    const struct volume *v = stored(x);
+    assert_true(
+        hosts.data[host_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id)]);
+}
+
+static bool happens(struct srv *x, uint64_t in)
+{
+    return !hosts.calm && venv_roll(&x->v, in) == 0;
+}
+
+static void act(struct srv *x, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct node_volume_reply *r = rpc_reply(call);
+    const char *name = strchr(call->method->name, '.') + 1;
+    const unsigned i = host_of(&args->node_id), from = host_of(&args->from_node);
+    bool comes = hosts.data[from] && !hosts.down[from] && !happens(x, 2);
+    r->host_path = "/srv/volumes/1";
+    if (hosts.down[i] || happens(x, 8) || (streq(name, "Fill") && !comes)) {
+        rpc_fail(call, 500, "no path to node");
+        return;
+    }
+    if (streq(name, "Create"))
+        hosts.exists[i] = true;
+    else if (streq(name, "Delete"))
+        hosts.exists[i] = hosts.data[i] = false;
+    else if (streq(name, "Fill") && !hosts.data[i]) {
+        hosts.data[i] = true;
+        hosts.moves++;
+    }
+    if (stored(x))
+        its_data_are_safe(x);
+    if (happens(x, 8))
+        rpc_fail(call, 500, "the connection broke");
+    else
+        rpc_finish(call);
+}
+
+static void register_hosts(struct srv *x)
+{
+    const struct uuid id = stored(x)->id;
+    for (unsigned i = 1; i < HOSTS; i++)
+        if (hosts.exists[i] && !hosts.down[i])
+            report(x, i, &id, "data");
+        else if (!hosts.down[i])
+            fx_add_node(x->f, maker(x->f, i));
+    begin(x);
+}
+
+/* Whoever is told to go has gone, and another is placed anywhere: the log takes it only where the
+ * data are. */
+static void work(struct srv *x, unsigned on)
+{
+    const struct uuid last = fx_id('a', hosts.allocs), there = fx_id('n', on);
+    const struct allocation *a = state_get_alloc(fx_snap(x->f), &last);
+    const struct node *n = state_get_node(fx_snap(x->f), &there);
+    if (a && !alloc_client_terminal(a)) {
+        if (a->desired_transition && !hosts.down[host_of(&a->node_id)])
+            tell_of_work(x, hosts.allocs, ALLOC_COMPLETE);
+        return;
+    }
+    if (!n || !node_is_ready(n))
+        return;
+    const unsigned next = hosts.allocs + 1;
+    struct command *c = fx_command(x->f, CMD_EVAL_UPDATE);
+    objs_add(x->f->a, &c->evals, fx_eval(x->f, 100 + next, "db"));
+    fx_apply(x->f, c);
+    c = fx_plan(x->f, 100 + next, "db");
+    struct allocation *new = fx_alloc(x->f, next, "db", on, 0);
+    new->previous_allocation = a ? a->id : (struct uuid){0};
+    objs_add(x->f->a, &c->plan.placed, new);
+    bool placed = !fx_apply(x->f, c)->dropped;
+    begin(x);
+    if (!placed)
+        return;
+    assert_true(hosts.data[on] && uuid_eq(&stored(x)->node_id, &there));
+    hosts.allocs = next;
+    tell_of_work(x, next, ALLOC_RUNNING);
+}
+
+static void set_drain(struct srv *x, unsigned i, bool on)
+{
+    static const nsec_t deadlines[] = {-NSEC_SEC, 0, 10 * NSEC_MIN};
+    struct command *c = fx_command(x->f, CMD_NODE_DRAIN);
+    c->now = x->v.now;
+    c->node_drain.id = fx_id('n', i);
+    c->node_drain.mark_eligible = true;
+    if (on) {
+        c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+        c->node_drain.strategy->deadline = deadlines[venv_roll(&x->v, ARRAY_LEN(deadlines))];
+    }
+    fx_apply(x->f, c);
+    begin(x);
+}
+
+static void lose(struct srv *x, unsigned i)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    hosts.down[i] = true;
+    c->node_status.id = fx_id('n', i);
+    c->node_status.status = NODE_DOWN;
+    fx_apply(x->f, c);
+    begin(x);
+}
+
+static void make_history(struct srv *x)
+{
+    const unsigned i = 1 + (unsigned)venv_roll(&x->v, HOSTS - 1);
+    switch (venv_roll(&x->v, 6)) {
+    case 0:
+        set_drain(x, i, true);
+        break;
+    case 1:
+        set_drain(x, i, false);
+        break;
+    case 2:
+        if (venv_roll(&x->v, 3) == 0)
+            lose(x, i);
+        break;
+    case 3:
+        hosts.down[i] = false;
+        break;
+    default:
+        work(x, i);
+    }
+    register_hosts(x);
+    lead_for(x, (nsec_t)(1 + venv_roll(&x->v, 200)) * NSEC_SEC); /* a new leader each time */
+    its_data_are_safe(x);
+}
+
+static void data_survive_any_history_and_leave_no_copy(void **state)
+{
+    struct srv *x = *state;
+    memset(&hosts, 0, sizeof(hosts));
+    for (unsigned i = 1; i < HOSTS; i++)
+        fx_add_node(x->f, maker(x->f, i));
+    begin(x);
+    create(x, "data", NULL, 0);
+    const unsigned first = host_of(&stored(x)->node_id);
+    hosts.exists[first] = hosts.data[first] = node.act = act;
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j);
+    fx_add_job(x->f, j, 1);
+    register_hosts(x);
+    for (int i = 0; i < 3000; i++)
+        make_history(x);
+    hosts.calm = true;
+    for (unsigned i = 1; i < HOSTS; i++) {
+        hosts.down[i] = false;
+        set_drain(x, i, false);
+    }
+    register_hosts(x);
+    lead_for(x, 5 * NSEC_MIN);
+    assert_true(isempty(stored(x)->unfinished));
+    assert_int_equal(stored(x)->copies.n, 0);
+    assert_true(hosts.moves > 20);
+    assert_int_equal(hosts.exists[1] + hosts.exists[2] + hosts.exists[3], 1);
+    its_data_are_safe(x);
+}
+
+int main(void)
+{
+#define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
+    const struct CMUnitTest tests[] = {
+        TEST(a_volume_moves_with_its_data_and_leaves_nothing),
+        TEST(a_move_survives_a_failure_of_each_step),
+        TEST(snapshots_go_along_in_their_order),
+        TEST(a_volume_whose_node_is_back_stays),
+        TEST(a_move_waits_for_a_snapshot_and_takes_it_along),
+        TEST(a_move_that_was_decided_before_a_snapshot_is_refused),
+        TEST(a_volume_is_not_changed_after_the_deadline_of_a_drain),
+        TEST(data_that_cannot_leave_stay_and_the_drain_says_so),
+        TEST(another_node_gets_what_one_cannot_have),
+        TEST(a_volume_goes_only_where_its_job_can_run),
+        TEST(the_volumes_of_a_drained_namespace_share_one_budget),
+        TEST(a_token_is_valid_only_during_the_move_to_its_node),
+        TEST(a_moving_volume_is_not_changed),
+        TEST(a_copy_is_kept_unless_the_volumes_node_has_the_volume),
+        TEST(only_a_marker_decides_whether_equal_directories_are_copied),
+        TEST(another_pool_cannot_take_over_either_end_of_a_move),
+        TEST(a_silent_node_with_an_old_copy_does_not_hold_the_volume),
+        TEST(a_drain_does_not_multiply_volumes_by_their_users),
+        TEST(a_move_to_a_purged_node_ends_without_its_answer),
+        TEST(a_purge_does_not_forget_a_volume_that_is_still_elsewhere),
+        TEST(a_node_that_dies_over_a_move_does_not_end_the_drain),
+        TEST(data_survive_any_history_and_leave_no_copy),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
