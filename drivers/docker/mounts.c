@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "drivers/agent_dirs.h"
 #include "drivers/secrets_tree.h"
 #include "systemd/volume_open.h"
 
@@ -130,6 +131,8 @@ int mounts_make(const struct docker_order *o, struct err *err)
     cleanup_fd int root = open(o->alloc_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     int r = root < 0 ? -errno : 0;
     for (size_t i = 0; r == 0 && i < o->sources.n; i++) {
+        if (agent_dirs_check(o->sources.items[i], err) < 0)
+            return -EPERM;
         r = make_one(o, root, i);
         if (r == -EXDEV)
             return err_set(err, r, "volume \"%s\" leads out of the allocation's directory",

@@ -110,7 +110,7 @@ static int open_current(struct target *t)
     r = open_file(t, h.number, 0);
     if (r < 0)
         return r == -EEXIST || r == -ELOOP || r == -ENXIO || r == -EISDIR || r == -EWOULDBLOCK ||
-                       r == -EPERM
+                       r == -EPERM || r == -EACCES
                    ? next_file(t, h.number + 1)
                    : r;
     use_file(t, r, h.number);

@@ -258,6 +258,14 @@ def test_an_image_that_does_not_come_is_told(agent, registry, name, image, confi
     purge(agent, name)
 
 
+def test_a_container_cannot_mount_the_directory_of_a_download(agent):
+    """It could change the files while the fetcher and the agent work on them."""
+    config = 'volumes = ["../.fetch-1-t:/s"]'
+    alloc = run(agent, "staging", config=config, in_group=NO_RETRY, status="failed")
+    assert any("reserved for the agent" in text for text in messages(agent, alloc))
+    purge(agent, "staging")
+
+
 TIDY = """
     gc {
       image_delay = "1ms"

@@ -219,6 +219,15 @@ def test_artifacts_in_secrets_count_against_the_tasks_memory(agent, mb, files, p
     purge(agent, f"zeros-{mb}")
 
 
+def test_an_artifact_in_the_secrets_of_a_later_task_is_limited_too(agent):
+    block = 'artifact {\n source = "http://127.0.0.1:7120/zeros.gz"\n'
+    block += 'destination = "../later/secrets"\n}'
+    server = python_task("u", SERVE_ZEROS % (100, 7120), LIFE % ("prestart", "true"))
+    start(agent, "later", server, task("t", "exec", "true", block), task("later", "exec", "true"))
+    assert "unpacks to more than 67108864" in events_at_end(agent, "later")
+    purge(agent, "later")
+
+
 def test_the_trailers_of_a_download_are_limited(agent):
     block = 'artifact {\n source = "http://127.0.0.1:7104/x"\n}'
     server = python_task("u", SERVE_TRAILERS, LIFE % ("prestart", "true"))

@@ -134,7 +134,7 @@ int alloc_dir_check_task_name(const char *task, struct err *err)
     if (streq(task, "alloc"))
         return err_set(err, -EINVAL,
                        "task name \"alloc\" is taken by the directory the tasks share");
-    if (has_prefix(task, ALLOC_DIR_FETCH_PREFIX) || has_prefix(task, ALLOC_DIR_MOVE_PREFIX))
+    if (agent_dirs_check(task, NULL) < 0)
         return err_set(err, -EINVAL, "task name \"%s\" is reserved for the agent's directories",
                        task);
     return 0;
@@ -198,6 +198,8 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
 int alloc_dir_open_confined(const struct alloc_dir *d, const char *rel, int flags, struct err *err)
 {
     rel += strspn(rel, "/");
+    if (agent_dirs_check(rel, err) < 0)
+        return -EPERM;
     const size_t secrets = secrets_part_of(rel), n = secrets ? secrets : strcspn(rel, "/");
     const char *rest = rel + n + strspn(rel + n, "/");
     cleanup_free char *part = strndup(rel, n);

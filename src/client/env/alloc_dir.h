@@ -11,10 +11,7 @@
 
 #include "base/err.h"
 #include "base/uuid.h"
-
-/* The agent's temporary directories beside those of the tasks begin with these names. */
-#define ALLOC_DIR_FETCH_PREFIX ".fetch-"
-#define ALLOC_DIR_MOVE_PREFIX ".nomad-moved-"
+#include "drivers/agent_dirs.h"
 
 struct alloc_dir {
     char *path;    /* absolute: <base>/<id>; the system's calls set its limit, PATH_MAX */

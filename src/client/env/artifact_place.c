@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/plain_file.h"
 #include "client/env/alloc_dir.h"
 #include "client/fetch/fetch.h"
 
@@ -65,9 +66,11 @@ static int set_mode_and_owner(int fd, const struct stat *st)
 
 static int copy_file(int from, const char *name, const struct stat *st, int to, struct err *err)
 {
-    cleanup_fd int in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    cleanup_fd int out =
-        in < 0 ? -1 : openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    cleanup_fd int at = openat(from, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    cleanup_fd int in = at < 0 ? -errno : plain_file_open(at, &(struct stat){0});
+    if (in < 0)
+        return in;
+    cleanup_fd int out = openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int r = out < 0 ? -errno : fetch_copy_file(in, out, err);
     return r < 0 ? r : set_mode_and_owner(out, st);
 }
@@ -105,10 +108,15 @@ static int copy_entry(int from, const char *name, int to, struct err *err)
                                : copy_link(from, name, &st, to);
 }
 
+struct destination {
+    int dir, depth;
+};
+
 static int merge(int from, const char *name, void *arg, struct err *err)
 {
     struct err why = {0};
-    int to = *(int *)arg;
+    const struct destination *d = arg;
+    const int to = d->dir;
     int r = renameat(from, name, to, name) < 0 ? -errno : 0;
     if (r == -EXDEV)
         r = copy_entry(from, name, to, &why);
@@ -117,9 +125,10 @@ static int merge(int from, const char *name, void *arg, struct err *err)
     if (r != -EEXIST && r != -ENOTEMPTY)
         return err_set(err, r, "cannot place \"%s\": %s", name,
                        *why.text ? why.text : strerror(-r));
-    cleanup_fd int there = open_dir(to, name);
+    cleanup_fd int there = d->depth > DEPTH_MAX ? -ELOOP : open_dir(to, name);
     return there < 0 ? err_errno(err, there, "cannot place \"%s\"", name)
-                     : for_each(open_dir(from, name), merge, &there, err);
+                     : for_each(open_dir(from, name), merge,
+                                &(struct destination){there, d->depth + 1}, err);
 }
 
 static int merge_unless_link(int from, const char *name, void *arg, struct err *err)
@@ -130,7 +139,7 @@ static int merge_unless_link(int from, const char *name, void *arg, struct err *
     if (S_ISLNK(st.st_mode))
         return err_set(err, -EPERM,
                        "the link \"%s\" cannot be placed beside the tasks' directories", name);
-    return merge(from, name, arg, err);
+    return agent_dirs_check(name, err) < 0 ? -EPERM : merge(from, name, arg, err);
 }
 
 int artifact_place(const char *from, const char *subdir, const struct artifact_target *to,
@@ -144,6 +153,6 @@ int artifact_place(const char *from, const char *subdir, const struct artifact_t
     int fd = alloc_dir_open(&root, nonull(subdir), O_RDONLY | O_DIRECTORY, 0, NULL);
     if (fd < 0)
         return err_set(err, fd, "the artifact has no directory \"%s\"", nonull(subdir));
-    struct artifact_target target = *to;
-    return for_each(fd, to->refuses_links ? merge_unless_link : merge, &target.dir, err);
+    struct destination target = {.dir = to->dir};
+    return for_each(fd, to->refuses_links ? merge_unless_link : merge, &target, err);
 }

@@ -16,6 +16,7 @@
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
 #include "client/env/user.h"
+#include "drivers/secrets_tree.h"
 
 #define AT_A_TIME 3
 #define PROGRESS_EVERY (30 * NSEC_SEC)
@@ -153,6 +154,10 @@ static void run_placement(struct env_work *w)
 {
     struct placement *p = container_of(w, struct placement, work);
     cleanup_fd int to = alloc_dir_open_or_make(&p->root, p->rel, &p->err);
+    if (!p->memory_mb && secrets_top_of(&p->root, p->rel) != p->root.path) {
+        p->error = err_set(&p->err, -ENOSPC, "its destination moved into memory meanwhile");
+        return;
+    }
     const struct artifact_target target = {to, p->uid, p->gid, .refuses_links = !*p->rel};
     int r = to < 0 ? to : artifact_place(p->from, p->subdir, &target, &p->err);
     p->error = r == 0 && p->memory_mb ? check_memory(p) : r;
@@ -335,7 +340,8 @@ static int64_t lower_limit(int64_t configured, int64_t limit)
 static void limit_to_memory(struct one *o)
 {
     const struct task_home *h = o->f->tr->home;
-    if (secrets_top_of(&h->dir, o->rel) == h->dir.path)
+    /* The secrets of another task may move into memory during the download. */
+    if (!secrets_part_of(o->rel) || access(nonull(h->dir.secrets), F_OK) < 0)
         return;
     for (size_t i = 0; i < h->n_tasks; i++)
         if (str_eqz(str_n(o->rel, strcspn(o->rel, "/")), h->tasks[i].task->name))
@@ -439,8 +445,9 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
     struct task_home *h = o->f->tr->home;
     struct uuid nonce;
     uuid_random(&nonce);
-    if (asprintf(&o->target, "%s/" ALLOC_DIR_FETCH_PREFIX "%s-%s", secrets_top_of(&h->dir, o->rel),
-                 UUID_Z(&nonce), o->f->tr->task->name) < 0) /* from there it can be moved */
+    if (asprintf(&o->target, "%s/" ALLOC_DIR_FETCH_PREFIX "%s-%s",
+                 o->memory_mb ? h->dir.secrets : h->dir.path, UUID_Z(&nonce),
+                 o->f->tr->task->name) < 0) /* from there it can be moved */
         return -ENOMEM;
     int r = fetch_unit_make_target(o->target, err);
     const struct fetch_unit_spec s = {.order = &o->spec,

@@ -38,11 +38,11 @@ static int mount_as(const char *device, const char *path, const char *type, cons
  * probed, because a task's files can look like any signature. */
 static int mount_it(const char *device, const char *path, bool read_only, struct err *err)
 {
-    int r = mount_as(device, path, "ext4", read_only ? "ro" : "discard", err);
-    return r < 0 && mount_as(device, path, "xfs", read_only ? "ro,nouuid" : "discard,nouuid",
-                             NULL) == 0
-               ? 0
-               : r;
+    struct err ext4, xfs;
+    if (mount_as(device, path, "ext4", read_only ? "ro" : "discard", &ext4) == 0)
+        return 0;
+    const int r = mount_as(device, path, "xfs", read_only ? "ro,nouuid" : "discard,nouuid", &xfs);
+    return r < 0 ? err_set(err, r, "as ext4: %s; as XFS: %s", ext4.text, xfs.text) : 0;
 }
 
 int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, bool read_only,

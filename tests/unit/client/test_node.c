@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "client/env/alloc_dir.h"
 #include "client/env/artifact_place.h"
 #include "client/env/network.h"
 #include "client/node/client_gc.h"
@@ -165,6 +166,18 @@ static void an_artifact_fills_up_what_is_there(void **state)
     assert_string_equal(err.text, "the artifact has no directory \"a/c\"");
 }
 
+static void an_artifact_does_not_go_into_the_directory_of_another_download(void **state)
+{
+    char from[128];
+    const struct alloc_dir root = {.path = base};
+    shell("mkdir -p .fetch-1 named/.fetch-1 && touch named/.fetch-1/x");
+    snprintf(from, sizeof(from), "%s/named", base);
+    cleanup_fd int fd = alloc_dir_open_or_make(&root, "", NULL);
+    const struct artifact_target beside_tasks = {fd, getuid(), getgid(), true};
+    assert_int_equal(artifact_place(from, "", &beside_tasks, NULL), -EPERM);
+    assert_int_equal(alloc_dir_open_or_make(&root, ".fetch-1/d", NULL), -EPERM);
+}
+
 static void an_artifact_is_not_led_astray(void **state)
 {
     struct err err = {0};
@@ -217,6 +230,7 @@ int main(void)
         cmocka_unit_test(this_machine_can_be_measured),
         cmocka_unit_test(an_artifact_fills_up_what_is_there),
         cmocka_unit_test(an_artifact_is_not_led_astray),
+        cmocka_unit_test(an_artifact_does_not_go_into_the_directory_of_another_download),
     };
     return cmocka_run_group_tests(tests, make_base, remove_base);
 }
