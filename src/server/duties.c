@@ -255,6 +255,12 @@ static int make_volume_keeper(struct server *s)
     return (s->volume_keeper = duty_new(s->env, s->state, &volume_rules, s)) ? 0 : -ENOMEM;
 }
 
+static void stop_volumes(struct server *s)
+{
+    stop_volume_keeper(s);
+    volume_works_depose(s);
+}
+
 /* Freed in this order: calls about nodes need the heartbeat until the others have ended. */
 static const struct {
     int (*make)(struct server *s); /* -ENOMEM */
@@ -271,7 +277,7 @@ static const struct {
     {make_locks, start_locks, stop_locks, free_locks},
     {make_key_keeper, start_key_keeper, stop_key_keeper, free_key_keeper},
     {make_follower, start_follower, stop_follower, free_follower},
-    {make_volume_keeper, start_volume_keeper, stop_volume_keeper, free_volume_keeper},
+    {make_volume_keeper, start_volume_keeper, stop_volumes, free_volume_keeper},
     {make_heartbeat, start_heartbeat, stop_heartbeat, free_heartbeat},
 };
 

@@ -15,6 +15,7 @@
 
 struct node_conn {
     struct uuid id;
+    struct uuid secret; /* Another node can get the ID after a purge. */
     struct rpc_peer *peer;
 };
 
@@ -26,20 +27,21 @@ static void conn_free(struct server *s, struct node_conn *c)
 }
 
 /* The newest connection wins. */
-static void remember(struct server *s, const struct uuid *id, struct rpc_peer *peer)
+static void remember(struct server *s, const struct node *n, struct rpc_peer *peer)
 {
-    struct node_conn *c = map_get(&s->node_conns, uuid_key(id));
-    if (c && c->peer == peer)
-        return;
+    struct node_conn *c = map_get(&s->node_conns, uuid_key(&n->id));
     if (!c) {
         if (!(c = calloc(1, sizeof(*c))))
             return;
-        c->id = *id;
+        c->id = n->id;
         if (map_put(&s->node_conns, uuid_key(&c->id), c, NULL) < 0) {
             free(c);
             return;
         }
     }
+    c->secret = n->secret_id;
+    if (c->peer == peer)
+        return;
     rpc_peer_unref(c->peer);
     c->peer = rpc_peer_ref(peer);
 }
@@ -49,8 +51,10 @@ static struct rpc_peer *conn_of(struct server *s, const struct uuid *id)
     struct node_conn *c = map_get(&s->node_conns, uuid_key(id));
     if (!c)
         return NULL;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, id);
     if (rpc_peer_alive(c->peer))
-        return c->peer;
+        return !n || uuid_eq(&n->secret_id, &c->secret) ? c->peer : NULL;
     conn_free(s, c);
     return NULL;
 }
@@ -250,13 +254,13 @@ static void served(void *ctx, const struct rpc_call *call)
     const struct rpc_common *c = call->args;
     if (call->method->subject.kind != SUBJECT_NODE_SESSION || c->forwarded || !is_ours(s, call))
         return;
-    const struct uuid *id = call->method->args == &node_register_args_schema
-                                ? (args->node ? &args->node->id : NULL)
-                                : rpc_subject_id(call, SUBJECT_NODE_SESSION);
+    const bool registers = call->method->args == &node_register_args_schema;
+    const struct uuid *id = registers ? NULL : rpc_subject_id(call, SUBJECT_NODE_SESSION);
     cleanup_snap struct snap *snap = state_pin(s->state);
     /* A poll for the allocations of an unknown node succeeds without any proof. */
-    if (id && (call->method->flags & RPC_WRITE || state_get_node(snap, id)))
-        remember(s, id, call->from);
+    const struct node *n = registers ? args->node : id ? state_get_node(snap, id) : NULL;
+    if (n)
+        remember(s, n, call->from);
 }
 
 void server_route(struct server *s, struct rpc_wire *wire)

@@ -56,6 +56,8 @@ struct work {
     env_proposed_cb move_cb;   /* volume_propose_move() sets these two. */
     void *move_ctx;
     enum step step;
+    const char *method; /* The node is asked this once the leadership is confirmed. */
+    bool deposed;       /* Its term has ended, so what it knows about the volume may be outdated. */
     bool noted;
     int code; /* the first thing that went wrong */
     struct err err;
@@ -311,6 +313,8 @@ static void on_answered(struct rpc_call *call)
         w->step = call->code ? STEP_END : step_after_fill(w);
     } else if (deletes) {
         w->step = call->code && !w->o.force ? STEP_END : STEP_FORGET;
+    } else if (!w->call && rpc_failed_with(call, "No path to node")) {
+        w->step = STEP_END; /* The node has not connected to a new leader yet. */
     } else if (call->code) {
         w->step = w->o.job == VOLUME_MAKE       ? STEP_DOOM
                   : w->o.job == VOLUME_ROLLBACK ? STEP_SETTLE /* it may be used as it is */
@@ -402,9 +406,15 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     }
 }
 
-static void ask_node(struct work *w, const char *name)
+static void on_confirmed(void *ctx, int r)
 {
-    struct rpc_call *call = volume_question(w->s, w->v, name, w->o.snapshot);
+    struct work *w = ctx;
+    w->deposed |= r < 0;
+    if (w->deposed) {
+        go(w);
+        return;
+    }
+    struct rpc_call *call = volume_question(w->s, w->v, w->method, w->o.snapshot);
     if (call && add_step_arguments(w, call->arena, call->args) < 0)
         call = rpc_call_free(call);
     if (!call) {
@@ -420,6 +430,16 @@ static void ask_node(struct work *w, const char *name)
     rpc_invoke(w->s->rpc, call);
 }
 
+/* Nodes obey every server, and one that was frozen does not know yet that another one leads. */
+static void ask_node(struct work *w, const char *method)
+{
+    struct server_env *env = w->s->env;
+    w->method = method;
+    const int r = env->confirm ? env->confirm(env, on_confirmed, w) : 0;
+    if (r < 0 || !env->confirm)
+        on_confirmed(w, r);
+}
+
 /* People hear of it from the call; the duty's is for `volume status`, once for each reason. */
 static bool is_to_be_noted(const struct work *w)
 {
@@ -429,6 +449,12 @@ static bool is_to_be_noted(const struct work *w)
 
 static void go(struct work *w)
 {
+    if (w->deposed) {
+        if (w->step != STEP_END)
+            note(w, 500, refusal(-ECANCELED));
+        end(w);
+        return;
+    }
     switch (w->step) {
     case STEP_STORE:
         tell_log(w, VOLUME_OP_NEW);
@@ -629,10 +655,23 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
     return r;
 }
 
+void volume_works_depose(struct server *s)
+{
+    list_for_each_safe (it, &s->volume_works) {
+        struct work *w = list_item(it, struct work, link);
+        w->deposed = true;
+        if (!w->asked)
+            continue;
+        note(w, 500, refusal(-ECANCELED));
+        rpc_cancel(w->asked);
+    }
+}
+
 void server_end_volumes(struct server *s)
 {
     list_for_each_safe (it, &s->volume_works) {
         struct work *w = list_item(it, struct work, link);
+        w->deposed = true;
         if (!w->asked)
             continue;
         list_del(&w->link);

@@ -39,6 +39,8 @@ duty_proposer volume_propose_move;
 /* A call of the method `name` of the volume's node, still to be invoked. NULL: memory. */
 struct rpc_call *volume_question(struct server *s, const struct volume *v, const char *name,
                                  const char *snapshot);
+/* Ends all work when the leadership is lost. The next leader goes on from what the log says. */
+void volume_works_depose(struct server *s);
 /* At the end: nobody waits for nodes any more. */
 void server_end_volumes(struct server *s);
 

@@ -114,7 +114,10 @@ void client_volume_fill(void *impl, struct rpc_call *call)
     struct client *c = impl;
     const struct node_volume_args *args = call->args;
     const struct host_volume *v = client_volume_of_id(&c->env, &args->id);
-    if (v)
+    const char *user = v ? user_of(&c->env, call->arena, v->name) : NULL;
+    if (user)
+        rpc_fail(call, 409, "volume \"%s\" is in use by %s", v->name, user);
+    else if (v)
         volume_fill(&c->env, v, call);
     else
         rpc_fail(call, 404, "unknown volume %s", UUID_Z(&args->id));

@@ -447,6 +447,18 @@ static void a_call_reaches_the_client_agent_over_its_own_connection(void **state
     assert_int_equal(w->listed_here, 0);
 }
 
+static void a_connection_does_not_pass_to_the_next_owner_of_a_node_id(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(beat(w, 1, secret(w, 1)).code, 0);
+    struct node *next = fx_node(w->f, 1);
+    next->secret_id = fx_id('s', 9);
+    state_begin(w->f->st, snap_index(fx_snap(w->f)) + 1, 0);
+    state_upsert_node(w->f->st, next);
+    state_commit(w->f->st);
+    assert_string_equal(list_files(w, 1, "global").text, "No path to node");
+}
+
 static void the_agents_own_allocations_need_no_connection(void **state)
 {
     struct world *w = *state;
@@ -538,6 +550,7 @@ int main(void)
         T(a_call_reaches_the_client_agent_over_its_own_connection),
         T(a_client_is_called_by_its_own_name_for_a_method),
         T(the_agents_own_allocations_need_no_connection),
+        T(a_connection_does_not_pass_to_the_next_owner_of_a_node_id),
         T(an_unknown_region_has_no_path),
         T(a_token_of_all_regions_is_deleted_where_it_was_made),
         T(without_a_leader_only_stale_reads_are_answered_at_once),

@@ -407,6 +407,39 @@ static void fail_cancelled(struct rpc_call *call)
     rpc_fail(call, 500, "cancelled");
 }
 
+static int refuse_to_confirm(struct server_env *env, void (*cb)(void *ctx, int r), void *ctx)
+{
+    return -ENOTCONN;
+}
+
+/* Another leader may have finished the move, and a task may have written since. */
+static void a_leader_that_is_not_confirmed_asks_no_node(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.silent = true;
+    lead_for(x, NSEC_SEC);
+    node.silent = false;
+    x->v.env.confirm = refuse_to_confirm;
+    rpc_finish(node.held);
+    settle(x);
+    assert_string_equal(node.asked, "Create ");
+}
+
+static void work_of_an_earlier_term_is_not_continued(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    node.silent = true;
+    lead_for(x, NSEC_SEC);
+    node.silent = false;
+    volume_works_depose(&x->s);
+    rpc_finish(node.held);
+    assert_string_equal(node.asked, "Create ");
+    lead_for(x, NSEC_SEC);
+    assert_true(isempty(stored(x)->unfinished));
+}
+
 static void purge_node(struct srv *x, unsigned n)
 {
     struct command *c = fx_command(x->f, CMD_NODE_PURGE);
@@ -739,6 +772,8 @@ int main(void)
 {
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
     const struct CMUnitTest tests[] = {
+        TEST(work_of_an_earlier_term_is_not_continued),
+        TEST(a_leader_that_is_not_confirmed_asks_no_node),
         TEST(a_volume_moves_with_its_data_and_leaves_nothing),
         TEST(a_move_survives_a_failure_of_each_step),
         TEST(snapshots_go_along_in_their_order),
