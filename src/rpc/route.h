@@ -36,7 +36,7 @@ struct rpc_router {
     void (*leaves)(void *ctx, struct rpc_call *call);
     void (*answered)(void *ctx, struct rpc_call *call);
     /* Loop only: a call that came over a connection succeeded, wherever; NULL allowed. */
-    void (*served)(void *ctx, const struct rpc_call *call);
+    void (*served)(void *ctx, struct rpc_call *call);
 };
 
 /* Borrowed; NULL: everything is answered here. Calls under way are not affected. */

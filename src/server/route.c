@@ -7,6 +7,7 @@
 #include "rpc/route.h"
 #include "server/login.h"
 #include "server/node_path.h"
+#include "server/node_proof.h"
 #include "server/proxy_token.h"
 #include "server/regions.h"
 #include "server/server_parts.h"
@@ -245,9 +246,18 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
     return RPC_PEER;
 }
 
+/* That the call succeeded is not enough. The server that answered may have known another node with
+ * this ID or none, and a poll for an unknown node needs no proof. */
+static bool proves_node(struct server *s, struct rpc_call *call, const struct node *n)
+{
+    if (call->method->args == &node_status_args_schema)
+        return server_is_node(s, call, n);
+    return uuid_eq(&((const struct node_args *)call->args)->secret_id, &n->secret_id);
+}
+
 /* Who has proved to be a node can be reached where it called from. Only this region can judge
  * the proof. */
-static void served(void *ctx, const struct rpc_call *call)
+static void served(void *ctx, struct rpc_call *call)
 {
     struct server *s = ctx;
     const struct node_register_args *args = call->args;
@@ -257,9 +267,8 @@ static void served(void *ctx, const struct rpc_call *call)
     const bool registers = call->method->args == &node_register_args_schema;
     const struct uuid *id = registers ? NULL : rpc_subject_id(call, SUBJECT_NODE_SESSION);
     cleanup_snap struct snap *snap = state_pin(s->state);
-    /* A poll for the allocations of an unknown node succeeds without any proof. */
     const struct node *n = registers ? args->node : id ? state_get_node(snap, id) : NULL;
-    if (n)
+    if (n && (registers || proves_node(s, call, n)))
         remember(s, n, call->from);
 }
 

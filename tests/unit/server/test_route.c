@@ -459,6 +459,27 @@ static void a_connection_does_not_pass_to_the_next_owner_of_a_node_id(void **sta
     assert_string_equal(list_files(w, 1, "global").text, "No path to node");
 }
 
+static void (*real_served)(void *ctx, struct rpc_call *call);
+
+/* The leader has answered for an unknown node, which this server still or already has. */
+static void serve_with_other_state(void *ctx, struct rpc_call *call)
+{
+    ((struct node_args *)call->args)->node_id = fx_id('n', 1);
+    real_served(ctx, call);
+}
+
+static void a_poll_without_the_secret_makes_no_route(void **state)
+{
+    struct world *w = *state;
+    struct rpc_call *call = rpc_call_new(w->client, "Node.GetClientAllocs");
+    ((struct node_args *)call->args)->node_id = fx_id('n', 9);
+    real_served = w->s.router.served;
+    w->s.router.served = serve_with_other_state;
+    assert_int_equal(ask(w, call, "").code, 0);
+    w->s.router.served = real_served;
+    assert_string_equal(list_files(w, 1, "global").text, "No path to node");
+}
+
 static void the_agents_own_allocations_need_no_connection(void **state)
 {
     struct world *w = *state;
@@ -551,6 +572,7 @@ int main(void)
         T(a_client_is_called_by_its_own_name_for_a_method),
         T(the_agents_own_allocations_need_no_connection),
         T(a_connection_does_not_pass_to_the_next_owner_of_a_node_id),
+        T(a_poll_without_the_secret_makes_no_route),
         T(an_unknown_region_has_no_path),
         T(a_token_of_all_regions_is_deleted_where_it_was_made),
         T(without_a_leader_only_stale_reads_are_answered_at_once),
