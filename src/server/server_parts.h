@@ -69,9 +69,10 @@ struct server {
     struct list reports; /* report_endpoint.c: of client agents, for the next entry */
     struct env_timer *report_timer;
     struct pace report_pace;
-    struct list searches;     /* node_path.c */
-    struct list volume_works; /* volume_work.c */
-    struct map write_loads;   /* write.c keeps a struct write_load for each namespace. */
+    struct list searches;      /* node_path.c */
+    struct list volume_works;  /* volume_work.c */
+    struct map write_loads;    /* write.c keeps a struct write_load for each namespace. */
+    struct map incoming_nodes; /* write.c keeps a struct incoming_node for each ID. */
     struct rpc_router router;
     struct map node_conns;  /* route.c: node id -> the connection it keeps to us */
     struct uuid local_node; /* the client agent in this process; zero: none */

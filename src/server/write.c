@@ -17,6 +17,12 @@ struct write_load {
     char ns[];
 };
 
+/* These are the registrations of one node that are not applied yet. */
+struct incoming_node {
+    struct uuid secret;
+    size_t count;
+};
+
 struct writing {
     struct server *s;
     struct rpc_call *call; /* NULL: nobody waits */
@@ -25,7 +31,34 @@ struct writing {
     struct write_load *load;        /* It is NULL if the write is not counted. */
     struct incoming_jobs *incoming; /* It is NULL unless the write registers a job. */
     size_t cost;
+    struct uuid node; /* It is zero unless the write registers a node. */
 };
+
+/* The handler compares the secret with the state only, which lacks a node that is about to appear.
+ */
+static int reserve_node(struct writing *w, const struct node *n)
+{
+    struct incoming_node *in =
+        map_get_or_create(&w->s->incoming_nodes, UUID_Z(&n->id), sizeof(*in));
+    if (!in)
+        return -ENOMEM;
+    if (in->count && !uuid_eq(&in->secret, &n->secret_id))
+        return -EEXIST;
+    *in = (struct incoming_node){n->secret_id, in->count + 1};
+    w->node = n->id;
+    return 0;
+}
+
+static void release_node(const struct writing *w)
+{
+    struct map *all = &w->s->incoming_nodes;
+    const struct uuid_text id = uuid_text(&w->node);
+    struct incoming_node *in = map_get(all, str_of(id.z));
+    if (--in->count == 0)
+        free(map_del(all, str_of(id.z)));
+    if (!all->n)
+        map_free(all);
+}
 
 /* A namespace may always have one write in flight. Returns 0, -ENOBUFS or -ENOMEM. */
 static int add_load(struct writing *w, const struct command *c)
@@ -58,6 +91,8 @@ static int add_load(struct writing *w, const struct command *c)
 
 static void remove_load(const struct writing *w)
 {
+    if (!uuid_is_zero(&w->node))
+        release_node(w);
     if (w->incoming && --w->incoming->count == 0)
         w->incoming->largest = 0;
     if (!w->load || (w->load->bytes -= w->cost) > 0)
@@ -86,6 +121,9 @@ void server_refuse(struct rpc_call *call, int r)
         break;
     case -EBADMSG: /* JSON is refused before (MODEL_JSON_DEPTH) */
         rpc_fail(call, 400, "the request cannot be stored: its values are nested too deep");
+        break;
+    case -EEXIST:
+        rpc_fail(call, 403, "another node is registering with this ID");
         break;
     case -EAGAIN:
         rpc_fail(call, 429, "too many writes in flight; try again");
@@ -150,6 +188,8 @@ static int propose(const struct writing *how, const struct command *c)
         return -ENOMEM;
     *w = *how;
     int r = w->call ? add_load(w, c) : 0;
+    if (r == 0 && c->type == CMD_NODE_REGISTER)
+        r = reserve_node(w, c->node_register.node);
     if (r == 0) {
         command_encode(c, s->env->command_version, &b);
         r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, on_applied, w);

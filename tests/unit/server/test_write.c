@@ -96,9 +96,30 @@ static void a_stop_without_delay_counts_the_allocations(void **state)
     assert_in_range(applied, 19, 22);
 }
 
+static void two_nodes_cannot_register_one_id_at_the_same_time(void **state)
+{
+    static const unsigned secrets[] = {1, 2, 1, 2};
+    struct srv *x = *state = srv_open();
+    lead(x);
+    struct command *c = command_new(x->f->a, CMD_NODE_REGISTER);
+    struct node *n = c->node_register.node = fx_node(x->f, 1);
+    applied = refused = 0;
+    for (size_t i = 0; i < ARRAY_LEN(secrets); i++) {
+        n->secret_id = fx_id('s', secrets[i]);
+        server_write(&x->s, new_call(x), c, NULL);
+    }
+    venv_settle(&x->v);
+    const struct uuid first = fx_id('s', 1);
+    assert_true(uuid_eq(&state_get_node(fx_snap(x->f), &n->id)->secret_id, &first));
+    assert_int_equal(applied, 2);
+    write_often(x, c, 1); /* The ID is free again, as it must be after a purge. */
+    assert_int_equal(applied, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(two_nodes_cannot_register_one_id_at_the_same_time, srv_close),
         cmocka_unit_test_teardown(a_job_counts_before_it_is_stored, srv_close),
         cmocka_unit_test_teardown(a_stop_without_delay_counts_the_allocations, srv_close),
         cmocka_unit_test_teardown(small_changes_of_a_large_job_cannot_pile_up_in_the_log,
