@@ -495,8 +495,9 @@ def test_only_the_first_errors_of_a_rendering_get_an_event(agent):
     agent.put("/v1/jobs", {"Job": job | {"ID": "errors", "Datacenters": ["*"]}})
     agent.wait_allocs("errors")
     agent.put("/v1/var/nomad/jobs/errors", {"Items": {"n": "one"}})
-    wait_until(lambda: "stays as it was" in str(agent.allocs("errors")), what="the errors")
-    assert "47 more files stay as they were" in str(agent.allocs("errors"))
+    last = "47 more files stay as they were"
+    wait_until(lambda: last in str(agent.allocs("errors")), what="the count of the other errors")
+    assert "stays as it was" in str(agent.allocs("errors"))
     purge(agent, "errors")
 
 
