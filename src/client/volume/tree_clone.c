@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
+#include "base/plain_file.h"
 #include "base/uuid.h"
 #include "client/env/dir_stack.h"
 #include "client/env/tree_walk.h"
@@ -93,9 +94,9 @@ static void copy_nocow_flag(int from, int to)
 
 static int clone_data(const struct clone *c, const struct entry *from, const char *name)
 {
-    cleanup_fd int in = open(from->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    cleanup_fd int in = plain_file_open(from->fd, &(struct stat){0});
     if (in < 0)
-        return -errno;
+        return in;
     cleanup_fd int out = openat(target(c), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (out < 0)
         return -errno;
