@@ -114,8 +114,12 @@ int raft_host_step(struct raft_host *h, struct raft_event *ev)
         return -ESHUTDOWN;
     ev->now = now_mono();
     int r = raft_step(h->raft, ev, &out);
+    __atomic_store_n(&h->behind_until, raft_behind_until(h->raft), __ATOMIC_RELEASE);
+    if (r == -EUCLEAN && h->wal) /* After a recovery, the next start has to follow the leader. */
+        wal_forget_commit(h->wal);
     if (r == -ENOMEM || r == -EUCLEAN)
-        raft_host_fatal(h, "consensus: %s", strerror(-r));
+        raft_host_fatal(h, "consensus: %s",
+                        r == -ENOMEM ? strerror(-r) : "the leader's log contradicts this server's");
     else
         carry_out(h, &out);
     raft_out_clear(&out);
@@ -130,6 +134,12 @@ int raft_host_step(struct raft_host *h, struct raft_event *ev)
     if (raft_commit_index(h->raft) > h->applied)
         uv_async_send(&h->wake); /* messages that wait are answered before anything is applied */
     return r;
+}
+
+bool raft_host_is_behind(const struct raft_host *h)
+{
+    const nsec_t until = __atomic_load_n(&h->behind_until, __ATOMIC_ACQUIRE);
+    return until && now_mono() < until;
 }
 
 /* ---- events ---- */
@@ -152,7 +162,7 @@ static void job_done(struct raft_host *h, const struct log_job *j)
         raft_host_snapshot_adopted(h, j);
     else if (j->kind == LOG_INSTALL)
         raft_host_installed(h, j);
-    else
+    else if (j->kind == LOG_APPEND)
         raft_host_step(h, &ev);
 }
 
@@ -262,6 +272,7 @@ void raft_host_close(struct raft_host *h, void (*closed_cb)(void *ctx), void *ct
     if (!h)
         return;
     assert(!h->closing);
+    raft_host_store_commit(h);
     h->closing = true;
     h->closed_cb = closed_cb;
     h->closed_ctx = ctx;

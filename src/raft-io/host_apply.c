@@ -8,6 +8,7 @@
 
 #define APPLY_SLICE (5 * NSEC_MSEC)
 #define SPACE_INTERVAL NSEC_SEC
+#define COMMIT_INTERVAL NSEC_SEC
 
 bool raft_host_is_full(struct raft_host *h)
 {
@@ -217,6 +218,27 @@ static void apply_entry(struct raft_host *h, struct raft_entry *e)
     }
 }
 
+void raft_host_store_commit(struct raft_host *h)
+{
+    h->commit_wanted = false;
+    if (!h->dir || !raft_host_works(h) || h->applied <= MAX(h->stored_commit, h->snap_index))
+        return;
+    struct log_job *j = calloc(1, sizeof(*j));
+    if (!j) {
+        raft_host_fatal(h, "out of memory");
+        return;
+    }
+    *j = (struct log_job){.kind = LOG_COMMIT, .index = h->applied, .term = h->applied_term};
+    h->stored_commit = h->applied;
+    h->commit_stored_at = now_mono();
+    log_thread_post(&h->log, j);
+}
+
+void raft_host_keep_applied(struct raft_host *h)
+{
+    h->commit_wanted = true;
+}
+
 void raft_host_apply(struct raft_host *h)
 {
     if (h->x.installing)
@@ -232,6 +254,8 @@ void raft_host_apply(struct raft_host *h)
     }
     if (!raft_host_works(h))
         return;
+    if (h->commit_wanted || start - h->commit_stored_at >= COMMIT_INTERVAL)
+        raft_host_store_commit(h);
     if (h->reads.n)
         raft_host_answer_reads(h);
     if (h->applied != before) {

@@ -11,9 +11,9 @@
 /* Work for the log's thread, in order. */
 struct log_job {
     struct list link;
-    enum { LOG_APPEND, LOG_ADOPT, LOG_INSTALL } kind;
+    enum { LOG_APPEND, LOG_ADOPT, LOG_INSTALL, LOG_COMMIT } kind;
     struct raft_persist persist;
-    uint64_t index, term, log_index, log_term; /* LOG_ADOPT; LOG_INSTALL: the first two */
+    uint64_t index, term, log_index, log_term; /* LOG_ADOPT; the others: the first two */
     int r;
 };
 
@@ -102,9 +102,13 @@ struct raft_host {
     uv_async_t wake;
     uv_timer_t timer;
     bool dead, closing, log_running, led;
+    bool commit_wanted; /* See raft_host_keep_applied(). */
     uint64_t led_term;
     uint64_t memory_seq; /* memory only: given out and "persisted" at the next turn */
     uint64_t applied, applied_term, snap_index, snap_term;
+    uint64_t stored_commit; /* It was last given to wal_store_commit(), at `commit_stored_at`. */
+    nsec_t commit_stored_at;
+    nsec_t behind_until; /* This atomic copy of raft_behind_until() is for other threads. */
     uint64_t entries_since, bytes_since, next_try; /* since the last snapshot */
     uint64_t snapshot_size;                        /* of the newest one's file */
     VEC(struct proposal) queued;                   /* not in the log yet */
@@ -140,6 +144,8 @@ static inline bool raft_host_works(const struct raft_host *h)
 void raft_host_finish_close(struct raft_host *h);
 /* host_apply.c */
 void raft_host_apply(struct raft_host *h);
+/* Has the log's thread record the applied index as committed, unless it has already. */
+void raft_host_store_commit(struct raft_host *h);
 void raft_host_fail_proposals(struct raft_host *h, int r);
 void raft_host_flush_proposals(struct raft_host *h);
 /* host_snapshot.c */

@@ -59,6 +59,7 @@ static int make_raft(struct raft_host *h, struct err *err)
         memcpy(&ro.seed, seed.b, sizeof(ro.seed));
         h->snap_index = h->applied = boot.snap_index;
         h->snap_term = h->applied_term = boot.snap_term;
+        h->stored_commit = boot.commit;
         raft_host_measure_snapshot(h);
         r = raft_new(&ro, &boot, now_mono(), &h->raft);
         if (r < 0)

@@ -180,6 +180,7 @@ int raft_host_snapshot(struct raft_host *h, raft_snapshot_cb done_cb, void *ctx)
 /* A byte of the log takes about twice as long to apply as one of a snapshot to read. */
 void raft_host_rest(struct raft_host *h)
 {
+    raft_host_store_commit(h);
     if (h->dir && h->bytes_since >= MAX(h->o.snapshot_bytes / 64, h->snapshot_size / 2))
         (void)raft_host_snapshot(h, NULL, NULL);
 }

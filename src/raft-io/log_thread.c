@@ -42,6 +42,15 @@ static int run_appends(struct log_thread *t, struct list *todo, struct list *don
     return wal_append(t->wal, group, n, &t->err);
 }
 
+static int run_single(struct log_thread *t, const struct log_job *j)
+{
+    if (j->kind == LOG_COMMIT)
+        return wal_store_commit(t->wal, j->index, j->term, &t->err);
+    if (j->kind == LOG_INSTALL)
+        return wal_install_snapshot(t->wal, j->index, j->term, &t->err);
+    return wal_adopt_snapshot(t->wal, j->index, j->term, j->log_index, j->log_term, &t->err);
+}
+
 static int run_some(struct log_thread *t, struct list *todo, struct list *done)
 {
     struct log_job *j = list_item(todo->next, struct log_job, link);
@@ -51,9 +60,7 @@ static int run_some(struct log_thread *t, struct list *todo, struct list *done)
     } else {
         list_del(&j->link);
         list_add_tail(done, &j->link);
-        r = j->kind == LOG_INSTALL
-                ? wal_install_snapshot(t->wal, j->index, j->term, &t->err)
-                : wal_adopt_snapshot(t->wal, j->index, j->term, j->log_index, j->log_term, &t->err);
+        r = run_single(t, j);
     }
     list_for_each (it, done)
         list_item(it, struct log_job, link)->r = r;

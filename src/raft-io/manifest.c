@@ -139,9 +139,9 @@ int manifest_read(const struct raft_fs *fs, const char *dir, struct manifest *re
     return r < 0 ? err_wrap(err, r, "%s", path.z) : 0;
 }
 
-static int write_file(const struct raft_fs *fs, const char *path, const struct buf *b)
+int raft_write_file(const struct raft_fs *fs, const char *path, int flags, const struct buf *b)
 {
-    int fd = fs->open(fs->ctx, path, O_WRONLY | O_CREAT | O_TRUNC);
+    int fd = fs->open(fs->ctx, path, O_WRONLY | O_CREAT | flags);
     if (fd < 0)
         return fd;
     int r = fs->pwrite(fs->ctx, fd, b->p, b->n, 0);
@@ -158,7 +158,7 @@ int manifest_write(const struct raft_fs *fs, const char *dir, const struct manif
     struct raft_path tmp = raft_path_of(dir, "MANIFEST.tmp");
     cleanup_buf struct buf b = {0};
     encode(m, &b);
-    int r = b.failed ? -ENOMEM : write_file(fs, tmp.z, &b);
+    int r = b.failed ? -ENOMEM : raft_write_file(fs, tmp.z, O_TRUNC, &b);
     if (r >= 0)
         r = fs->rename(fs->ctx, tmp.z, path.z);
     if (r >= 0)

@@ -3,6 +3,7 @@
  * directory), so segments come and go and snapshots change in one step. What it does not name is a
  * left-over and is deleted; nothing is ever concluded from names or times of files. */
 #pragma once
+#include "base/buf.h"
 #include "base/err.h"
 #include "base/uuid.h"
 #include "base/vec.h"
@@ -30,6 +31,9 @@ int manifest_write(const struct raft_fs *fs, const char *dir, const struct manif
                    struct err *err);
 /* For the fuzzer. */
 int manifest_decode(const void *p, size_t n, struct manifest *ret, struct err *err);
+
+/* Creates or opens the file with these further flags, writes `b` at its start and syncs it. */
+int raft_write_file(const struct raft_fs *fs, const char *path, int flags, const struct buf *b);
 
 struct raft_path {
     char z[4096];

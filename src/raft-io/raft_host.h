@@ -120,6 +120,13 @@ int raft_host_snapshot(struct raft_host *h, raft_snapshot_cb done_cb, void *ctx)
 /* Nothing has happened for a while: a snapshot is taken early if that shortens the next start. */
 void raft_host_rest(struct raft_host *h);
 
+/* A restarted server applies its log as far as the stored commit index, even without a leader. That
+ * index is stored once a second, at rest and at the end. The `apply` callback calls this to have it
+ * stored at once. */
+void raft_host_keep_applied(struct raft_host *h);
+/* See raft_behind_until(). Any thread may call this. */
+bool raft_host_is_behind(const struct raft_host *h);
+
 /* A descriptor of the newest snapshot's file, for reading. -ENOENT: there is none. */
 int raft_host_open_snapshot(const struct raft_host *h);
 

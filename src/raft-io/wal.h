@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The write-ahead log in a directory: segments and the manifest that names them. Synchronous; the
- * host calls it from one thread of its own, but for the two functions that say "any thread". After
+ * host calls it from one thread of its own, but for the functions that say "any thread". After
  * any error the log refuses further writes, and the process must stop: what reached the disk is
  * known only by reading it again. */
 #pragma once
@@ -28,6 +28,11 @@ int wal_adopt_snapshot(struct wal *w, uint64_t index, uint64_t term, uint64_t lo
                        uint64_t log_term, struct err *err);
 /* The same for one fetched from the leader: the whole log is replaced by it. */
 int wal_install_snapshot(struct wal *w, uint64_t index, uint64_t term, struct err *err);
+/* Records that this durable entry is committed, for `commit` of the next wal_open(). A full disk is
+ * not an error, and leaves the earlier record. */
+int wal_store_commit(struct wal *w, uint64_t index, uint64_t term, struct err *err);
+/* Removes that record. Any thread may call this. */
+void wal_forget_commit(const struct wal *w);
 /* Entries `index` .., in order, references given: up to max_bytes or max_entries of them, but at
  * least one. They must have been durable when asked; whoever asks checks their terms, for the log
  * may be cut meanwhile. -ENOENT: deleted meanwhile. Any thread. */

@@ -20,7 +20,10 @@ struct wal {
     struct wal_marks marks;
     uint64_t bytes, syncs;
     bool broken;
+    bool has_commit_file; /* Its name is known to be durable. */
 };
 
 /* Opens the next segment and puts it in the manifest in memory; the caller writes that out. */
 int wal_start_segment(struct wal *w, uint64_t batch_bytes, struct err *err);
+/* Returns the index that wal_store_commit() recorded if `boot` has that entry, or else 0. */
+uint64_t wal_load_commit(const struct wal *w, const struct raft_boot *boot);

@@ -390,6 +390,7 @@ int wal_open(const struct wal_options *o, struct raft_boot *ret_boot, struct uui
         wal_close(w);
         return r;
     }
+    boot.commit = wal_load_commit(w, &boot);
     *ret_boot = boot;
     *ret_id = w->m.server_id;
     *ret = w;

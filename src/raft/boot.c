@@ -28,6 +28,8 @@ static int read_log(struct raft *r, const struct raft_boot *boot)
         raft_append(r, raft_entry_ref(boot->entries[i]));
     r->append_from = 0;
     r->persisted = raft_log_last(&r->log);
+    r->commit = MAX(r->commit, boot->commit);
+    r->catch_up = r->persisted ? UINT64_MAX : 0;
     return r->failed;
 }
 
@@ -40,7 +42,7 @@ int raft_new(const struct raft_options *o, const struct raft_boot *boot, nsec_t 
         return -ENOMEM;
     r->o = *o;
     set_defaults(&r->o);
-    r->now = now;
+    r->now = r->started = now;
     /* Two servers given one seed must still not wait alike: they would split every vote. */
     r->rng = hash_bytes(o->id.b, sizeof(o->id.b), o->seed);
     r->hard = boot->hard;
@@ -101,6 +103,15 @@ struct uuid raft_leader(const struct raft *r)
 uint64_t raft_commit_index(const struct raft *r)
 {
     return MIN(r->commit, r->persisted);
+}
+
+nsec_t raft_behind_until(const struct raft *r)
+{
+    if (r->applied >= r->catch_up)
+        return 0;
+    if (r->applied < r->commit)
+        return INT64_MAX;
+    return MAX(r->started, r->leader_contact) + 4 * r->o.election_timeout;
 }
 
 uint64_t raft_last_index(const struct raft *r)

@@ -39,11 +39,23 @@ static void answer_busy(struct raft *r, uint64_t index, bool reject)
     raft_send(r, &reply);
 }
 
+/* A new leader does not know yet how much of its log is committed, so its whole log counts. The
+ * next leader may have a shorter one. */
+static void update_catch_up(struct raft *r, const struct raft_msg *m)
+{
+    const bool was_silent = r->now - r->leader_contact > r->o.election_timeout;
+    if (was_silent || (r->applied < r->catch_up && r->catch_up_term != m->term)) {
+        r->catch_up = MAX(m->commit, m->index + m->n_entries);
+        r->catch_up_term = m->term;
+    }
+}
+
 /* True: the leader waits for an answer to this round, whatever else is going on. */
 static bool follow(struct raft *r, const struct raft_msg *m)
 {
     bool news = m->round > r->round;
     raft_become_follower(r, r->hard.term, &m->from);
+    update_catch_up(r, m);
     r->leader_contact = r->now;
     r->round = MAX(r->round, m->round);
     return news;
@@ -107,6 +119,12 @@ void raft_on_snapshot(struct raft *r, const struct raft_msg *m)
         return;
     bool newest = m->round >= r->round;
     follow(r, m);
+    uint64_t term;
+    if (m->index > r->snap_index && m->index <= r->commit &&
+        raft_log_term(&r->log, m->index, &term) && term != m->index_term) {
+        raft_fail(r, -EUCLEAN);
+        return;
+    }
     if (r->installing || is_useful(r, m->index, m->index_term)) {
         if (newest)
             r->wanted =

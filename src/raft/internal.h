@@ -68,6 +68,10 @@ struct raft {
     struct uuid transfer;
     nsec_t transfer_deadline, election_deadline, heartbeat_deadline, quorum_deadline;
     nsec_t leader_contact;
+    nsec_t started;
+    /* The server is behind until it has applied this index, which it learned in that term.
+     * UINT64_MAX means that it has not heard a leader since its start. */
+    uint64_t catch_up, catch_up_term;
     struct raft_wanted wanted;
     uint64_t installing, installing_term;
     uint64_t seq, persisted_seq,

@@ -17,6 +17,8 @@ void raft_become_leader(struct raft *r)
         raft_peer_reset(r, &r->peers.items[i]);
     e->index = r->noop = raft_log_last(&r->log) + 1;
     e->term = r->hard.term;
+    if (r->applied < r->catch_up)
+        r->catch_up = r->noop;
     r->quorum_deadline = r->now + r->o.election_timeout;
     r->heartbeat_deadline = r->now + r->o.heartbeat;
     if (raft_append(r, e) >= 0)

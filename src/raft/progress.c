@@ -120,6 +120,7 @@ static void offer_snapshot(struct raft *r, struct raft_peer *p)
                          .term = r->hard.term,
                          .index = p->snap_index,
                          .index_term = p->snap_term,
+                         .commit = r->commit,
                          .round = r->round};
     raft_send(r, &m);
 }

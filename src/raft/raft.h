@@ -36,6 +36,7 @@ struct raft_boot {
     size_t n_runs;
     struct raft_entry **entries; /* snap_index + 1 .. */
     size_t n_entries;
+    uint64_t commit; /* One of these entries is known to be committed; 0 if none is. */
 };
 int raft_new(const struct raft_options *o, const struct raft_boot *boot, nsec_t now,
              struct raft **ret);
@@ -107,6 +108,11 @@ uint64_t raft_term(const struct raft *r);
 struct uuid raft_leader(const struct raft *r);    /* zero = unknown */
 nsec_t raft_leader_contact(const struct raft *r); /* follower: when it was heard last */
 uint64_t raft_commit_index(const struct raft *r); /* up to it entries can be applied here */
+/* Returns the time until which the applied state is too old to be trusted unless an event changes
+ * that; a past time means that it can be. A server is behind after its start, and when it hears a
+ * leader after a silence, until it has applied what that leader had. If no leader is heard for
+ * four election timeouts, it only has to apply what it knows to be committed. */
+nsec_t raft_behind_until(const struct raft *r);
 /* That entry is in our log and stays, whoever leads, though our own disk may not have it yet. */
 bool raft_is_committed(const struct raft *r, uint64_t index, uint64_t term);
 uint64_t raft_last_index(const struct raft *r);

@@ -70,7 +70,7 @@ struct raft_msg {
     uint64_t index; /* vote: candidate's last; append: previous entry; snapshot: its index;
                        append reply: highest verified and persisted, or the refused previous */
     uint64_t index_term;
-    uint64_t commit;          /* append: leader's commit index */
+    uint64_t commit;          /* append, snapshot: leader's commit index */
     uint64_t hint, hint_term; /* refused append: where and in which term to try next */
     uint64_t round; /* leader's: heartbeat round, echoed by every reply (check-quorum, reads) */
     bool reject;

@@ -109,6 +109,25 @@ def test_the_last_server_goes_on_after_recovery(servers):
     wait_voters(three, ["h1", "h2", "h3"])
 
 
+def test_a_lost_server_gives_up_its_own_changes_after_a_recovery(servers):
+    """It has applied an entry that the recovered server lacks, so it has to start twice."""
+    leader = fleet.wait_leader(servers)
+    survivor, lost = (agent for agent in servers if agent is not leader)
+    leader.run_job(job("kept"), "kept")
+    wait_until(lambda: survivor.get("/v1/jobs?stale"), what="the job on the survivor")
+    survivor.stop()
+    leader.run_job(job("lost"), "lost")
+    wait_until(lambda: lost.get("/v1/job/lost?stale"), what="the second job")
+    lost.stop()
+    leader.stop()
+    survivor.cli("operator", "raft", "recover", "-yes", survivor.data_dir)
+    survivor.start().wait_leader()
+    lost.properties.append("Restart=on-failure")
+    lost.start()
+    wait_voters(survivor, sorted([survivor.host.label, lost.host.label]))
+    assert [j["ID"] for j in lost.get("/v1/jobs?stale")] == ["kept"]
+
+
 def test_servers_go_on_without_an_entry_that_none_can_read(servers):
     """Who leads ends at it and names the command that leaves it out. All else is there, everywhere."""
     if not os.access(SPOIL_LOG, os.X_OK):

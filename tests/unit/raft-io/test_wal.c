@@ -113,6 +113,51 @@ static int counting_pwrite(void *ctx, int fd, const void *p, size_t n, uint64_t 
     return plain_pwrite(ctx, fd, p, n, at);
 }
 
+static uint64_t commit_after_power_cut(struct rig *g)
+{
+    rig_close(g);
+    memfs_power_cut(&g->m);
+    assert_int_equal(rig_open(g), 0);
+    return g->boot.commit;
+}
+
+static void a_stored_commit_index_counts_only_if_the_log_has_its_entry(void **state)
+{
+    struct rig g;
+    rig_start(&g);
+    fill(&g, 1, 5, 10);
+    assert_int_equal(commit_after_power_cut(&g), 0);
+    const struct {
+        uint64_t index, term, expected;
+    } cases[] = {{3, 1, 3}, {5, 1, 5}, {5, 2, 0}, {6, 1, 0}, {4, 1, 4}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        assert_int_equal(wal_store_commit(g.w, cases[i].index, cases[i].term, &g.err), 0);
+        assert_int_equal(commit_after_power_cut(&g), cases[i].expected);
+    }
+    size_t n;
+    memfs_content(&g.m, "/r/COMMITTED", &n)[23] = 5; /* This is the index's last byte. */
+    rig_close(&g);
+    assert_int_equal(rig_open(&g), 0);
+    assert_int_equal(g.boot.commit, 0);
+    rig_end(&g);
+}
+
+static void only_a_full_disk_is_tolerated_when_the_commit_index_is_stored(void **state)
+{
+    struct rig g;
+    rig_start(&g);
+    fill(&g, 1, 2, 10);
+    g.m.fault = MEMFS_ENOSPC;
+    g.m.fault_at = g.m.ops + 1;
+    assert_int_equal(wal_store_commit(g.w, 1, 1, &g.err), 0);
+    assert_true(g.m.fault_hit);
+    g.m.fault = MEMFS_EIO;
+    g.m.fault_at = g.m.ops + 1;
+    assert_int_equal(wal_store_commit(g.w, 2, 1, &g.err), -EIO);
+    assert_non_null(strstr(g.err.text, "/r/COMMITTED"));
+    rig_end(&g);
+}
+
 static void most_batches_meet_no_new_blocks(void **state)
 {
     struct rig g;
@@ -540,6 +585,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_and_hard_state_come_back),
+        cmocka_unit_test(a_stored_commit_index_counts_only_if_the_log_has_its_entry),
+        cmocka_unit_test(only_a_full_disk_is_tolerated_when_the_commit_index_is_stored),
         cmocka_unit_test(most_batches_meet_no_new_blocks),
         cmocka_unit_test(an_unfinished_last_batch_is_cut_and_overwritten),
         cmocka_unit_test(a_damaged_last_batch_is_not_taken_for_an_unfinished_one),

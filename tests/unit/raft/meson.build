@@ -14,3 +14,8 @@ test(
   executable('test-raft-schedules', 'test_schedules.c', dependencies: [raft_test, cmocka]),
   suite: 'unit',
 )
+test(
+  'raft-catch-up',
+  executable('test-raft-catch-up', 'rig.c', 'test_catch_up.c', dependencies: [raft, cmocka]),
+  suite: 'unit',
+)

@@ -22,8 +22,13 @@ struct raft_config rig_servers(size_t n)
 /* `terms`: one entry per character, '1' = term 1. */
 void rig_start(struct rig *g, size_t n, uint64_t term, const char *terms)
 {
+    rig_restart(g, n, term, terms, 0);
+}
+
+void rig_restart(struct rig *g, size_t n, uint64_t term, const char *terms, uint64_t commit)
+{
     struct raft_options o = {.id = me, .seed = 1};
-    struct raft_boot b = {.hard = {.term = term}, .snap_config = rig_servers(n)};
+    struct raft_boot b = {.hard = {.term = term}, .snap_config = rig_servers(n), .commit = commit};
     *g = (struct rig){0};
     b.n_entries = strlen(terms);
     b.entries = calloc(b.n_entries + 1, sizeof(*b.entries));

@@ -20,6 +20,8 @@ struct raft_entry *rig_entry(uint64_t index, uint64_t term, const char *text);
 struct raft_config rig_servers(size_t n); /* voters 1 .. n */
 /* `terms`: the log, one entry per character, '1' = term 1. */
 void rig_start(struct rig *g, size_t n, uint64_t term, const char *terms);
+/* The same for a server that has stored a commit index. */
+void rig_restart(struct rig *g, size_t n, uint64_t term, const char *terms, uint64_t commit);
 void rig_end(struct rig *g);
 int rig_step(struct rig *g, struct raft_event ev);
 void rig_tick(struct rig *g, nsec_t after);
