@@ -394,11 +394,15 @@ int server_admit(struct server *s, struct rpc_call *call)
                : 403;
 }
 
+uint64_t server_access_index(const struct snap *snap)
+{
+    const struct state_key tokens = state_key_table(TABLE_ACL_TOKENS);
+    return MAX(rules_index(snap), state_key_index(snap, &tokens));
+}
+
 /* The seconds stand for tokens that expire and for tasks that end. */
 uint64_t server_access_epoch(struct server *s)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    const struct state_key tokens = state_key_table(TABLE_ACL_TOKENS);
-    return MAX(rules_index(snap), state_key_index(snap, &tokens)) +
-           (uint64_t)(s->env->mono(s->env) / NSEC_SEC);
+    return server_access_index(snap) + (uint64_t)(s->env->mono(s->env) / NSEC_SEC);
 }

@@ -25,6 +25,8 @@ void access_cache_free(struct access_cache *c);
 int server_admit(struct server *s, struct rpc_call *call);
 /* For the same gate: see `epoch` there. */
 uint64_t server_access_epoch(struct server *s);
+/* Returns the index of the last change to tokens, roles or policies. */
+uint64_t server_access_index(const struct snap *snap);
 /* What the token allows, with a reference; NULL: memory. */
 struct acl *server_acl_of(struct server *s, const struct snap *snap, const struct acl_token *t);
 /* The names of all policies that the token has, by itself and by its roles. -ENOMEM. */

@@ -37,6 +37,13 @@ static _Noreturn void refuse_entry(const struct server *s, uint64_t index, int r
     exit(RAFT_EXIT_FATAL);
 }
 
+/* A restart must not undo a revocation. */
+static bool has_changed_access(const struct server *s, const struct command *c)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    return c->type == CMD_RESTORE || server_access_index(snap) == s->state_index;
+}
+
 static void on_apply(void *ctx, uint64_t index, uint64_t term, const void *entry, size_t n,
                      void **result)
 {
@@ -57,6 +64,8 @@ static void on_apply(void *ctx, uint64_t index, uint64_t term, const void *entry
         fsm_apply(s->state, next, c, &res);
         s->state_index = next;
     }
+    if (s->o.acl && s->raft && has_changed_access(s, c))
+        raft_host_keep_applied(s->raft);
     *result = res;
     arena_free(a);
 }

@@ -149,12 +149,26 @@ static bool is_ours(const struct server *s, const struct rpc_call *call)
 
 /* ---- the router ---- */
 
+/* A server that is catching up with the leader may still have tokens that were deleted. So it
+ * neither answers a call that depends on a token nor hands it to a node. */
+static bool tokens_are_outdated(const struct server *s, const struct rpc_call *call)
+{
+    const struct rpc_method *m = call->method;
+    const bool ignores_tokens =
+        m->capability == CAP_SERVER ||
+        (m->capability == CAP_NONE && m->flags & (RPC_AGENT | RPC_SELF | RPC_CLIENT));
+    return s->o.acl && !ignores_tokens && s->raft &&
+           !__atomic_load_n(&s->leader, __ATOMIC_ACQUIRE) && raft_host_is_behind(s->raft);
+}
+
 static bool here(void *ctx, const struct rpc_call *call)
 {
     struct server *s = ctx;
     const struct rpc_common *c = call->args;
     struct uuid node;
     struct err err;
+    if (tokens_are_outdated(s, call))
+        return false;
     if (call->method->flags & RPC_AGENT)
         return true;
     if (!is_ours(s, call))
@@ -221,11 +235,17 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
 {
     struct server *s = ctx;
     struct uuid node;
-    if (!is_ours(s, call))
+    const unsigned flags = call->method->flags;
+    if (!(flags & RPC_AGENT) && !is_ours(s, call))
         return to_region(s, call, region_of(s, call), ret);
-    if (here(ctx, call)) {
+    const bool outdated = tokens_are_outdated(s, call); /* Time alone can end that. */
+    if (!outdated && here(ctx, call)) {
         server_open_call(s, call);
         return RPC_HERE;
+    }
+    if (outdated && (flags & (RPC_AGENT | RPC_SELF | RPC_CLIENT) || !isempty(server_meant(call)))) {
+        nowhere(call, 503, "this server is catching up with the leader: try again");
+        return RPC_WAIT;
     }
     ret->region = s->o.region;
     if (!isempty(server_meant(call))) {
@@ -234,7 +254,7 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
             return nowhere(call, 404, "unknown Nomad server");
         return streq(ret->address, s->o.rpc_addr) ? RPC_HERE : RPC_SERVER;
     }
-    if (!(call->method->flags & RPC_CLIENT))
+    if (!(flags & RPC_CLIENT))
         return to_leader(s, call, ret);
     int code = node_meant(s, call, &node, &call->err);
     if (code)

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A server that restarts does not bring a deleted token back to life."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+import fleet
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from test_access import CLOSED
+
+# A server answers these by itself: one from its state, and one about its own process.
+LOCAL_PATHS = ("/v1/acl/tokens?stale", "/v1/agent/self")
+
+
+def status_with(agent, token, path):
+    return agent.http("GET", path, headers={"X-Nomad-Token": token["SecretID"]})[0]
+
+
+def has_snapshot(agent):
+    return "snap-" in agent.host.run("ls", f"{agent.data_dir}/server/raft").stdout
+
+
+@pytest.fixture
+def servers(hosts):
+    """Three servers, the leader last, and a management token that their Raft snapshots contain."""
+    need_binary()
+    agents = fleet.start_servers(hosts(3), 3, more=CLOSED)
+    leader = fleet.wait_leader(agents)
+    first = leader.put("/v1/acl/bootstrap")["SecretID"]
+    for agent in agents:
+        agent.token = first
+    token = leader.put("/v1/acl/token", {"Name": "old", "Type": "management"})
+    for i in range(20):
+        leader.put(f"/v1/var/ballast/{i}", {"Items": {"a": "x" * 60000}})
+    wait_until(lambda: all(has_snapshot(agent) for agent in agents), what="the snapshots")
+    return sorted(agents, key=lambda agent: agent is leader), token
+
+
+def delete(agent, token):
+    assert agent.http("DELETE", f"/v1/acl/token/{token['AccessorID']}")[0] == 200
+
+
+def first_status(agent, token, path):
+    """Returns the status of the first request that a starting agent answers."""
+    return wait_until(lambda: status_with(agent, token, path), what=f"an answer to {path}")
+
+
+def test_a_server_catches_up_before_it_accepts_a_token(servers):
+    (follower, _, leader), token = servers
+    follower.stop()
+    delete(leader, token)
+    # The leader's pause between attempts to connect grows, which leaves time for a request.
+    wait_until(lambda: leader.http("GET", "/v1/operator/autopilot/health")[0] == 429)
+    follower.start()
+    with ThreadPoolExecutor() as pool:
+        statuses = pool.map(lambda path: first_status(follower, token, path), LOCAL_PATHS)
+        assert list(statuses) == [403, 403]
+
+
+def test_a_server_without_a_quorum_remembers_a_deletion(servers):
+    agents, token = servers
+    follower = agents[0]
+    delete(agents[-1], token)
+    wait_until(lambda: status_with(follower, token, LOCAL_PATHS[0]) == 403)
+    newer = agents[-1].put("/v1/acl/token", {"Name": "new", "Type": "management"})
+    wait_until(lambda: status_with(follower, newer, LOCAL_PATHS[0]) == 200)
+    for agent in agents:
+        agent.kill()
+    follower.start()
+    for path in LOCAL_PATHS:
+        assert first_status(follower, token, path) == 403
+        assert status_with(follower, newer, path) == 200
