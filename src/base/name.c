@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/name.h"
 
-bool name_is_valid(struct str name, const char *punctuation)
+bool name_has_only(struct str name, const char *punctuation)
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
@@ -9,7 +9,12 @@ bool name_is_valid(struct str name, const char *punctuation)
         if (!letter && (c < '0' || c > '9') && (!c || !strchr(punctuation, c)))
             return false;
     }
-    return name.n && name.n <= NAME_MAX_LENGTH;
+    return name.n;
+}
+
+bool name_is_valid(struct str name, const char *punctuation)
+{
+    return name.n <= NAME_MAX_LENGTH && name_has_only(name, punctuation);
 }
 
 bool glob_matches(const char *pattern, const char *text)

@@ -144,7 +144,7 @@ def test_the_source_of_a_move_does_not_choose_the_request(agent):
     with source, ThreadPoolExecutor() as pool:
         with pytest.raises(RuntimeError, match="is not a host and a port"):
             one.ask("Fill", 10)
-        one.spec["FromAddress"] = address
+        one.spec["FromAddress"] = address.replace(":", ":" + "0" * 200)  # Long ones are valid.
         fill = pool.submit(one.ask, "Fill", 10)
         with source.accept()[0] as connection:
             connection.recv(4096)

@@ -40,7 +40,7 @@ int move_order_of(const struct client_env *env, struct arena *a, const struct mo
     struct user_ids tasks;
     *ret = (struct fetch_spec){.tries = TRIES, .backoff = NSEC_SEC, .moved = *roots};
     /* The other node has chosen it, and more than that would choose the request too. */
-    if (!name_is_valid(str_of(nonull(from->address)), ".-_:[]%"))
+    if (!name_has_only(str_of(nonull(from->address)), ".-_:[]%"))
         return err_set(err, -EINVAL, "the other node's address \"%s\" is not a host and a port",
                        nonull(from->address));
     int r = user_find(from->user, &tasks, err);
