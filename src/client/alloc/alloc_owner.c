@@ -77,7 +77,6 @@ static void on_owner_work_done(struct env_work *w, struct client_env *env)
     const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = o->err};
     struct alloc_runner *ar = o->ar;
     const int r = o->error;
-    env_works_continue(env, w);
     arena_free(o->a);
     if (env)
         steps_went(&ar->steps, r, &f);

@@ -67,7 +67,6 @@ static void on_removed(struct env_work *w, struct client_env *env)
     const struct step_failure f = {.err = d->err};
     struct alloc_runner *ar = d->ar;
     int r = d->error;
-    env_works_continue(env, w);
     alloc_dir_free(&d->dir);
     free(d);
     if (env)

@@ -110,12 +110,13 @@ struct env_work {
 void env_works_hurry(struct client_env *env);
 void env_work_queue(struct client_env *env, struct env_work *w);
 /* For work whose duration a job chooses. It waits while its namespace, or all namespaces together,
- * have their share of its lane. Its `done` must call env_works_continue(). */
+ * have their share of its lane. */
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
 /* Fair work that still waits becomes the next of its namespace. */
 void env_work_advance(struct env_work *w);
-/* Does nothing without an env, or if the work was not queued fairly. */
-void env_works_continue(struct client_env *env, const struct env_work *ended);
+/* The pool calls this on the loop when `run` has returned. It starts waiting work and calls `done`.
+ */
+void env_work_finish(struct env_work *w);
 void env_works_drop(struct client_env *env);
 /* Removes a tree, also one that is not there. Takes over the path; NULL is fine. */
 void env_remove_later(struct client_env *env, char *path);

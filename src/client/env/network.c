@@ -283,7 +283,6 @@ static void run_ask(struct env_work *w)
 static void on_answer(struct env_work *w, struct client_env *env)
 {
     struct network_ask *ask = container_of(w, struct network_ask, work);
-    env_works_continue(env, w);
     if (env)
         ask->done(env, ask);
     network_ask_free(ask);

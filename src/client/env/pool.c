@@ -10,12 +10,7 @@ static void on_work(uv_work_t *w)
 
 static void on_done(uv_work_t *w, int status unused_arg)
 {
-    struct env_work *cw = container_of(w, struct env_work, work);
-    struct client_env *env = cw->env;
-    list_del(&cw->node);
-    cw->done(cw, env);
-    if (env)
-        env->ops->ended(env);
+    env_work_finish(container_of(w, struct env_work, work));
 }
 
 void env_work_queue(struct client_env *env, struct env_work *w)

@@ -82,11 +82,10 @@ static void end_turn(struct client_env *env, const struct env_work *begun)
     }
 }
 
-void env_works_continue(struct client_env *env, const struct env_work *ended)
+/* `last` is the work that has just ended or arrived. */
+static void start_fair_works(struct client_env *env, const struct env_work *last)
 {
-    if (!env || !ended->is_fair)
-        return;
-    for (struct env_work *w; (w = next_fair_work(env, ended->ns, ended->lane));) {
+    for (struct env_work *w; (w = next_fair_work(env, last->ns, last->lane));) {
         list_del(&w->node);
         w->waits = false;
         if (w->turn)
@@ -103,7 +102,18 @@ void env_work_queue_fairly(struct client_env *env, struct env_work *w, const cha
     snprintf(w->ns, sizeof(w->ns), "%s", nonull(ns));
     w->waits = true;
     list_add_tail(&env->works, &w->node);
-    env_works_continue(env, w);
+    start_fair_works(env, w);
+}
+
+void env_work_finish(struct env_work *w)
+{
+    struct client_env *env = w->env;
+    list_del(&w->node);
+    if (env && w->is_fair)
+        start_fair_works(env, w);
+    w->done(w, env);
+    if (env)
+        env->ops->ended(env);
 }
 
 void env_work_advance(struct env_work *w)
@@ -137,7 +147,6 @@ static void remove_tree(struct env_work *w)
 
 static void removed(struct env_work *w, struct client_env *env)
 {
-    env_works_continue(env, w);
     if (env)
         env->ops->freed(env);
     struct removal *r = container_of(w, struct removal, work);

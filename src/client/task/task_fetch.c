@@ -177,7 +177,6 @@ static void on_placed(struct env_work *w, struct client_env *env)
     struct placement *p = container_of(w, struct placement, work);
     struct task_runner *tr = env ? p->tr : NULL;
     struct task_fetch *f = tr ? tr->fetch : NULL;
-    env_works_continue(env, w);
     if (tr) {
         tr->home->placements--;
         tr->home->ops->placed(tr->home);

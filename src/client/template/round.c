@@ -376,7 +376,6 @@ static void on_rendered(struct env_work *w, struct client_env *env)
     struct task_runner *tr = env ? r->tr : NULL;
     struct task_templates *tt = tr ? tr->templates : NULL;
     if (tr) {
-        env_works_continue(env, w);
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
     }

@@ -110,7 +110,6 @@ static void on_made(struct env_work *w, struct client_env *env)
 {
     struct volume_change *ch = container_of(w, struct volume_change, work);
     ch->works = false;
-    env_works_continue(env, w);
     for (size_t i = 0; env && i < ch->result.garbage.n; i++) /* else the next start finds it */
         env_remove_fairly(env, strdup(ch->result.garbage.items[i]), ch->want->ns);
     if (!env || !ch->k) {

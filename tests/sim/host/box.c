@@ -173,14 +173,10 @@ static void on_worked(void *ctx)
 {
     struct queued *j = ctx;
     struct env_work *w = j->w;
-    struct client_env *env = w->env;
     here = j->b;
     free(j);
     w->run(w);
-    list_del(&w->node);
-    w->done(w, env);
-    if (env)
-        env->ops->ended(env);
+    env_work_finish(w);
 }
 
 void env_work_queue(struct client_env *env, struct env_work *w)

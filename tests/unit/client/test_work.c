@@ -25,7 +25,6 @@ static void on_turn(struct env_work *w)
 static void on_done(struct env_work *w, struct client_env *env)
 {
     world.n_done++;
-    env_works_continue(env, w);
 }
 
 static void on_ended(struct client_env *env)
