@@ -127,11 +127,14 @@ static inline bool node_is_lost(const struct node *n)
 {
     return !n || (node_is_away(n) && !n->held);
 }
+static inline const char *node_pool_of(const struct node *n)
+{
+    return isempty(n->node_pool) ? "default" : n->node_pool;
+}
 /* Every node is in the pool "all". */
 static inline bool node_in_pool(const struct node *n, const char *pool)
 {
-    const char *own = isempty(n->node_pool) ? "default" : n->node_pool;
-    return streq(pool, "all") || streq(isempty(pool) ? "default" : pool, own);
+    return streq(pool, "all") || streq(isempty(pool) ? "default" : pool, node_pool_of(n));
 }
 /* Capacity less reserve: what allocations may use. */
 struct capacity {

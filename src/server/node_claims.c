@@ -92,7 +92,7 @@ int node_claims_read(const json_t *claims, struct node_claims *ret, struct err *
 
 bool node_claims_welcome(const struct node_claims *c, const struct node *n, struct err *err)
 {
-    const char *pool = isempty(n->node_pool) ? "default" : n->node_pool;
+    const char *pool = node_pool_of(n);
     if (!c->introduces && !node_claims_identify(c, n)) {
         err_set(err, 0, "the token is the identity of another node");
     } else if (!streq(isempty(c->pool) ? "default" : c->pool, pool)) {

@@ -108,11 +108,6 @@ static bool is_welcome(struct server *s, struct rpc_call *call, const struct sna
     return false;
 }
 
-static const char *pool_of(const struct node *n)
-{
-    return isempty(n->node_pool) ? "default" : n->node_pool;
-}
-
 bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct snap *snap,
                           const struct node *n)
 {
@@ -120,7 +115,7 @@ bool server_welcomes_node(struct server *s, struct rpc_call *call, const struct 
     int32_t rule = s->o.introduction.enforcement;
     struct err why = {{0}};
     if (rule == INTRODUCTION_NONE ||
-        (old && streq(old->name, n->name) && streq(pool_of(old), pool_of(n))) ||
+        (old && streq(old->name, n->name) && streq(node_pool_of(old), node_pool_of(n))) ||
         is_welcome(s, call, snap, n, old, &why))
         return true;
     bool refused = rule == INTRODUCTION_STRICT;

@@ -39,12 +39,12 @@ int64_t volume_move_marker(const struct volume *v, const struct node *source)
 
 int volume_move_check_new_node(const struct snap *snap, const struct node *n, struct err *err)
 {
-    const char *pool = isempty(n->node_pool) ? "default" : n->node_pool;
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));)
         if ((uuid_eq(&v->node_id, &n->id) || uuid_eq(&v->from_node, &n->id)) &&
-            (streq(v->unfinished, VOLUME_MOVE) || v->copies.n) && !streq(v->node_pool, pool))
+            (streq(v->unfinished, VOLUME_MOVE) || v->copies.n) &&
+            !streq(v->node_pool, node_pool_of(n)))
             return err_set(err, -EBUSY,
                            "this node ID cannot leave the pool \"%s\" until volume %s has finished "
                            "its move or is deleted",

@@ -146,8 +146,8 @@ bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node
     const struct namespace *home = state_get_namespace(snap, ns);
     const struct namespace_pools *p = home ? home->node_pools : NULL;
     const char *preset = fsm_preset_pool(snap, ns);
-    return !p || pool_allowed(p, preset, isempty(n->node_pool) ? "default" : n->node_pool) ||
-           streq(preset, "all") || allows_all(&p->allowed);
+    return !p || pool_allowed(p, preset, node_pool_of(n)) || streq(preset, "all") ||
+           allows_all(&p->allowed);
 }
 
 int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
