@@ -9,61 +9,7 @@
 #include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
 #include "server/volume_move.h"
-
-#define RETRY_AFTER (15 * NSEC_SEC)       /* what a node has not finished */
-#define OTHER_NODE_TIMEOUT (5 * NSEC_MIN) /* for the source of a move, or a node with a copy */
-
-enum step {
-    STEP_STORE,   /* the log knows that it is to be made */
-    STEP_RESERVE, /* The quota counts the size that it is about to have. */
-    STEP_RELEASE, /* The node has failed, so the quota counts the old size again. */
-    STEP_CLEAR,   /* Its node deletes an unlisted snapshot of that name, left by a lost answer. */
-    STEP_ASK,     /* its node makes or changes it */
-    STEP_MARK,    /* The target of a move creates a marker in its directory. */
-    STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
-    STEP_FILL,    /* the target takes the data of the one before: of each snapshot, then its own */
-    STEP_KEEP,    /* The target creates a snapshot of the copied data. */
-    STEP_SIZE,    /* The target sets the volume's capacity. */
-    STEP_SETTLE,  /* the log knows that it is */
-    STEP_BACK,    /* the log knows that its data stay where they are */
-    STEP_VERIFY,  /* Its node confirms that it has it: the state may be from an old snapshot. */
-    STEP_MATCH,   /* The node with the copy says which directory that is. */
-    STEP_LEAVE,   /* a node deletes its copy, which is of no more use */
-    STEP_LEFT,    /* the log knows that it has */
-    STEP_DOOM,    /* the log knows that it is to be deleted */
-    STEP_DELETE,  /* its node deletes it */
-    STEP_FORGET,  /* the log knows that it is gone */
-    STEP_NOTE,    /* the log knows what went wrong */
-    STEP_END,
-};
-
-struct work {
-    struct list link;      /* server.volume_works */
-    struct server *s;      /* NULL: it does not wait any more */
-    struct arena *arena;   /* holds this */
-    struct rpc_call *call; /* whose it is; NULL: the duty's */
-    struct rpc_call *asked;
-    nsec_t asked_at;
-    struct volume *v;
-    struct volume_order o;
-    void (*done)(struct rpc_call *call, const struct volume *v);
-    size_t snapshot;           /* of STEP_FILL: how many are there */
-    struct uuid copy_on;       /* of STEP_LEAVE; zero: nowhere */
-    struct volume *before;     /* This is the stored volume if a growth is reserved, or NULL. */
-    int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
-    bool keep_data;            /* The copy may be that same directory. */
-    bool marked;               /* STEP_MARK has created the marker. */
-    env_proposed_cb move_cb;   /* volume_propose_move() sets these two. */
-    void *move_ctx;
-    enum step step;
-    const char *method; /* The node is asked this once the leadership is confirmed. */
-    bool deposed;       /* Its term has ended, so what it knows about the volume may be outdated. */
-    bool noted;
-    int code; /* the first thing that went wrong */
-    struct err err;
-};
-
-static void go(struct work *w);
+#include "server/volume_work_internal.h"
 
 static void note(struct work *w, int code, const char *text)
 {
@@ -152,7 +98,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
             rpc_meta_of(w->call)->index = res->index;
         w->step = step_after(w);
     }
-    go(w);
+    volume_work_continue(w);
 }
 
 static int send_command(struct work *w, enum volume_op op, struct volume *v, env_proposed_cb cb)
@@ -186,7 +132,7 @@ static void propose(struct work *w, enum volume_op op, struct volume *v)
     }
     note(w, 500, refusal(r));
     w->step = STEP_END;
-    go(w);
+    volume_work_continue(w);
 }
 
 static void tell_log(struct work *w, enum volume_op op)
@@ -327,7 +273,7 @@ static void on_answered(struct rpc_call *call)
         w->step = w->o.job == VOLUME_TAKE ? STEP_MARK : STEP_SETTLE;
     }
     rpc_call_free(call);
-    go(w);
+    volume_work_continue(w);
 }
 
 /* Where its data are. */
@@ -411,7 +357,7 @@ static void on_confirmed(void *ctx, int r)
     struct work *w = ctx;
     w->deposed |= r < 0;
     if (w->deposed) {
-        go(w);
+        volume_work_continue(w);
         return;
     }
     struct rpc_call *call = volume_question(w->s, w->v, w->method, w->o.snapshot);
@@ -420,7 +366,7 @@ static void on_confirmed(void *ctx, int r)
     if (!call) {
         note(w, 503, "out of memory");
         w->step = STEP_END;
-        go(w);
+        volume_work_continue(w);
         return;
     }
     call->done = on_answered;
@@ -447,7 +393,7 @@ static bool is_to_be_noted(const struct work *w)
            !streq(w->err.text, w->v->failure);
 }
 
-static void go(struct work *w)
+void volume_work_continue(struct work *w)
 {
     if (w->deposed) {
         if (w->step != STEP_END)
@@ -522,7 +468,7 @@ static void go(struct work *w)
     case STEP_END:
         if (is_to_be_noted(w)) {
             w->step = STEP_NOTE;
-            go(w);
+            volume_work_continue(w);
         } else {
             end(w);
         }
@@ -532,7 +478,7 @@ static void go(struct work *w)
 
 /* --- begin --- */
 
-static struct work *work_on(struct server *s, const struct uuid *id)
+struct work *volume_work_find(struct server *s, const struct uuid *id)
 {
     list_for_each_safe (it, &s->volume_works)
         if (uuid_eq(&list_item(it, struct work, link)->v->id, id))
@@ -540,7 +486,7 @@ static struct work *work_on(struct server *s, const struct uuid *id)
     return NULL;
 }
 
-static struct work *new_work(struct server *s, const struct volume *v, const struct volume_order *o)
+struct work *volume_work_new(struct server *s, const struct volume *v, const struct volume_order *o)
 {
     struct arena *a = arena_new(0);
     struct work *w = a ? arena_new_of(a, struct work) : NULL;
@@ -606,14 +552,14 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     const struct volume *old = state_get_volume(snap, &v->id);
     const bool reserves = o->job == VOLUME_CHANGE && grows_under_quota(s, snap, old, v);
     struct err err;
-    if (work_on(s, &v->id))
+    if (volume_work_find(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
     else if (o->job == VOLUME_CHANGE && drain_is_overdue(s, snap, v))
         rpc_fail(call, 409, "the node of volume %s is finishing a drain: try again",
                  UUID_Z(&v->id));
     else if (check_limits(s, snap, v, o, &err) < 0)
         rpc_fail(call, 400, "%s", err.text);
-    else if (!(w = new_work(s, v, o)))
+    else if (!(w = volume_work_new(s, v, o)))
         rpc_fail(call, 503, "out of memory");
     else if (reserves && !(w->before = model_copy(&volume_schema, w->arena, old)))
         note(w, 503, "out of memory");
@@ -625,7 +571,7 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->job];
     if (streq(o->method, "Snapshot"))
         w->step = STEP_CLEAR;
-    go(w);
+    volume_work_continue(w);
 }
 
 static void on_move_applied(void *ctx, int r, const struct fsm_result *res)
@@ -640,10 +586,10 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
     struct server *s = ctx;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct volume *v = c->volume.object, *stored = state_get_volume(snap, &v->id);
-    if (!stored || stored->modify_index != v->modify_index || work_on(s, &v->id))
+    if (!stored || stored->modify_index != v->modify_index || volume_work_find(s, &v->id))
         return -EAGAIN;
     /* The work keeps other changes away until the command is applied. */
-    struct work *w = new_work(s, v, &(struct volume_order){.job = VOLUME_TAKE});
+    struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_TAKE});
     if (!w)
         return -ENOMEM;
     w->step = STEP_END;
@@ -682,14 +628,6 @@ void server_end_volumes(struct server *s)
     }
 }
 
-/* --- the leader's part: what was begun and has not ended --- */
-
-struct unfinished {
-    struct server *s;
-    size_t n;
-    struct uuid ids[];
-};
-
 int volume_take_answer(struct arena *a, struct volume *v, const struct volume_order *o,
                        const struct node_volume_reply *reply, nsec_t now unused_arg)
 {
@@ -699,196 +637,3 @@ int volume_take_answer(struct arena *a, struct volume *v, const struct volume_or
     v->capacity = reported_capacity(reply);
     return v->host_path ? 0 : -ENOMEM;
 }
-
-static struct volume_order order_of(const struct volume *v)
-{
-    if (has_prefix(v->unfinished, VOLUME_RESTORE))
-        return (struct volume_order){.job = VOLUME_ROLLBACK,
-                                     .method = "Restore",
-                                     .snapshot = v->unfinished + strlen(VOLUME_RESTORE)};
-    if (streq(v->unfinished, VOLUME_MOVE))
-        return (struct volume_order){
-            .job = VOLUME_TAKE, .method = "Create", .fill = volume_take_answer};
-    if (streq(v->unfinished, VOLUME_REGISTER))
-        return (struct volume_order){.job = VOLUME_CHANGE, .method = "Register"};
-    return (struct volume_order){
-        .job = VOLUME_CHANGE, .method = "Create", .fill = volume_take_answer};
-}
-
-static bool target_is_lost(const struct snap *snap, const struct volume *v)
-{
-    const struct node *to = state_get_node(snap, &v->node_id);
-    return !to || to->status == NODE_DOWN;
-}
-
-/* Who was to have its data is gone or cannot have them, or they may stay where they are after all:
- * the drain was canceled. *ret_vain: the second of these. */
-static bool returns(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now,
-                    bool *ret_vain)
-{
-    const struct node *from = state_get_node(snap, &v->from_node);
-    *ret_vain = false;
-    if (!streq(v->unfinished, VOLUME_MOVE) || !from)
-        return false;
-    bool anyhow = target_is_lost(snap, v) || node_is_ready(from);
-    *ret_vain = !anyhow && drain_gives_up(a, snap, v, now);
-    return anyhow || *ret_vain;
-}
-
-/* What the other node has of it is to go. */
-static void take_back(struct server *s, const struct volume *v, bool vain)
-{
-    struct volume old = *v;
-    old.node_id = v->from_node;
-    old.unfinished = NULL;
-    old.failed_node = vain ? v->node_id : (struct uuid){0};
-    if (!vain) {
-        old.failure = NULL;
-        old.failing_since = 0;
-    }
-    struct work *w = new_work(s, &old, &(struct volume_order){.job = VOLUME_CHANGE});
-    if (!w)
-        return;
-    if (vain)
-        log_warn("server", "volume %s (%s): its data could not go from node %s to node %s: %s",
-                 v->name, UUID_Z(&v->id), UUID_Z(&v->from_node), UUID_Z(&v->node_id),
-                 nonull(v->failure));
-    w->copy_on = v->node_id;
-    w->step = STEP_BACK;
-    go(w);
-}
-
-static void go_on(struct server *s, const struct volume *v)
-{
-    struct volume_order o = order_of(v);
-    struct work *w = new_work(s, v, &o);
-    if (!w)
-        return;
-    w->step = streq(v->unfinished, VOLUME_DELETE) ? STEP_DELETE : STEP_ASK;
-    go(w);
-}
-
-/* A copy that can go now. One whose node is forgotten is gone, as far as anybody can tell. */
-static const struct uuid *old_copy_of(const struct snap *snap, const struct volume *v)
-{
-    for (size_t i = 0; i < v->copies.n; i++) {
-        const struct node *n = state_get_node(snap, &v->copies.items[i]);
-        if (!n || !node_is_away(n))
-            return &v->copies.items[i];
-    }
-    return NULL;
-}
-
-static void drop_copy(struct server *s, const struct snap *snap, const struct volume *v,
-                      const struct uuid *node)
-{
-    struct work *w = new_work(s, v, &(struct volume_order){.job = VOLUME_CHANGE});
-    if (!w)
-        return;
-    w->copy_on = *node;
-    w->step = state_get_node(snap, node) ? STEP_VERIFY : STEP_LEFT;
-    go(w);
-}
-
-/* Who is to do something for it. */
-static const struct node *worker_of(const struct snap *snap, const struct volume *v)
-{
-    const struct node *n = isempty(v->unfinished) ? NULL : state_get_node(snap, &v->node_id);
-    return n && !node_is_away(n) ? n : NULL;
-}
-
-/* A node can keep its connection open and never answer, even after it has left the cluster. */
-static bool waits_in_vain(const struct work *w, const struct snap *snap, const struct volume *v)
-{
-    const struct node_volume_args *args = w->asked->args;
-    if (streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
-        return true;
-    if (uuid_eq(&args->node_id, &v->node_id))
-        return false;
-    return !state_get_node(snap, &args->node_id) ||
-           w->s->env->mono(w->s->env) > w->asked_at + OTHER_NODE_TIMEOUT;
-}
-
-static void finish(struct server *s, struct arena *a, const struct snap *snap,
-                   const struct volume *v)
-{
-    const struct uuid *copy = old_copy_of(snap, v);
-    const struct work *w = work_on(s, &v->id);
-    bool vain;
-    if (w && w->asked && waits_in_vain(w, snap, v))
-        rpc_cancel(w->asked);
-    if (w)
-        return;
-    if (returns(a, snap, v, s->env->now(s->env), &vain))
-        take_back(s, v, vain);
-    else if (worker_of(snap, v))
-        go_on(s, v);
-    else if (copy)
-        drop_copy(s, snap, v, copy);
-}
-
-static void finish_all(void *arg)
-{
-    struct unfinished *u = arg;
-    struct server *s = u->s;
-    cleanup_snap struct snap *snap = state_pin(s->state);
-    cleanup_arena struct arena *a = arena_new(0);
-    for (size_t i = 0; a && s->leader && !s->closing && i < u->n; i++) {
-        const struct volume *v = state_get_volume(snap, &u->ids[i]);
-        if (v)
-            finish(s, a, snap, v);
-    }
-    free(u);
-}
-
-static bool is_unfinished(const struct volume *v)
-{
-    return !isempty(v->unfinished) || v->copies.n;
-}
-
-static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
-                  uint64_t seed[2] unused_arg, struct duty_result *ret)
-{
-    struct server *s = ctx;
-    struct state_iter it;
-    const struct volume *v;
-    struct uuids ids = {0};
-    state_iter_all(&it, snap, TABLE_VOLUMES);
-    while ((v = state_next(&it))) {
-        bool vain;
-        ret->busy |= is_unfinished(v);
-        if (is_unfinished(v) &&
-            (worker_of(snap, v) || v->copies.n || returns(a, snap, v, now, &vain)) &&
-            uuids_add(a, &ids, &v->id) < 0)
-            return -ENOMEM;
-    }
-    if (!ids.n)
-        return 0;
-    struct unfinished *u = malloc(sizeof(*u) + ids.n * sizeof(*u->ids));
-    if (!u)
-        return -ENOMEM;
-    u->s = s;
-    u->n = ids.n;
-    memcpy(u->ids, ids.items, ids.n * sizeof(*u->ids));
-    ret->next = now + RETRY_AFTER;
-    int r = rpc_post(s->rpc, finish_all, u);
-    if (r < 0)
-        free(u);
-    return r;
-}
-
-/* Nodes matter once one has something to finish. What failed is tried again in its time. */
-static bool cares(const struct store_change *c, bool busy)
-{
-    const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL,
-                        *before = v ? state_data(c->old) : NULL;
-    const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
-                      *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
-    if (busy && c->table == TABLE_NODES)
-        return !now || !old || node_is_away(now) != node_is_away(old) ||
-               node_is_ready(now) != node_is_ready(old);
-    bool failed = before && v->failing_since && !streq(v->failure, before->failure);
-    return v && is_unfinished(v) && !failed;
-}
-
-const struct duty_rules volume_rules = {cares, decide};
