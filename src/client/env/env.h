@@ -100,7 +100,8 @@ struct env_work {
     struct client_env *env;
     bool waits; /* not queued yet */
     enum work_lane lane;
-    bool is_fair; /* env_work_queue_fairly() sets this and `ns`. */
+    /* env_work_queue_fairly() sets this and `ns`; it is NULL for other work. */
+    void (*start_next)(struct client_env *env, const struct env_work *ended);
     char ns[NAME_MAX_LENGTH + 1];
     void (*run)(struct env_work *w);
     void (*done)(struct env_work *w, struct client_env *env);
@@ -114,9 +115,17 @@ void env_work_queue(struct client_env *env, struct env_work *w);
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns);
 /* Fair work that still waits becomes the next of its namespace. */
 void env_work_advance(struct env_work *w);
-/* The pool calls this on the loop when `run` has returned. It starts waiting work and calls `done`.
- */
-void env_work_finish(struct env_work *w);
+/* The pool calls this on the loop after `run`. It starts waiting work and then calls `done`. */
+static inline void env_work_finish(struct env_work *w)
+{
+    struct client_env *env = w->env;
+    list_del(&w->node);
+    if (env && w->start_next)
+        w->start_next(env, w);
+    w->done(w, env);
+    if (env)
+        env->ops->ended(env);
+}
 void env_works_drop(struct client_env *env);
 /* Removes a tree, also one that is not there. Takes over the path; NULL is fine. */
 void env_remove_later(struct client_env *env, char *path);

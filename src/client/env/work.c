@@ -43,14 +43,14 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last,
     struct env_work *best = NULL;
     list_for_each (it, &env->works) {
         const struct env_work *w = list_item(it, struct env_work, node);
-        if (w->is_fair && !w->waits && w->lane == lane)
+        if (w->start_next && !w->waits && w->lane == lane)
             running[n++] = w->ns;
         if (n == (lane == LANE_NETWORKS ? 1 : FAIR_WORKS_MAX))
             return NULL;
     }
     list_for_each (it, &env->works) {
         struct env_work *w = list_item(it, struct env_work, node);
-        if (!w->is_fair || !w->waits || w->lane != lane)
+        if (!w->start_next || !w->waits || w->lane != lane)
             continue;
         size_t rank = streq(w->ns, last);
         for (size_t i = 0; i < n; i++)
@@ -65,7 +65,7 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last,
 
 static bool waits_in_queue_of(const struct env_work *w, const struct env_work *other)
 {
-    return w->is_fair && w->waits && w->lane == other->lane && streq(w->ns, other->ns);
+    return w->start_next && w->waits && w->lane == other->lane && streq(w->ns, other->ns);
 }
 
 /* Puts the namespace's waiting work of the same queue behind that of the other namespaces. */
@@ -98,22 +98,11 @@ static void start_fair_works(struct client_env *env, const struct env_work *last
 void env_work_queue_fairly(struct client_env *env, struct env_work *w, const char *ns)
 {
     w->env = env;
-    w->is_fair = true;
+    w->start_next = start_fair_works;
     snprintf(w->ns, sizeof(w->ns), "%s", nonull(ns));
     w->waits = true;
     list_add_tail(&env->works, &w->node);
     start_fair_works(env, w);
-}
-
-void env_work_finish(struct env_work *w)
-{
-    struct client_env *env = w->env;
-    list_del(&w->node);
-    if (env && w->is_fair)
-        start_fair_works(env, w);
-    w->done(w, env);
-    if (env)
-        env->ops->ended(env);
 }
 
 void env_work_advance(struct env_work *w)
