@@ -122,6 +122,9 @@ static int merge(int from, const char *name, void *arg, struct err *err)
         r = copy_entry(from, name, to, &why);
     if (r == 0)
         return 0;
+    if (r == -ENOTDIR)
+        err_set(&why, r, "it is a directory, but the destination has a file or link of that name%s",
+                streq(name, "secrets") ? "; a task's secrets need an artifact of their own" : "");
     if (r != -EEXIST && r != -ENOTEMPTY)
         return err_set(err, r, "cannot place \"%s\": %s", name,
                        *why.text ? why.text : strerror(-r));

@@ -183,7 +183,7 @@ static void an_artifact_is_not_led_astray(void **state)
     struct err err = {0};
     shell("mkdir -p evil/d out to3 && echo x >evil/d/x && ln -s ../out to3/d");
     assert_true(place("evil", "", "to3", &err) < 0);
-    assert_non_null(strstr(err.text, "cannot place \"d\""));
+    assert_non_null(strstr(err.text, "cannot place \"d\": it is a directory, but"));
     shell("[ -z \"$(ls out)\" ] && mkdir evil2 && ln -s ../out evil2/sub && echo secret >out/s");
     assert_true(place("evil2", "sub", "to3", &err) < 0);
     shell("[ ! -e to3/s ]");
