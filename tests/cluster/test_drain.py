@@ -148,6 +148,32 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
     assert data.stdout == said["db"]
 
 
+# The error comes at once for the volume, and after several parts for the ephemeral disk.
+TOO_DEEP = (
+    "head -c %d /dev/urandom > a; n=$(printf %%0200d 0 | tr 0 z); "
+    "mkdir -p $(for i in $(seq 30); do printf $n/; done); echo made; exec sleep 100000"
+)
+
+
+def test_a_move_fails_with_the_reason_of_the_node_that_sends(agents):
+    server, two, three = agents
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    server.host.write("/tmp/db.hcl", VOLUME % node_of(server, two)["ID"])
+    server.cli("volume", "create", "/tmp/db.hcl")
+    disk = f"{QUICK}\nephemeral_disk {{ migrate = true }}"
+    server.run_job(job("keeps", f"cd $NOMAD_ALLOC_DIR/data; {TOO_DEEP % 3000000}", in_group=disk))
+    server.run_job(job("db", f"cd local/db; {TOO_DEEP % 1}", in_group=QUICK + ASKS, in_task=MOUNTS))
+    for name in ("keeps", "db"):
+        alloc = server.wait_allocs(name)[0]["ID"]
+        wait_until(lambda a=alloc: server.cli("alloc", "logs", a).stdout, what=name)
+    server.cli("node", "eligibility", "-enable", spare)
+    drain(server, two, "-detach")
+    why = "File name too long"
+    wait_until(lambda: why in server.cli("volume", "status", "db").stdout, what="the volume's error")
+    wait_until(lambda: why in str(server.allocs("keeps")), what="the allocation's event")
+
+
 def test_a_replacement_that_has_to_wait_for_a_place_gets_the_data(agents):
     server, two, three = agents
     spare = node_of(server, three)["ID"]

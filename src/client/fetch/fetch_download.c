@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
+#include "client/fetch/pack.h"
 #include "client/fetch/parts.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
@@ -30,7 +31,8 @@ struct transfer {
     char version[256]; /* ETag or date of what `done` bytes are there of; "": cannot be resumed */
     char fresh[256];   /* the same of the answer that is coming in */
     bool begun;        /* its body */
-    int failure;       /* ours, beside curl's */
+    char reason[ERR_TEXT_MAX / 2]; /* The beginning of a stream's error response. */
+    int failure;                   /* ours, beside curl's */
     struct err *err;
 };
 
@@ -107,10 +109,27 @@ static int begin_body(struct transfer *t)
     return length > 0 ? fail(t, fetch_need_space(t->fd, (uint64_t)length, t->err)) : 0;
 }
 
+static bool is_refused_stream(const struct transfer *t)
+{
+    long status = 0;
+    curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
+    return t->streams && status >= 400;
+}
+
+/* Returns less than `n` once the buffer is full, which ends the response. */
+static size_t add_to_reason(struct transfer *t, const char *p, size_t n)
+{
+    const size_t used = strlen(t->reason);
+    snprintf(t->reason + used, sizeof(t->reason) - used, "%.*s", (int)n, p);
+    return strlen(t->reason) - used;
+}
+
 static size_t on_data(char *p, size_t size, size_t n, void *user)
 {
     struct transfer *t = user;
     size_t left = size * n;
+    if (is_refused_stream(t))
+        return add_to_reason(t, p, left);
     if (!t->begun && begin_body(t) < 0)
         return 0;
     if (t->spec->max_download > 0 && t->done + (int64_t)left > t->spec->max_download) {
@@ -174,7 +193,7 @@ static void configure(CURL *c, struct transfer *t, struct curl_slist *headers)
     curl_easy_setopt(c, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L);
     curl_easy_setopt(c, CURLOPT_MAXREDIRS, t->spec->moved.n ? 0L : 10L); /* No agent redirects. */
-    curl_easy_setopt(c, CURLOPT_FAILONERROR, 1L);
+    curl_easy_setopt(c, CURLOPT_FAILONERROR, t->streams ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, 30L);
     curl_easy_setopt(c, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, t->streams ? 0L : 1L);
@@ -228,6 +247,9 @@ static int explain(CURLcode code, const struct transfer *t)
     if (t->failure < 0)
         return isempty(t->err->text) ? err_errno(t->err, t->failure, "cannot store it")
                                      : t->failure;
+    /* The other node chooses the address, so no other response is shown. */
+    if (has_prefix(t->reason, PACK_FAILURE))
+        return err_set(t->err, -EREMOTEIO, "%s", t->reason);
     int r = is_passing(code, status) ? -EHOSTUNREACH : -EREMOTEIO;
     if (code == CURLE_HTTP_RETURNED_ERROR)
         return err_set(t->err, r, "bad response code: %ld", status);
@@ -251,7 +273,7 @@ static int try_once(struct transfer *t, nsec_t left)
         return -ENOMEM;
     t->begun = false;
     t->header_bytes = 0;
-    t->err->text[0] = 0;
+    t->err->text[0] = t->reason[0] = 0;
     for (size_t i = 0; i < t->spec->headers.n; i++)
         headers =
             add_header(headers, t->spec->headers.items[i].key, t->spec->headers.items[i].value);
@@ -273,6 +295,8 @@ static int try_once(struct transfer *t, nsec_t left)
     if (left > 0)
         curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)(left / NSEC_MSEC + 1));
     CURLcode code = curl_easy_perform(t->curl);
+    if (is_refused_stream(t))
+        code = CURLE_HTTP_RETURNED_ERROR;
     if (code == CURLE_OK && !t->begun) /* an empty one */
         code = begin_body(t) < 0 ? CURLE_WRITE_ERROR : CURLE_OK;
     int r = code == CURLE_OK ? 0 : explain(code, t);

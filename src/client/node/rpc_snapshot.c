@@ -59,7 +59,7 @@ static void sending_fail(struct sending *s, int code, const struct err *why)
     sending_free(s);
 }
 
-/* Answers the call, and begins to send the directory. */
+/* The call is answered with the first bytes, so that its response can still carry an error. */
 static void open_directory(struct sending *s, const char *path, const struct strs *roots,
                            const char *user, int64_t offset)
 {
@@ -72,8 +72,6 @@ static void open_directory(struct sending *s, const char *path, const struct str
         return;
     }
     s->busy = true;
-    s->opening->cancel = NULL;
-    rpc_finish(take_ptr(s->opening));
     env_work_queue(s->env, &s->work);
 }
 
@@ -107,7 +105,7 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     }
     if (check->code || !s->to)
         sending_fail(s, check->code == 403 ? 403 : 503, &check->err);
-    else if (s->opening)
+    else if (!s->pack)
         open_volume(s);
     else
         env_work_queue(s->env, &s->work);
@@ -143,6 +141,15 @@ static void pack_more(struct sending *s)
 static void on_packed(struct env_work *w, struct client_env *env)
 {
     struct sending *s = container_of(w, struct sending, work);
+    if (s->result < 0) {
+        log_warn("client", "data for another node: %s", s->err.text);
+        sending_fail(s, err_wrap(&s->err, 500, PACK_FAILURE), &s->err);
+        return;
+    }
+    if (s->opening && env && (s->part.n || s->result == 0)) {
+        s->opening->cancel = NULL;
+        rpc_finish(take_ptr(s->opening));
+    }
     struct rpc_stream *to = s->to;
     s->busy = false;
     if (!to || !env) {
@@ -154,9 +161,7 @@ static void on_packed(struct env_work *w, struct client_env *env)
     if (s->result == 1 && !s->paused) {
         pack_more(s);
     } else if (s->result != 1) {
-        if (s->result < 0)
-            log_warn("client", "data for another node: %s", s->err.text);
-        to->end(to, s->result < 0 ? &s->err : NULL);
+        to->end(to, NULL);
         sending_free(s);
     }
 }
@@ -212,7 +217,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     struct strs roots = {0};
     struct sending *s;
     if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->secret_id))
-        rpc_fail(call, 403, "Permission denied");
+        rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
     else if (!ar || ar->removed)
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
     else if (!ar->done)
