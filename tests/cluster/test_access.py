@@ -216,6 +216,16 @@ def test_a_new_node_is_introduced(closed):
         lambda: (now := identity()) and now["jti"] != claims["jti"], what="another identity"
     )
     client.stop()
+    server.put(f"/v1/node/{old}/purge")
+    right = client.config
+    client.config = right.replace("client {", 'client {\n  node_pool = "wrong"', 1)
+    client.start()
+    wait_until(lambda: "error registering node" in client.host.journal(client.unit, 5))
+    client.stop()
+    client.config = right
+    client.start()
+    wait_until(lambda: server.get(f"/v1/node/{old}"), what="the node's return with its identity")
+    client.stop()
     state = f"{client.data_dir}/client"
     client.host.run("rm", "-f", *(f"{state}/{f}" for f in ("client-id", "secret-id", "identity")))
     client.start()

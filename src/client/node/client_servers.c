@@ -58,11 +58,11 @@ static void learn_identity(struct client *c, const struct node_update_reply *rep
     client_keep_identity(c);
 }
 
-/* Servers that do not know the node, or not by what it has shown. */
+/* The servers do not know the node, or not by what it has shown. The identity stays on disk until a
+ * registration succeeds, because a corrected configuration may make it valid again. */
 static void on_denied(struct client *c)
 {
-    if (credentials_denied(&c->credentials))
-        client_keep_identity(c);
+    credentials_denied(&c->credentials);
     c->registered = c->ready = false;
 }
 
@@ -142,6 +142,8 @@ static void on_registered(struct client *c, struct rpc_call *call, void *user un
     c->registered = true;
     credentials_taken(&c->credentials);
     learn_identity(c, call->reply);
+    if (!c->credentials.identity) /* This removes one that was refused. */
+        client_keep_identity(c);
     log_info("client", "node registration complete: node_id=%s", UUID_Z(&c->env.node_id));
     c->last_heartbeat = now_mono();
     client_services_again(c);

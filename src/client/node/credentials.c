@@ -34,13 +34,11 @@ void credentials_taken(struct credentials *c)
     c->denials = 0;
 }
 
-bool credentials_denied(struct credentials *c)
+void credentials_denied(struct credentials *c)
 {
-    bool had = c->identity;
-    if (!had)
+    if (!c->identity)
         c->denials++;
     credentials_free(c);
-    return had;
 }
 
 void credentials_free(struct credentials *c)

@@ -20,7 +20,6 @@ const char *credentials_to_call(const struct credentials *c);
 bool credentials_renew(struct credentials *c, const char *identity);
 /* A registration was taken. */
 void credentials_taken(struct credentials *c);
-/* One was denied, or a heartbeat: the next registration shows something else. True: the identity is
- * gone. */
-bool credentials_denied(struct credentials *c);
+/* One was denied, or a heartbeat: the next registration shows something else. */
+void credentials_denied(struct credentials *c);
 void credentials_free(struct credentials *c);

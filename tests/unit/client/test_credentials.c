@@ -29,7 +29,8 @@ static void an_identity_that_is_refused_is_not_shown_again(void **state)
 {
     struct credentials c = {.secret = SECRET, .intro = "operator's"};
     credentials_renew(&c, "of another cluster");
-    assert_true(credentials_denied(&c));
+    credentials_denied(&c);
+    assert_null(c.identity);
     assert_string_equal(credentials_to_call(&c), SECRET);
     assert_string_equal(credentials_to_register(&c), "operator's");
 }
@@ -38,7 +39,7 @@ static void an_introduction_that_has_expired_does_not_keep_a_node_out_that_needs
 {
     struct credentials c = {.secret = SECRET, .intro = "operator's"};
     assert_string_equal(credentials_to_register(&c), "operator's");
-    assert_false(credentials_denied(&c));
+    credentials_denied(&c);
     assert_string_equal(credentials_to_register(&c), "");
     credentials_denied(&c);
     assert_string_equal(credentials_to_register(&c), "operator's");
