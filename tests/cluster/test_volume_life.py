@@ -104,3 +104,16 @@ def test_what_nobody_can_make_leaves_nothing(agent):
     said = agent.cli("volume", "create", "/tmp/volume.hcl", check=False)
     assert said.returncode == 1 and "unknown parameter" in said.stderr
     assert agent.get("/v1/volumes?type=host") == []
+
+
+def test_a_volume_is_free_again_when_its_purged_node_is_back(agent):
+    """The node forgets the writer, which the servers count until the node reports its end."""
+    create(agent, "left")
+    agent.run_job(volume_job("writer", "left"))
+    (first,) = agent.wait_allocs("writer")
+    agent.put(f"/v1/node/{first['NodeID']}/purge")
+    wait_until(
+        lambda: [a for a in agent.wait_allocs("writer") if a["ID"] != first["ID"]],
+        what="the next writer",
+    )
+    assert agent.get(f"/v1/allocation/{first['ID']}")["ClientStatus"] == "complete"

@@ -108,9 +108,20 @@ static void remove_forgotten(struct client *c, const struct client_allocs_reply 
 
 /* ---- what is new ---- */
 
+/* The servers count a lost allocation as a user of its volumes until its node reports its end. */
+static bool holds_volumes(const struct allocation *alloc)
+{
+    const struct task_group *g = job_find_group(alloc->job, alloc->task_group);
+    return alloc->client_status == ALLOC_LOST && g && g->volumes.n;
+}
+
 static bool run_new(struct client *c, const struct allocation *alloc)
 {
     struct alloc_runner *ar = NULL;
+    if (holds_volumes(alloc)) {
+        client_update_absent(c, alloc);
+        return false;
+    }
     if (alloc_client_terminal(alloc)) { /* ended before; nothing of it is here */
         client_gone_add(c, &alloc->id, alloc->alloc_modify_index);
         return true;
@@ -140,7 +151,7 @@ static bool take(struct client *c, const struct allocation *alloc)
         (alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED))
         alloc_runner_remove(ar);
     if (ar->removed)
-        return alloc_terminal(alloc);
+        return alloc_terminal(alloc) && !holds_volumes(alloc);
     alloc_runner_update(ar, alloc);
     return true;
 }

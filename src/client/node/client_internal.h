@@ -206,6 +206,8 @@ void client_update_news(struct alloc_runner *ar);
 void client_on_update_timer(void *user);
 /* The servers thought this node was gone: they hear the state of everything again. */
 void client_update_all(struct client *c);
+/* Reports once that a lost allocation of which this node has nothing has ended. */
+void client_update_absent(struct client *c, const struct allocation *lost);
 
 /* client_services.c: some are to be told. Again: of all, the servers may have lost what they knew.
  */

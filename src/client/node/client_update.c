@@ -111,6 +111,43 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
                : to;
 }
 
+/* The tasks count as failed, because batch work would otherwise look finished. */
+static struct allocation *absent_view(struct arena *a, const struct allocation *lost)
+{
+    const struct allocation view = {.id = lost->id,
+                                    .node_id = lost->node_id,
+                                    .ns = lost->ns,
+                                    .client_status = ALLOC_COMPLETE,
+                                    .client_description = "It does not run on its node any more",
+                                    .task_states = lost->task_states,
+                                    .modify_time = now_wall()};
+    struct allocation *copy = model_copy(&allocation_schema, a, &view);
+    for (size_t i = 0; copy && i < copy->task_states.n; i++) {
+        struct task_state *s = copy->task_states.items[i].value;
+        s->failed |= s->state != TASK_DEAD;
+        s->state = TASK_DEAD;
+        s->finished_at = s->finished_at ? s->finished_at : now_wall();
+    }
+    return copy;
+}
+
+static void on_absent_reported(struct client *c unused_arg, struct rpc_call *call,
+                               void *user unused_arg)
+{
+    if (call->code)
+        log_warn("client", "cannot report the end of a lost allocation: %s", call->err.text);
+}
+
+void client_update_absent(struct client *c, const struct allocation *lost)
+{
+    struct rpc_call *call = client_call_new(c, "Node.UpdateAlloc");
+    struct allocation *view = call ? absent_view(call->arena, lost) : NULL;
+    if (view && objs_add(call->arena, &((struct alloc_update_args *)call->args)->allocs, view) == 0)
+        client_call_send(c, call, on_absent_reported, NULL);
+    else
+        rpc_call_free(call);
+}
+
 static void on_updated(struct client *c, struct rpc_call *call, void *user)
 {
     struct sent *sent = user;
