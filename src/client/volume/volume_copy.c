@@ -19,7 +19,10 @@ int volume_snapshot_path(const struct maker_order *o, struct arena *a, const cha
 {
     const char *name = nonull(o->snapshot);
     if (!*name || *name == '.' || strchr(name, '/') || strlen(name) > 200)
-        return err_set(err, -EINVAL, "\"%s\" is no name of a snapshot", name);
+        return err_set(err, -EINVAL,
+                       "\"%.250s\" is not a valid snapshot name: it needs 1 to 200 bytes, no \"/\" "
+                       "and no dot at its start",
+                       name);
     *ret = arena_printf(a, "%s/.snapshots/%s/%s", o->volumes_dir, UUID_Z(&o->volume->id), name);
     return *ret ? 0 : -ENOMEM;
 }

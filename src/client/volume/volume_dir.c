@@ -51,8 +51,8 @@ int volume_owner_of(const struct smap *parameters, struct volume_owner *ret, str
             return err_set(err, -EINVAL, "unknown parameter \"%s\": there are uid, gid and mode",
                            key);
         if (r < 0)
-            return err_set(err, -EINVAL, "parameter \"%s\": \"%s\" is no %s", key, value.p,
-                           streq(key, "mode") ? "mode in octal, such as 0750" : "number of one");
+            return err_set(err, -EINVAL, "parameter \"%s\": \"%s\" is not %s", key, value.p,
+                           streq(key, "mode") ? "a mode in octal, such as 0750" : "a numeric ID");
     }
     return 0;
 }
