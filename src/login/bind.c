@@ -101,8 +101,8 @@ static int add_name(struct arena *a, const struct binding_rule *r, const struct 
     if (v->item && !name_is_valid(str_of(name), "-"))
         return 0;
     if (!name_is_valid(str_of(name), "-"))
-        return err_set(err, -EINVAL, "binding rule %s: \"%s\" is no name of a %s", UUID_Z(&r->id),
-                       name, r->bind_type);
+        return err_set(err, -EINVAL, "binding rule %s: \"%s\" is no name of a %s (from \"%s\")",
+                       UUID_Z(&r->id), name, r->bind_type, nonull(r->bind_name));
     return strs_has(names, name) || strs_add(a, names, name) == 0
                ? 0
                : err_set(err, -ENOMEM, "out of memory");
