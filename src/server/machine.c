@@ -2,6 +2,7 @@
 /* The log's side of a server: entries into the state, the state into snapshots and back. */
 #include <errno.h>
 
+#include "server/replicate.h"
 #include "server/server_parts.h"
 
 /* Only what changes the state has an index of it: a server that begins with a snapshot knows of
@@ -12,12 +13,15 @@ static struct fsm_result *apply_restore(struct server *s, uint64_t index, const 
     if (!res)
         abort();
     res->index = index;
+    replication_mark_outdated(s);
     if (!restore_apply(&s->restoring, s->state, index, c, res, &s->state_index))
         return res;
     log_info("server", "the state was restored from a snapshot");
     if (s->leader) { /* they know of what is no more */
         server_stop_duties(s);
         server_start_duties(s);
+        replication_stop(s->replication);
+        s->replication = replication_start(s);
     }
     return res;
 }

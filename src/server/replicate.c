@@ -11,6 +11,8 @@
 
 #define LOOK_AGAIN (30 * NSEC_SEC) /* also without news: what was refused then may fit now */
 #define AFTER_FAILURE (10 * NSEC_SEC)
+#define SHORT_PAUSE (200 * NSEC_MSEC)
+#define CATCH_UP_TIMEOUT (4 * NSEC_SEC) /* A call that waits for it gives up after RPC_HOLD. */
 
 static const void *own_role(const struct snap *snap, const void *id)
 {
@@ -70,6 +72,7 @@ struct copier {
     struct env_timer *timer;
     uint64_t seen;     /* index over there */
     bool failed;       /* and the log says so */
+    bool is_current;   /* A comparison has found nothing to change. */
     bool has_conflict; /* The last comparison has left an object out, and the log says so. */
 };
 struct replication {
@@ -78,6 +81,42 @@ struct replication {
     size_t calls; /* that were not answered yet: they keep this */
     bool stopped;
 };
+
+/* --- catching up --- */
+
+static bool copies_from_elsewhere(const struct server *s)
+{
+    return !isempty(s->o.authoritative_region) && !streq(s->o.authoritative_region, s->o.region);
+}
+
+static void set_outdated_until(struct server *s, nsec_t until)
+{
+    __atomic_store_n(&s->copies_outdated_until, until, __ATOMIC_RELEASE);
+}
+
+void replication_mark_outdated(struct server *s)
+{
+    if (s->o.acl && copies_from_elsewhere(s))
+        set_outdated_until(s, s->leader ? now_mono() + CATCH_UP_TIMEOUT : INT64_MAX);
+}
+
+bool replication_is_outdated(const struct server *s)
+{
+    const nsec_t until = __atomic_load_n(&s->copies_outdated_until, __ATOMIC_ACQUIRE);
+    return until && now_mono() < until;
+}
+
+static void mark_current(struct copier *c)
+{
+    c->is_current = true;
+    for (size_t i = 0; i < ARRAY_LEN(copied); i++) {
+        const enum state_table t = copied[i].table;
+        if ((t == TABLE_ACL_POLICIES || t == TABLE_ACL_ROLES || t == TABLE_ACL_TOKENS) &&
+            !c->r->copiers[i].is_current)
+            return;
+    }
+    set_outdated_until(c->r->s, 0);
+}
 
 /* --- comparing --- */
 
@@ -218,7 +257,8 @@ static int find_dead(struct difference *d)
     state_iter_all(&it, d->trial.snap, k->table);
     while (r == 0 && d->n_dead < DEAD_MAX && (own = state_next(&it)))
         if (!is_fixed(d->c, own) && !map_get(&d->listed, key_of(k, own)) &&
-            (!rules->is_free || rules->is_free(&d->trial, name_of(own)))) {
+            (!rules->is_free || rules->is_free(&d->trial, name_of(own))) &&
+            (!rules->is_empty || rules->is_empty(&d->trial, name_of(own)))) {
             r = add_key(k, d->trial.arena, d->dead, own);
             d->n_dead++;
         }
@@ -235,7 +275,8 @@ static int write_copied(struct server *s, struct command *cmd, struct err *err)
     return r < 0 ? err_set(err, r, "%s", strerror(-r)) : 0;
 }
 
-/* Writes the difference to the log. Returns 1 if the entries had no room for all of it. */
+/* Writes the difference to the log. Returns 1 if another comparison has to follow: the entries had
+ * no room for all of it, or callers are waiting until they are applied. */
 static int take(struct copier *c, struct rpc_call *call, const struct objs *all, struct err *err)
 {
     struct server *s = c->r->s;
@@ -263,7 +304,23 @@ static int take(struct copier *c, struct rpc_call *call, const struct objs *all,
         r = write_copied(s, deletes, err);
     if (r == 0 && d.fresh->n)
         r = write_copied(s, stores, err);
-    return r < 0 ? r : d.more;
+    if (r == 0 && !d.n_dead && !d.fresh->n)
+        mark_current(c);
+    return r < 0 ? r : d.more || (!c->is_current && replication_is_outdated(s));
+}
+
+/* No list can report that the token with which it is requested has been deleted. */
+static void drop_replication_token(struct server *s, struct arena *a)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct command *deletes = command_new(a, CMD_ACCESS);
+    struct uuid secret;
+    const struct acl_token *t = uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0
+                                    ? state_get_token_by_secret(snap, &secret)
+                                    : NULL;
+    if (t && t->global && deletes &&
+        uuids_add(a, &deletes->access.dead_tokens, &t->accessor_id) == 0)
+        (void)write_copied(s, deletes, NULL);
 }
 
 /* --- asking --- */
@@ -282,7 +339,7 @@ static void fail(struct copier *c, const char *why)
         log_warn("server", "the %s of region %s cannot be copied: %s", c->what->text,
                  c->r->s->o.authoritative_region, why);
     c->failed = true;
-    look_later(c, AFTER_FAILURE);
+    look_later(c, replication_is_outdated(c->r->s) ? SHORT_PAUSE : AFTER_FAILURE);
 }
 
 static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc_call *call))
@@ -326,7 +383,7 @@ static void finish(struct copier *c, struct rpc_call *call, const struct objs *a
             log_info("server", "the %s of region %s are copied again", c->what->text,
                      c->r->s->o.authoritative_region);
         c->failed = false;
-        look_later(c, r > 0 ? 200 * NSEC_MSEC : 0);
+        look_later(c, r > 0 ? SHORT_PAUSE : 0);
     }
     rpc_call_free(call);
 }
@@ -374,6 +431,9 @@ static void on_list(struct rpc_call *call)
     if (!came_back(c, call))
         return;
     if (call->code) {
+        if (is_token(c) && rpc_failed_with(call, "Permission denied: ACL token not found"))
+            drop_replication_token(c->r->s, call->arena);
+        c->seen = 0; /* The other region may come back with lower indexes. */
         fail(c, call->err.text);
         rpc_call_free(call);
         return;
@@ -423,9 +483,10 @@ static void ask_list(void *ctx)
 
 struct replication *replication_start(struct server *s)
 {
-    const char *from = s->o.authoritative_region;
-    if (isempty(from) || streq(from, s->o.region))
+    if (!copies_from_elsewhere(s))
         return NULL;
+    if (replication_is_outdated(s))
+        set_outdated_until(s, now_mono() + CATCH_UP_TIMEOUT);
     struct replication *r = calloc(1, sizeof(*r));
     for (size_t i = 0; r && i < ARRAY_LEN(copied); i++) {
         struct copier *c = &r->copiers[i];

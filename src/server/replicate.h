@@ -3,6 +3,8 @@
  * policies, roles and global tokens. The leader of every other region copies them from there. */
 #pragma once
 
+#include <stdbool.h>
+
 struct server;
 struct replication;
 
@@ -10,3 +12,10 @@ struct replication;
  */
 struct replication *replication_start(struct server *s);
 struct replication *replication_stop(struct replication *r); /* accepts NULL; returns NULL */
+
+/* Notes that the copied tokens, roles and policies may be old, as after a start or a restore. They
+ * count as outdated until the next replication_start() has compared them, or a few seconds later.
+ */
+void replication_mark_outdated(struct server *s);
+/* Any thread may call this. It is meaningful only on the leader. */
+bool replication_is_outdated(const struct server *s);

@@ -10,6 +10,7 @@
 #include "server/node_proof.h"
 #include "server/proxy_token.h"
 #include "server/regions.h"
+#include "server/replicate.h"
 #include "server/server_parts.h"
 
 /* ---- which connection leads to which client agent ---- */
@@ -149,16 +150,20 @@ static bool is_ours(const struct server *s, const struct rpc_call *call)
 
 /* ---- the router ---- */
 
-/* A server that is catching up with the leader may still have tokens that were deleted. So it
- * neither answers a call that depends on a token nor hands it to a node. */
+/* A server that is catching up with the leader, or a leader with the authoritative region, may
+ * still have tokens that were deleted. So it neither answers a call that depends on a token nor
+ * hands it to a node. */
 static bool tokens_are_outdated(const struct server *s, const struct rpc_call *call)
 {
     const struct rpc_method *m = call->method;
     const bool ignores_tokens =
         m->capability == CAP_SERVER ||
         (m->capability == CAP_NONE && m->flags & (RPC_AGENT | RPC_SELF | RPC_CLIENT));
-    return s->o.acl && !ignores_tokens && s->raft &&
-           !__atomic_load_n(&s->leader, __ATOMIC_ACQUIRE) && raft_host_is_behind(s->raft);
+    if (!s->o.acl || ignores_tokens)
+        return false;
+    if (__atomic_load_n(&s->leader, __ATOMIC_ACQUIRE))
+        return m->capability != CAP_NODE_SELF && replication_is_outdated(s);
+    return s->raft && raft_host_is_behind(s->raft);
 }
 
 static bool here(void *ctx, const struct rpc_call *call)
@@ -244,7 +249,7 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
         return RPC_HERE;
     }
     if (outdated && (flags & (RPC_AGENT | RPC_SELF | RPC_CLIENT) || !isempty(server_meant(call)))) {
-        nowhere(call, 503, "this server is catching up with the leader: try again");
+        nowhere(call, 503, "this server is still catching up: try again");
         return RPC_WAIT;
     }
     ret->region = s->o.region;

@@ -319,6 +319,7 @@ int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_optio
     list_init(&s->rounds);
     pthread_mutex_init(&s->figures_lock, NULL);
     access_cache_init(&s->access);
+    replication_mark_outdated(s);
     s->loop = loop;
     s->rpc = rpc;
     int r = make_parts(s, err);

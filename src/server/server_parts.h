@@ -48,6 +48,7 @@ struct server {
     struct restoring restoring;
     struct event_feed *events; /* NULL: there is no event stream */
     struct access_cache access;
+    nsec_t copies_outdated_until; /* This is atomic and monotonic; see replication_is_outdated(). */
     struct replication *replication;   /* NULL: this server copies nothing */
     struct region_watch *region_watch; /* NULL: it does not lead */
     struct list rounds;                /* region_round.c */

@@ -275,7 +275,7 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
     home = region(one, "eu", 'authoritative_region = "eu"')
     home.token = home.put("/v1/acl/bootstrap")["SecretID"]
     home.put("/v1/acl/policy/dev", {"Name": "dev", "Rules": DEVELOPER})
-    for name in ("used", "unused"):
+    for name in ("used", "unused", "secrets"):
         home.put(f"/v1/namespace/{name}", {"Name": name})
     ids = {name: role(name) for name in ("recreated", "revoked", "left", "right")}
     joins = 'authoritative_region = "eu"\nserver_join {\n retry_join = ["10.99.0.1:4648"]\n}'
@@ -283,19 +283,21 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
     there.token = home.token
     wait_until(lambda: roles(there) == ids and there.get("/v1/namespace/used"), what="the copies")
     there.run_job(jobs.job("stays", in_job='namespace = "used"\nregion = "us"'))
+    there.put("/v1/var/db?namespace=secrets", {"Items": {"password": "x"}})
     there.stop()
     for name in ("recreated", "revoked"):
         home.http("DELETE", f"/v1/acl/role/{ids[name]}")
     role("recreated")
     for name, old in (("spare", "left"), ("left", "right"), ("right", "left")):
         role(name, ids[old])
-    for name in ("used", "unused"):
+    for name in ("used", "unused", "secrets"):
         home.http("DELETE", f"/v1/namespace/{name}")
     home.put("/v1/namespace/new", {"Name": "new"})
     there.start()
     wait_until(lambda: roles(there) == roles(home), what="the same roles")
+    remaining = {"default", "new", "secrets", "used"}
     wait_until(
-        lambda: {n["Name"] for n in there.get("/v1/namespaces")} == {"default", "new", "used"},
+        lambda: {n["Name"] for n in there.get("/v1/namespaces")} == remaining,
         what="the changes that are possible",
     )
     wait_until(lambda: 'namespace "used" contains' in two.journal(), what="the warning")

@@ -175,6 +175,8 @@ def test_variables_fill_their_quota(agent):
     assert re.search(r"^global .* 1 / 1$", agent.cli("quota", "status", "few").stdout, re.M)
     agent.cli("var", "purge", "-namespace", "team", "v0")
     assert put(written).returncode == 0
+    kept = agent.cli("namespace", "delete", "team", check=False)
+    assert 'contains at least one variable "v1"' in kept.stderr
     for n in range(1, written + 1):
         agent.cli("var", "purge", "-namespace", "team", f"v{n}")
     agent.cli("namespace", "delete", "team")

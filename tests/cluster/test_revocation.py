@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server that restarts does not bring a deleted token back to life."""
+"""A server or a region that restarts does not accept a deleted token again."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -7,7 +7,7 @@ import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from test_access import CLOSED
+from test_access import CLOSED, region
 
 # A server answers these by itself: one from its state, and one about its own process.
 LOCAL_PATHS = ("/v1/acl/tokens?stale", "/v1/agent/self")
@@ -71,3 +71,36 @@ def test_a_server_without_a_quorum_remembers_a_deletion(servers):
     for path in LOCAL_PATHS:
         assert first_status(follower, token, path) == 403
         assert status_with(follower, newer, path) == 200
+
+
+@pytest.fixture
+def regions(hosts):
+    """The authoritative region, another one, and a global management token that both know."""
+    need_binary()
+    one, two = hosts(2)
+    home = region(one, "eu", 'authoritative_region = "eu"')
+    home.token = home.put("/v1/acl/bootstrap")["SecretID"]
+    copying, token = (
+        home.put("/v1/acl/token", {"Name": name, "Type": "management", "Global": True})
+        for name in ("replication", "old")
+    )
+    joins = 'authoritative_region = "eu"\nserver_join {\n retry_join = ["10.99.0.1:4648"]\n}'
+    there = region(two, "us", joins, f'replication_token = "{copying["SecretID"]}"')
+    there.token = home.token
+    wait_until(lambda: status_with(there, token, "/v1/acl/tokens") == 200, what="the copy")
+    return home, there, token, copying
+
+
+def test_a_region_copies_deletions_before_it_accepts_a_token(regions):
+    """First after a restart, then after a restore, and last for the token that it copies with."""
+    home, there, token, copying = regions
+    there.cli("operator", "snapshot", "save", "/tmp/old.snap")
+    there.stop()
+    delete(home, token)
+    there.start()
+    assert first_status(there, token, "/v1/acl/tokens") == 403
+    there.cli("operator", "snapshot", "restore", "/tmp/old.snap")
+    assert status_with(there, token, "/v1/acl/tokens") == 403
+    delete(home, copying)
+    wait_until(lambda: status_with(there, copying, "/v1/acl/tokens") == 403, what="the refusal")
+    assert there.get("/v1/acl/tokens")

@@ -18,5 +18,7 @@ struct named_rules {
     /* While an entry is applied: may it be stored, may it be deleted? False after fsm_refuse(). */
     bool (*is_sound)(struct fsm_apply *f, const void *object);
     bool (*is_free)(struct fsm_apply *f, const char *name);
+    /* Like `is_free`, but checked before the entry is written, because older logs lack the rule. */
+    bool (*is_empty)(struct fsm_apply *f, const char *name);
 };
 extern const struct named_rules named_rules[STATE_TABLE_MAX];

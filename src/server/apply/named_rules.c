@@ -47,6 +47,20 @@ static bool namespace_is_free(struct fsm_apply *f, const char *name)
     return has_no_volumes(f, name);
 }
 
+/* A later namespace of the same name would inherit them. */
+static bool has_no_variables(struct fsm_apply *f, const char *ns)
+{
+    struct state_iter it;
+    state_iter_id_prefix(&it, f->snap, TABLE_VARIABLES, ns, NULL);
+    const struct variable *v = state_next(&it);
+    if (v)
+        fsm_refuse(f, 409,
+                   "namespace \"%s\" contains at least one variable \"%s\". All variables must be "
+                   "deleted before it can be deleted",
+                   ns, v->path);
+    return !v;
+}
+
 static bool pool_is_free(struct fsm_apply *f, const char *name)
 {
     struct state_iter it;
@@ -139,7 +153,8 @@ const struct named_rules named_rules[STATE_TABLE_MAX] = {
                           .refusal = namespace_refusal,
                           .version = namespace_version,
                           .is_sound = namespace_is_sound,
-                          .is_free = namespace_is_free},
+                          .is_free = namespace_is_free,
+                          .is_empty = has_no_variables},
     [TABLE_ACL_POLICIES] = {.punctuation = "-", .access = true, .refusal = policy_refusal},
     [TABLE_NODE_POOLS] = {.fixed = {"all", "default"}, .is_free = pool_is_free},
     [TABLE_QUOTAS] = {.refusal = refusal_of_quota,

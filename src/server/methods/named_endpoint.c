@@ -199,6 +199,20 @@ static void handle_upsert(void *impl, struct rpc_call *call)
     server_write(impl, call, c, NULL);
 }
 
+static bool all_are_empty(struct server *s, struct rpc_call *call, const struct strs *names)
+{
+    const struct named_rules *rules = &named_rules[kind_of(call)->table];
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct fsm_result refusal = {0};
+    struct fsm_apply trial = {.snap = snap, .arena = call->arena, .result = &refusal};
+    for (size_t i = 0; rules->is_empty && i < names->n; i++)
+        if (!rules->is_empty(&trial, nonull(names->items[i]))) {
+            rpc_fail(call, refusal.code, "%s", refusal.err.text);
+            return false;
+        }
+    return true;
+}
+
 static void handle_delete(void *impl, struct rpc_call *call)
 {
     const struct kind *k = kind_of(call);
@@ -219,6 +233,8 @@ static void handle_delete(void *impl, struct rpc_call *call)
                          args->names.items[i]);
             return;
         }
+    if (!all_are_empty(impl, call, &args->names))
+        return;
     struct command *c = server_command(impl, call, k->command);
     if (!c)
         return;
