@@ -191,7 +191,7 @@ struct rpc_ask *rpc_ask_new(struct rpc_peer *p, struct rpc_call *call, rpc_answe
     const struct rpc_request_head h = {.seq = ++l->seq,
                                        .method = call->other_name ? other_name(call->method)
                                                                   : call->method->name,
-                                       .noted = p->w->o.table->witness,
+                                       .noted = rpc_peer_skips_audit(p),
                                        .max_answer = call->max_answer};
     model_msgpack(&rpc_request_head_schema, &h, &out);
     model_msgpack_secrets(call->method->args, call->args, NULL, &out);

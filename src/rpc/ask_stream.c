@@ -247,7 +247,7 @@ struct rpc_ask *rpc_ask_stream_new(struct rpc_peer *p, struct rpc_call *call, rp
     cleanup_buf struct buf b = {0};
     struct stream_ask *a = calloc(1, sizeof(*a));
     const struct rpc_stream_head h = {.method = call->method->name,
-                                      .noted = p->w->o.table->witness};
+                                      .noted = rpc_peer_skips_audit(p)};
     if (!a || !(a->s = net_mux_open(p->mux))) {
         free(a);
         return NULL;

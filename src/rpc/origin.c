@@ -48,6 +48,11 @@ static bool is_agent(const struct rpc_wire *w, const struct rpc_peer *peer,
            tls_peer_is_server(s->peer);
 }
 
+bool rpc_peer_skips_audit(const struct rpc_peer *p)
+{
+    return p->w->o.table->witness && !p->is_abroad;
+}
+
 size_t rpc_request_max(const struct rpc_wire *w, const struct rpc_peer *peer,
                        const struct net_stream *s)
 {

@@ -18,8 +18,9 @@ struct routed {
     nsec_t deadline;
     const char *auth_token; /* The caller's own, which a client agent does not get. */
     unsigned wait_ms;
-    bool forwarded; /* the call as it came, while it is with another server */
-    bool at_ours;   /* it is one of this region */
+    bool forwarded;     /* the call as it came, while it is with another server */
+    bool is_redirected; /* An error then says where the call went. */
+    bool at_ours;       /* it is one of this region */
 };
 
 static void on_timer_closed(uv_handle_t *h)
@@ -40,6 +41,11 @@ static struct rpc_call *release(struct routed *x)
 {
     struct rpc_call *call = x->call;
     back(x);
+    if (call->code && x->is_redirected) {
+        const struct err why = call->err;
+        err_set(&call->err, 0, "%s (the request went to the authoritative region \"%s\")", why.text,
+                rpc_common_of(call)->region);
+    }
     call->cancel = NULL;
     call->waiter = NULL;
     if (x->timer)
@@ -163,6 +169,7 @@ static void look(struct routed *x)
     }
     x->call->code = 0;
     enum rpc_where where = router->find(router->ctx, x->call, &to);
+    x->is_redirected |= to.is_redirected;
     if (where == RPC_HERE)
         rpc_run(table, release(x));
     else if (where == RPC_NOWHERE || (where == RPC_PEER && !rpc_may(table, x->call)))

@@ -18,7 +18,8 @@ struct rpc_target {
     const char *address, *region; /* valid until the loop goes on */
     struct rpc_peer *peer;
     const char *peer_token; /* The peer gets this instead of the caller's token. It may be NULL. */
-    bool abroad; /* a server of another region, which may have to send the call on there */
+    bool abroad;        /* a server of another region, which may have to send the call on there */
+    bool is_redirected; /* The region is the authoritative one, which the caller did not name. */
 };
 
 struct rpc_router {

@@ -24,6 +24,7 @@ struct rpc_peer {
     struct net_stream *below; /* whose net_peer it is */
     char *address;            /* of a dialled one: its key in by_address */
     bool plain_streams;       /* they start without a selector */
+    bool is_abroad;           /* It was dialled as a server of another region. */
     bool is_agent;    /* The other end has proved by a call that it is a node or a server. */
     struct list idle; /* lines that wait for the next call */
     unsigned n_idle;
@@ -31,6 +32,10 @@ struct rpc_peer {
     size_t streamed;  /* The same for streams, which must not use up the room of calls. */
     size_t answered;  /* The same for the answers of a node. */
 };
+
+/* Returns whether calls to this peer count as logged (rpc/witness.h). Another region logs them
+ * again, because only it knows its local tokens. */
+bool rpc_peer_skips_audit(const struct rpc_peer *p);
 
 /* A stream on which the other side calls; the first member of what serves it. */
 struct rpc_answer {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A log of changes that other agents bring. Who keeps one says so with every call to others, so
- * that a change is noted once on its way: by the first agent that keeps a log. Agents of Nomad
- * never say so. */
+ * that a change is noted once on its way: by the first agent of each region that keeps a log.
+ * Agents of Nomad never say so. */
 #pragma once
 #include "rpc/entrance.h"
 

@@ -228,6 +228,7 @@ static enum rpc_where to_server_of(struct server *s, struct rpc_call *call, cons
 static enum rpc_where to_region(struct server *s, struct rpc_call *call, const char *region,
                                 struct rpc_target *ret)
 {
+    ret->is_redirected = !streq(rpc_common_of(call)->region, region);
     rpc_common_of(call)->region = region;
     /* Certificates ignore case, so gossip could lead such a call back here again and again. */
     ret->address = strcasecmp(region, s->o.region) ? regions_server(s->regions, region) : NULL;

@@ -482,14 +482,20 @@ static void noted_end(void *ctx, void *note, const struct rpc_call *call)
     snprintf(b->text + n, sizeof(b->text) - n, "%d; ", call->code ? call->code : 200);
 }
 
-static int said(struct world *w, const char *method)
+static int said_in(struct world *w, const char *region, const char *method)
 {
     struct asked a;
-    ask(w, &a, method, "four");
+    prepare(&w->client, &a, method, "four");
+    a.ask = rpc_wire_ask(w->client.wire, w->address, region, a.call, on_answered, &a);
     rig_wait(&w->rig, a.done);
     int code = a.call->code;
     drop(&a);
     return code;
+}
+
+static int said(struct world *w, const char *method)
+{
+    return said_in(w, "west", method);
 }
 
 static void test_a_change_is_noted_once_on_its_way(void **state)
@@ -510,6 +516,10 @@ static void test_a_change_is_noted_once_on_its_way(void **state)
 
     assert_int_equal(said(w, "T.Register"), 0); /* From now on it is known to be an agent. */
     assert_int_equal(said(w, "T.Write"), 0);
+    assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
+    *book.text = '\0'; /* Only the other region can name its own tokens. */
+    assert_int_equal(said_in(w, "east", "T.Register"), 0);
+    assert_int_equal(said_in(w, "east", "T.Write"), 0);
     assert_string_equal(book.text, "T.Write 127.0.0.1:; 200; ");
     rpc_table_witness(w->client.table, NULL);
     book.full = true;

@@ -531,7 +531,8 @@ static void a_token_of_all_regions_is_deleted_where_it_was_made(void **state)
     w->s.o.acl = true;
     w->s.o.authoritative_region = "eu";
     rpc_register(w->table, access_methods, n_access_methods, &w->s);
-    assert_string_equal(delete_token(w, 1).text, "No path to region");
+    assert_string_equal(delete_token(w, 1).text,
+                        "No path to region (the request went to the authoritative region \"eu\")");
     struct uuid own = fx_id('t', 0);
     assert_int_equal(delete_token(w, 0).code, 0);
     assert_null(state_get_token(fx_snap(w->f), &own));
