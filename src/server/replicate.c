@@ -69,9 +69,10 @@ struct copier {
     struct replication *r;
     const struct copied *what;
     struct rpc_call *call; /* under way, or NULL */
+    struct rpc_call *list; /* It has been answered, and waits for on_confirmed(). */
     struct env_timer *timer;
     uint64_t seen;     /* index over there */
-    bool failed;       /* and the log says so */
+    uint64_t failure;  /* This is a hash of the failure that was logged last, or 0. */
     bool is_current;   /* A comparison has found nothing to change. */
     bool has_conflict; /* The last comparison has left an object out, and the log says so. */
 };
@@ -335,10 +336,12 @@ static void look_later(struct copier *c, nsec_t delay)
 
 static void fail(struct copier *c, const char *why)
 {
-    if (!c->failed)
+    const uint64_t failure = hash_bytes(why, strlen(why), 0) | 1;
+    if (c->failure != failure)
         log_warn("server", "the %s of region %s cannot be copied: %s", c->what->text,
                  c->r->s->o.authoritative_region, why);
-    c->failed = true;
+    c->failure = failure;
+    c->seen = 0; /* The other region may come back with lower indexes. */
     look_later(c, replication_is_outdated(c->r->s) ? SHORT_PAUSE : AFTER_FAILURE);
 }
 
@@ -379,10 +382,10 @@ static void finish(struct copier *c, struct rpc_call *call, const struct objs *a
     if (r < 0) {
         fail(c, err.text);
     } else {
-        if (c->failed)
+        if (c->failure)
             log_info("server", "the %s of region %s are copied again", c->what->text,
                      c->r->s->o.authoritative_region);
-        c->failed = false;
+        c->failure = 0;
         look_later(c, r > 0 ? SHORT_PAUSE : 0);
     }
     rpc_call_free(call);
@@ -399,7 +402,6 @@ static void on_objects(struct rpc_call *call)
     for (size_t i = 0; !call->code && r == 0 && i < reply->items.n; i++)
         r = objs_add(call->arena, &all, reply->items.items[i].value);
     if (call->code || r < 0) {
-        c->seen = 0;
         fail(c, call->code ? call->err.text : strerror(-r));
         rpc_call_free(call);
         return;
@@ -425,19 +427,8 @@ _Static_assert(offsetof(struct role_ids_args, ids) == offsetof(struct token_ids_
                        offsetof(struct login_map_reply, items),
                "see fill_keys()");
 
-static void on_list(struct rpc_call *call)
+static void use_list(struct copier *c, struct rpc_call *call)
 {
-    struct copier *c = call->ctx;
-    if (!came_back(c, call))
-        return;
-    if (call->code) {
-        if (is_token(c) && rpc_failed_with(call, "Permission denied: ACL token not found"))
-            drop_replication_token(c->r->s, call->arena);
-        c->seen = 0; /* The other region may come back with lower indexes. */
-        fail(c, call->err.text);
-        rpc_call_free(call);
-        return;
-    }
     const struct objs *all = &((struct named_list_reply *)call->reply)->objects;
     c->seen = rpc_meta_of(call)->index;
     if (!c->what->get) {
@@ -461,7 +452,41 @@ _Static_assert(offsetof(struct named_list_reply, objects) == offsetof(struct rol
                        offsetof(struct auth_methods_reply, methods) &&
                    offsetof(struct named_list_reply, objects) ==
                        offsetof(struct binding_rules_reply, rules),
-               "see on_list()");
+               "see use_list()");
+
+static void on_confirmed(struct rpc_call *call)
+{
+    struct copier *c = call->ctx;
+    if (!came_back(c, call))
+        return;
+    if (call->code && !rpc_failed_with(call, "ACL support disabled")) {
+        fail(c, call->err.text);
+        c->list = rpc_call_free(c->list);
+    } else {
+        use_list(c, take_ptr(c->list));
+    }
+    rpc_call_free(call);
+}
+
+/* A list leaves out what the token may not see, which would look deleted. So a request that only a
+ * management token may make has to succeed afterwards. */
+static void on_list(struct rpc_call *call)
+{
+    struct copier *c = call->ctx;
+    if (!came_back(c, call))
+        return;
+    struct rpc_call *check = call->code ? NULL : rpc_call_new(c->r->s->rpc, "ACL.ListTokens");
+    if (!check) {
+        if (is_token(c) && rpc_failed_with(call, "Permission denied: ACL token not found"))
+            drop_replication_token(c->r->s, call->arena);
+        fail(c, call->code ? call->err.text : "out of memory");
+        rpc_call_free(call);
+        return;
+    }
+    c->list = call;
+    rpc_common_of(check)->prefix = "00000000";
+    ask(c, check, on_confirmed);
+}
 
 static void ask_list(void *ctx)
 {
@@ -509,6 +534,7 @@ struct replication *replication_stop(struct replication *r)
         struct copier *c = &r->copiers[i];
         if (c->timer)
             r->s->env->cancel(r->s->env, c->timer);
+        c->list = rpc_call_free(c->list);
         if (c->call)
             rpc_cancel(c->call);
     }

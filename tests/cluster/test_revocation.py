@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server or a region that restarts does not accept a deleted token again."""
+"""Rights that were taken away stay away when servers restart and when regions copy them."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -7,7 +7,7 @@ import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from test_access import CLOSED, region
+from test_access import CLOSED, new_token, refused, region
 
 # A server answers these by itself: one from its state, and one about its own process.
 LOCAL_PATHS = ("/v1/acl/tokens?stale", "/v1/agent/self")
@@ -104,3 +104,26 @@ def test_a_region_copies_deletions_before_it_accepts_a_token(regions):
     delete(home, copying)
     wait_until(lambda: status_with(there, copying, "/v1/acl/tokens") == 403, what="the refusal")
     assert there.get("/v1/acl/tokens")
+
+
+def test_a_region_keeps_its_copies_when_its_token_is_narrowed(regions):
+    """The lists that such a token gets lack objects, among them policies that deny."""
+    home, there, _, copying = regions
+    new_token(home, "reads", 'namespace "default" { policy = "read" }')
+    new_token(home, "denies", 'namespace "default" { policy = "deny" }')
+    home.put("/v1/namespace/team", {"Name": "team"})
+    wait_until(lambda: there.get("/v1/acl/policy/denies") and there.get("/v1/namespace/team"))
+    narrow = {"Type": "client", "Policies": ["reads"]}
+    home.put(f"/v1/acl/token/{copying['AccessorID']}", copying | narrow)
+    there.stop()
+    there.start()
+    for kind in ("policies", "namespaces"):
+        warning = f"the {kind} of region eu cannot be copied: Permission denied"
+        wait_until(lambda w=warning: w in there.host.journal(), what=warning)
+    assert there.get("/v1/acl/policy/denies") and there.get("/v1/namespace/team")
+
+
+def test_a_refusal_names_the_region_that_a_request_was_sent_to(regions):
+    there = regions[1]
+    there.token = there.put("/v1/acl/token", {"Name": "local", "Type": "management"})["SecretID"]
+    assert 'authoritative region "eu"' in refused(there, "PUT", "/v1/namespace/n", {"Name": "n"})
