@@ -35,6 +35,7 @@ struct event_reader {
 
 struct event_feed {
     struct server_env *env;
+    struct state *state;
     struct store_listener listener;
     event_rights_cb rights;
     void *ctx;
@@ -171,9 +172,13 @@ static void serve(struct event_reader *r)
         buf_addz(&line, "{}\n");
         r->beats = false;
     } else {
-        for (; r->n_served < r->next->n && line.n < LINE_BYTES; r->n_served++)
-            if (event_passes(&r->filter, &r->next->events[r->n_served]))
+        cleanup_snap struct snap *snap = state_pin(r->feed->state);
+        for (; r->n_served < r->next->n && line.n < LINE_BYTES; r->n_served++) {
+            const struct event *e = &r->next->events[r->n_served];
+            if (event_passes(&r->filter, e) &&
+                !event_predates_namespace(&r->filter, e, r->next->index, snap))
                 add_event(r->feed, r->next, r->n_served, &line);
+        }
         if (line.n)
             buf_addz(&line, "]}\n");
         if (r->n_served == r->next->n)
@@ -316,8 +321,12 @@ struct event_feed *event_feed_new(struct server_env *env, struct state *st, size
     struct event_feed *f = malloc(sizeof(*f));
     if (!f)
         return NULL;
-    *f = (struct event_feed){
-        .env = env, .listener.cb = on_changes, .rights = rights, .ctx = ctx, .size = size};
+    *f = (struct event_feed){.env = env,
+                             .state = st,
+                             .listener.cb = on_changes,
+                             .rights = rights,
+                             .ctx = ctx,
+                             .size = size};
     list_init(&f->readers);
     state_listen(st, &f->listener);
     return f;

@@ -169,6 +169,18 @@ bool event_passes(const struct event_filter *f, const struct event *e)
            (!f->acl || acl_may(f->acl, e->kind->needs, ns, text_in(e, e->kind->keys[0], &room)));
 }
 
+bool event_predates_namespace(const struct event_filter *f, const struct event *e, uint64_t index,
+                              const struct snap *snap)
+{
+    struct uuid_text room;
+    if (!f->acl || acl_is_management(f->acl))
+        return false;
+    const struct namespace *ns =
+        state_get_named(snap, TABLE_NAMESPACES, text_in(e, "Namespace", &room));
+    /* The default namespace is never deleted, but its first change counts as its creation. */
+    return ns && index < ns->create_index && !streq(ns->name, "default");
+}
+
 /* --- what it says --- */
 
 static void write_text(struct json_writer *w, const char *key, const char *text)

@@ -32,4 +32,8 @@ struct event_filter {
 /* What its reader lacks for one of its topics; CAP_NONE: nothing. */
 enum capability event_filter_lacks(const struct event_filter *f);
 bool event_passes(const struct event_filter *f, const struct event *e);
+/* Returns whether the event at `index` belongs to an earlier namespace of the same name, whose
+ * owner may have been another team. It is false for readers who may see everything. */
+bool event_predates_namespace(const struct event_filter *f, const struct event *e, uint64_t index,
+                              const struct snap *snap);
 void event_json(const struct event *e, uint64_t index, struct buf *out);

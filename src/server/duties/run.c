@@ -420,5 +420,10 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
         return;
     }
     r->job = (struct job *)state_get_job(r->snap, r->eval->ns, r->eval->job_id);
+    /* A deleted namespace leaves its dead jobs, to which no quota or other rule applies. */
+    if (r->job && !r->job->stop && !state_get_named(r->snap, TABLE_NAMESPACES, r->job->ns)) {
+        give_up(r, "the job's namespace does not exist", false);
+        return;
+    }
     run_on_worker(r, run_reconcile, after_reconcile);
 }

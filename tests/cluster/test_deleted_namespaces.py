@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a deleted namespace leaves neither runs again nor reaches the next owner of its name."""
+
+import fleet
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import NO_RETRY, job
+from test_access import CLOSED, new_token
+
+
+@pytest.fixture(scope="module")
+def server(module_hosts):
+    need_binary()
+    one, two = module_hosts(2)
+    agent = fleet.server(one, "bootstrap_expect = 1", CLOSED).start()
+    agent.wait_leader()
+    agent.token = agent.put("/v1/acl/bootstrap")["SecretID"]
+    fleet.client(two, [one], more=CLOSED).start()
+    agent.wait_nodes()
+    return agent
+
+
+def fail_and_delete(server, namespace):
+    """Runs the job `old` in a new namespace until it has failed, and deletes the namespace."""
+    server.put(f"/v1/namespace/{namespace}", {"Name": namespace})
+    place = f'namespace = "{namespace}"'
+    server.run_job(job("old", "exit 1", kind="batch", in_job=place, in_group=NO_RETRY))
+    wait_until(lambda: server.http("DELETE", f"/v1/namespace/{namespace}")[0] == 200)
+
+
+def test_a_job_of_a_deleted_namespace_is_not_scheduled(server):
+    fail_and_delete(server, "gone")
+    force = {"EvalOptions": {"ForceReschedule": True}}
+    created = server.put("/v1/job/old/evaluate?namespace=gone", force)["EvalID"]
+    path = f"/v1/evaluation/{created}?namespace=gone"
+    wait_until(lambda: server.get(path)["Status"] != "pending", what="the evaluation")
+    assert len(server.get("/v1/job/old/allocations?namespace=gone")) == 1
+    assert "namespace does not exist" in server.get(path)["StatusDescription"]
+
+
+def test_events_of_a_deleted_namespace_are_hidden_from_its_successor(server):
+    fail_and_delete(server, "shop")
+    server.http("DELETE", "/v1/job/old?namespace=shop&purge=true")
+    server.put("/v1/namespace/shop", {"Name": "shop"})
+    server.run_job(job("new", in_job='namespace = "shop"'))
+    reader = new_token(server, "shop", 'namespace "shop" { policy = "read" }')
+    url = f"http://{server.host.address}:4646/v1/event/stream?namespace=shop&index=1&topic=Job"
+
+    def first_event(token):
+        read = f"curl -sN -H 'X-Nomad-Token: {token}' '{url}'"
+        return server.host.run("bash", "-c", f"grep -m1 Events <({read}); kill $!").stdout
+
+    assert '"Key":"old"' in first_event(server.token)
+    assert '"Key":"new"' in first_event(reader)
