@@ -13,6 +13,8 @@
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
+/* A stream's sender is silent while it reads again what it has sent. It is at least this fast. */
+#define SKIPPED_PER_SECOND (INT64_C(1) << 20)
 #define FIRST_TRIES 3
 #define HEADERS_MAX_MIB 1 /* libcurl keeps all headers and trailers in memory. */
 #define HEADER_OVERHEAD 100
@@ -196,8 +198,9 @@ static void configure(CURL *c, struct transfer *t, struct curl_slist *headers)
     curl_easy_setopt(c, CURLOPT_FAILONERROR, t->streams ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, 30L);
     curl_easy_setopt(c, CURLOPT_TCP_KEEPALIVE, 1L);
-    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, t->streams ? 0L : 1L);
-    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, STALL_SECONDS);
+    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME,
+                     STALL_SECONDS + (t->streams ? (long)(t->done / SKIPPED_PER_SECOND) : 0));
     curl_easy_setopt(c, CURLOPT_USERAGENT, "nomad-artifact-fetch");
     curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
