@@ -7,7 +7,7 @@
 
 static bool wants_away(const struct allocation *a, const struct evaluation *e)
 {
-    bool told = a->desired_transition && a->desired_transition->migrate == 1;
+    bool told = alloc_is_told_to_migrate(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
            (told ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
 }
@@ -123,15 +123,27 @@ static void add_volumes_left(struct cli *c, const struct node *n, struct strs *o
     *ret_failed = e && smap_get(&e->details, DRAIN_FAILED);
 }
 
-static bool went_without(const struct allocation *next, const char **ret)
+static bool went_without(const struct allocation *next, nsec_t since, const char **ret)
 {
     const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
     for (size_t i = 0; t && i < t->events.n; i++) {
-        *ret = ((const struct task_event *)t->events.items[i])->display_message;
-        if (has_prefix(nonull(*ret), ALLOC_WITHOUT_DATA))
+        const struct task_event *e = t->events.items[i];
+        *ret = e->display_message;
+        if (e->time >= since && has_prefix(nonull(*ret), ALLOC_WITHOUT_DATA))
             return true;
     }
     return false;
+}
+
+/* Returns whether the job still needs the ephemeral disk of an allocation that has no heir. */
+static bool disk_is_awaited(struct cli *c, const struct allocation *a)
+{
+    struct job *j = NULL;
+    if (!alloc_wants_data(a) || !alloc_is_told_to_migrate(a) || !alloc_has_begun(a))
+        return false;
+    const char *path =
+        arena_printf(c->arena, "/v1/job/%s?namespace=%s", url_escape(c, a->job_id), nonull(a->ns));
+    return api_get(c, &job_schema, path, (void **)&j) == 0 && j && !j->stop;
 }
 
 struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
@@ -145,7 +157,14 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
         const struct allocation *next = heir(c, a);
-        if (!next || uuid_eq(&next->node_id, &a->node_id) || !went_without(next, &why))
+        if (!next && disk_is_awaited(c, a))
+            strs_add(c->arena, &out,
+                     arena_printf(c->arena,
+                                  "Stays on the node: ephemeral disk of alloc \"%s\": its "
+                                  "replacement has no place yet",
+                                  UUID_Z(&a->id)));
+        if (!next || uuid_eq(&next->node_id, &a->node_id) ||
+            !went_without(next, n->last_drain ? n->last_drain->started_at : 0, &why))
             continue;
         strs_add(c->arena, &out,
                  arena_printf(c->arena, "Alloc \"%s\": %s", UUID_Z(&next->id), why));

@@ -21,6 +21,12 @@ static inline bool alloc_has_begun(const struct allocation *a)
     return false;
 }
 
+/* A drain or `alloc stop` has asked for its replacement. */
+static inline bool alloc_is_told_to_migrate(const struct allocation *a)
+{
+    return a->desired_transition && a->desired_transition->migrate == 1;
+}
+
 /* Its group wants the data of the one that it replaces, from other nodes too. */
 static inline bool alloc_wants_data(const struct allocation *a)
 {

@@ -140,6 +140,16 @@ const struct allocation *state_get_alloc(const struct snap *v, const struct uuid
     return table_data(v, TABLE_ALLOCS, &k);
 }
 
+bool state_job_awaits_placement(const struct snap *v, const struct job *j)
+{
+    struct state_iter it;
+    const struct evaluation *e;
+    state_evals_by_job(&it, v, j->ns, j->id);
+    while ((e = state_next(&it)) && e->status != EVAL_PENDING && e->status != EVAL_BLOCKED)
+        ;
+    return e;
+}
+
 const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,
                                                  size_t limit)
 {

@@ -132,6 +132,8 @@ const struct job_scaling *state_get_job_scaling(const struct snap *v, const char
 const struct job_summary *state_get_job_summary(const struct snap *v, const char *ns,
                                                 const char *id);
 const struct allocation *state_get_alloc(const struct snap *v, const struct uuid *id);
+/* Returns whether an evaluation of the job is pending or blocked. */
+bool state_job_awaits_placement(const struct snap *v, const struct job *j);
 /* Follows at most `limit` successors of an allocation that only pass its data on, and returns the
  * last of them, or the allocation itself if there is none. */
 const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,

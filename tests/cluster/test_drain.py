@@ -228,3 +228,24 @@ def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(hosts, collect
         wait_until(lambda: "garbage collecting allocation" in two.host.journal())
     three.host.run("ip", "route", "del", "prohibit", two.host.address)
     assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
+
+
+def test_data_that_had_no_place_to_go_are_named_and_move_later(agents):
+    """The allocations that link the data to their jobs outlive a garbage collection."""
+    server, two, three = agents
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    server.host.write("/tmp/db.hcl", VOLUME % node_of(server, two)["ID"])
+    server.cli("volume", "create", "/tmp/db.hcl")
+    server.run_job(job("keeps", RUNS, in_group="ephemeral_disk { migrate = true }"))
+    server.run_job(job("db", in_group=ASKS, in_task=MOUNTS))
+    first = server.wait_allocs("keeps")[0]["ID"]
+    server.wait_allocs("db")
+    wait_until(lambda: output_on(server, "h2"))
+    said = drain(server, two, "-force").stdout
+    server.cli("system", "gc")
+    server.cli("node", "eligibility", "-enable", spare)
+    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
+    assert "Stays on the node: volume" not in drain(server, two).stdout
+    assert server.wait_allocs("db")[0]["NodeName"] == "h3"
+    assert f'Stays on the node: ephemeral disk of alloc "{first}"' in said

@@ -22,11 +22,6 @@ struct pass {
     struct map evaluated; /* jobs that have an evaluation in an order */
 };
 
-static bool is_told(const struct allocation *x)
-{
-    return x->desired_transition && x->desired_transition->migrate == 1;
-}
-
 static bool is_over(const struct drain_strategy *d, nsec_t now)
 {
     return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
@@ -83,7 +78,7 @@ static int look_at_alloc(struct pass *p, const struct allocation *x, bool over, 
 {
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
     bool fresh;
-    if (alloc_terminal(x) || is_told(x))
+    if (alloc_terminal(x) || alloc_is_told_to_migrate(x))
         return 0;
     if (over || (x->job->type == JOB_SYSTEM && !others))
         return tell(p, x);
@@ -93,15 +88,8 @@ static int look_at_alloc(struct pass *p, const struct allocation *x, bool over, 
 /* Nothing has taken its place yet, but something is to. */
 static bool is_awaited(const struct pass *p, const struct allocation *x)
 {
-    struct state_iter it;
-    const struct evaluation *e;
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
-    if (!alloc_wants_data(x) || !j || j->stop)
-        return false;
-    state_evals_by_job(&it, p->snap, x->ns, x->job_id);
-    while ((e = state_next(&it)) && e->status != EVAL_PENDING && e->status != EVAL_BLOCKED)
-        ;
-    return e;
+    return alloc_wants_data(x) && j && !j->stop && state_job_awaits_placement(p->snap, j);
 }
 
 /* Its data are still to be read by what replaces it. */
@@ -113,7 +101,7 @@ static bool has_data_to_give(const struct pass *p, const struct allocation *x, b
     const struct allocation *next = state_get_alloc(p->snap, &last->next_allocation);
     const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
     return next ? there && !node_is_away(there) && alloc_is_needed_by(x, next)
-                : !over && (last != x || is_told(x)) && is_awaited(p, last);
+                : !over && (last != x || alloc_is_told_to_migrate(x)) && is_awaited(p, last);
 }
 
 /* An order of its own says what stays. */
@@ -161,7 +149,8 @@ static int look_at_node(struct pass *p, const struct node *n)
 
 static bool is_of(const struct allocation *x, const struct job *j)
 {
-    return !alloc_terminal(x) && !is_told(x) && x->job_create_index == j->create_index;
+    return !alloc_terminal(x) && !alloc_is_told_to_migrate(x) &&
+           x->job_create_index == j->create_index;
 }
 
 /* Unhealthy ones count too: a service that never gets well could not move otherwise. */

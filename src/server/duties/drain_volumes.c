@@ -29,7 +29,7 @@ static int add_constraint(struct arena *a, struct objs *to, const char *what, co
 static bool is_to_be_replaced(const struct snap *snap, const struct allocation *x)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    bool told = x->desired_transition && x->desired_transition->migrate == 1;
+    bool told = alloc_is_told_to_migrate(x);
     return j && !j->stop && !alloc_is_replaced(x) &&
            (told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
 }

@@ -74,11 +74,21 @@ static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
     return n && n->drain && uuid_is_zero(&last->next_allocation); /* It waits for a placement. */
 }
 
+/* A drain has ended it, and its replacement has no place yet. Only this allocation says where the
+ * job's ephemeral disk is, and that the job waits for volumes of that node. */
+static bool links_job_to_data(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    const struct task_group *g = j && !j->stop ? job_find_group(j, x->task_group) : NULL;
+    return g && (g->volumes.n || alloc_wants_data(x)) && alloc_is_told_to_migrate(x) &&
+           uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id) &&
+           state_job_awaits_placement(w->snap, j);
+}
+
 static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return alloc_client_terminal(x) && !is_needed(w, j, x) &&
            is_old(w, x->modify_time, eval_threshold(w, x->job->type)) &&
-           !has_disk_to_migrate(w, j, x);
+           !has_disk_to_migrate(w, j, x) && !links_job_to_data(w, j, x);
 }
 
 /* *ret_changed: when it or the last of its allocations did. */
