@@ -134,14 +134,14 @@ static void consider_founding(struct server *s, const struct peer *seen, size_t 
 /* ---- the leader's duty ---- */
 
 int64_t cluster_command_version(const struct raft_config *c, const struct uuid *self, int64_t own,
-                                const struct peer *seen, size_t n)
+                                int64_t written, const struct peer *seen, size_t n)
 {
     int64_t all = own;
     for (size_t i = 0; i < c->n; i++) {
-        int64_t reads = uuid_eq(&c->servers[i].id, self) ? own : 1;
+        int64_t reads = uuid_eq(&c->servers[i].id, self) ? own : MAX(written, (int64_t)1);
         for (size_t k = 0; k < n; k++)
             if (uuid_eq(&c->servers[i].id, &seen[k].said->id))
-                reads = MAX(reads, seen[k].said->command_version);
+                reads = MAX(seen[k].said->command_version, (int64_t)1);
         all = MIN(all, reads);
     }
     return all;
@@ -152,8 +152,10 @@ static void choose_command_version(struct server *s)
     struct peer seen[SEEN_MAX];
     size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0;
     struct uuid self = raft_host_id(s->raft);
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const int64_t written = (int64_t)snap_entry_version(snap);
     uint8_t version = (uint8_t)cluster_command_version(raft_host_configuration(s->raft), &self,
-                                                       COMMAND_VERSION, seen, n);
+                                                       COMMAND_VERSION, written, seen, n);
     if (s->env->command_version && version != s->env->command_version)
         log_info("server", "log entries are written in version %u", version);
     s->env->command_version = version;

@@ -35,9 +35,10 @@ void cluster_reset(struct server *s);
 nsec_t cluster_healthy_since(const struct cluster *c, const struct uuid *id);
 
 /* The newest version of commands that all of these servers read, this one up to `own`. One that was
- * not heard yet may be an old one. */
+ * not heard yet is taken to read `written`, the newest version in the log, which it has to apply.
+ */
 int64_t cluster_command_version(const struct raft_config *c, const struct uuid *self, int64_t own,
-                                const struct peer *seen, size_t n);
+                                int64_t written, const struct peer *seen, size_t n);
 
 /* What it says of itself now, in `a`. NULL: memory. */
 struct server_intro *cluster_introduce(const struct server *s, struct arena *a);

@@ -310,7 +310,7 @@ static int take(struct copier *c, struct rpc_call *call, const struct objs *all,
     return r < 0 ? r : d.more || (!c->is_current && replication_is_outdated(s));
 }
 
-/* No list can report that the token with which it is requested has been deleted. */
+/* No list can report that the token with which it is requested has been deleted or narrowed. */
 static void drop_replication_token(struct server *s, struct arena *a)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -319,7 +319,7 @@ static void drop_replication_token(struct server *s, struct arena *a)
     const struct acl_token *t = uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0
                                     ? state_get_token_by_secret(snap, &secret)
                                     : NULL;
-    if (t && t->global && deletes &&
+    if (t && t->global && streq(t->type, "management") && deletes &&
         uuids_add(a, &deletes->access.dead_tokens, &t->accessor_id) == 0)
         (void)write_copied(s, deletes, NULL);
 }
@@ -477,7 +477,7 @@ static void on_list(struct rpc_call *call)
         return;
     struct rpc_call *check = call->code ? NULL : rpc_call_new(c->r->s->rpc, "ACL.ListTokens");
     if (!check) {
-        if (is_token(c) && rpc_failed_with(call, "Permission denied: ACL token not found"))
+        if (is_token(c) && rpc_failed_with(call, "Permission denied"))
             drop_replication_token(c->r->s, call->arena);
         fail(c, call->code ? call->err.text : "out of memory");
         rpc_call_free(call);

@@ -73,6 +73,16 @@ def test_a_server_without_a_quorum_remembers_a_deletion(servers):
         assert status_with(follower, newer, path) == 200
 
 
+def test_a_token_is_deleted_after_a_restart_with_one_server_down(servers):
+    """The others have not heard which log format that server reads."""
+    agents, token = servers
+    for agent in agents:
+        agent.kill()
+    for agent in agents[1:]:
+        agent.start()
+    delete(fleet.wait_leader(agents[1:]), token)
+
+
 @pytest.fixture
 def regions(hosts):
     """The authoritative region, another one, and a global management token that both know."""
@@ -121,6 +131,7 @@ def test_a_region_keeps_its_copies_when_its_token_is_narrowed(regions):
         warning = f"the {kind} of region eu cannot be copied: Permission denied"
         wait_until(lambda w=warning: w in there.host.journal(), what=warning)
     assert there.get("/v1/acl/policy/denies") and there.get("/v1/namespace/team")
+    wait_until(lambda: status_with(there, copying, "/v1/acl/tokens") == 403, what="the refusal")
 
 
 def test_a_refusal_names_the_region_that_a_request_was_sent_to(regions):
