@@ -42,9 +42,13 @@ int agent_config_changes(struct arena *a, const struct agent_config *old,
             continue;
         add_value(s, old, &before);
         add_value(s, new, &after);
-        if (str_eq(buf_str(&before), buf_str(&after)))
+        const struct schema alone = {.fields = &s->f, .n_fields = 1};
+        const bool looks_same = str_eq(buf_str(&before), buf_str(&after)); /* Secrets do. */
+        if (looks_same && model_equal(&alone, old, new, true))
             continue;
-        const char *text = arena_printf(a, "%s: %s -> %s", s->f.hcl, before.p, after.p);
+        const char *text = looks_same
+                               ? arena_printf(a, "%s has changed", s->f.hcl)
+                               : arena_printf(a, "%s: %s -> %s", s->f.hcl, before.p, after.p);
         r = text ? strs_add(a, s->use == USE_LIVE ? ret_live : ret_restart, text) : -ENOMEM;
     }
     return r;

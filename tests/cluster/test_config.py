@@ -59,12 +59,19 @@ def test_a_reload_takes_what_can_change_and_names_the_rest(agent):
     """SIGHUP changes level and headers at once; the rest waits for a restart, and says so."""
     assert agent.settings()["LogLevel"] == "INFO"
     text = 'log_level = "DEBUG"\ndatacenter = "east"\nhttp_api_response_headers { X-Test = "1" }\n'
-    agent.write("30-new.hcl", text)
+    agent.write("30-new.hcl", text + 'acl { replication_token = "hidden" }\n')
     agent.reload()
     agent.said('needs a restart of the agent: datacenter: "dc1" -> "east"')
     assert agent.host.http("GET", "/v1/regions")[1]["X-Test"] == "1"
     assert agent.settings()["LogLevel"] == "DEBUG" and agent.settings()["Datacenter"] == "dc1"
     assert agent.alive() and agent.get("/v1/status/leader")
+    agent.stop()
+    agent.start()
+    agent.write("30-new.hcl", text + 'acl { replication_token = "hidden too" }\n')
+    agent.reload()
+    agent.said("needs a restart of the agent: acl.replication_token has changed")
+    agent.said("0 changed, 1 wait for a restart")
+    assert "hidden" not in agent.host.journal()
 
 
 def test_a_reload_of_a_bad_file_changes_nothing(agent):
