@@ -123,7 +123,8 @@ static void send_status(struct client *c)
     args->node_id = c->env.node_id;
     args->status = enum_text(&node_status_texts, NODE_READY);
     args->updated_at = now_wall() / NSEC_SEC;
-    args->renew_identity = c->renew_identity;
+    /* Servers that have only just started may have had no key when this node registered. */
+    args->renew_identity = c->renew_identity || !c->credentials.identity;
     call_servers(c, call, on_status);
 }
 

@@ -172,6 +172,18 @@ static void a_change_that_did_not_arrive_is_told_again(void **state)
     assert_at_rest_as("second");
 }
 
+static void a_node_asks_for_an_identity_until_it_has_one(void **state)
+{
+    settle();
+    ring();
+    assert_true(((const struct node_status_args *)w.call->args)->renew_identity);
+    ((struct node_update_reply *)w.call->reply)->signed_identity = "a.b.c";
+    answer(0);
+    ring();
+    assert_false(((const struct node_status_args *)w.call->args)->renew_identity);
+    credentials_free(&w.c.credentials);
+}
+
 static void a_node_that_leaves_does_not_register(void **state)
 {
     settle();
@@ -190,6 +202,7 @@ int main(void)
         TEST(a_change_during_a_later_registration_waits_for_it),
         TEST(a_change_during_a_heartbeat_follows_it_at_once),
         TEST(a_change_that_did_not_arrive_is_told_again),
+        TEST(a_node_asks_for_an_identity_until_it_has_one),
         TEST(a_node_that_leaves_does_not_register),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
