@@ -10,15 +10,20 @@ from test_access import CLOSED, new_token
 
 
 @pytest.fixture(scope="module")
-def server(module_hosts):
+def agents(module_hosts):
     need_binary()
     one, two = module_hosts(2)
     agent = fleet.server(one, "bootstrap_expect = 1", CLOSED).start()
     agent.wait_leader()
     agent.token = agent.put("/v1/acl/bootstrap")["SecretID"]
-    fleet.client(two, [one], more=CLOSED).start()
+    client = fleet.client(two, [one], more=CLOSED).start()
     agent.wait_nodes()
-    return agent
+    return agent, client
+
+
+@pytest.fixture
+def server(agents):
+    return agents[0]
 
 
 def fail_and_delete(server, namespace):
@@ -53,3 +58,25 @@ def test_events_of_a_deleted_namespace_are_hidden_from_its_successor(server):
 
     assert '"Key":"old"' in first_event(server.token)
     assert '"Key":"new"' in first_event(reader)
+
+
+def test_a_node_shows_no_task_that_the_servers_have_forgotten(agents):
+    """The task takes long to stop, and its namespace may have another owner by then."""
+    server, client = agents
+    script = "trap '' INT; echo begun; while :; do sleep 1; done"
+    server.run_job(job("slow", script, in_task='kill_timeout = "30s"'))
+    (alloc,) = server.wait_allocs("slow")
+    client.token = server.token
+    log = f"/v1/client/fs/cat/{alloc['ID']}?path=alloc/logs/t.stdout.0"
+    wait_until(lambda: client.get(log), what="the task's output")
+    client.stop()
+    server.put(f"/v1/node/{alloc['NodeID']}/purge")
+    server.wait_allocs("slow", "lost")
+    server.http("DELETE", "/v1/job/slow?purge=true")
+    wait_until(
+        lambda: not server.cli("system", "gc").returncode
+        and server.http("GET", f"/v1/allocation/{alloc['ID']}")[0] == 404
+    )
+    client.start()
+    wait_until(lambda: "the servers do not know it" in client.host.journal(), what="the stop")
+    assert client.http("GET", log)[0] == 404

@@ -15,8 +15,11 @@ static uint64_t dice(void)
 static bool is_about_us(const struct client *c, const struct rpc_call *call)
 {
     const struct uuid *node = rpc_subject_id(call, SUBJECT_NODE);
-    if (call->method->subject.kind == SUBJECT_ALLOC)
-        return client_find(c, rpc_subject_of(call));
+    if (call->method->subject.kind == SUBJECT_ALLOC) {
+        /* If the servers have forgotten it, its namespace's name may belong to another team. */
+        const struct alloc_runner *ar = client_find(c, rpc_subject_of(call));
+        return ar && !ar->removed;
+    }
     return !node || uuid_eq(node, &c->env.node_id);
 }
 
