@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What one task group needs: how many to stop, update and place, and under which names. */
+#include "model/moving.h"
 #include "sched/reconcile_impl.h"
 
 #define FOLLOWUP_WINDOW (5 * NSEC_SEC)
@@ -180,6 +181,13 @@ static int index_newest(struct reconciler *r)
     return 0;
 }
 
+/* It was lost before it could take the data over, so they are still where they were. */
+static bool was_lost_without_data(const struct allocation *x)
+{
+    return x->client_status == ALLOC_LOST && !alloc_has_begun(x) &&
+           !uuid_is_zero(&x->previous_allocation);
+}
+
 /* An allocation that is asked to move stops even if its replacement has to wait for a place. Its
  * ephemeral disk goes to the allocation that takes its name later. */
 static int find_predecessor(struct reconciler *r, struct place_request *p)
@@ -189,7 +197,8 @@ static int find_predecessor(struct reconciler *r, struct place_request *p)
     if (r->newest.n == 0 && index_newest(r) < 0)
         return -ENOMEM;
     const struct allocation *x = map_get(&r->newest, str_of(p->name));
-    if (x && x->desired_status != ALLOC_RUN && streq(x->desired_description, STOP_MIGRATING) &&
+    if (x && x->desired_status != ALLOC_RUN &&
+        (streq(x->desired_description, STOP_MIGRATING) || was_lost_without_data(x)) &&
         uuid_is_zero(&x->next_allocation) && x->job_create_index == r->in->job->create_index)
         p->previous = x;
     return 0;

@@ -70,8 +70,14 @@ static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
     const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
     if (next)
         return !alloc_terminal(next) && !alloc_has_begun(next);
+    if (!uuid_is_zero(&last->next_allocation))
+        return false;
+    /* The next placement finds the disk by way of the allocations that never began. */
+    if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) &&
+        state_job_awaits_placement(w->snap, j))
+        return true;
     const struct node *n = state_get_node(w->snap, &x->node_id);
-    return n && n->drain && uuid_is_zero(&last->next_allocation); /* It waits for a placement. */
+    return n && n->drain; /* It waits for a placement. */
 }
 
 /* A drain has ended it, and its replacement has no place yet. Only this allocation says where the

@@ -285,6 +285,22 @@ static void a_replacement_that_had_to_wait_takes_the_disk_over(void **state)
     assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
 }
 
+static void the_data_are_passed_on_by_a_replacement_that_was_lost_before_it_began(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    fill(&w, 2);
+    fx_group(w.job)->ephemeral_disk = model_new(&ephemeral_disk_schema, w.a);
+    fx_group(w.job)->ephemeral_disk->migrate = true;
+    for (size_t i = 0; i < 2; i++) {
+        nth(&w, i)->desired_status = ALLOC_STOP;
+        nth(&w, i)->client_status = ALLOC_LOST;
+    }
+    uuid_random(&nth(&w, 1)->previous_allocation);
+    expect(run(&w), (struct desired_updates){.place = 2});
+    assert_null(w.r->place[0].previous);
+    assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
+}
+
 /* The next version needs new allocations, and has two canaries. */
 static void update_with_canaries(struct world *w)
 {
@@ -1110,6 +1126,7 @@ int main(void)
         cmocka_unit_test(a_stopping_allocation_on_a_lost_node_becomes_lost),
         cmocka_unit_test(drained_allocations_migrate),
         cmocka_unit_test(a_replacement_that_had_to_wait_takes_the_disk_over),
+        cmocka_unit_test(the_data_are_passed_on_by_a_replacement_that_was_lost_before_it_began),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
         cmocka_unit_test(a_canary_stands_in_for_what_is_left_of_a_purged_job),
