@@ -65,13 +65,14 @@ static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
     OBJS_FOR (const struct volume, v, volumes) {
         if (!streq(v->unfinished, VOLUME_MOVE) || !streq(UUID_Z(&v->from_node), node_id))
             continue;
-        const char *what =
-            arena_printf(c->arena, "Volume \"%s\" (%.8s) %s to node %.8s", v->name, UUID_Z(&v->id),
-                         v->failing_since ? "cannot go" : "goes", UUID_Z(&v->node_id));
+        const char *what = arena_printf(
+            c->arena, "Volume \"%s\" (%.8s) %s to node %.8s", one_line(c->arena, v->name),
+            UUID_Z(&v->id), v->failing_since ? "cannot go" : "goes", UUID_Z(&v->node_id));
         strs_add(c->arena, out,
-                 v->failing_since ? arena_printf(c->arena, "%s since %s: %s", what,
-                                                 time_text(c, v->failing_since), nonull(v->failure))
-                                  : what);
+                 v->failing_since
+                     ? arena_printf(c->arena, "%s since %s: %s", what,
+                                    time_text(c, v->failing_since), one_line(c->arena, v->failure))
+                     : what);
     }
 }
 
@@ -103,7 +104,8 @@ struct strs drain_moves(struct cli *c, const char *node_id)
         if (alloc_is_needed_by(a, next))
             strs_add(c->arena, &out,
                      arena_printf(c->arena, "Data of alloc \"%s\" go to node %s: %s",
-                                  UUID_Z(&a->id), nonull(next->node_name), how_far(next)));
+                                  UUID_Z(&a->id), one_line(c->arena, next->node_name),
+                                  one_line(c->arena, how_far(next))));
     }
     return out;
 }
@@ -118,8 +120,9 @@ static void add_volumes_left(struct cli *c, const struct node *n, struct strs *o
     for (i = 0; e && i < e->details.n; i++)
         if (has_prefix(e->details.items[i].key, DRAIN_LEFT))
             strs_add(c->arena, out,
-                     arena_printf(c->arena, "Stays on the node: %s: %s", e->details.items[i].key,
-                                  nonull(e->details.items[i].value)));
+                     arena_printf(c->arena, "Stays on the node: %s: %s",
+                                  one_line(c->arena, e->details.items[i].key),
+                                  one_line(c->arena, e->details.items[i].value)));
     *ret_failed = e && smap_get(&e->details, DRAIN_FAILED);
 }
 
@@ -143,7 +146,8 @@ static bool disk_is_awaited(struct cli *c, const struct allocation *a)
         return false;
     const char *path =
         arena_printf(c->arena, "/v1/job/%s?namespace=%s", url_escape(c, a->job_id), nonull(a->ns));
-    return api_get(c, &job_schema, path, (void **)&j) == 0 && j && !j->stop;
+    return api_get(c, &job_schema, path, (void **)&j) == 0 && j && !j->stop &&
+           j->type == JOB_SERVICE;
 }
 
 struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
@@ -160,14 +164,15 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
         if (!next && disk_is_awaited(c, a))
             strs_add(c->arena, &out,
                      arena_printf(c->arena,
-                                  "Stays on the node: ephemeral disk of alloc \"%s\": its "
-                                  "replacement has no place yet",
+                                  "Stays on the node: ephemeral disk of alloc \"%s\": no "
+                                  "replacement runs with it yet",
                                   UUID_Z(&a->id)));
         if (!next || uuid_eq(&next->node_id, &a->node_id) ||
             !went_without(next, n->last_drain ? n->last_drain->started_at : 0, &why))
             continue;
-        strs_add(c->arena, &out,
-                 arena_printf(c->arena, "Alloc \"%s\": %s", UUID_Z(&next->id), why));
+        strs_add(
+            c->arena, &out,
+            arena_printf(c->arena, "Alloc \"%s\": %s", UUID_Z(&next->id), one_line(c->arena, why)));
         *ret_failed = true;
     }
     return out;

@@ -176,7 +176,7 @@ static void a_drain_that_waits_for_room_says_so_once(void **state)
 #define FAILED                                                                                     \
     "{\"ID\":\"" ID "\",\"LastDrain\":{\"Status\":\"complete\"},\"ModifyIndex\":9,"                \
     "\"Events\":[{\"Subsystem\":\"Drain\",\"Message\":\"Node drain complete\",\"Details\":"        \
-    "{\"transfer_failed\":\"true\",\"volume db (bbbbbbbb)\":\"nobody was there\"}}]}"
+    "{\"transfer_failed\":\"true\",\"volume db (bbbbbbbb)\":\"nobody\\nwas there\"}}]}"
 
 /* Who reads only the end, or only the exit code, must not believe that it is empty. */
 static void data_that_stay_on_a_drained_node_are_named(void **state)
