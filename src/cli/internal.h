@@ -199,7 +199,11 @@ const char *kv_format(struct arena *a, struct table *t);
 const char *id_short(struct cli *c, const struct uuid *id); /* 8 digits, all with -verbose */
 const char *time_text(struct cli *c, nsec_t t);             /* local date, "N/A" for none */
 const char *time_ago(struct cli *c, nsec_t t);
-/* For people, or through -t. */
+/* These return JSON for the body of a request or for a part of a text. */
+const char *format_json(struct cli *c, const struct schema *s, const void *obj);
+const char *format_val(struct cli *c, struct val v);
+/* These return the whole output of a command, as JSON or through -t. They call say_data_follows().
+ */
 const char *print_val(struct cli *c, struct val v);
 const char *print_text(struct cli *c, struct buf *json); /* is freed */
 const char *print_json(struct cli *c, const struct schema *s, const void *obj);

@@ -54,7 +54,7 @@ static void print_version(struct cli *c, const struct job_versions_reply *all, s
         say("Diff        = \n%s",
             colorize(c, plan_diff_text(c->arena, all->diffs.items[i], false)));
     if (full)
-        say("Full        = JSON Job:\n%s", print_json(c, &job_schema, j));
+        say("Full        = JSON Job:\n%s", format_json(c, &job_schema, j));
 }
 
 static int print_versions_json(struct cli *c, const struct job_versions_reply *all, int only)

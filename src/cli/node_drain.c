@@ -253,7 +253,7 @@ static int update(struct cli *c, const struct node *n, struct drain_strategy *d)
     args->mark_eligible = !flag_on(c, "keep-ineligible");
     fill_meta(c, n, enable, &args->meta);
     if (api_send(c, "PUT", arena_printf(c->arena, "/v1/node/%s/drain", UUID_Z(&n->id)),
-                 print_json(c, &node_drain_args_schema, args), NULL, NULL))
+                 format_json(c, &node_drain_args_schema, args), NULL, NULL))
         return fail_api(c, "updating drain specification");
     if (enable && !flag_on(c, "detach")) {
         struct following f = {.c = c};

@@ -189,7 +189,7 @@ static int run_set_config(struct cli *c)
         return r;
     const char *path =
         arena_printf(c->arena, "%s?cas=%llu", path_config, (unsigned long long)s->modify_index);
-    if (api_send(c, "PUT", path, print_json(c, &scheduler_config_schema, s), &updated_reply_schema,
+    if (api_send(c, "PUT", path, format_json(c, &scheduler_config_schema, s), &updated_reply_schema,
                  (void **)&reply) ||
         !reply)
         return fail_api(c, "setting scheduler configuration");

@@ -203,6 +203,20 @@ static const char *taken(struct cli *c, struct buf *b)
     return r;
 }
 
+const char *format_json(struct cli *c, const struct schema *s, const void *obj)
+{
+    struct buf b = {0};
+    model_json(s, obj, &b, JSONF_PRETTY | JSONF_SECRETS);
+    return taken(c, &b);
+}
+
+const char *format_val(struct cli *c, struct val v)
+{
+    struct buf b = {0};
+    val_to_json(v, &b, JSONF_PRETTY);
+    return taken(c, &b);
+}
+
 const char *print_text(struct cli *c, struct buf *b)
 {
     struct buf out = {0};

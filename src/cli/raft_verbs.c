@@ -177,7 +177,7 @@ static int run_set_autopilot(struct cli *c)
         return r;
     const char *path =
         arena_printf(c->arena, "%s?cas=%llu", path_autopilot, (unsigned long long)a->modify_index);
-    struct answer put = api_call(c, "PUT", path, print_json(c, &autopilot_config_schema, a));
+    struct answer put = api_call(c, "PUT", path, format_json(c, &autopilot_config_schema, a));
     bool updated = put.status == 200 && str_has_prefix(buf_str(&put.body), "true");
     buf_free(&put.body);
     if (put.status != 200)

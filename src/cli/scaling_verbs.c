@@ -64,7 +64,7 @@ static void say_policy(struct cli *c, const struct scaling_view *p)
     table_row(&t, "Min", number(c, p->min));
     table_row(&t, "Max", number(c, p->max));
     say("%s\n\nPolicy:\n%s", kv_format(c->arena, &t),
-        p->policy.type == VAL_NULL ? "<empty>" : print_val(c, p->policy));
+        p->policy.type == VAL_NULL ? "<empty>" : format_val(c, p->policy));
 }
 
 static int run_info(struct cli *c)

@@ -164,6 +164,29 @@ static void a_drain_that_waits_for_room_says_so_once(void **state)
     fake_stop();
 }
 
+/* The command sends JSON, but its own output is still text for people. */
+static void a_piped_drain_prints_no_control_characters(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"PUT", "/v1/node/" ID "/drain", 200, "{}"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, AFTER("complete")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", OF_WEB)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/evaluation/" RUNS, 200, "{\"FailedTGAllocs\":{\"a\\u001b[2Jb\":{}}}"},
+        {NULL},
+    };
+    fake_start(one);
+    struct ran r = run_cli("node drain -enable -yes " ID);
+    if (!strstr(r.out, "Task Group \"a [2Jb\""))
+        fail_msg("%s%s", r.out, r.err);
+    fake_stop();
+}
+
 #define THERE "bbbbbbbb-2222-3333-4444-555555555555"
 #define NEXT "cccccccc-2222-3333-4444-555555555555"
 #define MIGRATES                                                                                   \
@@ -304,6 +327,7 @@ int main(void)
         cmocka_unit_test(a_drain_that_did_nothing_is_not_complete),
         cmocka_unit_test(an_empty_node_is_drained_at_once),
         cmocka_unit_test(a_drain_that_waits_for_room_says_so_once),
+        cmocka_unit_test(a_piped_drain_prints_no_control_characters),
         cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
