@@ -42,11 +42,13 @@ static const char *value_of(const struct vars *v, const char *name)
     return value ? value : is_known(&c->claims, name + 6) ? "" : NULL;
 }
 
-/* The text with its values in place of each ${name}. "$${" is "${". */
+/* The text with its values in place of each ${name}. "$${" is "${". Returns 1 if a value was empty.
+ */
 static int expand(struct arena *a, const char *text, const struct vars *v, const char **ret,
                   struct err *err)
 {
     cleanup_buf struct buf out = {0};
+    bool has_empty = false;
     for (const char *p = text; *p;) {
         if (has_prefix(p, "$${")) {
             buf_addz(&out, "${");
@@ -66,12 +68,13 @@ static int expand(struct arena *a, const char *text, const struct vars *v, const
         const char *value = value_of(v, name);
         if (!value)
             return err_set(err, -EINVAL, "\"%s\": there is no \"%s\"", text, name);
+        has_empty |= !*value;
         for (; *value; value++)
             buf_addc(&out, v->lower ? (char)tolower((unsigned char)*value) : *value);
         p += 2 + n + 1;
     }
     *ret = arena_strndup(a, nonull(out.p), out.n);
-    return *ret ? 0 : err_set(err, -ENOMEM, "out of memory");
+    return *ret ? has_empty : err_set(err, -ENOMEM, "out of memory");
 }
 
 int login_token_name(struct arena *a, const struct auth_method *m,
@@ -80,7 +83,8 @@ int login_token_name(struct arena *a, const struct auth_method *m,
     struct vars v = {.method = m, .claims = claims};
     const char *format =
         isempty(m->token_name) ? "${auth_method_type}-${auth_method_name}" : m->token_name;
-    return expand(a, format, &v, ret, err);
+    const int r = expand(a, format, &v, ret, err);
+    return r < 0 ? r : 0;
 }
 
 /* The list that a bind name uses; NULL: none. */
@@ -103,6 +107,8 @@ static int add_name(struct arena *a, const struct binding_rule *r, const struct 
     if (!name_is_valid(str_of(name), "-"))
         return err_set(err, -EINVAL, "binding rule %s: \"%s\" is no name of a %s (from \"%s\")",
                        UUID_Z(&r->id), name, r->bind_type, nonull(r->bind_name));
+    if (q > 0) /* Without the claim, the rest of the name may be that of another role or policy. */
+        return 0;
     return strs_has(names, name) || strs_add(a, names, name) == 0
                ? 0
                : err_set(err, -ENOMEM, "out of memory");

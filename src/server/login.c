@@ -78,8 +78,20 @@ void login_end_all(struct server *s)
     s->logins = NULL;
 }
 
+/* The token was verified by the method as it was, but the rules that apply are today's. */
+static bool method_is_current(const struct login *l)
+{
+    cleanup_snap struct snap *snap = state_pin(l->s->state);
+    const struct auth_method *m = state_get_auth_method(snap, l->method->name);
+    return m && m->modify_index == l->method->modify_index;
+}
+
 static void make_token(struct login *l)
 {
+    if (!method_is_current(l)) {
+        refuse(l, 409, "the auth method was changed or deleted during the login", "try again");
+        return;
+    }
     struct server *s = l->s;
     struct rpc_call *call = l->call;
     const struct auth_method *m = l->method;

@@ -3,7 +3,9 @@
 import json
 import os
 import re
+import socket
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import cluster
 import pytest
@@ -128,6 +130,25 @@ def test_tokens_of_other_parties_are_taken_by_their_keys(agent):
     assert "validate" in refused(agent, "ci", f"{head}.{claims}.AAAA")
     assert "no JSON Web Token" in refused(agent, "ci", "hello")
     assert "the limit is 64 KiB" in refused(agent, "ci", "x" * 70000)
+
+
+def test_a_login_does_not_outlive_its_method(agent):
+    """The keys of the old method must not open the rules of the new one."""
+    keys = agent.host.run("curl", "-sf", f"{URL}/jwks").stdout
+    with cluster.Namespace(agent.host.leader):
+        slow = socket.create_server(("127.0.0.1", 0))
+    slow.settimeout(30)
+    add_method(agent, "race", "jwt", {"JWKSURL": f"http://127.0.0.1:{slow.getsockname()[1]}"}, OPS)
+    body = {"AuthMethodName": "race", "LoginToken": signed(agent)}
+    with slow, ThreadPoolExecutor() as pool:
+        waiting = pool.submit(agent.host.http, "PUT", "/v1/acl/login", body)
+        with slow.accept()[0] as connection:
+            connection.recv(4096)
+            nomad(agent, "acl", "auth-method", "delete", "race")
+            add_method(agent, "race", "jwt", {"JWKSURL": f"{URL}/none"}, ["-bind-type=management"])
+            connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{keys}".encode())
+        status, _, text = waiting.result()
+    assert status == 409 and "was changed or deleted" in text
 
 
 def test_a_long_claim_makes_no_long_token_name(agent):

@@ -109,6 +109,7 @@ static void rules_that_fit_give_roles_and_policies(void **state)
          "binding rule : \"ann@example\" is no name of a policy (from \"${value.mail}\")"},
         {"\"BindType\":\"policy\",\"BindName\":\"${value.gone}\"",
          "binding rule : \"\" is no name of a policy (from \"${value.gone}\")"},
+        {"\"BindType\":\"policy\",\"BindName\":\"ops${value.gone}\"", "|"},
         {"\"BindType\":\"policy\",\"BindName\":\"${value.x}\"",
          "binding rule : \"${value.x}\": there is no \"value.x\""},
         {"\"BindType\":\"policy\",\"BindName\":\"${value.x\"",
