@@ -34,10 +34,11 @@ static inline bool alloc_wants_data(const struct allocation *a)
     return g && g->ephemeral_disk && g->ephemeral_disk->migrate;
 }
 
-/* It has ended, or is to, and the one after it has to look further back. */
+/* It has ended, is to end, or is on a disconnected node, and no task of it is known to have
+ * started. The one after it has to look further back. */
 static inline bool alloc_passes_data(const struct allocation *a)
 {
-    return alloc_terminal(a) && !alloc_has_begun(a);
+    return (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN) && !alloc_has_begun(a);
 }
 
 /* May `next` still have to read what `before` has left on its node? It replaces it, or one after it

@@ -249,3 +249,19 @@ def test_data_that_had_no_place_to_go_are_named_and_move_later(agents):
     assert "Stays on the node: volume" not in drain(server, two).stdout
     assert server.wait_allocs("db")[0]["NodeName"] == "h3"
     assert f'Stays on the node: ephemeral disk of alloc "{first}"' in said
+
+
+def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(hosts):
+    need_binary()
+    server, two, three, four = fleet.start(hosts(4))
+    for agent in (three, four):
+        server.cli("node", "eligibility", "-disable", node_of(server, agent)["ID"])
+    group = 'ephemeral_disk { migrate = true }\ndisconnect { lost_after = "1h" }'
+    server.run_job(job("keeps", RUNS, in_group=group))
+    wait_until(lambda: output_on(server, "h2"))
+    three.kill()
+    server.cli("node", "eligibility", "-enable", node_of(server, three)["ID"])
+    drain(server, two, "-detach")
+    wait_until(lambda: len(server.allocs("keeps")) == 2, what="the first replacement")
+    server.cli("node", "eligibility", "-enable", node_of(server, four)["ID"])
+    assert wait_until(lambda: output_on(server, "h4")) == "run\nrun\n"
