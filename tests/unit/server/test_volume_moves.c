@@ -747,7 +747,8 @@ static void data_survive_any_history_and_leave_no_copy(void **state)
     begin(x);
     create(x, "data", NULL, 0);
     const unsigned first = host_of(&stored(x)->node_id);
-    hosts.exists[first] = hosts.data[first] = node.act = act;
+    hosts.exists[first] = hosts.data[first] = true;
+    node.act = act;
     struct job *j = fx_job(x->f, "db", 1);
     ask_for_data(x->f, j);
     fx_add_job(x->f, j, 1);
