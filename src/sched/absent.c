@@ -2,6 +2,7 @@
 /* Allocations whose node is not heard of but may return, and those that have returned beside their
  * replacement. */
 #include "sched/reconcile_impl.h"
+#include "model/moving.h"
 
 struct absence {
     nsec_t wait; /* until it counts as lost; INT64_MAX: it never does */
@@ -62,7 +63,7 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
 {
     const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
     struct absence a = absence_of(x);
-    bool asked = x->desired_transition && x->desired_transition->migrate == 1;
+    bool asked = alloc_is_told_to_migrate(x);
     bool replaced = !uuid_is_zero(&x->next_allocation);
     nsec_t until = 0;
     if (n && !asked && a.wait &&

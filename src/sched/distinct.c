@@ -3,6 +3,7 @@
  * those that no update touches, then the others as long as their places are free. */
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+#include "model/moving.h"
 
 static bool asks(const struct objs *constraints)
 {
@@ -81,7 +82,7 @@ static int enter(struct reconciler *r, const struct task_group *g, const struct 
 static bool is_out_of_reach(const struct reconciler *r, const struct allocation *x,
                             const struct node *n)
 {
-    bool moves = x->desired_transition && x->desired_transition->migrate == 1;
+    bool moves = alloc_is_told_to_migrate(x);
     return r->everywhere && !node_is_ready(n) && !node_is_lost(n) && !moves;
 }
 

@@ -3,6 +3,7 @@
 #include "sched/cost.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+#include "model/moving.h"
 
 static bool ran_successfully(const struct allocation *x)
 {
@@ -93,7 +94,7 @@ static int classify_failed(struct reconciler *r, struct group_sets *s, const str
 /* Done with its node, by itself or because a person stopped it. */
 static bool sysbatch_is_done(const struct allocation *x)
 {
-    bool asked = x->desired_transition && x->desired_transition->migrate == 1;
+    bool asked = alloc_is_told_to_migrate(x);
     return asked || (x->client_status != ALLOC_LOST && x->desired_status == ALLOC_RUN);
 }
 
@@ -186,7 +187,7 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
         s->ignored += x->client_status == ALLOC_UNKNOWN;
         return x->client_status == ALLOC_UNKNOWN ? 0 : add_stop(r, x, STOP_RECONNECTED, -1);
     }
-    if (x->desired_transition && x->desired_transition->migrate == 1)
+    if (alloc_is_told_to_migrate(x))
         return alloc_list_add(r->a, &s->migrate, x);
     if (alloc_is_forced(x) && !r->batch)
         return alloc_list_add(r->a, &s->reschedule, x);

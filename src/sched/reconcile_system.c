@@ -5,6 +5,7 @@
 #include "model/deployment.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+#include "model/moving.h"
 
 /* A node and the job's allocations there: living ones first, then the newest. */
 struct host {
@@ -140,7 +141,7 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
         e->out->updates.ignore += a > ABSENT_OVER;
         return a > ABSENT_OVER ? 0 : stop_here(e, x, STOP_LOST, ALLOC_LOST);
     }
-    if (x->desired_transition && x->desired_transition->migrate == 1)
+    if (alloc_is_told_to_migrate(x))
         return migrate(e, h, x);
     if (!node_is_ready(h->node)) { /* it stays as it is until the node may be used again */
         e->out->updates.ignore++;

@@ -2,6 +2,7 @@
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
 #include "model/deployment.h"
 #include "sched/reconcile_impl.h"
+#include "model/moving.h"
 
 int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size)
 {
@@ -55,7 +56,7 @@ bool node_lost(const struct reconciler *r, const struct allocation *x)
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client)
 {
     struct stop_request s = {.alloc = x, .description = why, .client_status = client};
-    bool asked = x->desired_transition && x->desired_transition->migrate == 1;
+    bool asked = alloc_is_told_to_migrate(x);
     if (r->frozen && streq(why, STOP_NOT_NEEDED) && !asked && !alloc_is_canary(x))
         return 0; /* by a version whose turn has not come */
     return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);

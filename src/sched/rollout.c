@@ -6,6 +6,7 @@
 #include "model/version.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+#include "model/moving.h"
 
 #define RESCHEDULE_WINDOW NSEC_SEC
 
@@ -118,7 +119,7 @@ int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct 
                                : add_stop(r, x, STOP_NOT_NEEDED, -1);
     if (node_lost(r, x))
         return see_absent_canary(r, s, x);
-    if (x->desired_transition && x->desired_transition->migrate == 1)
+    if (alloc_is_told_to_migrate(x))
         return add_stop(r, x, STOP_MIGRATING, -1); /* another one comes as one is missing */
     return alloc_list_add(r->a, &s->canaries, x);
 }
