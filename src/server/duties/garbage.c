@@ -33,6 +33,7 @@ struct walk {
     const char *ns;         /* The walk is in this namespace, and `cut` applies to it. */
     nsec_t cut_by_count;    /* This cut applies to all namespaces. */
     struct ended_list cuts; /* These are the cuts of the namespaces that use too much memory. */
+    bool awaits_placement;  /* The job that the walk is in has a pending or blocked evaluation. */
 };
 
 static bool is_batch(int32_t type)
@@ -73,8 +74,7 @@ static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
     if (!uuid_is_zero(&last->next_allocation))
         return false;
     /* The next placement finds the disk by way of the allocations that never began. */
-    if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) &&
-        state_job_awaits_placement(w->snap, j))
+    if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
         return true;
     const struct node *n = state_get_node(w->snap, &x->node_id);
     return n && n->drain; /* It waits for a placement. */
@@ -87,7 +87,7 @@ static bool links_job_to_data(const struct walk *w, const struct job *j, const s
     const struct task_group *g = j && !j->stop ? job_find_group(j, x->task_group) : NULL;
     return g && (g->volumes.n || alloc_wants_data(x)) && alloc_is_told_to_migrate(x) &&
            uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id) &&
-           state_job_awaits_placement(w->snap, j);
+           w->awaits_placement;
 }
 
 static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
@@ -224,6 +224,7 @@ static int take_parts(struct walk *w, const struct job *j, const char *ns, const
     const struct evaluation *e;
     nsec_t changed;
     int r = 0;
+    w->awaits_placement = j && state_job_awaits_placement(w->snap, j);
     state_allocs_by_job(&it, w->snap, ns, id);
     while (r == 0 && (x = state_next(&it)))
         if (alloc_goes(w, j, x))
