@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "base/str.h"
+
 enum log_level log_threshold = LOGL_INFO;
 
 static const struct {
@@ -145,8 +147,7 @@ void log_write(enum log_level level, const char *subsystem, const char *fmt, ...
     va_start(ap, fmt);
     vsnprintf(message, sizeof(message), fmt, ap);
     va_end(ap);
-    for (char *p = message; (p = strchr(p, '\n'));) /* one event, one line */
-        *p = ' ';
+    blank_control_characters(message); /* An event is one line, and it may quote users' text. */
     to_tap(level, subsystem, message);
     if (level >= __atomic_load_n(&own_level, __ATOMIC_RELAXED))
         __atomic_load_n(&output, __ATOMIC_ACQUIRE)(level, subsystem, message);

@@ -22,6 +22,20 @@ bool has_suffix(const char *z, const char *suffix)
     return str_has_suffix(str_of(nonull(z)), suffix);
 }
 
+size_t control_length(const char *p)
+{
+    const unsigned char *u = (const unsigned char *)p;
+    if (u[0] == 0xc2 && u[1] >= 0x80 && u[1] <= 0x9f)
+        return 2;
+    return u[0] < ' ' || u[0] == 0x7f;
+}
+
+void blank_control_characters(char *text)
+{
+    for (char *p = text; *p; p++)
+        memset(p, ' ', control_length(p));
+}
+
 int str_cmp(struct str a, struct str b)
 {
     size_t n = MIN(a.n, b.n);

@@ -55,6 +55,11 @@ static inline bool has_prefix(const char *z, const char *prefix)
 bool has_suffix(const char *z, const char *suffix);
 int str_cmp(struct str a, struct str b);
 
+/* Returns the length of the C0 or C1 control character that begins at `p`, or 0. */
+size_t control_length(const char *p);
+/* Replaces every byte of a control character, line feeds included, by a space. */
+void blank_control_characters(char *text);
+
 /* "17 B", "1.5 GiB", "320 MiB". */
 const char *size_text(uint64_t bytes, char ret[24]);
 

@@ -24,20 +24,11 @@ static size_t color_length(const char *p)
     return 0;
 }
 
-/* Returns the length of the C0 or C1 control character that begins at `p`, or 0. */
-static size_t control_length(const char *p)
-{
-    const unsigned char *u = (const unsigned char *)p;
-    if (u[0] == 0xc2 && u[1] >= 0x80 && u[1] <= 0x9f)
-        return 2;
-    return u[0] < ' ' || u[0] == 0x7f;
-}
-
 const char *one_line(struct arena *a, const char *text)
 {
     char *line = arena_strdup(a, nonull(text));
-    for (char *p = line; p && *p; p++)
-        memset(p, ' ', control_length(p));
+    if (line)
+        blank_control_characters(line);
     return nonull(line);
 }
 
