@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Allocations whose node is not heard of but may return, and those that have returned beside their
  * replacement. */
-#include "sched/reconcile_impl.h"
 #include "model/moving.h"
+#include "sched/reconcile_impl.h"
 
 struct absence {
     nsec_t wait; /* until it counts as lost; INT64_MAX: it never does */
@@ -65,8 +65,10 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
     struct absence a = absence_of(x);
     bool asked = alloc_is_told_to_migrate(x);
     bool replaced = !uuid_is_zero(&x->next_allocation);
+    /* An allocation that never started must not return to displace its replacement. */
+    bool dispensable = a.replace && x->client_status == ALLOC_PENDING && !alloc_has_begun(x);
     nsec_t until = 0;
-    if (n && !asked && a.wait &&
+    if (n && !asked && !dispensable && a.wait &&
         __builtin_add_overflow(n->status_updated_at * NSEC_SEC, a.wait, &until))
         until = INT64_MAX;
     if (until <= r->in->now) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Which running allocations may stay when a job begins to ask for distinct hosts or properties:
  * those that no update touches, then the others as long as their places are free. */
+#include "model/moving.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
-#include "model/moving.h"
 
 static bool asks(const struct objs *constraints)
 {

@@ -3,9 +3,9 @@
  * nowhere else. A sysbatch job is done with a node when its work there has ended; that of a node
  * which died is done again. */
 #include "model/deployment.h"
+#include "model/moving.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
-#include "model/moving.h"
 
 /* A node and the job's allocations there: living ones first, then the newest. */
 struct host {

@@ -3,10 +3,10 @@
  * before are healthy; and nothing but replacements while it is paused, has failed or waits for its
  * promotion. A replacement is of the version of what it replaces then, so that nothing spreads. */
 #include "model/deployment.h"
+#include "model/moving.h"
 #include "model/version.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
-#include "model/moving.h"
 
 #define RESCHEDULE_WINDOW NSEC_SEC
 

@@ -265,3 +265,6 @@ def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(hosts):
     wait_until(lambda: len(server.allocs("keeps")) == 2, what="the first replacement")
     server.cli("node", "eligibility", "-enable", node_of(server, four)["ID"])
     assert wait_until(lambda: output_on(server, "h4")) == "run\nrun\n"
+    # The first replacement has no data, so it must not take over when its node returns.
+    (first,) = [a for a in server.allocs("keeps") if a["NodeName"] == "h3"]
+    assert (first["DesiredStatus"], first["ClientStatus"]) == ("stop", "lost")

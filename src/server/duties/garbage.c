@@ -73,6 +73,8 @@ static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
         return !alloc_terminal(next) && !alloc_has_begun(next);
     if (!uuid_is_zero(&last->next_allocation))
         return false;
+    if (!alloc_terminal(last) && alloc_passes_data(last))
+        return true; /* It takes the disk when its node returns. */
     /* The next placement finds the disk by way of the allocations that never began. */
     if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
         return true;

@@ -969,6 +969,33 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
 }
 
+/* It has nothing to return with, and it must not displace a replacement that has the data. */
+static void an_allocation_that_never_started_is_lost_with_its_node(void **state)
+{
+    WORLD(w, JOB_SERVICE, 1);
+    struct allocation *x = add(&w, w.job, 0, 0);
+    struct disconnect_strategy *d = lose_touch(&w, 0, NSEC_HOUR, 0);
+    x->client_status = ALLOC_PENDING;
+    x->task_states = (struct omap){0};
+    expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
+    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
+
+    /* It may have started unseen, so a group that must not run twice waits for it. */
+    d->replace = 0;
+    run(&w);
+    assert_int_equal(w.r->n_unknown, 1);
+    assert_int_equal(w.r->n_stop + w.r->n_place, 0);
+
+    /* An allocation is also pending between two restarts of its task. */
+    struct task_state *t = model_new(&task_state_schema, w.a);
+    t->started_at = NOW - NSEC_MIN;
+    omap_set(w.a, &x->task_states, "t", t);
+    d->replace = 1;
+    run(&w);
+    assert_int_equal(w.r->n_unknown, 1);
+    assert_int_equal(w.r->n_stop, 0);
+}
+
 static void what_is_not_to_be_replaced_keeps_its_place(void **state)
 {
     WORLD(w, JOB_SERVICE, 3);
@@ -1161,6 +1188,7 @@ int main(void)
         cmocka_unit_test(without_max_parallel_all_are_replaced_at_once),
         cmocka_unit_test(names_stay_unique_in_random_histories),
         cmocka_unit_test(what_may_return_is_replaced_but_not_given_up),
+        cmocka_unit_test(an_allocation_that_never_started_is_lost_with_its_node),
         cmocka_unit_test(what_is_not_to_be_replaced_keeps_its_place),
         cmocka_unit_test(a_failure_is_not_replaced_beside_one_of_its_name_that_is_away),
         cmocka_unit_test(what_ends_by_itself_is_replaced_after_that),

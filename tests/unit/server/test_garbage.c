@@ -146,9 +146,9 @@ static void a_failure_that_is_still_to_be_replaced_stays(void **state)
     assert_true(has(&g.allocs, 'a', 1) && !has(&g.allocs, 'a', 2));
 }
 
-static void the_way_to_a_disk_stays_while_its_job_waits_for_a_place(void **state)
+/* The first allocation has ended, and the second one is to take over its disk. */
+static void replace_an_allocation_with_a_disk(struct fx *f)
 {
-    struct fx *f = *state;
     struct job *j = fx_job(f, "web", 1);
     struct task_group *group = j->task_groups.items[0];
     group->ephemeral_disk = model_new(&ephemeral_disk_schema, f->a);
@@ -159,6 +159,20 @@ static void the_way_to_a_disk_stays_while_its_job_waits_for_a_place(void **state
     client_says(f, 1, ALLOC_COMPLETE);
     evaluate(f, "web", 2);
     place(f, "web", 2, 1);
+}
+
+static void a_disk_stays_for_a_replacement_whose_node_may_return(void **state)
+{
+    struct fx *f = *state;
+    replace_an_allocation_with_a_disk(f);
+    client_says(f, 2, ALLOC_UNKNOWN);
+    assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
+}
+
+static void the_way_to_a_disk_stays_while_its_job_waits_for_a_place(void **state)
+{
+    struct fx *f = *state;
+    replace_an_allocation_with_a_disk(f);
     client_says(f, 2, ALLOC_COMPLETE); /* It has never begun. */
     assert_int_equal(find(f, HOURS(2)).allocs.n, 2);
     evaluate(f, "web", 3);
@@ -623,6 +637,7 @@ int main(void)
         T(an_allocation_goes_when_it_ended_long_ago_and_its_evaluation_with_it),
         T(an_evaluation_stays_as_long_as_one_of_its_allocations),
         T(a_failure_that_is_still_to_be_replaced_stays),
+        T(a_disk_stays_for_a_replacement_whose_node_may_return),
         T(the_way_to_a_disk_stays_while_its_job_waits_for_a_place),
         T(a_batch_job_keeps_what_says_that_it_ran_until_it_goes_itself),
         T(old_versions_of_batch_work_go_after_a_day),
