@@ -3,6 +3,9 @@
 
 #include <errno.h>
 
+/* The entry of `follows` with this suffix lists the variables that a place must never follow. */
+#define HIDDEN_SUFFIX " except"
+
 struct look {
     struct arena *a;
     const struct follow_values *v;
@@ -135,7 +138,7 @@ static int look_at(struct look *l, const char *place, const char **text)
                    ? 0
                    : missing(l, place, NULL,
                              "the job names variables too often (the limit is 1000)");
-    const char *hidden_key = arena_printf(l->a, "%s except", key);
+    const char *hidden_key = arena_printf(l->a, "%s" HIDDEN_SUFFIX, key);
     const char *hidden = !hidden_key ? NULL
                          : fresh     ? list_unreadable(l, written)
                                      : nonull(smap_get(&l->known, hidden_key));
@@ -214,6 +217,29 @@ bool follow_reads_variables(const struct job *j)
                     return true;
         }
     return false;
+}
+
+int follow_each_new_path(struct arena *a, const struct job *j, const struct job *current,
+                         int (*visit)(void *ctx, const char *path, const char *hidden), void *ctx)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < j->follows.n; i++) {
+        const struct skv *place = &j->follows.items[i];
+        const char *hidden_key = arena_printf(a, "%s" HIDDEN_SUFFIX, place->key);
+        if (!hidden_key)
+            return -ENOMEM;
+        const char *hidden = nonull(smap_get(&j->follows, hidden_key));
+        if (has_suffix(place->key, HIDDEN_SUFFIX) ||
+            (current && streq(smap_get(&current->follows, place->key), place->value) &&
+             streq(nonull(smap_get(&current->follows, hidden_key)), hidden)))
+            continue;
+        struct str left = str_of(nonull(place->value)), before, path;
+        while (r == 0 && next_part(&left, &before, &path)) {
+            const char *name = arena_str(a, path);
+            r = name ? visit(ctx, name, hidden) : -ENOMEM;
+        }
+    }
+    return r;
 }
 
 int follow_settle(struct arena *a, struct job *j, const struct follow_values *v,

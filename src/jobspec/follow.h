@@ -23,6 +23,11 @@ struct follow_values {
 
 /* Returns whether follow_settle() would read a variable for this job. */
 bool follow_reads_variables(const struct job *j);
+/* Calls `visit` with each path that the job follows and the `hidden` that applies to it, until that
+ * returns other than 0. Places that `current` follows in the same way are left out; it may be NULL.
+ * Returns the last result or -ENOMEM. */
+int follow_each_new_path(struct arena *a, const struct job *j, const struct job *current,
+                         int (*visit)(void *ctx, const char *path, const char *hidden), void *ctx);
 /* Of a job that comes from a user, or is made from a stored one: puts values in, and keeps what it
  * follows already as long as the text is one that could have come of it. What there is no value
  * for goes to `errors`. -ENOMEM. */

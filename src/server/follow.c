@@ -10,6 +10,7 @@
 #include "server/server_parts.h"
 
 enum { OPENED_MIB_MAX = 8 };
+#define DENIED "variable \"%s\": permission denied: it needs %s"
 
 struct value_reader {
     struct server *s;
@@ -110,12 +111,40 @@ static const char *value_of(void *ctx, struct arena *a, const char *path, const 
     if (!stored && (stored = get(r, a, parent_of(a, path), hidden)))
         item = strrchr(path, '/') + 1;
     if (!stored && !may_read(r, path)) /* The answer does not tell whether it exists. */
-        *ret_why = arena_printf(a, "variable \"%s\": permission denied: it needs %s", path,
-                                cap_name(CAP_READ_VARIABLE));
+        *ret_why = arena_printf(a, DENIED, path, cap_name(CAP_READ_VARIABLE));
     if (!stored)
         return NULL;
     *ret_index = stored->modify_index;
     return open_value(r, a, stored, item, ret_why);
+}
+
+struct path_check {
+    struct value_reader stored; /* It has no call, so it finds what the leader would follow. */
+    struct rpc_call *call;
+    struct err *err;
+};
+
+static int check_path(void *ctx, const char *path, const char *hidden)
+{
+    const struct path_check *c = ctx;
+    struct arena *a = c->call->arena;
+    const struct variable *v = get(&c->stored, a, path, hidden);
+    if (!v)
+        v = get(&c->stored, a, parent_of(a, path), hidden);
+    if (caller_may(c->call, CAP_READ_VARIABLE, c->stored.ns, v ? v->path : path))
+        return 0;
+    return err_set(c->err, -EPERM, DENIED, path, cap_name(CAP_READ_VARIABLE));
+}
+
+int server_check_follower(const struct snap *snap, struct rpc_call *call, const struct job *j,
+                          struct err *err)
+{
+    const struct job *current = state_get_job(snap, j->ns, nonull(j->id));
+    struct path_check c = {{.snap = snap, .ns = j->ns}, call, err};
+    return j->stop
+               ? 0
+               : follow_each_new_path(call->arena, j, current && !current->stop ? current : NULL,
+                                      check_path, &c);
 }
 
 int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
@@ -124,9 +153,15 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct value_reader r = {s, snap, call, j->ns};
     const struct follow_values v = {value_of, find_unreadable, &r, state_index(snap)};
-    const int e = follow_settle(call->arena, j, &v, errors);
+    struct err err;
+    int e = follow_settle(call->arena, j, &v, errors);
     reader_free(&r);
-    return e;
+    if (e == 0 && !errors->n)
+        e = server_check_follower(snap, call, j, &err);
+    if (e != -EPERM)
+        return e;
+    const char *text = arena_strdup(call->arena, err.text);
+    return text ? strs_add(call->arena, errors, text) : -ENOMEM;
 }
 
 /* --- the leader's part --- */

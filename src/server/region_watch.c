@@ -62,10 +62,8 @@ static void move(struct region_watch *w, const struct uuid *id, struct region_ro
     if (!c)
         return;
     c->now = server_stamp(s);
-    if (e == DEPLOYMENT_FAIL) {
-        c->deployment.why = DEPLOYMENT_FAILED_BY_PEER;
-        c->deployment.revert = job_auto_reverts(j, NULL);
-    }
+    if (e == DEPLOYMENT_FAIL)
+        deployment_set_failure(a, snap, d, c, DEPLOYMENT_FAILED_BY_PEER, job_auto_reverts(j, NULL));
     (void)server_write_own(s, c);
 }
 

@@ -131,6 +131,10 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
 /* follow.c: puts in what comes from variables, as far as the caller may read them. -ENOMEM. */
 int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j,
                           struct strs *errors);
+/* Checks that the caller may read each variable which `j` follows, unless the running job follows
+ * it already. Returns 0, -EPERM with the reason, or -ENOMEM. */
+int server_check_follower(const struct snap *snap, struct rpc_call *call, const struct job *j,
+                          struct err *err);
 extern const struct duty_rules follow_rules; /* ctx: the server */
 /* Who keeps its services, and a warning if that is nobody. -ENOMEM. */
 int server_settle_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings);

@@ -150,6 +150,16 @@ bool state_job_awaits_placement(const struct snap *v, const struct job *j)
     return e;
 }
 
+const struct job *state_revert_target(const struct snap *v, const struct deployment *d)
+{
+    struct state_iter it;
+    const struct job *j;
+    state_job_versions(&it, v, d->ns, d->job_id);
+    while ((j = state_next(&it)) && !(j->stable && j->create_index == d->job_create_index))
+        ;
+    return j;
+}
+
 const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,
                                                  size_t limit)
 {

@@ -113,16 +113,6 @@ void fsm_plan_deployed(struct fsm_apply *f)
 
 /* --- failure --- */
 
-static const struct job *stable_version(struct fsm_apply *f, const struct deployment *d)
-{
-    struct state_iter it;
-    const struct job *j;
-    state_job_versions(&it, f->snap, d->ns, d->job_id);
-    while ((j = state_next(&it)) && !(j->stable && j->create_index == d->job_create_index))
-        ;
-    return j;
-}
-
 /* The stable version's content becomes the newest version, with the text that it was made from. */
 static void go_back(struct fsm_apply *f, const struct job *stable)
 {
@@ -147,7 +137,7 @@ static void go_back(struct fsm_apply *f, const struct job *stable)
 /* What failed keeps the job only if there is nothing better. */
 static const char *revert(struct fsm_apply *f, const struct deployment *d, const char *why)
 {
-    const struct job *stable = stable_version(f, d),
+    const struct job *stable = state_revert_target(f->snap, d),
                      *now = state_get_job(f->snap, d->ns, d->job_id);
     bool same = stable && now && model_equal(&job_schema, stable, now, false);
     const char *text =

@@ -104,8 +104,8 @@ static int check_group_modes(struct arena *a, const struct namespace_capabilitie
     return r;
 }
 
-int fsm_check_implied_networks(const struct snap *snap, struct arena *a, const struct job *j,
-                               struct strs *errors)
+static int check_implied_networks(const struct snap *snap, struct arena *a, const struct job *j,
+                                  struct strs *errors)
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);
     int r = 0;
@@ -150,8 +150,9 @@ bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node
            allows_all(&p->allowed);
 }
 
-int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
-                        struct strs *errors)
+/* The pool "all" must not reach pools that the namespace denies. */
+static int check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
+                           struct strs *errors)
 {
     const struct namespace *ns = state_get_namespace(snap, j->ns);
     const struct namespace_pools *p = ns ? ns->node_pools : NULL;
@@ -183,8 +184,8 @@ static const char *uncounted_memory(const struct task *t)
                : "a memory_hard_limit above its memory (use memory_max instead)";
 }
 
-int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const struct job *j,
-                               struct strs *errors)
+static int check_unlimited_memory(const struct snap *snap, struct arena *a, const struct job *j,
+                                  struct strs *errors)
 {
     const struct quota *q = state_quota_of(snap, j->ns);
     const struct quota_resources *limits = q ? quota_limits(q, j->region) : NULL;
@@ -202,6 +203,25 @@ int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const s
             return text ? strs_add(a, errors, text) : -ENOMEM;
         }
     return 0;
+}
+
+int fsm_check_leader_rules(const struct snap *snap, struct arena *a, const struct job *j,
+                           struct strs *errors)
+{
+    return check_implied_networks(snap, a, j, errors) < 0 ||
+                   check_all_pools(snap, a, j, errors) < 0 ||
+                   check_unlimited_memory(snap, a, j, errors) < 0
+               ? -ENOMEM
+               : 0;
+}
+
+int fsm_check_old_version(const struct snap *snap, struct arena *a, const struct job *j,
+                          struct err *err)
+{
+    struct strs errors = {0};
+    if (fsm_check_leader_rules(snap, a, j, &errors) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
+    return errors.n ? err_set(err, -EINVAL, "%s", errors.items[0]) : fsm_check_home(snap, j, err);
 }
 
 int fsm_check_home(const struct snap *snap, const struct job *j, struct err *err)

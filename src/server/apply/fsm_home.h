@@ -4,21 +4,21 @@
 #pragma once
 #include "state/state.h"
 
-/* Adds an error for each network mode that the namespace forbids and that the job uses without
- * naming it in a `network` block: the host's network for a group without such a block, and the
- * `network_mode` of a container. fsm_check_home() checks the blocks. Returns 0 or -ENOMEM. */
-int fsm_check_implied_networks(const struct snap *snap, struct arena *a, const struct job *j,
-                               struct strs *errors);
+struct err;
 
-/* Adds an error if the job uses the pool "all" to reach pools that its namespace denies. Returns 0
- * or -ENOMEM. */
-int fsm_check_all_pools(const struct snap *snap, struct arena *a, const struct job *j,
-                        struct strs *errors);
-
-/* Adds an error if a task has memory_max = -1 although the namespace's quota limits memory_max.
+/* Adds an error for each rule that the job breaks beyond those of fsm_check_home():
+ *  - a forbidden network mode that it uses without a `network` block, which is the host's network
+ *    for a group without such a block, or the `network_mode` of a container;
+ *  - the pool "all", if that reaches pools which its namespace denies;
+ *  - memory without a limit, if the namespace's quota limits memory_max.
  * Returns 0 or -ENOMEM. */
-int fsm_check_unlimited_memory(const struct snap *snap, struct arena *a, const struct job *j,
-                               struct strs *errors);
+int fsm_check_leader_rules(const struct snap *snap, struct arena *a, const struct job *j,
+                           struct strs *errors);
+
+/* Checks a stored version against all of today's rules of its namespace, before it runs again.
+ * Returns 0, -EINVAL with the first reason, or -ENOMEM. */
+int fsm_check_old_version(const struct snap *snap, struct arena *a, const struct job *j,
+                          struct err *err);
 
 /* Returns whether jobs of the namespace can name a pool that includes the node. */
 bool fsm_may_use_node(const struct snap *snap, const char *ns, const struct node *n);

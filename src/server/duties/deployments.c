@@ -5,6 +5,7 @@
 
 #include "model/constraint.h"
 #include "sched/sched.h"
+#include "server/apply/fsm_home.h"
 #include "server/duties/places.h"
 #include "state/by_group.h"
 
@@ -97,6 +98,22 @@ struct command *deployment_command(struct arena *a, uint64_t seed[2],
     return c;
 }
 
+void deployment_set_failure(struct arena *a, const struct snap *snap, const struct deployment *d,
+                            struct command *c, const char *why, bool revert)
+{
+    const struct job *target = revert ? state_revert_target(snap, d) : NULL;
+    const char *refusal = NULL;
+    struct err err;
+    if (target && fsm_check_old_version(snap, a, target, &err) < 0) {
+        revert = false;
+        refusal = arena_printf(a, "%s - not rolling back to stable job version %llu: %s", why,
+                               (unsigned long long)target->version, err.text);
+    }
+    c->deployment.event = DEPLOYMENT_FAIL;
+    c->deployment.why = refusal ? refusal : why;
+    c->deployment.revert = revert;
+}
+
 static struct command *change(struct look *l, enum deployment_event e)
 {
     struct command *c = deployment_command(l->a, l->seed, l->o, l->d, l->job, e);
@@ -108,8 +125,7 @@ static int fail(struct look *l, const char *why, bool revert)
     struct command *c = change(l, DEPLOYMENT_FAIL);
     if (!c)
         return -ENOMEM;
-    c->deployment.why = why;
-    c->deployment.revert = revert;
+    deployment_set_failure(l->a, l->snap, l->d, c, why, revert);
     return 0;
 }
 

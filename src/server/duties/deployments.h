@@ -22,3 +22,8 @@ extern const struct duty_rules deployment_rules; /* ctx: struct deployment_optio
 struct command *deployment_command(struct arena *a, uint64_t seed[2],
                                    const struct deployment_options *o, const struct deployment *d,
                                    const struct job *j, enum deployment_event e);
+
+/* Turns the command into a failure of the deployment. With `revert` the job goes back to its stable
+ * version, unless its namespace forbids that version by now; the description then says so. */
+void deployment_set_failure(struct arena *a, const struct snap *snap, const struct deployment *d,
+                            struct command *c, const char *why, bool revert);

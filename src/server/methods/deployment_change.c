@@ -34,6 +34,16 @@ static int add_eval(struct server *s, struct rpc_call *call, const struct snap *
     return objs_add(call->arena, &c->evals, e);
 }
 
+static bool reverts_for(const struct snap *snap, const struct deployment_change_args *args)
+{
+    for (size_t i = 0; i < args->unhealthy.n; i++) {
+        const struct allocation *x = state_get_alloc(snap, &args->unhealthy.items[i]);
+        if (x && job_auto_reverts(x->job, x->task_group))
+            return true;
+    }
+    return false;
+}
+
 /* The caller is told what it got wrong about the call; the rest is the log's. */
 static struct command *begin(struct server *s, struct rpc_call *call, enum deployment_event event)
 {
@@ -60,8 +70,12 @@ static struct command *begin(struct server *s, struct rpc_call *call, enum deplo
     c->deployment.id = args->deployment_id;
     c->deployment.event = event;
     c->deployment.versions_kept = (uint64_t)s->o.job_tracked_versions;
-    c->deployment.revert =
-        event == DEPLOYMENT_FAIL && job_auto_reverts(state_get_job(snap, d->ns, d->job_id), NULL);
+    if (event == DEPLOYMENT_FAIL)
+        deployment_set_failure(call->arena, snap, d, c, DEPLOYMENT_FAILED_BY_USER,
+                               job_auto_reverts(state_get_job(snap, d->ns, d->job_id), NULL));
+    else if (event == DEPLOYMENT_HEALTH && args->unhealthy.n)
+        deployment_set_failure(call->arena, snap, d, c, DEPLOYMENT_BAD_ALLOCS,
+                               reverts_for(snap, args));
     return c;
 }
 
@@ -98,21 +112,8 @@ static void handle_unblock(void *impl, struct rpc_call *call)
 static void handle_fail(void *impl, struct rpc_call *call)
 {
     struct command *c = begin(impl, call, DEPLOYMENT_FAIL);
-    if (!c)
-        return;
-    c->deployment.why = DEPLOYMENT_FAILED_BY_USER;
-    server_write(impl, call, c, applied);
-}
-
-static bool reverts_for(struct server *s, const struct deployment_change_args *args)
-{
-    cleanup_snap struct snap *snap = state_pin(s->state);
-    for (size_t i = 0; i < args->unhealthy.n; i++) {
-        const struct allocation *x = state_get_alloc(snap, &args->unhealthy.items[i]);
-        if (x && job_auto_reverts(x->job, x->task_group))
-            return true;
-    }
-    return false;
+    if (c)
+        server_write(impl, call, c, applied);
 }
 
 /* One that is not well ends the deployment. */
@@ -133,11 +134,6 @@ static void handle_health(void *impl, struct rpc_call *call)
         return;
     c->deployment.healthy = args->healthy;
     c->deployment.unhealthy = args->unhealthy;
-    if (args->unhealthy.n) {
-        c->deployment.event = DEPLOYMENT_FAIL;
-        c->deployment.why = DEPLOYMENT_BAD_ALLOCS;
-        c->deployment.revert = reverts_for(s, args);
-    }
     server_write(impl, call, c, applied);
 }
 

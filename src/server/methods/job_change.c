@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/deployment.h"
+#include "server/apply/fsm_home.h"
 #include "server/methods/job_submitted.h"
 #include "server/server_parts.h"
 
@@ -70,9 +71,58 @@ static void handle_revert(void *impl, struct rpc_call *call)
     rpc_finish(call);
 }
 
+/* Returns whether the caller could submit the stored version, or false with the reason. */
+static bool may_restore(struct rpc_call *call, const struct snap *snap, const struct job *old)
+{
+    struct err why = {"out of memory"};
+    if (!job_allows_mounts(call, old))
+        why = call->err;
+    else if (fsm_check_old_version(snap, call->arena, old, &why) == 0 &&
+             server_check_follower(snap, call, old, &why) == 0)
+        return true;
+    rpc_fail(call, 403, "Permission denied: auto_revert could then restore version %llu: %s",
+             (unsigned long long)old->version, why.text);
+    return false;
+}
+
+/* The newest stable version is what auto_revert restores. Clearing a mark exposes every older
+ * stable version and not only the next one, because other calls may clear theirs at the same time.
+ * Returns false after failing the call. */
+static bool may_change_stability(struct server *s, struct rpc_call *call)
+{
+    enum { EXPOSED_MAX = 32 };
+    const struct job_stable_args *args = call->args;
+    if (!call->acl || acl_is_management(call->acl))
+        return true;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct job *now = state_get_job(snap, args->c.ns, args->job_id);
+    if (args->stable && now && now->version == args->job_version)
+        return true; /* A successful deployment marks the current version too. */
+    struct state_iter it;
+    size_t exposed = 0;
+    state_job_versions(&it, snap, args->c.ns, args->job_id);
+    for (const struct job *v; (v = state_next(&it));) {
+        if (args->stable ? v->version != args->job_version
+                         : !v->stable || v->version >= args->job_version)
+            continue;
+        if (++exposed > EXPOSED_MAX) {
+            rpc_fail(call, 400,
+                     "the job has too many older stable versions (the limit is %d): "
+                     "mark the oldest ones as unstable first",
+                     EXPOSED_MAX);
+            return false;
+        }
+        if (!may_restore(call, snap, v))
+            return false;
+    }
+    return true;
+}
+
 static void handle_stable(void *impl, struct rpc_call *call)
 {
     const struct job_stable_args *args = call->args;
+    if (!may_change_stability(impl, call))
+        return;
     struct command *c = server_command(impl, call, CMD_JOB_STABLE);
     if (!c)
         return;

@@ -106,10 +106,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (fsm_check_implied_networks(snap, a, j, ret_errors) < 0 ||
-        fsm_check_all_pools(snap, a, j, ret_errors) < 0 ||
-        fsm_check_unlimited_memory(snap, a, j, ret_errors) < 0 ||
-        check_cost(a, j, ret_errors) < 0 || check_canaries(a, j, max, ret_errors) < 0)
+    if (fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
+        check_canaries(a, j, max, ret_errors) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < missing.n; i++)
         if (strs_add(a, ret_errors, missing.items[i]) < 0)

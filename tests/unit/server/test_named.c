@@ -245,7 +245,7 @@ static const char *implied_network_error(struct srv *x, const char *group_mode, 
     if (group_mode)
         objs_add(a, &g->networks, &network);
     ((struct task *)g->tasks.items[0])->config = val_map_of(&config, 1);
-    assert_int_equal(fsm_check_implied_networks(fx_snap(x->f), a, j, &errors), 0);
+    assert_int_equal(fsm_check_leader_rules(fx_snap(x->f), a, j, &errors), 0);
     return errors.n ? errors.items[0] : NULL;
 }
 
