@@ -350,6 +350,7 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
               rollout_finish(&r) == 0;
     feasible_free(r.checker);
     map_free(&r.checked);
+    map_free(&r.forbidden);
     map_free(&r.living);
     map_free(&r.surplus);
     map_free(&r.taken);

@@ -69,7 +69,8 @@ struct reconciler {
     struct budget budget;     /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
-    struct map checked; /* The last result of group_fits() for each node ID. */
+    struct map checked;   /* The last result of group_fits() for each node ID. */
+    struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
 
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client);

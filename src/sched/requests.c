@@ -88,12 +88,26 @@ struct place_request reschedule_of(const struct reconciler *r, struct task_group
     };
 }
 
-/* While an update may not go on, it is that of what is replaced. */
-static void keep_version(const struct reconciler *r, struct place_request *p)
+static bool is_forbidden(struct reconciler *r, const struct job *j)
+{
+    const struct str key = str_n((const char *)&j->version, sizeof(j->version));
+    char *known = map_get(&r->forbidden, key);
+    if (!known) {
+        known = r->in->forbidden_cb && r->in->forbidden_cb(r->in->ctx, j) ? "y" : "n";
+        (void)map_put(&r->forbidden, key, known, NULL); /* Without memory it is asked again. */
+    }
+    return *known == 'y';
+}
+
+/* While an update may not go on, a replacement has the version of what it replaces. That must not
+ * bring back a version which the namespace has forbidden since. */
+static void keep_version(struct reconciler *r, struct place_request *p)
 {
     struct job *old = p->previous && !p->canary ? p->previous->job : NULL;
     struct task_group *g = old && r->holds_back ? job_find_group(old, p->group->name) : NULL;
     if (!g || old->version == r->in->job->version || old->create_index != r->in->job->create_index)
+        return;
+    if (is_forbidden(r, old) && !is_forbidden(r, r->in->job))
         return;
     p->job = old;
     p->group = g;

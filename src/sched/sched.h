@@ -51,6 +51,8 @@ struct reconcile_input {
     bool (*open_cb)(void *ctx, const struct uuid *eval_id);
     /* Whether another evaluation of the job is to come at that time. */
     bool (*planned_cb)(void *ctx, nsec_t at);
+    /* Returns whether the namespace forbids that version of the job. It may be NULL. */
+    bool (*forbidden_cb)(void *ctx, const struct job *version);
     void *ctx;
     const struct deployment *deployment; /* the job's latest; or NULL */
     bool deploys;     /* jobs get new ones: all servers can read them in the log */

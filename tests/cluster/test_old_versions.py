@@ -4,7 +4,7 @@
 import fleet
 import pytest
 from cluster import wait_until
-from jobs import job
+from jobs import NO_RETRY, job
 from test_access import new_token
 from test_boundaries import ACL, IN_ARTIFACT, WRITE_A, using
 
@@ -104,3 +104,22 @@ def test_following_a_variable_again_needs_the_right_to_read_it(server):
     assert status == 400 and "ops/root" in text and "permission denied" in text
     server.put("/v1/job/follows/revert?namespace=a", {"JobID": "follows", "JobVersion": 0})
     assert server.get("/v1/job/follows?namespace=a")["Follows"]
+
+
+def test_a_replacement_does_not_keep_a_version_that_the_namespace_forbids(hosts):
+    """While canaries wait, a failed allocation is otherwise replaced by one of its own version."""
+    server, _ = fleet.start(hosts(2))
+
+    def allocs():
+        return server.get("/v1/job/web/allocations")
+
+    script = "test $NOMAD_ALLOC_INDEX = 0 || exit 1; exec sleep 600"
+    submit(server, "web", "default", "raw_exec", script=script, count=2, in_group=NO_RETRY)
+    (failed,) = wait_until(lambda: [a for a in allocs() if a["ClientStatus"] == "failed"])
+    rules = {"DisabledTaskDrivers": ["raw_exec"]}
+    server.put("/v1/namespace/default", {"Name": "default", "Capabilities": rules})
+    submit(server, "web", "default", count=2, in_group=NO_RETRY + "update {\n canary = 1\n}")
+    wait_until(lambda: [a for a in allocs() if a["JobVersion"] == 1], what="the canary")
+    server.cli("job", "eval", "-detach", "-force-reschedule", "web")
+    successor = wait_until(lambda: server.get(f"/v1/allocation/{failed['ID']}")["NextAllocation"])
+    assert server.get(f"/v1/allocation/{successor}")["Job"]["Version"] == 1

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "server/apply/fsm_home.h"
 #include "server/duties/scheduling_parts.h"
 
 void run_free(struct eval_run *r)
@@ -37,6 +38,13 @@ static bool is_planned(void *ctx, nsec_t at)
         if (e->status == EVAL_PENDING && e->wait_until == at && !uuid_eq(&e->id, &r->eval->id))
             return true;
     return false;
+}
+
+static bool is_forbidden(void *ctx, const struct job *version)
+{
+    const struct eval_run *r = ctx;
+    struct err err;
+    return fsm_check_old_version(r->snap, r->arena, version, &err) < 0;
 }
 
 static int gather_allocs(struct eval_run *r)
@@ -85,6 +93,7 @@ void run_reconcile(void *ctx)
         .node_cb = find_node,
         .open_cb = is_open,
         .planned_cb = is_planned,
+        .forbidden_cb = is_forbidden,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->s->env->command_version >= 5,
