@@ -153,7 +153,7 @@ int server_settle_follows(struct server *s, struct rpc_call *call, struct job *j
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct value_reader r = {s, snap, call, j->ns};
     const struct follow_values v = {value_of, find_unreadable, &r, state_index(snap)};
-    struct err err;
+    struct err err = {0};
     int e = follow_settle(call->arena, j, &v, errors);
     reader_free(&r);
     if (e == 0 && !errors->n)

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A job with its allocations and sixteen nodes, on which tests run the reconciler. */
+#pragma once
+#include "tests/unit/cmocka_all.h"
+
+#include "fixture.h"
+#include "model/deployment.h"
+
+struct world {
+    struct arena *a;
+    struct job *job;
+    const struct allocation *allocs[4096];
+    size_t n;
+    struct node *nodes[64];
+    size_t n_nodes;
+    struct evaluation eval;
+    struct uuid open; /* another evaluation that is still to come */
+    nsec_t planned;   /* likewise, at that time */
+    bool deploys;
+    const struct deployment *deployment;
+    struct reconcile_result *r;
+};
+
+static inline struct world world_new(int32_t type, int64_t count)
+{
+    struct world w = {.a = arena_new(0)};
+    w.job = fx_job(w.a, type, count);
+    for (unsigned i = 0; i < 16; i++)
+        w.nodes[w.n_nodes++] = fx_node(w.a, i);
+    w.eval = (struct evaluation){
+        .id = fx_id(9, 1), .triggered_by = TRIGGER_JOB_REGISTER, .job_id = "web", .ns = "default"};
+    return w;
+}
+
+static inline void world_done(struct world *w)
+{
+    arena_free(w->a);
+}
+#define WORLD(name, type, count)                                                                   \
+    __attribute__((cleanup(world_done))) struct world name = world_new(type, count)
+
+static inline const struct node *find_node(void *ctx, const struct uuid *id)
+{
+    struct world *w = ctx;
+    for (size_t i = 0; i < w->n_nodes; i++)
+        if (uuid_eq(&w->nodes[i]->id, id))
+            return w->nodes[i];
+    return NULL;
+}
+
+static inline bool is_open(void *ctx, const struct uuid *eval_id)
+{
+    const struct world *w = ctx;
+    return uuid_eq(eval_id, &w->open);
+}
+
+static inline bool is_planned(void *ctx, nsec_t at)
+{
+    return ((const struct world *)ctx)->planned == at;
+}
+
+static inline struct allocation *add(struct world *w, struct job *j, unsigned node, int64_t index)
+{
+    struct allocation *x = fx_alloc(w->a, j, node, index);
+    w->allocs[w->n++] = x;
+    return x;
+}
+
+static inline void fill(struct world *w, int64_t count)
+{
+    for (int64_t i = 0; i < count; i++)
+        add(w, w->job, (unsigned)i % 16, i);
+}
+
+static inline struct allocation *nth(struct world *w, size_t i)
+{
+    return (struct allocation *)w->allocs[i];
+}
+
+static inline int try_run(struct world *w, struct err *err)
+{
+    struct reconcile_input in = {
+        .ns = "default",
+        .job_id = "web",
+        .job = w->job,
+        .allocs = w->allocs,
+        .n_allocs = w->n,
+        .eval = &w->eval,
+        .node_cb = find_node,
+        .open_cb = is_open,
+        .planned_cb = is_planned,
+        .ctx = w,
+        .now = NOW,
+        .deploys = w->deploys,
+        .deployment = w->deployment,
+        .seed = {1, 2},
+    };
+    return reconcile(w->a, &in, err, &w->r);
+}
+
+static inline struct desired_updates *run(struct world *w)
+{
+    assert_int_equal(try_run(w, NULL), 0);
+    return w->r->n_groups ? &w->r->groups[0].updates : NULL;
+}
+
+static inline void expect(const struct desired_updates *u, struct desired_updates e)
+{
+    assert_int_equal(u->place, e.place);
+    assert_int_equal(u->stop, e.stop);
+    assert_int_equal(u->migrate, e.migrate);
+    assert_int_equal(u->in_place, e.in_place);
+    assert_int_equal(u->destructive, e.destructive);
+    assert_int_equal(u->ignore, e.ignore);
+}
+
+static inline bool stops(const struct world *w, const char *name)
+{
+    for (size_t i = 0; i < w->r->n_stop; i++)
+        if (streq(w->r->stop[i].alloc->name, name))
+            return true;
+    return false;
+}
