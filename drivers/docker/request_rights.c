@@ -136,7 +136,8 @@ static int put_security(const struct request_env *e)
 }
 
 /* dockerd sets these with its own privileges. As a proxy for ARP or NDP, a container would answer
- * for the addresses of its neighbours and receive their traffic. */
+ * for the addresses of its neighbours and receive their traffic. With route_localnet it would
+ * reach the host's loopback addresses through a CNI network that maps ports. */
 static int check_sysctls(const struct request_env *e)
 {
     uint64_t allowed;
@@ -145,7 +146,8 @@ static int check_sysctls(const struct request_env *e)
         return 0;
     for (size_t i = 0; i < e->c->sysctl.n; i++) {
         const char *name = e->c->sysctl.items[i].key;
-        if ((strstr(name, "proxy_arp") || strstr(name, "proxy_ndp")) &&
+        if ((strstr(name, "proxy_arp") || strstr(name, "proxy_ndp") ||
+             strstr(name, "route_localnet")) &&
             !streq(e->c->sysctl.items[i].value, "0"))
             return err_set(e->err, -EPERM,
                            "sysctl \"%.200s\" is not allowed on this node (net_admin in allow_caps "

@@ -220,6 +220,7 @@ static void what_is_not_allowed_is_refused(void **state)
         {"\"network_mode\":\"container:db-other\"", "(allowed_modes.network in"},
         {"\"cgroupns\":\"host\"", "(allowed_modes.cgroupns in"},
         {"\"sysctl\":{\"net.ipv4.conf.eth0.proxy_arp_pvlan\":\"1\"}", "(net_admin in allow_caps"},
+        {"\"sysctl\":{\"net.ipv4.conf.all.route_localnet\":\"1\"}", "(net_admin in allow_caps"},
         {"\"sysctl\":{\"net/ipv4/conf/all/proxy_arp/\":\"1\"}", "(net_admin in allow_caps"},
         {"\"sysctl\":{\"net.ipv6.conf.default.proxy_ndp\":\"1\"}", "(net_admin in allow_caps"},
         {"\"security_opt\":[\"seccomp=unconfined\"]", "(allow_security_opts in"},
