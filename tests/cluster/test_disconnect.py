@@ -186,3 +186,27 @@ def test_a_volume_of_a_lost_node_is_waited_for(agents):
     server.cli("volume", "delete", "-type", "host", "-force", lost)
     third = server.wait_allocs("db", timeout=120)[0]
     assert third["NodeName"] == other.host.label
+
+
+def test_a_disk_is_found_in_a_lost_allocation_that_took_it_but_never_started(agents):
+    """The directory of the allocation before it is empty, and must not pass for the disk."""
+    server = agents[0]
+    script = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
+    group = 'ephemeral_disk { migrate = true }\ndisconnect { lost_after = "1h" }'
+    waits = 'template {\n destination = "local/x"\n data = "{{ nomadVar `nomad/jobs/web` }}"\n }'
+
+    def with_event(text):
+        return [a for a in server.allocs("web") if text in str(a["TaskStates"])]
+
+    server.run_job(job("web", script, in_group=group))
+    away, other = split(agents, server.wait_allocs("web")[0])
+    server.run_job(job("web", script, in_group=group, in_task=waits))
+    (taker,) = wait_until(lambda: with_event("waiting for"), what="the second allocation")
+    assert taker["NodeName"] == away.host.label
+    away.kill()
+    (last,) = wait_until(lambda: with_event("Cannot take over"), 60, "the third allocation")
+    assert last["NodeName"] == other.host.label
+    away.start()
+    server.put("/v1/var/nomad/jobs/web", {"Items": {"k": "v"}})
+    wait_status(server, last, "running")
+    assert wait_until(lambda: server.cli("alloc", "logs", last["ID"]).stdout) == "run\nrun\n"

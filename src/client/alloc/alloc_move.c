@@ -33,6 +33,8 @@ struct alloc_move {
     struct alloc_dir aside; /* where they arrive */
     struct uuid of;         /* whose data */
     struct uuid older;      /* whose they are if it has none; zero: it must have them */
+    struct uuid skipped;    /* This lost one was passed over, but its node may return with them. */
+    struct uuid failing;    /* `failing_since` and `failure` are about this allocation's data. */
     uint64_t index;         /* of the other allocation */
     nsec_t told;
     nsec_t failing_since; /* wall clock; 0: nothing fails */
@@ -127,7 +129,6 @@ static void look_back(struct alloc_move *m, const char *why_not)
     m->of = m->older;
     m->older = (struct uuid){0};
     m->index = 0;
-    m->failing_since = 0;
     env_timer_start(m->timer, on_again, 0);
 }
 
@@ -140,19 +141,29 @@ static void again(struct alloc_move *m, const char *why)
     env_timer_start(m->timer, on_again, AGAIN_MS);
 }
 
+/* Returns since when the current source fails, or 0. */
+static nsec_t failing_since(const struct alloc_move *m)
+{
+    return uuid_eq(&m->failing, &m->of) ? m->failing_since : 0;
+}
+
 /* The transfer itself: not for ever. */
 static void failed(struct alloc_move *m, const char *why)
 {
     char text[2 * ERR_TEXT_MAX];
     cleanup_buf struct buf since = {0};
-    if (!m->failing_since)
+    if (!failing_since(m))
         m->failing_since = now_wall() / NSEC_SEC * NSEC_SEC;
+    m->failing = m->of;
     time_format_rfc3339(&since, m->failing_since);
     snprintf(m->failure, sizeof(m->failure), "%s", why);
     snprintf(text, sizeof(text), "Cannot take over the data of allocation %.8s since %s: %s",
              UUID_Z(&m->of), nonull(since.p), why);
     if (say(m, text))
         log_warn("client", "allocation %s: %s", UUID_Z(&m->ar->home.id), text);
+    if (!uuid_is_zero(&m->skipped))
+        m->of = m->skipped;
+    m->skipped = (struct uuid){0};
     m->index = 0;
     env_timer_start(m->timer, on_again, AFTER_FAILURE_MS);
 }
@@ -231,7 +242,7 @@ static int fetch(struct alloc_move *m, struct err *err)
 {
     static const struct fetch_unit_ops ops = {.progress = on_progress, .done = on_moved};
     struct task_home *h = &m->ar->home;
-    if (!m->failing_since)
+    if (!failing_since(m))
         tell_size(m, 0);
     struct uuid name; /* Each try has its own, because others may still be on their way out. */
     uuid_random(&name);
@@ -274,7 +285,8 @@ static void on_node(struct client *c unused_arg, struct rpc_call *call, void *us
         again(m, call->err.text);
     } else if (call->code || !reply->node || reply->node->status == NODE_DOWN) {
         look_back(m, "its node is down");
-    } else if (move_is_vain(reply->node, m->failing_since, now_wall())) {
+    } else if (move_is_vain(reply->node, failing_since(m), now_wall())) {
+        m->skipped = (struct uuid){0}; /* Going back would try this source for ever. */
         look_back(m, m->failure);
     } else if (!token) {
         failed(m, "the servers have not said that this node may read them");
@@ -316,6 +328,8 @@ static void on_alloc(struct client *c unused_arg, struct rpc_call *call, void *u
     } else if (!before) {
         end(m, "the servers do not know it any more");
     } else if (before->client_status == ALLOC_LOST || before->client_status == ALLOC_UNKNOWN) {
+        if (uuid_is_zero(&m->skipped))
+            m->skipped = m->of;
         look_back(m, "its node is lost");
     } else if (alloc_client_terminal(before) && here) {
         take_here(m, here);

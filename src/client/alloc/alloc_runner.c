@@ -51,6 +51,22 @@ struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct u
     }
 }
 
+/* `data_taken` does not outlive the agent, and the allocations in between may be on other nodes. */
+const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar)
+{
+    const struct allocation *own = ar->home.alloc;
+    list_for_each (it, &ar->allocs->all) {
+        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        const struct allocation *x = other->home.alloc;
+        if (!other->removed && x->create_index > own->create_index && streq(x->name, own->name) &&
+            streq(x->ns, own->ns) && streq(x->job_id, own->job_id) &&
+            !uuid_is_zero(&x->previous_allocation) && !alloc_is_canary(x) &&
+            alloc_runner_takes_data(other) && alloc_data_is_there(&other->home.dir, &other->home))
+            return other;
+    }
+    return NULL;
+}
+
 /* ---- state that others read ---- */
 
 static struct alloc_fsm_task *fsm_tasks(const struct alloc_runner *ar)

@@ -166,6 +166,8 @@ bool alloc_runner_takes_data(const struct alloc_runner *ar);
 /* Whose data it takes: of the one that it replaces, or if that one never began and has none, of the
  * one before. *ret: its ID; zero: nobody's. NULL: it is not of this node. */
 struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret);
+/* Returns a later allocation of this node that has taken over its ephemeral disk, or NULL. */
+const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar);
 /* It is not ready, and what it has to take is on another node: said from its first report on, so
  * that a drain waits for it. */
 bool alloc_runner_moves_data(const struct alloc_runner *ar);

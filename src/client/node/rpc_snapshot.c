@@ -215,6 +215,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     const struct fs_args *args = call->args;
     struct alloc_runner *ar = client_find(c, &args->alloc_id);
     struct strs roots = {0};
+    const struct alloc_runner *taker;
     struct sending *s;
     if (!move_token_is(args->c.auth_token, &args->alloc_id, &c->secret_id))
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
@@ -222,6 +223,8 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
     else if (!ar->done)
         rpc_fail(call, 503, "allocation %s has not ended", UUID_Z(&args->alloc_id));
+    else if ((taker = alloc_runner_disk_taker(ar))) /* What is left would pass for an empty disk. */
+        rpc_fail(call, 503, "allocation %.8s has taken them over", UUID_Z(&taker->home.id));
     else if (alloc_data_roots(call->arena, ar->home.group, &roots) < 0 ||
              !(s = sending_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
