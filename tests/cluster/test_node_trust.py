@@ -131,3 +131,21 @@ def test_the_capabilities_and_parameters_of_a_volume_are_limited(agent):
     assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 64 KiB")
     spec["Volume"]["Parameters"] = {"x": "\x01" * 30000}
     assert_refused(agent.http("PUT", "/v1/volume/host/create", spec), "the limit is 64 KiB")
+
+
+def test_a_node_stays_up_when_the_key_of_its_identity_is_removed(hosts):
+    """Its reads fail until the next heartbeat, and must not delay the registration after that."""
+    need_binary()
+    first, second = hosts(2)
+    times = 'min_heartbeat_ttl = "12s"\n heartbeat_grace = "5s"'
+    server = fleet.server(first, times, "acl {\n enabled = true\n}").start()
+    server.wait_leader()
+    server.token = server.put("/v1/acl/bootstrap")["SecretID"]
+    (key,) = wait_until(lambda: server.get("/v1/operator/keyring/keys"))
+    fleet.client(second, [first], more="acl {\n enabled = true\n}").start()
+    server.wait_nodes()
+    server.cli("operator", "root", "keyring", "rotate", "-now")
+    server.cli("operator", "root", "keyring", "remove", key["KeyID"])
+    server.run_job(job("web"))
+    assert server.wait_allocs("web", timeout=90)
+    assert [a["DesiredStatus"] for a in server.allocs("web")] == ["run"]

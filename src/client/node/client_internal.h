@@ -83,9 +83,10 @@ struct client {
     struct uuid update_resumes_at; /* The first allocation that the last report had no room for. */
     struct server_list servers;    /* of an agent without a server */
     struct rpc_router router;
-    unsigned failures;        /* calls to the servers since one went well */
-    struct rpc_call *polling; /* client_follow.c: the question under way, or NULL */
-    uint64_t allocs_index;    /* of the last list it went by */
+    unsigned failures;           /* calls to the servers since one went well */
+    unsigned heartbeat_failures; /* They count apart, so that failed reads delay no heartbeat. */
+    struct rpc_call *polling;    /* client_follow.c: the question under way, or NULL */
+    uint64_t allocs_index;       /* of the last list it went by */
     struct {
         VEC(struct uuid) ids; /* The allocations that are still to be fetched. */
         size_t batch;         /* How many of them the next request asks for. */

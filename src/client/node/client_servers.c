@@ -18,18 +18,23 @@ static void retry(struct client *c, struct client_timer *t, client_timer_cb cb, 
         env_timer_start(t, cb, ms);
 }
 
-uint64_t client_retry_ms(struct client *c)
+static uint64_t back_off(unsigned *failures)
 {
     struct uuid dice;
-    uint64_t ms = MIN((uint64_t)RETRY_MS << MIN(c->failures, 8u), (uint64_t)RETRY_MAX_MS);
-    c->failures++;
+    uint64_t ms = MIN((uint64_t)RETRY_MS << MIN(*failures, 8u), (uint64_t)RETRY_MAX_MS);
+    ++*failures;
     uuid_random(&dice);
     return ms / 2 + ms * dice.b[0] / 256;
 }
 
+uint64_t client_retry_ms(struct client *c)
+{
+    return back_off(&c->failures);
+}
+
 static void try_later(struct client *c)
 {
-    retry(c, c->heartbeat, client_on_heartbeat_timer, client_retry_ms(c));
+    retry(c, c->heartbeat, client_on_heartbeat_timer, back_off(&c->heartbeat_failures));
 }
 
 static void call_servers(struct client *c, struct rpc_call *call, client_call_cb cb)
@@ -69,7 +74,7 @@ static void on_denied(struct client *c)
 static void follow_ttl(struct client *c, const struct node_update_reply *reply)
 {
     nsec_t ttl = reply->heartbeat_ttl > 0 ? reply->heartbeat_ttl : 10 * NSEC_SEC;
-    c->failures = 0;
+    c->failures = c->heartbeat_failures = 0;
     client_learn_servers(c, reply);
     learn_identity(c, reply);
     c->last_heartbeat = now_mono();
