@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """An old version of a job comes back only if it could be submitted."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import fleet
 import pytest
-from cluster import wait_until
-from jobs import NO_RETRY, job
+from cluster import Agent, wait_until
+from jobs import CONFIG, NO_RETRY, job
 from test_access import new_token
 from test_boundaries import ACL, IN_ARTIFACT, WRITE_A, using
 
@@ -14,9 +16,10 @@ FOLLOWS = IN_ARTIFACT % "{{ops/root}}"
 
 
 @pytest.fixture(name="server", scope="module")
-def closed_server(module_hosts):
+def closed_server(host):
     """The server has no node, so its deployments stay open. `writer` may write jobs in "a"."""
-    server = fleet.server(module_hosts(1)[0], more=ACL).start()
+    config = CONFIG.replace("client {\n  enabled = true", "client {\n  enabled = false") + ACL
+    server = Agent(host, args=[], config=config).start()
     server.wait_leader()
     server.token = server.put("/v1/acl/bootstrap")["SecretID"]
     server.put("/v1/namespace/a", {"Name": "a"})
@@ -104,6 +107,24 @@ def test_following_a_variable_again_needs_the_right_to_read_it(server):
     assert status == 400 and "ops/root" in text and "permission denied" in text
     server.put("/v1/job/follows/revert?namespace=a", {"JobID": "follows", "JobVersion": 0})
     assert server.get("/v1/job/follows?namespace=a")["Follows"]
+
+
+@pytest.mark.parametrize("purge", ["false", "true"])
+def test_a_submission_beside_a_stop_does_not_go_on_following(server, purge):
+    """It was checked against the running job, so it must not be applied after the stop."""
+    path = f"/v1/job/races-{purge}?namespace=a"
+    for _ in range(10):
+        submit(server, f"races-{purge}", in_task=FOLLOWS)
+        stored = server.get(path)
+        sends = [stored | {"Meta": {"n": str(n)}} for n in range(12)]
+        with ThreadPoolExecutor(7) as pool:
+            for n, sent in enumerate(sends):
+                pool.submit(as_writer, server, stored["ID"], "", Job=sent)
+                if n == 4:
+                    stop = pool.submit(server.http, "DELETE", f"{path}&purge={purge}")
+        assert stop.result()[0] == 200
+        status, _, now = server.http("GET", path)
+        assert status == 404 or now["Stop"] or not now.get("Follows")
 
 
 def test_a_replacement_does_not_keep_a_version_that_the_namespace_forbids(hosts):

@@ -157,9 +157,32 @@ bool server_takes_jobs(struct server *s, struct rpc_call *call)
     return false;
 }
 
+/* What was taken from the stored job, or allowed because of it, holds only while that job stays as
+ * it is. So the entry must not name a later index, and a job with fields that only the servers set
+ * always names one. Returns false after failing the call. */
+static bool bind_to_stored(struct server *s, struct rpc_call *call, const struct job *j,
+                           struct registration *how)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct job *stored = state_get_job(snap, j->ns, j->id);
+    const uint64_t index = stored ? stored->job_modify_index : 0;
+    struct err err;
+    if (fsm_check_job_index(how->job_modify_index, index, &err) < 0) {
+        rpc_fail(call, 500, "%s", err.text);
+        return false;
+    }
+    if (how->job_modify_index == UINT64_MAX &&
+        (j->follows.n || !isempty(j->parent_id) || j->dispatched)) {
+        how->job_modify_index = index;
+        how->derived = true;
+    }
+    return true;
+}
+
 void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
                          const struct registration *how)
 {
+    struct registration bound = *how;
     struct job_register_reply *reply = rpc_reply(call);
     struct command *c = command_new(call->arena, CMD_JOB_REGISTER);
     const char *warnings;
@@ -167,7 +190,8 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings))
+    if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
+        !bind_to_stored(s, call, j, &bound))
         return;
     j->submit_time = server_stamp(s);
     struct evaluation *e =
@@ -182,7 +206,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     c->now = j->submit_time;
     c->job_register.job = j;
     c->job_register.versions_kept = (uint64_t)s->o.job_tracked_versions;
-    c->job_register.job_modify_index = how->job_modify_index;
+    c->job_register.job_modify_index = bound.job_modify_index;
     if (how->joint && j->multiregion && !j->stop &&
         (j->type == JOB_SERVICE || j->type == JOB_SYSTEM))
         env_uuid(s->env, &c->job_register.joint);
@@ -194,7 +218,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     }
     reply->warnings =
         how->warning ? job_warnings_add(call->arena, warnings, how->warning) : warnings;
-    (how->derived ? server_write_derived : server_write)(s, call, c, registered);
+    (bound.derived ? server_write_derived : server_write)(s, call, c, registered);
 }
 
 /* 0: the job's. */

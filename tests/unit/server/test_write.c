@@ -96,6 +96,31 @@ static void a_stop_without_delay_counts_the_allocations(void **state)
     assert_in_range(applied, 19, 22);
 }
 
+/* The job was checked against the state before the stop, so it must not undo the stop. */
+static void a_registration_cannot_name_the_index_of_a_stop_in_flight(void **state)
+{
+    static const struct rpc_method method = {.name = "Test.Register",
+                                             .args = &job_register_args_schema,
+                                             .reply = &job_register_reply_schema};
+    struct srv *x = *state = srv_open();
+    rpc_register(x->rpc, &method, 1, &x->s);
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    lead(x);
+    const struct command stop = {.type = CMD_JOB_DEREGISTER, .job_deregister = {"default", "web"}};
+    const struct registration how = {.job_modify_index = x->f->index + 1,
+                                     .trigger = TRIGGER_JOB_REGISTER};
+    server_write(&x->s, new_call(x), &stop, NULL);
+    for (int stop_is_applied = 0; stop_is_applied < 2; stop_is_applied++) {
+        struct job *scaled = fx_job(x->f, "web", 2);
+        job_find_group(scaled, "g")->ephemeral_disk->size_mb = 300;
+        struct rpc_call *call = rpc_call_new(x->rpc, "Test.Register");
+        call->done = on_done;
+        server_register_job(&x->s, call, scaled, &how);
+        venv_settle(&x->v);
+        assert_int_equal(state_get_job(fx_snap(x->f), "default", "web")->stop, !stop_is_applied);
+    }
+}
+
 static void two_nodes_cannot_register_one_id_at_the_same_time(void **state)
 {
     static const unsigned secrets[] = {1, 2, 1, 2};
@@ -120,6 +145,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(two_nodes_cannot_register_one_id_at_the_same_time, srv_close),
+        cmocka_unit_test_teardown(a_registration_cannot_name_the_index_of_a_stop_in_flight,
+                                  srv_close),
         cmocka_unit_test_teardown(a_job_counts_before_it_is_stored, srv_close),
         cmocka_unit_test_teardown(a_stop_without_delay_counts_the_allocations, srv_close),
         cmocka_unit_test_teardown(small_changes_of_a_large_job_cannot_pile_up_in_the_log,
