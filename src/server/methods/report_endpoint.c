@@ -13,10 +13,12 @@ enum { ALLOCS_MAX = 1000 }; /* of one entry */
 struct report {
     struct list link;
     struct rpc_call *call;
+    struct uuids unknown; /* The leader did not have these allocations when it made the entry. */
 };
 
 /* Reports on their way through the log together. */
 struct batch {
+    struct server *s;
     struct list reports;
     struct arena *arena;
     struct command *command;
@@ -158,16 +160,31 @@ static void batch_free(struct batch *b)
     free(b);
 }
 
+/* A node can learn of an allocation from a follower before the leader has applied its plan. The
+ * leader cannot tell then whether the report needs an evaluation, so it handles the call again. */
+static bool came_too_early(struct server *s, const struct report *x)
+{
+    if (!x->unknown.n)
+        return false;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    for (size_t i = 0; i < x->unknown.n; i++)
+        if (state_get_alloc(snap, &x->unknown.items[i]))
+            return true;
+    return false;
+}
+
 static void answer(struct batch *b, int r, const struct fsm_result *res)
 {
     list_for_each_safe (it, &b->reports) {
-        struct rpc_call *call = list_item(it, struct report, link)->call;
+        const struct report *x = list_item(it, struct report, link);
         if (r < 0) {
-            server_refuse(call, r);
-            continue;
+            server_refuse(x->call, r);
+        } else if (came_too_early(b->s, x)) {
+            rpc_invoke_later(b->s->rpc, x->call);
+        } else {
+            rpc_meta_of(x->call)->index = res->index;
+            rpc_finish(x->call);
         }
-        rpc_meta_of(call)->index = res->index;
-        rpc_finish(call);
     }
 }
 
@@ -185,16 +202,19 @@ static int propose(struct server *s, struct batch *b)
     return bytes.failed ? -ENOMEM : s->env->propose(s->env, bytes.p, bytes.n, on_applied, b);
 }
 
-static int add(struct server *s, struct batch *b, const struct snap *snap,
-               const struct alloc_update_args *args)
+static int add(struct server *s, struct batch *b, const struct snap *snap, struct report *x)
 {
+    const struct alloc_update_args *args = x->call->args;
     int r = 0;
+    x->unknown = (struct uuids){0};
     for (size_t i = 0; r == 0 && i < args->allocs.n; i++) {
         struct allocation *u = args->allocs.items[i];
         const struct allocation *old = state_get_alloc(snap, &u->id);
-        if (old && is_of_a_lost_state(snap, old, u))
+        if (!old)
+            r = uuids_add(x->call->arena, &x->unknown, &u->id);
+        if (!old || is_of_a_lost_state(snap, old, u))
             continue;
-        const char *trigger = old ? eval_trigger(b, snap, old, u) : NULL;
+        const char *trigger = eval_trigger(b, snap, old, u);
         r = objs_add(b->arena, &b->command->alloc_client.allocs, u);
         if (r == 0 && trigger)
             r = add_eval(s, b, old, trigger);
@@ -222,6 +242,7 @@ static bool send_some(struct server *s, size_t most, size_t *ret_n)
     size_t n = 0;
     if (!b || !(b->arena = arena_new(0)) || !(b->command = command_new(b->arena, CMD_ALLOC_CLIENT)))
         abort(); /* what is reported must not be lost, nor can it be refused to each caller */
+    b->s = s;
     list_init(&b->reports);
     b->command->now = server_stamp(s);
     int r = 0;
@@ -229,7 +250,7 @@ static bool send_some(struct server *s, size_t most, size_t *ret_n)
         struct report *x = list_item(s->reports.next, struct report, link);
         list_del(&x->link);
         list_add_tail(&b->reports, &x->link);
-        r = add(s, b, snap, x->call->args);
+        r = add(s, b, snap, x);
     } while (++n < most && r == 0 && !list_empty(&s->reports) &&
              b->command->alloc_client.allocs.n < ALLOCS_MAX);
     if (r == 0)

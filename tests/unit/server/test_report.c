@@ -3,10 +3,12 @@
 #include "server/server_parts.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/fixture.h"
 
 struct world {
     uv_loop_t loop;
     struct rpc_table *rpc;
+    struct fx *f;
     struct venv v;
     struct server s;
     unsigned answered;
@@ -23,7 +25,13 @@ static int set_up(void **state)
     uv_loop_init(&w->loop);
     w->rpc = rpc_table_new(&w->loop);
     rpc_register(w->rpc, node_methods, n_node_methods, &w->s);
-    venv_init(&w->v, 1, NSEC_HOUR, state_new(), 1);
+    fx_setup((void **)&w->f);
+    fx_add_node(w->f, fx_node(w->f, 1));
+    fx_add_job(w->f, fx_job(w->f, "web", 1), 1);
+    struct command *plan = fx_plan(w->f, 1, "web");
+    objs_add(w->f->a, &plan->plan.placed, fx_alloc(w->f, 1, "web", 1, 0));
+    assert_int_equal(fx_apply(w->f, plan)->code, 0);
+    venv_init(&w->v, 1, NSEC_HOUR, w->f->st, w->f->index);
     w->v.leading = true;
     w->s = (struct server){.rpc = w->rpc, .env = &w->v.env, .state = w->v.state};
     list_init(&w->s.reports);
@@ -35,7 +43,7 @@ static int tear_down(void **state)
 {
     struct world *w = *state;
     venv_free(&w->v);
-    state_free(w->v.state);
+    fx_teardown((void **)&w->f);
     rpc_table_free(w->rpc);
     uv_run(&w->loop, UV_RUN_DEFAULT);
     int r = uv_loop_close(&w->loop);
@@ -52,6 +60,7 @@ static struct rpc_call *report(struct world *w, const char *first, const char *s
     struct okv *tasks = arena_array(call->arena, struct okv, 2);
     tasks[0] = (struct okv){first, model_new(&task_state_schema, call->arena)};
     tasks[1] = (struct okv){second, model_new(&task_state_schema, call->arena)};
+    u->id = fx_id('a', 1);
     u->task_states = (struct omap){tasks, 2};
     assert_int_equal(objs_add(call->arena, &args->allocs, u), 0);
     call->done = note_answer;

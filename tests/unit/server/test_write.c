@@ -121,6 +121,48 @@ static void a_registration_cannot_name_the_index_of_a_stop_in_flight(void **stat
     }
 }
 
+/* The loop handles posted calls only while some other handle keeps it alive. */
+static void run_posted_calls(struct srv *x)
+{
+    uv_async_t alive;
+    uv_async_init(&x->loop, &alive, NULL);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+    uv_close((uv_handle_t *)&alive, NULL);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+}
+
+/* A node can learn of an allocation from a follower before the leader has applied its plan. */
+static void a_failure_that_overtakes_its_placement_is_evaluated(void **state)
+{
+    struct srv *x = *state = srv_open();
+    rpc_register(x->rpc, node_methods, n_node_methods, &x->s);
+    fx_add_node(x->f, fx_node(x->f, 1));
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    lead(x);
+    struct command *plan = fx_plan(x->f, 1, "web");
+    objs_add(x->f->a, &plan->plan.placed, fx_alloc(x->f, 1, "web", 1, 0));
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.UpdateAlloc");
+    struct allocation *failed = fx_alloc(x->f, 1, "web", 1, 0);
+    failed->client_status = ALLOC_FAILED;
+    objs_add(call->arena, &((struct alloc_update_args *)call->args)->allocs, failed);
+    call->done = on_done;
+    applied = 0;
+    server_take_report(&x->s, call);
+    server_write(&x->s, new_call(x), plan, NULL);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    run_posted_calls(x);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    assert_int_equal(applied, 2);
+    const struct snap *snap = fx_snap(x->f);
+    assert_int_equal(state_get_alloc(snap, &failed->id)->client_status, ALLOC_FAILED);
+    struct state_iter it;
+    int evaluations = 0;
+    state_evals_by_job(&it, snap, "default", "web");
+    for (const struct evaluation *e; (e = state_next(&it));)
+        evaluations += streq(e->triggered_by, TRIGGER_ALLOC_FAILURE);
+    assert_int_equal(evaluations, 1);
+}
+
 static void two_nodes_cannot_register_one_id_at_the_same_time(void **state)
 {
     static const unsigned secrets[] = {1, 2, 1, 2};
@@ -147,6 +189,7 @@ int main(void)
         cmocka_unit_test_teardown(two_nodes_cannot_register_one_id_at_the_same_time, srv_close),
         cmocka_unit_test_teardown(a_registration_cannot_name_the_index_of_a_stop_in_flight,
                                   srv_close),
+        cmocka_unit_test_teardown(a_failure_that_overtakes_its_placement_is_evaluated, srv_close),
         cmocka_unit_test_teardown(a_job_counts_before_it_is_stored, srv_close),
         cmocka_unit_test_teardown(a_stop_without_delay_counts_the_allocations, srv_close),
         cmocka_unit_test_teardown(small_changes_of_a_large_job_cannot_pile_up_in_the_log,
