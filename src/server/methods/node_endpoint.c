@@ -174,11 +174,11 @@ static void handle_status(void *impl, struct rpc_call *call)
 
 /* --- what to run --- */
 
-/* It may still take the data of one on another node. */
+/* It may still take the data of one on another node, if only for its poststop tasks. */
 static bool moves(const struct allocation *a)
 {
-    return !uuid_is_zero(&a->previous_allocation) && a->desired_status == ALLOC_RUN &&
-           a->client_status == ALLOC_PENDING && alloc_wants_data(a);
+    return !uuid_is_zero(&a->previous_allocation) && a->client_status == ALLOC_PENDING &&
+           alloc_wants_data(a);
 }
 
 /* Lets its node read them there: of the one that it replaces, as Nomad does, and of those before

@@ -795,6 +795,39 @@ static void a_node_hears_that_a_restored_state_has_nothing_for_it(void **state)
     assert_int_equal(a.index, x->f->index);
 }
 
+static void count_migration_tokens(struct rpc_call *call)
+{
+    *(size_t *)call->ctx = ((struct client_allocs_reply *)call->reply)->migrate_tokens.n;
+    rpc_call_free(call);
+}
+
+/* Its poststop tasks wait for the disk, and the allocation after it waits for their end. */
+static void a_node_may_fetch_the_disk_for_an_allocation_that_is_to_stop(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = fx_job(x->f, "web", 1);
+    job_find_group(j, "g")->ephemeral_disk->migrate = true;
+    fx_add_job(x->f, j, 1);
+    for (unsigned n = 1; n <= 2; n++) {
+        fx_add_node(x->f, fx_node(x->f, n));
+        struct allocation *a = fx_alloc(x->f, n, "web", n, 0);
+        a->desired_status = ALLOC_STOP;
+        a->previous_allocation = n == 2 ? fx_id('a', 1) : (struct uuid){0};
+        state_begin(x->f->st, ++x->f->index, 0);
+        assert_int_equal(state_upsert_alloc(x->f->st, a), 0);
+        state_commit(x->f->st);
+    }
+    size_t tokens = 0;
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.GetClientAllocs");
+    struct node_args *args = call->args;
+    args->node_id = fx_id('n', 2);
+    args->secret_id = fx_node(x->f, 2)->secret_id;
+    call->done = count_migration_tokens;
+    call->ctx = &tokens;
+    rpc_invoke(x->rpc, call);
+    assert_int_equal(tokens, 1);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_srv, srv_close)
 
 int main(void)
@@ -824,6 +857,7 @@ int main(void)
         T(who_waits_for_a_list_holds_none_meanwhile),
         T(a_client_that_was_with_servers_of_nomad_is_to_register_again),
         T(a_node_of_a_restored_state_is_to_register_again),
+        T(a_node_may_fetch_the_disk_for_an_allocation_that_is_to_stop),
         T(a_node_hears_that_a_restored_state_has_nothing_for_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
