@@ -127,6 +127,18 @@ def test_a_submission_beside_a_stop_does_not_go_on_following(server, purge):
         assert status == 404 or now["Stop"] or not now.get("Follows")
 
 
+def test_scaling_does_not_hide_a_change_of_the_variable(server):
+    submit(server, "scales", in_task=FOLLOWS)
+    for n in range(40):
+        value = {"Items": {"value": f"release-{n}"}}
+        scale = {"Count": 2 + n % 2, "Target": {"Group": "g"}}
+        with ThreadPoolExecutor(2) as pool:
+            calls = [pool.submit(server.put, "/v1/var/ops/root?namespace=a", value)]
+            calls.append(pool.submit(server.put, "/v1/job/scales/scale?namespace=a", scale))
+        assert all(call.result() for call in calls)
+        wait_until(lambda n=n: f"release-{n}" in str(server.get("/v1/job/scales?namespace=a")), 20)
+
+
 def test_a_replacement_does_not_keep_a_version_that_the_namespace_forbids(hosts):
     """While canaries wait, a failed allocation is otherwise replaced by one of its own version."""
     server, _ = fleet.start(hosts(2))

@@ -185,6 +185,7 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     struct registration bound = *how;
     struct job_register_reply *reply = rpc_reply(call);
     struct command *c = command_new(call->arena, CMD_JOB_REGISTER);
+    const uint64_t followed_until = j->follows_index;
     const char *warnings;
     if (!reply || !c) {
         rpc_fail(call, 503, "out of memory");
@@ -193,6 +194,9 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
         !bind_to_stored(s, call, j, &bound))
         return;
+    if (how->event) /* Scaling keeps the texts, so a change that they lack is still to be followed.
+                     */
+        j->follows_index = followed_until;
     j->submit_time = server_stamp(s);
     struct evaluation *e =
         server_new_eval(s, call->arena, j->ns, j->id, j->type,
