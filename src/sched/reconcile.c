@@ -101,7 +101,7 @@ static bool sysbatch_is_done(const struct allocation *x)
 bool sched_needs_ended(const struct job *j, const struct allocation *x)
 {
     bool stopped = x->desired_status != ALLOC_RUN;
-    if (!j || j->stop || x->job_create_index < j->create_index ||
+    if (!j || j->stop || is_of_purged_job(j, x) ||
         (!uuid_is_zero(&x->next_allocation) && !returned_done(j, x)) ||
         !job_find_group(j, x->task_group))
         return false;
@@ -249,11 +249,48 @@ static int collect_groups(struct reconciler *r, size_t n_living, size_t **ret_of
     return of ? 0 : -ENOMEM;
 }
 
-static int run(struct reconciler *r, size_t n_living)
+static bool outlives_its_job(const struct job *j, const struct allocation *x)
+{
+    return is_of_purged_job(j, x) && !alloc_terminal(x);
+}
+
+/* A purge stops the job's allocations even if the next job of that name is registered before the
+ * purge is evaluated. They are removed from the input and from `of`, so no update waits for them.
+ */
+static int stop_purged(struct reconciler *r, size_t *of)
 {
     const struct reconcile_input *in = r->in;
+    size_t n = 0;
+    while (n < in->n_allocs && !outlives_its_job(in->job, in->allocs[n]))
+        n++;
+    if (n == in->n_allocs)
+        return 0;
+    struct reconcile_input *rest = arena_memdup(r->a, in, sizeof(*in));
+    const struct allocation **allocs =
+        arena_memdup(r->a, in->allocs, in->n_allocs * sizeof(*allocs));
+    if (!rest || !allocs)
+        return -ENOMEM;
+    for (size_t i = n; i < in->n_allocs; i++) {
+        if (!outlives_its_job(in->job, allocs[i])) {
+            of[n] = of[i];
+            allocs[n++] = allocs[i];
+        } else if (stop_one(r, allocs[i], &r->out->groups[of[i]]) < 0) {
+            return -ENOMEM;
+        }
+    }
+    rest->allocs = allocs;
+    rest->n_allocs = n;
+    r->in = rest;
+    return 0;
+}
+
+static int run(struct reconciler *r, size_t n_living)
+{
     size_t *of = NULL;
     int e = collect_groups(r, n_living, &of);
+    if (e == 0)
+        e = stop_purged(r, of);
+    const struct reconcile_input *in = r->in;
     struct group_sets *sets = arena_array(r->a, struct group_sets, n_living + 1);
     if (e < 0 || !sets)
         return -ENOMEM;

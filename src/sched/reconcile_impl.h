@@ -73,6 +73,12 @@ struct reconciler {
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
 
+/* Returns whether the allocation belongs to an earlier job that had the same name. */
+static inline bool is_of_purged_job(const struct job *j, const struct allocation *x)
+{
+    return j && x->job_create_index < j->create_index;
+}
+
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client);
 bool node_lost(const struct reconciler *r, const struct allocation *x);
 /* Somebody wants another in its place. */

@@ -57,7 +57,8 @@ int add_stop(struct reconciler *r, const struct allocation *x, const char *why, 
 {
     struct stop_request s = {.alloc = x, .description = why, .client_status = client};
     bool asked = alloc_is_told_to_migrate(x);
-    if (r->frozen && streq(why, STOP_NOT_NEEDED) && !asked && !alloc_is_canary(x))
+    if (r->frozen && streq(why, STOP_NOT_NEEDED) && !asked && !alloc_is_canary(x) &&
+        !is_of_purged_job(r->in->job, x))
         return 0; /* by a version whose turn has not come */
     return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);
 }
@@ -121,26 +122,8 @@ bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
     return s && !s->promoted;
 }
 
-/* The version of a purged job cannot be kept. Of the new one, it would stay beside the canary of
- * its name after the promotion. */
-static bool canary_stands_in(const struct reconciler *r, const struct place_request *p)
-{
-    if (!r->holds_back || r->everywhere || p->canary || !p->previous ||
-        p->previous->job_create_index == r->in->job->create_index)
-        return false;
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
-        if (alloc_is_canary(x) && awaits_promotion(r, x) && x->desired_status == ALLOC_RUN &&
-            streq(x->name, p->name))
-            return true;
-    }
-    return false;
-}
-
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
 {
-    if (canary_stands_in(r, &p))
-        return 0;
     out->queued++;
     keep_version(r, &p);
     return arena_push(r->a, r->out->place, r->out->n_place, r->cap_place, p);

@@ -227,21 +227,18 @@ static void a_canary_has_no_name_that_stays_after_the_promotion(void **state)
     assert_string_equal(w.r->place[1].name, "web.g[3]");
 }
 
-static void a_canary_stands_in_for_what_is_left_of_a_purged_job(void **state)
+/* The next job of that name was registered before the evaluation of the purge had its turn. */
+static void what_is_left_of_a_purged_job_stops_without_waiting_for_canaries(void **state)
 {
     WORLD(w, JOB_SERVICE, 3);
     fill(&w, 3);
     update_with_canaries(&w);
     w.job->create_index = w.job->job_modify_index;
-    run(&w);
-    w.deployment = w.r->begun;
-    add_canary(&w, 0);
-    add_canary(&w, 1);
-    w.nodes[1]->status = w.nodes[2]->status = NODE_DOWN;
-    run(&w);
-    assert_int_equal(w.r->n_stop, 2);
-    assert_int_equal(w.r->n_place, 1);
-    assert_string_equal(w.r->place[0].name, "web.g[2]");
+    w.nodes[1]->status = NODE_DOWN;
+    expect(run(&w), (struct desired_updates){.place = 3, .stop = 3});
+    assert_int_equal(w.r->n_stop, 3);
+    for (size_t i = 0; i < w.r->n_place; i++)
+        assert_true(!w.r->place[i].canary && !w.r->place[i].previous);
 }
 
 static void a_canary_that_came_after_the_promotion_is_stopped(void **state)
@@ -819,7 +816,7 @@ int main(void)
         cmocka_unit_test(the_data_are_passed_on_by_a_replacement_that_was_lost_before_it_began),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
-        cmocka_unit_test(a_canary_stands_in_for_what_is_left_of_a_purged_job),
+        cmocka_unit_test(what_is_left_of_a_purged_job_stops_without_waiting_for_canaries),
         cmocka_unit_test(a_canary_that_came_after_the_promotion_is_stopped),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(an_update_checks_the_constraints_once_for_each_node),
