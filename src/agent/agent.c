@@ -266,6 +266,7 @@ static struct client_config client_config_of(struct agent *a)
                  .options = &c->client.options,
                  .all = drivers_own(a->arena, c)},
         .max_kill_timeout = c->client.max_kill_timeout,
+        .max_stop_time = c->client.max_stop_time,
         .chroot_env = c->client.chroot_env,
         .disable_remote_exec = c->client.disable_remote_exec,
         .agent_ports = {.http = c->ports.http,

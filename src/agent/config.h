@@ -118,7 +118,7 @@ struct agent_config {
         bool disable_remote_exec;
         const char *override_host_ports;
         bool unrestricted_checks;
-        nsec_t max_kill_timeout;
+        nsec_t max_kill_timeout, max_stop_time;
         struct {
             nsec_t deadline;
             bool force, ignore_system_jobs;

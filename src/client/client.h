@@ -115,6 +115,7 @@ struct client_config {
     void (*serve)(void *ctx, int fd, uint32_t task);
     void *serve_ctx;
     nsec_t max_kill_timeout; /* 0: none */
+    nsec_t max_stop_time;    /* 0: none */
     bool disable_remote_exec;
     struct {
         int64_t http, rpc, serf;

@@ -5,8 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import fleet
 import pytest
-from cluster import wait_until
+from cluster import Agent, wait_until
 from conftest import need_binary
+from jobs import CONFIG, job, ready
 from test_access import CLOSED, new_token, refused, region
 
 # A server answers these by itself: one from its state, and one about its own process.
@@ -138,3 +139,32 @@ def test_a_refusal_names_the_region_that_a_request_was_sent_to(regions):
     there = regions[1]
     there.token = there.put("/v1/acl/token", {"Name": "local", "Type": "management"})["SecretID"]
     assert 'authoritative region "eu"' in refused(there, "PUT", "/v1/namespace/n", {"Name": "n"})
+
+
+POSTSTOP = """
+task "after" {
+  driver = "raw_exec"
+  lifecycle { hook = "poststop" }
+  config {
+    command = "/bin/sleep"
+    args    = ["100000"]
+  }
+}
+"""
+
+
+def test_a_job_cannot_outlast_its_purge_beyond_max_stop_time(host):
+    need_binary()
+    config = CONFIG + 'client {\n max_stop_time = "2s"\n}'
+    agent = ready(Agent(host, args=[], config=config).start())
+    agent.run_job(job("group", in_group='shutdown_delay = "24h"'))
+    agent.run_job(job("task", in_task='shutdown_delay = "24h"'))
+    agent.run_job(job("poststop", in_group=POSTSTOP))
+    allocs = [agent.wait_allocs(name)[0] for name in ("group", "task", "poststop")]
+    for alloc in allocs:
+        agent.cli("job", "stop", "-purge", "-detach", alloc["JobID"])
+    for alloc in allocs:
+        path = f"/v1/allocation/{alloc['ID']}"
+        wait_until(lambda path=path: agent.get(path)["ClientStatus"] == "complete", what="the end")
+        assert "client.max_stop_time" in str(agent.get(path)["TaskStates"])
+    assert host.run("pgrep", "-x", "sleep", check=False).stdout == ""

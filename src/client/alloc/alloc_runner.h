@@ -106,6 +106,7 @@ struct alloc_runner {
     bool ready;            /* directory and slice are there */
     bool removed;          /* the servers forgot it: destroy once all is dead */
     bool data_taken;       /* A replacement on this node has its ephemeral disk. */
+    nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
     bool destroying;
     bool freeing;       /* Its record can no longer be encoded. */
     bool held;          /* its host restarted: it waits for what the servers want now */
