@@ -101,12 +101,12 @@ struct alloc_runner {
     char *setup_error;     /* Why `setup_failed` is set. It is allocated, and may be NULL. */
     bool setup_unfinished; /* The steps have begun, perhaps in an earlier agent. */
     bool setup_failed;     /* `ready` is set too, but no task may start. */
+    nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
     size_t undoing;        /* tasks whose steps are being undone, for step_alloc_tasks */
     bool found;            /* an earlier agent had it */
     bool ready;            /* directory and slice are there */
     bool removed;          /* the servers forgot it: destroy once all is dead */
     bool data_taken;       /* A replacement on this node has its ephemeral disk. */
-    nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
     bool destroying;
     bool freeing;       /* Its record can no longer be encoded. */
     bool held;          /* its host restarted: it waits for what the servers want now */

@@ -208,11 +208,9 @@ static int check_unlimited_memory(const struct snap *snap, struct arena *a, cons
 int fsm_check_leader_rules(const struct snap *snap, struct arena *a, const struct job *j,
                            struct strs *errors)
 {
-    return check_implied_networks(snap, a, j, errors) < 0 ||
-                   check_all_pools(snap, a, j, errors) < 0 ||
-                   check_unlimited_memory(snap, a, j, errors) < 0
-               ? -ENOMEM
-               : 0;
+    if (check_implied_networks(snap, a, j, errors) < 0 || check_all_pools(snap, a, j, errors) < 0)
+        return -ENOMEM;
+    return check_unlimited_memory(snap, a, j, errors);
 }
 
 int fsm_check_old_version(const struct snap *snap, struct arena *a, const struct job *j,
