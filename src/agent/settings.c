@@ -438,8 +438,9 @@ static const struct setting own[] = {
     SETTING(client.max_kill_timeout, "Client.MaxKillTimeout", FT_DUR, "30s", USE_START,
             "Upper limit for the `kill_timeout` of tasks on this node"),
     SETTING(client.max_stop_time, "Client.MaxStopTime", FT_DUR, NULL, USE_START,
-            "How long an allocation that is told to stop may spend on `shutdown_delay` and "
-            "`poststop` tasks before they are ended; unlimited if 0. Nomad has no such setting"),
+            "How long an allocation may take to stop when the servers say so. The rest of "
+            "`shutdown_delay` is then skipped, and all tasks get their `kill_signal` or are not "
+            "started, `poststop` tasks too; unlimited if 0. Nomad has no such setting"),
     KNOWN("client.client_min_port", USE_MOOT, "no helper process needs a port"),
     KNOWN("client.client_max_port", USE_MOOT, "no helper process needs a port"),
     SETTING(client.min_dynamic_port, "Client.MinDynamicPort", FT_INT, "20000", USE_START,
