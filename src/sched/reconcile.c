@@ -255,8 +255,7 @@ static bool outlives_its_job(const struct job *j, const struct allocation *x)
 }
 
 /* A purge stops the job's allocations even if the next job of that name is registered before the
- * purge is evaluated. They are removed from the input and from `of`, so no update waits for them.
- */
+ * purge is evaluated. They are removed from the input and from `of`, so no update keeps them. */
 static int stop_purged(struct reconciler *r, size_t *of)
 {
     const struct reconcile_input *in = r->in;

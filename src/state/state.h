@@ -140,8 +140,7 @@ const struct allocation *state_last_passing_data(const struct snap *v, const str
                                                  size_t limit);
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id);
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
-/* Returns the newest stable version of the deployment's job, which auto_revert restores, or NULL.
- */
+/* Returns the newest stable version of the job, which auto_revert restores, or NULL. */
 const struct job *state_revert_target(const struct snap *v, const struct deployment *d);
 /* The job's one with the highest create index. */
 const struct deployment *state_latest_deployment(const struct snap *v, const char *ns,

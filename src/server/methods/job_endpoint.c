@@ -194,8 +194,8 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     if (!server_takes_jobs(s, call) || !prepare(s, call, j, &warnings) ||
         !bind_to_stored(s, call, j, &bound))
         return;
-    if (how->event) /* Scaling keeps the texts, so a change that they lack is still to be followed.
-                     */
+    /* Scaling keeps the texts, so a change that they lack is still to be followed. */
+    if (how->event)
         j->follows_index = followed_until;
     j->submit_time = server_stamp(s);
     struct evaluation *e =
