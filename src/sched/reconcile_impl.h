@@ -88,7 +88,7 @@ static inline bool alloc_is_forced(const struct allocation *x)
 }
 static inline bool older(const struct job *j, const struct allocation *x)
 {
-    return x->job_version < j->version || x->job_create_index < j->create_index;
+    return x->job_version < j->version || is_of_purged_job(j, x);
 }
 
 /* Batch work of a node that was drained ends for good, unless the job changes. */

@@ -15,7 +15,7 @@ struct world {
     size_t n_nodes;
     struct evaluation eval;
     struct uuid open; /* another evaluation that is still to come */
-    nsec_t planned;   /* likewise, at that time */
+    nsec_t planned;   /* Another evaluation is scheduled for this time. */
     bool deploys;
     const struct deployment *deployment;
     struct reconcile_result *r;

@@ -38,7 +38,7 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     run(&w);
     assert_int_equal(w.r->n_stop + w.r->n_place + w.r->n_unknown + w.r->n_followups, 0);
 
-    /* It was there for a moment: its time begins anew. */
+    /* The node reconnected for a moment, so its timeout starts again. */
     w.nodes[1]->status_updated_at += 5;
     run(&w);
     assert_int_equal(w.r->n_stop + w.r->n_place, 0);

@@ -32,3 +32,12 @@ int srv_close(void **state)
     free(x);
     return 0;
 }
+
+void srv_run_loop(struct srv *x)
+{
+    uv_async_t alive; /* The RPC table's own handle does not keep the loop running. */
+    uv_async_init(&x->loop, &alive, NULL);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+    uv_close((uv_handle_t *)&alive, NULL);
+    uv_run(&x->loop, UV_RUN_NOWAIT);
+}

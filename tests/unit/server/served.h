@@ -20,3 +20,5 @@ struct srv {
 /* The methods are still to be registered. */
 struct srv *srv_open(void);
 int srv_close(void **state);
+/* Runs one iteration of the event loop, which handles the calls that were posted to it. */
+void srv_run_loop(struct srv *x);

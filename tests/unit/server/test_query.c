@@ -58,21 +58,6 @@ static void get_job(struct srv *x, const char *id, uint64_t min_index, nsec_t wa
     rpc_invoke(x->rpc, call);
 }
 
-static void ring(uv_timer_t *t unused_arg)
-{
-}
-
-/* A turn of the loop; what a change has woken looks again in one. */
-static void turn(struct srv *x)
-{
-    uv_timer_t t; /* the table's handle does not keep a loop running */
-    uv_timer_init(&x->loop, &t);
-    uv_timer_start(&t, ring, 0, 0);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
-    uv_close((uv_handle_t *)&t, NULL);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
-}
-
 static void a_read_without_an_index_is_answered_at_once(void **state)
 {
     struct srv *x = *state;
@@ -101,10 +86,10 @@ static void a_read_waits_for_its_own_key(void **state)
     get_job(x, "web", 1, 0, &a);
     assert_false(a.done);
     fx_add_job(x->f, fx_job(x->f, "api", 1), 2);
-    turn(x);
+    srv_run_loop(x);
     assert_false(a.done);
     fx_add_job(x->f, fx_job(x->f, "web", 2), 3);
-    turn(x);
+    srv_run_loop(x);
     assert_true(a.done && a.found);
     assert_int_equal(a.index, 3);
 }
@@ -119,7 +104,7 @@ static void a_read_that_was_woken_may_end_before_its_turn(void **state)
     fx_add_job(x->f, fx_job(x->f, "web", 2), 2);
     assert_false(late.done);
     venv_run(&x->v, NOW + 18 * NSEC_SEC);
-    turn(x);
+    srv_run_loop(x);
     assert_true(late.done && late.found);
     assert_int_equal(late.index, 2);
     get_job(x, "web", 2, 0, &gone);
@@ -127,7 +112,7 @@ static void a_read_that_was_woken_may_end_before_its_turn(void **state)
     assert_false(gone.done);
     server_end_waiting(&x->s);
     assert_int_equal(gone.code, 503);
-    turn(x);
+    srv_run_loop(x);
 }
 
 static void a_read_waits_for_what_does_not_exist_yet(void **state)
@@ -138,7 +123,7 @@ static void a_read_waits_for_what_does_not_exist_yet(void **state)
     assert_false(a.done);
     x->f->index = 5;
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
-    turn(x);
+    srv_run_loop(x);
     assert_true(a.done && a.found);
     assert_int_equal(a.index, 6);
 }
@@ -150,18 +135,18 @@ static void a_wait_ends_at_its_deadline_with_what_there_is(void **state)
     fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
     get_job(x, "web", 1, 16 * NSEC_SEC, &a);
     venv_run(&x->v, NOW + 15 * NSEC_SEC);
-    turn(x);
+    srv_run_loop(x);
     assert_false(a.done);
     venv_run(&x->v, NOW + 17 * NSEC_SEC + 1);
-    turn(x);
+    srv_run_loop(x);
     assert_true(a.done && a.found);
     assert_int_equal(a.index, 1);
     get_job(x, "web", 1, 0, &a);
     venv_run(&x->v, x->v.now + 299 * NSEC_SEC);
-    turn(x);
+    srv_run_loop(x);
     assert_false(a.done);
     venv_run(&x->v, x->v.now + 21 * NSEC_SEC);
-    turn(x);
+    srv_run_loop(x);
     assert_true(a.done);
 }
 
@@ -205,7 +190,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     }
     get_job(x, "web", x->f->index, 0, &sure);
     venv_run(&x->v, NOW + 17 * NSEC_SEC + 1);
-    turn(x);
+    srv_run_loop(x);
     assert_int_equal(a[0].code, 403);
     assert_non_null(strstr(a[0].text, "expired"));
     struct command *c = fx_command(x->f, CMD_ACCESS);
@@ -213,7 +198,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     assert_false(a[1].done || sure.done);
     fx_add_job(x->f, fx_job(x->f, "web", 2), 2);
-    turn(x);
+    srv_run_loop(x);
     assert_int_equal(a[1].code, 403);
     assert_true(sure.done && sure.found);
     assert_true(a[2].done && a[2].found);
@@ -223,7 +208,7 @@ static void who_waits_is_told_only_what_is_allowed_by_then(void **state)
     strs_add(x->f->a, &c->named.names, "reads");
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     fx_add_job(x->f, fx_job(x->f, "web", 3), 3);
-    turn(x);
+    srv_run_loop(x);
     assert_int_equal(a[2].code, 403);
     access_cache_free(&x->s.access);
     rpc_table_guard(x->rpc, NULL);
@@ -491,7 +476,7 @@ static void scaling_at_the_time_of_a_deploy_is_preserved_too(void **state)
     venv_run(&x->v, x->v.now + NSEC_SEC);
     /* The outdated call waits for its turn before it is repeated. */
     assert_int_equal(state_get_job(fx_snap(x->f), "default", "web")->version, 1);
-    turn(x);
+    srv_run_loop(x);
     venv_run(&x->v, x->v.now + NSEC_SEC);
     assert_int_equal(deployed.code, 0);
     const struct job *j = state_get_job(fx_snap(x->f), "default", "web");
@@ -693,7 +678,7 @@ static void who_waits_for_a_list_holds_none_meanwhile(void **state)
         rpc_invoke(x->rpc, call);
         held[i] = arena_used(call->arena);
         place_web(x->f, i + 1);
-        turn(x);
+        srv_run_loop(x);
         assert_int_equal(n, i + 1);
     }
     assert_int_equal(held[0], held[1]);
@@ -787,10 +772,10 @@ static void a_node_hears_that_a_restored_state_has_nothing_for_it(void **state)
     call->done = answered;
     call->ctx = &a;
     rpc_invoke(x->rpc, call);
-    turn(x);
+    srv_run_loop(x);
     assert_false(a.done);
     restore(x, &copy);
-    turn(x);
+    srv_run_loop(x);
     assert_true(a.done && a.code == 0);
     assert_int_equal(a.index, x->f->index);
 }

@@ -163,19 +163,10 @@ static void secrets_are_stored_sealed_and_given_to_servers_alone(void **state)
     assert_string_equal(given_to_servers(x), "battery -");
 }
 
-static void ring(uv_timer_t *t unused_arg)
-{
-}
-
 /* What a change has woken looks again in a turn of the loop. */
 static void turn(struct srv *x)
 {
-    uv_timer_t t; /* the table's handle does not keep a loop running */
-    uv_timer_init(&x->loop, &t);
-    uv_timer_start(&t, ring, 0, 0);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
-    uv_close((uv_handle_t *)&t, NULL);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
+    srv_run_loop(x);
     venv_settle(&x->v);
     x->f->index = x->v.index;
 }

@@ -121,16 +121,6 @@ static void a_registration_cannot_name_the_index_of_a_stop_in_flight(void **stat
     }
 }
 
-/* The loop handles posted calls only while some other handle keeps it alive. */
-static void run_posted_calls(struct srv *x)
-{
-    uv_async_t alive;
-    uv_async_init(&x->loop, &alive, NULL);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
-    uv_close((uv_handle_t *)&alive, NULL);
-    uv_run(&x->loop, UV_RUN_NOWAIT);
-}
-
 /* A node can learn of an allocation from a follower before the leader has applied its plan. */
 static void a_failure_that_overtakes_its_placement_is_evaluated(void **state)
 {
@@ -150,7 +140,7 @@ static void a_failure_that_overtakes_its_placement_is_evaluated(void **state)
     server_take_report(&x->s, call);
     server_write(&x->s, new_call(x), plan, NULL);
     venv_run(&x->v, x->v.now + NSEC_SEC);
-    run_posted_calls(x);
+    srv_run_loop(x);
     venv_run(&x->v, x->v.now + NSEC_SEC);
     assert_int_equal(applied, 2);
     const struct snap *snap = fx_snap(x->f);
