@@ -10,7 +10,8 @@
  * events, and say how many of their versions are kept; each version keeps the status that it ended
  * with; nodes are purged, and may limit how many allocations they get. 4, instances of services,
  * and a client's word that comes after a later one is not heard. 5, access control, variables,
- * keys, quotas, volumes that nodes make, deployments, and jobs that launch others. */
+ * keys, quotas, volumes that nodes make, deployments, and jobs that launch others. Version 6 and later
+ * ones are listed in docs/raft.md. */
 #pragma once
 #include "model/access.h"
 #include "model/cluster.h"
@@ -20,7 +21,7 @@
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 5 };
+enum { COMMAND_VERSION = 6 };
 
 enum command_type {
     CMD_NONE,
