@@ -185,6 +185,7 @@ static const struct field desired_transition_fields[] = {
     F(3, force_reschedule, "ForceReschedule", NULL, FT_TRI, B),
     F(4, no_shutdown_delay, "NoShutdownDelay", NULL, FT_TRI, B),
     F(5, migrate_disable_placement, "MigrateDisablePlacement", NULL, FT_TRI, B),
+    F(6, migrate_mode, "MigrateMode", NULL, FT_INT, B, .flags = FF_LOCAL),
 };
 SCHEMA(desired_transition_schema, "DesiredTransition", desired_transition_fields);
 #undef S
@@ -250,6 +251,7 @@ static const struct field allocation_fields[] = {
     F(34, signed_identities, "SignedIdentities", NULL, FT_SMAP, B,
       .flags = FF_WIRE | FF_OMIT | FF_SECRET),
     F(35, turn, "Turn", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &alloc_turn_schema),
+    F(36, healthy_before_update, "HealthyBeforeUpdate", NULL, FT_BOOL, B, .flags = FF_LOCAL),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

@@ -99,8 +99,17 @@ struct alloc_deployment_status {
     bool canary;
     uint64_t modify_index;
 };
+/* The condition under which the scheduler stops an allocation that is marked for migration. The
+ * numbers are part of the log. */
+enum migrate_mode {
+    MIGRATE_NOW,          /* There is no condition. */
+    MIGRATE_WITHIN_LIMIT, /* The group's max_parallel must allow it. */
+    MIGRATE_KEEP_LAST,    /* The group's last instance also needs a node for its replacement. */
+    MIGRATE_START_FIRST,  /* Its replacement must be healthy. */
+};
 struct desired_transition {
     int8_t migrate, reschedule, force_reschedule, no_shutdown_delay;
+    int64_t migrate_mode; /* enum migrate_mode */
     int8_t migrate_disable_placement; /* of batch work on a drained node: nothing takes its place */
 };
 /* Its tasks are to hear of changed templates, which the allocations of a group do in turns. */
@@ -130,6 +139,7 @@ struct allocation {
     const char *client_description;
     struct omap task_states; /* task_state by task name */
     struct alloc_deployment_status *deployment_status;
+    bool healthy_before_update; /* It is the verdict that an in-place update has cleared. */
     struct alloc_network_status *network_status;
     struct alloc_turn *turn; /* NULL: it neither has nor wants one */
     struct reschedule_tracker *reschedule_tracker;

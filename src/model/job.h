@@ -51,6 +51,7 @@ struct migrate_strategy {
     int64_t max_parallel;
     const char *health_check;
     nsec_t min_healthy_time, healthy_deadline;
+    int8_t start_first; /* A drain stops an allocation only once its replacement is healthy. */
 };
 struct disconnect_strategy {
     nsec_t lost_after, stop_on_client_after;

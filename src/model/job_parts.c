@@ -89,6 +89,7 @@ static const struct field migrate_fields[] = {
     F(2, health_check, "HealthCheck", "health_check", FT_STR, I),
     F(3, min_healthy_time, "MinHealthyTime", "min_healthy_time", FT_DUR, I, .flags = FF_OPT),
     F(4, healthy_deadline, "HealthyDeadline", "healthy_deadline", FT_DUR, I, .flags = FF_OPT),
+    F(5, start_first, "StartFirst", "start_first", FT_TRI, I, .flags = FF_OMIT),
 };
 SCHEMA(migrate_strategy_schema, "MigrateStrategy", migrate_fields);
 #undef S

@@ -27,6 +27,19 @@ static inline bool alloc_is_told_to_migrate(const struct allocation *a)
     return a->desired_transition && a->desired_transition->migrate == 1;
 }
 
+static inline enum migrate_mode alloc_migrate_mode(const struct allocation *a)
+{
+    return alloc_is_told_to_migrate(a) ? (enum migrate_mode)a->desired_transition->migrate_mode
+                                       : MIGRATE_NOW;
+}
+
+/* Returns whether the allocation runs only until its replacement is healthy. Meanwhile its name and
+ * its place in the group's count belong to the replacement. */
+static inline bool alloc_is_handing_over(const struct allocation *a)
+{
+    return !alloc_terminal(a) && alloc_migrate_mode(a) == MIGRATE_START_FIRST;
+}
+
 /* Its group wants the data of the one that it replaces, from other nodes too. */
 static inline bool alloc_wants_data(const struct allocation *a)
 {
