@@ -45,18 +45,19 @@ static void fill_reschedule(struct reschedule_policy *p, int32_t type)
     FILL_TRI(p->unlimited, batch || limited ? 0 : 1);
 }
 
-static void fill_update(struct update_strategy *u)
+static void fill_update(struct update_strategy *u, nsec_t kill_timeout)
 {
     FILL(u->stagger, UPDATE_STAGGER);
     FILL(u->max_parallel, 1);
     FILL_TEXT(u->health_check, "checks");
     FILL(u->min_healthy_time, 10 * NSEC_SEC);
     FILL(u->healthy_deadline, 5 * NSEC_MIN);
-    /* A job that only lengthens healthy_deadline means what it says: the deadline that was not
-     * given makes room for it instead of contradicting it. */
-    FILL(u->progress_deadline, u->healthy_deadline < 10 * NSEC_MIN   ? 10 * NSEC_MIN
-                               : u->healthy_deadline > INT64_MAX / 2 ? INT64_MAX
-                                                                     : 2 * u->healthy_deadline);
+    /* A job that only lengthens healthy_deadline or kill_timeout means what it says: the deadline
+     * that was not given makes room for it instead of contradicting it. */
+    const nsec_t longest = MAX(u->healthy_deadline, kill_timeout);
+    FILL(u->progress_deadline, longest < 10 * NSEC_MIN   ? 10 * NSEC_MIN
+                               : longest > INT64_MAX / 2 ? INT64_MAX
+                                                         : 2 * longest);
     FILL_TRI(u->auto_revert, 0);
     FILL_TRI(u->auto_promote, 0);
     FILL(u->canary, 0);
@@ -156,7 +157,7 @@ static int canonical_group(struct arena *a, struct task_group *g, const struct j
     if (!g->update && service && !(g->update = model_new(&update_strategy_schema, a)))
         return -ENOMEM;
     if (g->update)
-        fill_update(g->update);
+        fill_update(g->update, group_kill_timeout(g));
     g->migrate = merge(&migrate_strategy_schema, a, j->migrate, g->migrate);
     if (!g->migrate && service && !(g->migrate = model_new(&migrate_strategy_schema, a)))
         return -ENOMEM;

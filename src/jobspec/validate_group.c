@@ -137,6 +137,10 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
     if (g->migrate && j->type != JOB_SERVICE)
         find(f, "Job type \"%s\" does not allow migrate block",
              enum_text(&job_type_texts, j->type));
+    if (g->migrate && g->migrate->start_first == 1 && g->ephemeral_disk &&
+        g->ephemeral_disk->migrate)
+        find(f, "migrate.start_first cannot be used with ephemeral_disk.migrate: the disk moves "
+                "only after its allocation has ended");
     validate_consul(f, NULL, g->consul);
     validate_constraints(f, &g->constraints, false);
     validate_affinities(f, j, &g->affinities);

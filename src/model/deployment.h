@@ -46,6 +46,13 @@ static inline bool deployment_waits_for_promotion(const struct deployment_state 
 {
     return s->desired_canaries > 0 && !s->promoted;
 }
+/* Returns the group's deadline after progress at `now`. The clock stands still during a pause. */
+static inline nsec_t deployment_next_deadline(const struct deployment *d,
+                                              const struct deployment_state *s, nsec_t now)
+{
+    const nsec_t from = d->paused_at ? d->paused_at : now;
+    return from > INT64_MAX - s->progress_deadline ? INT64_MAX : from + s->progress_deadline;
+}
 /* Has somebody said that it is well? TRI_UNSET: no, or there is no allocation. */
 static inline int8_t deployment_health_of(const struct allocation *a)
 {
@@ -60,6 +67,8 @@ const char *deployment_running_text(const struct deployment *d);
 #define DEPLOYMENT_JOB_CHANGED "Cancelled due to newer version of job"
 #define DEPLOYMENT_BAD_ALLOCS "Failed due to unhealthy allocations"
 #define DEPLOYMENT_TOO_LATE "Failed due to progress deadline"
+#define DEPLOYMENT_STILL_FAILED "Failed before the job was scaled; scaling does not try it again"
+#define DEPLOYMENT_NEEDS_CAPACITY "Deployment is running but waits for a node with capacity"
 #define DEPLOYMENT_FAILED_BY_USER "Deployment marked as failed"
 #define DEPLOYMENT_FAILED_BY_PEER "Failed because of an error in peer region"
 #define DEPLOYMENT_IS_PENDING "Deployment is pending, waiting for peer region"

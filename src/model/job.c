@@ -193,9 +193,18 @@ struct job *job_with_group_only(struct arena *a, const struct job *j, const char
     return copy;
 }
 
-bool group_rolls_by_checks(const struct task_group *g)
+nsec_t group_kill_timeout(const struct task_group *g)
 {
-    return g->update && streq(g->update->health_check, "checks") && group_has_checks(g);
+    nsec_t most = 0;
+    OBJS_FOR (const struct task, t, g->tasks)
+        most = MAX(most, t->kill_timeout);
+    return most;
+}
+
+bool group_outlasts_deadline(const struct task_group *g)
+{
+    return g && g->update && g->update->max_parallel > 0 && g->update->progress_deadline > 0 &&
+           group_kill_timeout(g) > g->update->progress_deadline;
 }
 
 struct task *group_find_task(const struct task_group *g, const char *name)

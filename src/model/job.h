@@ -376,8 +376,10 @@ static inline size_t job_group_count(const struct job *j)
     return j->task_groups.n + j->omitted_groups;
 }
 struct task *group_find_task(const struct task_group *g, const char *name);
-/* Does an update of the group go on only when checks of its services pass? */
-bool group_rolls_by_checks(const struct task_group *g);
+/* Returns the longest kill_timeout of the group's tasks. */
+nsec_t group_kill_timeout(const struct task_group *g);
+/* Returns whether stopping an allocation may take longer than its update may. `g` may be NULL. */
+bool group_outlasts_deadline(const struct task_group *g);
 /* Groups get the counts of those of their name in `old`, tasks the resources. -ENOMEM. */
 int job_preserve(struct arena *a, struct job *j, const struct job *old, bool counts,
                  bool resources);

@@ -9,14 +9,6 @@ struct absence {
     bool replace;
 };
 
-static nsec_t kill_time(const struct task_group *g)
-{
-    nsec_t most = 0;
-    OBJS_FOR (const struct task, t, g->tasks)
-        most = MAX(most, t->kill_timeout);
-    return most;
-}
-
 /* The `disconnect` block, or what it was called before. What stops by itself is waited for. */
 static struct absence absence_of(const struct allocation *x)
 {
@@ -30,7 +22,7 @@ static struct absence absence_of(const struct allocation *x)
     if (lost)
         return (struct absence){lost, replace};
     if (stop)
-        return (struct absence){stop + kill_time(g), false};
+        return (struct absence){stop + group_kill_timeout(g), false};
     return (struct absence){replace ? 0 : INT64_MAX, replace};
 }
 
@@ -65,8 +57,10 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
     struct absence a = absence_of(x);
     bool asked = alloc_is_told_to_migrate(x);
     bool replaced = !uuid_is_zero(&x->next_allocation);
-    /* An allocation that never started must not return to displace its replacement. */
-    bool dispensable = a.replace && x->client_status == ALLOC_PENDING && !alloc_has_begun(x);
+    /* An allocation that never started must not return to displace its replacement, and a
+     * deployment cannot wait for a service's canary. */
+    bool dispensable = a.replace && ((x->client_status == ALLOC_PENDING && !alloc_has_begun(x)) ||
+                                     (alloc_is_canary(x) && !r->everywhere));
     nsec_t until = 0;
     if (n && !asked && !dispensable && a.wait &&
         __builtin_add_overflow(n->status_updated_at * NSEC_SEC, a.wait, &until))
@@ -110,6 +104,11 @@ const struct allocation *pick_returned(const struct reconciler *r, const struct 
     const struct task_group *g =
         r->in->job ? job_find_group(r->in->job, original->task_group) : NULL;
     const char *how = g && g->disconnect ? nonull(g->disconnect->reconcile) : "";
+    const enum standing standing = standing_of(r, fresh);
+    const bool is_preferred = streq(how, "keep_replacement") && standing != STANDING_UNHEALTHY;
+    if (standing != standing_of(r, original) && !is_preferred &&
+        (standing != STANDING_SERVING || !streq(how, "keep_original")))
+        return standing < standing_of(r, original) ? original : fresh;
     if (original->job_version != fresh->job_version)
         return fresh;
     if (streq(how, "keep_original"))

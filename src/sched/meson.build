@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 sched_lib = static_library(
   'sched',
-  'absent.c', 'cores.c', 'distinct.c', 'feasible.c', 'held.c', 'host_ports.c', 'ledger.c', 'members.c', 'metric.c', 'names.c', 'offer.c', 'placer.c', 'ports.c', 'quotas.c',
+  'absent.c', 'availability.c', 'cores.c', 'distinct.c', 'failed.c', 'feasible.c', 'held.c', 'host_ports.c',
+  'ledger.c', 'members.c', 'metric.c', 'migrate.c', 'names.c', 'offer.c', 'placer.c', 'ports.c', 'quotas.c',
   'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'requests.c', 'reschedule.c', 'rollout.c',
-  'rollout_system.c', 'run.c', 'run_cost.c', 'score.c',
-  'update.c', 'volumes.c', 'volumes_run.c',
+  'rollout_system.c', 'run.c', 'run_cost.c', 'score.c', 'surplus.c',
+  'update.c', 'versions.c', 'volumes.c', 'volumes_run.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, math, openssl],

@@ -35,7 +35,8 @@ struct call {
     size_t alloc_bytes, piece_bytes; /* Estimates of the last placement's size, and of all. */
     VEC(struct uuid) claims;         /* allocation ids */
     struct map failed;               /* out->failed while it grows: metrics by group */
-    const struct quota_room *quota;  /* of the job's namespace; NULL: it has none */
+    struct map full; /* These groups have found no node. The keys are pointers to their versions. */
+    const struct quota_room *quota; /* of the job's namespace; NULL: it has none */
 };
 
 /* What is special about one request's slots. */
@@ -289,7 +290,6 @@ static void record(struct call *c, const struct place_request *q, struct allocat
     o->stops.items[o->stops.n++] = (void *)q->previous;
 }
 
-/* A group that failed once is not tried again: nothing became free since. */
 static void coalesce(struct call *c, const char *group)
 {
     ((struct alloc_metric *)map_get(&c->failed, str_of(group)))->coalesced_failures++;
@@ -367,7 +367,8 @@ static int fail_quota(struct call *c, const struct place_request *q, const struc
                : quota_reasons(c->a, ask.limits, &ask.used, &ask.growth, &m->quota_exhausted);
 }
 
-static int place_one(struct call *c, const struct place_request *q)
+/* Returns 1 if the allocation was placed. `reports` says whether a failure is to be recorded. */
+static int place_one(struct call *c, const struct place_request *q, bool reports)
 {
     struct exceptions x;
     struct allocated_resources *res = NULL;
@@ -395,7 +396,8 @@ static int place_one(struct call *c, const struct place_request *q)
     if (slot != SLOT_NONE && !a)
         return -ENOMEM;
     if (!a || !quota_has_room(c, q, a)) {
-        e = a ? fail_quota(c, q, a) : q->node ? fail_node(c, q) : fail_group(c, q);
+        if (reports)
+            e = a ? fail_quota(c, q, a) : q->node ? fail_node(c, q) : fail_group(c, q);
         lift_exceptions(&c->run, &x);
         unclaim(c, keep);
         if (prev_slot != SLOT_NONE)
@@ -412,7 +414,34 @@ static int place_one(struct call *c, const struct place_request *q)
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);
     c->piece_bytes += c->alloc_bytes;
     exclude_full(&c->run, slot);
-    return run_member(&c->run, slot, q->group->name, 1);
+    e = run_member(&c->run, slot, q->group->name, 1);
+    return e < 0 ? e : 1;
+}
+
+/* A version of a group that has found no node is not tried again: nothing became free since. */
+static int place_version(struct call *c, const struct place_request *q, bool reports)
+{
+    const struct str key = str_n((const char *)&q->group, sizeof(q->group));
+    const bool is_like_others = !q->node && !volumes_by_allocation(q->group);
+    if (is_like_others && map_get(&c->full, key) && map_get(&c->failed, str_of(q->group->name))) {
+        if (reports)
+            coalesce(c, q->group->name);
+        return 0;
+    }
+    int e = switch_run(c, q->job, q->group);
+    if (e == 0)
+        e = place_one(c, q, reports);
+    /* The node classes of a blocked evaluation are those of the newest version. */
+    c->out->escaped |= e == 0 && q->job;
+    return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
+}
+
+static int place_request(struct call *c, const struct place_request *q)
+{
+    int e = place_version(c, q, true);
+    if (e == 0 && q->fallback)
+        e = place_version(c, q->fallback, false);
+    return MIN(e, 0);
 }
 
 static int take_over_failed(struct call *c)
@@ -489,17 +518,8 @@ static int place_all(struct call *c)
             return -ENOMEM;
     int e = take_over_failed(c);
     size_t i = in->first;
-    for (; e == 0 && i < in->n_requests && piece_has_room(c); i++) {
-        const struct place_request *q = &in->requests[i];
-        if (!q->node && !volumes_by_allocation(q->group) &&
-            map_get(&c->failed, str_of(q->group->name))) {
-            coalesce(c, q->group->name);
-            continue;
-        }
-        e = switch_run(c, q->job, q->group);
-        if (e == 0)
-            e = place_one(c, q);
-    }
+    for (; e == 0 && i < in->n_requests && piece_has_room(c); i++)
+        e = place_request(c, &in->requests[i]);
     c->out->next = i;
     if (e == 0)
         e = map_sort(c->a, &c->out->failed);
@@ -542,6 +562,7 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         unclaim(&c, 0);
     vec_free(&c.claims);
     map_free(&c.failed);
+    map_free(&c.full);
     if (e == -ENOMEM)
         return err_set(err, e, "out of memory");
     if (e < 0)

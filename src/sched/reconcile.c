@@ -39,7 +39,11 @@ static bool is_there(const struct reconciler *r, const struct allocation *x)
 static const struct allocation *pick_one(const struct reconciler *r, const struct allocation *a,
                                          const struct allocation *b)
 {
-    return alloc_terminal(a) ? a : alloc_terminal(b) ? b : pick_returned(r, a, b);
+    if (alloc_terminal(a) || alloc_terminal(b))
+        return alloc_terminal(a) ? a : b;
+    if (alloc_is_told_to_migrate(a) != alloc_is_told_to_migrate(b))
+        return alloc_is_told_to_migrate(a) ? b : a;
+    return pick_returned(r, a, b);
 }
 
 static int find_living(struct reconciler *r)
@@ -47,7 +51,7 @@ static int find_living(struct reconciler *r)
     for (size_t i = 0; i < r->in->n_allocs && !r->living_known; i++) {
         const struct allocation *x = r->in->allocs[i];
         const struct allocation *other = NULL, *loser;
-        if (alloc_is_canary(x)) /* beside the one whose name it has */
+        if (alloc_is_canary(x) || alloc_is_handing_over(x)) /* Another one has the same name. */
             continue;
         if (!is_there(r, x)) {
             bool holds = !alloc_terminal(x) && node_lost(r, x) && uuid_is_zero(&x->next_allocation);
@@ -68,27 +72,15 @@ static int find_living(struct reconciler *r)
     return 0;
 }
 
-/* A failed allocation: replaced now, later, or it keeps its place until somebody changes the job.
- * Where its name lives again it was replaced without being linked, and as no name lives twice,
- * another replacement would be refused for ever. */
+/* If the name of a failed allocation lives again, another one has taken its place without being
+ * linked to it, such as the original that has returned with its node. */
 static int classify_failed(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    nsec_t at;
     if (find_living(r) < 0)
         return -ENOMEM;
-    if (map_get(&r->living, str_of(x->name)) || map_get(&r->held, str_of(x->name)))
-        return 0;
-    switch (replace_when(r, x, &at)) {
-    case REPLACE_NOW:
-        return alloc_list_add(r->a, &s->reschedule, x);
-    case REPLACE_LATER:
-        if (add_later(r, s, x, at) < 0)
-            return -ENOMEM;
-        break;
-    default:
-        break;
-    }
-    return alloc_list_add(r->a, &s->keep, x);
+    if (map_get(&r->living, str_of(x->name)))
+        return r->batch ? 0 : add_stop(r, x, STOP_NOT_NEEDED, -1);
+    return map_get(&r->held, str_of(x->name)) ? 0 : alloc_list_add(r->a, &s->failed, x);
 }
 
 /* Done with its node, by itself or because a person stopped it. */
@@ -183,15 +175,14 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
         return alloc_list_add(r->a, &s->migrate, x);
     if (node_lost(r, x))
         return classify_absent(r, s, x);
+    if (alloc_is_handing_over(x))
+        return alloc_list_add(r->a, &s->handing_over, x);
     if (is_surplus(r, x)) {
+        const char *why = alloc_is_told_to_migrate(x) ? STOP_MIGRATING : STOP_RECONNECTED;
         s->ignored += x->client_status == ALLOC_UNKNOWN;
-        return x->client_status == ALLOC_UNKNOWN ? 0 : add_stop(r, x, STOP_RECONNECTED, -1);
+        return x->client_status == ALLOC_UNKNOWN ? 0 : add_stop(r, x, why, -1);
     }
-    if (alloc_is_told_to_migrate(x))
-        return alloc_list_add(r->a, &s->migrate, x);
-    if (alloc_is_forced(x) && !r->batch)
-        return alloc_list_add(r->a, &s->reschedule, x);
-    return alloc_list_add(r->a, &s->keep, x);
+    return alloc_list_add(r->a, alloc_is_told_to_migrate(x) ? &s->migrate : &s->keep, x);
 }
 
 /* A stopping allocation whose node died will never report its end. */
@@ -283,6 +274,21 @@ static int stop_purged(struct reconciler *r, size_t *of)
     return 0;
 }
 
+/* Stops the allocations of groups that the job no longer has. Unless `all` is set, those that can
+ * go on running do so. */
+static int stop_removed_groups(struct reconciler *r, const size_t *of, size_t n_living, bool all)
+{
+    for (size_t i = 0; r->out->n_groups > n_living && i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (of[i] < n_living ||
+            (!all && !alloc_terminal(x) && !node_lost(r, x) && !alloc_is_told_to_migrate(x)))
+            continue;
+        if (stop_one(r, x, &r->out->groups[of[i]]) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 static int run(struct reconciler *r, size_t n_living)
 {
     size_t *of = NULL;
@@ -309,22 +315,21 @@ static int run(struct reconciler *r, size_t n_living)
     for (size_t i = 0; i < in->n_allocs; i++) {
         const struct allocation *x = in->allocs[i];
         e = mark_orphan(r, x);
-        if (e == 0 && of[i] >= n_living)
-            e = stop_one(r, x, &r->out->groups[of[i]]);
-        else if (e == 0 && !r->everywhere)
+        if (e == 0 && of[i] < n_living && older(in->job, x))
+            e = alloc_list_add(r->a, &sets[of[i]].older, x);
+        if (e == 0 && of[i] < n_living && !r->everywhere)
             e = classify(r, &sets[of[i]], x);
         if (e < 0)
             return e;
     }
-    if (r->everywhere)
-        return n_living ? reconcile_everywhere(r) : 0;
-    for (size_t i = 0; i < n_living; i++) {
+    bool stops_removed = true;
+    if (r->everywhere && n_living)
+        e = reconcile_everywhere(r, sets, &stops_removed);
+    for (size_t i = 0; e == 0 && !r->everywhere && i < n_living; i++) {
         e = reconcile_group(r, in->job->task_groups.items[i], &sets[i], &r->out->groups[i]);
-        if (e < 0)
-            return e;
         r->out->rolling_left += r->out->groups[i].rolling_left;
     }
-    return 0;
+    return e < 0 ? e : stop_removed_groups(r, of, n_living, stops_removed);
 }
 
 /* One list, destructive requests first: the room they free may be what the others need. */
@@ -381,10 +386,10 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
         .seed = {in->seed[0], in->seed[1]},
         .budget = make_budget(a, in),
     };
-    rollout_init(&r);
-    bool ok = r.out && run(&r, living ? j->task_groups.n : 0) == 0 && join_requests(&r) == 0 &&
-              rollout_finish(&r) == 0;
+    bool ok = r.out && rollout_init(&r) == 0 && run(&r, living ? j->task_groups.n : 0) == 0 &&
+              join_requests(&r) == 0 && rollout_finish(&r) == 0;
     feasible_free(r.checker);
+    map_free(&r.changes);
     map_free(&r.checked);
     map_free(&r.forbidden);
     map_free(&r.living);

@@ -5,6 +5,7 @@
 
 #include "base/budget.h"
 #include "base/hash.h"
+#include "sched/availability.h"
 #include "sched/names.h"
 #include "sched/sched.h"
 
@@ -21,17 +22,33 @@ struct later {
 
 /* One task group's allocations, by what their state means for the count. */
 struct group_sets {
-    struct alloc_list keep;       /* count towards the desired total; batch: done ones too */
-    struct alloc_list migrate;    /* asked to move */
-    struct alloc_list lost;       /* node down or gone */
-    struct alloc_list absent;     /* likewise, but it may return; to be replaced meanwhile */
-    struct alloc_list reschedule; /* failed, to be replaced now */
-    struct later *later;          /* failed, to be replaced later; in `keep` too */
+    /* These three count towards the group's count. */
+    struct alloc_list keep;    /* They are to run. Batch work that is done is here too. */
+    struct alloc_list migrate; /* They are marked for migration. */
+    struct alloc_list failed;  /* They have failed and have no replacement. */
+    /* The places of these three are free. */
+    struct alloc_list lost;         /* Their node is down or gone. */
+    struct alloc_list absent;       /* Their node may return, and they are to be replaced. */
+    struct alloc_list handing_over; /* See alloc_is_handing_over(). */
+    struct alloc_list older;        /* These are all of earlier versions, in any state. */
+    struct name_index names;
+    struct later *later; /* These failed allocations get a follow-up evaluation. */
     size_t n_later, cap_later;
     size_t ignored;
     struct alloc_list canaries;       /* of the deployment under way; they do not count */
     struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
     bool ran;                         /* some are of the newest version and were not told to stop */
+};
+
+/* What versions.c knows about the group at hand. */
+struct group_versions {
+    bool holds_back;  /* The deployment is paused, has failed or awaits its promotion. */
+    bool has_failed;  /* The deployment has failed. */
+    bool is_updating; /* The newest version has not finished its rollout. */
+    const struct alloc_list *older;
+    bool is_searched;    /* The next two members are valid. */
+    struct job *working; /* An earlier version that has worked, or NULL. */
+    bool working_serves;
 };
 
 struct feasible;
@@ -58,14 +75,11 @@ struct reconciler {
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     const struct deployment *joint; /* of several regions: it has just begun here, or is done */
     bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
-    bool holds_back; /* the group's update may not go on */
-    bool steps_on;   /* of a system job: its update is looked at again after a pause */
-    bool all_done;   /* nothing is left to do for the deployment, as far as seen, */
-    bool places;     /* ... but for placements */
-    /* memo of update_class(): one answer per (old job, group) */
-    const struct job *memo_job;
-    const struct task_group *memo_group;
-    enum change memo_change;
+    struct group_versions versions;
+    bool steps_on;            /* of a system job: its update is looked at again after a pause */
+    bool all_done;            /* nothing is left to do for the deployment, as far as seen, */
+    bool places;              /* ... but for placements */
+    struct map changes;       /* It caches the results of version_change(). */
     struct budget budget;     /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
@@ -81,6 +95,12 @@ static inline bool is_of_purged_job(const struct job *j, const struct allocation
 
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client);
 bool node_lost(const struct reconciler *r, const struct allocation *x);
+enum standing standing_of(const struct reconciler *r, const struct allocation *x);
+/* Returns the newest stored version of the job below that number, or NULL. */
+static inline const struct job *version_before(const struct reconciler *r, uint64_t version)
+{
+    return r->in->version_cb ? r->in->version_cb(r->in->ctx, version) : NULL;
+}
 /* Somebody wants another in its place. */
 static inline bool alloc_is_forced(const struct allocation *x)
 {
@@ -89,6 +109,12 @@ static inline bool alloc_is_forced(const struct allocation *x)
 static inline bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || is_of_purged_job(j, x);
+}
+
+/* Returns whether there is an allocation, and no change of the job has made it needless. */
+static inline bool was_wanted(const struct allocation *x)
+{
+    return x && !streq(x->desired_description, STOP_NOT_NEEDED);
 }
 
 /* Batch work of a node that was drained ends for good, unless the job changes. */
@@ -111,13 +137,42 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
 const struct allocation *pick_returned(const struct reconciler *r, const struct allocation *a,
                                        const struct allocation *b);
 
-/* rollout.c. When something takes the place of a failed allocation. */
+/* failed.c. When something takes the place of a failed allocation. */
 enum replace { REPLACE_NOW, REPLACE_LATER, REPLACE_WAITS, REPLACE_NEVER };
 enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at);
 int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
+int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                   struct reconcile_group *out);
+
+/* surplus.c. Removes the allocations that it stops from the sets. */
+int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                 struct reconcile_group *out);
+/* Returns whether an allocation's index selects its volumes, so that indexes must be kept. */
+bool group_is_indexed(const struct task_group *g);
+
+/* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
+int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                             struct reconcile_group *out);
+int migrate_marked(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                   struct availability *v, struct reconcile_group *out);
+
+/* versions.c. The other functions refer to the group of the last call of versions_begin(). */
+void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds_back);
+/* Changes a request for the newest version if that is held back. */
+void versions_choose(struct reconciler *r, struct place_request *p);
+/* Gives a request for the newest version a fallback that is like `model`, if there is one. */
+int versions_add_fallback(struct reconciler *r, struct place_request *p,
+                          const struct place_request *model);
+/* Returns whether an allocation without a predecessor may be placed. */
+bool versions_may_fill(struct reconciler *r, const struct task_group *g);
+/* Returns whether the request replaces the failed allocation regardless of its back-off. */
+bool versions_skip_back_off(struct reconciler *r, const struct allocation *failed,
+                            const struct place_request *p);
 
 /* requests.c */
 void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
+/* Puts those first that contribute least, and otherwise keeps the order. */
+int alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l);
 void take_names(struct name_index *names, const struct alloc_list *l);
 /* Of a canary. One whose plan was under way during the promotion waits for nothing. */
 bool awaits_promotion(const struct reconciler *r, const struct allocation *x);
@@ -128,17 +183,22 @@ struct rollout {
     const struct deployment_state *known; /* of the deployment there is; or NULL */
     int64_t canaries;                     /* to be promoted first */
 };
-void rollout_init(struct reconciler *r);
+int rollout_init(struct reconciler *r);
+/* Returns the group's update block, or NULL. A system job without one changes all nodes at once,
+ * but has deployments too. */
+const struct update_strategy *rollout_strategy(const struct reconciler *r,
+                                               const struct task_group *g);
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x);
-/* A failed one stays for good: its deployment fails because of it, or has. */
-bool rollout_keeps(const struct reconciler *r, const struct allocation *x);
+/* `outdated` are the allocations that the newest version cannot update in place. */
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                  struct alloc_list *replaced, struct name_index *names, struct rollout *ro,
-                  struct reconcile_group *out);
-size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
-                     const struct group_sets *s, const struct rollout *ro);
+                  struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out);
+/* Returns the limit for the next step of the group's update, which is 0 if it must wait. */
+int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
+                             const struct group_sets *s, const struct rollout *ro);
+/* `total` is the number of allocations that a new deployment would be about. */
 int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out);
+                size_t n_outdated, int64_t total, const struct rollout *ro,
+                const struct reconcile_group *out);
 int rollout_finish(struct reconciler *r); /* requests are one list */
 static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
 {
@@ -149,13 +209,25 @@ static inline bool rollout_has(const struct reconciler *r, const struct allocati
 int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
                  struct reconcile_group *out);
 /* The next step, after system_place(). */
-int system_step(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                struct alloc_list *replaced, const struct rollout *ro, struct reconcile_group *out);
+int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                struct alloc_list *outdated, struct availability *v, const struct rollout *ro,
+                struct reconcile_group *out);
 
 /* reconcile_group.c: all of one living group; and the steps that system jobs share. */
 int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,
                     struct reconcile_group *out);
+/* add_place() chooses the request's version and its fallback; add_request() takes it as it is. */
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out);
+int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out);
+static inline struct place_request replacement_of(struct task_group *g, const struct allocation *x,
+                                                  const char *stop_description)
+{
+    return (struct place_request){
+        .name = x->name, .group = g, .previous = x, .stop_description = stop_description};
+}
+/* Returns the allocation's name, or a free one if its index is beyond the count. NULL: memory. */
+const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
+                                struct group_sets *s, const struct allocation *x);
 /* "job.group[3]"; NULL: memory. */
 const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index);
 /* In the place of one that has failed. Its tracker is NULL if memory is short. */
@@ -164,19 +236,29 @@ struct place_request reschedule_of(const struct reconciler *r, struct task_group
 /* Notes what update_class() said of a living allocation; destructive ones go to the list. */
 int take_update(struct reconciler *r, const struct allocation *x, enum change c,
                 struct alloc_list *destructive, struct reconcile_group *out);
-size_t rolling_limit(const struct reconciler *r, const struct task_group *g,
-                     const struct group_sets *s, size_t n_destructive);
-/* Up to `limit` of the list; the rest is left for another evaluation. */
-int place_destructive(struct reconciler *r, struct task_group *g, struct alloc_list *l,
-                      size_t limit, struct reconcile_group *out);
+/* Counts the allocations in `keep` and `migrate`. */
+struct availability count_available(struct reconciler *r, const struct group_sets *s,
+                                    const struct alloc_list *outdated, int64_t count);
+/* Replaces outdated allocations as far as the safety rule allows, but at most `most` of them. The
+ * others are left for another evaluation. */
+int place_destructive(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                      struct alloc_list *outdated, struct availability *v, int64_t max_parallel,
+                      size_t most, struct reconcile_group *out);
 struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
                                 const char *description);
-/* reconcile_system.c: all groups of a system job. */
-int reconcile_everywhere(struct reconciler *r);
+/* reconcile_system.c: all groups of a system job. Of `sets`, only `older` is filled in.
+ * *ret_runs tells whether the newest version may run on some node, or is not meant to run. */
+int reconcile_everywhere(struct reconciler *r, const struct group_sets *sets, bool *ret_runs);
 /* update.c: what a new job version means for a running allocation: 0 nothing, CHG_INPLACE or
  * CHG_DESTROY. */
 enum change update_class(struct reconciler *r, const struct task_group *g,
                          const struct allocation *x);
+/* Returns CHG_INPLACE or CHG_DESTROY: what `fresh`, whose group is `g`, means for an allocation of
+ * the version `old`, if its node suits both. */
+enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
+                           const struct task_group *g);
+/* Returns whether the two versions differ in nothing but the counts of their groups. */
+bool job_is_rescaled(const struct job *a, const struct job *b);
 /* May the group, as it is now, run on that node? Room is no question. */
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n);
 /* What says so, as long as no other group is asked for. NULL: no memory. */

@@ -6,6 +6,7 @@
 #include "model/moving.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+#include "sched/run.h"
 
 /* A node and the job's allocations there: living ones first, then the newest. */
 struct host {
@@ -70,7 +71,9 @@ struct everywhere {
     size_t n_missing, cap_missing;
     struct reconcile_group *out;
     size_t elsewhere; /* nodes the group may not run on */
-    size_t failed;    /* allocations of this version, not replaced yet: they hold up an update */
+    size_t restarts;  /* These requests replace an allocation that has failed or was stopped. */
+    struct alloc_list displaced; /* They run where the newest version may not. */
+    struct alloc_list vacated;   /* They have ended on such a node. */
 };
 
 static const struct allocation *find_named(const struct host *h, const char *name)
@@ -95,6 +98,7 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
                               .node = h->node,
                               .previous = previous,
                               .stop_description = stop};
+    e->restarts += previous && (stop || previous->client_status == ALLOC_FAILED);
     /* The request is copied into further lists, which grow by doubling. */
     if (!budget_hold(&e->r->budget, 8 * sizeof(p)))
         return -E2BIG;
@@ -118,12 +122,23 @@ static int migrate(struct everywhere *e, const struct host *h, const struct allo
     return add_stop(e->r, x, STOP_MIGRATING, -1);
 }
 
+/* Whether it stops is decided once all nodes have been seen. */
+static int displace(struct everywhere *e, const struct allocation *x)
+{
+    if (is_newest(e, x) || e->r->in->job->type != JOB_SYSTEM)
+        return stop_here(e, x, STOP_NOT_NEEDED, -1);
+    return alloc_list_add(e->r->a, &e->displaced, x);
+}
+
 static int update_living(struct everywhere *e, const struct host *h, const struct allocation *x)
 {
     enum change c = update_class(e->r, e->g, x);
-    bool stays = c != CHG_DESTROY || group_fits(e->r, e->g, h->node);
+    bool stays = true;
+    if (!job_targets(e->r->in->job, h->node) ||
+        (c == CHG_DESTROY && !group_fits(e->r, e->g, h->node)))
+        return displace(e, x);
     /* Its replacement would have the same node, and so the same distinct place. */
-    if (stays && c && e->distinct && keep_distinct(e->r, e->g, x, &stays) < 0)
+    if (c && e->distinct && keep_distinct(e->r, e->g, x, &stays) < 0)
         return -ENOMEM;
     if (!stays)
         return stop_here(e, x, STOP_NOT_NEEDED, -1);
@@ -147,16 +162,23 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
         e->out->updates.ignore++;
         return rollout_has(e->r, x) ? alloc_list_add(e->r->a, &e->sets.keep, x) : 0;
     }
-    return job_targets(e->r->in->job, h->node) ? update_living(e, h, x)
-                                               : stop_here(e, x, STOP_NOT_NEEDED, -1);
+    return update_living(e, h, x);
+}
+
+static int note_vacated(struct everywhere *e, const struct allocation *last)
+{
+    const bool is_vacated = was_wanted(last) && older(e->r->in->job, last);
+    return is_vacated ? alloc_list_add(e->r->a, &e->vacated, last) : 0;
 }
 
 /* No allocation of that name lives there; `last` is the one that ended last, or NULL. */
 static int see_missing(struct everywhere *e, const struct host *h, const char *name,
                        const struct allocation *last)
 {
-    if (!h->node || !node_is_ready(h->node) || !job_targets(e->r->in->job, h->node))
+    if (!h->node || !node_is_ready(h->node))
         return 0;
+    if (!job_targets(e->r->in->job, h->node))
+        return note_vacated(e, last);
     bool done = last && e->r->in->job->type == JOB_SYSBATCH &&
                 sched_needs_ended(e->r->in->job, last) &&
                 update_class(e->r, e->g, last) != CHG_DESTROY;
@@ -166,14 +188,13 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
     }
     if (!group_fits(e->r, e->g, h->node)) {
         e->elsewhere++;
-        return 0;
+        return note_vacated(e, last);
     }
     bool failed = last && last->client_status == ALLOC_FAILED && is_newest(e, last);
     if (failed && rollout_has(e->r, last) && deployment_runs(e->r->deployment)) {
         e->out->updates.ignore++; /* the deployment is to fail by it */
         return alloc_list_add(e->r->a, &e->sets.keep, last);
     }
-    e->failed += failed;
     return place_here(e, h, name, last, NULL);
 }
 
@@ -196,59 +217,133 @@ static int see_host(struct everywhere *e, const struct host *h)
     return r;
 }
 
+/* Returns on how many nodes the group ran, if its newest version may run on none. */
+static size_t count_stranded(const struct everywhere *e)
+{
+    const bool fits_nowhere = !e->sets.keep.n && !e->n_missing;
+    return fits_nowhere && e->r->in->job->type == JOB_SYSTEM ? e->displaced.n + e->vacated.n : 0;
+}
+
+/* An update never leaves the group on no node: displaced allocations run until the group serves
+ * elsewhere. The exception is a new allocation that may need their distinct place. */
+static int stop_displaced(struct everywhere *e, bool serves)
+{
+    if (!serves && (!e->distinct || count_stranded(e))) {
+        e->out->updates.ignore += (int64_t)e->displaced.n;
+        return 0;
+    }
+    for (; e->displaced.n; e->displaced.n--)
+        if (stop_here(e, e->displaced.items[e->displaced.n - 1], STOP_NOT_NEEDED, -1) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* While the newest version fits nowhere, each node gets back the version that it had. */
+static int restore_vacated(struct everywhere *e)
+{
+    for (size_t i = 0; count_stranded(e) && i < e->vacated.n; i++) {
+        struct place_request p = replacement_of(e->g, e->vacated.items[i], NULL);
+        p.node = e->r->in->node_cb(e->r->in->ctx, &p.previous->node_id);
+        versions_choose(e->r, &p);
+        if (p.job && add_request(e->r, p, e->out) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 /* There are nodes, and the group may run on none of them. That is worth telling: the placer finds
  * out why. */
 static int ask_anywhere(struct everywhere *e)
 {
     const struct desired_updates *u = &e->out->updates;
     struct place_request p = {.name = e->names[0], .group = e->g};
-    if (!e->elsewhere || e->n_missing || u->ignore + u->in_place + u->destructive + u->migrate)
+    const struct deployment *d = e->r->deployment;
+    const bool is_awaited = deployment_runs(d) && omap_get(&d->task_groups, e->g->name) &&
+                            !e->sets.keep.n && !e->n_missing;
+    if (!count_stranded(e) && !is_awaited &&
+        (!e->elsewhere || e->n_missing || u->ignore + u->in_place + u->destructive + u->migrate))
         return 0;
     return arena_push(e->r->a, e->r->out->place, e->r->out->n_place, e->r->cap_place, p);
 }
 
 /* Without a deployment: all at once, or a few after each pause. */
-static int roll(struct everywhere *e)
+static int roll(struct everywhere *e, struct availability *v, const struct rollout *ro)
 {
-    size_t limit = e->destructive.n;
-    if (e->g->update && e->g->update->max_parallel > 0) {
-        limit = rolling_limit(e->r, e->g, &e->sets, e->destructive.n);
-        limit -= MIN(limit, e->failed);
-    }
-    e->r->steps_on |= limit < e->destructive.n;
-    return place_destructive(e->r, e->g, &e->destructive, limit, e->out);
+    const int64_t limit = rollout_max_parallel(e->r, e->g, &e->sets, ro);
+    int q = place_destructive(e->r, e->g, &e->sets, &e->destructive, v, limit, SIZE_MAX, e->out);
+    e->r->steps_on |= e->out->rolling_left > 0;
+    return q;
 }
 
 static int place_all(struct everywhere *e)
 {
+    struct reconciler *r = e->r;
     struct rollout ro;
-    int q = rollout_begin(e->r, e->g, &e->sets, &e->destructive, NULL, &ro, e->out);
-    for (size_t i = 0; q == 0 && i < e->n_missing; i++)
-        q = system_place(e->r, e->missing[i], &ro, e->out);
+    struct availability v =
+        count_available(r, &e->sets, &e->destructive, (int64_t)(e->sets.keep.n + e->restarts));
+    const size_t stranded = count_stranded(e);
+    int q = stop_displaced(e, v.serving > 0);
     if (q == 0)
-        q = ro.on ? system_step(e->r, e->g, &e->sets, &e->destructive, &ro, e->out) : roll(e);
-    return q < 0 ? q : rollout_end(e->r, e->g, &e->sets, e->destructive.n, &ro, e->out);
+        q = rollout_begin(r, e->g, &e->sets, &e->destructive, &ro, e->out);
+    r->versions.holds_back |= stranded > 0;
+    for (size_t i = 0; q == 0 && i < e->n_missing; i++)
+        q = system_place(r, e->missing[i], &ro, e->out);
+    if (q == 0)
+        q = restore_vacated(e);
+    if (q == 0)
+        q = ro.on ? system_step(r, e->g, &e->sets, &e->destructive, &v, &ro, e->out)
+                  : roll(e, &v, &ro);
+    e->out->wanted = MAX(e->out->wanted, (int64_t)stranded);
+    const struct desired_updates *u = &e->out->updates;
+    const int64_t total = (int64_t)(e->destructive.n + stranded) + u->in_place + u->place;
+    const size_t n_outdated = e->destructive.n + MAX(e->displaced.n, stranded);
+    return q < 0 ? q : rollout_end(r, e->g, &e->sets, n_outdated, total, &ro, e->out);
 }
 
-static int reconcile_one(struct reconciler *r, const struct hosts *hosts, struct task_group *g,
-                         struct reconcile_group *out)
+/* Returns whether the node has the capacity for the newest version once its allocation is gone. */
+static bool has_capacity(const struct everywhere *e, const struct host *h, struct capacity needed)
 {
-    struct everywhere e = {.r = r, .g = g, .distinct = asks_distinct(r->in->job, g), .out = out};
-    e.count = (size_t)MAX(g->count, (int64_t)0);
-    e.names = arena_array(r->a, const char *, e.count + 1);
-    if (!e.names)
+    if (!h->node || !e->r->in->free_cb)
+        return true;
+    const struct allocation *x = e->count ? find_named(h, e->names[0]) : NULL;
+    const struct capacity left = e->r->in->free_cb(e->r->in->ctx, h->node);
+    const struct capacity own =
+        x && !alloc_terminal(x) ? alloc_usage(x->resources) : (struct capacity){0};
+    return needed.cpu <= left.cpu + own.cpu && needed.memory_mb <= left.memory_mb + own.memory_mb &&
+           needed.disk_mb <= left.disk_mb + own.disk_mb;
+}
+
+/* A distinct place goes to the first node that asks for it, so full nodes are seen last. */
+static int see_hosts(struct everywhere *e, const struct hosts *hosts)
+{
+    const struct allocated_resources *asked = e->distinct ? group_resources(e->r->a, e->g) : NULL;
+    const struct capacity needed = asked ? alloc_usage(asked) : (struct capacity){0};
+    const uint64_t target_steps = job_targets_steps(e->r->in->job);
+    for (int pass = 0; pass < (asked ? 2 : 1); pass++)
+        for (size_t i = 0; i < hosts->n; i++) {
+            const struct host *h = &hosts->items[i];
+            if (asked && has_capacity(e, h, needed) != (pass == 0))
+                continue;
+            if (!budget_step(&e->r->budget, e->count * (4 + target_steps + h->n)) ||
+                see_host(e, h) < 0)
+                return -ENOMEM;
+        }
+    return 0;
+}
+
+static int reconcile_one(struct everywhere *e, const struct hosts *hosts)
+{
+    e->distinct = asks_distinct(e->r->in->job, e->g);
+    e->count = (size_t)MAX(e->g->count, (int64_t)0);
+    e->names = arena_array(e->r->a, const char *, e->count + 1);
+    if (!e->names)
         return -ENOMEM;
-    for (size_t i = 0; i < e.count; i++)
-        if (!(e.names[i] = member_name(r, g, (int64_t)i)))
+    for (size_t i = 0; i < e->count; i++)
+        if (!(e->names[i] = member_name(e->r, e->g, (int64_t)i)))
             return -ENOMEM;
-    const uint64_t target_steps = job_targets_steps(r->in->job);
-    for (size_t i = 0; i < hosts->n; i++)
-        if (!budget_step(&r->budget, e.count * (4 + target_steps + hosts->items[i].n)) ||
-            see_host(&e, &hosts->items[i]) < 0)
-            return -ENOMEM;
-    if (place_all(&e) < 0)
+    if (see_hosts(e, hosts) < 0 || place_all(e) < 0)
         return -ENOMEM;
-    return e.count ? ask_anywhere(&e) : 0;
+    return e->count ? ask_anywhere(e) : 0;
 }
 
 /* The next step of a rolling update comes after a pause, whatever became of this one. */
@@ -263,17 +358,22 @@ static int plan_next_step(struct reconciler *r)
              : -ENOMEM;
 }
 
-int reconcile_everywhere(struct reconciler *r)
+int reconcile_everywhere(struct reconciler *r, const struct group_sets *sets, bool *ret_runs)
 {
     struct hosts hosts;
     const struct job *j = r->in->job;
+    bool is_wanted = false, is_placed = false;
     if (find_hosts(r, &hosts) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < j->task_groups.n; i++) {
-        struct reconcile_group *out = &r->out->groups[i];
-        if (reconcile_one(r, &hosts, j->task_groups.items[i], out) < 0)
+        struct everywhere e = {
+            .r = r, .g = j->task_groups.items[i], .sets = sets[i], .out = &r->out->groups[i]};
+        if (reconcile_one(&e, &hosts) < 0)
             return -ENOMEM;
-        r->out->rolling_left += out->rolling_left;
+        r->out->rolling_left += e.out->rolling_left;
+        is_wanted |= e.count > 0;
+        is_placed |= e.sets.keep.n || e.n_missing;
     }
+    *ret_runs = j->type != JOB_SYSTEM || is_placed || !is_wanted;
     return r->steps_on ? plan_next_step(r) : 0;
 }

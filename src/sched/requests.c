@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
 #include "model/deployment.h"
+#include "model/job_services.h"
 #include "model/moving.h"
 #include "sched/reconcile_impl.h"
 
@@ -40,6 +41,19 @@ void alloc_list_sort(struct alloc_list *l)
         qsort(l->items, l->n, sizeof(*l->items), by_index);
 }
 
+int alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l)
+{
+    struct alloc_list by[STANDING_SERVING + 1] = {0};
+    for (size_t i = 0; i < l->n; i++)
+        if (alloc_list_add(r->a, &by[standing_of(r, l->items[i])], l->items[i]) < 0)
+            return -ENOMEM;
+    l->n = 0;
+    for (size_t s = 0; s < ARRAY_LEN(by); s++)
+        for (size_t i = 0; i < by[s].n; i++)
+            l->items[l->n++] = by[s].items[i];
+    return 0;
+}
+
 void take_names(struct name_index *names, const struct alloc_list *l)
 {
     for (size_t i = 0; i < l->n; i++)
@@ -49,6 +63,22 @@ void take_names(struct name_index *names, const struct alloc_list *l)
 bool node_lost(const struct reconciler *r, const struct allocation *x)
 {
     return node_is_lost(r->in->node_cb(r->in->ctx, &x->node_id));
+}
+
+/* Without deployments, clients judge by the `migrate` block. An update then waits for the verdict
+ * only if it is to wait for checks. */
+static bool ignores_verdict(const struct reconciler *r, const struct allocation *x)
+{
+    const struct task_group *g = r->in->deploys ? NULL : job_find_group(r->in->job, x->task_group);
+    return g && !(g->update && streq(g->update->health_check, "checks") && group_has_checks(g));
+}
+
+enum standing standing_of(const struct reconciler *r, const struct allocation *x)
+{
+    const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
+    if (n && !node_is_away(n) && x->client_status == ALLOC_RUNNING && ignores_verdict(r, x))
+        return STANDING_SERVING;
+    return alloc_standing(x, n);
 }
 
 /* --- what is to be done --- */
@@ -85,33 +115,7 @@ struct place_request reschedule_of(const struct reconciler *r, struct task_group
         .previous = x,
         .stop_description = STOP_RESCHEDULED,
         .tracker = tracker_next(r->a, x, r->in->now),
-        .reschedule = true,
     };
-}
-
-static bool is_forbidden(struct reconciler *r, const struct job *j)
-{
-    const struct str key = str_n((const char *)&j->version, sizeof(j->version));
-    char *known = map_get(&r->forbidden, key);
-    if (!known) {
-        known = r->in->forbidden_cb && r->in->forbidden_cb(r->in->ctx, j) ? "y" : "n";
-        (void)map_put(&r->forbidden, key, known, NULL); /* Without memory it is asked again. */
-    }
-    return *known == 'y';
-}
-
-/* While an update may not go on, a replacement has the version of what it replaces. That must not
- * bring back a version which the namespace has forbidden since. */
-static void keep_version(struct reconciler *r, struct place_request *p)
-{
-    struct job *old = p->previous && !p->canary ? p->previous->job : NULL;
-    struct task_group *g = old && r->holds_back ? job_find_group(old, p->group->name) : NULL;
-    if (!g || old->version == r->in->job->version || old->create_index != r->in->job->create_index)
-        return;
-    if (is_forbidden(r, old) && !is_forbidden(r, r->in->job))
-        return;
-    p->job = old;
-    p->group = g;
 }
 
 bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
@@ -122,11 +126,29 @@ bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
     return s && !s->promoted;
 }
 
-int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
+int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out)
 {
     out->queued++;
-    keep_version(r, &p);
     return arena_push(r->a, r->out->place, r->out->n_place, r->cap_place, p);
+}
+
+int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
+{
+    versions_choose(r, &p);
+    /* A system job's earlier version returns only to a node that was meant to keep it. */
+    if ((!r->everywhere || was_wanted(p.previous)) && versions_add_fallback(r, &p, &p) < 0)
+        return -ENOMEM;
+    return add_request(r, p, out);
+}
+
+/* Scaling down leaves a gap in the indexes if it stops a failed allocation. This closes it. */
+const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
+                                struct group_sets *s, const struct allocation *x)
+{
+    if (r->everywhere || r->batch || alloc_name_index(x->name) < g->count || group_is_indexed(g))
+        return x->name;
+    const int64_t index = name_index_next(&s->names);
+    return index >= 0 && index < g->count ? member_name(r, g, index) : x->name;
 }
 
 struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What a deployment means for a group: canaries first, then a few at a time, each step when those
- * before are healthy; and nothing but replacements while it is paused, has failed or waits for its
- * promotion. A replacement is of the version of what it replaces then, so that nothing spreads. */
+ * before are healthy. While it is paused, has failed or waits for its promotion, it holds the
+ * newest version back (versions.c). */
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "model/version.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
-
-#define RESCHEDULE_WINDOW NSEC_SEC
 
 /* Nomad's clients tell the health of system jobs since 1.11; ours name their release. */
 static bool tells_health(const struct node *n)
@@ -35,53 +33,90 @@ static bool system_deploys(const struct reconciler *r, const struct group_sets *
     return true;
 }
 
+const struct update_strategy *rollout_strategy(const struct reconciler *r,
+                                               const struct task_group *g)
+{
+    static const struct update_strategy all_at_once = {
+        .stagger = UPDATE_STAGGER, .max_parallel = INT64_MAX, .progress_deadline = 10 * NSEC_MIN};
+    return !g->update && r->in->job->type == JOB_SYSTEM ? &all_at_once : g->update;
+}
+
 static int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
 {
     int64_t percent = u->canary > 0 ? MIN(u->canary, (int64_t)100) : 0;
     return MIN((percent * (int64_t)n_replaced + 99) / 100, u->max_parallel);
 }
 
-void rollout_init(struct reconciler *r)
+static struct deployment *new_deployment(struct reconciler *r)
+{
+    struct deployment *d = deployment_new(r->a, r->in->job);
+    if (!d)
+        return NULL;
+    if (r->joint)
+        d->id = r->joint->id;
+    else
+        uuid_from_seed(r->seed, &d->id);
+    d->eval_priority = r->in->eval->priority;
+    return d;
+}
+
+static bool has_outdated_allocs(struct reconciler *r)
+{
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (alloc_terminal(x) || is_of_purged_job(r->in->job, x))
+            continue;
+        const struct task_group *g = job_find_group(r->in->job, x->task_group);
+        if (g && update_class(r, g, x) == CHG_DESTROY)
+            return true;
+    }
+    return false;
+}
+
+/* Scaling makes a new version, but it is no reason to try again what has failed. */
+static bool inherits_failure(struct reconciler *r, const struct deployment *d)
+{
+    const struct job *j = r->in->job;
+    if (d->status != DEPLOYMENT_FAILED || d->job_create_index != j->create_index ||
+        !d->task_groups.n || !r->in->has_format_6)
+        return false;
+    const struct job *v = j;
+    while (v && v->version > d->job_version && job_is_rescaled(v, j))
+        v = version_before(r, v->version);
+    return v && v->version == d->job_version && job_is_rescaled(v, j) && has_outdated_allocs(r);
+}
+
+static int inherit_failure(struct reconciler *r, const struct deployment *failed)
+{
+    struct deployment *d = new_deployment(r);
+    if (!d)
+        return -ENOMEM;
+    d->status = DEPLOYMENT_FAILED;
+    d->status_description = DEPLOYMENT_STILL_FAILED;
+    d->task_groups = failed->task_groups;
+    r->deployment = r->out->begun = d;
+    return 0;
+}
+
+int rollout_init(struct reconciler *r)
 {
     const struct deployment *d = r->in->deployment;
     const struct job *j = r->in->job;
-    bool counts = d && j && !j->stop && deployment_is_of(d, j) &&
-                  (!deployment_terminal(d) || d->status == DEPLOYMENT_FAILED);
-    if (!counts)
-        return;
+    if (!d || !j || j->stop)
+        return 0;
+    if (!deployment_is_of(d, j))
+        return inherits_failure(r, d) ? inherit_failure(r, d) : 0;
+    if (deployment_terminal(d) && d->status != DEPLOYMENT_FAILED)
+        return 0;
     bool unplanned = d->multiregion && !d->task_groups.n;
     if (d->status == DEPLOYMENT_BLOCKED || (unplanned && deployment_runs(d))) {
         r->joint = d;
-        return;
+        return 0;
     }
     r->deployment = d;
     r->frozen = unplanned;
     r->all_done = true;
-}
-
-bool rollout_keeps(const struct reconciler *r, const struct allocation *x)
-{
-    if (!rollout_has(r, x))
-        return false;
-    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
-    return r->deployment->status == DEPLOYMENT_FAILED || (s && s->progress_deadline == 0);
-}
-
-/* --- failed allocations --- */
-
-enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at)
-{
-    bool eligible = !rollout_keeps(r, x) && reschedule_time(x, ret_at);
-    bool planned = !uuid_is_zero(&x->followup_eval_id);
-    if (alloc_is_forced(x) ||
-        (eligible && ((planned && uuid_eq(&x->followup_eval_id, &r->in->eval->id)) ||
-                      *ret_at - r->in->now <= RESCHEDULE_WINDOW)))
-        return REPLACE_NOW;
-    if (!eligible)
-        return REPLACE_NEVER;
-    /* A follow-up that found no room is over, and what took its place may come too early. */
-    return planned && r->in->open_cb(r->in->ctx, &x->followup_eval_id) ? REPLACE_WAITS
-                                                                       : REPLACE_LATER;
+    return 0;
 }
 
 /* --- canaries that are there --- */
@@ -92,6 +127,8 @@ static int see_dead_canary(struct reconciler *r, struct group_sets *s, const str
     if (x->client_status != ALLOC_FAILED || x->desired_status != ALLOC_RUN ||
         !uuid_is_zero(&x->next_allocation))
         return 0;
+    if (!awaits_promotion(r, x))
+        return add_stop(r, x, STOP_NOT_NEEDED, -1);
     enum replace when = replace_when(r, x, &at);
     if (when == REPLACE_NOW)
         return alloc_list_add(r->a, &s->canaries_again, x);
@@ -111,10 +148,9 @@ static int see_absent_canary(struct reconciler *r, struct group_sets *s, const s
 
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    bool current = awaits_promotion(r, x);
     if (alloc_terminal(x))
-        return current ? see_dead_canary(r, s, x) : 0;
-    if (!current)
+        return see_dead_canary(r, s, x);
+    if (!awaits_promotion(r, x))
         return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
                                : add_stop(r, x, STOP_NOT_NEEDED, -1);
     if (node_lost(r, x))
@@ -178,8 +214,8 @@ static int place_canary(struct reconciler *r, struct task_group *g, int64_t inde
 }
 
 static int place_canaries(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                          const struct alloc_list *replaced, struct name_index *names,
-                          int64_t wanted, struct reconcile_group *out)
+                          const struct alloc_list *replaced, int64_t wanted,
+                          struct reconcile_group *out)
 {
     struct canary_names c;
     int64_t n = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
@@ -193,7 +229,7 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
             return -ENOMEM;
     }
     for (; n > 0; n--)
-        if (place_canary(r, g, next_canary(&c, names, replaced), out) < 0)
+        if (place_canary(r, g, next_canary(&c, &s->names, replaced), out) < 0)
             return -ENOMEM;
     return 0;
 }
@@ -222,65 +258,59 @@ static int64_t canaries_wanted(const struct reconciler *r, const struct update_s
 }
 
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                  struct alloc_list *replaced, struct name_index *names, struct rollout *ro,
-                  struct reconcile_group *out)
+                  struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out)
 {
     const struct deployment *d = r->deployment;
-    const struct update_strategy *u = g->update;
+    const struct update_strategy *u = rollout_strategy(r, g);
     *ro = (struct rollout){.on = deploys(r, u, s)};
-    if (!ro->on)
-        return 0;
-    ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
-    ro->canaries = canaries_wanted(r, u, ro->known, replaced->n);
-    bool held = d && !deployment_runs(d);
-    ro->waits = held || ro->canaries > 0;
-    r->holds_back = ro->waits;
+    const bool held = d && !deployment_runs(d);
+    if (ro->on) {
+        ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
+        ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
+        ro->waits = held || ro->canaries > 0;
+    }
+    versions_begin(r, s, ro->waits);
     if (held || !ro->canaries || r->everywhere)
         return 0;
-    if (replaced->n > 1)
-        alloc_list_sort(replaced);
-    return place_canaries(r, g, s, replaced, names, ro->canaries, out);
+    alloc_list_sort(outdated);
+    return place_canaries(r, g, s, outdated, ro->canaries, out);
 }
 
-size_t rollout_limit(const struct reconciler *r, const struct task_group *g,
-                     const struct group_sets *s, const struct rollout *ro)
+static bool has_unhealthy_member(const struct reconciler *r, const struct alloc_list *l)
 {
-    int64_t limit = ro->waits ? 0 : g->update->max_parallel;
-    for (size_t i = 0; limit > 0 && i < s->keep.n; i++) {
-        const struct allocation *x = s->keep.items[i];
-        if (!rollout_has(r, x))
-            continue;
-        limit = deployment_health_of(x) == 0 ? 0 : limit - (deployment_health_of(x) != 1);
-    }
-    return (size_t)MAX(limit, (int64_t)0);
+    for (size_t i = 0; i < l->n; i++)
+        if (rollout_has(r, l->items[i]) && deployment_health_of(l->items[i]) == 0)
+            return true;
+    return false;
+}
+
+int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
+                             const struct group_sets *s, const struct rollout *ro)
+{
+    const struct update_strategy *u = rollout_strategy(r, g);
+    if (!u || u->max_parallel <= 0)
+        return ro->waits ? 0 : INT64_MAX;
+    if (ro->waits || has_unhealthy_member(r, &s->keep) || has_unhealthy_member(r, &s->failed))
+        return 0;
+    return u->max_parallel;
 }
 
 /* --- its beginning and its end --- */
 
-/* But for what is to be placed. */
+/* The honesty rule of docs/updates.md: a deployment succeeds only if the new version serves. The
+ * caller also checks that nothing is left to place. */
 static bool is_done(const struct reconciler *r, const struct group_sets *s,
-                    const struct reconcile_group *out, const struct rollout *ro, size_t n_replaced)
+                    const struct reconcile_group *out, const struct rollout *ro, size_t n_outdated)
 {
-    if (ro->waits || n_replaced || out->updates.in_place || s->migrate.n || s->reschedule.n ||
-        s->n_later)
+    if (!r->deployment || ro->waits || n_outdated || out->updates.in_place || s->migrate.n ||
+        s->n_later || (ro->on && s->failed.n) || (ro->known && !s->keep.n))
         return false;
-    for (size_t i = 0; i < s->keep.n; i++)
-        if (rollout_has(r, s->keep.items[i]) && deployment_health_of(s->keep.items[i]) != 1)
+    for (size_t i = 0; i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        if (rollout_has(r, x) && (deployment_health_of(x) != 1 || alloc_terminal(x)))
             return false;
+    }
     return true;
-}
-
-static struct deployment *new_deployment(struct reconciler *r)
-{
-    struct deployment *d = deployment_new(r->a, r->in->job);
-    if (!d)
-        return NULL;
-    if (r->joint)
-        d->id = r->joint->id;
-    else
-        uuid_from_seed(r->seed, &d->id);
-    d->eval_priority = r->in->eval->priority;
-    return d;
 }
 
 /* The first of a job that is new or says something else. */
@@ -291,33 +321,34 @@ static int begin(struct reconciler *r, const struct task_group *g, int64_t total
         return -ENOMEM;
     if (!s)
         return -ENOMEM;
-    s->auto_revert = g->update->auto_revert == 1;
-    s->auto_promote = g->update->auto_promote == 1;
-    s->progress_deadline = MAX(g->update->progress_deadline, (nsec_t)0);
+    const struct update_strategy *u = rollout_strategy(r, g);
+    s->auto_revert = u->auto_revert == 1;
+    s->auto_promote = u->auto_promote == 1;
+    s->progress_deadline = MAX(u->progress_deadline, (nsec_t)0);
     s->desired_total = total;
     s->desired_canaries = canaries;
     return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
 }
 
 int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                size_t n_replaced, const struct rollout *ro, const struct reconcile_group *out)
+                size_t n_outdated, int64_t total, const struct rollout *ro,
+                const struct reconcile_group *out)
 {
     const struct desired_updates *u = &out->updates;
-    int64_t total = (int64_t)n_replaced + u->in_place + u->place;
-    if (!r->everywhere) /* one that is away and its stand-in are one in the end */
-        total = MIN(total, g->count);
-    r->holds_back = false;
-    r->all_done &= is_done(r, s, out, ro, n_replaced);
+    r->all_done &= is_done(r, s, out, ro, n_outdated);
     r->places |= u->place || out->queued;
-    bool news = !s->ran || n_replaced || u->in_place;
-    return ro->on && !r->deployment && total && news ? begin(r, g, total, ro->canaries) : 0;
+    /* Earlier formats mark a scaled version as stable before it is deployed. */
+    const bool was_deployed = s->ran || (r->in->job->stable && r->in->has_format_6);
+    const bool is_update = !was_deployed || n_outdated || u->in_place;
+    return ro->on && !r->deployment && total > 0 && is_update ? begin(r, g, total, ro->canaries)
+                                                              : 0;
 }
 
 int rollout_finish(struct reconciler *r)
 {
     struct reconcile_result *out = r->out;
     const struct deployment *d = r->joint ? r->joint : r->deployment;
-    if (out->begun) {
+    if (out->begun && !deployment_terminal(out->begun)) {
         if (map_sort(r->a, &out->begun->task_groups) < 0)
             return -ENOMEM;
         out->begun->status_description = deployment_running_text(out->begun);

@@ -13,7 +13,7 @@ int system_place(struct reconciler *r, struct place_request p, const struct roll
     const struct deployment *d = r->deployment;
     bool failed = d && d->status == DEPLOYMENT_FAILED;
     bool waits = r->frozen || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
-    if (waits && (!p.previous || streq(p.previous->desired_description, STOP_NOT_NEEDED)))
+    if (waits && !was_wanted(p.previous))
         return 0;
     p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
     out->updates.canary += p.canary;
@@ -29,7 +29,8 @@ struct members {
 static struct members count_members(const struct reconciler *r, const struct task_group *g,
                                     const struct group_sets *s)
 {
-    nsec_t pause = g->update->stagger == UPDATE_STAGGER ? 0 : g->update->stagger;
+    const nsec_t stagger = rollout_strategy(r, g)->stagger;
+    const nsec_t pause = stagger == UPDATE_STAGGER ? 0 : stagger;
     struct members m = {0};
     for (size_t i = 0; i < s->keep.n; i++) {
         const struct allocation *x = s->keep.items[i];
@@ -42,18 +43,25 @@ static struct members count_members(const struct reconciler *r, const struct tas
     return m;
 }
 
-int system_step(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                struct alloc_list *replaced, const struct rollout *ro, struct reconcile_group *out)
+int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                struct alloc_list *outdated, struct availability *v, const struct rollout *ro,
+                struct reconcile_group *out)
 {
     if (r->frozen)
         return 0;
     const struct members m = count_members(r, g, s);
-    out->wanted = m.all + (int64_t)replaced->n + out->updates.in_place + out->queued;
-    size_t limit = rollout_limit(r, g, s, ro), first = r->n_destructive;
-    limit -= MIN(limit, m.resting);
-    if (ro->canaries > m.canaries && (!r->deployment || deployment_runs(r->deployment)))
-        limit = (size_t)(ro->canaries - m.canaries);
-    if (place_destructive(r, g, replaced, limit, out) < 0)
+    const size_t first = r->n_destructive;
+    size_t most = SIZE_MAX;
+    int64_t limit = MAX(rollout_max_parallel(r, g, s, ro) - (int64_t)m.resting, (int64_t)0);
+    out->wanted = m.all + (int64_t)outdated->n + out->updates.in_place + out->queued;
+    out->most_canaries = m.canaries + (int64_t)outdated->n + out->updates.canary;
+    if (!m.all) /* Nothing has been tried, so the next node gets a canary. */
+        out->most_canaries = MAX(out->most_canaries, (int64_t)1);
+    if (ro->canaries > m.canaries && (!r->deployment || deployment_runs(r->deployment))) {
+        most = (size_t)(ro->canaries - m.canaries);
+        limit = rollout_strategy(r, g)->max_parallel;
+    }
+    if (place_destructive(r, g, s, outdated, v, limit, most, out) < 0)
         return -ENOMEM;
     for (size_t i = first; ro->canaries && i < r->n_destructive; i++) {
         r->destructive[i].canary = true;
@@ -85,14 +93,19 @@ int reconcile_resized(struct arena *a, const struct reconcile_result *r, struct 
     for (size_t i = 0; r->sized && i < r->n_groups; i++) {
         const struct reconcile_group *g = &r->groups[i];
         const struct deployment_state *known = omap_get(&r->sized->task_groups, g->name);
-        if (!known || g->wanted == known->desired_total)
+        if (!known)
+            continue;
+        /* A version that has run nowhere is not deployed, even if no node is left for it. */
+        const int64_t total = MAX(g->wanted, (int64_t)1);
+        const int64_t most = known->promoted ? total : MIN(g->most_canaries, total);
+        const int64_t canaries = MIN(known->desired_canaries, most);
+        if (total == known->desired_total && canaries == known->desired_canaries)
             continue;
         struct deployment_state *s = model_new(&deployment_state_schema, a);
         if (!s || omap_set(a, &resized, g->name, s) < 0)
             return -ENOMEM;
-        s->desired_total = g->wanted;
-        /* Nothing goes on without a promotion, though no node may be left for a canary. */
-        s->desired_canaries = MIN(known->desired_canaries, MAX(g->wanted, (int64_t)1));
+        s->desired_total = total;
+        s->desired_canaries = canaries;
     }
     *ret = resized;
     return 0;

@@ -22,6 +22,7 @@
 #define STOP_UPDATING "alloc is being updated due to job update"
 #define STOP_LOST "alloc is lost since its node is down"
 #define STOP_RESCHEDULED "alloc was rescheduled because it failed"
+#define STOP_FALLING_BACK "alloc failed and was replaced by an earlier version of the job"
 
 #define STOP_RECONNECTED "alloc not needed due to disconnected client reconnect"
 #define ALLOC_UNKNOWN_DESC "alloc is unknown since its node is disconnected"
@@ -53,9 +54,15 @@ struct reconcile_input {
     bool (*planned_cb)(void *ctx, nsec_t at);
     /* Returns whether the namespace forbids that version of the job. It may be NULL. */
     bool (*forbidden_cb)(void *ctx, const struct job *version);
+    /* Returns the newest stored version of the job below that number, or NULL. It may be NULL. */
+    const struct job *(*version_cb)(void *ctx, uint64_t below);
+    /* Returns the capacity that the node's allocations leave. It may be NULL. */
+    struct capacity (*free_cb)(void *ctx, const struct node *n);
     void *ctx;
     const struct deployment *deployment; /* the job's latest; or NULL */
-    bool deploys;     /* jobs get new ones: all servers can read them in the log */
+    bool deploys; /* jobs get new ones: all servers can read them in the log */
+    /* All servers read format 6 of the log, which lets any version of the job be placed. */
+    bool has_format_6;
     nsec_t now;       /* wall clock */
     uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
     struct budget_cancel cancel;
@@ -77,9 +84,10 @@ struct place_request {
     const struct allocation *previous;  /* or NULL */
     const char *stop_description;       /* NULL: nothing to stop with it */
     struct reschedule_tracker *tracker; /* of the new allocation; NULL unless rescheduled */
-    bool reschedule;
     struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
     bool canary, joins; /* joins: it belongs to the deployment */
+    /* A request for an earlier version, which is tried if this one fails. It may be NULL. */
+    const struct place_request *fallback;
 };
 
 /* A failed allocation that will be replaced later: followup_eval_id is to be set on it. */
@@ -91,11 +99,12 @@ struct followup_mark {
 struct reconcile_group {
     const char *name;
     struct desired_updates updates;
-    int64_t queued;      /* requests of this group */
-    int64_t wanted;      /* of a system job: allocations that its deployment comes to */
-    size_t rolling_left; /* destructive updates held back by update.max_parallel: another
-                            evaluation (TRIGGER_ROLLING_UPDATE) is due when an allocation of the
-                            new version starts running; of a system job it is among `followups` */
+    int64_t queued;        /* requests of this group */
+    int64_t wanted;        /* of a system job: allocations that its deployment comes to */
+    int64_t most_canaries; /* of a system job: the nodes that have a canary or can get one */
+    size_t rolling_left;   /* destructive updates held back by update.max_parallel: another
+                              evaluation (TRIGGER_ROLLING_UPDATE) is due when an allocation of the
+                              new version starts running; of a system job it is among `followups` */
 };
 
 struct reconcile_result {

@@ -36,6 +36,35 @@ static enum change group_change(const struct job *old, const struct job *fresh,
     return CHG_INPLACE; /* the job is a new one: the allocation points to it from now on */
 }
 
+enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
+                           const struct task_group *g)
+{
+    struct cached_change {
+        const void *key[2];
+        enum change change;
+    } now = {.key = {old, g}}, *c = map_get(&r->changes, str_n((char *)now.key, sizeof(now.key)));
+    if (c)
+        return c->change;
+    now.change = group_change(old, fresh, g);
+    if ((c = arena_memdup(r->a, &now, sizeof(now)))) /* Without memory it is compared again. */
+        (void)map_put(&r->changes, str_n((char *)c->key, sizeof(c->key)), c, NULL);
+    return now.change;
+}
+
+bool job_is_rescaled(const struct job *a, const struct job *b)
+{
+    struct job x = *a, y = *b;
+    x.task_groups = y.task_groups = (struct objs){0};
+    bool same = a->task_groups.n == b->task_groups.n && model_equal(&job_schema, &x, &y, false);
+    for (size_t i = 0; same && i < a->task_groups.n; i++) {
+        const struct task_group *other = b->task_groups.items[i];
+        struct task_group g = *(const struct task_group *)a->task_groups.items[i];
+        g.count = other->count;
+        same = model_equal(&task_group_schema, &g, other, false);
+    }
+    return same;
+}
+
 struct feasible *group_checker(struct reconciler *r, const struct task_group *g)
 {
     if (r->checker_group == g)
@@ -85,12 +114,7 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
         return 0;
     if (!x->job)
         return CHG_DESTROY;
-    if (r->memo_job != x->job || r->memo_group != g) {
-        r->memo_change = group_change(x->job, j, g);
-        r->memo_job = x->job;
-        r->memo_group = g;
-    }
-    if (r->memo_change == CHG_DESTROY)
+    if (version_change(r, x->job, j, g) == CHG_DESTROY)
         return CHG_DESTROY;
     if (alloc_terminal(x))
         return 0;

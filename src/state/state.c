@@ -155,7 +155,9 @@ const struct job *state_revert_target(const struct snap *v, const struct deploym
     struct state_iter it;
     const struct job *j;
     state_job_versions(&it, v, d->ns, d->job_id);
-    while ((j = state_next(&it)) && !(j->stable && j->create_index == d->job_create_index))
+    const bool skips_stops = snap_entry_version(v) >= 6; /* They were stable in earlier formats. */
+    while ((j = state_next(&it)) &&
+           (!j->stable || j->create_index != d->job_create_index || (skips_stops && j->stop)))
         ;
     return j;
 }

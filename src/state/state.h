@@ -142,6 +142,9 @@ const struct evaluation *state_get_eval(const struct snap *v, const struct uuid 
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
 /* Returns the newest stable version of the job, which auto_revert restores, or NULL. */
 const struct job *state_revert_target(const struct snap *v, const struct deployment *d);
+/* Returns the version of the job that the allocation names, or NULL. A version that is no longer
+ * in the job's history is still found while another allocation has it. */
+const struct job *state_job_of_alloc(const struct snap *v, const struct allocation *a);
 /* The job's one with the highest create index. */
 const struct deployment *state_latest_deployment(const struct snap *v, const char *ns,
                                                  const char *job_id);

@@ -9,20 +9,21 @@ static bool is_job_of(const struct job *j, const struct allocation *a)
            (!a->job_create_index || a->job_create_index == j->create_index);
 }
 
-/* The stored job the allocation was placed for; NULL: not known here. What it replaces may be of a
- * version that is kept only there. */
-static const struct job *job_of(const struct state *st, const struct allocation *a,
-                                const struct allocation *old)
+const struct job *state_job_of_alloc(const struct snap *v, const struct allocation *a)
 {
-    if (old && is_job_of(old->job, a))
-        return old->job;
-    const struct allocation *before = old || uuid_is_zero(&a->previous_allocation)
-                                          ? NULL
-                                          : state_get_alloc(state_txn(st), &a->previous_allocation);
-    if (before && is_job_of(before->job, a))
-        return before->job;
-    const struct job *j = state_get_job_version(state_txn(st), a->ns, a->job_id, a->job_version);
-    return is_job_of(j, a) ? j : NULL;
+    const struct allocation *other = NULL;
+    if (!uuid_is_zero(&a->previous_allocation) && !state_get_alloc(v, &a->id))
+        other = state_get_alloc(v, &a->previous_allocation);
+    if (other && is_job_of(other->job, a))
+        return other->job;
+    const struct job *j = state_get_job_version(v, a->ns, a->job_id, a->job_version);
+    if (is_job_of(j, a) || snap_entry_version(v) < 6)
+        return is_job_of(j, a) ? j : NULL;
+    struct state_iter it;
+    state_allocs_by_job(&it, v, a->ns, a->job_id);
+    while ((other = state_next(&it)) && !is_job_of(other->job, a))
+        ;
+    return other ? other->job : NULL;
 }
 
 /* Links the predecessor to its replacement. */
@@ -54,7 +55,8 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
 {
     struct key k = key_of_uuid(&given->id);
     const struct allocation *old = table_data(state_txn(st), TABLE_ALLOCS, &k);
-    const struct job *job = job_of(st, given, old);
+    const struct job *job =
+        old && is_job_of(old->job, given) ? old->job : state_job_of_alloc(state_txn(st), given);
     if (!job || (by_client && !old))
         return -ENOENT;
     state_ref(old);

@@ -41,15 +41,27 @@ static void note_canary(struct arena *a, struct deployment_state *s, const struc
     must(uuids_add(a, &s->placed_canaries, id), "noting a canary");
 }
 
-/* The clock of the progress deadline starts with the first placement and again with each health.
- * paused_at: it stands still since then; 0: it goes. */
-static void extend_deadline(struct deployment_state *s, const struct allocation *a,
-                            struct progress p, nsec_t paused_at)
+static bool is_healthy_member(const struct allocation *x, const struct uuid *deployment)
 {
-    bool counts = p.healthy > 0 || (p.placed && s->require_progress_by == 0);
-    nsec_t at = paused_at ? paused_at : a->modify_time;
-    if (s->progress_deadline && counts)
-        s->require_progress_by = MAX(s->require_progress_by, at + s->progress_deadline);
+    return x && uuid_eq(&x->deployment_id, deployment) && deployment_health_of(x) == 1 &&
+           !alloc_terminal(x);
+}
+
+/* The termination rule of docs/updates.md: each healthy allocation restarts the progress deadline.
+ * So does any placement but a reschedule, and the loss of a healthy allocation, because the time
+ * before them may have been spent waiting for capacity or for the promotion. */
+static bool restarts_deadline(const struct state *st, const struct deployment_state *s,
+                              const struct allocation *old, const struct allocation *now,
+                              struct progress p)
+{
+    if (p.healthy > 0 || (p.placed && s->require_progress_by == 0))
+        return true;
+    if (snap_entry_version(state_txn(st)) < 6)
+        return false;
+    if (p.placed)
+        return old || !now->reschedule_tracker || s->placed == 0;
+    return is_healthy_member(old, &now->deployment_id) &&
+           !is_healthy_member(now, &now->deployment_id);
 }
 
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now)
@@ -59,8 +71,11 @@ void deploy_alloc(struct state *st, const struct allocation *old, struct allocat
     struct key k = key_of_uuid(&now->deployment_id);
     const struct deployment *d = table_data(state_txn(st), TABLE_DEPLOYMENTS, &k);
     struct progress p = progress_of(old, now);
-    if (!d || deployment_terminal(d) || !omap_get(&d->task_groups, now->task_group) ||
-        (!p.placed && !p.healthy && !p.unhealthy))
+    const struct deployment_state *before = d ? omap_get(&d->task_groups, now->task_group) : NULL;
+    if (!before || deployment_terminal(d))
+        return;
+    const bool restarts = before->progress_deadline && restarts_deadline(st, before, old, now, p);
+    if (!restarts && !p.placed && !p.healthy && !p.unhealthy)
         return;
     if (now->deployment_status && (p.healthy || p.unhealthy))
         now->deployment_status->modify_index = txn_index(st);
@@ -73,5 +88,7 @@ void deploy_alloc(struct state *st, const struct allocation *old, struct allocat
     s->unhealthy += p.unhealthy;
     if (now->deployment_status && now->deployment_status->canary)
         note_canary(r->arena, s, &now->id);
-    extend_deadline(s, now, p, own->paused_at);
+    if (restarts)
+        s->require_progress_by =
+            MAX(s->require_progress_by, deployment_next_deadline(own, s, now->modify_time));
 }

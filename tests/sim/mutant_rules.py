@@ -330,7 +330,7 @@ REGION = [
     (
         "before its deadline, a drain waits for a replacement that is not placed yet",
         "src/server/duties/drain.c",
-        "!over && (last != x || is_told(x)) && is_awaited(p, last)",
+        "!over && (last != x || alloc_is_told_to_migrate(x)) && is_awaited(p, last)",
         "false",
     ),
     (
@@ -349,9 +349,9 @@ SERVER = [
     ),
     (
         "batch work that a drain has ended is not placed again",
-        "src/sched/reconcile_group.c",
-        "(!ends && add_place(r, p, out) < 0)",
-        "add_place(r, p, out) < 0",
+        "src/sched/migrate.c",
+        "return ends ? 0 : add_place(",
+        "return add_place(",
     ),
 ]
 SERVER_LOST_NODES = [
@@ -360,6 +360,138 @@ SERVER_LOST_NODES = [
         "src/sched/reconcile.c",
         "    if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))\n",
         "    if (false)\n",
+    ),
+]
+# The rules of docs/updates.md.
+UPDATES = [
+    (
+        "safety: whatever is down counts against max_parallel",
+        "src/sched/availability.c",
+        "        return v->count - v->serving;",
+        "        return v->starting;",
+    ),
+    (
+        "safety: failed allocations are the first surplus",
+        "src/sched/surplus.c",
+        "        return -1;",
+        "        return 100;",
+    ),
+    (
+        "safety: serving allocations are the last surplus",
+        "src/sched/surplus.c",
+        "r->batch ? 0 : (int)standing_of(r, x)",
+        "0",
+    ),
+    (
+        "safety: an in-place update makes no allocation healthy",
+        "src/server/apply/fsm_plan.c",
+        "f->cmd->version >= 6 && alloc_was_healthy(a)",
+        "true",
+    ),
+    (
+        "safety: the restart of a system job's failed allocation counts against max_parallel",
+        "src/sched/reconcile_system.c",
+        "e->sets.keep.n + e->restarts",
+        "e->sets.keep.n",
+    ),
+    (
+        "safety: a drain keeps the last instance",
+        "src/sched/migrate.c",
+        "if (is_last && ",
+        "if (!is_last && ",
+    ),
+    (
+        "safety: start_first waits until the replacement serves",
+        "src/sched/migrate.c",
+        "standing_of(r, x) != STANDING_SERVING",
+        "false",
+    ),
+    (
+        "liveness: a new version replaces failed allocations at once",
+        "src/sched/versions.c",
+        "        return older(r->in->job, failed);",
+        "        return false;",
+    ),
+    (
+        "liveness: the working version replaces what the failed one has taken down",
+        "src/sched/versions.c",
+        "        return own ? own : newest;\n    return working;",
+        "        return own ? own : newest;\n    return newest;",
+    ),
+    (
+        "liveness: a failed deployment does not hold back missing allocations",
+        "src/sched/reconcile_group.c",
+        "!versions_may_fill(r, g)",
+        "r->versions.holds_back",
+    ),
+    (
+        "liveness: a healthy replacement leads to the next step",
+        "src/server/methods/report_endpoint.c",
+        "a->job_version != j->version || alloc_is_told_to_migrate(a)",
+        "a->job_version != j->version",
+    ),
+    (
+        "liveness: a system job that fits nowhere returns to the nodes that it had",
+        "src/sched/reconcile_system.c",
+        "        q = restore_vacated(e);",
+        "        q = 0;",
+    ),
+    (
+        "termination: an update has a deadline before anything is placed",
+        "src/server/apply/fsm_deployment.c",
+        "        start_deadlines(f, own);",
+        "        (void)own;",
+    ),
+    (
+        "termination: a placement restarts the deadline",
+        "src/state/write_deployment.c",
+        "old || !now->reschedule_tracker || s->placed == 0",
+        "false",
+    ),
+    (
+        "termination: the loss of a healthy allocation restarts the deadline",
+        "src/state/write_deployment.c",
+        "    return is_healthy_member(old, &now->deployment_id) &&",
+        "    return false &&",
+    ),
+    (
+        "termination: a deployment says that it waits for capacity",
+        "src/server/apply/fsm_deployment.c",
+        "e->failed_tg_allocs.n ?",
+        "false ?",
+    ),
+    (
+        "honesty: a deployment succeeds only when its allocations are healthy",
+        "src/sched/rollout.c",
+        "deployment_health_of(x) != 1 || alloc_terminal(x)",
+        "false",
+    ),
+    (
+        "honesty: an update leaves no system job without a node",
+        "src/sched/reconcile_system.c",
+        "if (!serves && (!e->distinct || count_stranded(e)))",
+        "if (false)",
+    ),
+]
+# These need a history of three actions.
+UPDATES_LONG = [
+    (
+        "safety: a serving original outranks a replacement that does not serve",
+        "src/sched/absent.c",
+        "standing < standing_of(r, original) ? original : fresh",
+        "fresh",
+    ),
+    (
+        "safety: the scheduler checks the limit again before it drains an allocation",
+        "src/sched/migrate.c",
+        "g->migrate ? g->migrate->max_parallel : 1",
+        "INT64_MAX",
+    ),
+    (
+        "honesty: a system job's version that has run nowhere is not deployed",
+        "src/sched/rollout.c",
+        " || (ro->known && !s->keep.n)",
+        "",
     ),
 ]
 # These mutants show that --check-streams can fail.
@@ -425,6 +557,8 @@ MUTANTS = [
         ("server_sim", "--no-kills", SERVER),
         ("server_sim", "--no-kills --lose-drained", SERVER_LOST_NODES),
         ("server_sim", "--no-kills --check-streams", SERVER_STREAMS),
+        ("server_updates", "", UPDATES),
+        ("server_updates", "--actions 3", UPDATES_LONG),
     )
     for change in changes
 ]

@@ -15,6 +15,7 @@ PROGRAMS = {
     "region_sim": "tests/sim/region/region_sim",
     "server_anything": "tests/sim/server/server_anything",
     "server_sim": "tests/sim/server/server_sim",
+    "server_updates": "tests/sim/server/server_updates",
 }
 
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
@@ -29,6 +30,7 @@ SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("server_sim", "release", (), 6, 8),
     ("server_sim", "sanitized", ("--no-kills",), 40, 4),
     ("server_anything", "sanitized", (), 40, 5),
+    ("server_updates", "release", ("--actions", "3"), 1, 23),
 )
 
 
@@ -89,7 +91,7 @@ def load(path: pathlib.Path = SEEDS_FILE) -> list[Row]:
 
 
 def fresh(first_seed: int) -> list[Row]:
-    """Returns about 20 CPU minutes of rows. Each program counts its seeds from `first_seed`."""
+    """Returns about 25 CPU minutes of rows. Each program counts its seeds from `first_seed`."""
     next_seed = dict.fromkeys(PROGRAMS, first_seed)
     rows = []
     for name, build, flags, count, repeats in SOAK:

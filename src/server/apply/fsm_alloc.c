@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/moving.h"
 #include "server/apply/fsm_parts.h"
 
 /* Of the deployment status the client says health and when; whether it is a canary is ours. */
@@ -125,6 +126,16 @@ static void give_turns(struct fsm_apply *f)
     }
 }
 
+/* A drain's conditional mark may arrive after the drain was cancelled, or after `alloc stop`. */
+static bool is_late_mark(const struct fsm_apply *f, const struct allocation *x)
+{
+    const struct desired_transition *t = f->cmd->alloc_transition.transition;
+    if (!t || t->migrate_mode == MIGRATE_NOW)
+        return false;
+    const struct node *n = state_get_node(f->snap, &x->node_id);
+    return !n || !n->drain || (alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
+}
+
 void fsm_alloc_transition(struct fsm_apply *f)
 {
     if (f->cmd->alloc_transition.turn_until) {
@@ -142,6 +153,8 @@ void fsm_alloc_transition(struct fsm_apply *f)
             fsm_refuse(f, 404, "alloc not found");
             return;
         }
+        if (is_late_mark(f, old))
+            continue;
         if (!(a = model_copy(&allocation_schema, f->arena, old)))
             abort();
         a->desired_transition = f->cmd->alloc_transition.transition;

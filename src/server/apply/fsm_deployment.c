@@ -5,6 +5,7 @@
 #include "model/deployment.h"
 
 #include "base/hash.h"
+#include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_parts.h"
 #include "state/by_group.h"
@@ -52,6 +53,16 @@ void fsm_outdate_deployment(struct fsm_apply *f, const char *ns, const char *job
 
 /* --- its beginning, and what plans say --- */
 
+/* An update that is never placed must fail too. A job's first version waits for capacity. */
+static void start_deadlines(struct fsm_apply *f, struct deployment *d)
+{
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        struct deployment_state *s = d->task_groups.items[i].value;
+        if (s->progress_deadline)
+            s->require_progress_by = deployment_next_deadline(d, s, f->cmd->now);
+    }
+}
+
 static void begin(struct fsm_apply *f, struct deployment *d)
 {
     const struct deployment *waiting = state_get_deployment(f->snap, &d->id);
@@ -62,6 +73,8 @@ static void begin(struct fsm_apply *f, struct deployment *d)
     own->task_groups = d->task_groups;
     if (deployment_runs(own))
         own->status_description = d->status_description;
+    if (f->cmd->version >= 6 && own->job_version > 0 && !deployment_terminal(own))
+        start_deadlines(f, own);
     state_upsert_deployment(f->st, own);
 }
 
@@ -102,19 +115,41 @@ void fsm_plan_deployment(struct fsm_apply *f)
         resize(f, &f->cmd->plan.resized);
 }
 
-void fsm_plan_deployed(struct fsm_apply *f)
+/* The last entry of a plan has the evaluation, which tells whether all was placed. */
+static void describe_progress(struct fsm_apply *f, const struct deployment *d)
+{
+    OBJS_FOR (const struct evaluation, e, f->cmd->evals) {
+        if (!uuid_eq(&e->id, &f->cmd->plan.eval_id))
+            continue;
+        const char *text =
+            e->failed_tg_allocs.n ? DEPLOYMENT_NEEDS_CAPACITY : deployment_running_text(d);
+        if (streq(text, d->status_description))
+            return;
+        struct deployment *own = copy_of(f, d);
+        own->status_description = text;
+        state_upsert_deployment(f->st, own);
+        return;
+    }
+}
+
+void fsm_plan_finish_deployment(struct fsm_apply *f)
 {
     const struct deployment *d = state_get_deployment(f->snap, &f->cmd->plan.deployment_id);
-    if (d && d->multiregion)
+    if (!d)
+        return;
+    if (f->cmd->plan.deployed && d->multiregion)
         end(f, d, DEPLOYMENT_BLOCK, DEPLOYMENT_IS_BLOCKED);
-    else if (d)
+    else if (f->cmd->plan.deployed)
         end(f, d, DEPLOYMENT_SUCCEED, DEPLOYMENT_IS_DONE);
+    else if (f->cmd->version >= 6 && deployment_runs(d))
+        describe_progress(f, d);
 }
 
 /* --- failure --- */
 
 /* The stable version's content becomes the newest version, with the text that it was made from. */
-static void go_back(struct fsm_apply *f, const struct job *stable)
+static void go_back(struct fsm_apply *f, const struct job *stable, const struct deployment *d,
+                    const char *why)
 {
     struct job *j = model_copy(&job_schema, f->arena, stable);
     const struct job_submission *text =
@@ -123,6 +158,14 @@ static void go_back(struct fsm_apply *f, const struct job *stable)
     if (!j || (text && !own))
         abort();
     j->stable = false;
+    if (f->cmd->version >= 6) {
+        j->submit_time = f->cmd->now;
+        j->status_description = arena_printf(
+            f->arena, "Reverted automatically from version %llu to version %llu: %s",
+            (unsigned long long)d->job_version, (unsigned long long)stable->version, why);
+        if (!j->status_description)
+            abort();
+    }
     state_keep_versions(f->st, f->cmd->deployment.versions_kept);
     state_upsert_job(f->st, j, JOB_NEW_VERSION);
     const struct job *now = state_get_job(f->snap, stable->ns, stable->id);
@@ -152,7 +195,7 @@ static const char *revert(struct fsm_apply *f, const struct deployment *d, const
     if (!text)
         abort();
     if (stable && now && !same)
-        go_back(f, stable);
+        go_back(f, stable, d, why);
     return text;
 }
 
@@ -177,16 +220,18 @@ static bool is_asked_for(const struct fsm_apply *f, const char *group)
            bsearch(&group, groups->items, groups->n, sizeof(*groups->items), by_text);
 }
 
-static bool is_good_canary(const struct allocation *x)
+static bool is_good_canary(const struct fsm_apply *f, const struct allocation *x)
 {
+    if (f->cmd->version >= 6)
+        return alloc_is_ready_canary(x, state_get_node(f->snap, &x->node_id));
     return alloc_is_canary(x) && deployment_health_of(x) == 1 && !alloc_terminal(x);
 }
 
-static int64_t count_good_canaries(struct objs allocs)
+static int64_t count_good_canaries(const struct fsm_apply *f, struct objs allocs)
 {
     int64_t n = 0;
     OBJS_FOR (const struct allocation, x, allocs)
-        n += is_good_canary(x);
+        n += is_good_canary(f, x);
     return n;
 }
 
@@ -207,7 +252,7 @@ static bool may_promote(struct fsm_apply *f, const struct deployment *d)
         const char *group = d->task_groups.items[i].key;
         const struct deployment_state *s = d->task_groups.items[i].value;
         int64_t good = is_asked_for(f, group) && deployment_waits_for_promotion(s)
-                           ? count_good_canaries(allocs_of_group(&by_group, group))
+                           ? count_good_canaries(f, allocs_of_group(&by_group, group))
                            : s->desired_canaries;
         if (good >= s->desired_canaries)
             continue;
@@ -239,9 +284,9 @@ static void end_replaced(struct fsm_apply *f, const struct deployment *d, const 
 }
 
 /* Those of a system job have taken their places already, however they are. */
-static bool is_promoted(const struct allocation *x)
+static bool is_promoted(const struct fsm_apply *f, const struct allocation *x)
 {
-    return job_runs_everywhere(x->job) ? alloc_is_canary(x) : is_good_canary(x);
+    return job_runs_everywhere(x->job) ? alloc_is_canary(x) : is_good_canary(f, x);
 }
 
 static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
@@ -252,7 +297,7 @@ static void promote_canaries(struct fsm_apply *f, const struct deployment *d)
     struct map names = {0};
     state_allocs_by_deployment(&it, f->snap, &d->id);
     while ((x = state_next(&it)))
-        if (is_asked_for(f, x->task_group) && is_promoted(x) &&
+        if (is_asked_for(f, x->task_group) && is_promoted(f, x) &&
             objs_add(f->arena, &good, own_alloc(f, x)) < 0)
             abort();
     OBJS_FOR (struct allocation, own, good)
@@ -275,8 +320,7 @@ static void promote(struct fsm_apply *f, struct deployment *d)
             continue;
         s->promoted = true;
         if (s->require_progress_by)
-            s->require_progress_by =
-                (d->paused_at ? d->paused_at : f->cmd->now) + s->progress_deadline;
+            s->require_progress_by = deployment_next_deadline(d, s, f->cmd->now);
     }
     if (d->status == DEPLOYMENT_RUNNING)
         d->status_description = deployment_running_text(d);

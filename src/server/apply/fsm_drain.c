@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node's drain begins, changes and ends. What moves meanwhile is decided in drain.c. */
+#include "model/moving.h"
 #include "server/apply/fsm_parts.h"
 
 static struct drain_metadata *metadata(struct fsm_apply *f, struct node *n)
@@ -42,6 +43,28 @@ static void cancel(struct fsm_apply *f, struct node *n)
         n->eligibility = NODE_ELIGIBLE;
 }
 
+/* Allocations whose migration still waits for its condition stay when the drain is cancelled.
+ * Returns whether there were any. */
+static bool withdraw_marks(struct fsm_apply *f, const struct node *n)
+{
+    struct state_iter it;
+    struct objs marked = {0};
+    state_allocs_by_node(&it, f->snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        if (alloc_terminal(x) || alloc_migrate_mode(x) == MIGRATE_NOW)
+            continue;
+        struct allocation *own = model_copy(&allocation_schema, f->arena, x);
+        if (!own || objs_add(f->arena, &marked, own) < 0)
+            abort();
+    }
+    OBJS_FOR (struct allocation, own, marked) {
+        own->desired_transition = NULL;
+        own->modify_time = f->cmd->now;
+        state_upsert_alloc(f->st, own);
+    }
+    return marked.n > 0;
+}
+
 void fsm_node_drain(struct fsm_apply *f)
 {
     struct node *n = fsm_node_change(f, &f->cmd->node_drain.id);
@@ -58,7 +81,8 @@ void fsm_node_drain(struct fsm_apply *f)
     state_upsert_node(f->st, n);
     if (released)
         state_delete_services_of_node(f->st, &n->id);
-    if (released || (!was_ready && node_is_ready(n)))
+    const bool withdrawn = !n->drain && withdraw_marks(f, n);
+    if (released || withdrawn || (!was_ready && node_is_ready(n)))
         fsm_node_tell(f, n);
 }
 

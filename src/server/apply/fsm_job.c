@@ -29,6 +29,15 @@ int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err)
         (unsigned long long)wanted, (unsigned long long)found);
 }
 
+/* A version that is made from another one has to become stable by itself. */
+static void forget_origin(const struct fsm_apply *f, struct job *j)
+{
+    if (f->cmd->version < 6)
+        return;
+    j->stable = false;
+    j->status_description = NULL;
+}
+
 void fsm_job_register(struct fsm_apply *f)
 {
     const struct command *c = f->cmd;
@@ -52,6 +61,7 @@ void fsm_job_register(struct fsm_apply *f)
                       model_equal(&periodic_schema, old->periodic, j->periodic, false);
     bool joint = !uuid_is_zero(&c->job_register.joint);
     if (!old || joint || !model_equal(&job_schema, old, j, false)) {
+        forget_origin(f, j);
         state_keep_versions(f->st, c->version >= 3 ? c->job_register.versions_kept : 0);
         if (state_upsert_job(f->st, j, JOB_NEW_VERSION) < 0) {
             fsm_refuse(f, 400, "job ID is too long");
@@ -113,6 +123,7 @@ void fsm_job_deregister(struct fsm_apply *f)
         if (!j)
             abort();
         j->stop = true;
+        forget_origin(f, j);
         state_keep_versions(f->st, c->version >= 3 ? c->job_deregister.versions_kept : 0);
         state_upsert_job(f->st, j, JOB_NEW_VERSION);
     }

@@ -52,7 +52,7 @@ void fsm_node_tell(struct fsm_apply *f, const struct node *n);
 /* fsm_deployment.c. The job has just been registered for several regions. */
 void fsm_await_regions(struct fsm_apply *f, const struct job *j);
 /* A plan found nothing left to do for it; somebody may have paused or ended it meanwhile. */
-void fsm_plan_deployed(struct fsm_apply *f);
+void fsm_plan_finish_deployment(struct fsm_apply *f);
 /* What a plan says of its deployment, before anything is placed. */
 void fsm_plan_deployment(struct fsm_apply *f);
 /* After a change of the job: ends the deployment of what it was. */

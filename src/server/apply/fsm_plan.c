@@ -5,6 +5,8 @@
  * is tried again. */
 #include "base/hash.h"
 #include "model/deployment.h"
+#include "model/moving.h"
+#include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"
 
@@ -82,6 +84,7 @@ static void join_deployment(struct fsm_apply *f, struct allocation *a)
     const struct deployment *d = state_get_deployment(f->snap, &f->cmd->plan.deployment_id);
     if (!d || !omap_get(&d->task_groups, a->task_group))
         return;
+    a->healthy_before_update = f->cmd->version >= 6 && alloc_was_healthy(a);
     a->deployment_id = d->id;
     a->deployment_status = NULL;
 }
@@ -160,15 +163,15 @@ static struct str name_key(struct fsm_apply *f, const struct job *j, const struc
     return str_of(key);
 }
 
-/* Those that are away have none: their replacements have it. Borrowed from objects that this entry
- * has not stored itself: they last until it is committed. */
+/* Allocations that are away or are handing over have none: their replacements have it. The names
+ * are borrowed from objects that this entry has not stored itself, which last until its commit. */
 static void live_names(struct fsm_apply *f, const struct job *j, struct map *names)
 {
     struct state_iter it;
     const struct allocation *a;
     state_allocs_by_job(&it, f->snap, f->cmd->plan.ns, f->cmd->plan.job_id);
     while ((a = state_next(&it)))
-        if (!alloc_terminal(a) && a->client_status != ALLOC_UNKNOWN &&
+        if (!alloc_terminal(a) && a->client_status != ALLOC_UNKNOWN && !alloc_is_handing_over(a) &&
             map_put(names, name_key(f, j, a), (void *)a, NULL) < 0)
             abort();
 }
@@ -198,9 +201,11 @@ static bool is_done(struct fsm_apply *f, const struct job *j, const struct uuid 
            x->job_version == j->version && x->job_create_index == j->create_index;
 }
 
-/* While a deployment may not go on, a replacement is of the version of what it replaces. */
+/* A placement may have an earlier version of the job; in format 5 only its predecessor's. */
 static bool keeps_version(struct fsm_apply *f, const struct allocation *a)
 {
+    if (f->cmd->version >= 6)
+        return true;
     const struct allocation *old = state_get_alloc(f->snap, &a->previous_allocation);
     return f->cmd->version >= 5 && old && old->job_version == a->job_version &&
            old->job_create_index == a->job_create_index;
@@ -220,7 +225,9 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
     struct str key = name_key(f, j, a);
     const struct node *n = state_get_node(f->snap, &a->node_id);
     const struct allocation *old = with ? state_get_alloc(f->snap, &with->id) : NULL;
-    if (!n || !node_is_ready(n) || state_get_alloc(f->snap, &a->id) ||
+    if (f->cmd->version >= 6 && a->job_version != j->version)
+        j = state_job_of_alloc(f->snap, a); /* Its volumes are those of its own version. */
+    if (!j || !n || !node_is_ready(n) || state_get_alloc(f->snap, &a->id) ||
         !name_is_free(names, key, old) || is_done(f, j, &a->previous_allocation) ||
         !quota_has_room(f, j, a, old) || !fsm_volumes_fit(f, j, n, a))
         return false;
@@ -275,8 +282,8 @@ void fsm_plan(struct fsm_apply *f)
         f->result->dropped = f->cmd->plan.placed.n;
     }
     if (f->result->dropped == 0) {
-        if (j && f->cmd->plan.deployed)
-            fsm_plan_deployed(f);
+        if (j)
+            fsm_plan_finish_deployment(f);
         apply_marks(f); /* they name evaluations of this entry */
         fsm_put_evals(f);
     }

@@ -3,7 +3,9 @@
 
 #include <errno.h>
 
+#include "base/log.h"
 #include "model/constraint.h"
+#include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_home.h"
 #include "server/duties/places.h"
@@ -24,6 +26,7 @@ struct look {
 /* The allocations of a group that count. */
 struct counted {
     int64_t healthy, canaries; /* canaries: healthy ones that are not promoted */
+    int64_t ready;             /* These canaries also run at the moment. */
     bool hopeless;             /* one is unhealthy, and nothing may take its place */
     bool open;                 /* one is not healthy, or of an older version */
 };
@@ -52,16 +55,20 @@ static struct counted count(const struct look *l, const struct task_group *g,
         bool good = ours && health == 1 && !alloc_terminal(x);
         c.healthy += good;
         c.canaries += good && alloc_is_canary(x);
+        c.ready += good && alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
         c.hopeless |= ours && health == 0 && !may_be_replaced(g, s, x);
         c.open |= !good;
     }
     return c;
 }
 
-/* Where all that there is is well, the rest waits for room, and there is nothing to go back to. */
+/* If all allocations are healthy and of the new version, the rest may wait for capacity without a
+ * deadline. So may a job that has never worked, because there is nothing to go back to. */
 static bool is_late(const struct look *l, const struct deployment_state *s, struct counted c)
 {
-    return c.open && s->require_progress_by && s->require_progress_by <= l->now;
+    if (!s->require_progress_by || s->require_progress_by > l->now)
+        return false;
+    return c.open || (!c.healthy && state_revert_target(l->snap, l->d));
 }
 
 static bool has_enough(const struct deployment_state *s, struct counted c)
@@ -177,7 +184,7 @@ static int look_at(struct look *l)
         revert |= (c.hopeless || late_here) && s->auto_revert;
         all &= enough;
         waits |= waits_here;
-        promotes &= !waits_here || (enough && s->auto_promote);
+        promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
         if (!enough && s->require_progress_by > l->now)
             look_again(l->out, s->require_progress_by);
     }
@@ -213,8 +220,23 @@ static bool cares(const struct store_change *c, bool busy)
     if (c->table == TABLE_NODES)
         return busy && c->old && node_is_ready(state_data(c->old));
     const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;
+    const struct allocation *old = x ? state_data(c->old) : NULL;
     return x && !uuid_is_zero(&x->deployment_id) &&
-           deployment_health_of(x) != deployment_health_of(state_data(c->old));
+           (deployment_health_of(x) != deployment_health_of(old) ||
+            (old && alloc_is_canary(x) && x->client_status != old->client_status));
 }
 
-const struct duty_rules deployment_rules = {cares, decide};
+/* The description names the version that the job goes back to. */
+static void log_failure(const struct store_change *c)
+{
+    const struct deployment *d = c->table == TABLE_DEPLOYMENTS ? state_data(c->now) : NULL;
+    const struct deployment *old = d ? state_data(c->old) : NULL;
+    if (old && old->status != d->status && d->status == DEPLOYMENT_FAILED)
+        log_warn(
+            "deployments",
+            "deployment failed: deployment_id=%s namespace=%s job=%s version=%llu reason=\"%s\"",
+            UUID_Z(&d->id), d->ns, d->job_id, (unsigned long long)d->job_version,
+            nonull(d->status_description));
+}
+
+const struct duty_rules deployment_rules = {cares, decide, log_failure};

@@ -5,6 +5,8 @@
 
 #include "base/hash.h"
 #include "model/moving.h"
+#include "sched/availability.h"
+#include "server/apply/fsm_volumes.h"
 #include "server/duties/drain_volumes.h"
 #include "state/by_group.h"
 
@@ -15,11 +17,12 @@ struct pass {
     uint64_t *seed;
     struct duty_result *out;
     /* Allocations that are told to go, and the evaluations of their jobs. */
-    struct command *move; /* to other nodes */
-    struct command *end;  /* batch work, which is not placed again */
-    struct command *done; /* nodes that are empty */
-    struct map services;  /* jobs whose allocations go a few at a time */
-    struct map evaluated; /* jobs that have an evaluation in an order */
+    struct command *move[MIGRATE_START_FIRST + 1]; /* to other nodes, by enum migrate_mode */
+    struct command *end;                           /* batch work, which is not placed again */
+    struct command *done;                          /* nodes that are empty */
+    struct map services;                           /* jobs whose allocations go a few at a time */
+    struct map evaluated[MIGRATE_START_FIRST + 1]; /* jobs that have an evaluation in an order */
+    bool marks_conditions; /* All servers know the modes other than MIGRATE_NOW. */
 };
 
 static bool is_over(const struct drain_strategy *d, nsec_t now)
@@ -44,11 +47,11 @@ static int evaluate(struct pass *p, struct command *c, const struct allocation *
     return e ? objs_add(p->a, &c->evals, e) : -ENOMEM;
 }
 
-static int tell(struct pass *p, const struct allocation *x)
+static int tell(struct pass *p, const struct allocation *x, enum migrate_mode mode)
 {
     bool fresh;
-    struct command *c = x->job->type == JOB_BATCH ? p->end : p->move;
-    int r = add_job(p, &p->evaluated, x->ns, x->job_id, x, &fresh);
+    struct command *c = x->job->type == JOB_BATCH ? p->end : p->move[mode];
+    int r = add_job(p, &p->evaluated[mode], x->ns, x->job_id, x, &fresh);
     if (r == 0 && fresh)
         r = evaluate(p, c, x);
     return r < 0 ? r : uuids_add(p->a, &c->alloc_transition.ids, &x->id);
@@ -78,10 +81,10 @@ static int look_at_alloc(struct pass *p, const struct allocation *x, bool over, 
 {
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
     bool fresh;
-    if (alloc_terminal(x) || alloc_is_told_to_migrate(x))
+    if (alloc_terminal(x) || (alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW))
         return 0;
     if (over || (x->job->type == JOB_SYSTEM && !others))
-        return tell(p, x);
+        return tell(p, x, MIGRATE_NOW);
     return x->job->type == JOB_SERVICE && j ? add_job(p, &p->services, j->ns, j->id, j, &fresh) : 0;
 }
 
@@ -147,36 +150,83 @@ static int look_at_node(struct pass *p, const struct node *n)
 
 /* --- a service --- */
 
-static bool is_of(const struct allocation *x, const struct job *j)
+/* Such a volume follows only after the allocation has ended, and its replacement needs it. */
+static bool has_movable_volume(const struct pass *p, const struct allocation *x)
 {
-    return !alloc_terminal(x) && !alloc_is_told_to_migrate(x) &&
-           x->job_create_index == j->create_index;
+    struct state_iter it;
+    state_volumes_by_node(&it, p->snap, &x->node_id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (!isempty(v->plugin_id) && streq(v->ns, x->ns) && volume_use_of(x, v->name))
+            return true;
+    return false;
 }
 
-/* Unhealthy ones count too: a service that never gets well could not move otherwise. */
-static int64_t count_settled(const struct job *j, struct objs allocs)
+static enum migrate_mode choose_mode(const struct pass *p, const struct task_group *g,
+                                     const struct allocation *x, enum standing s)
 {
-    int64_t n = 0;
-    OBJS_FOR (const struct allocation, x, allocs)
-        n += is_of(x, j) && x->deployment_status && x->deployment_status->healthy != TRI_UNSET;
-    return n;
+    if (!p->marks_conditions)
+        return MIGRATE_NOW;
+    if (has_movable_volume(p, x))
+        return MIGRATE_WITHIN_LIMIT;
+    const bool starts_first = g->migrate && g->migrate->start_first == 1 && s >= STANDING_UNPROVEN;
+    return starts_first ? MIGRATE_START_FIRST : MIGRATE_KEEP_LAST;
+}
+
+static enum standing standing_now(const struct pass *p, const struct allocation *x)
+{
+    return alloc_standing(x, state_get_node(p->snap, &x->node_id));
+}
+
+static bool is_draining(const struct pass *p, const struct allocation *x)
+{
+    const struct node *n = state_get_node(p->snap, &x->node_id);
+    return n && n->drain && !is_over(n->drain, p->now);
+}
+
+/* Counts an allocation that has no mark yet and keeps the mode of a marked one up to date. Canaries
+ * are no part of the count, so they move at once. */
+static int sort_out(struct pass *p, const struct task_group *g, const struct allocation *x,
+                    struct availability *v, struct objs candidates[])
+{
+    const enum standing s = standing_now(p, x);
+    const bool drains = is_draining(p, x);
+    if (alloc_is_canary(x))
+        return drains && !alloc_is_told_to_migrate(x) ? tell(p, x, MIGRATE_NOW) : 0;
+    if (!alloc_is_told_to_migrate(x)) {
+        availability_add(v, s, drains);
+        return drains ? objs_add(p->a, &candidates[s], (void *)x) : 0;
+    }
+    v->starting++;
+    if (!drains || alloc_migrate_mode(x) == MIGRATE_NOW)
+        return 0;
+    const enum migrate_mode mode = choose_mode(p, g, x, s);
+    return mode == alloc_migrate_mode(x) ? 0 : tell(p, x, mode);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strverscmp((*(const struct allocation *const *)a)->name,
+                      (*(const struct allocation *const *)b)->name);
 }
 
 static int move_some(struct pass *p, const struct job *j, const struct task_group *g,
                      struct objs allocs)
 {
-    int64_t parallel = g->migrate ? g->migrate->max_parallel : 1;
-    int64_t room = count_settled(j, allocs) - (g->count - parallel);
-    int r = 0;
-    for (size_t i = 0; r == 0 && room > 0 && i < allocs.n; i++) {
-        const struct allocation *x = allocs.items[i];
-        const struct node *n = state_get_node(p->snap, &x->node_id);
-        if (!is_of(x, j) || !n || !n->drain || is_over(n->drain, p->now))
-            continue;
-        r = tell(p, x);
-        room--;
+    struct availability v = {.count = g->count};
+    struct objs candidates[STANDING_SERVING + 1] = {0};
+    OBJS_FOR (const struct allocation, x, allocs)
+        if (!alloc_terminal(x) && x->job_create_index == j->create_index &&
+            sort_out(p, g, x, &v, candidates) < 0)
+            return -ENOMEM;
+    for (enum standing s = 0; s <= STANDING_SERVING; s++) {
+        if (candidates[s].n > 1)
+            qsort(candidates[s].items, candidates[s].n, sizeof(void *), by_name);
+        OBJS_FOR (const struct allocation, x, candidates[s])
+            if (availability_take(&v, s, g->migrate ? g->migrate->max_parallel : 1) &&
+                tell(p, x, choose_mode(p, g, x, s)) < 0)
+                return -ENOMEM;
     }
-    return r;
+    return 0;
 }
 
 static int look_at_services(struct pass *p)
@@ -198,12 +248,13 @@ static int look_at_services(struct pass *p)
 
 /* --- all --- */
 
-static struct command *order_new(struct pass *p)
+static struct command *order_new(struct pass *p, enum migrate_mode mode)
 {
     struct command *c = command_new(p->a, CMD_ALLOC_TRANSITION);
     if (!c || !(c->alloc_transition.transition = model_new(&desired_transition_schema, p->a)))
         return NULL;
     c->alloc_transition.transition->migrate = 1;
+    c->alloc_transition.transition->migrate_mode = mode;
     return c;
 }
 
@@ -217,8 +268,11 @@ static int run(struct pass *p)
     struct state_iter it;
     const struct node *n;
     int r = 0;
-    if (!p->done || !(p->move = order_new(p)) || !(p->end = order_new(p)))
+    if (!p->done || !(p->end = order_new(p, MIGRATE_NOW)))
         return -ENOMEM;
+    for (size_t mode = 0; mode < ARRAY_LEN(p->move); mode++)
+        if (!(p->move[mode] = order_new(p, (enum migrate_mode)mode)))
+            return -ENOMEM;
     p->end->alloc_transition.transition->migrate_disable_placement = 1;
     p->done->node_drained.seen_index = snap_index(p->snap);
     state_iter_all(&it, p->snap, TABLE_NODES);
@@ -227,8 +281,8 @@ static int run(struct pass *p)
             r = look_at_node(p, n);
     if (r == 0)
         r = look_at_services(p);
-    if (r == 0)
-        r = give_order(p, p->move);
+    for (size_t mode = 0; r == 0 && mode < ARRAY_LEN(p->move); mode++)
+        r = give_order(p, p->move[mode]);
     if (r == 0)
         r = give_order(p, p->end);
     if (r == 0 && p->done->node_drained.ids.n)
@@ -245,11 +299,13 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
         .now = now,
         .seed = seed,
         .out = ret,
+        .marks_conditions = snap_entry_version(snap) >= 6,
         .done = command_new(a, CMD_NODE_DRAINED),
     };
     int r = run(&p);
     map_free(&p.services);
-    map_free(&p.evaluated);
+    for (size_t mode = 0; mode < ARRAY_LEN(p.evaluated); mode++)
+        map_free(&p.evaluated[mode]);
     return r;
 }
 
@@ -258,7 +314,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
 static bool cares(const struct store_change *c, bool busy)
 {
     const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;
-    return (n && n->drain) || (busy && (c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
+    return (n && n->drain) || (busy && (n || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
                                         c->table == TABLE_VOLUMES));
 }
 

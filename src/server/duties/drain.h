@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What draining nodes need next:
- *  - of a service, as many allocations at once are told to move as the group's `migrate` block
- *    lets go: max_parallel fewer than its count may be healthy;
+ *  - the allocations of a service are marked for migration as far as the safety rule allows
+ *    (sched/availability.h), and each mark states the condition for the stop (enum migrate_mode);
  *  - batch work goes on until the deadline, and is then stopped for good;
  *  - system jobs stop once all others have ended, or stay if that is wanted;
  *  - after the deadline whatever else is left is told to move;

@@ -145,6 +145,8 @@ static void look(void *ctx)
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
     struct duty *d = container_of(l, struct duty, listener);
+    for (size_t i = 0; d->leading && d->rules->observe && i < c->n; i++)
+        d->rules->observe(&c->items[i]);
     if (!d->leading || d->again)
         return;
     for (size_t i = 0; i < c->n && !d->again; i++)

@@ -19,6 +19,8 @@ struct duty_rules {
     /* Any thread; reads its arguments only. seed: for ids. ctx: duty_new()'s. -ENOMEM. */
     int (*decide)(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                   struct duty_result *ret);
+    /* It sees every change while this server leads, on the loop thread. It may be NULL. */
+    void (*observe)(const struct store_change *c);
 };
 
 /* For a command of theirs: the job is looked at again. NULL: memory is short. */

@@ -47,6 +47,26 @@ static bool is_forbidden(void *ctx, const struct job *version)
     return fsm_check_old_version(r->snap, r->arena, version, &err) < 0;
 }
 
+static const struct job *find_version(void *ctx, uint64_t below)
+{
+    const struct eval_run *r = ctx;
+    struct state_iter it;
+    const struct job *v;
+    state_job_versions(&it, r->snap, r->eval->ns, r->eval->job_id);
+    while ((v = state_next(&it)) && v->version >= below)
+        ;
+    return v;
+}
+
+static struct capacity find_free(void *ctx, const struct node *n)
+{
+    const struct node_usage used = state_node_usage(((struct eval_run *)ctx)->snap, &n->id);
+    const struct capacity all = node_capacity(n);
+    return (struct capacity){.cpu = all.cpu - used.cpu,
+                             .memory_mb = all.memory_mb - used.memory_mb,
+                             .disk_mb = all.disk_mb - used.disk_mb};
+}
+
 static int gather_allocs(struct eval_run *r)
 {
     struct state_iter it;
@@ -94,9 +114,12 @@ void run_reconcile(void *ctx)
         .open_cb = is_open,
         .planned_cb = is_planned,
         .forbidden_cb = is_forbidden,
+        .version_cb = find_version,
+        .free_cb = find_free,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->s->env->command_version >= 5,
+        .has_format_6 = r->s->env->command_version >= 6,
         .now = r->now,
         .seed = {r->seed[0], r->seed[1]},
         .cancel = r->cancel,

@@ -56,6 +56,40 @@ static int check_regions(const struct server *s, struct arena *a, const struct j
     return 0;
 }
 
+static bool ever_outlasted_deadline(const struct snap *snap, const struct job *j, const char *group)
+{
+    struct state_iter it;
+    const struct job *v = NULL;
+    if (j->id) {
+        state_job_versions(&it, snap, j->ns, j->id);
+        while ((v = state_next(&it)) && !group_outlasts_deadline(job_find_group(v, group)))
+            ;
+    }
+    return v;
+}
+
+/* Earlier releases accepted such a kill_timeout, and those jobs can still be changed. */
+static int check_updates(struct server *s, struct arena *a, const struct job *j,
+                         struct strs *errors, struct strs *warnings)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        if (g->migrate && g->migrate->start_first == 1 && s->env->command_version < 6)
+            return strs_add(a, errors, "migrate.start_first needs all servers to be upgraded");
+        if (!group_outlasts_deadline(g))
+            continue;
+        const char *text = arena_printf(
+            a,
+            "Group \"%.256s\" has a kill timeout longer than the group's progress deadline, so "
+            "its updates can fail: lower kill_timeout or raise update.progress_deadline",
+            nonull(g->name));
+        if (!text ||
+            strs_add(a, ever_outlasted_deadline(snap, j, g->name) ? warnings : errors, text) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 static int choose_pool(struct server *s, struct arena *a, struct job *j)
 {
     if (!isempty(j->node_pool))
@@ -103,6 +137,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         server_settle_consul(s, a, j) < 0 || server_settle_vault(s, a, j, ret_errors) < 0 ||
         server_settle_secrets(a, j) < 0 || check_type(s, a, j, ret_errors) < 0 ||
         check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
+        check_updates(s, a, j, ret_errors, ret_warnings) < 0 ||
         (s->o.check_job && s->o.check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
     cleanup_snap struct snap *snap = state_pin(s->state);

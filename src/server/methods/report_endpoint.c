@@ -5,6 +5,8 @@
 #include <errno.h>
 
 #include "model/deployment.h"
+#include "model/moving.h"
+#include "sched/availability.h"
 #include "server/server_parts.h"
 
 enum { ALLOCS_MAX = 1000 }; /* of one entry */
@@ -28,86 +30,88 @@ struct batch {
 /* What looking at all of a job's allocations told, once for all reports about it. */
 struct seen_job {
     const struct job *job;
-    bool rolls;
+    bool waits;
 };
 
 /* --- what follows from a report --- */
 
-static bool has_older_allocs(const struct snap *snap, const struct job *j)
+/* Returns whether the scheduler may be holding back the replacement or the stop of an allocation
+ * until others serve. */
+static bool has_waiting_allocs(const struct snap *snap, const struct job *j)
 {
     struct state_iter it;
     const struct allocation *a;
     state_allocs_by_job(&it, snap, j->ns, j->id);
     while ((a = state_next(&it)))
-        if (!alloc_terminal(a) &&
-            (a->job_version != j->version || a->job_create_index != j->create_index))
+        if (!alloc_terminal(a) && (a->job_version != j->version || alloc_is_told_to_migrate(a) ||
+                                   a->job_create_index != j->create_index))
             return true;
     return false;
 }
 
-/* A job whose rolling update may go on: the new version of it started to run here. */
-static bool rolls_on(struct batch *b, const struct snap *snap, const struct allocation *a)
+static bool job_waits_for_health(struct batch *b, const struct snap *snap,
+                                 const struct allocation *a)
 {
     const struct job *j = state_get_job(snap, a->ns, a->job_id);
-    if (!j || j->stop || a->job_version != j->version || a->job_create_index != j->create_index)
+    if (!j || j->stop)
         return false;
     struct seen_job *seen = map_get(&b->jobs, str_n((const char *)&j, sizeof(j)));
     if (seen)
-        return seen->rolls;
-    bool rolls = has_older_allocs(snap, j);
+        return seen->waits;
+    bool waits = has_waiting_allocs(snap, j);
     if ((seen = arena_new_of(b->arena, struct seen_job))) {
-        *seen = (struct seen_job){j, rolls};
+        *seen = (struct seen_job){j, waits};
         (void)map_put(&b->jobs, str_n((const char *)&seen->job, sizeof(j)), seen, NULL);
     }
-    return rolls;
+    return waits;
 }
 
-static bool is_healthy_since(const struct allocation *old, const struct allocation *u)
+/* Returns whether the allocation begins to serve, or gets a verdict, by this report. Both can free
+ * a place within max_parallel. */
+static bool has_settled(const struct snap *snap, const struct allocation *old,
+                        const struct allocation *u)
 {
-    return deployment_health_of(u) == 1 && deployment_health_of(old) != 1;
+    const struct node *n = state_get_node(snap, &old->node_id);
+    struct allocation now = *old;
+    now.client_status = u->client_status;
+    if (u->deployment_status)
+        now.deployment_status = u->deployment_status;
+    const enum standing s = alloc_standing(&now, n);
+    const bool may_serve =
+        s == STANDING_SERVING || (s == STANDING_UNPROVEN && uuid_is_zero(&old->deployment_id));
+    return deployment_health_of(&now) != deployment_health_of(old) ||
+           (may_serve && s != alloc_standing(old, n));
 }
 
-/* Its checks pass since this report, and the update of its group has waited for that. */
-static bool got_well(const struct allocation *old, const struct allocation *u)
+/* System jobs are not rescheduled, but a member of a failed deployment gives way to the version
+ * before. Its replacement is no member, so this cannot repeat. */
+static bool may_fall_back(const struct snap *snap, const struct allocation *a)
 {
-    const struct task_group *g = job_find_group(old->job, old->task_group);
-    return uuid_is_zero(&old->deployment_id) && is_healthy_since(old, u) && g &&
-           old->job->type == JOB_SERVICE && group_rolls_by_checks(g);
+    const struct deployment *d = state_get_deployment(snap, &a->deployment_id);
+    return d && (d->status == DEPLOYMENT_FAILED || d->status == DEPLOYMENT_CANCELLED);
 }
 
-/* It is healthy since this report, and so its deployment may take its next step. When there is none
- * left, a duty of the leader sees to its end (server/duties/deployments.h). */
-static bool moves_deployment(struct batch *b, const struct snap *snap, const struct allocation *old,
-                             const struct allocation *u)
-{
-    return is_healthy_since(old, u) &&
-           deployment_runs(state_get_deployment(snap, &old->deployment_id)) &&
-           rolls_on(b, snap, old);
-}
-
+/* When a deployment has no step left, its controller ends it (server/duties/deployments.h). */
 static const char *eval_trigger(struct batch *b, const struct snap *snap,
                                 const struct allocation *old, const struct allocation *u)
 {
     if (old->desired_status != ALLOC_RUN)
         return NULL;
-    if (moves_deployment(b, snap, old, u))
-        return TRIGGER_DEPLOYMENT;
-    if (old->client_status == u->client_status)
-        return got_well(old, u) && rolls_on(b, snap, old) ? TRIGGER_ROLLING_UPDATE : NULL;
+    const bool has_changed = old->client_status != u->client_status;
+    const bool everywhere = job_runs_everywhere(old->job);
     /* What runs for good ends well only when it is told to: a restore has undone that. */
-    if (u->client_status == ALLOC_COMPLETE &&
+    if (has_changed && u->client_status == ALLOC_COMPLETE &&
         (old->job->type == JOB_SERVICE || old->job->type == JOB_SYSTEM))
         return TRIGGER_ALLOC_STOP;
-    if (job_runs_everywhere(old->job))
-        return NULL;
-    if (u->client_status == ALLOC_FAILED)
+    if (has_changed && u->client_status == ALLOC_FAILED &&
+        (!everywhere || may_fall_back(snap, old)))
         return TRIGGER_ALLOC_FAILURE;
-    if (old->client_status == ALLOC_UNKNOWN)
+    if (has_changed && !everywhere && old->client_status == ALLOC_UNKNOWN)
         return TRIGGER_RECONNECT;
-    if (u->client_status == ALLOC_RUNNING && uuid_is_zero(&old->deployment_id) &&
-        rolls_on(b, snap, old))
-        return TRIGGER_ROLLING_UPDATE;
-    return NULL;
+    if (alloc_client_terminal(u) || !has_settled(snap, old, u) ||
+        !job_waits_for_health(b, snap, old))
+        return NULL;
+    return uuid_is_zero(&old->deployment_id) ? TRIGGER_ROLLING_UPDATE : TRIGGER_DEPLOYMENT;
 }
 
 static bool was_killed(const struct task_state *t)

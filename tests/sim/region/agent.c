@@ -184,7 +184,7 @@ static nsec_t life_of_main(const struct agent *m, const struct alloc_runner *ar,
     uint64_t f = fate(&ar->home.id);
     bool quiet = m->g->w.quiet;
     *ret_code = 1;
-    if (!quiet && (f >> 16) % 10 == 0)
+    if (group_is_bad(ar->home.group) || (!quiet && (f >> 16) % 10 == 0))
         return (nsec_t)(1 + f % 100) * NSEC_MSEC;
     if (is_batch(ar->home.alloc->job)) {
         *ret_code = !quiet && (f >> 20) % 4 == 0;

@@ -83,7 +83,8 @@ static void on_people(void *ctx)
     w->v.choices = random_stream_fork(&g->users);
     nsec_t pause = (nsec_t)world_decide(w, "pause", 800) * NSEC_MSEC;
     w->v.state = visible_state(g, world_decide(w, "server", g->n));
-    (world_decide(w, "user", 8) ? people_act : people_keep_secrets)(w);
+    const uint64_t user = world_decide(w, "user", 10);
+    (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
@@ -258,6 +259,15 @@ static void rest(struct region *g)
     g->w.v.state = region_leader(g)->v.state;
     g->w.v.choices = random_stream_named(g->seed.scenario, "cleanup", 0);
     people_rest(&g->w);
+    run(g,
+        30 * NSEC_SEC); /* Failed deployments heal without the operator, as check_state() sees. */
+    if (g->w.failure[0])
+        return;
+    g->w.v.state = region_leader(g)->v.state;
+    check_state(&g->w);
+    if (g->w.failure[0])
+        return;
+    people_end_deployments(&g->w);
     for (int i = 0; !is_settled(g) && i < 10; i++)
         g->w.failure[0] = 0;
 }

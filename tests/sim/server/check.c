@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What must hold after every entry. */
 #include "base/hash.h"
+#include "model/moving.h"
 #include "sched/sched.h"
 #include "tests/sim/server/world.h"
 
@@ -127,7 +128,7 @@ static bool name_lives(const struct snap *snap, const struct command *c,
         bool away = a->client_status == ALLOC_UNKNOWN ||
                     (sched_may_return(a) && (uuid_eq(&a->id, &placed->previous_allocation) ||
                                              !uuid_is_zero(&a->next_allocation)));
-        bool stopped = alloc_terminal(a) || away;
+        bool stopped = alloc_terminal(a) || away || alloc_is_handing_over(a);
         for (size_t i = 0; i < c->plan.unknown.n; i++)
             stopped |= uuid_eq(&c->plan.unknown.items[i], &a->id);
         OBJS_FOR (const struct stop_record, s, c->plan.stops)
@@ -159,6 +160,7 @@ static void check_plan(struct world *w, const struct snap *snap, const struct co
         w->misled_at = w->v.now;
     if (!e || eval_terminal(e) || !job_unchanged(snap, c) || is_rogue(c))
         return;
+    check_safety(w, snap, c, e);
     OBJS_FOR (const struct allocation, a, c->plan.placed) {
         if (state_get_alloc(snap, &a->id))
             world_fail(w, "%s is placed again", a->name);
@@ -301,7 +303,8 @@ static void check_replaced(struct world *w, const struct snap *snap, const struc
             continue;
         bool asked = is_to_stop(c, &old->id), placed = state_get_alloc(snap, &x->id);
         bool goes_on = job_runs_everywhere(old->job) || !asked
-                           ? !alloc_terminal(old) && old->client_status != ALLOC_UNKNOWN
+                           ? !alloc_terminal(old) && old->client_status != ALLOC_UNKNOWN &&
+                                 !alloc_is_handing_over(old)
                            : old->desired_status == ALLOC_RUN;
         if (!placed && asked && old->modify_index == w->v.index && old->desired_status != ALLOC_RUN)
             world_fail(w, "%s stopped for a replacement that was refused", old->name);
@@ -392,6 +395,7 @@ static void check_job(struct world *w, const struct snap *snap, const struct job
                    enum_text(&job_status_texts, status));
     OBJS_FOR (const struct task_group, g, j->task_groups)
         check_summary(w, snap, j, g);
+    check_liveness(w, snap, j);
     struct state_key k = state_key_text(TABLE_JOBS, STATE_BY_ID, j->ns, j->id);
     if (state_key_index(snap, &k) != MAX(j->modify_index, snap_restored(snap)))
         world_fail(w, "job %s: key's index %llu, modify index %llu", j->id,
@@ -403,6 +407,7 @@ static void check_planned(struct world *w, const struct snap *snap, const struct
 {
     check_marks(w, snap, c);
     check_replaced(w, snap, c);
+    check_deployment(w, snap, c);
     OBJS_FOR (const struct allocation, a, c->plan.placed) {
         const struct node *n = state_get_node(snap, &a->node_id);
         if (n)
@@ -420,6 +425,8 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
     check_quota(w, snap, c);
     if (c->type == CMD_PLAN)
         check_planned(w, snap, c);
+    if (c->type == CMD_DEPLOYMENT)
+        check_promotion(w, snap, c);
     if (c->type == CMD_NODE_PURGE)
         forget_finished(w, &c->node_purge.id);
     for (size_t i = 0; c->type == CMD_REAP && i < c->reap.nodes.n; i++)

@@ -79,7 +79,8 @@ static int next_status(const struct world *w, const struct allocation *a)
     if (a->client_status == ALLOC_PENDING) {
         if (age <= (nsec_t)(f % 2500) * NSEC_MSEC)
             return -1;
-        return !w->quiet && (f >> 16) % 10 == 0 ? ALLOC_FAILED : ALLOC_RUNNING;
+        const bool is_bad = group_is_bad(job_find_group(a->job, a->task_group));
+        return is_bad || (!w->quiet && (f >> 16) % 10 == 0) ? ALLOC_FAILED : ALLOC_RUNNING;
     }
     if (a->job->type == JOB_BATCH || a->job->type == JOB_SYSBATCH) {
         if (age <= NSEC_SEC + (nsec_t)(f % 9000) * NSEC_MSEC)

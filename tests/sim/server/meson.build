@@ -2,7 +2,7 @@
 world_lib = static_library(
   'world',
   'alone.c', 'check.c', 'claims.c', 'dump.c', 'hosts.c', 'launches.c', 'people.c', 'quotas.c', 'rest.c', 'rollouts.c',
-  'secrets.c', 'tally.c', 'update_events.c', 'usage.c', 'volumes.c', 'world.c',
+  'secrets.c', 'tally.c', 'update_events.c', 'update_region.c', 'update_rules.c', 'usage.c', 'volumes.c', 'world.c',
   dependencies: [server_test, seed_range],
 )
 server_sim = executable(
@@ -17,8 +17,13 @@ server_anything = executable(
   link_with: world_lib,
   dependencies: [server_test, http, seed_range],
 )
+server_updates = executable(
+  'server_updates',
+  'updates.c',
+  link_with: world_lib,
+  dependencies: [server_test, seed_range],
+)
 foreach name, sources : {
-  'server-updates': ['updates.c'],
   'update-stories': ['update_stories.c'],
   'server-years': ['years.c'],
 }

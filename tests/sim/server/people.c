@@ -149,6 +149,11 @@ static struct task_group *make_group(struct world *w, struct arena *a, const cha
     }
     if (venv_roll(&w->v, 2))
         add_disconnect(w, a, g);
+    if (jobs[n].type == JOB_SERVICE && n != KEEPS_DATA && venv_roll(&w->v, 2)) {
+        g->migrate = model_new(&migrate_strategy_schema, a);
+        g->migrate->min_healthy_time = NSEC_SEC;
+        g->migrate->start_first = 1;
+    }
     smap_set(a, &t->env, "V", arena_printf(a, "%lld", (long long)range(w, 0, 2)));
     objs_add(a, &g->tasks, t);
     add_service(a, g);
@@ -501,6 +506,7 @@ static struct allocation *rogue_alloc(struct world *w, struct arena *a, const st
     x->node_name = ROGUE;
     x->ns = j->ns;
     x->job_id = j->id;
+    x->job_version = j->version;
     x->task_group = g->name;
     x->name = arena_printf(a, "%s.%s[%lld]", j->id, g->name, (long long)range(w, 0, 5));
     x->resources = model_new(&allocated_resources_schema, a);

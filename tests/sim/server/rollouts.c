@@ -28,6 +28,11 @@ static void ask(struct world *w, struct rpc_call *call)
     world_send(w, call);
 }
 
+bool group_is_bad(const struct task_group *g)
+{
+    return g && has_prefix(nonull(smap_get(&((struct task *)g->tasks.items[0])->env, "V")), "bad");
+}
+
 /* Another value of an environment variable, so that each allocation is replaced. */
 static void update(struct world *w, const struct job *old, bool plain)
 {
@@ -42,12 +47,19 @@ static void update(struct world *w, const struct job *old, bool plain)
         u->canary = plain ? 0 : (int64_t)venv_roll(&w->v, 3);
         u->auto_promote = u->canary && venv_roll(&w->v, 2);
         u->auto_revert = !plain && venv_roll(&w->v, 2);
-        u->progress_deadline = plain || venv_roll(&w->v, 2) ? 10 * NSEC_MIN : 0;
+        const nsec_t deadlines[] = {10 * NSEC_MIN, 0, 12 * NSEC_SEC};
+        const bool is_bad = !plain && venv_roll(&w->v, 2);
+        u->progress_deadline = deadlines[plain ? 0 : venv_roll(&w->v, ARRAY_LEN(deadlines))];
+        u->healthy_deadline = plain ? 5 * NSEC_MIN : 10 * NSEC_SEC;
+        u->min_healthy_time = NSEC_SEC / 5;
+        t->restart = model_new(&restart_policy_schema, call->arena);
+        t->restart->attempts = is_bad ? 0 : 2;
         /* A system job tries randomly chosen nodes once per stagger, and some may be full. */
         if (plain)
             u->stagger = NSEC_SEC;
         smap_set(call->arena, &t->env, "V",
-                 arena_printf(call->arena, "%llu", (unsigned long long)w->v.index));
+                 arena_printf(call->arena, "%s%llu", is_bad ? "bad" : "",
+                              (unsigned long long)w->v.index));
     }
     ask(w, call);
 }
@@ -139,7 +151,10 @@ void people_end_deployments(struct world *w)
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {
         const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
-        if (!j->stop && d && deployment_is_of(d, j) && d->status != DEPLOYMENT_SUCCESSFUL)
+        bool is_open = d && deployment_is_of(d, j) && d->status != DEPLOYMENT_SUCCESSFUL;
+        OBJS_FOR (const struct task_group, g, j->task_groups)
+            is_open |= group_is_bad(g);
+        if (!j->stop && is_open)
             update(w, j, true);
     }
     state_unpin(snap);
@@ -159,11 +174,23 @@ static bool has_one_on_a_held_node(const struct snap *snap, const struct deploym
     return false;
 }
 
+/* A system job that no node is left for has served nowhere, so its deployment cannot succeed. */
+static bool waits_for_a_node(const struct snap *snap, const struct deployment *d)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    state_allocs_by_deployment(&it, snap, &d->id);
+    while ((a = state_next(&it)) && alloc_terminal(a))
+        ;
+    return !a && streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
+}
+
 /* Of a job that has all it wants. */
 void rest_deployment(struct world *w, const struct snap *snap, const struct job *j)
 {
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
-    if (d && !deployment_terminal(d) && !has_one_on_a_held_node(snap, d))
+    if (d && !deployment_terminal(d) && !has_one_on_a_held_node(snap, d) &&
+        !(j->type == JOB_SYSTEM && waits_for_a_node(snap, d)))
         world_fail(w, "at rest: the deployment of %s v%llu does not end: %s", j->id,
                    (unsigned long long)d->job_version, d->status_description);
 }

@@ -5,9 +5,11 @@
 #include "base/log.h"
 #include "tests/sim/server/updates.h"
 
+enum { TOLD_MAX = 1200 };
+
 struct story {
     struct setting set;
-    const char *steps[6];
+    const char *steps[10];
     const char *want; /* update_state() */
 };
 
@@ -19,7 +21,7 @@ struct story {
 /* The first version of seven, where six fit. */
 #define FULL                                                                                       \
     {                                                                                              \
-        .count = 7, .parallel = 1, .patient = true, .wide = true                                   \
+        .count = 7, .parallel = 1, .patient = true, .wide = true, .is_new = true                   \
     }
 #define STRICT                                                                                     \
     {                                                                                              \
@@ -35,13 +37,21 @@ struct story {
     }
 #define RETURNS                                                                                    \
     {                                                                                              \
-        .count = 2, .parallel = 1, .patient = true, .returns = true                                \
+        .count = 2, .parallel = 1, .patient = true, .reconcile = "keep_original"                   \
     }
 /* On three nodes, one at a time. */
 #define SYSTEM(...)                                                                                \
     {                                                                                              \
         .count = 3, .parallel = 1, .patient = true, .system = true, __VA_ARGS__                    \
     }
+
+/* A job whose first version is healthy. */
+#define JOB(n, ...)                                                                                \
+    {                                                                                              \
+        .count = (n), .parallel = 1, .patient = true, .is_new = true, __VA_ARGS__                  \
+    }
+#define JUDGED "the first one is judged"
+#define BAD_UPDATE "a bad version is run", JUDGED
 
 static const struct story stories[] = {
     {ROLLS, {NULL}, "running 0:0? 1:1+"},
@@ -54,10 +64,9 @@ static const struct story stories[] = {
     {STRICT, {"a new one fails"}, "failed 0:0- 1:1+"},
     {REVERTS, {"a new one fails"}, "running 0:0? 1:0?"},
     {REVERTS, {"failed by a person"}, "running 0:0? 1:0?"},
-    {ROLLS, {"an old one fails"}, "running 0:0? 1:1-waits"},
-    {ROLLS, {"an old one fails", "half a minute passes"}, "running 0:0? 1:0?"},
+    {ROLLS, {"an old one fails"}, "running 0:0? 1:0?"},
     {ROLLS, {"an old one's node is drained"}, "running 0:0? 1:1+drained"},
-    {ROLLS, {"a new one's node is drained"}, "running 0:0?drained 1:1+"},
+    {ROLLS, {"a new one's node is drained"}, "running 0:0? 1:1+"},
     {ROLLS, {"an old one's node is lost"}, "running 0:0? 1:0?"},
     {ROLLS, {"paused", "another gets well"}, "paused 0:0+ 1:1+"},
     {ROLLS, {"paused", "another gets well", "resumed"}, "running 0:0+ 1:0?"},
@@ -65,7 +74,7 @@ static const struct story stories[] = {
     {ROLLS, {"paused", "an old one's node is lost"}, "paused 0:0? 1:1?"},
     {ROLLS, {"the deadline passes", "an old one's node is lost"}, "failed 0:0? 1:1?"},
     {ROLLS, {"the count rises"}, "running 0:0? 1:2+ 2:0?"},
-    {ROLLS, {"a third version is run"}, "running 0:0? 1:2+"},
+    {ROLLS, {"a good version is run"}, "running 0:0? 1:2+"},
     {ROLLS, {"the job is reverted"}, "running 0:0? 1:0?"},
     {ROLLS, {"the job is stopped"}, "cancelled"},
     {RETURNS, {"a new one's node is lost"}, "running 0:0? 1:1+"},
@@ -86,8 +95,8 @@ static const struct story stories[] = {
     {CANARY, {"the deadline passes"}, "failed 0:1+ 1:1+"},
     {CANARY, {"a canary gets well", "the deadline passes"}, "running 0*:0+ 0:1+ 1:1+"},
     {CANARY, {"failed by a person"}, "failed 0:1+ 1:1+"},
-    {CANARY, {"the count rises"}, "running 0*:0? 0:2+ 1:2+"},
-    {CANARY, {"a canary gets well", "a third version is run"}, "running 0*:0? 0:2+ 1:2+"},
+    {CANARY, {"the count rises"}, "running 0*:0? 0:2+ 1:2+ 2:2?"},
+    {CANARY, {"a canary gets well", "a good version is run"}, "running 0*:0? 0:2+ 1:2+"},
     {CANARY, {"the job is reverted"}, "running 0:0? 1:0?"},
     {SYSTEM(), {NULL}, "running 0:0? 0:1+ 0:1+"},
     {SYSTEM(), {"half a minute passes"}, "running 0:0? 0:1+ 0:1+"},
@@ -99,8 +108,8 @@ static const struct story stories[] = {
     {SYSTEM(.stagger = 20 * NSEC_SEC),
      {"another gets well", "half a minute passes"},
      "running 0:0+ 0:0? 0:1+"},
-    {SYSTEM(), {"a new one fails"}, "failed 0:0? 0:1+ 0:1+"},
-    {SYSTEM(), {"a new one fails", "a node joins"}, "failed 0:0? 0:0? 0:1+ 0:1+"},
+    {SYSTEM(), {"a new one fails"}, "failed 0:1+ 0:1+ 0:1?"},
+    {SYSTEM(), {"a new one fails", "a node joins"}, "failed 0:0? 0:1+ 0:1+ 0:1?"},
     {SYSTEM(.reverts = true), {"a new one fails"}, "running 0:0? 0:0? 0:0?"},
     {SYSTEM(), {"the deadline passes"}, "failed 0:0? 0:1+ 0:1+"},
     {SYSTEM(), {"a node joins"}, "running 0:0? 0:0? 0:1+ 0:1+"},
@@ -121,40 +130,133 @@ static const struct story stories[] = {
      {"a canary gets well", "a node joins", "promoted"},
      "running 0:0+ 0:0? 0:1+ 0:1+"},
     {SYSTEM(.canary = 1), {"failed by a person"}, "failed 0*:0? 0:1+ 0:1+"},
+
+    /* Safety. */
+    {JOB(1, .reconcile = "keep_original"),
+     {"a new one's node is lost", "a new one fails", "the node returns"},
+     "successful 0:0+"},
+    {JOB(1, .reconcile = "keep_replacement"),
+     {"a new one's node is lost", "a new one fails", "the node returns"},
+     "successful 0:0+"},
+    {JOB(2, .reconcile = "best_score"),
+     {"a good version is run", "an old one's node is lost", "the node returns"},
+     "running 0:0? 1:1+"},
+    {JOB(3, .no_attempts = true), {BAD_UPDATE, "the count falls"}, "failed 1:2+ 2:2+"},
+    {JOB(3, .no_attempts = true),
+     {BAD_UPDATE, "the count falls", "the count falls"},
+     "failed 1:3+"},
+    {JOB(3, .no_attempts = true),
+     {BAD_UPDATE, "the count falls", "a good version is run", JUDGED},
+     "running 0:0? 1:0+"},
+    {JOB(3, .no_attempts = true), {BAD_UPDATE, "the priority changes"}, "running 0:0? 1:2+ 2:2+"},
+    {JOB(4),
+     {"a bad version is run", "the count rises", "the count falls", "the count falls"},
+     "running 1:0? 2:4+ 3:4+"},
+    {JOB(3), {"a good version is run", JUDGED, "the priority changes"}, "running 0:0? 1:0? 2:2+"},
+    {JOB(3), {"the priority changes", "a bad version is run"}, "running 0:0? 1:1? 2:1?"},
+    {JOB(2, .canary = 2, .nodes = 1),
+     {"a good version is run", JUDGED, JUDGED, "a node joins", "an old one's node is drained"},
+     "running 0*:0? 0:1? 1*:0? 1:1+drained"},
+    {JOB(2, .hangs = true),
+     {BAD_UPDATE, "an old one's node is drained"},
+     "running 0:0- 1:1+drained"},
+
+    /* Liveness. */
+    {JOB(3, .no_attempts = true),
+     {"a new one fails", "a new one fails", "a new one fails", "a good version is run"},
+     "running 0:0? 1:0? 2:0?"},
+    {JOB(2), {"a new one fails", "a good version is run"}, "running 0:0? 1:1+"},
+    {JOB(2), {BAD_UPDATE, "failed by a person"}, "failed 0:1? 1:1+"},
+    {JOB(1), {BAD_UPDATE, "failed by a person"}, "failed 0:1?"},
+    {JOB(1, .keeps_data = true),
+     {BAD_UPDATE, "failed by a person", "half a minute passes"},
+     "failed 0:0?"},
+    {JOB(1),
+     {BAD_UPDATE, "failed by a person", "an old one fails", "half a minute passes"},
+     "failed 0:0?"},
+    {JOB(2),
+     {BAD_UPDATE, "failed by a person", JUDGED, "the count rises"},
+     "failed 0:2+ 1:2+ 2:2?"},
+    {JOB(2),
+     {"a good version is run", JUDGED, "failed by a person", "a new one fails",
+      "half a minute passes"},
+     "failed 0:0? 1:0?"},
+    {JOB(1, .canary = 1, .nodes = 1),
+     {BAD_UPDATE, "failed by a person", "an old one's node is drained", "the drain is forced",
+      "the deadline passes", "the drain is ended"},
+     "failed 0:1?"},
+    {JOB(2), {"a huge version is run", "an old one is stopped"}, "running 0:1? 1:1+"},
+    {JOB(2, .canary = 1), {"a huge version is run", "an old one is stopped"}, "running 0:1? 1:1+"},
+    {JOB(1), {"a constraint is misspelt", "an old one's node is lost"}, "running 0:1?"},
+
+    /* Termination. */
+    {JOB(1, .canary = 1),
+     {"a good version is run", JUDGED, "the deadline passes", "a canary is stopped"},
+     "running 0*:0? 0:1+"},
+    {JOB(1, .canary = 1),
+     {"a good version is run", JUDGED, "the deadline passes", "a canary fails"},
+     "running 0*:0-waits 0:1+"},
+    {JOB(2, .wide = true, .nodes = 1),
+     {"the deadline passes", "a node joins"},
+     "running 0:0+ 1:0?"},
+    {JOB(2), {"a huge version is run", "the deadline passes"}, "failed 0:1+ 1:1+"},
+    {JOB(1, .reverts = true), {"a constraint is misspelt", "the deadline passes"}, "running 0:0?"},
+    {JOB(1, .reverts = true),
+     {"the job is stopped", "a huge version is run", "the deadline passes"},
+     "running 0:0?"},
+    {JOB(1, .reverts = true, .no_attempts = true),
+     {"the count rises", "a new one fails"},
+     "running 1:0?"},
+    {JOB(2, .system = true), {"a huge version is run", "the deadline passes"}, "failed 0:1+ 0:1+"},
+
+    /* Honesty. */
+    {JOB(2, .system = true), {"a constraint is misspelt"}, "running 0:1+ 0:1+"},
+    {JOB(2, .system = true, .reverts = true),
+     {"a constraint is misspelt", "the deadline passes"},
+     "running 0:0? 0:0?"},
+    {JOB(2, .system = true),
+     {"a constraint is misspelt", "an old one's node is drained", "the drain is ended"},
+     "running 0:1+ 0:1?"},
+
+    /* Drains. */
+    {JOB(1, .nodes = 1), {"a new one's node is drained"}, "successful 0:0+drained"},
+    {JOB(1, .nodes = 1), {"a new one's node is drained", "a node joins"}, "successful 0:0?"},
+    {JOB(1, .nodes = 1), {"a new one's node is drained", "the drain is forced"}, "successful"},
+    {JOB(1, .nodes = 1), {"a new one's node is drained", "the drain is ended"}, "successful 0:0+"},
+    {JOB(2, .nodes = 2, .wide = true), {"a new one's node is drained"}, "successful 1:0+"},
+    {JOB(1, .start_first = true), {"a new one's node is drained"}, "successful 0:0+drained 0:0?"},
+    {JOB(1, .start_first = true), {"a new one's node is drained", JUDGED}, "successful 0:0+"},
+    {JOB(1, .start_first = true),
+     {"a new one's node is drained", "the drain is ended"},
+     "successful 0:0+"},
+    {JOB(1, .start_first = true),
+     {"a new one's node is drained", "the drain is forced"},
+     "successful 0:0?"},
 };
 
 static const struct update_event *event_named(const char *what)
 {
     const struct update_event *e = update_events;
-    while (e->what && !streq(e->what, what))
-        e++;
-    if (e->what)
-        return e;
-    for (e = update_rare_events; !streq(e->what, what); e++)
+    for (; !streq(e->what, what); e++)
         assert(e->what);
     return e;
 }
 
-static bool tell_one(const struct story *s, char told[300])
+static bool tell_one(const struct story *s, char told[TOLD_MAX])
 {
     static struct world w;
-    struct event_budget left = {1, 1, 1, 1};
     cleanup_arena struct arena *a = arena_new(0);
     size_t n = 0;
     update_begin(&w, &s->set);
     for (size_t i = 0; i < ARRAY_LEN(s->steps) && s->steps[i]; i++) {
-        struct snap *snap = state_pin(w.v.state);
-        struct moment m = {&w, snap, state_latest_deployment(snap, "default", "web"), &left};
-        n += (size_t)snprintf(told + n, 300 - n, "%s, ", s->steps[i]);
-        if (!event_named(s->steps[i])->does(&m))
-            world_fail(&w, "that cannot happen");
-        state_unpin(snap);
-        update_settle(&w);
+        n += (size_t)snprintf(told + n, TOLD_MAX - n, "%s, ", s->steps[i]);
+        if (!update_happen(&w, &s->set, event_named(s->steps[i])))
+            world_fail(&w, "\"%s\" cannot happen", s->steps[i]);
     }
     struct snap *snap = state_pin(w.v.state);
     const char *is = update_state(a, snap);
     bool ok = streq(is, s->want) && !w.failure[0];
-    snprintf(told + n, 300 - n, "then %s, not %s %s", is, s->want, w.failure);
+    snprintf(told + n, TOLD_MAX - n, "then %s, not %s %s", is, s->want, w.failure);
     state_unpin(snap);
     world_free(&w);
     return ok;
@@ -163,7 +265,7 @@ static bool tell_one(const struct story *s, char told[300])
 int main(void)
 {
     size_t bad = 0;
-    char told[300];
+    char told[TOLD_MAX];
     log_set_level(LOGL_ERROR + 1);
     for (size_t i = 0; i < ARRAY_LEN(stories); i++) {
         if (tell_one(&stories[i], told))

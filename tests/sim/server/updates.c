@@ -1,108 +1,207 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Every way an update can go. From a job whose first version runs well, and a
- * second one that has just been registered, whatever may happen next is tried
- * in every state that is met, each time with a new leader that knows the state
- * alone. Two states are one if they differ in ids and times only.
+/* The model test of updates and drains. It starts from a small healthy job and tries every event of
+ * update_events.c in every state that it meets, each time with a new leader. A history has at most
+ * `--actions` actions of users and faults, and any number of other events. Two states are the same
+ * if they differ only in IDs, times and the choice of nodes. A seed selects a row of `settings`.
  *
- * In each: no more run than the count and its canaries, and no fewer are
- * healthy than max_parallel allows beside what was made to fail or to move.
- * From each: an end of the deployment can be reached. */
+ * update_rules.c checks each log entry for safety, deadlines and honesty. This file checks that
+ * from every state, without any further action, the job can return to its count, its deployment
+ * can end, and its drains can finish.
+ *
+ *   server_updates [--seed FIRST] [--seeds N] [--actions N] */
 #include <stdio.h>
 
 #include "base/log.h"
+#include "model/moving.h"
 #include "state/image.h"
+#include "tests/sim/seed_range.h"
 #include "tests/sim/server/updates.h"
 
-enum { STATES_MAX = 200000 };
-
-#define FULL                                                                                       \
+#define SERVICE(n, ...)                                                                            \
     {                                                                                              \
-        1, 1, 1, 1                                                                                 \
+        .count = (n), .is_new = true, __VA_ARGS__                                                  \
     }
+#define PATIENT(n, ...) SERVICE(n, .patient = true, __VA_ARGS__)
+
+static const struct setting settings[] = {
+    PATIENT(1, .parallel = 1),
+    PATIENT(2, .parallel = 1),
+    PATIENT(3, .parallel = 1),
+    PATIENT(3, .parallel = 2),
+    PATIENT(2, .parallel = 1, .reverts = true),
+    PATIENT(2, .parallel = 1, .hangs = true),
+    PATIENT(1, .parallel = 1, .canary = 1),
+    PATIENT(2, .parallel = 1, .canary = 1),
+    PATIENT(2, .parallel = 1, .canary = 2, .promotes = true, .reverts = true),
+    PATIENT(2, .parallel = 1, .reconcile = "best_score"),
+    PATIENT(1, .parallel = 1, .reconcile = "keep_original"),
+    PATIENT(2, .parallel = 1, .canary = 1, .reconcile = "keep_replacement"),
+    PATIENT(1, .parallel = 1, .start_first = true),
+    PATIENT(2, .parallel = 1, .start_first = true, .reconcile = "best_score"),
+    PATIENT(1, .parallel = 1, .nodes = 1),
+    PATIENT(2, .parallel = 1, .nodes = 2, .wide = true),
+    SERVICE(2, .parallel = 1),
+    PATIENT(2, .parallel = 1, .no_attempts = true, .reverts = true),
+    PATIENT(3, .parallel = 1, .no_attempts = true),
+    PATIENT(2, .parallel = 1, .system = true),
+    PATIENT(3, .parallel = 1, .system = true, .reverts = true),
+    PATIENT(3, .parallel = 2, .system = true, .canary = 1),
+    PATIENT(2, .parallel = 1, .system = true, .hangs = true),
+};
+
+/* The goals that must stay within reach. */
+enum goal { GOAL_COUNT, GOAL_END, GOAL_REPAIR, GOAL_DRAIN, GOALS };
+static const char *const missed[GOALS] = {
+    "liveness: the job never returns to its count",
+    "termination: the deployment neither ends nor says that it waits for capacity",
+    "liveness: the good version is never deployed",
+    "liveness: the drain never ends",
+};
 
 struct place {
-    struct buf image; /* of the state */
+    struct buf image; /* The state, until the place has been explored. */
     uint64_t index;
     nsec_t now;
-    struct event_budget left;
-    bool over;       /* the deployment has ended */
-    const char *key; /* what is special about the state */
+    uint64_t actions_left;
+    bool is_repaired; /* The last action has run a good version, and there is room for it. */
+    bool reached[GOALS];
+    const char *key;
+    uint32_t parent;
+    const struct update_event *event; /* It has led here from the parent. */
 };
 
 struct edge {
     uint32_t from, to;
+    const struct update_event *event;
 };
 
 struct search {
-    struct setting set;
-    struct map seen; /* key -> number + 1 */
+    const struct setting *set;
+    uint64_t seed;
+    struct map seen; /* It maps a key to the number of its place plus one. */
     struct arena *keys;
     VEC(struct place) places;
-    VEC(struct edge) edges;
-    uint32_t at;      /* the place at hand */
-    const char *what; /* what has just happened there */
-    char failure[900];
+    VEC(struct edge) certain; /* These transitions happen without anybody's help. */
+    bool has_failed;
 };
 
-/* --- what must hold --- */
-
-static void wrong(struct search *s, const struct world *w, const char *fmt, ...) printf_like(3, 4);
-static void wrong(struct search *s, const struct world *w, const char *fmt, ...)
+static void print_history(const struct search *s, uint32_t at)
 {
-    char text[400];
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
-    va_end(ap);
-    if (!s->failure[0])
-        snprintf(s->failure, sizeof(s->failure),
-                 "%s %lld, canary %lld, max_parallel %lld%s%s%s, %s: %s%s\n%s",
-                 s->set.system ? "system, nodes" : "count", (long long)s->set.count,
-                 (long long)s->set.canary, (long long)s->set.parallel,
-                 s->set.patient ? ", patient" : "", s->set.reverts ? ", auto_revert" : "",
-                 s->set.promotes ? ", auto_promote" : "", s->what, text, w ? w->failure : "",
-                 s->places.n ? s->places.items[s->at].key : "");
+    const struct place *p = &s->places.items[at];
+    if (at)
+        print_history(s, p->parent);
+    printf("  %-32s %s\n", at ? p->event->what : "at the beginning", p->key);
 }
 
-static void check(struct search *s, const struct world *w, const struct snap *snap,
-                  const struct deployment *d, const struct event_budget *left)
+static void fail(struct search *s, uint32_t at, const char *why)
 {
-    static const struct event_budget full = FULL;
+    if (s->has_failed)
+        return;
+    s->has_failed = true;
+    printf("seed %llu: %s\n", (unsigned long long)s->seed, why);
+    print_history(s, at);
+}
+
+/* --- what a state is --- */
+
+static const char *alloc_key(struct arena *arena, const struct snap *snap, const struct job *j,
+                             const struct deployment *d, const struct allocation *a)
+{
+    const struct node *n = state_get_node(snap, &a->node_id);
+    const int8_t health = deployment_health_of(a);
+    return arena_printf(
+        arena, " [%lld]%s%s:%s:%s:%c%s%s%s%s%s%.*s", (long long)alloc_name_index(a->name),
+        alloc_is_canary(a) ? "*" : "", a->job_version == j->version ? "new" : "old",
+        update_content(a->job), enum_text(&alloc_client_texts, a->client_status),
+        "?-+"[health == TRI_UNSET ? 0 : health + 1],
+        health == TRI_UNSET && a->healthy_before_update ? "+" : "",
+        d && uuid_eq(&a->deployment_id, &d->id) ? ",member" : "",
+        uuid_is_zero(&a->followup_eval_id) ? "" : ",waits",
+        uuid_is_zero(&a->next_allocation) ? "" : ",replaced", n && n->drain ? ",drains" : "",
+        alloc_is_told_to_migrate(a) ? 1 + (int)alloc_migrate_mode(a) : 0, "!!!!");
+}
+
+static const char *key_of(struct arena *arena, const struct snap *snap, const struct place *p)
+{
+    const struct job *j = state_get_job(snap, "default", "web"), *stable;
+    const struct deployment *d = state_latest_deployment(snap, "default", "web");
+    const struct deployment_state *g = d ? omap_get(&d->task_groups, "g") : NULL;
+    struct strs allocs = {0};
     struct state_iter it;
-    const struct allocation *a;
-    int64_t living = 0, healthy = 0, canaries = 0;
+    int away = 0, ineligible = 0;
     state_allocs_by_job(&it, snap, "default", "web");
-    while ((a = state_next(&it))) {
-        if (alloc_terminal(a))
-            continue;
-        living++;
-        canaries += alloc_is_canary(a);
-        /* What was only updated in place goes on as it was. */
-        int8_t health = a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
-        healthy += health == 1 || (health == TRI_UNSET && a->create_index < d->create_index);
+    for (const struct allocation *a; (a = state_next(&it));)
+        if (a->desired_status == ALLOC_RUN && !(alloc_terminal(a) && alloc_is_replaced(a)))
+            strs_add(arena, &allocs, alloc_key(arena, snap, j, d, a));
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));) {
+        away += node_is_away(n);
+        ineligible += n->eligibility != NODE_ELIGIBLE;
     }
-    int64_t excused = full.failures - left->failures + full.drains - left->drains;
-    if (living - (s->set.system ? 0 : canaries) > s->set.count || canaries > s->set.canary)
-        wrong(s, w, "%lld run and %lld canaries", (long long)(living - canaries),
-              (long long)canaries);
-    if (healthy < s->set.count - s->set.parallel - excused)
-        wrong(s, w, "only %lld are healthy", (long long)healthy);
-    if (d->status == DEPLOYMENT_SUCCESSFUL && !excused && living != s->set.count)
-        wrong(s, w, "it is over, and %lld run", (long long)living);
+    state_job_versions(&it, snap, "default", "web");
+    while ((stable = state_next(&it)) && !stable->stable)
+        ;
+    const bool is_active = d && !deployment_terminal(d);
+    return arena_printf(
+        arena, "%s x%lld (stable %s x%lld) %s%s%s%s; %d away, %d ineligible, %llu actions left%s%s",
+        update_content(j), (long long)((struct task_group *)j->task_groups.items[0])->count,
+        stable ? update_content(stable) : "none",
+        stable ? (long long)((struct task_group *)stable->task_groups.items[0])->count : 0,
+        d && deployment_is_of(d, j) ? enum_text(&deployment_status_texts, d->status) : "none",
+        is_active && g && deployment_waits_for_promotion(g) ? ",unpromoted" : "",
+        is_active && g && g->require_progress_by && g->require_progress_by <= p->now ? ",late" : "",
+        update_join_sorted(arena, &allocs), away, ineligible, (unsigned long long)p->actions_left,
+        p->is_repaired ? ", repaired" : "", update_has_timer(snap, p->now) ? ", timer" : "");
+}
+
+struct census {
+    int64_t wanted, serving, running, newest, draining;
+    bool has_spare_node;
+};
+
+static struct census take_census(const struct setting *set, const struct snap *snap,
+                                 const struct job *j)
+{
+    struct census c = {.wanted = ((const struct task_group *)j->task_groups.items[0])->count};
+    struct state_iter it;
+    int64_t ready = 0;
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        ready += node_is_ready(n);
+    state_allocs_by_job(&it, snap, "default", "web");
+    for (const struct allocation *a; (a = state_next(&it));) {
+        const struct node *n = state_get_node(snap, &a->node_id);
+        if (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN)
+            continue;
+        c.running += set->system || !alloc_is_canary(a);
+        c.serving += check_serves(snap, a);
+        c.newest += check_serves(snap, a) && a->job_version == j->version;
+        c.draining += n && n->drain;
+    }
+    const int64_t capacity = set->wide || set->system ? ready : ready * 10;
+    c.has_spare_node = set->system ? ready > 0 : capacity > c.wanted + set->canary;
+    c.wanted = set->system ? ready : MIN(c.wanted, capacity);
+    return c;
+}
+
+static void note_goals(const struct setting *set, const struct snap *snap, struct place *p)
+{
+    const struct job *j = state_get_job(snap, "default", "web");
+    const struct deployment *d = state_latest_deployment(snap, "default", "web");
+    const struct census c = take_census(set, snap, j);
+    const bool is_active = d && !deployment_terminal(d);
+    /* The reschedule policy may forbid healing, and an allocation that runs is left alone. */
+    const bool heals = set->patient && !set->no_attempts, is_whole = c.serving >= c.wanted;
+    p->reached[GOAL_COUNT] = !heals || is_whole || (set->hangs && c.running >= c.wanted);
+    p->reached[GOAL_END] = !is_active || (streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY) &&
+                                          (!set->patient || c.running == c.newest));
+    p->reached[GOAL_REPAIR] =
+        !p->is_repaired || (!is_active && c.newest >= c.wanted && c.newest == c.running);
+    p->reached[GOAL_DRAIN] =
+        !c.draining || (!set->system && (!heals || set->hangs || !c.has_spare_node));
 }
 
 /* --- the search --- */
-
-/* All that matters for what comes next. */
-static const char *key_of(struct arena *arena, const struct snap *snap, const struct deployment *d,
-                          const struct event_budget *left)
-{
-    const struct deployment_state *g = omap_get(&d->task_groups, "g");
-    return arena_printf(arena, "%s (%d %lld %d.%d.%d.%d %d)", update_state(arena, snap),
-                        g && g->promoted, g ? (long long)g->desired_canaries : 0, left->failures,
-                        left->pauses, left->drains, left->changes,
-                        state_get_job(snap, "default", "web")->stable);
-}
 
 static int to_buf(void *arg, const void *p, size_t n)
 {
@@ -110,31 +209,61 @@ static int to_buf(void *arg, const void *p, size_t n)
     return 0;
 }
 
-static void arrive(struct search *s, struct world *w, const struct event_budget *left)
+static uint32_t add_place(struct search *s, const struct snap *snap, struct place *p)
 {
-    struct snap *snap = state_pin(w->v.state);
-    const struct deployment *d = state_latest_deployment(snap, "default", "web");
-    const char *key = key_of(s->keys, snap, d, left);
-    uintptr_t n = (uintptr_t)map_get(&s->seen, str_of(key));
-    check(s, w, snap, d, left);
-    if (!n) {
-        struct place p = {.index = w->v.index,
-                          .now = w->v.now,
-                          .left = *left,
-                          .over = deployment_terminal(d),
-                          .key = key};
-        state_write(snap, to_buf, &p.image);
-        if (vec_push(&s->places, p) < 0)
-            abort();
-        n = s->places.n;
-        map_put(&s->seen, str_of(key), (void *)n, NULL);
-    }
-    if (s->places.n > 1 && vec_push(&s->edges, ((struct edge){s->at, (uint32_t)n - 1})) < 0)
+    note_goals(s->set, snap, p);
+    state_write(snap, to_buf, &p->image);
+    p->key = arena_strdup(s->keys, p->key);
+    if (vec_push(&s->places, *p) < 0)
         abort();
-    state_unpin(snap);
+    map_put(&s->seen, str_of(p->key), (void *)(uintptr_t)s->places.n, NULL);
+    return (uint32_t)s->places.n;
 }
 
-static struct state *revived(const struct place *p)
+/* A deployment may fail by its deadline only while time passes. */
+static void check_lateness(struct world *w, const struct snap *snap, nsec_t began)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_DEPLOYMENTS);
+    for (const struct deployment *d; (d = state_next(&it));)
+        if (d->modify_time >= began && w->v.now - began < UPDATE_RESCHEDULE_DELAY &&
+            has_prefix(nonull(d->status_description), DEPLOYMENT_TOO_LATE) &&
+            ((struct deployment_state *)d->task_groups.items[0].value)->require_progress_by < began)
+            world_fail(w, "termination: the time spent waiting is charged to the deployment");
+}
+
+/* The other checks believe this field. */
+static void check_verdicts(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *a; (a = state_next(&it));)
+        if (a->healthy_before_update && *update_content(a->job) == VERSION_BAD)
+            world_fail(w, "safety: %s counts as healthy since an in-place update", a->name);
+}
+
+static void arrive(struct search *s, struct world *w, struct place p)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    cleanup_arena struct arena *a = arena_new(0);
+    check_lateness(w, snap, p.now);
+    check_verdicts(w, snap);
+    p.index = w->v.index;
+    p.now = w->v.now;
+    p.is_repaired &=
+        take_census(s->set, snap, state_get_job(snap, "default", "web")).has_spare_node;
+    p.key = key_of(a, snap, &p);
+    uint32_t n = (uint32_t)(uintptr_t)map_get(&s->seen, str_of(p.key));
+    if (!n || w->failure[0])
+        n = add_place(s, snap, &p);
+    if (w->failure[0])
+        fail(s, n - 1, w->failure);
+    if (p.event && p.event->class == EVENT_CERTAIN &&
+        vec_push(&s->certain, ((struct edge){p.parent, n - 1, p.event})) < 0)
+        abort();
+}
+
+static struct state *revive(const struct place *p)
 {
     struct state_reader *r = state_reader_new();
     struct state *st = state_new();
@@ -148,127 +277,103 @@ static struct state *revived(const struct place *p)
     return st;
 }
 
-/* All that may happen next at that place, each thing by itself. */
-static void go_on(struct search *s)
+static void explore_place(struct search *s, uint32_t at)
 {
     static struct world w;
-    bool fresh = false;
-    for (size_t i = 0; update_events[i].what && !s->failure[0]; i++) {
-        const struct place *from = &s->places.items[s->at];
-        struct event_budget left = from->left;
-        if (!fresh) {
-            update_lead(&w, from->now, revived(from), from->index);
-            update_settle(&w);
-        }
-        struct snap *snap = state_pin(w.v.state);
-        struct moment m = {&w, snap, state_latest_deployment(snap, "default", "web"), &left};
-        s->what = update_events[i].what;
-        fresh = !update_events[i].does(&m);
-        state_unpin(snap);
-        if (fresh && update_events[i + 1].what)
+    const struct place from = s->places.items[at];
+    bool is_led = false;
+    for (const struct update_event *e = update_events; e->what && !s->has_failed; e++) {
+        const bool is_action = e->class == EVENT_ACTION;
+        if (e->class == EVENT_STORY || (is_action && !from.actions_left))
             continue;
-        if (!fresh) {
+        if (!is_led) {
+            update_lead(&w, from.now, revive(&from), from.index);
             update_settle(&w);
-            arrive(s, &w, &left);
         }
-        if (w.failure[0])
-            wrong(s, &w, " ");
+        const nsec_t began = w.v.now;
+        is_led = !update_happen(&w, s->set, e);
+        if (is_led)
+            continue;
+        arrive(s, &w,
+               (struct place){.now = began,
+                              .actions_left = from.actions_left - is_action,
+                              .is_repaired = is_action ? streq(e->what, "a good version is run")
+                                                       : from.is_repaired,
+                              .parent = at,
+                              .event = e});
         world_free(&w);
     }
+    if (is_led)
+        world_free(&w);
+    buf_free(&s->places.items[at].image);
 }
 
-/* From where can no end be reached? */
-static void check_ends(struct search *s)
+/* Shows where the history gets stuck. */
+static void print_continuation(const struct search *s, uint32_t at)
 {
-    bool *ends = calloc(s->places.n, 1), more = true;
-    for (size_t i = 0; i < s->places.n; i++)
-        ends[i] = s->places.items[i].over;
-    while (more) {
+    for (size_t i = 0; i < s->certain.n; i++) {
+        const struct edge e = s->certain.items[i];
+        if (e.from == at && e.to > at)
+            printf("  %-32s %s\n", e.event->what, s->places.items[at = e.to].key);
+    }
+}
+
+static void check_goal(struct search *s, enum goal goal)
+{
+    for (bool more = true; more;) {
         more = false;
-        for (size_t i = s->edges.n; i-- > 0;)
-            if (ends[s->edges.items[i].to] && !ends[s->edges.items[i].from])
-                more = ends[s->edges.items[i].from] = true;
-    }
-    for (size_t i = 0; i < s->places.n && !s->failure[0]; i++) {
-        s->at = (uint32_t)i;
-        s->what = "whatever happens";
-        if (!ends[i])
-            wrong(s, NULL, "there is no end");
-    }
-    free(ends);
-}
-
-static void first_place(struct search *s)
-{
-    static struct world w;
-    const struct event_budget full = FULL;
-    update_begin(&w, &s->set);
-    s->what = "at the beginning";
-    arrive(s, &w, &full);
-    if (w.failure[0])
-        wrong(s, &w, " ");
-    world_free(&w);
-}
-
-static size_t explore(const struct setting *set, char failure[900])
-{
-    struct search s = {.set = *set, .keys = arena_new(0)};
-    first_place(&s);
-    for (s.at = 0; s.at < s.places.n && s.places.n < STATES_MAX && !s.failure[0]; s.at++) {
-        if (!s.places.items[s.at].over)
-            go_on(&s);
-        buf_free(&s.places.items[s.at].image);
-    }
-    if (!s.failure[0])
-        check_ends(&s);
-    size_t n = s.places.n;
-    for (size_t i = 0; i < n; i++)
-        buf_free(&s.places.items[i].image);
-    vec_free(&s.places);
-    vec_free(&s.edges);
-    map_free(&s.seen);
-    arena_free(s.keys);
-    memcpy(failure, s.failure, sizeof(s.failure));
-    return n;
-}
-
-/* The number of states; 0: something is wrong. */
-static size_t try_setting(const struct setting *set)
-{
-    char failure[900];
-    size_t n = explore(set, failure);
-    if (failure[0])
-        printf("%s\n", failure);
-    return failure[0] ? 0 : n;
-}
-
-/* `all`: up to a count of 4, 2 canaries and max_parallel 3; that takes minutes. */
-int main(int argc, char **argv)
-{
-    bool all = argc > 1 && streq(argv[1], "all");
-    const int64_t count = all ? 4 : 1, canary = all ? 2 : 1, parallel = all ? 3 : 1;
-    size_t states = 0, settings = 0, bad = 0;
-    log_set_level(LOGL_ERROR + 1);
-    setvbuf(stdout, NULL, _IOLBF, 0);
-    for (int64_t i = 0; i < count * (canary + 1) * parallel * 4 && bad < 3; i++) {
-        struct setting set = {.patient = i % 2,
-                              .reverts = i / 2 % 2,
-                              .canary = i / 4 % (canary + 1),
-                              .parallel = 1 + i / 4 / (canary + 1) % parallel,
-                              .count = 1 + i / 4 / (canary + 1) / parallel};
-        set.promotes = set.canary && set.reverts;
-        /* A system job's failures count at once, patient or not; one node outlasts a drain. */
-        for (int kind = 0; kind < (set.patient ? 2 : 1) && set.parallel <= set.count; kind++) {
-            set.system = kind;
-            set.count += kind && set.count == 1;
-            size_t n = try_setting(&set);
-            settings++;
-            states += n;
-            bad += n == 0;
+        for (size_t i = s->certain.n; i-- > 0;) {
+            const struct edge e = s->certain.items[i];
+            if (s->places.items[e.to].reached[goal] && !s->places.items[e.from].reached[goal])
+                more = s->places.items[e.from].reached[goal] = true;
         }
     }
-    printf("%zu states of %zu settings\n", states, settings);
-    const char *name = "every_way_of_an_update_keeps_its_promises_and_has_an_end";
-    printf("[ RUN      ] %s\n[  %s ] %s\n", name, bad ? "FAILED " : "     OK", name);
-    return bad != 0;
+    uint32_t at = 0;
+    while (at < s->places.n && s->places.items[at].reached[goal])
+        at++;
+    if (at == s->places.n || s->has_failed)
+        return;
+    fail(s, at, missed[goal]);
+    print_continuation(s, at);
+}
+
+struct totals {
+    uint64_t actions, states;
+};
+
+static bool explore(struct seed seed, void *ctx)
+{
+    static struct world w;
+    struct totals *t = ctx;
+    struct search s = {.set = &settings[(seed.scenario - 1) % ARRAY_LEN(settings)],
+                       .seed = seed.scenario,
+                       .keys = arena_new(0)};
+    update_begin(&w, s.set);
+    arrive(&s, &w, (struct place){.now = w.v.now, .actions_left = t->actions});
+    world_free(&w);
+    for (uint32_t at = 0; at < s.places.n && !s.has_failed; at++)
+        explore_place(&s, at);
+    for (enum goal goal = 0; goal < GOALS; goal++)
+        check_goal(&s, goal);
+    t->states += s.places.n;
+    for (size_t i = 0; i < s.places.n; i++)
+        buf_free(&s.places.items[i].image);
+    vec_free(&s.places);
+    vec_free(&s.certain);
+    map_free(&s.seen);
+    arena_free(s.keys);
+    return !s.has_failed;
+}
+
+int main(int argc, char **argv)
+{
+    const char *actions = "2";
+    const struct seed_flag flags[] = {{"--actions", .value = &actions}, {0}};
+    struct seed_range range = seed_range_parse(argc, argv, flags);
+    struct totals t = {.actions = seed_range_number(actions)};
+    log_set_level(LOGL_ERROR + 1);
+    seed_range_run(&range, explore, &t);
+    seed_range_summary(&range, "%llu states", (unsigned long long)t.states);
+    return !seed_range_report("every_history_of_a_small_job_keeps_the_rules_of_updates",
+                              !range.failed);
 }

@@ -128,7 +128,8 @@ void volumes_register(struct world *w);
 void host_add_volumes(const struct world *w, struct arena *a, struct node *n);
 void people_keep_volumes(struct world *w);
 void people_end_volumes(struct world *w);
-/* rollouts.c: likewise */
+/* rollouts.c. The main task of a bad version fails as soon as it starts. */
+bool group_is_bad(const struct task_group *g);
 void people_keep_deployments(struct world *w);
 void people_end_deployments(struct world *w);
 void rest_deployment(struct world *w, const struct snap *snap, const struct job *j);
@@ -153,6 +154,13 @@ void check_after(void *ctx, const struct command *c, const struct fsm_result *r)
 /* Its two halves: what this entry did, and all there is. */
 void check_entry(struct world *w, const struct command *c, const struct fsm_result *r);
 void check_state(struct world *w);
+/* update_rules.c. check_safety() takes a plan before it is applied, the others after. */
+bool check_serves(const struct snap *snap, const struct allocation *a);
+void check_safety(struct world *w, const struct snap *snap, const struct command *c,
+                  const struct evaluation *e);
+void check_liveness(struct world *w, const struct snap *snap, const struct job *j);
+void check_promotion(struct world *w, const struct snap *snap, const struct command *c);
+void check_deployment(struct world *w, const struct snap *snap, const struct command *c);
 /* usage.c */
 struct capacity group_needs(const struct task_group *g);
 int64_t task_mhz(const struct task *t);

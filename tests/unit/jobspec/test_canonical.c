@@ -135,6 +135,10 @@ static void what_depends_on_other_fields_is_filled(void **state)
     assert_string_equal(((struct template *)t->templates.items[0])->change_signal, "SIGHUP");
     assert_int_equal(t->resources->cpu, 0);
     assert_int_equal(g->update->progress_deadline, 40 * NSEC_MIN);
+    group_find_task(g, "main")->kill_timeout = 30 * NSEC_MIN;
+    g->update->progress_deadline = INT_UNSET;
+    assert_int_equal(job_canonicalize(a, j), 0);
+    assert_int_equal(g->update->progress_deadline, 60 * NSEC_MIN);
 }
 
 static void checks_inherit_from_their_service(void **state)

@@ -143,6 +143,8 @@ static const struct rule rules[] = {
      "Minimum healthy time must be less than healthy deadline"},
     {"", "update {\n progress_deadline = \"1m\"\n}", "",
      "Healthy deadline must be less than progress deadline"},
+    {"", "migrate {\n start_first = true\n}\nephemeral_disk {\n migrate = true\n}", "",
+     "migrate.start_first cannot be used with ephemeral_disk.migrate"},
     {"", "network {}\nnetwork {}", "", "Only one network block can be used in a group"},
     {"", "network {\n mode = \"cni/\"\n}", "", "is not one of none, host, bridge, cni/<name>"},
     {"", "network {\n mode = \"cni/x\"\n cni {\n args = { a = \"b;c\" }\n}\n}", "",

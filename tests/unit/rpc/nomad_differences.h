@@ -15,6 +15,7 @@ static const struct difference ours_alone[] = {
     {"JobSummary", "Runs Outcome"},
     {"JobDispatchRequest", "Count"},
     {"Allocation", "Turn"},
+    {"MigrateStrategy", "StartFirst"},
     {"HostStats", "Timestamp"},
     {"JobApplyTagRequest", "Description"},
     {"AllocMetric", "VolumesMissing"},

@@ -370,7 +370,6 @@ static void a_failed_node_is_avoided(void **state)
     assert_int_equal(node_of(placed(w, 0)), 1);
     ledger_release(w->ledger, &placed(w, 0)->id);
     q->previous = prev;
-    q->reschedule = true;
     q->stop_description = STOP_RESCHEDULED;
     place(w);
     assert_int_equal(node_of(placed(w, 0)), 0);

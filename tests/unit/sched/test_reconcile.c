@@ -116,7 +116,7 @@ static void allocations_of_a_lost_node_are_replaced_under_their_name(void **stat
     assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
-    assert_false(w.r->place[0].reschedule);
+    assert_null(w.r->place[0].tracker);
 }
 
 static void names_of_lost_allocations_are_not_given_twice(void **state)
@@ -166,7 +166,31 @@ static void a_replacement_that_had_to_wait_takes_the_disk_over(void **state)
     assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
 }
 
-static void the_data_are_passed_on_by_a_replacement_that_was_lost_before_it_began(void **state)
+/* The replacement has to wait until its predecessor has ended. */
+static void a_late_replacement_names_a_migrated_allocation_without_a_disk(void **state)
+{
+    WORLD(w, JOB_SERVICE, 1);
+    fill(&w, 1);
+    nth(&w, 0)->desired_status = ALLOC_STOP;
+    nth(&w, 0)->desired_description = STOP_MIGRATING;
+    expect(run(&w), (struct desired_updates){.place = 1});
+    assert_ptr_equal(w.r->place[0].previous, w.allocs[0]);
+}
+
+static void scaling_down_keeps_the_indexes_that_select_volumes(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    fill(&w, 3);
+    fx_failed(w.a, nth(&w, 0), NOW);
+    run(&w);
+    assert_true(stops(&w, "web.g[0]") && w.r->n_stop == 1);
+    struct volume_request data = {.name = "data", .type = "host", .per_alloc = true};
+    omap_set(w.a, &fx_group(w.job)->volumes, "data", &data);
+    run(&w);
+    assert_true(stops(&w, "web.g[2]") && w.r->n_stop == 1);
+}
+
+static void a_late_replacement_names_the_allocation_that_was_lost(void **state)
 {
     WORLD(w, JOB_SERVICE, 2);
     fill(&w, 2);
@@ -178,7 +202,7 @@ static void the_data_are_passed_on_by_a_replacement_that_was_lost_before_it_bega
     }
     uuid_random(&nth(&w, 1)->previous_allocation);
     expect(run(&w), (struct desired_updates){.place = 2});
-    assert_null(w.r->place[0].previous);
+    assert_ptr_equal(w.r->place[0].previous, w.allocs[0]);
     assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
 }
 
@@ -426,7 +450,7 @@ static void a_failed_service_is_rescheduled_when_its_delay_is_over(void **state)
     fx_failed(w.a, add(&w, w.job, 0, 0), NOW - NSEC_MIN);
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
     const struct place_request *p = &w.r->place[0];
-    assert_true(p->reschedule);
+    assert_non_null(p->tracker);
     assert_string_equal(p->stop_description, STOP_RESCHEDULED);
     assert_int_equal(p->tracker->events.n, 1);
     const struct reschedule_event *e = p->tracker->events.items[0];
@@ -813,7 +837,9 @@ int main(void)
         cmocka_unit_test(a_stopping_allocation_on_a_lost_node_becomes_lost),
         cmocka_unit_test(drained_allocations_migrate),
         cmocka_unit_test(a_replacement_that_had_to_wait_takes_the_disk_over),
-        cmocka_unit_test(the_data_are_passed_on_by_a_replacement_that_was_lost_before_it_began),
+        cmocka_unit_test(a_late_replacement_names_the_allocation_that_was_lost),
+        cmocka_unit_test(scaling_down_keeps_the_indexes_that_select_volumes),
+        cmocka_unit_test(a_late_replacement_names_a_migrated_allocation_without_a_disk),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
         cmocka_unit_test(what_is_left_of_a_purged_job_stops_without_waiting_for_canaries),

@@ -277,8 +277,7 @@ static void no_node_holds_up_an_update_of_the_others(void **state)
     assert_int_equal(seen, (1 << NODES) - 1);
 }
 
-/* Perhaps there is no room to start it again. */
-static void what_failed_before_the_update_does_not_hold_it_up(void **state)
+static void an_allocation_that_failed_before_the_update_counts_against_its_limit(void **state)
 {
     WORLD(w, JOB_SYSTEM);
     struct update_strategy u = {.max_parallel = 1, .stagger = 30 * NSEC_SEC};
@@ -286,6 +285,8 @@ static void what_failed_before_the_update_does_not_hold_it_up(void **state)
     nth(&w, 0)->client_status = ALLOC_FAILED;
     next_version(&w, "nobody");
     fx_group(w.job)->update = &u;
+    expect(run(&w), (struct desired_updates){.place = 1, .ignore = 3});
+    u.max_parallel = 2;
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
@@ -362,7 +363,7 @@ int main(void)
         cmocka_unit_test(sysbatch_work_that_was_told_to_go_is_done_though_its_node_died),
         cmocka_unit_test(an_update_goes_everywhere_at_once_unless_it_is_told_to_roll),
         cmocka_unit_test(no_node_holds_up_an_update_of_the_others),
-        cmocka_unit_test(what_failed_before_the_update_does_not_hold_it_up),
+        cmocka_unit_test(an_allocation_that_failed_before_the_update_counts_against_its_limit),
         cmocka_unit_test(what_the_new_version_may_not_use_is_cleared),
         cmocka_unit_test(a_node_that_moves_to_another_pool_is_left),
         cmocka_unit_test(fewer_are_wanted_or_none),

@@ -276,6 +276,20 @@ static void old_allocations_of_one_rack_do_not_keep_each_other_from_an_update(vo
     assert_string_equal(standing(x), "successful 2/2");
 }
 
+static void the_place_of_a_rack_goes_to_a_node_with_capacity(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    struct node *full = node_of(x, 1);
+    full->resources->cpu->shares = 400;
+    register_node(x, full);
+    register_job(x, system_job(x, 100));
+    report(x);
+    register_job(x, constrain(x, system_job(x, 500), one_a_rack));
+    report(x);
+    assert_non_null(strstr(running(x), " 500"));
+}
+
 static void what_stays_on_a_closed_node_has_the_place_of_its_rack(void **state)
 {
     struct lead *x = *state;
@@ -318,6 +332,7 @@ int main(void)
         T(a_rack_without_room_is_not_waited_for_once_it_is_down),
         T(a_job_that_begins_to_ask_for_one_a_rack_leaves_the_other_nodes),
         T(old_allocations_of_one_rack_do_not_keep_each_other_from_an_update),
+        T(the_place_of_a_rack_goes_to_a_node_with_capacity),
         T(what_stays_on_a_closed_node_has_the_place_of_its_rack),
         T(a_property_that_no_node_has_is_a_reason_and_no_success),
     };

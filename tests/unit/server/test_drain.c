@@ -114,10 +114,30 @@ static void a_service_moves_as_fast_as_it_gets_well(void **state)
     assert_string_equal(look(f, NOW, NULL), ""); /* its replacement is still to come */
     place(f, 4, 2);
     assert_string_equal(look(f, NOW, NULL), "");
-    report(f, 4, ALLOC_RUNNING, 0); /* a service that never gets well moves too */
+    report(f, 4, ALLOC_RUNNING, 0);
+    assert_string_equal(look(f, NOW, NULL), ""); /* Only two of three serve. */
+    report(f, 4, ALLOC_RUNNING, 1);
     assert_string_equal(look(f, NOW, NULL), "a2");
     report(f, 2, ALLOC_COMPLETE, 1);
     assert_string_equal(look(f, NOW, NULL), "done");
+}
+
+static void a_service_that_is_never_healthy_moves_one_verdict_at_a_time(void **state)
+{
+    struct fx *f = *state;
+    set_up(f, 1);
+    for (unsigned i = 1; i <= 3; i++) {
+        place(f, i, 1);
+        report(f, i, ALLOC_RUNNING, 0);
+    }
+    drain(f, 1, strategy(f, 0, false));
+    assert_string_equal(look(f, NOW, NULL), "a1");
+    assert_string_equal(look(f, NOW, NULL), "");
+    place(f, 4, 2);
+    report(f, 1, ALLOC_COMPLETE, 0);
+    assert_string_equal(look(f, NOW, NULL), "");
+    report(f, 4, ALLOC_RUNNING, 0);
+    assert_string_equal(look(f, NOW, NULL), "a2");
 }
 
 static void several_move_at_once_if_the_job_says_so(void **state)
@@ -418,6 +438,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fx_setup, fx_teardown)
     const struct CMUnitTest tests[] = {
         T(a_service_moves_as_fast_as_it_gets_well),
+        T(a_service_that_is_never_healthy_moves_one_verdict_at_a_time),
         T(several_move_at_once_if_the_job_says_so),
         T(batch_work_has_until_the_deadline_and_system_jobs_go_last),
         T(system_jobs_go_once_the_others_have_ended),

@@ -605,7 +605,7 @@ static void one_complete(struct fx *f)
     x->task_group = usual->task_group;
     x->resources = usual->resources;
     x->desired_status = ALLOC_RUN;
-    x->job_create_index = 0;
+    x->job_version = x->job_create_index = 0;
     objs_add(f->a, &c->plan.placed, x);
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }

@@ -407,6 +407,37 @@ static void a_job_asks_for_no_more_allocations_than_the_limit(void **state)
     }
 }
 
+static struct answer register_slow_job(struct srv *x, const char *id, bool is_stored)
+{
+    struct answer a = {0};
+    struct job *j = fx_job(x->f, id, 1);
+    struct task_group *g = j->task_groups.items[0];
+    g->ephemeral_disk->size_mb = 300;
+    g->update = model_new(&update_strategy_schema, x->f->a);
+    g->update->max_parallel = 1;
+    g->update->progress_deadline = 10 * NSEC_MIN;
+    ((struct task *)g->tasks.items[0])->kill_timeout = 11 * NSEC_MIN;
+    if (is_stored)
+        fx_add_job(x->f, j, 1);
+    x->v.index = x->f->index;
+    struct rpc_call *call = rpc_call_new(x->rpc, "Job.Register");
+    ((struct job_register_args *)call->args)->job = j;
+    call->done = answered;
+    call->ctx = &a;
+    rpc_invoke(x->rpc, call);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    assert_true(a.done);
+    return a;
+}
+
+static void a_kill_timeout_beyond_the_progress_deadline_is_refused_in_new_jobs(void **state)
+{
+    const struct answer refused = register_slow_job(*state, "new", false);
+    assert_int_equal(refused.code, 400);
+    assert_non_null(strstr(refused.text, "kill timeout longer than the group's progress deadline"));
+    assert_int_equal(register_slow_job(*state, "old", true).code, 0);
+}
+
 static void a_job_keeps_its_type_until_it_is_purged(void **state)
 {
     struct srv *x = *state;
@@ -833,6 +864,7 @@ int main(void)
         T(stopping_a_job_that_is_gone_is_no_error_and_has_an_index),
         T(a_job_asks_for_no_more_allocations_than_the_limit),
         T(a_job_keeps_its_type_until_it_is_purged),
+        T(a_kill_timeout_beyond_the_progress_deadline_is_refused_in_new_jobs),
         T(a_file_that_is_too_large_is_not_kept),
         T(scaling_leaves_events),
         T(the_policies_of_jobs_are_listed_and_found),

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sched/availability.h"
+
+#include "model/deployment.h"
+
+bool alloc_was_healthy(const struct allocation *x)
+{
+    const int8_t health = deployment_health_of(x);
+    return health == 1 || (health == TRI_UNSET && x->healthy_before_update);
+}
+
+/* Clients judge the allocations of services, and all members of a deployment. */
+static bool gets_verdict(const struct allocation *x)
+{
+    return (x->job && x->job->type == JOB_SERVICE) || !uuid_is_zero(&x->deployment_id);
+}
+
+enum standing alloc_standing(const struct allocation *x, const struct node *node)
+{
+    if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
+        deployment_health_of(x) == 0)
+        return STANDING_UNHEALTHY;
+    if (x->client_status != ALLOC_RUNNING)
+        return STANDING_STARTING;
+    if (alloc_is_canary(x) && !job_runs_everywhere(x->job))
+        return STANDING_UNPROVEN;
+    return alloc_was_healthy(x) || !gets_verdict(x) ? STANDING_SERVING : STANDING_UNPROVEN;
+}
+
+bool alloc_is_ready_canary(const struct allocation *x, const struct node *node)
+{
+    return alloc_is_canary(x) && deployment_health_of(x) == 1 &&
+           alloc_standing(x, node) >= STANDING_UNPROVEN;
+}
+
+void availability_add(struct availability *v, enum standing s, bool is_candidate)
+{
+    if (s == STANDING_SERVING)
+        v->serving++;
+    else if (is_candidate)
+        v->idle++;
+    else
+        v->starting += s != STANDING_UNHEALTHY;
+}
+
+/* Candidates that do not serve are replaced in steps too, because a verdict can be late or wrong.
+ * They do not count against each other, or a group that is down could never be repaired. */
+static int64_t count_against(const struct availability *v, enum standing s)
+{
+    if (s == STANDING_SERVING)
+        return v->count - v->serving;
+    return s == STANDING_UNPROVEN ? v->count - v->serving - v->idle : v->starting;
+}
+
+bool availability_take(struct availability *v, enum standing s, int64_t max_parallel)
+{
+    if (count_against(v, s) >= max_parallel)
+        return false;
+    if (s == STANDING_SERVING)
+        v->serving--;
+    else
+        v->idle--;
+    v->starting++;
+    return true;
+}

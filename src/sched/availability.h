@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The safety rule of docs/updates.md: which allocations serve, and how many of them an update or a
+ * drain may stop. The scheduler and the drain controller both decide with these functions. Pure. */
+#pragma once
+#include "model/alloc.h"
+
+/* What an allocation contributes to its service. Lower values are given up first. */
+enum standing {
+    STANDING_UNHEALTHY, /* It was found unhealthy, has ended, or its node does not answer. */
+    STANDING_STARTING,  /* Its tasks do not run yet, or wait for a restart. */
+    STANDING_UNPROVEN,  /* It runs, but has not been found healthy. It may well serve. */
+    STANDING_SERVING,
+};
+
+/* Returns whether the last verdict on the allocation was "healthy". A verdict counts beyond an
+ * in-place update, until the next one arrives. */
+bool alloc_was_healthy(const struct allocation *x);
+/* `node` is the allocation's node, or NULL if that is gone. An unpromoted canary of a service is at
+ * most STANDING_UNPROVEN. */
+enum standing alloc_standing(const struct allocation *x, const struct node *node);
+/* Returns whether the allocation is a canary that would serve if it were promoted now. */
+bool alloc_is_ready_canary(const struct allocation *x, const struct node *node);
+
+/* The state of one group. Whatever is missing from `count` is down, whichever version or deployment
+ * it belongs to. */
+struct availability {
+    int64_t count;
+    int64_t serving;
+    int64_t idle;     /* These do not serve and are candidates for being stopped. */
+    int64_t starting; /* These are no candidates and have no verdict yet. */
+};
+
+/* Counts an allocation that is to run. A candidate is one that the caller wants to replace. */
+void availability_add(struct availability *v, enum standing s, bool is_candidate);
+/* Returns whether a candidate may be replaced now, and if so counts it as replaced. Callers offer
+ * their candidates in the order of their standing. */
+bool availability_take(struct availability *v, enum standing s, int64_t max_parallel);

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Chooses the allocations to stop when a group has more than its count: failed ones first, then
+ * those that do not serve, and serving ones last. */
+#include "model/moving.h"
+#include "sched/reconcile_impl.h"
+
+struct ranked {
+    const struct allocation *alloc;
+    int rank; /* Lower ranks are stopped first. */
+    int64_t index;
+};
+
+static int by_rank(const void *left, const void *right)
+{
+    const struct ranked *a = left, *b = right;
+    if (a->rank != b->rank)
+        return a->rank - b->rank;
+    if (a->index != b->index)
+        return a->index > b->index ? -1 : 1;
+    return uuid_cmp(&b->alloc->id, &a->alloc->id);
+}
+
+bool group_is_indexed(const struct task_group *g)
+{
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (q->per_alloc || q->sticky)
+            return true;
+    }
+    return false;
+}
+
+static int rank_of(const struct reconciler *r, const struct task_group *g,
+                   const struct allocation *x)
+{
+    if (group_is_indexed(g) && alloc_name_index(x->name) >= g->count)
+        return -2;
+    if (alloc_terminal(x))
+        return -1;
+    const int standing = r->batch ? 0 : (int)standing_of(r, x);
+    return 2 * standing + !alloc_is_told_to_migrate(x);
+}
+
+/* Batch work that is done cannot be stopped. */
+static size_t rank_list(const struct reconciler *r, const struct task_group *g,
+                        const struct alloc_list *l, bool with_ended, struct ranked *ret)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct allocation *x = l->items[i];
+        if (with_ended || !alloc_terminal(x))
+            ret[n++] = (struct ranked){x, rank_of(r, g, x), alloc_name_index(x->name)};
+    }
+    return n;
+}
+
+static void remove_stopped(struct alloc_list *l, const struct map *stopped)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < l->n; i++)
+        if (!map_get(stopped, uuid_key(&l->items[i]->id)))
+            l->items[n++] = l->items[i];
+    l->n = n;
+}
+
+int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                 struct reconcile_group *out)
+{
+    const size_t present = s->keep.n + s->migrate.n + s->failed.n;
+    const int64_t surplus = (int64_t)present - g->count;
+    if (surplus <= 0)
+        return 0;
+    struct ranked *all = arena_array(r->a, struct ranked, present);
+    if (!all)
+        return -ENOMEM;
+    size_t n = rank_list(r, g, &s->failed, true, all);
+    n += rank_list(r, g, &s->migrate, false, all + n);
+    n += rank_list(r, g, &s->keep, false, all + n);
+    qsort(all, n, sizeof(*all), by_rank);
+    cleanup_map struct map stopped = {0};
+    for (size_t i = 0; i < MIN(n, (size_t)surplus); i++) {
+        const struct allocation *x = all[i].alloc;
+        if (add_stop(r, x, STOP_NOT_NEEDED, -1) < 0 ||
+            map_put(&stopped, uuid_key(&x->id), &stopped, NULL) < 0)
+            return -ENOMEM;
+        out->updates.stop++;
+    }
+    remove_stopped(&s->failed, &stopped);
+    remove_stopped(&s->migrate, &stopped);
+    remove_stopped(&s->keep, &stopped);
+    return 0;
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The liveness rule of docs/updates.md: which version of the job a new allocation gets. That is the
+ * newest one, unless a deployment holds it back or no node has room for it. The group's count is
+ * then kept with a version that has worked. */
+#include "model/deployment.h"
+#include "model/moving.h"
+#include "sched/reconcile_impl.h"
+
+static bool is_forbidden(struct reconciler *r, const struct job *j)
+{
+    const struct str key = str_n((const char *)&j->version, sizeof(j->version));
+    char *known = map_get(&r->forbidden, key);
+    if (!known) {
+        known = r->in->forbidden_cb && r->in->forbidden_cb(r->in->ctx, j) ? "y" : "n";
+        (void)map_put(&r->forbidden, key, known, NULL); /* Without memory it is asked again. */
+    }
+    return *known == 'y';
+}
+
+/* An earlier version must not come back if the namespace has forbidden it since. */
+static bool is_usable(struct reconciler *r, const struct job *v, const struct task_group *g)
+{
+    return v && v->create_index == r->in->job->create_index && job_find_group(v, g->name) &&
+           (!is_forbidden(r, v) || is_forbidden(r, r->in->job));
+}
+
+/* --- the working version --- */
+
+enum evidence { EVIDENCE_NONE, EVIDENCE_RUNS, EVIDENCE_SERVED, EVIDENCE_SERVES };
+
+static enum evidence evidence_of(const struct reconciler *r, const struct allocation *x)
+{
+    const enum standing s = standing_of(r, x);
+    if (s == STANDING_SERVING)
+        return EVIDENCE_SERVES;
+    if (alloc_is_canary(x))
+        return EVIDENCE_NONE;
+    if (alloc_was_healthy(x))
+        return EVIDENCE_SERVED;
+    return s == STANDING_UNPROVEN ? EVIDENCE_RUNS : EVIDENCE_NONE;
+}
+
+/* Returns the newest version that is stable or that stopped the job, or NULL. */
+static const struct job *find_milestone(const struct reconciler *r)
+{
+    const struct job *v = r->in->job;
+    while (v && !v->stable && !v->stop)
+        v = version_before(r, v->version);
+    return v;
+}
+
+/* The best evidence wins, and then the newest version. Allocations that have ended say nothing once
+ * a later version has become stable or has stopped the job. */
+static void find_working_version(struct reconciler *r, const struct task_group *g)
+{
+    struct group_versions *v = &r->versions;
+    const struct job *milestone = v->is_updating ? find_milestone(r) : r->in->job;
+    enum evidence best = EVIDENCE_NONE;
+    if (v->is_updating && milestone && !milestone->stop && is_usable(r, milestone, g)) {
+        if (!job_is_rescaled(milestone, r->in->job)) /* Otherwise the newest one has worked. */
+            v->working = (struct job *)(uintptr_t)milestone;
+        best = EVIDENCE_SERVED;
+    }
+    for (size_t i = 0; i < v->older->n; i++) {
+        const struct allocation *x = v->older->items[i];
+        const enum evidence e = evidence_of(r, x);
+        if (!e || e < best ||
+            (e == best && (!v->working || x->job_version <= v->working->version)) ||
+            (alloc_terminal(x) && milestone && x->job_version < milestone->version) ||
+            update_class(r, g, x) != CHG_DESTROY || !is_usable(r, x->job, g))
+            continue;
+        v->working = x->job;
+        best = e;
+    }
+    v->working_serves = best == EVIDENCE_SERVES;
+}
+
+static struct job *working_version(struct reconciler *r, const struct task_group *g)
+{
+    const int32_t type = r->in->job->type;
+    if (!r->versions.is_searched && r->in->has_format_6 &&
+        (type == JOB_SERVICE || type == JOB_SYSTEM))
+        find_working_version(r, g);
+    r->versions.is_searched = true;
+    return r->versions.working;
+}
+
+void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds_back)
+{
+    r->versions = (struct group_versions){
+        .holds_back = holds_back,
+        .has_failed = holds_back && r->deployment && r->deployment->status == DEPLOYMENT_FAILED,
+        .is_updating = r->deployment || !s->ran,
+        .older = &s->older,
+    };
+}
+
+/* --- the version of one allocation --- */
+
+/* A later version may have converted the data, so only the operator or auto_revert goes back. */
+static bool may_have_written_data(const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    bool keeps_data = g && disk_is_taken_over(g->ephemeral_disk);
+    for (size_t i = 0; g && i < g->volumes.n; i++)
+        keeps_data |= !((const struct volume_request *)g->volumes.items[i].value)->read_only;
+    return keeps_data && (alloc_has_begun(x) || !uuid_is_zero(&x->previous_allocation));
+}
+
+static bool is_like(struct reconciler *r, const struct allocation *x, const struct job *v)
+{
+    return version_change(r, x->job, v, job_find_group(v, x->task_group)) != CHG_DESTROY;
+}
+
+/* Returns the version of a replacement while the newest version is held back. */
+static struct job *held_version(struct reconciler *r, const struct task_group *g,
+                                const struct allocation *x)
+{
+    struct job *newest = r->in->job, *own = is_usable(r, x->job, g) ? x->job : NULL;
+    const struct group_versions *v = &r->versions;
+    if (own && (alloc_was_healthy(x) || (!v->has_failed && !older(newest, x))))
+        return own;
+    struct job *working = working_version(r, g);
+    const bool is_broken = v->has_failed && x->client_status == ALLOC_FAILED;
+    if (!working)
+        return own && !is_broken ? own : newest;
+    /* If the working version has stopped working, the two are tried in turns. */
+    if (is_broken && !v->working_serves && !r->everywhere && is_like(r, x, working))
+        return newest;
+    if (x->job_version > working->version && may_have_written_data(x))
+        return own ? own : newest;
+    return working;
+}
+
+static void set_version(const struct reconciler *r, struct place_request *p, struct job *v)
+{
+    if (v->version == r->in->job->version)
+        return;
+    p->job = v;
+    p->group = job_find_group(v, p->group->name);
+}
+
+void versions_choose(struct reconciler *r, struct place_request *p)
+{
+    if (!r->versions.holds_back || p->canary)
+        return;
+    struct job *v = NULL;
+    if (p->previous)
+        v = held_version(r, p->group, p->previous);
+    else if (!r->everywhere)
+        v = working_version(r, p->group);
+    if (v)
+        set_version(r, p, v);
+}
+
+bool versions_may_fill(struct reconciler *r, const struct task_group *g)
+{
+    return !r->versions.holds_back || working_version(r, g) ||
+           (r->versions.has_failed && !r->frozen && r->in->has_format_6);
+}
+
+int versions_add_fallback(struct reconciler *r, struct place_request *p,
+                          const struct place_request *model)
+{
+    const struct allocation *x = model->previous;
+    struct job *v = p->job || p->canary ? NULL : working_version(r, p->group);
+    if (!v || (x && x->job_version > v->version && may_have_written_data(x)))
+        return 0;
+    struct place_request *fallback = arena_memdup(r->a, model, sizeof(*model));
+    if (!fallback)
+        return -ENOMEM;
+    set_version(r, fallback, v);
+    p->fallback = fallback;
+    return 0;
+}
+
+static bool allows_rescheduling(const struct task_group *g)
+{
+    return g->reschedule && (g->reschedule->unlimited == 1 || g->reschedule->attempts > 0);
+}
+
+/* Neither condition holds for the replacement itself, so a crash loop still backs off. */
+bool versions_skip_back_off(struct reconciler *r, const struct allocation *failed,
+                            const struct place_request *p)
+{
+    if (!r->versions.holds_back)
+        return older(r->in->job, failed);
+    return p->job && p->job == working_version(r, p->group) && !is_like(r, failed, p->job) &&
+           allows_rescheduling(job_find_group(r->in->job, p->group->name));
+}
