@@ -82,6 +82,8 @@ static void print_basic(struct cli *c, const struct job *j)
     table_row(&t, "Namespace", j->ns);
     table_row(&t, "Node Pool", j->node_pool);
     table_row(&t, "Status", job_status_text(c, j->status, j->stop));
+    if (!isempty(j->status_description))
+        table_row(&t, "Status Description", j->status_description);
     table_row(&t, "Periodic", j->periodic ? "true" : "false");
     table_row(&t, "Parameterized", job_awaits_dispatch(j) ? "true" : "false");
     if (!isempty(j->idempotency_token))

@@ -45,6 +45,8 @@ static void print_version(struct cli *c, const struct job_versions_reply *all, s
     say("Version     = %llu", (unsigned long long)j->version);
     say("Stable      = %s", j->stable ? "true" : "false");
     say("Submit Date = %s", time_text(c, j->submit_time));
+    if (!isempty(j->status_description))
+        say("Origin      = %s", j->status_description);
     if (j->tag) {
         say("Tag Name    = %s", nonull(j->tag->name));
         if (!isempty(j->tag->description))

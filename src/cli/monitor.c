@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Following an evaluation: what changed since the last look becomes a line. */
-#include <time.h>
-
 #include "cli/deployment.h"
-#include "cli/rollout.h"
+#include "cli/job_wait.h"
 
 struct seen {
     const char *status; /* "" before the first look */
@@ -112,120 +110,6 @@ int monitor(struct cli *c, const struct uuid *eval_id)
     }
 }
 
-/* ---- after the evaluation: do the allocations become healthy? ---- */
-
-struct watch {
-    const char *job_path, *shown;
-    struct job *job; /* the version that is waited for */
-    uint64_t index;
-    int64_t progress;
-    nsec_t progress_at;
-};
-
-static void show_rollout(struct cli *c, struct watch *w, const char *status,
-                         const struct rollout *r)
-{
-    struct table head = {{0}}, groups = {{0}};
-    table_row(&head, "Job ID", w->job->id);
-    table_row(&head, "Job Version", number(c, (int64_t)w->job->version));
-    table_row(&head, "Status", status);
-    table_row(&head, "Description", r->description);
-    table_head(&groups, "Task Group|Desired|Placed|Healthy|Unhealthy|Progress Deadline");
-    for (size_t i = 0; i < r->n; i++) {
-        const struct rollout_group *g = &r->groups[i];
-        nsec_t until = g->progress_deadline ? w->progress_at + g->progress_deadline : 0;
-        table_row(&groups, g->name, number(c, g->desired), number(c, g->placed),
-                  number(c, g->healthy), number(c, g->unhealthy), time_text(c, until));
-    }
-    const char *text =
-        arena_printf(c->arena, "%s\n\n%s\n%s", kv_format(c->arena, &head),
-                     colorize(c, "[bold]Deployed[reset]"), table_format(c->arena, &groups));
-    if (!streq(text, w->shown))
-        say("\n%s\n%s", time_text(c, now_wall()), text);
-    w->shown = text;
-    fflush(stdout);
-}
-
-/* Another version, or none, is wanted by now. */
-static const char *why_over(const struct watch *w, const struct job *now)
-{
-    return !now || now->stop ? "Cancelled because job is stopped"
-           : now->version != w->job->version || now->create_index != w->job->create_index
-               ? "Cancelled due to newer version of job"
-               : NULL;
-}
-
-/* Only of system jobs, which say nowhere on how many nodes they are to run. */
-static int has_more_steps(struct cli *c, const struct watch *w, bool *ret)
-{
-    struct objs evals = {0};
-    *ret = false;
-    if (w->job->type == JOB_SYSTEM &&
-        api_get_list(c, &evaluation_schema, arena_printf(c->arena, "%s/evaluations", w->job_path),
-                     &evals))
-        return fail(c, "==> Error reading evaluations: %s", c->err.text);
-    OBJS_FOR (const struct evaluation, e, evals)
-        *ret |= e->status == EVAL_PENDING;
-    return 0;
-}
-
-/* -1: go on. */
-static int look_again(struct cli *c, struct watch *w)
-{
-    static const char *const texts[] = {"", "running", "successful", "failed"};
-    struct job *now = NULL;
-    struct objs allocs;
-    struct rollout r;
-    bool more;
-    const char *path = arena_printf(c->arena, "%s/allocations?index=%llu&wait=1s", w->job_path,
-                                    (unsigned long long)w->index);
-    if (api_get_list(c, &alloc_stub_schema, path, &allocs))
-        return fail(c, "==> Error reading allocations: %s", c->err.text);
-    w->index = c->last_index;
-    int q = api_get(c, &job_schema, w->job_path, (void **)&now);
-    if (q && q != 404)
-        return fail(c, "==> Error reading the job: %s", c->err.text);
-    if ((q = has_more_steps(c, w, &more)))
-        return q;
-    if (rollout_look(c->arena, w->job, &allocs, more, now_wall(), &r) < 0)
-        return fail(c, "out of memory");
-    if (r.status == ROLLOUT_NONE)
-        return 0;
-    if (w->progress != rollout_progress(&r)) {
-        w->progress = rollout_progress(&r);
-        w->progress_at = now_wall();
-    }
-    const char *over = why_over(w, now);
-    nsec_t patience = rollout_patience(&r);
-    bool late = patience && now_wall() >= w->progress_at + patience;
-    if (r.status == ROLLOUT_RUNNING && late) {
-        r.status = ROLLOUT_FAILED;
-        r.description = "Failed due to progress deadline";
-    }
-    if (over)
-        r.description = over;
-    show_rollout(c, w, over ? "cancelled" : texts[r.status], &r);
-    return over ? 1 : r.status == ROLLOUT_RUNNING ? -1 : r.status == ROLLOUT_SUCCESSFUL ? 0 : 1;
-}
-
-static int watch_rollout(struct cli *c, const struct evaluation *e)
-{
-    struct watch w = {.progress = -1, .shown = ""};
-    int code;
-    c->ns = isempty(e->ns) ? c->ns : e->ns;
-    w.job_path = arena_printf(c->arena, "/v1/job/%s", url_escape(c, e->job_id));
-    if (api_get(c, &job_schema, w.job_path, (void **)&w.job) || !w.job)
-        return fail(c, "==> Error reading the job: %s", c->err.text);
-    struct rollout r;
-    if (rollout_look(c->arena, w.job, &(struct objs){0}, false, 0, &r) < 0 ||
-        r.status == ROLLOUT_NONE)
-        return 0;
-    say("==> Monitoring version %llu of job \"%s\"", (unsigned long long)w.job->version, w.job->id);
-    while ((code = look_again(c, &w)) < 0)
-        ;
-    return code;
-}
-
 int monitor_change(struct cli *c, const struct uuid *eval_id)
 {
     struct evaluation *e;
@@ -240,5 +124,5 @@ int monitor_change(struct cli *c, const struct uuid *eval_id)
         return fail(c, "==> No evaluation with id \"%s\" found: %s", UUID_Z(eval_id), c->err.text);
     if (!uuid_is_zero(&e->deployment_id))
         return deployment_follow_all(c, &e->deployment_id);
-    return isempty(e->job_id) ? 0 : watch_rollout(c, e);
+    return isempty(e->job_id) ? 0 : job_wait(c, e);
 }

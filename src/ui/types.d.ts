@@ -63,6 +63,7 @@ interface Job extends Named {
   ParentID: string;
   Type: string;
   Status: string;
+  StatusDescription: string;
   Stop: boolean;
   Stable: boolean;
   Dispatched: boolean;

@@ -144,6 +144,12 @@ def test_a_bad_version_goes_back_by_itself(agent):
     text = "Failed due to unhealthy allocations - rolling back to job version 0"
     assert failed[0]["StatusDescription"] == text
     assert running(agent, "back") == ["0:2", "1:2", "2:2"]
+    origin = "Reverted automatically from version 1 to version 0: Failed due to unhealthy"
+    assert origin in agent.cli("job", "status", "back").stdout
+    assert origin in agent.cli("job", "history", "back").stdout
+    newest, bad, _ = agent.get("/v1/job/back/versions")["Versions"]
+    assert newest["SubmitTime"] > bad["SubmitTime"]
+    assert f'job=back version=1 reason="{text}"' in agent.host.journal("nomad.service")
 
 
 def test_a_paused_deployment_goes_on_after_the_server_died(agent):

@@ -180,6 +180,7 @@ function overview(data) {
     });
   return [
     troubles(data),
+    job.StatusDescription && note("bad", job.StatusDescription),
     facts({
       Status: badge(job.Stop ? "stopped" : job.Status),
       Type: job.Type,
@@ -215,6 +216,7 @@ const versions = ({ history: { Versions, Diffs } }) =>
         v.VersionTag && badge(v.VersionTag.Name, "idle"),
         i ? revert(Versions[0], v.Version) : badge("current"),
       ),
+      v.StatusDescription && note("bad", v.StatusDescription),
       Diffs?.[i] && diff(Diffs[i]),
     ),
   );
