@@ -5,6 +5,8 @@
 #include "model/alloc.h"
 
 #define ALLOC_TAKES_DATA "Takes over its data from another node"
+/* The task event of a replacement that is held back begins with this text. */
+#define ALLOC_AWAITS_PREVIOUS "Waiting for previous allocation"
 #define ALLOC_WITHOUT_DATA "Starts without the data" /* how an event of its tasks begins */
 /* Details of a node's event that its drain is complete: "volume db (0a1b2c3d)" and why it stays;
  * "true": data that should have gone are still there. */

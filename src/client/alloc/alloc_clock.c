@@ -69,7 +69,8 @@ static bool is_at_work(const struct task_runner *tr)
 static nsec_t check_limit(struct alloc_runner *ar)
 {
     nsec_t limit = group_max_run(ar->job->job, ar->home.group), end;
-    if (!limit || __builtin_add_overflow(ar->received_at, limit, &end))
+    if (!limit || alloc_runner_is_held_back(ar) ||
+        __builtin_add_overflow(ar->received_at, limit, &end))
         return INT64_MAX;
     if (now_wall() < end)
         return end;

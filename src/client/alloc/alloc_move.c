@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
-#include "client/alloc/alloc_runner.h"
+#include "client/alloc/alloc_watch.h"
 #include "client/env/fetch_unit.h"
 #include "client/env/move_order.h"
 #include "client/env/user.h"
@@ -19,14 +19,13 @@
 
 #define AGAIN_MS 2000
 #define AFTER_FAILURE_MS 10000
-#define ASK_MAX_TIME (5 * NSEC_MIN)
 #define TELL_EVERY (3 * NSEC_SEC)
 
 struct alloc_move {
     struct alloc_runner *ar;
     struct arena *a; /* of one try */
     struct rpc_call *call;
-    struct client_timer *timer;
+    struct alloc_watch watch;
     struct fetch_unit *unit;
     struct fetch_spec spec;
     struct strs roots;      /* The directories that the other node sends. */
@@ -35,29 +34,19 @@ struct alloc_move {
     struct uuid older;      /* whose they are if it has none; zero: it must have them */
     struct uuid skipped;    /* This lost one was passed over, but its node may return with them. */
     struct uuid failing;    /* `failing_since` and `failure` are about this allocation's data. */
-    uint64_t index;         /* of the other allocation */
     nsec_t told;
     nsec_t failing_since; /* wall clock; 0: nothing fails */
     char failure[ERR_TEXT_MAX];
-    char said[ERR_TEXT_MAX];
 };
-
-static void ask_for_its_end(struct alloc_move *m);
 
 /* ---- what people see ---- */
 
 /* False: that was the last thing it said. */
 static bool say(struct alloc_move *m, const char *text)
 {
-    if (streq(text, m->said))
+    if (!alloc_watch_event(&m->watch, text))
         return false;
-    snprintf(m->said, sizeof(m->said), "%s", text);
     m->told = now_mono();
-    for (size_t i = 0; i < m->ar->home.n_tasks; i++) {
-        struct task_runner *tr = &m->ar->home.tasks[i];
-        task_runner_note(tr, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text});
-        task_changed(tr);
-    }
     return true;
 }
 
@@ -85,16 +74,15 @@ static void move_free(struct alloc_move *m)
         env->calls->drop(take_ptr(m->call));
     if (m->unit)
         m->unit = fetch_unit_discard(m->unit);
-    m->timer = env_timer_free(m->timer);
+    alloc_watch_clear(&m->watch);
     alloc_dir_free(&m->aside);
     arena_free(m->a);
     m->ar->move = NULL;
     free(m);
 }
 
-void alloc_move_cancel(void *of)
+void alloc_move_cancel(struct alloc_runner *ar)
 {
-    struct alloc_runner *ar = of;
     if (ar->move)
         move_free(ar->move);
 }
@@ -110,13 +98,8 @@ static void end(struct alloc_move *m, const char *why_not)
         log_warn("client", "allocation %s: %s", UUID_Z(&ar->home.id), text);
         say(m, text);
     }
-    move_free(m);
+    alloc_runner_release(ar);
     steps_went(&ar->steps, 0, NULL);
-}
-
-static void on_again(void *user)
-{
-    ask_for_its_end(user);
 }
 
 /* Whoever never began has left them where they were. */
@@ -128,8 +111,7 @@ static void look_back(struct alloc_move *m, const char *why_not)
     }
     m->of = m->older;
     m->older = (struct uuid){0};
-    m->index = 0;
-    env_timer_start(m->timer, on_again, 0);
+    alloc_watch_start(&m->watch, &m->of, 0);
 }
 
 static void again(struct alloc_move *m, const char *why)
@@ -137,8 +119,7 @@ static void again(struct alloc_move *m, const char *why)
     char text[ERR_TEXT_MAX + 64];
     snprintf(text, sizeof(text), "Waits for the data of allocation %.8s: %s", UUID_Z(&m->of), why);
     say(m, text);
-    m->index = 0;
-    env_timer_start(m->timer, on_again, AGAIN_MS);
+    alloc_watch_start(&m->watch, &m->of, AGAIN_MS);
 }
 
 /* Returns since when the current source fails, or 0. */
@@ -164,8 +145,7 @@ static void failed(struct alloc_move *m, const char *why)
     if (!uuid_is_zero(&m->skipped))
         m->of = m->skipped;
     m->skipped = (struct uuid){0};
-    m->index = 0;
-    env_timer_start(m->timer, on_again, AFTER_FAILURE_MS);
+    alloc_watch_start(&m->watch, &m->of, AFTER_FAILURE_MS);
 }
 
 /* ---- into place ---- */
@@ -305,7 +285,9 @@ static void ask_for_node(struct alloc_move *m, const struct allocation *before)
     const struct task_group *g =
         before->job ? job_find_group(before->job, before->task_group) : NULL;
     m->roots = (struct strs){0};
-    if (alloc_data_roots(m->a, g ? g : m->ar->home.group, &m->roots) < 0) {
+    arena_free(m->a);
+    m->a = arena_new(0);
+    if (!m->a || alloc_data_roots(m->a, g ? g : m->ar->home.group, &m->roots) < 0) {
         again(m, "out of memory");
         return;
     }
@@ -315,57 +297,39 @@ static void ask_for_node(struct alloc_move *m, const struct allocation *before)
     ask(m, call, on_node);
 }
 
-static void on_alloc(struct client *c unused_arg, struct rpc_call *call, void *user)
+static void watch_cb(struct alloc_watch *watch, enum watched_state state,
+                     const struct allocation *before)
 {
-    struct alloc_move *m = user;
-    const struct alloc_reply *reply = call->reply;
-    const struct allocation *before = call->code ? NULL : reply->alloc;
+    struct alloc_move *m = container_of(watch, struct alloc_move, watch);
     struct alloc_runner *here = allocs_find(m->ar->allocs, &m->of);
-    m->call = NULL;
     m->older = before && alloc_passes_data(before) ? before->previous_allocation : (struct uuid){0};
-    if (call->code && call->code != 404) {
-        again(m, call->err.text);
-    } else if (!before) {
+    switch (state) {
+    case WATCHED_FORGOTTEN:
         end(m, "the servers do not know it any more");
-    } else if (before->client_status == ALLOC_LOST || before->client_status == ALLOC_UNKNOWN) {
+        break;
+    case WATCHED_UNREADABLE:
+        end(m, "the servers refuse to show it");
+        break;
+    case WATCHED_LOST:
         if (uuid_is_zero(&m->skipped))
             m->skipped = m->of;
         look_back(m, "its node is lost");
-    } else if (alloc_client_terminal(before) && here) {
-        take_here(m, here);
-    } else if (alloc_client_terminal(before)) {
-        ask_for_node(m, before);
-    } else if (before->desired_status == ALLOC_RUN && !uuid_is_zero(&before->next_allocation)) {
+        break;
+    case WATCHED_ENDED:
+        if (here)
+            take_here(m, here);
+        else
+            ask_for_node(m, before);
+        break;
+    case WATCHED_RUNS_ON:
         /* It is back with its node, and one of the two is to go. If that is this one, its poststop
          * tasks would wait for ever. */
         if (alloc_runner_is_stopping(m->ar))
             end(m, "it runs on");
         else
             again(m, "it is back with its node");
-    } else {
-        say(m, "Waits until the allocation that it replaces has ended");
-        m->index = MAX(reply->m.index, before->modify_index);
-        ask_for_its_end(m);
+        break;
     }
-}
-
-static void ask_for_its_end(struct alloc_move *m)
-{
-    const struct client_env *env = m->ar->home.env;
-    struct rpc_call *call = env->calls->begin(env->client, "Alloc.GetAlloc");
-    struct alloc_args *args = call ? call->args : NULL;
-    arena_free(m->a);
-    m->a = arena_new(0);
-    if (!m->a || !args) {
-        rpc_call_free(call);
-        again(m, "out of memory");
-        return;
-    }
-    args->alloc_id = m->of;
-    args->own_group_only = true;
-    args->c.min_query_index = m->index;
-    args->c.max_query_time = ASK_MAX_TIME;
-    ask(m, call, on_alloc);
 }
 
 /* What an agent before this one has left. */
@@ -389,13 +353,12 @@ int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of)
         return -ENOMEM;
     m->ar = ar;
     m->of = *of;
-    m->timer = env_timer_new(ar->home.env, m);
     ar->move = m;
-    if (!m->timer) {
+    if (alloc_watch_init(&m->watch, ar, watch_cb) < 0) {
         move_free(m);
         return -ENOMEM;
     }
     clear_away(ar);
-    env_timer_start(m->timer, on_again, 0);
+    alloc_watch_start(&m->watch, &m->of, 0);
     return STEP_WAITS;
 }

@@ -23,6 +23,21 @@ bool alloc_runner_has_begun(const struct alloc_runner *ar)
     return false;
 }
 
+bool alloc_runner_is_held_back(const struct alloc_runner *ar)
+{
+    return !uuid_is_zero(&ar->home.alloc->previous_allocation) && !ar->has_taken_over &&
+           !ar->ready && !alloc_runner_has_begun(ar);
+}
+
+void alloc_runner_release(struct alloc_runner *ar)
+{
+    if (alloc_runner_is_held_back(ar))
+        ar->received_at = now_wall();
+    ar->has_taken_over = true;
+    alloc_wait_cancel(ar);
+    alloc_move_cancel(ar);
+}
+
 /* On this node. Whoever never began had nothing of its own, so the one before it counts too. */
 static struct alloc_runner *one_before(const struct alloc_runner *ar)
 {
@@ -203,8 +218,8 @@ static void wake_followers(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready &&
-            (comes_after(other, ar) || uuid_eq(&other->ports.holder, &ar->home.id)))
+        if (!other->ready && (comes_after(other, ar) || alloc_waits_for(other, &ar->home.id) ||
+                              uuid_eq(&other->ports.holder, &ar->home.id)))
             allocs_soon(ar->allocs, other);
     }
 }
@@ -476,14 +491,10 @@ static bool output_is_on_its_way(const struct alloc_runner *ar)
     return relay_is_writing(fifo, dir, NULL);
 }
 
-/* An allocation that replaces one on this node waits until that one has ended: they may share a
- * port, a volume or a name. */
-static bool previous_runs(const struct alloc_runner *ar)
+/* Its replacement also waits for the allocation before it, and learns that one's ID only here. */
+static bool links_to_previous(const struct alloc_runner *ar)
 {
-    const struct alloc_runner *before = one_before(ar);
-    while (before && before->gone)
-        before = alloc_runner_has_begun(before) ? NULL : one_before(before);
-    return before;
+    return !alloc_runner_has_begun(ar) && !uuid_is_zero(&ar->home.alloc->previous_allocation);
 }
 
 bool alloc_runner_is_needed(const struct alloc_runner *ar)
@@ -491,7 +502,7 @@ bool alloc_runner_is_needed(const struct alloc_runner *ar)
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         if (!other->ready && !other->done && comes_after(other, ar) &&
-            (alloc_runner_takes_data(other) || previous_runs(ar))) /* it waits for that one, too */
+            (alloc_runner_takes_data(other) || links_to_previous(ar)))
             return true;
     }
     return now_wall() < alloc_runner_ended_at(ar) + OUTPUT_MAX_TIME && output_is_on_its_way(ar);
@@ -514,7 +525,7 @@ static void set_up(struct alloc_runner *ar)
 {
     if (ar->steps.doing == STEPS_BEGIN)
         steps_retry(&ar->steps);
-    else if (!previous_runs(ar) && units_is_up(ar->home.env->units))
+    else if (units_is_up(ar->home.env->units))
         steps_begin(&ar->steps);
 }
 

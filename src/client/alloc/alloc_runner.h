@@ -9,6 +9,7 @@
 
 struct alloc_move;
 struct alloc_runner;
+struct alloc_wait;
 struct allocs;
 struct service_book;
 
@@ -93,6 +94,7 @@ struct alloc_runner {
     struct alloc_job *job;  /* what its job is of */
     struct steps steps;
     size_t next_unmount;                 /* step_alloc_secrets continues with this task. */
+    struct alloc_wait *wait;             /* step_alloc_data awaits a predecessor, or it is NULL. */
     struct alloc_move *move;             /* of step_alloc_data; NULL: none is under way */
     struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
@@ -107,6 +109,7 @@ struct alloc_runner {
     bool ready;            /* directory and slice are there */
     bool removed;          /* the servers forgot it: destroy once all is dead */
     bool data_taken;       /* A replacement on this node has its ephemeral disk. */
+    bool has_taken_over;   /* step_alloc_data has completed in this agent. */
     bool destroying;
     bool freeing;       /* Its record can no longer be encoded. */
     bool held;          /* its host restarted: it waits for what the servers want now */
@@ -162,6 +165,11 @@ void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, 
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
 /* Whether one of its tasks has ever started. */
 bool alloc_runner_has_begun(const struct alloc_runner *ar);
+/* Returns whether it is a replacement that has yet to see its predecessor end, or to get its data.
+ * That time counts neither for healthy_deadline nor for max_run_duration. */
+bool alloc_runner_is_held_back(const struct alloc_runner *ar);
+/* Ends that state, and frees what the wait and the migration hold. */
+void alloc_runner_release(struct alloc_runner *ar);
 /* It wants the disk of the one that it replaces. */
 bool alloc_runner_takes_data(const struct alloc_runner *ar);
 /* Whose data it takes: of the one that it replaces, or if that one never began and has none, of the
@@ -205,10 +213,16 @@ extern const struct step step_alloc_ports;
 #define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */
 int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *err);
 
+/* alloc_wait.c: returns 0 once no predecessor has to be awaited any more, or -ENOMEM. After
+ * STEP_WAITS, the allocation is evaluated again when the result may have changed. */
+int alloc_wait_for_previous(struct alloc_runner *ar);
+void alloc_wait_cancel(struct alloc_runner *ar); /* It accepts that nothing is awaited. */
+bool alloc_waits_for(const struct alloc_runner *ar, const struct uuid *id);
+
 /* alloc_move.c: the data of that allocation, from another node. STEP_WAITS: steps_went() follows.
- * Cancel, of an alloc_runner, accepts that none is under way. */
+ * Cancel accepts that none is under way. */
 int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of);
-void alloc_move_cancel(void *of);
+void alloc_move_cancel(struct alloc_runner *ar);
 
 /* alloc_health.c (pure part: alloc_health.h) */
 void alloc_runner_check_health(struct alloc_runner *ar);

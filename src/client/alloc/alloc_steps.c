@@ -118,25 +118,44 @@ static int remove_secrets(void *of, struct err *err)
 
 const struct step step_alloc_memory = {.name = "memory", .each = true, .undo = remove_secrets};
 
-/* ---- data of the one it replaces ---- */
+/* ---- data: the end of the allocation that it replaces, and then that one's ephemeral disk ---- */
 
-static int take_data(void *of, struct step_failure *f)
+static int take_data(struct alloc_runner *ar, struct step_failure *f)
 {
-    struct alloc_runner *ar = of;
     struct uuid id;
-    struct alloc_runner *before = alloc_runner_source(ar, &id);
     if (!alloc_runner_takes_data(ar))
         return 0;
+    struct alloc_runner *before = alloc_runner_source(ar, &id);
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
+    /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
+    if (!before->gone)
+        return alloc_runner_is_stopping(ar) ? 0 : STEP_WAITS;
     ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
     int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
     before->data_taken = r == 0;
     return r;
 }
 
+static int take_over(void *of, struct step_failure *f)
+{
+    struct alloc_runner *ar = of;
+    int r = ar->move ? STEP_WAITS : alloc_wait_for_previous(ar);
+    if (r == 0)
+        r = take_data(ar, f);
+    if (r != STEP_WAITS)
+        alloc_runner_release(ar);
+    return r;
+}
+
+static void cancel_take_over(void *of)
+{
+    alloc_wait_cancel(of);
+    alloc_move_cancel(of);
+}
+
 const struct step step_alloc_data = {
-    .name = "data", .begin = take_data, .cancel = alloc_move_cancel};
+    .name = "data", .begin = take_over, .retry = take_over, .cancel = cancel_take_over};
 
 /* ---- tasks: what they have done once is undone while their directories are there ---- */
 

@@ -14,6 +14,8 @@ client_sources += files(
   'alloc_secrets.c',
   'alloc_steps.c',
   'alloc_user.c',
+  'alloc_wait.c',
+  'alloc_watch.c',
   'allocs.c',
   'stale_networks.c',
 )

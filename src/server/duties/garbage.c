@@ -92,11 +92,20 @@ static bool links_job_to_data(const struct walk *w, const struct job *j, const s
            w->awaits_placement;
 }
 
+/* It never began, so its replacement follows it back to the allocation that is still stopping. */
+static bool links_to_stopping(const struct walk *w, const struct allocation *x)
+{
+    enum { PREDECESSORS_MAX = 64 };
+    for (int i = 0; x && i < PREDECESSORS_MAX && alloc_client_terminal(x); i++)
+        x = alloc_has_begun(x) ? NULL : state_get_alloc(w->snap, &x->previous_allocation);
+    return x && x->desired_status != ALLOC_RUN && !alloc_client_terminal(x);
+}
+
 static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return alloc_client_terminal(x) && !is_needed(w, j, x) &&
            is_old(w, x->modify_time, eval_threshold(w, x->job->type)) &&
-           !has_disk_to_migrate(w, j, x) && !links_job_to_data(w, j, x);
+           !has_disk_to_migrate(w, j, x) && !links_job_to_data(w, j, x) && !links_to_stopping(w, x);
 }
 
 /* *ret_changed: when it or the last of its allocations did. */

@@ -264,6 +264,40 @@ static void check_data(struct agent *m, const struct alloc_runner *ar)
                    was_wiped(had, &a->id, ar->home.alloc) ? "had when it was drained" : "has");
 }
 
+struct overlap {
+    const struct alloc_runner *replacement;
+    const struct allocation *previous;
+};
+
+static void must_have_ended(struct box *b, const struct unit_name_parts *task, void *ctx)
+{
+    const struct overlap *o = ctx;
+    if (uuid_eq(&task->alloc, &o->previous->id))
+        world_fail(&agent_of(b)->g->w, "%s (%.8s) starts while host %u still runs %.8s",
+                   o->previous->name, UUID_Z(&o->replacement->home.id), agent_of(b)->h->number,
+                   UUID_Z(&task->alloc));
+}
+
+/* No predecessor may still run that was told to stop by the time that its successor was placed,
+ * unless the servers have lost sight of it since. */
+static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
+{
+    struct voter *leader = region_leader(m->g);
+    if (!leader || m->g->restored_at || alloc_runner_has_begun(ar))
+        return;
+    cleanup_snap struct snap *snap = state_pin(leader->v.state);
+    const struct allocation *next = ar->home.alloc, *a;
+    for (; (a = state_get_alloc(snap, &next->previous_allocation)); next = a) {
+        const struct node *n = state_get_node(snap, &a->node_id);
+        if (a->desired_status != ALLOC_RUN && a->alloc_modify_index <= next->create_index &&
+            a->client_status == ALLOC_RUNNING && !node_is_lost(n))
+            box_each_task(&m->g->agents[a->node_id.b[0] / 2].box, must_have_ended,
+                          &(struct overlap){ar, a});
+        if (!alloc_passes_data(a))
+            break;
+    }
+}
+
 static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_code)
 {
     struct agent *m = agent_of(b);
@@ -283,6 +317,7 @@ static nsec_t life(struct box *b, const struct unit_name_parts *task, int *ret_c
         vec_swap_del(&m->cut_short, (size_t)(cut - m->cut_short.items));
     check_done(m, ar);
     check_data(m, ar);
+    check_predecessors(m, ar);
     return life_of_main(m, ar, ret_code);
 }
 

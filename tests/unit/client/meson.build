@@ -29,16 +29,18 @@ foreach name : [
     suite: 'unit',
   )
 endforeach
-test(
-  'client-alloc_removal',
-  executable(
-    'test-client-alloc_removal',
-    'test_alloc_removal.c',
-    '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
-    dependencies: [client, server_test, cmocka],
-  ),
-  suite: 'unit',
-)
+foreach name : ['alloc_removal', 'previous']
+  test(
+    'client-' + name,
+    executable(
+      'test-client-' + name,
+      'test_' + name + '.c',
+      '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
+      dependencies: [client, server_test, cmocka],
+    ),
+    suite: 'unit',
+  )
+endforeach
 test(
   'client-tree_clone',
   executable('test-client-tree_clone', 'test_tree_clone.c', dependencies: [client, cmocka], link_args: '-Wl,--wrap=ioctl'),

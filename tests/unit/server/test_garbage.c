@@ -179,6 +179,26 @@ static void the_way_to_a_disk_stays_while_its_job_waits_for_a_place(void **state
     assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
 }
 
+/* The next replacement finds out through it that the first allocation has to be awaited. */
+static void a_replacement_that_never_began_stays_while_its_predecessor_stops(void **state)
+{
+    struct fx *f = *state;
+    const struct uuid first = fx_id('a', 1);
+    run_job(f, JOB_SERVICE, "web", 1);
+    struct allocation *stopping =
+        arena_memdup(f->a, state_get_alloc(fx_snap(f), &first), sizeof(*stopping));
+    stopping->desired_status = ALLOC_STOP;
+    state_begin(f->st, ++f->index, 0);
+    state_upsert_alloc(f->st, stopping);
+    state_commit(f->st);
+    evaluate(f, "web", 2);
+    place(f, "web", 2, 1);
+    client_says(f, 2, ALLOC_COMPLETE);
+    assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
+    client_says(f, 1, ALLOC_COMPLETE);
+    assert_int_equal(find(f, HOURS(2)).allocs.n, 2);
+}
+
 static void a_batch_job_keeps_what_says_that_it_ran_until_it_goes_itself(void **state)
 {
     struct fx *f = *state;
@@ -639,6 +659,7 @@ int main(void)
         T(a_failure_that_is_still_to_be_replaced_stays),
         T(a_disk_stays_for_a_replacement_whose_node_may_return),
         T(the_way_to_a_disk_stays_while_its_job_waits_for_a_place),
+        T(a_replacement_that_never_began_stays_while_its_predecessor_stops),
         T(a_batch_job_keeps_what_says_that_it_ran_until_it_goes_itself),
         T(old_versions_of_batch_work_go_after_a_day),
         T(a_failed_deployment_stays_as_long_as_it_holds_its_version_back),
