@@ -5,6 +5,7 @@
 
 #include "model/constraint.h"
 #include "model/moving.h"
+#include "sched/feasible.h"
 #include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
@@ -23,28 +24,6 @@ static int add_constraint(struct arena *a, struct objs *to, const char *what, co
     c->operand = operand;
     c->rtarget = value;
     return objs_add(a, to, c);
-}
-
-/* Something is to take its place: the drain has ended it, or it has failed. */
-static bool is_to_be_replaced(const struct snap *snap, const struct allocation *x)
-{
-    const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    bool told = alloc_is_told_to_migrate(x);
-    return j && !j->stop && !alloc_is_replaced(x) &&
-           (told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
-}
-
-/* Returns an allocation of the drained node whose replacement needs the volume, or NULL. */
-static const struct allocation *find_waiting_user(const struct snap *snap, const struct volume *v,
-                                                  const struct node *drained)
-{
-    struct state_iter it;
-    const struct allocation *x;
-    state_allocs_by_node(&it, snap, &drained->id);
-    while ((x = state_next(&it)))
-        if (streq(x->ns, v->ns) && volume_use_of(x, v->name) && is_to_be_replaced(snap, x))
-            return x;
-    return NULL;
 }
 
 /* Gives `v` another node than it has and than `but`. Nomad's own agents cannot take data over.
@@ -71,37 +50,73 @@ static int place(struct arena *a, const struct snap *snap, struct volume *v,
     return r;
 }
 
-bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now)
-{
-    const struct node *from = state_get_node(snap, &v->from_node);
-    struct volume other = *v;
-    if (!from || !v->failing_since || now < v->failing_since + MOVE_PATIENCE)
-        return false;
-    return move_is_vain(from, v->failing_since, now) ||
-           place(a, snap, &other, find_waiting_user(snap, v, from), &v->node_id, NULL, NULL) == 0;
-}
-
-/* --- the users of all volumes of a node, in one pass over its allocations --- */
+/* --- who needs the volumes of a node --- */
 
 struct use {
     const struct volume *volume;
-    const struct allocation *waiting; /* As find_waiting_user() returns it. */
+    /* Its replacement needs the volume. For a job without such an allocation, this is a stand-in
+     * that only names the group. NULL means that nobody waits for the volume. */
+    const struct allocation *waiting;
     bool is_active;
+    bool has_namesake; /* Another node has a volume of this name in the namespace. */
 };
 
-static int note_uses(const struct snap *snap, const struct allocation *x, const struct map *by_name)
+/* Each table is read once for all volumes. */
+struct survey {
+    struct arena *a;
+    const struct snap *snap;
+    const struct node *n;
+    bool is_preview; /* The allocations that the drain would stop count as stopped. */
+    struct objs uses;
+    struct map by_name;
+    struct map by_stem; /* This maps "data" to a list of the uses of "data[0]", "data[1]", etc. */
+    struct map budgets;
+};
+
+static void survey_clear(struct survey *s)
+{
+    map_free(&s->by_name);
+    map_free(&s->by_stem);
+    map_free_with_values(&s->budgets);
+}
+
+static int add_volume(struct survey *s, const struct volume *v)
+{
+    struct use *u = arena_memdup(s->a, &(struct use){.volume = v}, sizeof(*u));
+    if (!u || objs_add(s->a, &s->uses, u) < 0 || map_put(&s->by_name, str_of(v->name), u, NULL) < 0)
+        return -ENOMEM;
+    if (alloc_name_index(v->name) < 0)
+        return 0;
+    const struct str stem = str_n(v->name, (size_t)(strrchr(v->name, '[') - v->name));
+    struct objs *list = map_get(&s->by_stem, stem) ?: arena_new_of(s->a, struct objs);
+    return list && map_put(&s->by_stem, stem, list, NULL) == 0 ? objs_add(s->a, list, u) : -ENOMEM;
+}
+
+/* Something is to take its place: the drain has ended it, or it has failed. */
+static bool is_to_be_replaced(const struct snap *snap, const struct allocation *x, bool is_told)
+{
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    return j && !j->stop && !alloc_is_replaced(x) &&
+           (is_told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
+}
+
+static int note_allocation(struct survey *s, const struct allocation *x)
 {
     const struct task_group *g = x->job ? job_find_group(x->job, x->task_group) : NULL;
     if (!g || !g->volumes.n)
         return 0;
-    const bool waits = is_to_be_replaced(snap, x), is_active = volumes_are_used_by(x);
+    const bool leaves = s->is_preview && !alloc_client_terminal(x) &&
+                        !(x->job->type == JOB_SYSTEM && s->n->drain->ignore_system_jobs);
+    const bool is_told = alloc_is_told_to_migrate(x) || (leaves && !alloc_terminal(x));
+    const bool waits = is_to_be_replaced(s->snap, x, is_told);
+    const bool is_active = !leaves && volumes_are_used_by(x);
     cleanup_arena struct arena *scratch = arena_new(0);
     for (size_t i = 0; (waits || is_active) && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = scratch ? volume_source(scratch, q, x->name) : NULL;
         if (!name)
             return -ENOMEM;
-        struct use *u = map_get(by_name, str_of(name));
+        struct use *u = map_get(&s->by_name, str_of(name));
         if (!u || !streq(q->type, "host") || !streq(x->ns, u->volume->ns))
             continue;
         u->is_active |= is_active;
@@ -111,22 +126,119 @@ static int note_uses(const struct snap *snap, const struct allocation *x, const 
     return 0;
 }
 
-static int list_uses(struct arena *a, const struct snap *snap, const struct node *n,
-                     struct objs *ret)
+static void note_namesakes(struct survey *s)
 {
-    cleanup_map struct map by_name = {0};
     struct state_iter it;
-    state_volumes_by_node(&it, snap, &n->id);
+    state_iter_all(&it, s->snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));) {
-        struct use *u = arena_memdup(a, &(struct use){.volume = v}, sizeof(*u));
-        if (!u || objs_add(a, ret, u) < 0 || map_put(&by_name, str_of(v->name), u, NULL) < 0)
-            return -ENOMEM;
+        struct use *u = map_get(&s->by_name, str_of(v->name));
+        if (u && streq(v->ns, u->volume->ns) && !uuid_eq(&v->id, &u->volume->id))
+            u->has_namesake = true;
     }
+}
+
+/* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
+static bool may_run_again(const struct job *j)
+{
+    return !j->stop && (j->type == JOB_SERVICE || j->status != JOB_DEAD);
+}
+
+static bool can_run_here(struct survey *s, const struct job *j, const struct task_group *g)
+{
+    struct budget *budget = constraint_budget_of_namespace(&s->budgets, j->ns);
+    struct feasible *f = NULL;
+    struct err err;
+    const bool can = budget && feasible_new(j, g, budget, &err, &f) == 0 &&
+                     feasible_given_volumes(f, s->n) && !budget->state;
+    feasible_free(f);
+    return can;
+}
+
+/* If the name exists on several nodes, a group that cannot run on this one means another volume. */
+static int note_request(struct survey *s, const struct job *j, const struct task_group *g,
+                        struct use *u)
+{
+    if (!u || u->waiting || !streq(j->ns, u->volume->ns) ||
+        (u->has_namesake && !can_run_here(s, j, g)))
+        return 0;
+    const struct allocation stand_in = {.ns = j->ns, .job_id = j->id, .task_group = g->name};
+    u->waiting = arena_memdup(s->a, &stand_in, sizeof(stand_in));
+    return u->waiting ? 0 : -ENOMEM;
+}
+
+static int note_group(struct survey *s, const struct job *j, const struct task_group *g)
+{
     int r = 0;
-    state_allocs_by_node(&it, snap, &n->id);
-    for (const struct allocation *x; r == 0 && ret->n && (x = state_next(&it));)
-        r = note_uses(snap, x, &by_name);
+    for (size_t i = 0; r == 0 && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const struct str source = str_of(nonull(q->source));
+        if (!streq(q->type, "host"))
+            continue;
+        const struct objs *numbered = q->per_alloc ? map_get(&s->by_stem, source) : NULL;
+        if (!q->per_alloc)
+            r = note_request(s, j, g, map_get(&s->by_name, source));
+        for (size_t k = 0; r == 0 && numbered && k < numbered->n; k++)
+            r = note_request(s, j, g, numbered->items[k]);
+    }
     return r;
+}
+
+static int note_jobs(struct survey *s, const char *ns)
+{
+    struct state_iter it;
+    int r = 0;
+    state_iter_id_prefix(&it, s->snap, TABLE_JOBS, ns, NULL);
+    for (const struct job *j; r == 0 && (j = state_next(&it));)
+        for (size_t i = 0; r == 0 && may_run_again(j) && i < j->task_groups.n; i++)
+            r = note_group(s, j, j->task_groups.items[i]);
+    return r;
+}
+
+/* The allocations of the node come first, because their replacements need a volume at once. */
+static int find_users(struct survey *s)
+{
+    cleanup_map struct map namespaces = {0};
+    struct state_iter it;
+    int r = 0;
+    if (!s->uses.n)
+        return 0;
+    note_namesakes(s);
+    state_allocs_by_node(&it, s->snap, &s->n->id);
+    for (const struct allocation *x; r == 0 && (x = state_next(&it));)
+        r = note_allocation(s, x);
+    OBJS_FOR (struct use, u, s->uses) {
+        const struct str ns = str_of(u->volume->ns);
+        if (r < 0 || u->waiting || u->is_active || map_get(&namespaces, ns))
+            continue;
+        r = map_put(&namespaces, ns, u, NULL) < 0 ? -ENOMEM : note_jobs(s, u->volume->ns);
+    }
+    return r;
+}
+
+static int survey_node(struct survey *s)
+{
+    struct state_iter it;
+    state_volumes_by_node(&it, s->snap, &s->n->id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (add_volume(s, v) < 0)
+            return -ENOMEM;
+    return find_users(s);
+}
+
+bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now)
+{
+    const struct node *from = state_get_node(snap, &v->from_node);
+    struct volume other = *v;
+    if (!from || !v->failing_since || now < v->failing_since + MOVE_PATIENCE)
+        return false;
+    if (move_is_vain(from, v->failing_since, now))
+        return true;
+    struct survey s = {.a = a, .snap = snap, .n = from};
+    const bool has_other_node = add_volume(&s, v) == 0 && find_users(&s) == 0 &&
+                                place(a, snap, &other, ((struct use *)s.uses.items[0])->waiting,
+                                      &v->node_id, NULL, NULL) == 0;
+    survey_clear(&s);
+    return has_other_node;
 }
 
 /* --- one volume --- */
@@ -238,14 +350,49 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     struct look l = {a, snap, n, now, commands, ret};
     struct state_iter it;
     const struct volume *v;
-    struct objs uses = {0};
-    int r = list_uses(a, snap, n, &uses);
+    struct survey s = {.a = a, .snap = snap, .n = n};
+    int r = survey_node(&s);
     *ret = (struct drained_volumes){0};
-    for (size_t i = 0; r == 0 && i < uses.n; i++)
-        r = look_at(&l, uses.items[i]);
+    for (size_t i = 0; r == 0 && i < s.uses.n; i++)
+        r = look_at(&l, s.uses.items[i]);
+    survey_clear(&s);
     map_free_with_values(&l.budgets);
     state_iter_all(&it, snap, TABLE_VOLUMES);
     while (r == 0 && (v = state_next(&it)))
         ret->moving |= streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &n->id);
+    return r;
+}
+
+/* --- the dry run --- */
+
+static int preview(struct look *l, const struct use *u, struct objs *ret)
+{
+    const struct volume *v = u->volume;
+    const struct job *j =
+        u->waiting ? state_get_job(l->snap, u->waiting->ns, u->waiting->job_id) : NULL;
+    struct volume_outlook *o = arena_new_of(l->a, struct volume_outlook);
+    if (!o)
+        return -ENOMEM;
+    o->volume = v;
+    o->why = obstacle(l, v, u->waiting || u->is_active, u->is_active);
+    int r = o->why ? 0 : send_away(l, u, &o->why);
+    if (r < 0)
+        return r;
+    if (!o->why)
+        o->moved = ((struct command *)l->commands->items[l->commands->n - 1])->volume.object;
+    o->is_missed = o->why && j && !job_runs_everywhere(j) && !u->has_namesake;
+    return objs_add(l->a, ret, o);
+}
+
+int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
+                          nsec_t now, struct objs *ret)
+{
+    struct look l = {a, snap, n, now, &(struct objs){0}, &(struct drained_volumes){0}};
+    struct survey s = {.a = a, .snap = snap, .n = n, .is_preview = true};
+    int r = survey_node(&s);
+    for (size_t i = 0; r == 0 && i < s.uses.n; i++)
+        r = preview(&l, s.uses.items[i], ret);
+    survey_clear(&s);
+    map_free_with_values(&l.budgets);
     return r;
 }

@@ -8,10 +8,24 @@ struct drained_volumes {
     struct smap left; /* node_drained.left */
 };
 
-/* Adds orders for those that nobody uses any more and somebody waits for. -ENOMEM. */
+/* Adds commands that move the volumes which are no longer in use and which a job waits for. Every
+ * job that names a volume and may run again waits for it, whether or not it has allocations.
+ * Returns 0 or -ENOMEM. */
 int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n, nsec_t now,
                   struct objs *commands, struct drained_volumes *ret);
 
 /* A volume that goes to another node, whose tries fail: is it to return to where its data are?
  * There it stays if the drain has no time any more; else the next node is tried. */
 bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now);
+
+struct volume_outlook {
+    const struct volume *volume;
+    const struct volume *moved; /* This is a copy with its new node, or NULL if the volume stays. */
+    const char *why;            /* This says why it stays. */
+    bool is_missed;             /* It stays, and a job has no other volume of that name. */
+};
+
+/* Adds a volume_outlook for each volume of `n`, whose `drain` describes a drain that need not have
+ * begun. Returns 0 or -ENOMEM. */
+int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
+                          nsec_t now, struct objs *ret);

@@ -285,6 +285,143 @@ static void a_volume_goes_only_where_its_job_can_run(void **state)
     assert_true(uuid_eq(&stored(x)->node_id, &there));
 }
 
+/* --- jobs that name the volume, but have no allocation on its node --- */
+
+/* Returns a job that is not registered yet. */
+static struct job *job_without_allocations(struct srv *x)
+{
+    fx_add_node(x->f, maker(x->f, 1));
+    begin(x);
+    create(x, "data", NULL, 0);
+    const struct uuid id = stored(x)->id;
+    report(x, 1, &id, "data");
+    fx_add_node(x->f, maker(x->f, 2));
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j);
+    return j;
+}
+
+static struct task_group *group_of(struct job *j)
+{
+    return j->task_groups.items[0];
+}
+
+/* Registers the job, drains node 1, and returns the node that has the volume afterwards. */
+static struct uuid drain_with(struct srv *x, struct job *j)
+{
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_command(x->f, CMD_NODE_DRAIN);
+    c->now = x->v.now;
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+    lead_for(x, NSEC_MIN);
+    assert_null(node_1(x)->drain);
+    return stored(x)->node_id;
+}
+
+static void assert_drain_leaves_volume_on(struct srv *x, struct job *j, unsigned number)
+{
+    const struct uuid expected = fx_id('n', number), found = drain_with(x, j);
+    assert_true(uuid_eq(&found, &expected));
+}
+
+static void the_volume_of_a_periodic_job_moves(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = job_without_allocations(x);
+    j->type = JOB_BATCH;
+    j->periodic = model_new(&periodic_schema, x->f->a);
+    j->periodic->spec = "@daily";
+    assert_drain_leaves_volume_on(x, j, 2);
+}
+
+static void the_volume_of_a_parameterized_job_moves(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = job_without_allocations(x);
+    j->type = JOB_BATCH;
+    j->parameterized = model_new(&parameterized_schema, x->f->a);
+    assert_drain_leaves_volume_on(x, j, 2);
+}
+
+static void the_volume_of_a_service_that_is_scaled_to_zero_moves(void **state)
+{
+    struct job *j = job_without_allocations(*state);
+    group_of(j)->count = 0;
+    assert_drain_leaves_volume_on(*state, j, 2);
+}
+
+static void the_volume_of_a_batch_job_that_waits_for_a_place_moves(void **state)
+{
+    struct job *j = job_without_allocations(*state);
+    j->type = JOB_BATCH;
+    assert_drain_leaves_volume_on(*state, j, 2);
+}
+
+static void the_volume_of_a_stopped_job_stays(void **state)
+{
+    struct job *j = job_without_allocations(*state);
+    j->stop = true;
+    assert_drain_leaves_volume_on(*state, j, 1);
+}
+
+static void the_volume_of_an_idle_job_goes_only_where_the_job_can_run(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = job_without_allocations(x);
+    struct constraint not_2 = {"${node.unique.name}", "node-2", "!="};
+    objs_add(x->f->a, &j->constraints, &not_2);
+    fx_add_node(x->f, maker(x->f, 3));
+    assert_drain_leaves_volume_on(x, j, 3);
+}
+
+/* Stores a ready volume without asking its node. */
+static struct uuid put_volume(struct srv *x, unsigned number, const char *name, unsigned on)
+{
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    v->id = fx_id('v', number);
+    v->name = name;
+    v->node_id = fx_id('n', on);
+    state_begin(x->f->st, ++x->f->index, 0);
+    state_upsert_volume(x->f->st, v);
+    state_commit(x->f->st);
+    return v->id;
+}
+
+static size_t count_moves(struct srv *x)
+{
+    struct objs commands = {0};
+    struct drained_volumes result;
+    assert_int_equal(drain_volumes(x->f->a, fx_snap(x->f), node_1(x), 0, &commands, &result), 0);
+    return commands.n;
+}
+
+static void the_volumes_of_instances_beyond_the_count_move(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = job_without_allocations(x);
+    ((struct volume_request *)group_of(j)->volumes.items[0].value)->per_alloc = true;
+    fx_add_job(x->f, j, 1);
+    put_volume(x, 1, "data[7]", 1);
+    put_volume(x, 2, "data[old]", 1);
+    assert_int_equal(count_moves(x), 1);
+}
+
+static void a_job_that_means_another_volume_of_that_name_moves_nothing(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = job_without_allocations(x);
+    struct constraint not_1 = {"${node.unique.name}", "node-1", "!="};
+    objs_add(x->f->a, &j->constraints, &not_1);
+    fx_add_node(x->f, maker(x->f, 3));
+    fx_add_job(x->f, j, 1);
+    assert_int_equal(count_moves(x), 1);
+    put_volume(x, 1, "data", 3);
+    assert_int_equal(count_moves(x), 0);
+}
+
 /* The job's constraint costs 1,500,000 steps on node 2, for each of its volumes. */
 static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
 {
@@ -774,6 +911,14 @@ int main(void)
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
     const struct CMUnitTest tests[] = {
         TEST(work_of_an_earlier_term_is_not_continued),
+        TEST(the_volume_of_a_periodic_job_moves),
+        TEST(the_volume_of_a_parameterized_job_moves),
+        TEST(the_volume_of_a_service_that_is_scaled_to_zero_moves),
+        TEST(the_volume_of_a_batch_job_that_waits_for_a_place_moves),
+        TEST(the_volume_of_a_stopped_job_stays),
+        TEST(the_volume_of_an_idle_job_goes_only_where_the_job_can_run),
+        TEST(the_volumes_of_instances_beyond_the_count_move),
+        TEST(a_job_that_means_another_volume_of_that_name_moves_nothing),
         TEST(a_leader_that_is_not_confirmed_asks_no_node),
         TEST(a_volume_moves_with_its_data_and_leaves_nothing),
         TEST(a_move_survives_a_failure_of_each_step),
