@@ -38,5 +38,7 @@ const struct http_route http_node_routes[] = {
      .flags = ROUTE_BODY, .prepare = prepare_eligibility},
     {HTTP_WRITE, "/v1/node/*/drain", "Node.UpdateDrain", .id = "NodeID", .flags = ROUTE_BODY,
      .prepare = prepare_drain},
+    {HTTP_WRITE, "/v1/node/*/drain/plan", "Node.PlanDrain", .id = "NodeID", .flags = ROUTE_BODY,
+     .prepare = prepare_drain},
     {0},
 };

@@ -157,6 +157,16 @@ void feed_all(struct feed *f, const struct snap *snap)
     send(b);
 }
 
+void feed_fill(struct ledger *l, const struct snap *snap)
+{
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
+        struct state_iter it;
+        state_iter_all(&it, snap, tables[i]);
+        for (const void *o; (o = state_next(&it));)
+            run_change(l, &(struct feed_change){.table = tables[i], .now = o});
+    }
+}
+
 void feed_changes(struct feed *f, const struct store_changes *c)
 {
     struct batch *b = new_batch(f);

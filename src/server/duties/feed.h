@@ -10,6 +10,9 @@ struct feed;
 struct feed *feed_new(struct server_env *env, struct ledger *ledger);
 /* Everything in this snapshot. */
 void feed_all(struct feed *f, const struct snap *snap);
+/* Puts a snapshot into an empty ledger that has no feed, on the caller's thread. The snapshot must
+ * outlive that ledger. */
+void feed_fill(struct ledger *l, const struct snap *snap);
 void feed_changes(struct feed *f, const struct store_changes *c);
 /* The claims of a plan the log refused, in whole or in part: what was applied has none left. */
 void feed_release(struct feed *f, const struct reconcile_result *todo,

@@ -29,6 +29,11 @@ typedef void (*scheduling_plan_cb)(void *ctx, const struct plan_answer *answer);
 void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
                         struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx);
 
+/* `node drain -dry-run`: runs `work` on a worker thread, taking turns with the dry runs of jobs.
+ * `work` returns 0 or a negative errno. The callback's answer has only `code` and `err`. */
+void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(void *ctx),
+                             struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx);
+
 struct scheduling_stats {
     uint64_t evals_done, evals_failed, placements, dropped, no_room;
     size_t blocked, ready, waiting, outstanding;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* `job plan`: the same reconcile and the same placer, undone and never proposed. */
+/* Dry runs take turns here. That of `job plan` is the same reconcile and the same placer as an
+ * evaluation, undone and never proposed. */
 #include <errno.h>
 
 #include "model/diff.h"
@@ -9,6 +10,7 @@ struct dry_run {
     struct eval_run run;
     const struct job *submitted; /* NULL: no diff is wanted. */
     struct job_diff *diff;
+    int (*work)(void *ctx); /* If it is set, it runs instead of the plan of a job. */
     struct gate_ticket ticket;
 };
 
@@ -54,7 +56,7 @@ static void answer(void *ctx)
     a.code = !run_is_current(r) ? 503 : is_refused ? 400 : r->code < 0 ? 500 : 0;
     if (a.code == 503)
         err_set(&a.err, 0, "No cluster leader");
-    if (a.code == 0) {
+    if (a.code == 0 && !d->work) {
         a.annotations = reconcile_annotations(r->arena, r->todo);
         if (r->placed)
             a.failed = r->placed->failed;
@@ -81,9 +83,21 @@ static void after_reconcile(void *ctx)
     run_on_placer(r, answer);
 }
 
+static void run_work(void *ctx)
+{
+    struct eval_run *r = ctx;
+    r->code = container_of(r, struct dry_run, run)->work(r->plan_ctx);
+    if (r->code < 0)
+        err_errno(&r->err, r->code, "dry run");
+}
+
 static void begin(void *ctx)
 {
-    run_on_worker(ctx, compare_and_reconcile, after_reconcile);
+    struct eval_run *r = ctx;
+    if (container_of(r, struct dry_run, run)->work)
+        run_on_worker(r, run_work, answer);
+    else
+        run_on_worker(r, compare_and_reconcile, after_reconcile);
 }
 
 static struct evaluation *plan_eval(struct arena *a, const struct job *j)
@@ -101,30 +115,48 @@ static struct evaluation *plan_eval(struct arena *a, const struct job *j)
     return e;
 }
 
-void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
-                        struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx)
+/* `e` is NULL if memory was short. Its namespace decides whose turn the run takes. */
+static void enqueue(struct scheduling *s, struct evaluation *e, const struct dry_run *wanted)
 {
-    struct dry_run *d = calloc(1, sizeof(*d));
-    struct evaluation *e = plan_eval(a, job);
+    struct dry_run *d = malloc(sizeof(*d));
     if (!d || !e || !s->lead) {
         struct plan_answer none = {.code = s->lead ? 500 : 503};
         err_set(&none.err, 0, "%s", s->lead ? "out of memory" : "No cluster leader");
         free(d);
-        cb(ctx, &none);
+        wanted->run.plan_cb(wanted->run.plan_ctx, &none);
         return;
     }
     struct eval_run *r = &d->run;
-    d->submitted = with_diff ? job : NULL;
+    *d = *wanted;
     env_uuid(s->env, &e->id);
-    *r = (struct eval_run){.s = s, .lead = s->lead, .arena = a, .eval = e, .job = job};
+    r->s = s;
+    r->lead = s->lead;
+    r->eval = e;
     r->lead_serial = s->lead->serial;
-    r->cancel = cancel;
-    r->plan_cb = cb;
-    r->plan_ctx = ctx;
     r->snap = state_pin(s->st);
     r->now = s->env->now(s->env);
     r->seed[0] = s->env->random(s->env);
     r->seed[1] = s->env->random(s->env);
     s->in_flight++;
-    gate_enter(&s->dry_runs, &d->ticket, job->ns, begin, r);
+    gate_enter(&s->dry_runs, &d->ticket, e->ns, begin, r);
+}
+
+void scheduling_dry_run(struct scheduling *s, struct arena *a, struct job *job, bool with_diff,
+                        struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx)
+{
+    const struct dry_run d = {
+        .run = {.arena = a, .job = job, .cancel = cancel, .plan_cb = cb, .plan_ctx = ctx},
+        .submitted = with_diff ? job : NULL};
+    enqueue(s, plan_eval(a, job), &d);
+}
+
+void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(void *ctx),
+                             struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx)
+{
+    const struct dry_run d = {.run = {.arena = a, .cancel = cancel, .plan_cb = cb, .plan_ctx = ctx},
+                              .work = work};
+    struct evaluation *e = model_new(&evaluation_schema, a);
+    if (e)
+        e->ns = ""; /* No namespace has this name, so no job waits behind these runs. */
+    enqueue(s, e, &d);
 }

@@ -7,6 +7,7 @@
 #include "model/moving.h"
 #include "rpc/gate.h"
 #include "rpc/move_token.h"
+#include "server/methods/plan_endpoint.h"
 #include "server/server_parts.h"
 #include "server/node_limits.h"
 #include "server/node_proof.h"
@@ -514,6 +515,8 @@ const struct rpc_method node_methods[] = {
     {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema,
      RPC_WRITE | RPC_NODE_TOO, CAP_NODE_WRITE, handle_drain, ON(NODE, "NodeID"),
      .also = allows_drain},
+    {"Node.PlanDrain", &node_drain_args_schema, &drain_plan_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
+     handle_plan_drain, ON(NODE, "NodeID")},
     {"Node.Deregister", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,
      handle_deregister, ON(NODE, "NodeID")},
     {"Node.Evaluate", &node_args_schema, &node_update_reply_schema, RPC_WRITE, CAP_NODE_WRITE,

@@ -3,6 +3,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
+#include "server/methods/drain_plan.h"
 #include "server/methods/job_submitted.h"
 #include "server/server_parts.h"
 
@@ -67,4 +68,75 @@ void handle_plan(void *impl, struct rpc_call *call)
     state_unpin(snap);
     scheduling_dry_run(s->scheduling, call->arena, j, args->diff,
                        (struct budget_cancel){rpc_is_abandoned, call}, planned, call);
+}
+
+/* --- Node.PlanDrain --- */
+
+struct drain_run {
+    struct rpc_call *call;
+    struct drain_plan_input in;
+};
+
+static int plan_drain(void *ctx)
+{
+    const struct drain_run *run = ctx;
+    return drain_plan(run->call->arena, &run->in, run->call->reply);
+}
+
+/* Returns the number of entries that it has removed. */
+static int64_t hide_unreadable(const struct rpc_call *call, enum capability c, struct objs *entries)
+{
+    const size_t before = entries->n;
+    entries->n = 0;
+    for (size_t i = 0; i < before; i++) {
+        struct drain_plan_entry *e = entries->items[i];
+        if (!call->acl || acl_may(call->acl, c, e->ns, NULL))
+            entries->items[entries->n++] = e;
+    }
+    return (int64_t)(before - entries->n);
+}
+
+static void drain_planned(void *ctx, const struct plan_answer *answer)
+{
+    struct rpc_call *call = ((struct drain_run *)ctx)->call;
+    struct drain_plan_reply *reply = call->reply;
+    if (answer->code) {
+        rpc_fail(call, answer->code, "%s", answer->err.text);
+        return;
+    }
+    reply->hidden = hide_unreadable(call, CAP_READ_JOB, &reply->allocs) +
+                    hide_unreadable(call, CAP_HOST_VOLUME_READ, &reply->volumes);
+    rpc_finish(call);
+}
+
+void handle_plan_drain(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    const struct node_drain_args *args = call->args;
+    const struct drain_strategy *strategy = args->strategy ? args->strategy : args->spec;
+    struct drain_plan_reply *reply = rpc_reply(call);
+    struct drain_run *run = arena_new_of(call->arena, struct drain_run);
+    if (!reply || !run) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    struct snap *snap = call->pin = state_pin(s->state); /* The reply borrows from it. */
+    call->release = server_release_snap;
+    run->call = call;
+    run->in = (struct drain_plan_input){
+        .snap = snap,
+        .node = state_get_node(snap, &args->node_id),
+        .strategy = strategy ? *strategy : (struct drain_strategy){.deadline = NSEC_HOUR},
+        .now = s->env->now(s->env),
+        .cancel = {rpc_is_abandoned, call}};
+    if (!run->in.node) {
+        rpc_fail(call, 404, "node not found");
+        return;
+    }
+    run->in.seed[0] = s->env->random(s->env);
+    run->in.seed[1] = s->env->random(s->env);
+    reply->m.index = snap_index(snap);
+    reply->m.known_leader = s->leader;
+    scheduling_dry_run_work(s->scheduling, call->arena, plan_drain, run->in.cancel, drain_planned,
+                            run);
 }

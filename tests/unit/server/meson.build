@@ -32,7 +32,7 @@ foreach t : ['events', 'login', 'named', 'page', 'query', 'sealed', 'write']
     suite: 'unit',
   )
 endforeach
-foreach t : ['volume_moves', 'volumes']
+foreach t : ['drain_plan', 'volume_moves', 'volumes']
   test(
     'server-' + t,
     executable(
