@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Why a node does not get empty: jobs whose allocations have nowhere to go, and data that others
  * still read. */
-#include "cli/internal.h"
+#include "cli/drain.h"
 #include "model/moving.h"
 #include "rpc/messages_volume.h"
 
@@ -20,32 +20,94 @@ static bool concerns(const struct objs *allocs, const struct evaluation *blocked
     return false;
 }
 
-/* What the evaluation found that found no room. */
-static const char *reason(struct cli *c, const struct evaluation *blocked)
+const char *drain_job_text(struct cli *c, const char *ns, const char *job_id)
+{
+    const char *job = arena_printf(c->arena, "job \"%s\"", one_line(c->arena, nonull(job_id)));
+    return isempty(ns) || streq(ns, "default")
+               ? job
+               : arena_printf(c->arena, "%s in namespace \"%s\"", job, one_line(c->arena, ns));
+}
+
+const char *drain_job_suffix(struct cli *c, const struct allocation *a)
+{
+    return isempty(a->job_id)
+               ? ""
+               : arena_printf(c->arena, " (%s)", drain_job_text(c, a->ns, a->job_id));
+}
+
+/* Older servers keep the reasons only in the evaluation that has created the blocked one. */
+struct omap drain_placement_failures(struct cli *c, const struct evaluation *blocked)
 {
     struct evaluation *e = NULL;
     const char *path = arena_printf(c->arena, "/v1/evaluation/%s", UUID_Z(&blocked->previous_eval));
+    if (blocked->failed_tg_allocs.n || api_get(c, &evaluation_schema, path, (void **)&e) || !e)
+        return blocked->failed_tg_allocs;
+    return e->failed_tg_allocs;
+}
+
+static const char *reason(struct cli *c, const struct evaluation *blocked, struct omap failures)
+{
     const char *out = arena_printf(c->arena, "Job \"%s\" waits for room on another node",
                                    nonull(blocked->job_id));
-    if (api_get(c, &evaluation_schema, path, (void **)&e) || !e)
-        return out;
-    for (size_t i = 0; i < e->failed_tg_allocs.n; i++)
-        out = arena_printf(
-            c->arena, "%s\n  Task Group \"%s\":\n%s", out, e->failed_tg_allocs.items[i].key,
-            alloc_metrics_text(c, e->failed_tg_allocs.items[i].value, false, "    "));
+    for (size_t i = 0; i < failures.n; i++)
+        out = arena_printf(c->arena, "%s\n  Task Group \"%s\":\n%s", out, failures.items[i].key,
+                           alloc_metrics_text(c, failures.items[i].value, false, "    "));
     return out;
 }
 
-struct strs drain_waits(struct cli *c, const struct objs *allocs)
+static bool runs_on(const struct allocation *a)
 {
+    return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING;
+}
+
+/* The allocation is read again, because the plan that has blocked the evaluation may have stopped
+ * it since `allocs` was read. */
+static bool is_kept(struct cli *c, const struct allocation *a)
+{
+    struct allocation *now = NULL;
+    const char *path = arena_printf(c->arena, "/v1/allocation/%s?namespace=%s", UUID_Z(&a->id),
+                                    url_escape(c, nonull(a->ns)));
+    return api_get(c, &allocation_schema, path, (void **)&now) == 0 && now && runs_on(now);
+}
+
+static void add_kept(struct cli *c, const struct objs *allocs, const struct evaluation *blocked,
+                     const char *group, const struct drain_strategy *d, struct strs *out)
+{
+    const char *until =
+        d->force_deadline
+            ? arena_printf(c->arena, "until there is room, or until the deadline at %s",
+                           time_text(c, d->force_deadline))
+            : "until there is room: the drain has no deadline";
+    OBJS_FOR (const struct allocation, a, *allocs) {
+        if (!wants_away(a, blocked) || !streq(nonull(a->task_group), group) || !runs_on(a) ||
+            !a->job || a->job->type != JOB_SERVICE || !is_kept(c, a))
+            continue;
+        strs_add(
+            c->arena, out,
+            arena_printf(c->arena,
+                         "Service has nowhere to go: group \"%s\" of %s is kept on this node %s",
+                         one_line(c->arena, group), drain_job_text(c, a->ns, a->job_id), until));
+        return;
+    }
+}
+
+struct strs drain_waits(struct cli *c, const struct objs *allocs,
+                        const struct drain_strategy *strategy)
+{
+    const bool has_time = strategy && strategy->deadline >= 0;
     struct strs out = {0};
     struct objs evals;
     if (!allocs->n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;
-    OBJS_FOR (const struct evaluation, e, evals)
-        if (e->status == EVAL_BLOCKED && concerns(allocs, e))
-            strs_add(c->arena, &out, reason(c, e));
+    OBJS_FOR (const struct evaluation, e, evals) {
+        if (e->status != EVAL_BLOCKED || !concerns(allocs, e))
+            continue;
+        const struct omap failures = drain_placement_failures(c, e);
+        strs_add(c->arena, &out, reason(c, e, failures));
+        for (size_t i = 0; has_time && i < failures.n; i++)
+            add_kept(c, allocs, e, failures.items[i].key, strategy, &out);
+    }
     return out;
 }
 
@@ -103,9 +165,9 @@ struct strs drain_moves(struct cli *c, const char *node_id)
         const struct allocation *next = heir(c, a);
         if (alloc_is_needed_by(a, next))
             strs_add(c->arena, &out,
-                     arena_printf(c->arena, "Data of alloc \"%s\" go to node %s: %s",
+                     arena_printf(c->arena, "Data of alloc \"%s\" go to node %s: %s%s",
                                   UUID_Z(&a->id), one_line(c->arena, next->node_name),
-                                  one_line(c->arena, how_far(next))));
+                                  one_line(c->arena, how_far(next)), drain_job_suffix(c, a)));
     }
     return out;
 }
@@ -165,14 +227,14 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed)
             strs_add(c->arena, &out,
                      arena_printf(c->arena,
                                   "Stays on the node: ephemeral disk of alloc \"%s\": no "
-                                  "replacement runs with it yet",
-                                  UUID_Z(&a->id)));
+                                  "replacement runs with it yet%s",
+                                  UUID_Z(&a->id), drain_job_suffix(c, a)));
         if (!next || uuid_eq(&next->node_id, &a->node_id) ||
             !went_without(next, n->last_drain ? n->last_drain->started_at : 0, &why))
             continue;
-        strs_add(
-            c->arena, &out,
-            arena_printf(c->arena, "Alloc \"%s\": %s", UUID_Z(&next->id), one_line(c->arena, why)));
+        strs_add(c->arena, &out,
+                 arena_printf(c->arena, "Alloc \"%s\": %s%s", UUID_Z(&next->id),
+                              one_line(c->arena, why), drain_job_suffix(c, a)));
         *ret_failed = true;
     }
     return out;

@@ -277,14 +277,6 @@ int eval_detail(struct cli *c, const char *prefix);
 int node_list(struct cli *c);
 int node_list_of(struct cli *c, const char *path);
 int node_detail(struct cli *c, const char *prefix);
-/* Of a draining node's allocations: a text for each job that has no room elsewhere, with the
- * reason. */
-struct strs drain_waits(struct cli *c, const struct objs *allocs);
-/* Whose data are still on their way from there, and how far they are. */
-struct strs drain_moves(struct cli *c, const char *node_id);
-/* After its end: what it has left there, and whose data did not leave. *ret_failed: some should
- * have. */
-struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed);
 int node_self(struct cli *c, const char **ret); /* the ID of the agent that answers */
 const char *job_body(struct cli *c, const struct job *j, const char *more);
 

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node drain, and following one to its end. */
 #include <errno.h>
+#include <unistd.h>
 
 #include "base/hash.h"
 #include "base/vec.h"
+#include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/moving.h"
 
 /* --- following --- */
 
 enum { LOOK_S = 3 }; /* at the node while its allocations do not change */
+enum { SERVICE_POLL_MS = 500 };
 
 struct seen {
     struct uuid id;
@@ -26,6 +29,7 @@ struct following {
     const struct drain_metadata *before; /* what the node said of its last drain before this one */
     VEC(struct seen) allocs;
     VEC(uint64_t) waits; /* hashes of what was said about jobs that wait */
+    struct drained_services services;
 };
 
 static int tell(struct following *f, const char *color, const char *text)
@@ -59,7 +63,9 @@ static void report_alloc(struct following *f, const struct allocation *a)
         what = "draining";
     *was = now;
     if (what)
-        tell(f, "", arena_printf(arena, "Alloc \"%s\" %s", UUID_Z(&a->id), what));
+        tell(f, "",
+             arena_printf(arena, "Alloc \"%s\" %s%s", UUID_Z(&a->id), what,
+                          drain_job_suffix(f->c, a)));
 }
 
 /* Each reason once. */
@@ -90,7 +96,8 @@ static int follow_allocs(struct following *f)
         report_alloc(f, a);
         left += !stays && !alloc_client_terminal(a);
     }
-    tell_waits(f, drain_waits(c, &allocs));
+    drained_services_note(&f->services, &allocs, f->last.started_at);
+    tell_waits(f, drain_waits(c, &allocs, f->last.started_at ? &f->last : NULL));
     f->stopped = left == 0;
     return f->stopped
                ? tell(f, "[green]",
@@ -114,16 +121,79 @@ static bool has_drained(const struct following *f, const struct node *n)
                           : n->eligibility == NODE_INELIGIBLE);
 }
 
-/* Whoever switches it off has to know what is still there. */
+/* Checks the services whose verdict is still open. The texts of the final verdicts are allocated in
+ * f->services.arena. */
+static int check_services(struct following *f, const struct node *n, nsec_t waited,
+                          struct service_verdict *verdicts, bool *ret_is_final)
+{
+    *ret_is_final = true;
+    for (size_t i = 0; i < f->services.all.n; i++) {
+        const struct drained_service *s = &f->services.all.items[i];
+        struct service_verdict *v = &verdicts[i];
+        if (v->state != SERVICE_STARTING)
+            continue;
+        if (drained_service_check(f->c, n, s, waited, v))
+            return fail(f->c, "The drain is complete, but the status of %s cannot be read: %s",
+                        drain_job_text(f->c, s->ns, s->job_id), f->c->err.text);
+        if (v->state == SERVICE_STARTING)
+            tell_waits(f, (struct strs){&v->text, 1});
+        else if (v->text)
+            v->text = arena_strdup(f->services.arena, v->text);
+        *ret_is_final &= v->state != SERVICE_STARTING;
+    }
+    return 0;
+}
+
+/* Waits until each service that had an instance on the node runs or is down, and lists those that
+ * lack instances. Returns 0 or an exit code. */
+static int report_services(struct following *f, const struct node *n, size_t *ret_down)
+{
+    struct cli *c = f->c;
+    struct arena *outer = c->arena;
+    struct objs allocs;
+    if (api_get_list(c, &allocation_schema,
+                     arena_printf(outer, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
+        return fail(c, "Error monitoring allocations: %s", c->err.text);
+    drained_services_note(&f->services, &allocs, n->last_drain ? n->last_drain->started_at : 0);
+    const size_t count = f->services.all.n;
+    struct service_verdict *verdicts = arena_array(outer, struct service_verdict, count + 1);
+    for (size_t i = 0; i < count; i++)
+        verdicts[i].state = SERVICE_STARTING;
+    const nsec_t began = now_mono();
+    int r = 0;
+    for (bool is_final = false; r == 0 && !is_final;) {
+        if (!(c->arena = arena_new(0)))
+            abort();
+        r = check_services(f, n, now_mono() - began, verdicts, &is_final);
+        arena_free(c->arena);
+        if (r == 0 && !is_final)
+            usleep(SERVICE_POLL_MS * 1000);
+    }
+    c->arena = outer;
+    for (size_t i = 0; r == 0 && i < count; i++) {
+        if (verdicts[i].text)
+            tell(f, verdicts[i].state == SERVICE_DOWN ? "[red]" : "[yellow]", verdicts[i].text);
+        *ret_down += verdicts[i].state == SERVICE_DOWN;
+    }
+    return r;
+}
+
+/* The operator who switches the node off has to know what is still there, and what is down. */
 static int tell_end(struct following *f, const struct node *n)
 {
-    bool failed;
     struct arena *a = f->c->arena;
+    size_t down = 0;
+    bool failed;
     tell_waits(f, drain_left(f->c, n, &failed));
-    tell(f, failed ? "[red]" : "[green]",
-         arena_printf(a, "Drain complete for node %s%s", f->id,
-                      failed ? ", but data that should have left it have not" : ""));
-    return failed;
+    if (report_services(f, n, &down))
+        return 1;
+    const char *text = arena_printf(a, "Drain complete for node %s%s", f->id,
+                                    failed ? ", but data that should have left it have not" : "");
+    if (down)
+        text = arena_printf(a, "%s, %s %zu %s down", text, failed ? "and" : "but", down,
+                            down == 1 ? "service is" : "services are");
+    tell(f, failed || down ? "[red]" : "[green]", text);
+    return failed ? 1 : down ? DRAIN_EXIT_NO_PLACE : 0;
 }
 
 /* *ret_over: the drain is. */
@@ -163,14 +233,22 @@ static int follow_node(struct following *f, bool *ret_over)
     return 0;
 }
 
-/* Until the drain is over: 0, or 1 when somebody canceled it or nobody answers. It may take days:
- * each round has memory of its own. */
+static void following_clear(struct following *f)
+{
+    vec_free(&f->allocs);
+    vec_free(&f->waits);
+    vec_free(&f->services.all);
+}
+
+/* Follows the drain to its end, and returns the exit code. It may take days, so each round has
+ * memory of its own. */
 static int follow(struct cli *c, const struct node *n, bool ignore_system)
 {
     struct following f = {.c = c,
                           .id = arena_strdup(c->arena, UUID_Z(&n->id)),
                           .ignore_system = ignore_system,
-                          .before = n->last_drain};
+                          .before = n->last_drain,
+                          .services.arena = c->arena};
     struct arena *lasting = c->arena;
     bool over = false;
     int r = 0;
@@ -183,9 +261,22 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
         arena_free(c->arena);
     }
     c->arena = lasting;
-    vec_free(&f.allocs);
-    vec_free(&f.waits);
+    following_clear(&f);
     return r;
+}
+
+/* A script may start to monitor a short drain only after its end. */
+static int report_last_drain(struct cli *c, const struct node *n)
+{
+    struct following f = {.c = c, .services.arena = c->arena};
+    size_t down = 0;
+    say("No drain strategy set");
+    if (!n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
+        n->eligibility == NODE_ELIGIBLE)
+        return 0;
+    int r = report_services(&f, n, &down);
+    following_clear(&f);
+    return r ? r : down ? DRAIN_EXIT_NO_PLACE : 0;
 }
 
 /* --- the command --- */
@@ -194,11 +285,15 @@ static int check_flags(struct cli *c)
 {
     bool enable = flag_on(c, "enable"), disable = flag_on(c, "disable"),
          monitor = flag_on(c, "monitor"), force = flag_on(c, "force"),
-         none = flag_on(c, "no-deadline");
+         none = flag_on(c, "no-deadline"), dry_run = flag_on(c, "dry-run");
     const char *deadline = flag_text(c, "deadline");
     if (monitor && (enable || disable))
         return fail(c, "The -monitor flag cannot be used with the '-enable' or '-disable' flags");
-    if (!monitor && enable == disable)
+    if (dry_run && (monitor || disable))
+        return fail(c, "-dry-run can't be combined with -monitor or -disable");
+    if (!dry_run && flag_on(c, "json"))
+        return fail(c, "-json and -t can only be used with -dry-run");
+    if (!monitor && !dry_run && enable == disable)
         return fail(c, "Either the '-enable' or '-disable' flag must be set, unless using "
                        "'-monitor'");
     if (flag_on(c, "self") ? c->n_args != 0 : c->n_args != 1)
@@ -274,12 +369,12 @@ static int run_drain(struct cli *c)
     if (r || (r = read_strategy(c, &d)) || (!prefix && (r = node_self(c, &prefix))) ||
         (r = find_node(c, prefix, &n)))
         return r;
+    if (flag_on(c, "dry-run"))
+        return drain_dry_run(c, n, &d);
     if (flag_on(c, "monitor")) {
         struct following f = {.c = c};
-        if (!n->drain) {
-            say("No drain strategy set");
-            return 0;
-        }
+        if (!n->drain)
+            return report_last_drain(c, n);
         tell(&f, "[green]",
              arena_printf(c->arena, "Monitoring node \"%s\": Ctrl-C to detach monitoring",
                           UUID_Z(&n->id)));
@@ -311,9 +406,22 @@ static const struct flag_def drain_flags[] = {
     {"self", FLAG_BOOL, NULL, "The node of the agent that this command asks"},
     {"monitor", FLAG_BOOL, NULL, "Follow a drain without changing it"},
     {"detach", FLAG_BOOL, NULL, "Return at once instead of following the drain"},
+    {"dry-run", FLAG_BOOL, NULL,
+     "Show what would move where and what has no place; change nothing"},
+    {"json", FLAG_BOOL, NULL, "With -dry-run: show the plan as JSON"},
+    TEMPLATE_FLAG,
     {"yes", FLAG_BOOL, NULL, "Do not ask"},
     {NULL},
 };
 const struct cli_command cmd_node_drain = {
-    "node drain", "[<node>]", "Toggle drain mode on a given node", NULL, drain_flags, 0, 1,
+    "node drain",
+    "[<node>]",
+    "Toggle drain mode on a given node",
+    "Exits with 0 when the node is empty and every service that left it runs, with 2 when a "
+    "service\n"
+    "is down afterwards, and with 1 on errors, when the drain is canceled, or when data could not\n"
+    "leave. With -dry-run, it exits with 2 when something would have no place.",
+    drain_flags,
+    0,
+    1,
     run_drain};

@@ -2,6 +2,7 @@
 /* node status: the list, and one node with what runs there and how busy it is. */
 #include <errno.h>
 
+#include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/host_stats.h"
 
@@ -426,7 +427,7 @@ int node_detail(struct cli *c, const char *prefix)
         print_basic(c, n, NULL);
     else
         print_long(c, n, &allocs);
-    struct strs waits = n->drain ? drain_waits(c, &allocs) : (struct strs){0};
+    struct strs waits = n->drain ? drain_waits(c, &allocs, n->drain) : (struct strs){0};
     if (waits.n)
         title(c, "Drain Waits");
     for (size_t i = 0; i < waits.n; i++)

@@ -23,8 +23,9 @@ def node_of(server, agent):
     return next(n for n in server.get("/v1/nodes") if n["Name"] == agent.host.label)
 
 
-def drain(server, agent, *flags):
-    return server.cli("node", "drain", "-enable", "-yes", *flags, node_of(server, agent)["ID"])
+def drain(server, agent, *flags, check=True):
+    node = node_of(server, agent)["ID"]
+    return server.cli("node", "drain", "-enable", "-yes", *flags, node, check=check)
 
 
 def work_on(agent):
@@ -148,6 +149,38 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
     assert data.stdout == said["db"]
 
 
+ENDS_SLOWLY = "trap 'sleep 3; exit 0' TERM INT; echo up; while :; do sleep 0.1; done"
+PERIODIC = 'periodic {\n crons = ["@yearly"]\n}'
+
+
+def test_a_drain_does_what_its_dry_run_has_shown(agents):
+    """The replacement of a single writer starts only after the old allocation has ended, and the
+    volume of a periodic job moves between two runs."""
+    server, two, three = agents
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    server.host.write("/tmp/db.hcl", VOLUME % node_of(server, two)["ID"])
+    server.cli("volume", "create", "/tmp/db.hcl")
+    server.run_job(job("backup", kind="batch", in_job=PERIODIC, in_group=ASKS, in_task=MOUNTS))
+    server.run_job(job("writer", ENDS_SLOWLY, in_group=QUICK, in_task='kill_timeout = "20s"'))
+    first = server.wait_allocs("writer")[0]["ID"]
+    wait_until(lambda: server.cli("alloc", "logs", first).stdout, what="its signal handler")
+    server.cli("node", "eligibility", "-enable", spare)
+
+    planned = drain(server, two, "-dry-run").stdout
+    assert re.search(r"writer\.g\[0\] +moves to h3", planned)
+    assert re.search(r" db +moves to h3", planned)
+    assert node_of(server, two)["SchedulingEligibility"] == "eligible"
+
+    drain(server, two)
+    tasks = {a["NodeName"]: a["TaskStates"]["t"] for a in server.allocs("writer")}
+    assert tasks["h3"]["State"] == "running"
+    times = {node: {e["Type"]: e["Time"] for e in t["Events"]} for node, t in tasks.items()}
+    assert times["h3"]["Started"] > times["h2"]["Terminated"]
+    assert f"Waiting for previous allocation {first[:8]} on node h2" in str(tasks["h3"])
+    assert [v["NodeID"] for v in server.get("/v1/volumes?type=host")] == [spare]
+
+
 # The error comes at once for the volume, and after several parts for the ephemeral disk.
 TOO_DEEP = (
     "head -c %d /dev/urandom > a; n=$(printf %%0200d 0 | tr 0 z); "
@@ -183,10 +216,9 @@ def test_a_replacement_that_has_to_wait_for_a_place_gets_the_data(agents):
     first = server.wait_allocs("keeps")[0]["ID"]
     wait_until(lambda: server.cli("alloc", "logs", first).stdout, what="the first run")
     drain(server, two, "-detach")
-    wait_until(lambda: server.allocs("keeps")[0]["ClientStatus"] == "complete", what="its end")
+    wait_until(lambda: server.get("/v1/evaluations?status=blocked"), what="the wait for a place")
     server.cli("node", "eligibility", "-enable", spare)
-    second = server.wait_allocs("keeps")[0]["ID"]
-    assert wait_until(lambda: server.cli("alloc", "logs", second).stdout) == "run\nrun\n"
+    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
 
 
 RUNS = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
@@ -242,7 +274,12 @@ def test_data_that_had_no_place_to_go_are_named_and_move_later(agents):
     first = server.wait_allocs("keeps")[0]["ID"]
     server.wait_allocs("db")
     wait_until(lambda: output_on(server, "h2"))
-    said = drain(server, two, "-force").stdout
+    assert drain(server, two, "-dry-run", check=False).returncode == 2
+    forced = drain(server, two, "-force", check=False)
+    said = forced.stdout
+    assert forced.returncode == 2
+    assert 'Service is down: group "g" of job "db": no other node can take it' in said
+    assert said.endswith(", but 2 services are down\n")
     server.cli("system", "gc")
     server.cli("node", "eligibility", "-enable", spare)
     assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"

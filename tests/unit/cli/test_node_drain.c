@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/macros.h"
+#include "base/str.h"
 #include "tests/unit/cli/fake.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -255,6 +256,251 @@ static void a_node_says_why_it_is_drained_and_what_that_waits_for(void **state)
     fake_stop();
 }
 
+/* --- services --- */
+
+#define SERVICE OF_WEB ",\"TaskGroup\":\"app\",\"Job\":{\"Type\":\"service\"}"
+#define WEB "group \"app\" of job \"web\" in namespace \"team\""
+#define JOB(count, more)                                                                           \
+    "{\"ID\":\"web\",\"TaskGroups\":[{\"Name\":\"app\",\"Count\":" count                           \
+    ",\"Tasks\":[{\"Name\":\"t\"}]" more "}]}"
+#define INSTANCE(status, more)                                                                     \
+    "[{\"ID\":\"" NEXT "\",\"TaskGroup\":\"app\",\"NodeName\":\"n2\",\"ClientStatus\":\"" status   \
+    "\"" more "}]"
+#define HEALTHY(value) ",\"DeploymentStatus\":{\"Healthy\":" value "}"
+#define TASK(state, more) ",\"TaskStates\":{\"t\":{\"State\":\"" state "\"" more "}}"
+#define WEB_IS_BLOCKED "[{\"Status\":\"blocked\",\"PreviousEval\":\"" RUNS "\"}]"
+/* The only instance of "web" has been stopped by the time of the first look. */
+#define DRAINED                                                                                    \
+    {"GET", "/v1/nodes", 200, "[" NODE "]"}, {"GET", "/v1/node/" ID, 200, NODE},                   \
+        {"GET", "/v1/node/" ID, 200, AFTER("complete")},                                           \
+        {"PUT", "/v1/node/" ID "/drain", 200, "{}"},                                               \
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},                \
+    {                                                                                              \
+        "GET", "/v1/evaluation/" RUNS, 200, NO_ROOM                                                \
+    }
+
+static struct ran run_against(const struct canned *answers, const char *line, int code,
+                              const char *text)
+{
+    fake_start(answers);
+    struct ran r = run_cli(line);
+    fake_stop();
+    if (r.code != code || (!strstr(r.out, text) && !strstr(r.err, text)))
+        fail_msg("expected %d and \"%s\", but got %d:\n%s%s", code, text, r.code, r.out, r.err);
+    return r;
+}
+
+static struct ran force_drain(const struct canned *answers, int code, const char *text)
+{
+    return run_against(answers, "node drain -enable -force -yes " ID, code, text);
+}
+
+static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", TOLD SERVICE)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
+        {"GET", "/v1/allocation/" RUNS, 200, "{\"ClientStatus\":\"running\"}"},
+        {NULL},
+    };
+    struct ran r = run_against(answers, "node drain -monitor " ID, 1,
+                               "Service has nowhere to go: " WEB " is kept on this node until "
+                               "there is room, or until the deadline at 2026-01-0");
+    assert_non_null(strstr(r.out, WAITS));
+    assert_non_null(strstr(r.out, "marked for migration (job \"web\" in namespace \"team\")\n"));
+}
+
+/* Nomad's servers stop it at once. */
+static void a_service_that_has_just_been_stopped_is_not_said_to_be_kept(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", TOLD SERVICE)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
+        {"GET", "/v1/allocation/" RUNS, 200,
+         "{\"ClientStatus\":\"running\",\"DesiredStatus\":\"stop\"}"},
+        {NULL},
+    };
+    assert_null(strstr(run_against(answers, "node status -short " ID, 0, WAITS).out, "is kept"));
+}
+
+static void a_service_without_a_place_is_listed_as_down(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200, JOB("1", "")},
+        {"GET", "/v1/job/web/evaluations", 200, WEB_IS_BLOCKED},
+        {"GET", "/v1/job/web/allocations", 200, "[]"},
+        {NULL},
+    };
+    struct ran r = force_drain(answers, 2,
+                               "Service is down: " WEB ": no other node can take it\n"
+                               "    * Resources exhausted on 2 nodes\n");
+    assert_true(has_suffix(r.out, "Drain complete for node " ID ", but 1 service is down\n"));
+}
+
+static void a_drain_that_ended_before_it_was_monitored_still_lists_them(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200,
+         "{\"ID\":\"" ID "\",\"SchedulingEligibility\":\"ineligible\","
+         "\"LastDrain\":{\"Status\":\"complete\"}}"},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+        {"GET", "/v1/job/web", 200, JOB("1", "")},
+        {"GET", "/v1/job/web/evaluations", 200, WEB_IS_BLOCKED},
+        {"GET", "/v1/job/web/allocations", 200, "[]"},
+        {NULL},
+    };
+    run_against(answers, "node drain -monitor " ID, 2, "Service is down: " WEB);
+}
+
+static void a_service_that_is_being_placed_or_started_is_awaited(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200, JOB("1", "")},
+        {"GET", "/v1/job/web/evaluations", 200, "[{\"Status\":\"pending\"}]"},
+        {"GET", "/v1/job/web/evaluations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("pending", "")},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("running", TASK("running", ""))},
+        {NULL},
+    };
+    struct ran r = force_drain(answers, 0, "Waiting for " WEB " to run\n");
+    assert_true(has_suffix(r.out, "Drain complete for node " ID "\n"));
+}
+
+static void a_replacement_that_crashes_at_its_start_is_down(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200, JOB("1", "")},
+        {"GET", "/v1/job/web/evaluations", 200,
+         "[{\"Status\":\"pending\",\"WaitUntil\":\"2200-01-01T00:00:00Z\"}]"},
+        {"GET", "/v1/job/web/allocations", 200,
+         INSTANCE("running", TASK("running", ",\"StartedAt\":\"2200-01-01T00:00:00Z\""))},
+        {"GET", "/v1/job/web/allocations", 200,
+         INSTANCE("failed", TASK("dead", ",\"Events\":[{\"DisplayMessage\":\"Exit Code: 1\"}]"))},
+        {NULL},
+    };
+    force_drain(answers, 2, WEB ": alloc \"" NEXT "\" on node n2 is failed: Exit Code: 1\n");
+}
+
+static void a_replacement_that_misses_its_healthy_deadline_is_down(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200, JOB("1", "")},
+        {"GET", "/v1/job/web/evaluations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("pending", HEALTHY("false"))},
+        {NULL},
+    };
+    force_drain(answers, 2, "on node n2 is pending\n");
+}
+
+static void a_service_whose_volume_is_arriving_is_awaited(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200,
+         JOB("1", ",\"Volumes\":{\"v\":{\"Source\":\"db\",\"PerAlloc\":true}}")},
+        {"GET", "/v1/volumes", 200,
+         "[{\"Name\":\"db[0]\",\"State\":\"pending\",\"NodeID\":\"" THERE "\"}]"},
+        {"GET", "/v1/job/web/evaluations", 200, WEB_IS_BLOCKED},
+        {"GET", "/v1/job/web/allocations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("running", HEALTHY("true"))},
+        {NULL},
+    };
+    force_drain(answers, 0, "Waiting for " WEB);
+}
+
+static void a_service_that_runs_fewer_instances_is_named_but_not_down(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200, JOB("2", "")},
+        {"GET", "/v1/job/web/evaluations", 200, WEB_IS_BLOCKED},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("running", HEALTHY("true"))},
+        {NULL},
+    };
+    force_drain(answers, 0, "Service is short of instances: " WEB " runs 1 of 2\n");
+}
+
+static void a_service_that_was_stopped_scaled_to_zero_or_purged_is_not_down(void **state)
+{
+    static const struct canned stopped[] = {DRAINED,
+                                            {"GET", "/v1/job/web", 200, "{\"Stop\":true}"},
+                                            {NULL}},
+                               scaled[] = {DRAINED,
+                                           {"GET", "/v1/job/web", 200, JOB("0", "")},
+                                           {NULL}},
+                               purged[] = {DRAINED, {NULL}};
+    force_drain(stopped, 0, "Drain complete");
+    force_drain(scaled, 0, "Drain complete");
+    force_drain(purged, 0, "Drain complete");
+}
+
+static void a_service_that_cannot_be_read_is_not_taken_for_running(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 500, "No cluster leader"},
+        {NULL},
+    };
+    force_drain(answers, 1, "The drain is complete, but the status of job \"web\"");
+}
+
+/* --- the dry run --- */
+
+#define PLANNED(status, body)                                                                      \
+    {"GET", "/v1/nodes", 200, "[" NODE "]"}, {"GET", "/v1/node/" ID, 200, NODE},                   \
+    {                                                                                              \
+        "PUT", "/v1/node/" ID "/drain/plan", status, body                                          \
+    }
+#define MOVED                                                                                      \
+    "{\"ID\":\"" RUNS "\",\"Namespace\":\"default\",\"Name\":\"api.g[0]\",\"Action\":\"move\","    \
+    "\"NodeName\":\"n2\",\"NodeID\":\"" THERE "\"}"
+#define UNPLACED                                                                                   \
+    "{\"Action\":\"no-place\",\"TaskGroup\":\"app\"" OF_WEB                                        \
+    ",\"Metrics\":{\"NodesEvaluated\":1,\"NodesExhausted\":1}}"
+
+static void a_dry_run_shows_what_moves_where(void **state)
+{
+    static const struct canned answers[] = {PLANNED(200, "{\"Allocations\":[" MOVED "]}"), {NULL}};
+    run_against(answers, "node drain -dry-run -ignore-system 1111", 0,
+                "aaaaaaaa  default    api.g[0]  moves to n2 (bbbbbbbb)\n");
+    assert_non_null(strstr(fake_body, "\"IgnoreSystemJobs\": true"));
+    run_against(answers, "node drain -enable -dry-run -json " ID, 0, "\"Action\": \"move\"");
+    assert_non_null(strstr(fake_url, "/drain/plan"));
+}
+
+static void a_dry_run_explains_once_what_has_no_place(void **state)
+{
+    static const struct canned answers[] = {
+        PLANNED(200, "{\"Allocations\":[" UNPLACED "," UNPLACED "],\"Unplaced\":3,\"Hidden\":1}"),
+        {NULL}};
+    struct ran r = run_against(answers, "node drain -dry-run " ID, 2,
+                               "No other node can take " WEB ":\n  * Resources exhausted on 1");
+    assert_null(strstr(strstr(r.out, "No other node") + 1, "No other node"));
+    assert_non_null(strstr(r.out, "may not read: 1\n"));
+    assert_non_null(strstr(r.out, "3 would have no place"));
+}
+
+static void a_dry_run_says_when_the_agent_does_not_know_it(void **state)
+{
+    static const struct canned answers[] = {PLANNED(405, "Invalid method"), {NULL}};
+    run_against(answers, "node drain -dry-run " ID, 1, "too old for -dry-run");
+}
+
 static void sends(const char *line, const char *body)
 {
     struct ran r = run_cli(line);
@@ -294,6 +540,9 @@ static void flags_of_a_drain_that_contradict_are_refused(void **state)
                            "'-monitor'"},
         {"node drain -enable -disable " ID, "Either the '-enable' or '-disable' flag must be set"},
         {"node drain -monitor -enable " ID, "The -monitor flag cannot be used with the"},
+        {"node drain -dry-run -disable " ID, "-dry-run can't be combined with -monitor or"},
+        {"node drain -dry-run -monitor " ID, "-dry-run can't be combined with -monitor or"},
+        {"node drain -enable -json " ID, "-json and -t can only be used with -dry-run"},
         {"node drain -enable", "Node ID must be specified if -self isn't being used"},
         {"node drain -enable -self " ID, "Node ID must be specified if -self isn't being used"},
         {"node drain -disable -force " ID, "-disable can't be combined with flags configuring"},
@@ -330,6 +579,20 @@ int main(void)
         cmocka_unit_test(a_piped_drain_prints_no_control_characters),
         cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
+        cmocka_unit_test(a_service_with_nowhere_to_go_is_said_to_be_kept),
+        cmocka_unit_test(a_service_that_has_just_been_stopped_is_not_said_to_be_kept),
+        cmocka_unit_test(a_service_without_a_place_is_listed_as_down),
+        cmocka_unit_test(a_drain_that_ended_before_it_was_monitored_still_lists_them),
+        cmocka_unit_test(a_service_that_is_being_placed_or_started_is_awaited),
+        cmocka_unit_test(a_replacement_that_crashes_at_its_start_is_down),
+        cmocka_unit_test(a_replacement_that_misses_its_healthy_deadline_is_down),
+        cmocka_unit_test(a_service_whose_volume_is_arriving_is_awaited),
+        cmocka_unit_test(a_service_that_runs_fewer_instances_is_named_but_not_down),
+        cmocka_unit_test(a_service_that_was_stopped_scaled_to_zero_or_purged_is_not_down),
+        cmocka_unit_test(a_service_that_cannot_be_read_is_not_taken_for_running),
+        cmocka_unit_test(a_dry_run_shows_what_moves_where),
+        cmocka_unit_test(a_dry_run_explains_once_what_has_no_place),
+        cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
         cmocka_unit_test(flags_of_a_drain_that_contradict_are_refused),
     };

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node drain -dry-run */
+#include "cli/drain.h"
+#include "rpc/messages_drain.h"
+
+static const char *outcome_text(struct cli *c, const struct drain_plan_entry *e)
+{
+    static const char *const verbs[DRAIN_ACTION_MAX] = {[DRAIN_ACTION_MOVE] = "moves to",
+                                                        [DRAIN_ACTION_NO_PLACE] = "has no place",
+                                                        [DRAIN_ACTION_FINISH] = "may finish",
+                                                        [DRAIN_ACTION_STOP] = "stops",
+                                                        [DRAIN_ACTION_STAY] = "stays"};
+    if (e->action == DRAIN_ACTION_MOVE)
+        return arena_printf(c->arena, "%s %s (%s)", verbs[e->action], nonull(e->node_name),
+                            id_short(c, &e->node_id));
+    return isempty(e->reason) ? verbs[e->action]
+                              : arena_printf(c->arena, "%s: %s", verbs[e->action], e->reason);
+}
+
+static void print_entries(struct cli *c, const char *title, struct objs entries)
+{
+    struct table t = {0};
+    if (!entries.n)
+        return;
+    table_head(&t, "ID|Namespace|Name|Outcome");
+    OBJS_FOR (const struct drain_plan_entry, e, entries)
+        table_row(&t, id_short(c, &e->id), e->ns, e->name, outcome_text(c, e));
+    say("%s", colorize(c, arena_printf(c->arena, "[bold]%s[reset]", title)));
+    say("%s\n", table_format(c->arena, &t));
+}
+
+/* The entries of a group are adjacent, and they share one explanation. */
+static void print_failures(struct cli *c, struct objs allocs)
+{
+    const char *last = "";
+    OBJS_FOR (const struct drain_plan_entry, e, allocs) {
+        if (!e->metrics)
+            continue;
+        const char *name =
+            arena_printf(c->arena, "group \"%s\" of %s", one_line(c->arena, nonull(e->task_group)),
+                         drain_job_text(c, e->ns, e->job_id));
+        if (!streq(name, last))
+            say("No other node can take %s:\n%s\n", name,
+                alloc_metrics_text(c, e->metrics, false, "  "));
+        last = name;
+    }
+}
+
+static void print_plan(struct cli *c, const struct node *n, const struct drain_plan_reply *plan)
+{
+    print_entries(c, "Allocations", plan->allocs);
+    print_entries(c, "Volumes", plan->volumes);
+    print_failures(c, plan->allocs);
+    if (plan->hidden)
+        say("Allocations and volumes that this token may not read: %lld", (long long)plan->hidden);
+    const char *result = plan->unplaced ? arena_printf(c->arena, "%lld would have no place",
+                                                       (long long)plan->unplaced)
+                                        : "everything that has to move has a place";
+    say("Dry run for node %s: %s. Nothing was changed.", UUID_Z(&n->id), result);
+}
+
+int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy)
+{
+    struct node_drain_args *args = model_new(&node_drain_args_schema, c->arena);
+    struct drain_plan_reply *plan = NULL;
+    args->node_id = n->id;
+    args->spec = strategy;
+    const int r = api_send(
+        c, "PUT", arena_printf(c->arena, "/v1/node/%s/drain/plan", UUID_Z(&n->id)),
+        format_json(c, &node_drain_args_schema, args), &drain_plan_reply_schema, (void **)&plan);
+    if (r == 404 || r == 405)
+        return fail(c,
+                    "Error planning the drain: %s\nThe agent or its servers may be too old for "
+                    "-dry-run. Nothing was changed.",
+                    c->err.text);
+    if (r || !plan)
+        return fail_api(c, "planning the drain");
+    if (flag_on(c, "json"))
+        say("%s", print_json(c, &drain_plan_reply_schema, plan));
+    else
+        print_plan(c, n, plan);
+    return plan->unplaced ? DRAIN_EXIT_NO_PLACE : 0;
+}

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds the services that a drain has left without a running instance. It reads only routes that
+ * Nomad's servers have, too. */
+#include "cli/drain.h"
+#include "model/moving.h"
+#include "rpc/messages_volume.h"
+
+/* A task that crashes at its start is reported as running for a moment. */
+#define MIN_RUN_TIME (3 * NSEC_SEC)
+/* The scheduler needs a moment to notice a volume that has arrived. */
+#define VOLUME_ARRIVAL_TIME (5 * NSEC_SEC)
+#define DEFAULT_HEALTHY_DEADLINE (5 * NSEC_MIN)
+/* A client reports a missed healthy_deadline within this time. */
+#define REPORT_TIME (30 * NSEC_SEC)
+
+/* --- which services --- */
+
+static bool is_affected(const struct allocation *a, nsec_t since)
+{
+    const bool is_recent = since && a->modify_time >= since;
+    if (!a->job || a->job->type != JOB_SERVICE)
+        return false;
+    if (alloc_is_told_to_migrate(a))
+        return is_recent || uuid_is_zero(&a->next_allocation);
+    return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
+}
+
+static bool is_noted(const struct drained_services *s, const struct allocation *a)
+{
+    for (const struct drained_service *x = s->all.items; x && x < s->all.items + s->all.n; x++)
+        if (streq(x->job_id, nonull(a->job_id)) && streq(x->group, nonull(a->task_group)) &&
+            streq(x->ns, nonull(a->ns)))
+            return true;
+    return false;
+}
+
+void drained_services_note(struct drained_services *s, const struct objs *allocs, nsec_t since)
+{
+    OBJS_FOR (const struct allocation, a, *allocs) {
+        if (!is_affected(a, since) || is_noted(s, a))
+            continue;
+        const struct drained_service service = {arena_strdup(s->arena, nonull(a->ns)),
+                                                arena_strdup(s->arena, nonull(a->job_id)),
+                                                arena_strdup(s->arena, nonull(a->task_group))};
+        if (vec_push(&s->all, service) < 0)
+            abort();
+    }
+}
+
+/* --- the instances of one service --- */
+
+struct instances {
+    int64_t running;
+    const struct alloc_stub *starting; /* The newest one that may yet run. */
+    const struct alloc_stub *failed;   /* The newest one that will not. */
+};
+
+/* An allocation is also "running" while only its prestart tasks are. */
+static bool has_run_steadily(const struct alloc_stub *a, const struct task_group *g)
+{
+    for (size_t i = 0; i < a->task_states.n; i++) {
+        const struct task_state *t = a->task_states.items[i].value;
+        const struct task *task = group_find_task(g, a->task_states.items[i].key);
+        if (!task || task->lifecycle || task_is_paused(t))
+            continue;
+        if (t->state != TASK_RUNNING || t->restarts || now_wall() - t->started_at < MIN_RUN_TIME)
+            return false;
+    }
+    return true;
+}
+
+static void keep_newest(const struct alloc_stub **newest, const struct alloc_stub *a)
+{
+    if (!*newest || (*newest)->create_index < a->create_index)
+        *newest = a;
+}
+
+/* Health is decided once, so an allocation that runs counts even if it was late long ago. */
+static void count_instance(struct instances *found, const struct alloc_stub *a,
+                           const struct task_group *g)
+{
+    const int8_t health = a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
+    const bool runs = a->client_status == ALLOC_RUNNING, waits = a->client_status == ALLOC_PENDING;
+    if (runs && (health != TRI_UNSET || has_run_steadily(a, g)))
+        found->running++;
+    else if (runs || (waits && health != 0))
+        keep_newest(&found->starting, a);
+    else if (uuid_is_zero(&a->next))
+        keep_newest(&found->failed, a);
+}
+
+static const char *job_path(struct cli *c, const struct drained_service *s, const char *tail)
+{
+    return arena_printf(c->arena, "/v1/job/%s%s?namespace=%s", url_escape(c, s->job_id), tail,
+                        url_escape(c, s->ns));
+}
+
+static int read_instances(struct cli *c, const struct drained_service *s,
+                          const struct task_group *g, struct instances *ret)
+{
+    struct objs allocs;
+    int r = api_get_list(c, &alloc_stub_schema, job_path(c, s, "/allocations"), &allocs);
+    *ret = (struct instances){0};
+    for (size_t i = 0; r == 0 && i < allocs.n; i++) {
+        const struct alloc_stub *a = allocs.items[i];
+        if (a->desired_status == ALLOC_RUN && streq(nonull(a->task_group), s->group))
+            count_instance(ret, a, g);
+    }
+    return r;
+}
+
+/* --- what the scheduler does for it --- */
+
+struct scheduling {
+    bool is_due; /* An evaluation is waiting for its turn, not for a time or for room. */
+    const struct evaluation *blocked;
+};
+
+static int read_scheduling(struct cli *c, const struct drained_service *s, struct scheduling *ret)
+{
+    struct objs evals;
+    int r = api_get_list(c, &evaluation_schema, job_path(c, s, "/evaluations"), &evals);
+    *ret = (struct scheduling){0};
+    for (size_t i = 0; r == 0 && i < evals.n; i++) {
+        const struct evaluation *e = evals.items[i];
+        ret->is_due |= e->status == EVAL_PENDING && e->wait_until <= now_wall();
+        if (e->status == EVAL_BLOCKED)
+            ret->blocked = e;
+    }
+    return r;
+}
+
+static bool names_volume(const struct task_group *g, const char *name)
+{
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (volume_source_is(q, name, name)) /* Both kinds of names end with the same index. */
+            return true;
+    }
+    return false;
+}
+
+static bool volume_is_arriving(struct cli *c, const struct node *drained, const char *ns,
+                               const struct task_group *g)
+{
+    struct objs volumes;
+    const char *path =
+        arena_printf(c->arena, "/v1/volumes?type=host&namespace=%s", url_escape(c, ns));
+    if (!g->volumes.n || api_get_list(c, &volume_stub_schema, path, &volumes))
+        return false;
+    OBJS_FOR (const struct volume, v, volumes)
+        if (!uuid_eq(&v->node_id, &drained->id) && names_volume(g, nonull(v->name)) &&
+            (streq(v->state, VOLUME_PENDING) || now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME))
+            return true;
+    return false;
+}
+
+/* --- the verdict --- */
+
+static const char *describe(struct cli *c, const struct alloc_stub *a)
+{
+    const struct task_event *last = NULL;
+    for (size_t i = 0; i < a->task_states.n; i++) {
+        const struct task_state *t = a->task_states.items[i].value;
+        const struct task_event *e = t->events.n ? t->events.items[t->events.n - 1] : NULL;
+        if (e && (!last || e->time > last->time))
+            last = e;
+    }
+    return arena_printf(c->arena, "alloc \"%s\" on node %s is %s%s%s", UUID_Z(&a->id),
+                        one_line(c->arena, nonull(a->node_name)),
+                        enum_text(&alloc_client_texts, a->client_status), last ? ": " : "",
+                        last ? one_line(c->arena, nonull(last->display_message)) : "");
+}
+
+static const char *why_down(struct cli *c, const struct instances *found,
+                            const struct scheduling *scheduling, const char *group)
+{
+    if (found->starting)
+        return describe(c, found->starting);
+    if (scheduling->blocked) {
+        const struct omap failures = drain_placement_failures(c, scheduling->blocked);
+        const struct alloc_metric *m = omap_get(&failures, group);
+        if (m || !found->failed)
+            return arena_printf(c->arena, "no other node can take it%s%s", m ? "\n" : "",
+                                m ? alloc_metrics_text(c, m, false, "    ") : "");
+    }
+    return found->failed ? describe(c, found->failed) : "no replacement has been placed";
+}
+
+static nsec_t max_start_time(const struct task_group *g)
+{
+    const nsec_t limit = MAX(g->migrate ? g->migrate->healthy_deadline : 0,
+                             g->update ? g->update->healthy_deadline : 0);
+    return (limit > 0 ? limit : DEFAULT_HEALTHY_DEADLINE) + REPORT_TIME;
+}
+
+/* *ret is NULL if the job wants no instance of the group any more. */
+static int read_group(struct cli *c, const struct drained_service *s, const struct task_group **ret)
+{
+    struct job *j = NULL;
+    const int r = api_get(c, &job_schema, job_path(c, s, ""), (void **)&j);
+    const struct task_group *g = r == 0 && j && !j->stop ? job_find_group(j, s->group) : NULL;
+    *ret = g && g->count > 0 ? g : NULL;
+    return r == 404 ? 0 : r;
+}
+
+/* The reads go from cause to effect, so that no step of a placement falls between two of them. */
+int drained_service_check(struct cli *c, const struct node *n, const struct drained_service *s,
+                          nsec_t waited, struct service_verdict *ret)
+{
+    const struct task_group *g;
+    struct scheduling scheduling;
+    struct instances found;
+    *ret = (struct service_verdict){SERVICE_UP};
+    int r = read_group(c, s, &g);
+    if (r || !g)
+        return r;
+    const bool gets_volume = volume_is_arriving(c, n, s->ns, g);
+    if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, &found)))
+        return r;
+    const char *name = arena_printf(c->arena, "group \"%s\" of %s", one_line(c->arena, s->group),
+                                    drain_job_text(c, s->ns, s->job_id));
+    const bool is_coming = found.starting || scheduling.is_due || gets_volume;
+    if (found.running && (found.running >= g->count || !scheduling.blocked || is_coming))
+        return 0;
+    if (found.running)
+        *ret = (struct service_verdict){
+            SERVICE_SHORT,
+            arena_printf(c->arena, "Service is short of instances: %s runs %lld of %lld", name,
+                         (long long)found.running, (long long)g->count)};
+    else if (is_coming && waited < max_start_time(g))
+        *ret = (struct service_verdict){SERVICE_STARTING,
+                                        arena_printf(c->arena, "Waiting for %s to run", name)};
+    else if (!found.starting || found.starting->client_status != ALLOC_RUNNING)
+        *ret = (struct service_verdict){SERVICE_DOWN,
+                                        arena_printf(c->arena, "Service is down: %s: %s", name,
+                                                     why_down(c, &found, &scheduling, s->group))};
+    return 0;
+}
