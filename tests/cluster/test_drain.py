@@ -258,6 +258,9 @@ def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(hosts, collect
     else:
         server.run_job(job("other", "true", kind="sysbatch"))
         wait_until(lambda: "garbage collecting allocation" in two.host.journal())
+        (old,) = [a["ID"] for a in server.allocs("keeps") if a["NodeName"] == "h2"]
+        two.put("/v1/client/gc")
+        assert two.http("GET", f"/v1/client/allocation/{old}/gc")[0] == 500
     three.host.run("ip", "route", "del", "prohibit", two.host.address)
     assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
 

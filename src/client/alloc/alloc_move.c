@@ -34,6 +34,7 @@ struct alloc_move {
     struct uuid older;      /* whose they are if it has none; zero: it must have them */
     struct uuid skipped;    /* This lost one was passed over, but its node may return with them. */
     struct uuid failing;    /* `failing_since` and `failure` are about this allocation's data. */
+    bool is_lost;           /* The servers have lost sight of it, but its node may be back. */
     nsec_t told;
     nsec_t failing_since; /* wall clock; 0: nothing fails */
     char failure[ERR_TEXT_MAX];
@@ -265,6 +266,8 @@ static void on_node(struct client *c unused_arg, struct rpc_call *call, void *us
         again(m, call->err.text);
     } else if (call->code || !reply->node || reply->node->status == NODE_DOWN) {
         look_back(m, "its node is down");
+    } else if (m->is_lost && node_is_away(reply->node)) {
+        look_back(m, "its node is lost");
     } else if (move_is_vain(reply->node, failing_since(m), now_wall())) {
         m->skipped = (struct uuid){0}; /* Going back would try this source for ever. */
         look_back(m, m->failure);
@@ -303,6 +306,13 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     struct alloc_move *m = container_of(watch, struct alloc_move, watch);
     struct alloc_runner *here = allocs_find(m->ar->allocs, &m->of);
     m->older = before && alloc_passes_data(before) ? before->previous_allocation : (struct uuid){0};
+    m->is_lost = state == WATCHED_LOST;
+    if (m->is_lost && !alloc_has_begun(before)) {
+        if (uuid_is_zero(&m->skipped))
+            m->skipped = m->of;
+        look_back(m, "its node is lost");
+        return;
+    }
     switch (state) {
     case WATCHED_FORGOTTEN:
         end(m, "the servers do not know it any more");
@@ -310,11 +320,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     case WATCHED_UNREADABLE:
         end(m, "the servers refuse to show it");
         break;
-    case WATCHED_LOST:
-        if (uuid_is_zero(&m->skipped))
-            m->skipped = m->of;
-        look_back(m, "its node is lost");
-        break;
+    case WATCHED_LOST: /* A node that has returned reports its allocations a little later. */
     case WATCHED_ENDED:
         if (here)
             take_here(m, here);

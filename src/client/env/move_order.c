@@ -9,6 +9,7 @@
 
 #define PEM_MAX (1 << 20)
 #define TRIES 10
+#define MAX_SILENCE (3 * NSEC_MIN)
 
 static int read_pem(struct arena *a, const char *path, const char **ret, struct err *err)
 {
@@ -38,7 +39,8 @@ int move_order_of(const struct client_env *env, struct arena *a, const struct mo
     const char *host = from->tls ? arena_printf(a, "client.%s.nomad", cf->region) : from->address,
                *token = arena_strdup(a, from->token);
     struct user_ids tasks;
-    *ret = (struct fetch_spec){.tries = TRIES, .backoff = NSEC_SEC, .moved = *roots};
+    *ret = (struct fetch_spec){
+        .tries = TRIES, .backoff = NSEC_SEC, .max_silence = MAX_SILENCE, .moved = *roots};
     /* The other node has chosen it, and more than that would choose the request too. */
     if (!name_has_only(str_of(nonull(from->address)), ".-_:[]%"))
         return err_set(err, -EINVAL, "the other node's address \"%s\" is not a host and a port",

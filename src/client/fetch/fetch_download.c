@@ -29,10 +29,12 @@ struct transfer {
     CURL *curl;
     size_t header_bytes;
     int64_t done, told;
-    int64_t from;      /* where this answer began */
-    char version[256]; /* ETag or date of what `done` bytes are there of; "": cannot be resumed */
-    char fresh[256];   /* the same of the answer that is coming in */
-    bool begun;        /* its body */
+    nsec_t last_byte_at; /* This is monotonic time, or 0 before the first byte. */
+    int64_t from;        /* where this answer began */
+    char version[256];   /* ETag or date of what `done` bytes are there of; "": cannot be resumed */
+    char fresh[256];     /* the same of the answer that is coming in */
+    bool begun;          /* its body */
+    bool has_stalled;    /* on_progress() has ended the response. */
     char reason[ERR_TEXT_MAX / 2]; /* The beginning of a stream's error response. */
     int failure;                   /* ours, beside curl's */
     struct err *err;
@@ -149,6 +151,7 @@ static size_t on_data(char *p, size_t size, size_t n, void *user)
         at += (size_t)w;
     }
     t->done += (int64_t)left;
+    t->last_byte_at = now_mono();
     return left;
 }
 
@@ -156,6 +159,11 @@ static int on_progress(void *user, curl_off_t total, curl_off_t now unused_arg,
                        curl_off_t ul unused_arg, curl_off_t ut unused_arg)
 {
     struct transfer *t = user;
+    /* libcurl's own limit includes the time that the sender may need before its first byte. */
+    if (t->streams && t->begun && now_mono() - t->last_byte_at > STALL_SECONDS * NSEC_SEC) {
+        t->has_stalled = true;
+        return 1;
+    }
     if (t->progress && t->done - t->told >= PROGRESS_STEP) {
         t->told = t->done;
         t->progress(t->user, t->done, total > 0 ? t->from + total : 0);
@@ -274,7 +282,7 @@ static int try_once(struct transfer *t, nsec_t left)
     t->curl = curl_easy_init();
     if (!t->curl)
         return -ENOMEM;
-    t->begun = false;
+    t->begun = t->has_stalled = false;
     t->header_bytes = 0;
     t->err->text[0] = t->reason[0] = 0;
     for (size_t i = 0; i < t->spec->headers.n; i++)
@@ -298,6 +306,8 @@ static int try_once(struct transfer *t, nsec_t left)
     if (left > 0)
         curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)(left / NSEC_MSEC + 1));
     CURLcode code = curl_easy_perform(t->curl);
+    if (t->has_stalled)
+        code = CURLE_OPERATION_TIMEDOUT;
     if (is_refused_stream(t))
         code = CURLE_HTTP_RETURNED_ERROR;
     if (code == CURLE_OK && !t->begun) /* an empty one */
@@ -332,6 +342,9 @@ static int transfer(struct transfer t)
         /* Who asks for a stream knows better what to do while nothing has come. */
         int64_t most = t.streams && !t.done ? MIN(s->tries, FIRST_TRIES) : s->tries;
         if (r != -EHOSTUNREACH || i >= most || (end && now_mono() + wait >= end))
+            return r;
+        if (s->max_silence && t.last_byte_at &&
+            now_mono() + wait - t.last_byte_at >= s->max_silence)
             return r;
         struct timespec ts = {wait / NSEC_SEC, wait % NSEC_SEC};
         nanosleep(&ts, NULL);

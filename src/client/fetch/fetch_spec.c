@@ -39,6 +39,7 @@ static const struct field fields[] = {
     F(30, allowed_paths, "AllowedPaths", NULL, FT_STRS, CHG_NONE),
     F(31, scope, "Scope", NULL, FT_STR, CHG_NONE),
     F(32, other_name_url, "OtherNameUrl", NULL, FT_STR, CHG_NONE),
+    F(33, max_silence, "MaxSilence", NULL, FT_DUR, CHG_NONE),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S

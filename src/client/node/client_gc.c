@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "client/env/artifact_cache.h"
 #include "client/node/client_internal.h"
+#include "model/moving.h"
 
 const struct gc_limits gc_limits_default = {
     .interval = NSEC_MIN,
@@ -42,12 +43,17 @@ static bool has_ended(const struct alloc_runner *ar)
     return ar->done && !ar->removed && ar->sent_version >= ar->version;
 }
 
-/* A node is not told when another one has taken a disk over, so it keeps the disk for a while. */
-static bool may_still_migrate(const struct client *c, const struct alloc_runner *ar, nsec_t ended)
+/* A node is not told when another one has taken a disk over, so it keeps the disk for a while.
+ * A forced collection takes it only if the job was stopped or scaled down, or has finished. */
+static bool may_still_migrate(const struct alloc_runner *ar, bool is_forced)
 {
-    const struct task_group *g = ar->home.group;
-    return g && g->ephemeral_disk && g->ephemeral_disk->migrate && !ar->data_taken &&
-           ended > c->gc_all_before && now_wall() < ended + NSEC_HOUR;
+    const struct allocation *a = ar->home.alloc;
+    const bool may_be_replaced =
+        a->desired_status == ALLOC_RUN
+            ? ar->client_status == ALLOC_FAILED
+            : !streq(nonull(a->desired_description), "alloc not needed due to job update");
+    return alloc_wants_data(a) && !ar->data_taken && (!is_forced || may_be_replaced) &&
+           now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
 }
 
 /* The first to end after that time. */
@@ -59,7 +65,7 @@ static struct alloc_runner *next_ended(const struct client *c, nsec_t after)
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t ended = alloc_runner_ended_at(ar);
         if (has_ended(ar) && ended > after && (!found || ended < first) &&
-            !may_still_migrate(c, ar, ended)) {
+            !may_still_migrate(ar, ended <= c->gc_all_before)) {
             found = ar;
             first = ended;
         }
@@ -161,7 +167,7 @@ void client_gc_all(struct client *c)
 int client_gc_one(struct client *c, const struct uuid *alloc)
 {
     struct alloc_runner *ar = client_find(c, alloc);
-    if (!ar || !has_ended(ar) || alloc_runner_is_needed(ar))
+    if (!ar || !has_ended(ar) || alloc_runner_is_needed(ar) || may_still_migrate(ar, true))
         return -ENOENT;
     collect(ar, "forced collection");
     return 0;

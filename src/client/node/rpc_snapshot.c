@@ -222,9 +222,10 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     else if (!ar || ar->removed)
         rpc_fail(call, 404, "unknown allocation \"%s\"", UUID_Z(&args->alloc_id));
     else if (!ar->done)
-        rpc_fail(call, 503, "allocation %s has not ended", UUID_Z(&args->alloc_id));
+        rpc_fail(call, 503, PACK_FAILURE ": allocation %s has not ended", UUID_Z(&args->alloc_id));
     else if ((taker = alloc_runner_disk_taker(ar))) /* What is left would pass for an empty disk. */
-        rpc_fail(call, 503, "allocation %.8s has taken them over", UUID_Z(&taker->home.id));
+        rpc_fail(call, 503, PACK_FAILURE ": allocation %.8s has taken them over",
+                 UUID_Z(&taker->home.id));
     else if (alloc_data_roots(call->arena, ar->home.group, &roots) < 0 ||
              !(s = sending_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");

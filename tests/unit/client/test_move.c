@@ -27,6 +27,8 @@ static struct {
     size_t breaks_after; /* bytes of each answer; 0: never */
 
     int answers;
+    bool sends_once; /* Later responses break before their first byte. */
+    nsec_t max_silence;
 } source;
 static struct buf packed; /* all of it */
 
@@ -35,7 +37,8 @@ static ssize_t give(void *cls, uint64_t at, char *p, size_t max)
     size_t offset = (size_t)(uintptr_t)cls + at;
     if (offset >= packed.n)
         return MHD_CONTENT_READER_END_OF_STREAM;
-    if (source.breaks_after && at >= source.breaks_after)
+    if ((source.sends_once && source.answers > 1) ||
+        (source.breaks_after && at >= source.breaks_after))
         return MHD_CONTENT_READER_END_WITH_ERROR;
     size_t n = MIN(max, packed.n - offset);
     if (source.breaks_after)
@@ -149,8 +152,12 @@ static int move(const struct strs *what, struct err *err)
     char url[64];
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/x",
              MHD_get_daemon_info(d, MHD_DAEMON_INFO_BIND_PORT)->port);
-    const struct fetch_spec s = {
-        .url = url, .tries = 3, .moved = *what, .uid = there.uid, .gid = there.gid};
+    const struct fetch_spec s = {.url = url,
+                                 .tries = 3,
+                                 .max_silence = source.max_silence,
+                                 .moved = *what,
+                                 .uid = there.uid,
+                                 .gid = there.gid};
     int r = fetch_move(&s, to, NULL, NULL, err);
     MHD_stop_daemon(d);
     return r;
@@ -404,6 +411,16 @@ static void what_does_not_come_is_an_error(void **state)
     assert_true(err.text[0]);
 }
 
+static void a_source_that_stays_silent_is_not_tried_again(void **state)
+{
+    struct err err = {0};
+    source.breaks_after = 5000;
+    source.sends_once = true;
+    source.max_silence = 1;
+    assert_int_equal(move(&moved, &err), -EHOSTUNREACH);
+    assert_int_equal(source.answers, 1);
+}
+
 static void a_foreign_archive_has_no_digest(void **state)
 {
     struct err err = {0};
@@ -556,6 +573,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_without_a_digest_needs_its_end_marker, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_source_that_stays_silent_is_not_tried_again, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_needs_its_digest, set_up, tear_down),

@@ -515,6 +515,36 @@ static void a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on(void **st
     assert_false(a->data_taken);
 }
 
+/* --- disks that migrate --- */
+
+static struct alloc_runner *replace_lost_allocation_with_a_disk(int32_t node_status)
+{
+    w.group->ephemeral_disk = model_new(&ephemeral_disk_schema, w.arena);
+    w.group->ephemeral_disk->migrate = true;
+    w.other_node->status = node_status;
+    store(A, ALLOC_STOP, ALLOC_LOST);
+    return run_here(B);
+}
+
+static void a_disk_is_given_up_while_its_node_is_away(void **state)
+{
+    struct alloc_runner *b = replace_lost_allocation_with_a_disk(NODE_DISCONNECTED);
+    assert_true(b->ready);
+    assert_int_equal(count_events(b, ALLOC_WITHOUT_DATA), 1);
+}
+
+/* Every transfer fails in this test, because the servers have sent no token. */
+static void a_disk_is_requested_from_a_node_that_is_back(void **state)
+{
+    struct alloc_runner *b = replace_lost_allocation_with_a_disk(NODE_READY);
+    pass(NSEC_MIN);
+    assert_false(b->ready);
+    assert_int_equal(count_events(b, "Cannot take over the data"), 1);
+    pass(MOVE_PATIENCE);
+    assert_true(b->ready);
+    assert_int_equal(b->health, TRI_UNSET);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -540,6 +570,8 @@ int main(void)
         TEST(a_local_predecessor_is_awaited_before_its_stop_has_arrived),
         TEST(a_local_predecessor_that_is_to_run_on_is_not_awaited),
         TEST(a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on),
+        TEST(a_disk_is_given_up_while_its_node_is_away),
+        TEST(a_disk_is_requested_from_a_node_that_is_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
