@@ -4,72 +4,137 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/name.h"
 #include "filter/filter.h"
 #include "server/server_parts.h"
 
-struct pages {
-    const struct schema *schema;
-    const struct field *id, *ns; /* NULL: not part of the order */
-    const struct field *created; /* or changed */
-    struct buf token;
-    const char *from; /* the token to begin with; NULL: the first one */
-    uint64_t from_index;
-    const char *from_id;       /* behind the index; NULL: the token as a whole is a text */
-    bool reverse, index_alone; /* the index says it all, and is the token */
+/* Rows are ordered by index, then namespace, then ID. A token is the position of a row. */
+struct position {
+    uint64_t index;
+    struct str ns;
+    const char *id; /* NULL stands for all rows with this index. */
 };
 
-static const char *id_of(const struct pages *p, const void *o, struct uuid_text *scratch)
-{
-    const void *id = field_ptr(p->id, o);
-    if (p->id->type == FT_STR)
-        return nonull(*(const char *const *)id);
-    *scratch = uuid_text(id);
-    return scratch->z;
-}
+struct pages {
+    const struct schema *schema;
+    const struct field *created, *ns; /* Each is NULL if it is not part of the order. */
+    const struct field *id;
+    struct buf token;
+    struct position from;
+    bool has_from, reverse;
+    bool prefers_numbers; /* The token is the index alone unless that would repeat rows. */
+};
 
 static uint64_t created(const struct pages *p, const void *o)
 {
-    return *(const uint64_t *)field_ptr(p->created, o);
+    return p->created ? *(const uint64_t *)field_ptr(p->created, o) : 0;
 }
 
-/* "17.<id>", "17", "<namespace>.<id>" or "<id>", as Nomad's tokens are. */
-static const char *token_of(struct pages *p, const void *o)
+static struct position position_of(const struct pages *p, const void *o, struct uuid_text *scratch)
 {
-    struct uuid_text scratch;
-    buf_reset(&p->token);
-    if (p->index_alone) {
-        buf_printf(&p->token, "%llu", (unsigned long long)created(p, o));
-        return p->token.failed ? "" : p->token.p;
-    }
-    if (p->created)
-        buf_printf(&p->token, "%llu.", (unsigned long long)created(p, o));
-    else if (p->ns)
-        buf_printf(&p->token, "%s.", nonull(*(const char *const *)field_ptr(p->ns, o)));
-    buf_addz(&p->token, id_of(p, o, &scratch));
-    return p->token.failed ? "" : p->token.p;
+    const void *id = field_ptr(p->id, o);
+    if (p->id->type != FT_STR)
+        *scratch = uuid_text(id);
+    return (struct position){
+        .index = created(p, o),
+        .ns = str_of(p->ns ? nonull(*(const char *const *)field_ptr(p->ns, o)) : ""),
+        .id = p->id->type == FT_STR ? nonull(*(const char *const *)id) : scratch->z};
 }
 
-/* <0: before the token that was asked for. */
-static int to_token(struct pages *p, const void *o)
+static int compare_positions(struct position a, struct position b)
 {
-    struct uuid_text scratch;
-    if (!p->from_id && !p->index_alone)
-        return strcmp(token_of(p, o), p->from);
-    uint64_t index = created(p, o);
-    if (p->index_alone && index == p->from_index)
+    if (a.index != b.index)
+        return a.index < b.index ? -1 : 1;
+    if (!a.id || !b.id)
         return 0;
-    return index != p->from_index ? (index < p->from_index ? -1 : 1)
-                                  : strcmp(id_of(p, o, &scratch), p->from_id);
+    return str_cmp(a.ns, b.ns) ?: strcmp(a.id, b.id);
 }
 
-static void set_start(struct pages *p, const char *token)
+/* --- tokens ---
+ * A token has the parts of the position that the list uses, joined by dots: "17.<id>",
+ * "<namespace>.<id>" or "<id>", as in Nomad. A variable's namespace can have any name. If that is
+ * not a valid one, the token has a dot and its bytes in hexadecimal instead. */
+
+static void add_namespace(struct buf *token, struct str ns)
 {
-    const char *dot = strchr(nonull(token), '.');
-    p->from = isempty(token) ? NULL : token;
-    if (p->index_alone && parse_u64(str_of(nonull(token)), &p->from_index) < 0)
-        p->from = NULL;
-    if (p->created && dot && parse_u64(str_n(token, (size_t)(dot - token)), &p->from_index) == 0)
-        p->from_id = dot + 1;
+    if (name_is_valid(ns, "-_")) {
+        buf_printf(token, "%.*s.", (int)ns.n, ns.p);
+        return;
+    }
+    buf_addz(token, ".");
+    for (size_t i = 0; i < ns.n; i++)
+        buf_printf(token, "%02x", (unsigned char)ns.p[i]);
+    buf_addz(token, ".");
+}
+
+/* `previous` is the last row of the page before. Returns NULL if memory is short. */
+static const char *token_of(struct pages *p, const void *o, const void *previous)
+{
+    struct uuid_text scratch;
+    const struct position at = position_of(p, o, &scratch);
+    const bool is_number = p->prefers_numbers && created(p, previous) != at.index;
+    if (p->created)
+        buf_printf(&p->token, "%llu%s", (unsigned long long)at.index, is_number ? "" : ".");
+    if (p->ns && !is_number)
+        add_namespace(&p->token, at.ns);
+    if (!is_number)
+        buf_addz(&p->token, at.id);
+    return p->token.failed ? NULL : p->token.p;
+}
+
+/* Returns the text up to the next dot, and moves behind that dot. */
+static struct str take_part(const char **token)
+{
+    const struct str part = str_n(*token, strcspn(*token, "."));
+    *token += part.n + ((*token)[part.n] == '.');
+    return part;
+}
+
+static int take_namespace(struct arena *a, const char **token, struct str *ret)
+{
+    *ret = take_part(token);
+    if (ret->n)
+        return 0;
+    const struct str hex = take_part(token);
+    char *bytes = arena_alloc(a, hex.n / 2 + 1);
+    if (!bytes)
+        return -ENOMEM;
+    for (size_t i = 0; i < hex.n / 2; i++)
+        bytes[i] = (char)strtoul((char[]){hex.p[2 * i], hex.p[2 * i + 1], 0}, NULL, 16);
+    *ret = str_n(bytes, hex.n / 2);
+    return 0;
+}
+
+/* A token that does not begin with the index that the list needs means the first page. */
+static int set_start(struct pages *p, struct arena *a, const char *token)
+{
+    if (isempty(token))
+        return 0;
+    const bool is_number = p->created && !strchr(token, '.');
+    if (p->created && parse_u64(take_part(&token), &p->from.index) < 0)
+        return 0;
+    p->has_from = true;
+    p->from.ns = str_of("");
+    if (p->ns && !is_number && take_namespace(a, &token, &p->from.ns) < 0)
+        return -ENOMEM;
+    p->from.id = is_number ? NULL : token;
+    return 0;
+}
+
+static bool is_before_start(const struct pages *p, const void *o)
+{
+    struct uuid_text scratch;
+    const int order = compare_positions(position_of(p, o, &scratch), p->from);
+    return p->reverse ? order > 0 : order < 0;
+}
+
+/* --- the order --- */
+
+static int by_position(const void *pa, const void *pb, void *ctx)
+{
+    struct uuid_text ta, tb;
+    return compare_positions(position_of(ctx, *(void *const *)pa, &ta),
+                             position_of(ctx, *(void *const *)pb, &tb));
 }
 
 /* What decides about the order, close together: the objects are all over the memory. */
@@ -96,8 +161,7 @@ static int by_creation(const void *pa, const void *pb, void *ctx)
         return a->id_head < b->id_head ? -1 : 1;
     if (p->id->type != FT_STR)
         return uuid_cmp(field_ptr(p->id, a->o), field_ptr(p->id, b->o));
-    struct uuid_text ta, tb;
-    return strcmp(id_of(p, a->o, &ta), id_of(p, b->o, &tb));
+    return by_position(&a->o, &b->o, ctx);
 }
 
 /* By `created` alone, a byte at a time; equal ones keep their order. Returns which of the two
@@ -150,6 +214,9 @@ static int put_in_order(struct pages *p, struct objs *l)
 {
     if (p->created && l->n > 1 && sort_by_creation(p, l) < 0)
         return -ENOMEM;
+    /* Tables with a UUID as their key are not read in the order of their namespaces. */
+    if (p->ns && p->id->type != FT_STR && l->n > 1)
+        qsort_r(l->items, l->n, sizeof(*l->items), by_position, p);
     for (size_t i = 0; p->reverse && i < l->n / 2; i++) {
         void *o = l->items[i];
         l->items[i] = l->items[l->n - 1 - i];
@@ -158,14 +225,13 @@ static int put_in_order(struct pages *p, struct objs *l)
     return 0;
 }
 
-/* Keeps the page's; the first one behind it names the next page. */
-static const char *cut(const struct rpc_call *call, struct pages *p, const struct filter *f,
+/* Keeps the rows of the page. Returns the first row of the next page, or NULL. */
+static const void *cut(const struct rpc_call *call, struct pages *p, const struct filter *f,
                        size_t per_page, struct objs *l)
 {
     size_t kept = 0, i = 0;
     const void *more = NULL;
-    while (p->from && i < l->n &&
-           (p->reverse ? to_token(p, l->items[i]) > 0 : to_token(p, l->items[i]) < 0))
+    while (p->has_from && i < l->n && is_before_start(p, l->items[i]))
         i++;
     for (; i < l->n && !more; i++) {
         if (!server_may_see(call, p->schema, l->items[i]))
@@ -181,7 +247,7 @@ static const char *cut(const struct rpc_call *call, struct pages *p, const struc
             l->items[kept++] = l->items[i];
     }
     l->n = kept;
-    return more ? token_of(p, more) : NULL;
+    return more;
 }
 
 static int refuse_costly_filter(struct rpc_call *call, const struct budget *budget)
@@ -215,32 +281,31 @@ int read_page(struct rpc_call *call, const struct schema *s, enum page_order ord
     const struct rpc_common *c = rpc_common_of(call);
     struct filter *f = NULL;
     struct pages p = {.schema = s, .reverse = c->reverse};
-    if (!(p.id = schema_field(s, str_of("ID"))))
-        p.id = schema_field(s, str_of("Name"));
-    if (!p.id)
-        p.id = schema_field(s, str_of("Path"));
+    static const char *const keys[] = {"ID", "AccessorID", "Name", "Path"};
+    for (size_t i = 0; !p.id && i < ARRAY_LEN(keys); i++)
+        p.id = schema_field(s, str_of(keys[i]));
     if (order == PAGE_BY_CREATION && isempty(c->prefix))
         p.created = schema_field(s, str_of("CreateIndex"));
     if (order == PAGE_BY_CHANGE) {
         p.created = schema_field(s, str_of("ModifyIndex"));
-        p.index_alone = true;
+        p.prefers_numbers = true;
         p.reverse = !p.reverse;
     }
-    if (order == PAGE_BY_NAMESPACE)
+    if (order == PAGE_BY_NAMESPACE || order == PAGE_BY_CHANGE)
         p.ns = schema_field(s, str_of("Namespace"));
-    if (put_in_order(&p, l) < 0)
+    if (put_in_order(&p, l) < 0 || set_start(&p, call->arena, c->next_token) < 0)
         return read_error(call, 503, "out of memory");
     struct budget budget = filter_budget();
     budget.cancel = (struct budget_cancel){rpc_is_abandoned, call};
     int code = read_filter(call, s, &budget, &f);
     if (code)
         return code;
-    set_start(&p, c->next_token);
-    const char *next = cut(call, &p, f, c->per_page > 0 ? (size_t)c->per_page : 0, l);
+    const void *next = cut(call, &p, f, c->per_page > 0 ? (size_t)c->per_page : 0, l);
+    const char *token = next ? token_of(&p, next, l->items[l->n - 1]) : NULL;
     filter_free(f);
     if (budget.state != BUDGET_OK)
         code = refuse_costly_filter(call, &budget);
-    else if (next && !(rpc_meta_of(call)->next_token = arena_strdup(call->arena, next)))
+    else if (next && !(rpc_meta_of(call)->next_token = arena_strdup(call->arena, token)))
         code = read_error(call, 503, "out of memory");
     buf_free(&p.token);
     return code;

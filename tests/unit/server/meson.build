@@ -21,7 +21,7 @@ foreach t : ['deployments', 'scheduling']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'login', 'named', 'page', 'query', 'sealed', 'write']
+foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'sealed', 'write']
   test(
     'server-' + t,
     executable(

@@ -115,6 +115,21 @@ static void what_changed_last_comes_first(void **state)
     assert_string_equal(x->text, "b d c ");
 }
 
+static void a_number_is_the_token_unless_the_page_ends_among_equals(void **state)
+{
+    struct srv *x = *state;
+    fx_add_job(x->f, fx_job(x->f, "old", 1), 1);
+    state_begin(x->f->st, ++x->f->index, CMD_NONE);
+    state_upsert_job(x->f->st, fx_job(x->f, "a", 1), JOB_NEW_VERSION);
+    state_upsert_job(x->f->st, fx_job(x->f, "b", 1), JOB_NEW_VERSION);
+    state_commit(x->f->st);
+    list(x, "Job.Statuses", NULL, 1, NULL, false);
+    assert_string_equal(x->next, "2.default.a");
+    list(x, "Job.Statuses", NULL, 2, "2", false);
+    assert_string_equal(x->text, "b a ");
+    assert_string_equal(x->next, "1");
+}
+
 /* As numbers, not as texts. */
 static void tokens_of_age_are_compared_as_numbers(void **state)
 {
@@ -175,6 +190,7 @@ int main(void)
         T(jobs_come_by_name_and_evaluations_by_age),
         T(each_page_names_the_next),
         T(what_changed_last_comes_first),
+        T(a_number_is_the_token_unless_the_page_ends_among_equals),
         T(tokens_of_age_are_compared_as_numbers),
         T(a_filter_sees_what_is_stored_and_pages_count_what_it_lets_through),
         T(what_is_no_filter_is_refused_without_any_object),
