@@ -30,11 +30,14 @@ struct job *job_take_submitted(struct server *s, struct rpc_call *call)
         rpc_fail(call, given ? 503 : 400, given ? "out of memory" : "Job must be specified");
         return NULL;
     }
+    const bool is_copy = j->multiregion && !job_spans_regions(j);
     if (!job_spans_regions(j)) /* It is the first part of the subject of the tasks' identities. */
         j->region = s->o.region;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
     model_keep_echoes(&job_schema, j, stored);
+    if (is_copy) /* Without an index, it would replace the jobs of the other regions. */
+        j->create_index = stored ? stored->create_index : 1;
     if (stored && (!isempty(j->parent_id) || j->dispatched))
         detach_if_changed(j, stored);
     return j;
