@@ -39,6 +39,16 @@ static bool token_is_good(struct fsm_apply *f, const struct acl_token *t)
     return true;
 }
 
+/* A policy can be deleted while roles name it, which must not prevent changes to those roles. */
+static bool names_policy_already(struct fsm_apply *f, const struct acl_role *r, const char *policy)
+{
+    const struct acl_role *stored = f->cmd->version >= 6 ? state_get_role(f->snap, &r->id) : NULL;
+    for (size_t i = 0; stored && i < stored->policies.n; i++)
+        if (streq(((const struct acl_link *)stored->policies.items[i])->name, policy))
+            return true;
+    return false;
+}
+
 static bool role_is_good(struct fsm_apply *f, const struct acl_role *r)
 {
     const struct acl_role *same = state_get_role_by_name(f->snap, r->name);
@@ -47,7 +57,7 @@ static bool role_is_good(struct fsm_apply *f, const struct acl_role *r)
         return false;
     }
     OBJS_FOR (const struct acl_link, l, r->policies)
-        if (!f->cmd->access.copied &&
+        if (!f->cmd->access.copied && !names_policy_already(f, r, l->name) &&
             !state_get_named(f->snap, TABLE_ACL_POLICIES, nonull(l->name))) {
             fsm_refuse(f, 400, "cannot find policy %s", nonull(l->name));
             return false;

@@ -8,6 +8,7 @@
 #include "server/methods/access_reads.h"
 #include "server/grant.h"
 #include "server/server_parts.h"
+#include "server/token_links.h"
 
 bool access_is_on(const struct server *s, struct rpc_call *call)
 {
@@ -83,6 +84,12 @@ static void handle_bootstrap(void *impl, struct rpc_call *call)
 
 /* --- changes --- */
 
+static bool has_grants(const struct acl_token *t)
+{
+    return t->policies.n || t->roles.n;
+}
+
+/* A token whose last role was deleted can still be updated. */
 static const char *refusal(const struct server *s, const struct acl_token *t,
                            const struct acl_token *old, nsec_t now, struct err *err)
 {
@@ -92,9 +99,9 @@ static const char *refusal(const struct server *s, const struct acl_token *t,
         return "token name too long";
     if (!client && !management)
         return "token type must be client or management";
-    if (client && !t->policies.n && !t->roles.n)
+    if (client && !has_grants(t) && (!old || has_grants(old) || !streq(old->type, "client")))
         return "client token missing policies or roles";
-    if (management && (t->policies.n || t->roles.n))
+    if (management && has_grants(t))
         return "management token cannot be associated with policies or roles";
     if (old && old->global != t->global)
         return "cannot toggle global mode";
@@ -126,6 +133,8 @@ static bool prepare(struct server *s, struct rpc_call *call, const struct snap *
         env_uuid(s->env, &t->accessor_id);
         env_uuid(s->env, &t->secret_id);
     }
+    if (old)
+        token_drop_deleted_roles(snap, t, old);
     if (old) { /* given once */
         t->secret_id = old->secret_id;
         t->create_time = old->create_time;
@@ -136,7 +145,7 @@ static bool prepare(struct server *s, struct rpc_call *call, const struct snap *
         if (!t->expiration_time && t->expiration_ttl)
             t->expiration_time = now + t->expiration_ttl;
     }
-    const char *why = refusal(s, t, old, now, &err);
+    const char *why = refusal(s, t, token_with_current_roles(call->arena, snap, old), now, &err);
     if (why)
         rpc_fail(call, 400, "token %zu invalid: %s", i, why);
     return !why;
@@ -200,7 +209,8 @@ static int read_list(struct server *s, struct rpc_call *call, const struct snap 
         return read_error(call, 400, "invalid prefix \"%s\"", args->c.prefix);
     while ((t = state_next(&it)))
         if ((t->global || !args->global_only) &&
-            objs_add(call->arena, &reply->tokens, (void *)t) < 0)
+            objs_add(call->arena, &reply->tokens, token_with_current_roles(call->arena, snap, t)) <
+                0)
             return read_error(call, 503, "out of memory");
     return read_page(call, &acl_token_stub_schema, PAGE_BY_CREATION, &reply->tokens);
 }
@@ -213,8 +223,9 @@ static int read_set(struct server *s, struct rpc_call *call, const struct snap *
     *ret_key = state_key_table(TABLE_ACL_TOKENS);
     for (size_t i = 0; i < args->ids.n; i++) {
         const struct acl_token *t = state_get_token(snap, &args->ids.items[i]);
-        if (t && omap_set(call->arena, &reply->items,
-                          arena_strdup(call->arena, UUID_Z(&t->accessor_id)), (void *)t) < 0)
+        if (t &&
+            omap_set(call->arena, &reply->items, arena_strdup(call->arena, UUID_Z(&t->accessor_id)),
+                     token_with_current_roles(call->arena, snap, t)) < 0)
             return read_error(call, 503, "out of memory");
     }
     return 0;
@@ -230,7 +241,7 @@ static int read_one(struct server *s, struct rpc_call *call, const struct snap *
     *ret_key = state_key_uuid(TABLE_ACL_TOKENS, STATE_BY_ID, &args->accessor_id);
     if (!caller_may(call, CAP_MANAGEMENT, NULL, NULL) && (!t || t != own))
         return read_error(call, 403, "Permission denied");
-    ((struct token_reply *)call->reply)->token = (void *)t;
+    ((struct token_reply *)call->reply)->token = token_with_current_roles(call->arena, snap, t);
     return 0;
 }
 
@@ -239,7 +250,7 @@ static int read_own(struct server *s, struct rpc_call *call, const struct snap *
 {
     const struct acl_token *t = server_token_of(s, snap, call);
     *ret_key = state_key_table(TABLE_ACL_TOKENS);
-    ((struct token_reply *)call->reply)->token = (void *)t;
+    ((struct token_reply *)call->reply)->token = token_with_current_roles(call->arena, snap, t);
     return 0;
 }
 
@@ -250,8 +261,8 @@ static int read_secret(struct server *s, struct rpc_call *call, const struct sna
     const struct token_args *args = call->args;
     *ret_key = state_key_table(TABLE_ACL_TOKENS);
     if (!uuid_is_zero(&args->secret_id))
-        ((struct token_reply *)call->reply)->token =
-            (void *)state_get_token_by_secret(snap, &args->secret_id);
+        ((struct token_reply *)call->reply)->token = token_with_current_roles(
+            call->arena, snap, state_get_token_by_secret(snap, &args->secret_id));
     return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "rpc/messages_access.h"
 #include "server/server_parts.h"
 #include "server/signing.h"
+#include "server/token_links.h"
 
 enum { IDENTITIES_PER_CALL = 1000, SIGNED_MIB_PER_CALL = 16 };
 
@@ -198,7 +199,7 @@ static int read_caller(struct server *s, struct rpc_call *call, const struct sna
     } else if (who && s->o.acl && server_is_proxy_check(s, call)) {
         r = fill_proxy(call->arena, who);
     } else if (who && s->o.acl && *token) {
-        who->token = (void *)server_token_of(s, snap, call);
+        who->token = token_with_current_roles(call->arena, snap, server_token_of(s, snap, call));
         r = who->token ? 0 : -EACCES;
     } else if (who) {
         r = fill_unknown(call->arena, s->o.acl, who);

@@ -4,6 +4,7 @@
 #include "rpc/messages_access.h"
 #include "server/duties/garbage.h"
 #include "server/methods/access_reads.h"
+#include "server/token_links.h"
 
 #define LIFE (10 * NSEC_MIN)
 
@@ -38,7 +39,8 @@ static void show_token(struct server *s, struct rpc_call *call, const struct fsm
 {
     struct token_reply *reply = call->reply;
     struct snap *snap = state_pin(s->state);
-    reply->token = (void *)state_get_token(snap, &reply->token->accessor_id);
+    reply->token = token_with_current_roles(call->arena, snap,
+                                            state_get_token(snap, &reply->token->accessor_id));
     call->pin = snap;
     call->release = server_release_snap;
 }
