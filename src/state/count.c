@@ -167,9 +167,17 @@ static int64_t *child_counter(struct children_summary *c, int status)
                                    : NULL;
 }
 
+/* Before format 6, a run also counted for a later job with the ID of its purged parent. */
+static bool counts_for_parent(const struct state *st, const struct job *child)
+{
+    const struct snap *txn = state_txn(st);
+    return snap_entry_version(txn) >= 6 ? state_parent_of(txn, child) != NULL
+                                        : !isempty(child->parent_id);
+}
+
 void summarise_child(struct state *st, const struct job *child, int from, int to)
 {
-    if (isempty(child->parent_id))
+    if (!counts_for_parent(st, child))
         return;
     struct job_summary *s = own_summary(st, child->ns, child->parent_id, NULL);
     if (!s || !s->children)
@@ -222,7 +230,8 @@ void summarise_run(struct state *st, const struct job *child)
         o != RUN_COMPLETE) /* a look at a dead job is no second failure */
         return;
     own_summary(st, child->ns, child->id, NULL)->outcome = (int32_t)o;
-    struct run_record *runs = state_change_runs(st, child->ns, child->parent_id);
+    struct run_record *runs =
+        counts_for_parent(st, child) ? state_change_runs(st, child->ns, child->parent_id) : NULL;
     if (runs && o == RUN_COMPLETE) {
         runs->succeeded++;
         runs->last_success = MAX(runs->last_success, child->submit_time);

@@ -140,6 +140,13 @@ const struct allocation *state_get_alloc(const struct snap *v, const struct uuid
     return table_data(v, TABLE_ALLOCS, &k);
 }
 
+const struct job *state_parent_of(const struct snap *v, const struct job *child)
+{
+    const struct job *parent =
+        isempty(child->parent_id) ? NULL : state_get_job(v, child->ns, child->parent_id);
+    return parent && parent->create_index <= child->create_index ? parent : NULL;
+}
+
 bool state_job_awaits_placement(const struct snap *v, const struct job *j)
 {
     struct state_iter it;

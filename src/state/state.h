@@ -125,6 +125,9 @@ const struct node *state_get_node(const struct snap *v, const struct uuid *id);
 const struct job *state_get_job(const struct snap *v, const char *ns, const char *id);
 const struct job *state_get_job_version(const struct snap *v, const char *ns, const char *id,
                                         uint64_t version);
+/* Returns the job that has launched this one. That is NULL after the parent was purged, even if
+ * another job has been registered under its ID since. */
+const struct job *state_parent_of(const struct snap *v, const struct job *child);
 const struct job_submission *state_get_job_submission(const struct snap *v, const char *ns,
                                                       const char *id, uint64_t version);
 const struct job_scaling *state_get_job_scaling(const struct snap *v, const char *ns,

@@ -44,6 +44,13 @@ static struct deployment_overview *overview_of_deployment(struct arena *a,
     return o;
 }
 
+/* Returns the job in whose row this one is shown, or NULL if it needs a row of its own. */
+static const struct job *shown_under(const struct snap *snap, const struct job *j)
+{
+    const struct job *parent = state_parent_of(snap, j);
+    return parent && job_is_template(parent) ? parent : NULL;
+}
+
 static bool add_children(struct arena *a, const struct snap *snap, struct job_overview *o)
 {
     static const struct run_record none;
@@ -53,7 +60,7 @@ static bool add_children(struct arena *a, const struct snap *snap, struct job_ov
     o->runs = s && s->runs ? s->runs : &none;
     state_iter_id_prefix(&it, snap, TABLE_JOBS, o->ns, o->id);
     while ((j = state_next(&it)))
-        if (streq(j->parent_id, o->id) &&
+        if (streq(j->parent_id, o->id) && shown_under(snap, j) &&
             strs_add(a, &o->child_statuses, enum_text(&job_status_texts, j->status)) < 0)
             return false;
     return true;
@@ -100,9 +107,10 @@ static struct job_overview *overview_of(struct arena *a, const struct job *j,
 }
 
 /* Who names jobs gets those, whatever the namespace of the request. */
-static bool is_wanted(const struct job_statuses_args *args, const struct job *j)
+static bool is_wanted(const struct snap *snap, const struct job_statuses_args *args,
+                      const struct job *j)
 {
-    if (!args->include_children && !isempty(j->parent_id))
+    if (!args->include_children && shown_under(snap, j))
         return false;
     OBJS_FOR (const struct asked_job, r, args->jobs)
         if (streq(r->id, j->id) && streq(r->ns, j->ns))
@@ -123,7 +131,7 @@ static int read_statuses(struct server *s, struct rpc_call *call, const struct s
         return read_error(call, 400, "too many jobs requested (the limit is 1000)");
     read_skip_old(call, snap, ret_key, &it);
     while ((j = state_next(&it)))
-        if (is_wanted(args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
+        if (is_wanted(snap, args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
             return read_error(call, 503, "out of memory");
     int code = read_page(call, &job_schema, PAGE_BY_CHANGE, jobs);
     for (size_t i = 0; code == 0 && i < jobs->n; i++)
