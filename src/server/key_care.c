@@ -5,6 +5,7 @@
 #include <openssl/rand.h>
 
 #include "base/log.h"
+#include "server/apply/references.h"
 #include "server/login_secrets.h"
 #include "server/outer_keys.h"
 
@@ -213,20 +214,10 @@ static int rekey(struct look *l, const struct root_key *k)
 
 /* --- the end of a key --- */
 
-bool key_may_have_signed(const struct snap *snap, const struct root_key *k)
-{
-    struct state_iter it;
-    const struct allocation *a;
-    state_iter_all(&it, snap, TABLE_ALLOCS);
-    while ((a = state_next(&it)) && (alloc_client_terminal(a) || a->create_index > k->modify_index))
-        ;
-    return a;
-}
-
 static int forget(struct look *l, const struct root_key *k)
 {
     nsec_t due = MAX(k->create_time, k->publish_time) + l->c->rotate_after + l->c->keep_for;
-    if (due > l->now || state_is_sealed(l->snap, &k->id) || key_may_have_signed(l->snap, k)) {
+    if (due > l->now || is_referenced(l->snap, TABLE_ROOT_KEYS, k, COMMAND_VERSION, NULL)) {
         again_at(l, MAX(due, l->now + LATER));
         return 0;
     }

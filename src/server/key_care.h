@@ -19,6 +19,3 @@ struct key_care {
 };
 
 extern const struct duty_rules key_care_rules; /* for a struct key_care */
-
-/* Returns whether an allocation runs that was created before the key went out of use. */
-bool key_may_have_signed(const struct snap *snap, const struct root_key *k);

@@ -25,7 +25,7 @@ server_lib = static_library(
   'methods/variable_endpoint.c', 'methods/variable_sent.c', 'outer_keys.c', 'seal.c', 'variable_rules.c',
   'signing.c', 'apply/volume_rules.c', 'volume_controller.c', 'volume_move.c',
   'volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
-  'token_links.c',
+  'apply/references.c', 'methods/region_check.c', 'token_links.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [acl, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state],

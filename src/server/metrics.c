@@ -8,6 +8,7 @@ void server_publish_figures(struct server *s)
     struct server_figures f = {.nodes = heartbeat_active(s->heartbeat), .leader = s->leader};
     scheduling_stats(s->scheduling, &f.scheduling);
     raft_host_stats(s->raft, &f.raft);
+    replication_stats(s->replication, f.replication);
     pthread_mutex_lock(&s->figures_lock);
     s->figures = f;
     pthread_mutex_unlock(&s->figures_lock);
@@ -27,6 +28,32 @@ static void gauge(const struct out *o, const char *name, double value)
     o->cb(o->ctx, &(struct metric){.name = name, .value = value});
 }
 
+struct figure {
+    const char *name;
+    int64_t value;
+};
+
+static void labelled(const struct out *o, const struct figure *all, size_t n,
+                     const struct metric_label *labels, size_t n_labels)
+{
+    for (size_t k = 0; k < n; k++)
+        o->cb(o->ctx, &(struct metric){.name = all[k].name,
+                                       .value = (double)all[k].value,
+                                       .labels = labels,
+                                       .n_labels = n_labels});
+}
+
+static void replication_figures(const struct replication_stats *r, const struct out *o)
+{
+    const struct metric_label kind = {"kind", r->kind};
+    const struct figure all[] = {
+        {"nomad.nomad.replication.healthy", r->is_healthy},
+        {"nomad.nomad.replication.postponed", (int64_t)r->postponed},
+        {"nomad.nomad.replication.last_success", r->last_success / NSEC_SEC},
+    };
+    labelled(o, all, ARRAY_LEN(all), &kind, 1);
+}
+
 static void loop_figures(struct server *s, const struct out *o)
 {
     pthread_mutex_lock(&s->figures_lock);
@@ -43,21 +70,9 @@ static void loop_figures(struct server *s, const struct out *o)
     gauge(o, "nomad.raft.appliedIndex", (double)f.raft.applied_index);
     gauge(o, "nomad.raft.commitIndex", (double)f.raft.commit_index);
     gauge(o, "nomad.raft.lastSnapshotIndex", (double)f.raft.last_snapshot_index);
-}
-
-struct figure {
-    const char *name;
-    int64_t value;
-};
-
-static void labelled(const struct out *o, const struct figure *all, size_t n,
-                     const struct metric_label *labels, size_t n_labels)
-{
-    for (size_t k = 0; k < n; k++)
-        o->cb(o->ctx, &(struct metric){.name = all[k].name,
-                                       .value = (double)all[k].value,
-                                       .labels = labels,
-                                       .n_labels = n_labels});
+    for (size_t i = 0; i < REPLICATED_KINDS; i++)
+        if (f.replication[i].kind)
+            replication_figures(&f.replication[i], o);
 }
 
 static void group_figures(const struct job_summary *sum, const struct okv *group,

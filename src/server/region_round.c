@@ -21,18 +21,29 @@ static struct rpc_call *new_call(struct server *s, const char *method, const cha
     return c->region && c->ns && c->auth_token ? call : rpc_call_free(call);
 }
 
-struct region_round *round_new(struct server *s, const struct multiregion *m, const char *method,
-                               const char *ns, const char *token)
+struct region_round *round_new_in(struct server *s, const struct strs *regions, const char *method,
+                                  const char *ns, const char *token)
 {
-    struct region_round *r = calloc(1, sizeof(*r) + m->regions.n * sizeof(struct rpc_call *));
-    for (; r && r->n < m->regions.n; r->n++) {
+    struct region_round *r = calloc(1, sizeof(*r) + regions->n * sizeof(struct rpc_call *));
+    for (; r && r->n < regions->n; r->n++) {
         r->s = s;
-        if (!(r->calls[r->n] = new_call(s, method, multiregion_name(m, r->n), ns, token))) {
+        if (!(r->calls[r->n] = new_call(s, method, regions->items[r->n], ns, token))) {
             round_free(r);
             return NULL;
         }
     }
     return r;
+}
+
+struct region_round *round_new(struct server *s, const struct multiregion *m, const char *method,
+                               const char *ns, const char *token)
+{
+    cleanup_free const char **names = calloc(m->regions.n + 1, sizeof(*names));
+    if (!names)
+        return NULL;
+    for (size_t i = 0; i < m->regions.n; i++)
+        names[i] = multiregion_name(m, i);
+    return round_new_in(s, &(struct strs){names, m->regions.n}, method, ns, token);
 }
 
 /* A round is in the server's list while its timer runs. */

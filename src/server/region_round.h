@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One call to each region of a job, this one included, and all their answers. Loop only. */
+/* A round is one call to each of several regions, and all their answers. It runs on the loop. */
 #pragma once
 #include "model/multiregion.h"
 #include "server/server_parts.h"
@@ -18,6 +18,9 @@ struct region_round {
  * NULL: memory. */
 struct region_round *round_new(struct server *s, const struct multiregion *m, const char *method,
                                const char *ns, const char *token);
+/* Like round_new(), but for a list of regions. */
+struct region_round *round_new_in(struct server *s, const struct strs *regions, const char *method,
+                                  const char *ns, const char *token);
 /* `done` follows once, perhaps before this returns; the round is freed after it. A region that has
  * not answered after `patience` has failed. */
 void round_ask(struct region_round *r, nsec_t patience,

@@ -14,6 +14,7 @@ enum { SEEN_MAX = 64, REMEMBERED_TRIES = 100 };
 
 /* Set by servers whose log is ours: only they can be of one region with this one. */
 #define LOG_TAG "log"
+#define AUTHORITY_TAG "authority" /* This is the authoritative region of the server. */
 
 struct wanted { /* of the configuration, or a member before this server was restarted */
     struct regions *r;
@@ -331,6 +332,21 @@ int regions_all(const struct server *s, struct arena *a, struct strs *ret)
     return r;
 }
 
+int regions_copying(const struct server *s, struct arena *a, struct strs *ret)
+{
+    const struct pool *p = regions_pool(s);
+    for (size_t i = 0; p && i < pool_size(p); i++) {
+        const struct gossip_member *m = pool_member(p, i);
+        const char *region = tag(m, "region"), *source = tag(m, AUTHORITY_TAG);
+        if (m->status == MEMBER_LEFT || streq(region, s->o.region) || strs_has(ret, region) ||
+            (!isempty(source) && !streq(source, s->o.region)))
+            continue;
+        if (!(region = arena_strdup(a, region)) || strs_add(a, ret, region) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 struct gossip *regions_gossip(const struct server *s)
 {
     return s->regions ? s->regions->g : NULL;
@@ -380,6 +396,7 @@ static int open_gossip(struct regions *r, struct err *err)
         .ctx = r,
     };
     if (!self || regions_tags(a, self, &o.tags) < 0 ||
+        smap_set(a, &o.tags, AUTHORITY_TAG, s->o.authoritative_region ?: s->o.region) < 0 ||
         !(o.name = arena_printf(a, "%s.%s", s->o.name, s->o.region)))
         return err_set(err, -ENOMEM, "out of memory");
     o.advertise = arena_strndup(a, told.host.p, told.host.n);

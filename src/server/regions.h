@@ -20,6 +20,9 @@ bool regions_leave(struct server *s, void (*left)(void *ctx), void *ctx);
 const char *regions_server(struct regions *r, const char *region);
 /* Their names, sorted. -ENOMEM. */
 int regions_all(const struct server *s, struct arena *a, struct strs *ret);
+/* Adds the other regions that copy from this one, and those that do not say from where they copy. A
+ * region counts until all its servers have left. Returns 0 or -ENOMEM. */
+int regions_copying(const struct server *s, struct arena *a, struct strs *ret);
 /* Everybody gossip knows; NULL without gossip. */
 const struct pool *regions_pool(const struct server *s);
 struct gossip *regions_gossip(const struct server *s);

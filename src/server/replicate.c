@@ -6,10 +6,13 @@
 #include "rpc/messages_access.h"
 #include "rpc/messages_login.h"
 #include "server/apply/named.h"
+#include "server/apply/references.h"
 #include "server/login_secrets.h"
 #include "server/server_parts.h"
 
-#define LOOK_AGAIN (30 * NSEC_SEC) /* also without news: what was refused then may fit now */
+/* A blocking query waits at most this long, because a postponed change may have become possible. */
+#define WAIT_MIN NSEC_SEC
+#define WAIT_MAX (30 * NSEC_SEC)
 #define AFTER_FAILURE (10 * NSEC_SEC)
 #define SHORT_PAUSE (200 * NSEC_MSEC)
 #define CATCH_UP_TIMEOUT (4 * NSEC_SEC) /* A call that waits for it gives up after RPC_HOLD. */
@@ -33,7 +36,7 @@ static const void *own_rule(const struct snap *snap, const void *id)
  * begins with its key: its name; or, of kinds with `own`, its ID. */
 struct copied {
     const char *list, *get;
-    const char *text;
+    const char *text, *label; /* These name the kind in the log and in the metrics. */
     enum state_table table;
     enum command_type command;
     const struct schema *schema;
@@ -44,26 +47,35 @@ struct copied {
 #define ACCESS(FRESH, DEAD)                                                                        \
     offsetof(struct command, access.FRESH), offsetof(struct command, access.DEAD)
 static const struct copied copied[] = {
-    {"Quota.ListQuotaSpecs", NULL, "quotas", TABLE_QUOTAS, CMD_QUOTAS, &quota_schema, NAMED},
-    {"Namespace.ListNamespaces", NULL, "namespaces", TABLE_NAMESPACES, CMD_NAMESPACES,
-     &namespace_schema, NAMED},
-    {"NodePool.List", NULL, "node pools", TABLE_NODE_POOLS, CMD_NODE_POOLS, &node_pool_schema,
+    {"Quota.ListQuotaSpecs", NULL, "quotas", "quotas", TABLE_QUOTAS, CMD_QUOTAS, &quota_schema,
      NAMED},
-    {"ACL.ListPolicies", "ACL.GetPolicies", "policies", TABLE_ACL_POLICIES, CMD_ACL_POLICIES,
-     &acl_policy_schema, NAMED},
-    {"ACL.ListRoles", "ACL.GetRolesByID", "roles", TABLE_ACL_ROLES, CMD_ACCESS, &acl_role_schema,
-     ACCESS(roles, dead_roles), own_role},
-    {"ACL.ListTokens", "ACL.GetTokens", "global tokens", TABLE_ACL_TOKENS, CMD_ACCESS,
-     &acl_token_schema, ACCESS(tokens, dead_tokens), own_token},
-    {"ACL.ListAuthMethods", "ACL.GetAuthMethods", "auth methods", TABLE_AUTH_METHODS, CMD_ACCESS,
-     &auth_method_schema, ACCESS(methods, dead_methods), NULL},
-    {"ACL.ListBindingRules", "ACL.GetBindingRules", "binding rules", TABLE_BINDING_RULES,
-     CMD_ACCESS, &binding_rule_schema, ACCESS(rules, dead_rules), own_rule},
+    {"Namespace.ListNamespaces", NULL, "namespaces", "namespaces", TABLE_NAMESPACES, CMD_NAMESPACES,
+     &namespace_schema, NAMED},
+    {"NodePool.List", NULL, "node pools", "node_pools", TABLE_NODE_POOLS, CMD_NODE_POOLS,
+     &node_pool_schema, NAMED},
+    {"ACL.ListPolicies", "ACL.GetPolicies", "policies", "policies", TABLE_ACL_POLICIES,
+     CMD_ACL_POLICIES, &acl_policy_schema, NAMED},
+    {"ACL.ListRoles", "ACL.GetRolesByID", "roles", "roles", TABLE_ACL_ROLES, CMD_ACCESS,
+     &acl_role_schema, ACCESS(roles, dead_roles), own_role},
+    {"ACL.ListTokens", "ACL.GetTokens", "global tokens", "global_tokens", TABLE_ACL_TOKENS,
+     CMD_ACCESS, &acl_token_schema, ACCESS(tokens, dead_tokens), own_token},
+    {"ACL.ListAuthMethods", "ACL.GetAuthMethods", "auth methods", "auth_methods",
+     TABLE_AUTH_METHODS, CMD_ACCESS, &auth_method_schema, ACCESS(methods, dead_methods), NULL},
+    {"ACL.ListBindingRules", "ACL.GetBindingRules", "binding rules", "binding_rules",
+     TABLE_BINDING_RULES, CMD_ACCESS, &binding_rule_schema, ACCESS(rules, dead_rules), own_rule},
 };
 _Static_assert(offsetof(struct acl_token, accessor_id) == 0 && offsetof(struct acl_role, id) == 0 &&
                    offsetof(struct binding_rule, id) == 0 &&
                    offsetof(struct auth_method, name) == 0,
                "each begins with its key");
+_Static_assert(ARRAY_LEN(copied) == REPLICATED_KINDS, "there are statistics for each kind");
+
+/* These are the changes of one comparison that this region cannot apply yet. */
+struct postponed {
+    size_t count;
+    uint64_t digest;    /* This identifies the objects. */
+    struct err reasons; /* This has the first few, as far as they fit. */
+};
 
 struct copier {
     struct replication *r;
@@ -71,15 +83,25 @@ struct copier {
     struct rpc_call *call; /* under way, or NULL */
     struct rpc_call *list; /* It has been answered, and waits for on_confirmed(). */
     struct env_timer *timer;
-    uint64_t seen;     /* index over there */
-    uint64_t failure;  /* This is a hash of the failure that was logged last, or 0. */
-    bool is_current;   /* A comparison has found nothing to change. */
-    bool has_conflict; /* The last comparison has left an object out, and the log says so. */
+    uint64_t seen;    /* index over there */
+    nsec_t wait;      /* This is the longest wait of the next blocking query. */
+    uint64_t failure; /* This is a hash of the failure that was logged last, or 0. */
+    bool is_current;  /* A comparison has found nothing to change. */
+    struct replication_stats stats;
+    uint64_t logged_digest; /* This is the digest of the postponed changes that were logged last. */
+    bool writes_singly;     /* An entry was refused, so each change gets an entry of its own. */
+    struct {                /* This is the comparison whose entries are being written. */
+        struct postponed postponed;
+        size_t open_entries;
+        bool was_refused; /* The state machine has refused an entry. */
+        bool has_more;    /* Another comparison has to follow at once. */
+        int error;        /* The log has not taken an entry. */
+    } pass;
 };
 struct replication {
     struct server *s;
     struct copier copiers[ARRAY_LEN(copied)];
-    size_t calls; /* that were not answered yet: they keep this */
+    size_t calls; /* These calls and log entries are not answered yet, and keep this alive. */
     bool stopped;
 };
 
@@ -179,21 +201,41 @@ static int open_own(struct server *s, const struct snap *snap, struct arena *a, 
     return 0;
 }
 
-/* The state machine refuses a whole entry for one object. So an object that it would refuse is left
- * out, and deletions have an entry of their own that goes first. */
+/* The state machine refuses a whole entry for one object. So an object that it would refuse is
+ * postponed, and deletions have an entry of their own that goes first. */
 struct difference {
     struct copier *c;
-    struct fsm_apply trial; /* Its result says why the last object was left out. */
-    struct objs *fresh;
-    void *dead;        /* A list for add_key(). */
-    struct map listed; /* The objects of the other region, by key. */
-    size_t n_dead;
-    bool more; /* The entries had no room for everything. */
+    struct fsm_apply trial;  /* Its result says why the last object cannot be stored. */
+    struct objs fresh, dead; /* These objects are to be stored, and to be deleted. */
+    struct map listed;       /* The objects of the other region, by key. */
+    bool more;               /* The entries had no room for everything. */
 };
+
+static void postpone(struct copier *c, struct str key, const char *reason)
+{
+    struct postponed *p = &c->pass.postponed;
+    enum { REASONS_MAX = 3 };
+    if (p->count < REASONS_MAX)
+        err_set(&p->reasons, 0, "%s%s%s", p->reasons.text, p->count ? "; " : "", reason);
+    p->count++;
+    p->digest += hash_bytes(key.p, key.n, 0) | 1;
+}
+
+static bool all_servers_can_read(const struct copier *c, const void *o)
+{
+    const struct named_rules *rules = &named_rules[c->what->table];
+    const uint8_t format = c->r->s->env->command_version;
+    return command_kind(c->what->command)->since <= format &&
+           (!rules->version || rules->version(o) <= format);
+}
 
 static bool can_store(struct difference *d, const void *o)
 {
     const struct named_rules *rules = &named_rules[d->c->what->table];
+    if (!all_servers_can_read(d->c, o)) {
+        fsm_refuse(&d->trial, 400, "not all servers of this region are upgraded");
+        return false;
+    }
     if (!is_token(d->c))
         return !rules->is_sound || rules->is_sound(&d->trial, o);
     const struct acl_token *t = o, *same = state_get_token_by_secret(d->trial.snap, &t->secret_id);
@@ -212,25 +254,28 @@ static void displace_namesake(struct difference *d, const struct acl_role *role)
 }
 
 /* Adds it to those that are to be stored, unless it is here. */
-static int compare(struct difference *d, void *o, struct err *err)
+static int compare(struct difference *d, void *o)
 {
     struct server *s = d->c->r->s;
     const struct copied *k = d->c->what;
     const struct snap *snap = d->trial.snap;
     struct arena *a = d->trial.arena;
+    struct err *why = &d->trial.result->err;
     const void *own = own_one(k, snap, o);
     bool sealed = k->table == TABLE_AUTH_METHODS;
     int r = sealed ? open_own(s, snap, a, &own) : 0;
-    if (r < 0 || is_same(k->schema, own, o) || !can_store(d, o))
+    if (r < 0 || is_same(k->schema, own, o))
         return r;
-    if (sealed && (r = login_seal(s->keys, snap, a, o, err)) < 0)
-        return r;
+    if (!can_store(d, o) || (sealed && login_seal(s->keys, snap, a, o, why) < 0)) {
+        postpone(d->c, key_of(k, o), why->text);
+        return 0;
+    }
     if (k->table == TABLE_ACL_ROLES)
         displace_namesake(d, o);
-    return objs_add(a, d->fresh, o);
+    return objs_add(a, &d->fresh, o);
 }
 
-static int find_fresh(struct difference *d, const struct objs *all, struct err *err)
+static int find_fresh(struct difference *d, const struct objs *all)
 {
     enum { BYTES_MAX = 2 << 20 };
     size_t bytes = 0;
@@ -238,90 +283,155 @@ static int find_fresh(struct difference *d, const struct objs *all, struct err *
     for (size_t i = 0; r == 0 && i < all->n; i++)
         r = map_put(&d->listed, key_of(d->c->what, all->items[i]), all->items[i], NULL);
     for (size_t i = 0; r == 0 && !d->more && i < all->n; i++) {
-        const size_t before = d->fresh->n;
-        r = compare(d, all->items[i], err);
-        bytes += d->fresh->n > before ? model_encoded_size(d->c->what->schema, all->items[i]) : 0;
-        if ((d->more = d->fresh->n > before && before > 0 && bytes > BYTES_MAX))
-            d->fresh->n = before;
+        const size_t before = d->fresh.n;
+        r = compare(d, all->items[i]);
+        bytes += d->fresh.n > before ? model_encoded_size(d->c->what->schema, all->items[i]) : 0;
+        if ((d->more = d->fresh.n > before && before > 0 && bytes > BYTES_MAX))
+            d->fresh.n = before;
     }
     return r;
+}
+
+static bool is_access_kind(const struct copied *k)
+{
+    return k->command == CMD_ACCESS || k->command == CMD_ACL_POLICIES;
+}
+
+/* A list of a table that was never written has index 0 or 1. That region has deleted nothing, and
+ * it may have lost its state. Rights are removed in any case, so that no region grants more. */
+static bool can_delete(struct difference *d, const void *own, struct err *why)
+{
+    const struct copied *k = d->c->what;
+    if (is_access_kind(k))
+        return true;
+    if (is_referenced(d->trial.snap, k->table, name_of(own), COMMAND_VERSION, why))
+        return false;
+    err_set(why, 0, "\"%s\" is kept, because that region has never stored any", name_of(own));
+    return d->c->seen > 1;
 }
 
 static int find_dead(struct difference *d)
 {
     enum { DEAD_MAX = 5000 };
     const struct copied *k = d->c->what;
-    const struct named_rules *rules = &named_rules[k->table];
     struct state_iter it;
+    struct err why;
     const void *own;
-    int r = 0;
     state_iter_all(&it, d->trial.snap, k->table);
-    while (r == 0 && d->n_dead < DEAD_MAX && (own = state_next(&it)))
-        if (!is_fixed(d->c, own) && !map_get(&d->listed, key_of(k, own)) &&
-            (!rules->is_free || rules->is_free(&d->trial, name_of(own))) &&
-            (!rules->is_empty || rules->is_empty(&d->trial, name_of(own)))) {
-            r = add_key(k, d->trial.arena, d->dead, own);
-            d->n_dead++;
-        }
-    d->more |= d->n_dead == DEAD_MAX;
+    while (d->dead.n < DEAD_MAX && (own = state_next(&it))) {
+        if (is_fixed(d->c, own) || map_get(&d->listed, key_of(k, own)))
+            continue;
+        if (!can_delete(d, own, &why))
+            postpone(d->c, key_of(k, own), why.text);
+        else if (objs_add(d->trial.arena, &d->dead, (void *)own) < 0)
+            return -ENOMEM;
+    }
+    d->more |= d->dead.n == DEAD_MAX;
+    return 0;
+}
+
+/* --- writing --- */
+
+static void end_pass(struct copier *c);
+
+/* Counts one answer. Returns false if replication was stopped meanwhile. */
+static bool is_still_wanted(struct replication *r)
+{
+    r->calls--;
+    if (!r->stopped)
+        return true;
+    if (!r->calls)
+        free(r);
+    return false;
+}
+
+static void on_applied(void *ctx, int r, const struct fsm_result *res)
+{
+    struct copier *c = ctx;
+    if (!is_still_wanted(c->r))
+        return;
+    if (r < 0) {
+        c->pass.error = r;
+    } else if (res->code) {
+        c->pass.was_refused = true;
+        if (c->writes_singly)
+            postpone(c, str_of(res->err.text), res->err.text);
+    }
+    if (--c->pass.open_entries == 0)
+        end_pass(c);
+}
+
+static struct command *new_entry(struct server *s, struct arena *a, enum command_type type)
+{
+    struct command *cmd = command_new(a, type);
+    if (cmd)
+        cmd->now = server_stamp(s);
+    if (cmd && type == CMD_ACCESS)
+        cmd->access.copied = true;
+    return cmd;
+}
+
+static int write_entry(struct copier *c, struct arena *a, struct objs objects, bool deletes)
+{
+    struct server_env *env = c->r->s->env;
+    struct command *cmd = new_entry(c->r->s, a, c->what->command);
+    cleanup_buf struct buf entry = {0};
+    if (!cmd)
+        return -ENOMEM;
+    if (!deletes)
+        *(struct objs *)((char *)cmd + c->what->fresh) = objects;
+    for (size_t i = 0; deletes && i < objects.n; i++)
+        if (add_key(c->what, a, (char *)cmd + c->what->dead, objects.items[i]) < 0)
+            return -ENOMEM;
+    command_encode(cmd, env->command_version, &entry);
+    const int r = entry.failed ? -ENOMEM : env->propose(env, entry.p, entry.n, on_applied, c);
+    c->pass.open_entries += r == 0;
+    c->r->calls += r == 0;
     return r;
 }
 
-static int write_copied(struct server *s, struct command *cmd, struct err *err)
+static void write_changes(struct copier *c, struct arena *a, struct objs objects, bool deletes)
 {
-    cmd->now = server_stamp(s);
-    if (cmd->type == CMD_ACCESS)
-        cmd->access.copied = true;
-    int r = server_write_own(s, cmd);
-    return r < 0 ? err_set(err, r, "%s", strerror(-r)) : 0;
+    const size_t step = c->writes_singly ? 1 : objects.n;
+    for (size_t i = 0; i < objects.n; i += step) {
+        const int r = write_entry(c, a, (struct objs){objects.items + i, step}, deletes);
+        c->pass.error = r < 0 ? r : c->pass.error;
+    }
 }
 
-/* Writes the difference to the log. Returns 1 if another comparison has to follow: the entries had
- * no room for all of it, or callers are waiting until they are applied. */
-static int take(struct copier *c, struct rpc_call *call, const struct objs *all, struct err *err)
+/* Writes the difference to the log. end_pass() follows when all entries have been answered. */
+static void start_pass(struct copier *c, struct arena *a, const struct objs *all)
 {
     struct server *s = c->r->s;
-    const struct copied *k = c->what;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    struct command *deletes = command_new(call->arena, k->command);
-    struct command *stores = command_new(call->arena, k->command);
-    struct fsm_result conflict = {0};
-    err_set(err, -ENOMEM, "out of memory");
-    if (!deletes || !stores)
-        return -ENOMEM;
-    struct difference d = {.c = c,
-                           .trial = {.snap = snap, .arena = call->arena, .result = &conflict},
-                           .fresh = (void *)((char *)stores + k->fresh),
-                           .dead = (char *)deletes + k->dead};
-    int r = find_fresh(&d, all, err);
-    if (r == 0)
-        r = find_dead(&d);
+    struct fsm_result refusal = {0};
+    struct difference d = {.c = c, .trial = {.snap = snap, .arena = a, .result = &refusal}};
+    memset(&c->pass, 0, sizeof(c->pass));
+    c->pass.error = find_fresh(&d, all) ?: find_dead(&d);
     map_free(&d.listed);
-    if (conflict.code && !c->has_conflict)
-        log_warn("server", "a change to the %s of region %s cannot be applied here yet: %s",
-                 k->text, s->o.authoritative_region, conflict.err.text);
-    c->has_conflict = conflict.code;
-    if (r == 0 && d.n_dead)
-        r = write_copied(s, deletes, err);
-    if (r == 0 && d.fresh->n)
-        r = write_copied(s, stores, err);
-    if (r == 0 && !d.n_dead && !d.fresh->n)
+    if (!c->pass.error) {
+        write_changes(c, a, d.dead, true);
+        write_changes(c, a, d.fresh, false);
+    }
+    if (!c->pass.error && !d.dead.n && !d.fresh.n)
         mark_current(c);
-    return r < 0 ? r : d.more || (!c->is_current && replication_is_outdated(s));
+    c->pass.has_more = d.more || (!c->is_current && replication_is_outdated(s));
+    if (!c->pass.open_entries)
+        end_pass(c);
 }
 
 /* No list can report that the token with which it is requested has been deleted or narrowed. */
 static void drop_replication_token(struct server *s, struct arena *a)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    struct command *deletes = command_new(a, CMD_ACCESS);
+    struct command *deletes = new_entry(s, a, CMD_ACCESS);
     struct uuid secret;
     const struct acl_token *t = uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0
                                     ? state_get_token_by_secret(snap, &secret)
                                     : NULL;
     if (t && t->global && streq(t->type, "management") && deletes &&
         uuids_add(a, &deletes->access.dead_tokens, &t->accessor_id) == 0)
-        (void)write_copied(s, deletes, NULL);
+        (void)server_write_own(s, deletes);
 }
 
 /* --- asking --- */
@@ -341,6 +451,7 @@ static void fail(struct copier *c, const char *why)
         log_warn("server", "the %s of region %s cannot be copied: %s", c->what->text,
                  c->r->s->o.authoritative_region, why);
     c->failure = failure;
+    c->stats.is_healthy = false;
     c->seen = 0; /* The other region may come back with lower indexes. */
     look_later(c, replication_is_outdated(c->r->s) ? SHORT_PAUSE : AFTER_FAILURE);
 }
@@ -362,32 +473,51 @@ static void ask(struct copier *c, struct rpc_call *call, void (*done)(struct rpc
 /* Ours again. False: nobody wants the answer. */
 static bool came_back(struct copier *c, struct rpc_call *call)
 {
-    struct replication *r = c->r;
     c->call = NULL;
-    r->calls--;
-    if (!r->stopped)
+    if (is_still_wanted(c->r))
         return true;
     rpc_call_free(call);
-    if (!r->calls)
-        free(r);
     return false;
+}
+
+/* The log has a line whenever other objects are postponed than before. */
+static void report_success(struct copier *c)
+{
+    struct server *s = c->r->s;
+    const struct postponed *p = &c->pass.postponed;
+    const char *kind = c->what->text, *region = s->o.authoritative_region;
+    const bool has_changed = p->digest != c->logged_digest;
+    if (c->failure)
+        log_info("server", "the %s of region %s are copied again", kind, region);
+    if (has_changed && p->count)
+        log_warn("server",
+                 "a change to the %s of region %s cannot be applied here yet (%zu in all): %s",
+                 kind, region, p->count, p->reasons.text);
+    else if (has_changed)
+        log_info("server", "no change to the %s of region %s is postponed any more", kind, region);
+    c->wait = !p->count ? WAIT_MAX : has_changed ? WAIT_MIN : MIN(2 * c->wait, WAIT_MAX);
+    c->failure = 0;
+    c->logged_digest = p->digest;
+    c->stats = (struct replication_stats){c->what->label, true, p->count, s->env->now(s->env)};
+}
+
+static void end_pass(struct copier *c)
+{
+    const bool repeats = c->pass.has_more || (c->pass.was_refused && !c->writes_singly);
+    c->writes_singly = c->pass.was_refused;
+    if (c->pass.error) {
+        fail(c, strerror(-c->pass.error));
+        return;
+    }
+    report_success(c);
+    if (repeats) /* What is left must not wait for the next change over there. */
+        c->seen = 0;
+    look_later(c, repeats ? SHORT_PAUSE : 0);
 }
 
 static void finish(struct copier *c, struct rpc_call *call, const struct objs *all)
 {
-    struct err err;
-    const int r = take(c, call, all, &err);
-    if (r != 0) /* What is left must not wait for the next change over there. */
-        c->seen = 0;
-    if (r < 0) {
-        fail(c, err.text);
-    } else {
-        if (c->failure)
-            log_info("server", "the %s of region %s are copied again", c->what->text,
-                     c->r->s->o.authoritative_region);
-        c->failure = 0;
-        look_later(c, r > 0 ? SHORT_PAUSE : 0);
-    }
+    start_pass(c, call->arena, all);
     rpc_call_free(call);
 }
 
@@ -498,7 +628,7 @@ static void ask_list(void *ctx)
         return;
     }
     rpc_common_of(call)->min_query_index = c->seen;
-    rpc_common_of(call)->max_query_time = LOOK_AGAIN;
+    rpc_common_of(call)->max_query_time = c->wait;
     if (is_token(c))
         ((struct token_list_args *)call->args)->global_only = true;
     ask(c, call, on_list);
@@ -515,11 +645,12 @@ struct replication *replication_start(struct server *s)
     struct replication *r = calloc(1, sizeof(*r));
     for (size_t i = 0; r && i < ARRAY_LEN(copied); i++) {
         struct copier *c = &r->copiers[i];
-        bool access = copied[i].command == CMD_ACCESS || copied[i].command == CMD_ACL_POLICIES;
-        *c = (struct copier){.r = r, .what = &copied[i]};
+        *c = (struct copier){.r = r, .what = &copied[i], .wait = WAIT_MAX};
         r->s = s;
-        if (!access || s->o.acl)
-            look_later(c, 0);
+        if (is_access_kind(c->what) && !s->o.acl)
+            continue;
+        c->stats.kind = c->what->label;
+        look_later(c, 0);
     }
     return r;
 }
@@ -541,4 +672,10 @@ struct replication *replication_stop(struct replication *r)
     if (--r->calls == 0)
         free(r);
     return NULL;
+}
+
+void replication_stats(const struct replication *r, struct replication_stats ret[REPLICATED_KINDS])
+{
+    for (size_t i = 0; r && i < REPLICATED_KINDS; i++)
+        ret[i] = r->copiers[i].stats;
 }

@@ -22,6 +22,7 @@
 #include "server/duties/scheduling.h"
 #include "server/duties/turns.h"
 #include "server/key_care.h"
+#include "server/replicate.h"
 #include "server/server.h"
 #include "server/uv_env.h"
 #include "state/image.h"
@@ -30,6 +31,7 @@
 struct server_figures {
     struct scheduling_stats scheduling;
     struct raft_host_stats raft;
+    struct replication_stats replication[REPLICATED_KINDS];
     size_t nodes;
     bool leader;
 };
@@ -224,12 +226,12 @@ void read_skip_old(struct rpc_call *call, const struct snap *snap, const struct 
 struct state_key read_newer_table(const struct snap *snap, enum state_table one,
                                   enum state_table other);
 /* For a server_read_cb: of the stored objects in `l`, those of the page and the filter that the
- * call asks for, in order. */
+ * call asks for, in order. Without an index in the order, `l` must be in the order of its table. */
 enum page_order {
     PAGE_AS_READ, /* by id or name */
     PAGE_BY_NAMESPACE,
     PAGE_BY_CREATION, /* unless a prefix of the id is asked for */
-    PAGE_BY_CHANGE,   /* the last one first; tokens are numbers */
+    PAGE_BY_CHANGE,   /* The row that changed last is first. */
 };
 int read_page(struct rpc_call *call, const struct schema *s, enum page_order order, struct objs *l);
 /* For a server_read_cb, once its list of stored objects is complete: each makes way for its row,

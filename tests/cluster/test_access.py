@@ -279,19 +279,27 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
         home.put(f"/v1/namespace/{name}", {"Name": name})
     ids = {name: role(name) for name in ("recreated", "revoked", "left", "right")}
     joins = 'authoritative_region = "eu"\nserver_join {\n retry_join = ["10.99.0.1:4648"]\n}'
-    there = region(two, "us", joins, f'replication_token = "{home.token}"')
+    there = region(
+        two, "us", joins, f'replication_token = "{home.token}"', "leave_on_terminate = true"
+    )
     there.token = home.token
     wait_until(lambda: roles(there) == ids and there.get("/v1/namespace/used"), what="the copies")
     there.run_job(jobs.job("stays", in_job='namespace = "used"\nregion = "us"'))
     there.put("/v1/var/db?namespace=secrets", {"Items": {"password": "x"}})
+    for name, cause in (("used", 'job "stays"'), ("secrets", 'variable "db"')):
+        refusal = home.cli("namespace", "delete", name, check=False).stderr
+        assert 'in region "us"' in refusal and cause in refusal
+    home.put("/v1/namespace/brief", {"Name": "brief"})
+    home.cli("namespace", "delete", "brief")
     there.stop()
+    wait_until(lambda: home.get("/v1/regions") == ["eu"], what="the region to have left")
     for name in ("recreated", "revoked"):
         home.http("DELETE", f"/v1/acl/role/{ids[name]}")
     role("recreated")
     for name, old in (("spare", "left"), ("left", "right"), ("right", "left")):
         role(name, ids[old])
     for name in ("used", "unused", "secrets"):
-        home.http("DELETE", f"/v1/namespace/{name}")
+        home.cli("namespace", "delete", name)
     home.put("/v1/namespace/new", {"Name": "new"})
     there.start()
     wait_until(lambda: roles(there) == roles(home), what="the same roles")
@@ -301,6 +309,12 @@ def test_a_conflict_does_not_stop_the_copying_between_regions(hosts):
         what="the changes that are possible",
     )
     wait_until(lambda: 'namespace "used" contains' in two.journal(), what="the warning")
+
+    def postponed():
+        return {g["Labels"]["kind"]: g["Value"] for g in there.get("/v1/metrics")["Gauges"]
+                if g["Name"].endswith("replication.postponed")}
+
+    wait_until(lambda: postponed().get("namespaces") == 2, what="the metric")
 
 
 def test_what_regions_share_is_made_in_one(hosts):

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Changes of named objects (model/kinds.h). */
 #include "server/apply/named.h"
+#include "server/apply/references.h"
 
 void fsm_named(struct fsm_apply *f)
 {
@@ -20,8 +21,10 @@ void fsm_named(struct fsm_apply *f)
             fsm_refuse(f, 404, "%s \"%s\" not found", kinds[f->cmd->type].text, names->items[i]);
             return;
         }
-        if (rules->is_free && !rules->is_free(f, names->items[i]))
+        if (is_referenced(f->snap, table, names->items[i], f->cmd->version, &f->result->err)) {
+            f->result->code = 409;
             return;
+        }
     }
     OBJS_FOR (const void, o, f->cmd->named.objects)
         if (rules->is_sound && !rules->is_sound(f, o))

@@ -2,17 +2,24 @@
 /* Forgetting what has ended. What changed since it was judged stays: it may have come to life
  * again. */
 #include "server/apply/fsm_volumes.h"
+#include "server/apply/references.h"
 
 static bool unchanged(const struct fsm_apply *f, uint64_t modify_index)
 {
     return modify_index <= f->cmd->reap.seen_index;
 }
 
+static bool is_unused(const struct fsm_apply *f, enum state_table table, const void *object)
+{
+    return !is_referenced(f->snap, table, object, f->cmd->version, NULL);
+}
+
 static void reap_jobs(struct fsm_apply *f)
 {
     OBJS_FOR (const struct job_ref, ref, f->cmd->reap.jobs) {
         const struct job *j = state_get_job(f->snap, ref->ns, ref->id);
-        if (j && j->status == JOB_DEAD && unchanged(f, j->modify_index))
+        if (j && j->status == JOB_DEAD && unchanged(f, j->modify_index) &&
+            is_unused(f, TABLE_JOBS, j))
             state_delete_job(f->st, ref->ns, ref->id);
     }
 }
@@ -48,7 +55,8 @@ static void reap_deployments(struct fsm_apply *f)
     for (size_t i = 0; i < f->cmd->reap.deployments.n; i++) {
         const struct uuid *id = &f->cmd->reap.deployments.items[i];
         const struct deployment *d = state_get_deployment(f->snap, id);
-        if (d && deployment_terminal(d) && unchanged(f, d->modify_index))
+        if (d && deployment_terminal(d) && unchanged(f, d->modify_index) &&
+            is_unused(f, TABLE_DEPLOYMENTS, d))
             state_delete_deployment(f->st, id);
     }
 }
@@ -58,8 +66,7 @@ static void reap_nodes(struct fsm_apply *f)
     for (size_t i = 0; i < f->cmd->reap.nodes.n; i++) {
         const struct uuid *id = &f->cmd->reap.nodes.items[i];
         const struct node *n = state_get_node(f->snap, id);
-        if (n && node_is_away(n) && unchanged(f, n->modify_index) &&
-            !state_node_usage(f->snap, id).allocs) {
+        if (n && node_is_away(n) && unchanged(f, n->modify_index) && is_unused(f, TABLE_NODES, n)) {
             fsm_forget_node_volumes(f, n);
             state_delete_node(f->st, id);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Variables and root keys. What they say is sealed; here only who may replace what is decided. */
 #include "server/apply/fsm_parts.h"
+#include "server/apply/references.h"
 
 static bool is_held(const struct variable *old, const struct variable *by)
 {
@@ -114,7 +115,8 @@ static void delete_key(struct fsm_apply *f, const struct uuid *id)
         fsm_refuse(f, 404, "root key not found");
     else if (k->state == ROOT_KEY_ACTIVE)
         fsm_refuse(f, 400, "active root key cannot be deleted - call rotate first");
-    else if (!f->cmd->root_keys.force && state_is_sealed(f->snap, id))
+    else if (!f->cmd->root_keys.force &&
+             is_referenced(f->snap, TABLE_ROOT_KEYS, k, f->cmd->version, NULL))
         fsm_refuse(f, 400, "root key in use, cannot delete");
     else
         (void)state_delete_root_key(f->st, id);

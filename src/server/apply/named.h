@@ -15,10 +15,7 @@ struct named_rules {
     uint8_t (*version)(const void *object);
     /* Adds what the servers know better than who sends the object. -ENOMEM. */
     int (*complete)(struct arena *a, void *object);
-    /* While an entry is applied: may it be stored, may it be deleted? False after fsm_refuse(). */
+    /* Returns whether the object may be stored in this state, and false after fsm_refuse(). */
     bool (*is_sound)(struct fsm_apply *f, const void *object);
-    bool (*is_free)(struct fsm_apply *f, const char *name);
-    /* Like `is_free`, but checked before the entry is written, because older logs lack the rule. */
-    bool (*is_empty)(struct fsm_apply *f, const char *name);
 };
 extern const struct named_rules named_rules[STATE_TABLE_MAX];

@@ -8,6 +8,7 @@
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/sched.h"
+#include "server/apply/references.h"
 
 struct ended {
     const char *ns;
@@ -53,6 +54,11 @@ static nsec_t eval_threshold(const struct walk *w, int32_t type)
 
 /* --- what goes --- */
 
+static bool is_unused(const struct walk *w, enum state_table table, const void *object)
+{
+    return !is_referenced(w->snap, table, object, COMMAND_VERSION, NULL);
+}
+
 /* What a system job knows of a node is of use while there is that node. */
 static bool is_needed(const struct walk *w, const struct job *j, const struct allocation *x)
 {
@@ -60,13 +66,17 @@ static bool is_needed(const struct walk *w, const struct job *j, const struct al
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
+/* A drain has ended the allocation, and its replacement has no place yet. */
+static bool awaits_replacement(const struct walk *w, const struct allocation *x)
+{
+    return w->awaits_placement && alloc_is_told_to_migrate(x) &&
+           uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id);
+}
+
 /* A node deletes the directory of an allocation that the servers have forgotten. */
-static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
-                                const struct allocation *x)
+static bool has_disk_to_migrate(const struct walk *w, const struct allocation *x)
 {
     enum { SUCCESSORS_MAX = 64 };
-    if (!j || j->stop || !alloc_wants_data(x))
-        return false;
     const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
     const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
     if (next)
@@ -79,17 +89,18 @@ static bool has_disk_to_migrate(const struct walk *w, const struct job *j,
     if (alloc_passes_data(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
         return true;
     const struct node *n = state_get_node(w->snap, &x->node_id);
-    return n && n->drain; /* It waits for a placement. */
+    return (n && n->drain) || awaits_replacement(w, x);
 }
 
-/* A drain has ended it, and its replacement has no place yet. Only this allocation says where the
- * job's ephemeral disk is, and that the job waits for volumes of that node. */
-static bool links_job_to_data(const struct walk *w, const struct job *j, const struct allocation *x)
+/* Only an ended allocation says where the job's ephemeral disk is, and that the job waits for the
+ * volumes of that node. */
+static bool leads_to_data(const struct walk *w, const struct job *j, const struct allocation *x)
 {
-    const struct task_group *g = j && !j->stop ? job_find_group(j, x->task_group) : NULL;
-    return g && (g->volumes.n || alloc_wants_data(x)) && alloc_is_told_to_migrate(x) &&
-           uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id) &&
-           w->awaits_placement;
+    if (!j || j->stop)
+        return false;
+    const struct task_group *g = job_find_group(j, x->task_group);
+    return (alloc_wants_data(x) && has_disk_to_migrate(w, x)) ||
+           (g && g->volumes.n && awaits_replacement(w, x));
 }
 
 /* It never began, so its replacement follows it back to the allocation that is still stopping. */
@@ -104,8 +115,8 @@ static bool links_to_stopping(const struct walk *w, const struct allocation *x)
 static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return alloc_client_terminal(x) && !is_needed(w, j, x) &&
-           is_old(w, x->modify_time, eval_threshold(w, x->job->type)) &&
-           !has_disk_to_migrate(w, j, x) && !links_job_to_data(w, j, x) && !links_to_stopping(w, x);
+           is_old(w, x->modify_time, eval_threshold(w, x->job->type)) && !leads_to_data(w, j, x) &&
+           !links_to_stopping(w, x);
 }
 
 /* *ret_changed: when it or the last of its allocations did. */
@@ -139,10 +150,8 @@ static bool job_goes(const struct walk *w, const struct job *j, nsec_t *ret_chan
     const struct allocation *x;
     const struct evaluation *e;
     nsec_t changed = j->submit_time;
-    state_job_versions(&it, w->snap, j->ns, j->id);
-    for (const struct job *version; (version = state_next(&it));)
-        if (version->tag)
-            return false;
+    if (!is_unused(w, TABLE_JOBS, j))
+        return false;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while ((x = state_next(&it))) {
         if (!alloc_client_terminal(x))
@@ -340,19 +349,15 @@ static bool holds_back(const struct walk *w, const struct deployment *d)
 
 static int walk_deployments(struct walk *w)
 {
-    struct state_iter it, allocs;
+    struct state_iter it;
     const struct deployment *d;
-    const struct allocation *x;
     int r = 0;
     state_iter_all(&it, w->snap, TABLE_DEPLOYMENTS);
     while (r == 0 && (d = state_next(&it))) {
         enter_namespace(w, d->ns);
-        bool goes = deployment_terminal(d) && !holds_back(w, d) &&
-                    is_old(w, d->modify_time, w->o->deployment_threshold);
-        state_allocs_by_deployment(&allocs, w->snap, &d->id);
-        while (goes && (x = state_next(&allocs)))
-            goes = alloc_client_terminal(x);
-        if (goes)
+        if (deployment_terminal(d) && !holds_back(w, d) &&
+            is_old(w, d->modify_time, w->o->deployment_threshold) &&
+            is_unused(w, TABLE_DEPLOYMENTS, d))
             r = note(w, &w->out->deployments, d, &d->id, d->modify_time);
     }
     return r;
@@ -375,15 +380,6 @@ static int find_cut(struct walk *w)
     return r;
 }
 
-/* Then it is remembered until it is purged, unless it wants that they go: its data may come back
- * with it. */
-static bool has_volumes(const struct walk *w, const struct node *n)
-{
-    struct state_iter it;
-    state_volumes_by_node(&it, w->snap, &n->id);
-    return state_next(&it) && !n->gc_volumes;
-}
-
 static int walk_nodes(struct walk *w)
 {
     struct state_iter it;
@@ -391,8 +387,8 @@ static int walk_nodes(struct walk *w)
     int r = 0;
     state_iter_all(&it, w->snap, TABLE_NODES);
     while (r == 0 && (n = state_next(&it)))
-        if (node_is_away(n) && !state_node_usage(w->snap, &n->id).allocs &&
-            w->now - n->status_updated_at * NSEC_SEC > w->o->node_threshold && !has_volumes(w, n))
+        if (node_is_away(n) && w->now - n->status_updated_at * NSEC_SEC > w->o->node_threshold &&
+            is_unused(w, TABLE_NODES, n))
             r = uuids_add(w->a, &w->out->nodes, &n->id);
     return r;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the state may forget. Pure. The rules are Nomad's:
+/* Finds the objects that the state may forget. The functions are pure. Nothing goes while something
+ * refers to it (server/apply/references.h). Apart from that, the rules are Nomad's:
  *  - a dead job that was stopped, or was batch work, goes with all its evaluations and allocations
- *    once nothing of it changed for job_threshold, unless a version has a tag;
+ *    once nothing of it changed for job_threshold;
  *  - an allocation that its client ended goes after eval_threshold (of batch jobs:
  *    batch_eval_threshold), unless its job still needs it (sched_needs_ended): a batch job keeps
  *    what says that it ran, a system job what says so of the nodes there are;

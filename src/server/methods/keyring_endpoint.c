@@ -4,7 +4,7 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "server/key_care.h"
+#include "server/apply/references.h"
 #include "server/server_parts.h"
 #include "server/signing.h"
 
@@ -186,18 +186,13 @@ static void handle_delete(void *impl, struct rpc_call *call)
         return;
     cleanup_snap struct snap *snap = state_pin(((struct server *)impl)->state);
     const struct root_key *k = state_get_root_key(snap, &args->id);
-    const bool is_retired = k && (k->state == ROOT_KEY_INACTIVE || k->state == ROOT_KEY_REKEYING);
+    struct err why;
     c->root_keys.force = args->force;
     if (uuid_is_zero(&args->id))
         rpc_fail(call, 400, "root key ID is required");
-    else if (!args->force && is_retired && state_is_sealed(snap, &k->id))
-        rpc_fail(call, 400,
-                 "root key in use, cannot delete: variables or login secrets are encrypted with "
-                 "it, and -force would lose them; rotate with -now -full first");
-    else if (!args->force && is_retired && key_may_have_signed(snap, k))
-        rpc_fail(call, 400,
-                 "root key in use, cannot delete: running allocations may have identities that it "
-                 "signed; -force makes those invalid");
+    else if (!args->force && k && k->state != ROOT_KEY_ACTIVE &&
+             is_referenced(snap, TABLE_ROOT_KEYS, k, COMMAND_VERSION, &why))
+        rpc_fail(call, 400, "root key in use, cannot delete: %s", why.text);
     else if (uuids_add(call->arena, &c->root_keys.deleted, &args->id) < 0)
         rpc_fail(call, 503, "out of memory");
     else

@@ -5,9 +5,12 @@
 #include "base/name.h"
 #include "rpc/gate.h"
 #include "server/apply/named.h"
+#include "server/apply/references.h"
+#include "server/methods/region_check.h"
+#include "server/regions.h"
 #include "server/server_parts.h"
 
-enum { DESCRIPTION_MAX = 256, METHODS = 4 /* of each kind */ };
+enum { DESCRIPTION_MAX = 256, METHODS = 5 /* of each kind */ };
 
 struct described { /* how all begin */
     const char *name, *description;
@@ -24,8 +27,10 @@ static const struct kind {
     enum state_table table;
     enum command_type command;
     const struct schema *schema;
+    const char *check_method;
 } kinds[] = {
-#define KIND(type, ID, text, ...) {text, TABLE_##ID, CMD_##ID, &type##_schema},
+#define KIND(type, ID, text, table, entry, number, Type, Service, List, One, Many, ...)            \
+    {text, TABLE_##ID, CMD_##ID, &type##_schema, Service ".CheckDelete" Many},
     NAMED_KINDS(KIND)
 #undef KIND
 };
@@ -199,18 +204,39 @@ static void handle_upsert(void *impl, struct rpc_call *call)
     server_write(impl, call, c, NULL);
 }
 
-static bool all_are_empty(struct server *s, struct rpc_call *call, const struct strs *names)
+/* Returns false after failing the call. */
+static bool all_are_unused(struct server *s, struct rpc_call *call)
 {
-    const struct named_rules *rules = &named_rules[kind_of(call)->table];
+    const struct strs *names = &((const struct named_delete_args *)call->args)->names;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    struct fsm_result refusal = {0};
-    struct fsm_apply trial = {.snap = snap, .arena = call->arena, .result = &refusal};
-    for (size_t i = 0; rules->is_empty && i < names->n; i++)
-        if (!rules->is_empty(&trial, nonull(names->items[i]))) {
-            rpc_fail(call, refusal.code, "%s", refusal.err.text);
+    struct err why;
+    for (size_t i = 0; i < names->n; i++)
+        if (is_referenced(snap, kind_of(call)->table, nonull(names->items[i]), COMMAND_VERSION,
+                          &why)) {
+            rpc_fail(call, 409, "%s", why.text);
             return false;
         }
     return true;
+}
+
+/* The authoritative region calls this in the other regions. */
+static void handle_check_delete(void *impl, struct rpc_call *call)
+{
+    if (!is_on(impl, call) || !all_are_unused(impl, call))
+        return;
+    if (rpc_reply(call))
+        rpc_finish(call);
+    else
+        rpc_fail(call, 503, "out of memory");
+}
+
+static void write_deletion(struct server *s, struct rpc_call *call)
+{
+    struct command *c = server_command(s, call, kind_of(call)->command);
+    if (!c)
+        return;
+    c->named.names = ((const struct named_delete_args *)call->args)->names;
+    server_write(s, call, c, NULL);
 }
 
 static void handle_delete(void *impl, struct rpc_call *call)
@@ -233,13 +259,15 @@ static void handle_delete(void *impl, struct rpc_call *call)
                          args->names.items[i]);
             return;
         }
-    if (!all_are_empty(impl, call, &args->names))
+    if (!all_are_unused(impl, call))
         return;
-    struct command *c = server_command(impl, call, k->command);
-    if (!c)
-        return;
-    c->named.names = args->names;
-    server_write(impl, call, c, NULL);
+    struct region_check check = {call, k->table, k->check_method, .unused_cb = write_deletion};
+    if (can_be_referenced(k->table) && regions_copying(impl, call->arena, &check.regions) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else if (check.regions.n)
+        region_check_start(impl, &check);
+    else
+        write_deletion(impl, call);
 }
 
 #define READ_FLAGS (RPC_ANY_THREAD | RPC_BLOCKING)
@@ -260,7 +288,14 @@ const struct rpc_method named_methods[] = {
         READS(Service ".Get" One, named_args_schema, type##_reply_schema, read, handle_get, NAMED, \
               "Name"),                                                                             \
         WRITES(Service ".Upsert" Many, type##_upsert_args_schema, write, handle_upsert, Many),     \
-        WRITES(Service ".Delete" Many, type##_delete_args_schema, erase, handle_delete, Names),
+        WRITES(Service ".Delete" Many, type##_delete_args_schema, erase, handle_delete, Names),    \
+        {Service ".CheckDelete" Many,                                                              \
+         &type##_delete_args_schema,                                                               \
+         &index_reply_schema,                                                                      \
+         0,                                                                                        \
+         erase,                                                                                    \
+         handle_check_delete,                                                                      \
+         ON(NAMED, Names)},
     NAMED_KINDS(KIND)
 #undef KIND
 };

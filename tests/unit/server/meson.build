@@ -21,7 +21,7 @@ foreach t : ['deployments', 'scheduling']
     suite: 'unit',
   )
 endforeach
-foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'sealed', 'write']
+foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'references', 'region_check', 'replicate', 'sealed', 'write']
   test(
     'server-' + t,
     executable(

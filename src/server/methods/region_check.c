@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/methods/region_check.h"
+
+#include "server/region_round.h"
+
+#define TIMEOUT (10 * NSEC_SEC)
+
+/* Regions that run Nomad or an older release lack the method, so they are asked for lists. */
+static const struct list_query {
+    enum state_table table;
+    const char *method, *filter;
+    const char *finding; /* This describes a list that is not empty. */
+} list_queries[] = {
+    {TABLE_NAMESPACES, "Job.List", "Status != \"dead\"", "non-terminal jobs"},
+    {TABLE_NAMESPACES, "Alloc.List",
+     "ClientStatus != \"complete\" and ClientStatus != \"failed\" and ClientStatus != \"lost\"",
+     "non-terminal allocations"},
+    {TABLE_NAMESPACES, "HostVolume.List", NULL, "host volumes"},
+    {TABLE_NAMESPACES, "Variables.List", NULL, "variables"},
+    {TABLE_NODE_POOLS, "NodePool.ListNodes", NULL, "nodes"},
+    {TABLE_NODE_POOLS, "NodePool.ListJobs", "Status != \"dead\"", "non-terminal jobs"},
+    /* Lists omit what the token may not see. Only a management token may make this request. */
+    {TABLE_NAMESPACES, "ACL.ListTokens"},
+    {TABLE_NODE_POOLS, "ACL.ListTokens"},
+};
+
+struct progress { /* It lives in the call's arena. */
+    struct region_check check;
+    const struct strs *names;
+    const char *token;
+    struct strs older; /* These regions lack the method. */
+    size_t step;       /* This counts the pairs of a name and a list query that are done. */
+};
+
+/* Other regions do not know a local token, whose rights the gate has already checked here. */
+static const char *token_for_regions(struct server *s, struct rpc_call *call)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct acl_token *t = server_token_of(s, snap, call);
+    return (t && t->global) || isempty(s->o.replication_token) ? rpc_common_of(call)->auth_token
+                                                               : s->o.replication_token;
+}
+
+static bool is_unknown_method(const struct rpc_call *answer)
+{
+    return rpc_failed_with(answer, "rpc: can't find ") ||
+           rpc_failed_with(answer, "Unknown rpc method");
+}
+
+static void fail_unanswered(struct progress *p, struct rpc_call *answer)
+{
+    rpc_fail(p->check.call, 500,
+             "nothing was deleted, because region \"%s\" cannot be asked whether it uses \"%s\": "
+             "%s. %s",
+             rpc_common_of(answer)->region, nonull(strs_join(p->check.call->arena, p->names)),
+             answer->err.text,
+             answer->code == 403 ? "Use a global token that the region knows"
+                                 : "If the region is gone for good, remove its servers with "
+                                   "`nomad server force-leave`");
+}
+
+/* --- regions without the method --- */
+
+static const struct list_query *query_of(const struct progress *p)
+{
+    return &list_queries[p->step % ARRAY_LEN(list_queries)];
+}
+
+static const char *name_of(const struct progress *p)
+{
+    return p->names->items[p->step / ARRAY_LEN(list_queries)];
+}
+
+static size_t count_rows(const struct rpc_call *answer)
+{
+    const struct field *f = answer->method->reply->fields;
+    while (f->type != FT_OBJS)
+        f++;
+    return ((const struct objs *)field_ptr(f, answer->reply))->n;
+}
+
+/* The region does not have that feature or that node pool. */
+static bool has_nothing_to_list(const struct rpc_call *answer)
+{
+    return is_unknown_method(answer) || rpc_failed_with(answer, "ACL support disabled") ||
+           rpc_failed_with(answer, "node pool not found");
+}
+
+static void ask_next_list(struct server *s, struct progress *p);
+
+static void on_lists(void *ctx, struct region_round *round)
+{
+    struct progress *p = ctx;
+    for (size_t i = 0; i < round->n; i++) {
+        struct rpc_call *answer = round->calls[i];
+        if (answer->code && !has_nothing_to_list(answer)) {
+            fail_unanswered(p, answer);
+            return;
+        }
+        if (!answer->code && query_of(p)->finding && count_rows(answer)) {
+            rpc_fail(p->check.call, 409, "in region \"%s\", \"%s\" has %s",
+                     rpc_common_of(answer)->region, name_of(p), query_of(p)->finding);
+            return;
+        }
+    }
+    p->step++;
+    ask_next_list(round->s, p);
+}
+
+static void ask_next_list(struct server *s, struct progress *p)
+{
+    const size_t steps = p->older.n ? p->names->n * ARRAY_LEN(list_queries) : 0;
+    while (p->step < steps && query_of(p)->table != p->check.table)
+        p->step++;
+    if (p->step == steps) {
+        p->check.unused_cb(s, p->check.call);
+        return;
+    }
+    const struct list_query *q = query_of(p);
+    const char *ns = q->table == TABLE_NAMESPACES ? name_of(p) : "*";
+    struct region_round *round = round_new_in(s, &p->older, q->method, ns, p->token);
+    if (!round) {
+        rpc_fail(p->check.call, 503, "out of memory");
+        return;
+    }
+    for (size_t i = 0; i < round->n; i++) {
+        struct rpc_call *call = round->calls[i];
+        const struct field *pool = schema_field(call->method->args, str_of("Name"));
+        rpc_common_of(call)->filter = q->filter;
+        rpc_common_of(call)->per_page = 1;
+        if (q->table == TABLE_NODE_POOLS && pool)
+            *(const char **)field_ptr(pool, call->args) = name_of(p);
+    }
+    round_ask(round, TIMEOUT, on_lists, p);
+}
+
+/* --- all regions --- */
+
+static void on_checks(void *ctx, struct region_round *round)
+{
+    struct progress *p = ctx;
+    struct rpc_call *call = p->check.call;
+    for (size_t i = 0; i < round->n; i++) {
+        struct rpc_call *answer = round->calls[i];
+        const char *region = p->check.regions.items[i];
+        if (!answer->code)
+            continue;
+        if (answer->code == 409)
+            rpc_fail(call, 409, "in region \"%s\", %s", region, answer->err.text);
+        else if (!is_unknown_method(answer))
+            fail_unanswered(p, answer);
+        else if (strs_add(call->arena, &p->older, region) < 0)
+            rpc_fail(call, 503, "out of memory");
+        else
+            continue;
+        return;
+    }
+    ask_next_list(round->s, p);
+}
+
+void region_check_start(struct server *s, const struct region_check *check)
+{
+    struct rpc_call *call = check->call;
+    const struct progress begun = {.check = *check,
+                                   .names = &((struct named_delete_args *)call->args)->names,
+                                   .token = token_for_regions(s, call)};
+    struct progress *p = arena_memdup(call->arena, &begun, sizeof(begun));
+    struct region_round *round =
+        p ? round_new_in(s, &check->regions, check->method, NULL, p->token) : NULL;
+    if (!round) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    for (size_t i = 0; i < round->n; i++)
+        ((struct named_delete_args *)round->calls[i]->args)->names = *p->names;
+    round_ask(round, TIMEOUT, on_checks, p);
+}
