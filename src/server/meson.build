@@ -26,6 +26,8 @@ server_lib = static_library(
   'signing.c', 'apply/volume_rules.c', 'volume_controller.c', 'volume_move.c',
   'volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
   'apply/references.c', 'methods/region_check.c', 'token_links.c',
+  'duties/shape.c',
+  'duties/waiting.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [acl, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state],

@@ -28,6 +28,10 @@ struct fsm_result {
 /* *ret is the caller's to free(). Frees nothing of the command. */
 void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct fsm_result **ret);
 
+/* Returns whether two states of a node differ in something that decides about placements and that
+ * the computed class leaves out, such as the name, the resources or `unique.` metadata. */
+bool fsm_node_differs_within_class(const struct node *a, const struct node *b);
+
 /* It says something else than what is stored of it. */
 bool fsm_service_is_news(const struct snap *snap, const struct service_registration *r);
 

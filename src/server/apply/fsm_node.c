@@ -112,6 +112,19 @@ static void make_pool(struct fsm_apply *f, const char *name)
         state_upsert_named(f->st, TABLE_NODE_POOLS, &p);
 }
 
+bool fsm_node_differs_within_class(const struct node *a, const struct node *b)
+{
+    static const char *const fields[] = {"Name",          "Attributes",        "Meta",
+                                         "NodeResources", "ReservedResources", "NodeMaxAllocs"};
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        const struct field *f = schema_field(&node_schema, str_of(fields[i]));
+        const struct schema one_field = {.size = node_schema.size, .fields = f, .n_fields = 1};
+        if (!model_equal(&one_field, a, b, true))
+            return true;
+    }
+    return false;
+}
+
 void fsm_node_register(struct fsm_apply *f)
 {
     struct node *n = f->cmd->node_register.node;
@@ -120,7 +133,8 @@ void fsm_node_register(struct fsm_apply *f)
     n->held = n->until_start = false;
     bool changed = !old || old->status != n->status ||
                    !streq(old->computed_class, n->computed_class) ||
-                   (f->cmd->version >= 5 && !nodes_have_same_volumes(n, old));
+                   (f->cmd->version >= 5 && !nodes_have_same_volumes(n, old)) ||
+                   (f->cmd->version >= 6 && fsm_node_differs_within_class(n, old));
     if (old) {
         struct node *keep = copy_node(f, old);
         n->status_updated_at = old->status_updated_at;

@@ -181,15 +181,18 @@ static void put(struct broker *b, struct item *it)
         list_add_tail(&b->waiting, &it->tenant->link);
 }
 
+static void make_ready(struct broker *b, struct item *delayed)
+{
+    take_out(delayed);
+    delayed->due = 0;
+    put(b, delayed);
+}
+
 /* Those whose time has come. */
 static void promote(struct broker *b, nsec_t now)
 {
-    while (b->later.items.n && b->later.items.items[0]->due <= now) {
-        struct item *it = b->later.items.items[0];
-        take_out(it);
-        it->due = 0;
-        put(b, it);
-    }
+    while (b->later.items.n && b->later.items.items[0]->due <= now)
+        make_ready(b, b->later.items.items[0]);
 }
 
 static struct item *new_item(const struct evaluation *e)
@@ -269,6 +272,13 @@ void broker_remove(struct broker *b, const struct uuid *eval_id)
         forget(b, it);
     else if (it)
         it->again = !(it->removed = true);
+}
+
+void broker_end_delay(struct broker *b, const struct uuid *eval_id)
+{
+    struct item *it = map_get(&b->by_id, uuid_key(eval_id));
+    if (it && it->in == &b->later && !it->attempts)
+        make_ready(b, it);
 }
 
 /* Returns false if memory is short. */

@@ -15,6 +15,8 @@ int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now);
 /* Not pending any more (finished, cancelled, deleted). While it is outstanding its job stays busy
  * until ack or nack: what is under way for it still holds claims. */
 void broker_remove(struct broker *b, const struct uuid *eval_id);
+/* Makes a delayed evaluation due now. This does not shorten the pause after a nack. */
+void broker_end_delay(struct broker *b, const struct uuid *eval_id);
 /* The next one to work on, now outstanding; false: nothing is due. ret_attempt counts from 1. */
 bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id, int *ret_attempt);
 /* For a caller whose regular runs are all busy. A namespace that has had evaluations ready for a

@@ -4,9 +4,9 @@
 #include <errno.h>
 
 #include "base/log.h"
-#include "base/vec.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/duties/scheduling_parts.h"
+#include "server/duties/waiting.h"
 
 void scheduling_landed(struct scheduling *s)
 {
@@ -109,7 +109,8 @@ static void set_status(struct scheduling *s, const struct snap *snap, const stru
     struct arena *a = arena_new(0);
     struct command *c = a ? command_new(a, CMD_EVAL_UPDATE) : NULL;
     struct buf b = {0};
-    for (size_t i = 0; c && i < n; i++) {
+    size_t i = 0;
+    for (; c && i < n; i++) {
         const struct evaluation *old = state_get_eval(snap, &ids[i]);
         struct evaluation *e;
         if (!old || eval_terminal(old) || old->status == status)
@@ -121,6 +122,8 @@ static void set_status(struct scheduling *s, const struct snap *snap, const stru
         if (objs_add(a, &c->evals, e) < 0)
             break;
     }
+    if (i < n)
+        rescan_later(s);
     if (c && c->evals.n) {
         c->now = env_stamp(s->env);
         command_encode(c, s->env->command_version, &b);
@@ -135,41 +138,57 @@ static void set_status(struct scheduling *s, const struct snap *snap, const stru
 
 /* --- what a commit means for the queues --- */
 
-struct unblocked {
-    VEC(struct uuid) ids;
+struct woken {
+    struct scheduling *s;
+    const struct snap *snap;
+    struct uuid ids[256]; /* The size of a log entry is limited. */
+    size_t n;
 };
 
-static void collect(void *ctx, const struct uuid *id)
+static void flush_woken(struct woken *w)
 {
-    struct unblocked *u = ctx;
-    for (size_t i = 0; i < u->ids.n; i++)
-        if (uuid_eq(&u->ids.items[i], id))
-            return;
-    (void)vec_push(&u->ids, *id);
+    if (w->n)
+        set_status(w->s, w->snap, w->ids, w->n, EVAL_PENDING, "");
+    w->n = 0;
 }
 
-static void take_eval(struct scheduling *s, const struct evaluation *e, const struct snap *snap,
-                      struct unblocked *u)
+static void add_woken(void *ctx, const struct uuid *id)
+{
+    struct woken *w = ctx;
+    w->ids[w->n++] = *id;
+    if (w->n == ARRAY_LEN(w->ids))
+        flush_woken(w);
+}
+
+static void wake_blocked(struct scheduling *s, const struct snap *snap)
+{
+    struct woken w = {.s = s, .snap = snap};
+    blocked_wake(s->lead->blocked, add_woken, &w);
+    flush_woken(&w);
+}
+
+static void end_delay(void *broker, const struct uuid *eval_id)
+{
+    broker_end_delay(broker, eval_id);
+}
+
+static void take_eval(struct scheduling *s, const struct evaluation *e, const struct snap *snap)
 {
     struct lead *l = s->lead;
     struct uuid dup;
     if (e->status == EVAL_PENDING) {
-        blocked_remove(l->blocked, &e->id);
+        blocked_note_pending(l->blocked, &e->id);
         if (broker_enqueue(l->broker, e, s->env->now(s->env)) < 0)
             log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
     } else if (e->status == EVAL_BLOCKED) {
+        const struct shape shape = shape_of(snap, e);
+        const struct capacity_indexes latest = {l->capacity_index, l->quota_index};
         broker_remove(l->broker, &e->id);
-        if (blocked_add(l->blocked, e, &dup) < 0)
+        if (blocked_add(l->blocked, e, &shape, latest, &dup) < 0)
             log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
         else if (!uuid_is_zero(&dup))
             set_status(s, snap, &dup, 1, EVAL_CANCELED,
                        "existing blocked evaluation exists for job");
-        /* Room that appeared after the snapshot it was planned on would otherwise be missed. */
-        bool for_quota = !isempty(e->quota_limit_reached);
-        bool for_nodes = !for_quota || e->class_eligibility.n || e->escaped_computed_class;
-        if ((for_nodes && e->snapshot_index < l->capacity_index) ||
-            (for_quota && e->snapshot_index < l->quota_index))
-            collect(u, &e->id);
     } else {
         broker_remove(l->broker, &e->id);
         blocked_remove(l->blocked, &e->id);
@@ -212,8 +231,7 @@ static const char *class_of_room(const struct store_change *c, const struct snap
         if (!now || !node_is_ready(now))
             return NULL;
         if (old && node_is_ready(old) && streq(old->computed_class, now->computed_class) &&
-            model_equal(&node_resources_schema, old->resources, now->resources, true) &&
-            nodes_have_same_volumes(old, now))
+            !fsm_node_differs_within_class(old, now) && nodes_have_same_volumes(old, now))
             return NULL;
         return nonull(now->computed_class);
     }
@@ -228,22 +246,21 @@ static const char *class_of_room(const struct store_change *c, const struct snap
 }
 
 /* A quota was changed, less of it is used, or a namespace got another. */
-static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_t index,
-                           struct unblocked *u)
+static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_t index)
 {
     const void *old = state_data(c->old), *now = state_data(c->now);
     if (c->table == TABLE_QUOTAS && now) {
-        blocked_unblock_quota(l->blocked, ((const struct quota *)now)->name, NULL, collect, u);
+        blocked_unblock_quota(l->blocked, ((const struct quota *)now)->name, NULL, index);
     } else if (c->table == TABLE_QUOTA_SUMS && old) {
         const struct quota_sum *was = old, *is = now;
         if (!quota_use_fell(&was->used, is ? &is->used : &(struct quota_use){{0}}))
             return;
-        blocked_unblock_quota(l->blocked, was->quota, NULL, collect, u);
+        blocked_unblock_quota(l->blocked, was->quota, NULL, index);
     } else if (c->table == TABLE_NAMESPACES && now) {
         const struct namespace *was = old, *is = now;
         if (streq(was ? was->quota : NULL, is->quota))
             return;
-        blocked_unblock_quota(l->blocked, NULL, is->name, collect, u);
+        blocked_unblock_quota(l->blocked, NULL, is->name, index);
         l->capacity_index = index; /* who waited for a quota may wait for none now */
     } else {
         return;
@@ -254,20 +271,19 @@ static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
     struct scheduling *s = container_of(l, struct scheduling, listener);
-    struct unblocked u = {{0}};
     const char *done = NULL;
     if (!s->lead || c->cause == STATE_RESTORED)
         return;
     feed_changes(s->lead->feed, c);
     s->paused = state_scheduler_config(c->snap)->pause_eval_broker;
     for (size_t i = 0; i < c->n; i++) {
-        look_at_quotas(s->lead, &c->items[i], c->index, &u);
+        look_at_quotas(s->lead, &c->items[i], c->index);
         const char *computed_class = class_of_room(&c->items[i], c->snap);
         if (!computed_class || (done && streq(done, computed_class)))
             continue;
         done = computed_class;
         s->lead->capacity_index = c->index;
-        blocked_unblock(s->lead->blocked, computed_class, collect, &u);
+        blocked_unblock(s->lead->blocked, computed_class, c->index);
     }
     for (size_t i = 0; i < c->n; i++) {
         const struct store_change *x = &c->items[i];
@@ -275,15 +291,17 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
             continue;
         const struct evaluation *e = state_data(x->now ? x->now : x->old);
         if (x->now)
-            take_eval(s, e, c->snap, &u);
+            take_eval(s, e, c->snap);
         else {
             broker_remove(s->lead->broker, &e->id);
             blocked_remove(s->lead->blocked, &e->id);
         }
     }
-    if (u.ids.n)
-        set_status(s, c->snap, u.ids.items, u.ids.n, EVAL_PENDING, "");
-    vec_free(&u.ids);
+    for (size_t i = 0; i < c->n; i++)
+        if (c->items[i].table == TABLE_JOB_STATS && c->items[i].now)
+            waiting_find_needless(c->snap, state_data(c->items[i].now), c->index, end_delay,
+                                  s->lead->broker);
+    wake_blocked(s, c->snap);
     scheduling_pump_soon(s);
 }
 
@@ -325,16 +343,16 @@ static void free_lead(void *ctx)
 /* Queues what is to do; what is queued already stays as it is. */
 static void scan(struct scheduling *s, const struct snap *snap)
 {
-    struct unblocked u = {{0}};
     struct state_iter it;
     const struct evaluation *e;
     state_iter_all(&it, snap, TABLE_EVALS);
     while ((e = state_next(&it)))
         if (!eval_terminal(e))
-            take_eval(s, e, snap, &u);
-    if (u.ids.n)
-        set_status(s, snap, u.ids.items, u.ids.n, EVAL_PENDING, "");
-    vec_free(&u.ids);
+            take_eval(s, e, snap);
+    state_iter_all(&it, snap, TABLE_JOB_STATS);
+    for (const struct job_stats *job; (job = state_next(&it));)
+        waiting_find_needless(snap, job, UINT64_MAX, end_delay, s->lead->broker);
+    wake_blocked(s, snap);
     scheduling_pump_soon(s);
 }
 

@@ -10,7 +10,7 @@ foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'found
     suite: 'unit',
   )
 endforeach
-foreach t : ['deployments', 'scheduling']
+foreach t : ['deployments', 'queue', 'scheduling', 'waiting']
   test(
     'server-' + t,
     executable(

@@ -14,23 +14,39 @@ static struct evaluation eval(unsigned n, const char *job)
                                .class_eligibility = {classes, 2}};
 }
 
+/* Each job has a shape of its own, unless its ID begins like that of another one. */
+static struct uuid add_seeing(struct blocked *b, const struct evaluation *e,
+                              uint64_t capacity_index)
+{
+    const struct shape shape = {{(uint8_t)e->job_id[0], (uint8_t)e->ns[0]}};
+    struct uuid dup;
+    assert_int_equal(blocked_add(b, e, &shape, (struct capacity_indexes){capacity_index}, &dup), 0);
+    return dup;
+}
+
 static void add(struct blocked *b, const struct evaluation *e)
 {
-    struct uuid dup;
-    assert_int_equal(blocked_add(b, e, &dup), 0);
+    const struct uuid dup = add_seeing(b, e, 0);
     assert_true(uuid_is_zero(&dup));
 }
 
-static void count_cb(void *ctx, const struct uuid *id)
+static void note_cb(void *ctx, const struct uuid *id)
 {
-    ++*(size_t *)ctx;
+    *(unsigned *)ctx = *(unsigned *)ctx * 10 + id->b[2];
 }
 
-static size_t unblocked(struct blocked *b, const char *computed_class)
+/* Returns the numbers of the evaluations that are woken, as the digits of one number. */
+static unsigned woken(struct blocked *b)
 {
-    size_t n = 0;
-    blocked_unblock(b, computed_class, count_cb, &n);
-    return n;
+    unsigned digits = 0;
+    blocked_wake(b, note_cb, &digits);
+    return digits;
+}
+
+static unsigned unblocked(struct blocked *b, const char *computed_class)
+{
+    blocked_unblock(b, computed_class, 10);
+    return woken(b);
 }
 
 static void capacity_wakes_whom_it_may_serve(void **state)
@@ -40,13 +56,15 @@ static void capacity_wakes_whom_it_may_serve(void **state)
     escaped.class_eligibility = (struct imap){0};
     escaped.escaped_computed_class = true;
     add(b, &e);
-    assert_int_equal(unblocked(b, "big"), 1);
-    assert_int_equal(unblocked(b, "small"), 0);
-    assert_int_equal(unblocked(b, "never seen"), 1);
     add(b, &escaped);
-    assert_int_equal(unblocked(b, "small"), 1);
-    assert_int_equal(unblocked(b, "big"), 2);
-    assert_int_equal(blocked_count(b), 2); /* waking takes nothing out */
+    assert_int_equal(unblocked(b, "small"), 2);
+    assert_int_equal(blocked_count(b), 1);
+    assert_int_equal(unblocked(b, "big"), 1);
+    e.snapshot_index = 10;
+    add(b, &e);
+    assert_int_equal(woken(b), 0);
+    blocked_unblock(b, "never seen", 11);
+    assert_int_equal(woken(b), 1);
     blocked_free(b);
 }
 
@@ -59,15 +77,15 @@ static void a_second_blocked_evaluation_of_a_job_replaces_the_first(void **state
     add(b, &first);
     add(b, &first); /* again is harmless */
     add(b, &elsewhere);
-    assert_int_equal(blocked_add(b, &second, &dup), 0);
+    dup = add_seeing(b, &second, 0);
     assert_memory_equal(&dup, &first.id, sizeof(dup));
     assert_int_equal(blocked_count(b), 2);
     blocked_remove(b, &first.id);
     assert_int_equal(blocked_count(b), 2);
     blocked_remove(b, &second.id);
-    assert_int_equal(unblocked(b, "big"), 1);
     add(b, &first);
     assert_int_equal(blocked_count(b), 2);
+    assert_int_equal(unblocked(b, "big"), 13);
     blocked_free(b);
 }
 
@@ -79,7 +97,7 @@ static void in_any_order_the_newest_blocked_evaluation_stays(void **state)
     newest.modify_index = 9;
     older.modify_index = 8;
     add(b, &newest);
-    assert_int_equal(blocked_add(b, &older, &dup), 0);
+    dup = add_seeing(b, &older, 0);
     assert_memory_equal(&dup, &older.id, sizeof(dup));
     assert_int_equal(blocked_count(b), 1);
     blocked_remove(b, &older.id);
@@ -101,6 +119,65 @@ static void what_is_kept_does_not_borrow(void **state)
     blocked_free(b);
 }
 
+/* Evaluations `first` to `last` form one queue, and are added out of order. */
+static void add_queue(struct blocked *b, struct evaluation all[10], unsigned first, unsigned last,
+                      int64_t priority)
+{
+    static char ids[10][3];
+    for (unsigned parity = 0; parity < 2; parity++)
+        for (unsigned n = first + parity; n <= last; n += 2) {
+            ids[n][0] = (char)('a' + first);
+            ids[n][1] = (char)('0' + n);
+            all[n] = eval(n, ids[n]);
+            all[n].create_index = n;
+            all[n].priority = priority;
+            add(b, &all[n]);
+        }
+}
+
+static void fail_at(struct blocked *b, struct evaluation *e, uint64_t snapshot, uint64_t capacity)
+{
+    e->snapshot_index = snapshot;
+    add_seeing(b, e, capacity);
+}
+
+static void a_queue_wakes_from_its_head_until_one_comes_back(void **state)
+{
+    struct blocked *b = blocked_new();
+    struct evaluation e[10];
+    add_queue(b, e, 1, 9, 50);
+    assert_int_equal(unblocked(b, "big"), 1);
+    assert_int_equal(woken(b), 0);
+    blocked_remove(b, &e[1].id);
+    assert_int_equal(woken(b), 23);
+    blocked_remove(b, &e[2].id);
+    assert_int_equal(woken(b), 45);
+    fail_at(b, &e[4], 12, 10);
+    fail_at(b, &e[3], 11, 10);
+    blocked_remove(b, &e[5].id);
+    assert_int_equal(woken(b), 0);
+    blocked_unblock(b, "big", 20);
+    assert_int_equal(woken(b), 3);
+    fail_at(b, &e[3], 21, 22); /* More capacity has appeared while it ran. */
+    assert_int_equal(woken(b), 3);
+    blocked_free(b);
+}
+
+static void a_higher_priority_goes_first_but_cannot_starve_a_lower_one(void **state)
+{
+    struct blocked *b = blocked_new();
+    struct evaluation e[10];
+    add_queue(b, e, 1, 2, 10);
+    add_queue(b, e, 5, 9, 90);
+    assert_int_equal(unblocked(b, "big"), 5);
+    blocked_remove(b, &e[5].id);
+    assert_int_equal(woken(b), 67);
+    fail_at(b, &e[6], 11, 12);
+    fail_at(b, &e[7], 11, 12);
+    assert_int_equal(woken(b), 61);
+    blocked_free(b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -108,6 +185,8 @@ int main(void)
         cmocka_unit_test(a_second_blocked_evaluation_of_a_job_replaces_the_first),
         cmocka_unit_test(in_any_order_the_newest_blocked_evaluation_stays),
         cmocka_unit_test(what_is_kept_does_not_borrow),
+        cmocka_unit_test(a_queue_wakes_from_its_head_until_one_comes_back),
+        cmocka_unit_test(a_higher_priority_goes_first_but_cannot_starve_a_lower_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
