@@ -12,6 +12,11 @@ executable(
   link_with: bench_load,
   dependencies: [http, server, microhttpd],
 )
+executable(
+  'bench-queue',
+  'bench_queue.c', '../unit/server/fixture.c', '../unit/server/leader.c',
+  dependencies: [server_test, cmocka],
+)
 executable('bench-json', 'bench_json.c', dependencies: [server])
 executable(
   'bench-limits',
