@@ -203,7 +203,7 @@ def test_a_move_fails_with_the_reason_of_the_node_that_sends(agents):
     server.cli("node", "eligibility", "-enable", spare)
     drain(server, two, "-detach")
     why = "File name too long"
-    wait_until(lambda: why in server.cli("volume", "status", "db").stdout, what="the volume's error")
+    wait_until(lambda: why in server.cli("volume", "status", "db").stdout, what="the volume error")
     wait_until(lambda: why in str(server.allocs("keeps")), what="the allocation's event")
 
 
