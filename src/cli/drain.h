@@ -21,7 +21,7 @@ const char *drain_job_suffix(struct cli *c, const struct allocation *a);
 /* Returns why a blocked evaluation found no node, by task group. The map may be empty. */
 struct omap drain_placement_failures(struct cli *c, const struct evaluation *blocked);
 /* Returns a text for each job of a draining node that has no room elsewhere, with the reason, and
- * one for each service that is kept running meanwhile. `strategy` is NULL if it is not known. */
+ * one for each service that is kept running. `strategy` is NULL if it is not known. */
 struct strs drain_waits(struct cli *c, const struct objs *allocs,
                         const struct drain_strategy *strategy);
 /* Returns texts about the data that are still on their way from the node. */
@@ -44,6 +44,9 @@ struct drained_services {
 /* Remembers the services among a node's allocations that still run, or that a drain has stopped
  * which began at `since`. That time is 0 as long as it is not known. */
 void drained_services_note(struct drained_services *s, const struct objs *allocs, nsec_t since);
+
+/* Adds a text for each service that stays on the node because its other instances are down. */
+void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out);
 
 enum service_state {
     SERVICE_UP,       /* An instance runs, or none is wanted. */

@@ -172,6 +172,51 @@ static const char *describe(struct cli *c, const struct alloc_stub *a)
                         last ? one_line(c->arena, nonull(last->display_message)) : "");
 }
 
+static bool is_down(const struct alloc_stub *a)
+{
+    const bool is_unhealthy = a->deployment_status && a->deployment_status->healthy == 0;
+    return a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
+           (is_unhealthy || a->client_status == ALLOC_FAILED || a->client_status == ALLOC_UNKNOWN);
+}
+
+static void add_if_blocked(struct cli *c, const struct allocation *here,
+                           const struct drained_service *s, struct strs *out)
+{
+    const struct task_group *g = job_find_group(here->job, s->group);
+    const struct migrate_strategy *m = g ? g->migrate : NULL;
+    const struct alloc_stub *newest = NULL;
+    struct objs allocs;
+    int64_t down = 0;
+    if (!m || api_get_list(c, &alloc_stub_schema, job_path(c, s, "/allocations"), &allocs))
+        return;
+    OBJS_FOR (const struct alloc_stub, a, allocs) {
+        if (!streq(nonull(a->task_group), s->group) || !is_down(a))
+            continue;
+        down++;
+        keep_newest(&newest, a);
+    }
+    if (newest && (down >= m->max_parallel || !uuid_is_zero(&here->next_allocation)))
+        strs_add(c->arena, out,
+                 arena_printf(c->arena,
+                              "Service cannot move yet: group \"%s\" of %s has %lld unhealthy "
+                              "instance%s; %s",
+                              one_line(c->arena, s->group), drain_job_text(c, s->ns, s->job_id),
+                              (long long)down, down == 1 ? "" : "s", describe(c, newest)));
+}
+
+void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out)
+{
+    struct drained_services seen = {.arena = c->arena};
+    OBJS_FOR (struct allocation, a, *allocs) {
+        const size_t n = seen.all.n;
+        if (!alloc_terminal(a) && a->deployment_status && a->deployment_status->healthy == 1)
+            drained_services_note(&seen, &(struct objs){(void *[]){a}, 1}, 0);
+        if (seen.all.n > n)
+            add_if_blocked(c, a, &seen.all.items[n], out);
+    }
+    vec_free(&seen.all);
+}
+
 static const char *why_down(struct cli *c, const struct instances *found,
                             const struct scheduling *scheduling, const char *group)
 {

@@ -97,6 +97,8 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
     const bool has_time = strategy && strategy->deadline >= 0;
     struct strs out = {0};
     struct objs evals;
+    if (has_time)
+        drained_services_add_blocked(c, allocs, &out);
     if (!allocs->n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;

@@ -22,6 +22,7 @@ struct pass {
     struct command *done;                          /* nodes that are empty */
     struct map services;                           /* jobs whose allocations go a few at a time */
     struct map evaluated[MIGRATE_START_FIRST + 1]; /* jobs that have an evaluation in an order */
+    struct map outlooks;                           /* It caches volume_outlooks() by node ID. */
     bool marks_conditions; /* All servers know the modes other than MIGRATE_NOW. */
 };
 
@@ -150,26 +151,37 @@ static int look_at_node(struct pass *p, const struct node *n)
 
 /* --- a service --- */
 
-/* Such a volume follows only after the allocation has ended, and its replacement needs it. */
-static bool has_movable_volume(const struct pass *p, const struct allocation *x)
+/* Returns the volume_outlook of each of the node's volumes, or NULL if memory is short. */
+static const struct objs *volume_outlooks(struct pass *p, const struct node *n)
 {
-    struct state_iter it;
-    state_volumes_by_node(&it, p->snap, &x->node_id);
-    for (const struct volume *v; (v = state_next(&it));)
-        if (!isempty(v->plugin_id) && streq(v->ns, x->ns) && volume_use_of(x, v->name))
-            return true;
-    return false;
+    struct objs *all = map_get(&p->outlooks, uuid_key(&n->id));
+    if (all)
+        return all;
+    all = arena_new_of(p->a, struct objs);
+    return all && drain_volumes_preview(p->a, p->snap, n, p->now, all) == 0 &&
+                   map_put(&p->outlooks, uuid_key(&n->id), all, NULL) == 0
+               ? all
+               : NULL;
 }
 
-static enum migrate_mode choose_mode(const struct pass *p, const struct task_group *g,
-                                     const struct allocation *x, enum standing s)
+/* Marks a service's allocation, or updates the mode of its mark. A volume or a disk follows only
+ * after the allocation has ended, so its replacement cannot come first. */
+static int mark(struct pass *p, const struct task_group *g, const struct allocation *x,
+                enum standing s)
 {
-    if (!p->marks_conditions)
-        return MIGRATE_NOW;
-    if (has_movable_volume(p, x))
-        return MIGRATE_WITHIN_LIMIT;
-    const bool starts_first = g->migrate && g->migrate->start_first == 1 && s >= STANDING_UNPROVEN;
-    return starts_first ? MIGRATE_START_FIRST : MIGRATE_KEEP_LAST;
+    const struct objs *outlooks = volume_outlooks(p, state_get_node(p->snap, &x->node_id));
+    if (!outlooks)
+        return -ENOMEM;
+    enum migrate_mode mode = MIGRATE_KEEP_LAST;
+    if (g->migrate && g->migrate->start_first == 1 && s >= STANDING_UNPROVEN &&
+        !alloc_wants_data(x))
+        mode = MIGRATE_START_FIRST;
+    OBJS_FOR (const struct volume_outlook, o, *outlooks)
+        if (o->moved && streq(o->volume->ns, x->ns) && volume_use_of(x, o->volume->name))
+            mode = MIGRATE_WITHIN_LIMIT;
+    if (mode == alloc_migrate_mode(x))
+        return 0;
+    return tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
 }
 
 static enum standing standing_now(const struct pass *p, const struct allocation *x)
@@ -197,10 +209,7 @@ static int sort_out(struct pass *p, const struct task_group *g, const struct all
         return drains ? objs_add(p->a, &candidates[s], (void *)x) : 0;
     }
     v->starting++;
-    if (!drains || alloc_migrate_mode(x) == MIGRATE_NOW)
-        return 0;
-    const enum migrate_mode mode = choose_mode(p, g, x, s);
-    return mode == alloc_migrate_mode(x) ? 0 : tell(p, x, mode);
+    return drains && alloc_migrate_mode(x) != MIGRATE_NOW ? mark(p, g, x, s) : 0;
 }
 
 static int by_name(const void *a, const void *b)
@@ -223,7 +232,7 @@ static int move_some(struct pass *p, const struct job *j, const struct task_grou
             qsort(candidates[s].items, candidates[s].n, sizeof(void *), by_name);
         OBJS_FOR (const struct allocation, x, candidates[s])
             if (availability_take(&v, s, g->migrate ? g->migrate->max_parallel : 1) &&
-                tell(p, x, choose_mode(p, g, x, s)) < 0)
+                mark(p, g, x, s) < 0)
                 return -ENOMEM;
     }
     return 0;
@@ -304,6 +313,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     };
     int r = run(&p);
     map_free(&p.services);
+    map_free(&p.outlooks);
     for (size_t mode = 0; mode < ARRAY_LEN(p.evaluated); mode++)
         map_free(&p.evaluated[mode]);
     return r;

@@ -143,8 +143,18 @@ static int list_residents(struct planner *p, struct resident **ret, size_t *ret_
     return 0;
 }
 
-/* A replacement has the newest version of its job, unless a deployment holds that version back. */
-static struct place_request request_for(const struct planner *p, const struct resident *r)
+static struct place_request request_of(const struct allocation *x, struct job *version)
+{
+    return (struct place_request){.name = x->name,
+                                  .job = version,
+                                  .group = job_find_group(version, x->task_group),
+                                  .previous = x,
+                                  .stop_description = STOP_MIGRATING};
+}
+
+/* A replacement keeps its version if a deployment holds the newest one back or that finds no node.
+ */
+static int request_for(const struct planner *p, const struct resident *r, struct place_request *ret)
 {
     const struct allocation *x = r->alloc;
     const struct deployment *d = state_latest_deployment(p->in->snap, x->ns, x->job_id);
@@ -152,12 +162,12 @@ static struct place_request request_for(const struct planner *p, const struct re
     const bool is_held_back = s && deployment_is_of(d, r->job) &&
                               d->status != DEPLOYMENT_SUCCESSFUL &&
                               (!deployment_runs(d) || deployment_waits_for_promotion(s));
-    struct job *version = is_held_back ? x->job : r->job;
-    return (struct place_request){.name = x->name,
-                                  .job = version,
-                                  .group = job_find_group(version, x->task_group),
-                                  .previous = x,
-                                  .stop_description = STOP_MIGRATING};
+    const struct place_request same = request_of(x, x->job);
+    *ret = is_held_back ? same : request_of(x, r->job);
+    if (is_held_back || x->job_version == r->job->version)
+        return 0;
+    ret->fallback = arena_memdup(p->a, &same, sizeof(same));
+    return ret->fallback ? 0 : -ENOMEM;
 }
 
 static void note_placements(const struct place_result *placed, const struct map *entries)
@@ -207,8 +217,8 @@ static int plan_job(struct planner *p, const struct resident *residents, size_t 
     for (const struct resident *r = residents; r < residents + n; r++) {
         if (r->entry->action != DRAIN_ACTION_NO_PLACE)
             continue;
-        requests[in.n_requests++] = request_for(p, r);
-        if (map_put(&entries, uuid_key(&r->alloc->id), r->entry, NULL) < 0)
+        if (request_for(p, r, &requests[in.n_requests++]) < 0 ||
+            map_put(&entries, uuid_key(&r->alloc->id), r->entry, NULL) < 0)
             return -ENOMEM;
     }
     const int result = place_pieces(p, &in, &entries, &err);

@@ -316,6 +316,24 @@ static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
     assert_non_null(strstr(r.out, "marked for migration (job \"web\" in namespace \"team\")\n"));
 }
 
+static void a_service_that_waits_for_an_unhealthy_instance_is_named(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID "/allocations", 200,
+         ONE("running", ",\"Namespace\":\"team\",\"JobID\":\"web\",\"TaskGroup\":\"app\","
+                        "\"DeploymentStatus\":{\"Healthy\":true},\"Job\":{\"Type\":\"service\","
+                        "\"TaskGroups\":[{\"Name\":\"app\",\"Migrate\":{\"MaxParallel\":1}}]}")},
+        {"GET", "/v1/job/web/allocations", 200,
+         ONE("failed", ",\"TaskGroup\":\"app\",\"NodeName\":\"n2\"")},
+        {NULL},
+    };
+    run_against(answers, "node status -short " ID, 0,
+                "Service cannot move yet: group \"app\" of job \"web\" in namespace \"team\" has 1 "
+                "unhealthy instance; alloc \"" RUNS "\" on node n2 is failed");
+}
+
 /* Nomad's servers stop it at once. */
 static void a_service_that_has_just_been_stopped_is_not_said_to_be_kept(void **state)
 {
@@ -580,6 +598,7 @@ int main(void)
         cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
         cmocka_unit_test(a_service_with_nowhere_to_go_is_said_to_be_kept),
+        cmocka_unit_test(a_service_that_waits_for_an_unhealthy_instance_is_named),
         cmocka_unit_test(a_service_that_has_just_been_stopped_is_not_said_to_be_kept),
         cmocka_unit_test(a_service_without_a_place_is_listed_as_down),
         cmocka_unit_test(a_drain_that_ended_before_it_was_monitored_still_lists_them),

@@ -2,6 +2,7 @@
 /* Volumes that go to another node in a drain. The nodes are a mock. */
 #include <errno.h>
 
+#include "model/moving.h"
 #include "server/duties/drain.h"
 #include "server/duties/drain_volumes.h"
 #include "tests/unit/cmocka_all.h"
@@ -217,6 +218,20 @@ static const struct node *node_1(struct srv *x)
 }
 
 /* Nobody may believe that they have left. */
+static void an_instance_is_kept_until_its_volume_has_a_node_to_go_to(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid id = fx_id('a', 1);
+    drain_node_1(x, NSEC_HOUR, 0);
+    lead_for(x, NSEC_SEC);
+    assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_KEEP_LAST);
+    x->f->index = x->v.index;
+    fx_add_node(x->f, maker(x->f, 2));
+    begin(x);
+    lead_for(x, NSEC_SEC);
+    assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_WITHIN_LIMIT);
+}
+
 static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
 {
     struct srv *x = *state;
@@ -928,6 +943,7 @@ int main(void)
         TEST(a_move_that_was_decided_before_a_snapshot_is_refused),
         TEST(a_volume_is_not_changed_after_the_deadline_of_a_drain),
         TEST(data_that_cannot_leave_stay_and_the_drain_says_so),
+        TEST(an_instance_is_kept_until_its_volume_has_a_node_to_go_to),
         TEST(another_node_gets_what_one_cannot_have),
         TEST(a_volume_goes_only_where_its_job_can_run),
         TEST(the_volumes_of_a_drained_namespace_share_one_budget),
