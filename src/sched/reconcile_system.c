@@ -64,7 +64,8 @@ struct everywhere {
     struct task_group *g;
     const char **names; /* of the group's allocations on any node */
     size_t count;
-    bool distinct; /* the group asks for distinct hosts or properties */
+    bool distinct;          /* the group asks for distinct hosts or properties */
+    struct capacity needed; /* It is what one allocation of the newest version needs. */
     struct group_sets sets;
     struct alloc_list destructive;
     struct place_request *missing; /* a deployment has its say before they are asked for */
@@ -90,6 +91,20 @@ static bool is_newest(const struct everywhere *e, const struct allocation *x)
     return x->job_version == j->version && x->job_create_index == j->create_index;
 }
 
+/* Returns whether the node has the capacity for the newest version once its allocation is gone. */
+static bool has_capacity(const struct everywhere *e, const struct host *h)
+{
+    if (!h->node || !e->r->in->free_cb)
+        return true;
+    const struct allocation *x = e->count ? find_named(h, e->names[0]) : NULL;
+    const struct capacity left = e->r->in->free_cb(e->r->in->ctx, h->node);
+    const struct capacity own =
+        x && !alloc_terminal(x) ? alloc_usage(x->resources) : (struct capacity){0};
+    return e->needed.cpu <= left.cpu + own.cpu &&
+           e->needed.memory_mb <= left.memory_mb + own.memory_mb &&
+           e->needed.disk_mb <= left.disk_mb + own.disk_mb;
+}
+
 static int place_here(struct everywhere *e, const struct host *h, const char *name,
                       const struct allocation *previous, const char *stop)
 {
@@ -98,7 +113,9 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
                               .node = h->node,
                               .previous = previous,
                               .stop_description = stop};
-    e->restarts += previous && (stop || previous->client_status == ALLOC_FAILED);
+    /* A node that has no room for the group at all must not hold up its updates for ever. */
+    e->restarts +=
+        previous && (stop || previous->client_status == ALLOC_FAILED) && has_capacity(e, h);
     /* The request is copied into further lists, which grow by doubling. */
     if (!budget_hold(&e->r->budget, 8 * sizeof(p)))
         return -E2BIG;
@@ -300,29 +317,14 @@ static int place_all(struct everywhere *e)
     return q < 0 ? q : rollout_end(r, e->g, &e->sets, n_outdated, total, &ro, e->out);
 }
 
-/* Returns whether the node has the capacity for the newest version once its allocation is gone. */
-static bool has_capacity(const struct everywhere *e, const struct host *h, struct capacity needed)
-{
-    if (!h->node || !e->r->in->free_cb)
-        return true;
-    const struct allocation *x = e->count ? find_named(h, e->names[0]) : NULL;
-    const struct capacity left = e->r->in->free_cb(e->r->in->ctx, h->node);
-    const struct capacity own =
-        x && !alloc_terminal(x) ? alloc_usage(x->resources) : (struct capacity){0};
-    return needed.cpu <= left.cpu + own.cpu && needed.memory_mb <= left.memory_mb + own.memory_mb &&
-           needed.disk_mb <= left.disk_mb + own.disk_mb;
-}
-
 /* A distinct place goes to the first node that asks for it, so full nodes are seen last. */
 static int see_hosts(struct everywhere *e, const struct hosts *hosts)
 {
-    const struct allocated_resources *asked = e->distinct ? group_resources(e->r->a, e->g) : NULL;
-    const struct capacity needed = asked ? alloc_usage(asked) : (struct capacity){0};
     const uint64_t target_steps = job_targets_steps(e->r->in->job);
-    for (int pass = 0; pass < (asked ? 2 : 1); pass++)
+    for (int pass = 0; pass < (e->distinct ? 2 : 1); pass++)
         for (size_t i = 0; i < hosts->n; i++) {
             const struct host *h = &hosts->items[i];
-            if (asked && has_capacity(e, h, needed) != (pass == 0))
+            if (e->distinct && has_capacity(e, h) != (pass == 0))
                 continue;
             if (!budget_step(&e->r->budget, e->count * (4 + target_steps + h->n)) ||
                 see_host(e, h) < 0)
@@ -336,8 +338,10 @@ static int reconcile_one(struct everywhere *e, const struct hosts *hosts)
     e->distinct = asks_distinct(e->r->in->job, e->g);
     e->count = (size_t)MAX(e->g->count, (int64_t)0);
     e->names = arena_array(e->r->a, const char *, e->count + 1);
-    if (!e->names)
+    const struct allocated_resources *asked = group_resources(e->r->a, e->g);
+    if (!e->names || !asked)
         return -ENOMEM;
+    e->needed = alloc_usage(asked);
     for (size_t i = 0; i < e->count; i++)
         if (!(e->names[i] = member_name(e->r, e->g, (int64_t)i)))
             return -ENOMEM;

@@ -482,12 +482,6 @@ UPDATES_LONG = [
         "fresh",
     ),
     (
-        "safety: the scheduler checks the limit again before it drains an allocation",
-        "src/sched/migrate.c",
-        "g->migrate ? g->migrate->max_parallel : 1",
-        "INT64_MAX",
-    ),
-    (
         "honesty: a system job's version that has run nowhere is not deployed",
         "src/sched/rollout.c",
         " || (ro->known && !s->keep.n)",

@@ -169,10 +169,12 @@ static const struct objs *volume_outlooks(struct pass *p, const struct node *n)
 static int mark(struct pass *p, const struct task_group *g, const struct allocation *x,
                 enum standing s)
 {
-    const struct objs *outlooks = volume_outlooks(p, state_get_node(p->snap, &x->node_id));
+    const struct node *n = state_get_node(p->snap, &x->node_id);
+    const struct objs *outlooks = volume_outlooks(p, n);
     if (!outlooks)
         return -ENOMEM;
-    enum migrate_mode mode = MIGRATE_KEEP_LAST;
+    /* Keeping an instance on a machine that is shutting down would only delay its return. */
+    enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
     if (g->migrate && g->migrate->start_first == 1 && s >= STANDING_UNPROVEN &&
         !alloc_wants_data(x))
         mode = MIGRATE_START_FIRST;

@@ -177,6 +177,22 @@ static void a_late_replacement_names_a_migrated_allocation_without_a_disk(void *
     assert_ptr_equal(w.r->place[0].previous, w.allocs[0]);
 }
 
+static void a_drains_mark_waits_if_another_allocation_has_failed_since(void **state)
+{
+    WORLD(w, JOB_SERVICE, 3);
+    struct desired_transition mark = {.migrate = 1, .migrate_mode = MIGRATE_KEEP_LAST};
+    fill(&w, 3);
+    nth(&w, 0)->desired_transition = &mark;
+    run(&w);
+    assert_true(stops(&w, "web.g[0]"));
+    fx_failed(w.a, nth(&w, 1), NOW);
+    run(&w);
+    assert_false(stops(&w, "web.g[0]"));
+    mark.migrate_mode = MIGRATE_NOW;
+    run(&w);
+    assert_true(stops(&w, "web.g[0]"));
+}
+
 static void scaling_down_keeps_the_indexes_that_select_volumes(void **state)
 {
     WORLD(w, JOB_SERVICE, 2);
@@ -839,6 +855,7 @@ int main(void)
         cmocka_unit_test(a_replacement_that_had_to_wait_takes_the_disk_over),
         cmocka_unit_test(a_late_replacement_names_the_allocation_that_was_lost),
         cmocka_unit_test(scaling_down_keeps_the_indexes_that_select_volumes),
+        cmocka_unit_test(a_drains_mark_waits_if_another_allocation_has_failed_since),
         cmocka_unit_test(a_late_replacement_names_a_migrated_allocation_without_a_disk),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),

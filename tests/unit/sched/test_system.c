@@ -13,6 +13,7 @@ struct world {
     size_t n;
     struct node *nodes[NODES];
     uint64_t seed;
+    const struct node *full; /* This node has no capacity left. */
     struct reconcile_result *r;
 };
 
@@ -39,6 +40,11 @@ static const struct node *find_node(void *ctx, const struct uuid *id)
         if (uuid_eq(&w->nodes[i]->id, id))
             return w->nodes[i];
     return NULL;
+}
+
+static struct capacity find_free(void *ctx, const struct node *n)
+{
+    return ((const struct world *)ctx)->full == n ? (struct capacity){0} : node_capacity(n);
 }
 
 static bool is_open(void *ctx, const struct uuid *eval_id)
@@ -86,6 +92,7 @@ static struct desired_updates run(struct world *w)
         .planned_cb = is_planned,
         .nodes = (const struct node *const *)w->nodes,
         .n_nodes = NODES,
+        .free_cb = find_free,
         .ctx = w,
         .now = NOW,
         .seed = {w->seed, 2},
@@ -286,7 +293,7 @@ static void an_allocation_that_failed_before_the_update_counts_against_its_limit
     next_version(&w, "nobody");
     fx_group(w.job)->update = &u;
     expect(run(&w), (struct desired_updates){.place = 1, .ignore = 3});
-    u.max_parallel = 2;
+    w.full = w.nodes[0]; /* It could hold up every update for ever. */
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
