@@ -71,6 +71,11 @@ struct agent_config {
         const char *job_max_source_size; /* parse_size() */
         const char *oidc_issuer;
         struct {
+            const char *directory;
+            nsec_t interval;
+            int64_t retain;
+        } snapshot;
+        struct {
             const char *enforcement;
             nsec_t default_identity_ttl, max_identity_ttl;
         } client_introduction;
@@ -112,6 +117,7 @@ struct agent_config {
         const char *bridge_network_source_ports;
         const char *host_volumes_dir, *host_volume_plugin_dir, *host_volume_thin_pool;
         bool gc_volumes_on_node_gc;
+        nsec_t orphan_timeout;
         const char *cni_path, *cni_config_dir, *common_plugin_dir;
         struct omap host_network; /* struct host_network by name */
         struct omap host_volume;  /* struct volume_config, likewise */

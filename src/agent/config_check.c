@@ -59,9 +59,13 @@ static int check_telemetry(const struct agent_config *c, struct err *err)
 
 static int check_paths(const struct agent_config *c, struct err *err)
 {
-    const char *const *paths[] = {
-        &c->data_dir,         &c->server.data_dir,         &c->client.alloc_dir,
-        &c->client.state_dir, &c->client.host_volumes_dir, &c->client.host_volume_plugin_dir};
+    const char *const *paths[] = {&c->data_dir,
+                                  &c->server.data_dir,
+                                  &c->client.alloc_dir,
+                                  &c->client.state_dir,
+                                  &c->client.host_volumes_dir,
+                                  &c->client.host_volume_plugin_dir,
+                                  &c->server.snapshot.directory};
     if (isempty(c->data_dir))
         return err_set(err, -EINVAL,
                        "Must specify \"data_dir\" config option or \"data-dir\" CLI flag");

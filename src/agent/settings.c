@@ -214,6 +214,13 @@ static const struct setting own[] = {
             "Number of ended jobs, allocations and evaluations to keep. Beyond it, the oldest are "
             "removed before their threshold. Nomad has no such limit",
             .min = 1000),
+    SETTING(server.snapshot.directory, "Server.Snapshot.Directory", FT_STR, NULL, USE_START,
+            "Absolute path of the directory to which the leader saves snapshots (`servers.md`); "
+            "none are saved if it is empty. Nomad has no such setting"),
+    SETTING(server.snapshot.interval, "Server.Snapshot.Interval", FT_DUR, "1h", USE_START,
+            "Time between two of those snapshots", .min = SECONDS(1), .max = 8760 * NSEC_HOUR),
+    SETTING(server.snapshot.retain, "Server.Snapshot.Retain", FT_INT, "24", USE_START,
+            "Number of its own snapshots that a server keeps there", .min = 1),
     SETTING(server.legacy_clients, "Server.LegacyClients", FT_BOOL, NULL, USE_START,
             "Accept client agents that do not prove which node they are (Nomad before 1.6). "
             "Whoever reaches the port can then act for them. Nomad has no such setting"),
@@ -461,6 +468,11 @@ static const struct setting own[] = {
             "Number of allocations that are removed at the same time", .min = 1),
     SETTING(client.gc_volumes_on_node_gc, "Client.GCVolumesOnNodeGC", FT_BOOL, NULL, USE_START,
             "Volumes that were made on this node are forgotten when the servers forget the node"),
+    SETTING(client.orphan_timeout, "Client.OrphanTimeout", FT_DUR, NULL, USE_START,
+            "How long allocations keep running when the servers have lost their state, such as "
+            "`5m`; 0 is until a snapshot is restored or an operator decides (`servers.md`). Nomad "
+            "has no such setting",
+            .max = 8760 * NSEC_HOUR),
     SETTING(client.node_max_allocs, "Client.NodeMaxAllocs", FT_INT, NULL, USE_START,
             "Number of allocations that the node gets at most; 0: as many as it has room for"),
     SETTING(client.names_domain, "Client.NamesDomain", FT_STR, "nomad", USE_START,

@@ -29,6 +29,14 @@ static void describe(struct agent *a, nsec_t now, struct buf *b)
     if (trouble && now - heard > PATIENCE)
         warn(b, "no server takes this node's heartbeats: %.*s", (int)strcspn(trouble, "\n"),
              trouble);
+    const char *const others[] = {
+        a->client ? client_orphans_warning(a->client) : NULL,
+        a->server ? server_cluster_warning(a->server) : NULL,
+        a->server ? server_snapshot_warning(a->server) : NULL,
+    };
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        if (others[i])
+            warn(b, "%s", others[i]);
     if (a->open_address)
         warn(b, "no access control, and the API listens on %s", a->open_address);
     agent_describe_certificates(a, now_wall(), &certificates);

@@ -98,6 +98,7 @@ const struct cli_command *const commands[] = {
     &cmd_node_pool_list,
     &cmd_node_pool_nodes,
     &cmd_node_status,
+    &cmd_node_stop_orphans,
     &cmd_operator_api,
     &cmd_operator_autopilot_get,
     &cmd_operator_autopilot_health,

@@ -182,7 +182,7 @@ static int run_import(struct cli *c)
     int r = api_send(c, "PUT", "/v1/operator/keyring/outer", body.p, NULL, NULL);
     buf_free(&body);
     if (r)
-        return fail(c, "error: %s", c->err.text);
+        return fail(c, "error: %s%s", c->err.text, recovery_hint(r));
     say("The region has the key");
     return 0;
 }

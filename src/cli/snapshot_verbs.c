@@ -169,6 +169,15 @@ const struct cli_command cmd_operator_snapshot_inspect = {
 
 /* ---- restore ---- */
 
+const char *recovery_hint(long status)
+{
+    return status != 403
+               ? ""
+               : "\nServers that have lost their state know no ACL token. Make them accept "
+                 "yours first:\n  echo \"$NOMAD_TOKEN\" | nomad acl bootstrap -\n"
+                 "See \"When all servers are lost\" in servers.md.";
+}
+
 static int run_restore(struct cli *c)
 {
     struct file f;
@@ -182,7 +191,7 @@ static int run_restore(struct cli *c)
     file_close(&f);
     buf_free(&a.body);
     if (a.status != 200)
-        return fail(c, "Failed to restore snapshot: %s", c->err.text);
+        return fail(c, "Failed to restore snapshot: %s%s", c->err.text, recovery_hint(a.status));
     say("Snapshot Restored");
     return 0;
 }
@@ -198,8 +207,8 @@ const struct cli_command cmd_operator_snapshot_restore = {
     "operator snapshot restore",
     "<file>",
     "Restore snapshot of Nomad server state",
-    "Replaces the state of all servers. Clients then stop allocations that are not in the "
-    "snapshot.\n  A damaged or foreign file is refused before anything changes.",
+    "Replaces the state of all servers, ACL tokens included. Clients then stop allocations that "
+    "are not\n  in the snapshot. A damaged or foreign file is refused before anything changes.",
     restore_flags,
     1,
     1,
@@ -274,8 +283,8 @@ static int run_repair(struct cli *c)
             "them.");
     else
         say("Nothing was changed. With -yes the log goes on without what is listed.\n"
-            "If another server of this cluster still runs, don't: remove this server's data "
-            "instead,\nand it gets the state from the others.");
+            "Don't use it if the other servers have a leader: only this copy is damaged then.\n"
+            "See \"When an entry of the log cannot be read\" in servers.md.");
     return 0;
 }
 

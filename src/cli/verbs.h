@@ -14,7 +14,7 @@ extern const struct cli_command cmd_agent_info, cmd_monitor, cmd_alloc_checks, c
     cmd_operator_scheduler_get, cmd_job_restart, cmd_job_scaling_events, cmd_job_start,
     cmd_operator_scheduler_set, cmd_status, cmd_ui, cmd_version, cmd_node_meta_apply,
     cmd_node_meta_read, cmd_operator_debug, cmd_node_identity_get, cmd_node_identity_renew,
-    cmd_node_intro_create;
+    cmd_node_intro_create, cmd_node_stop_orphans;
 /* alloc_checks.c: as a part of what is said of an allocation; nothing where there are none */
 void alloc_checks_summary(struct cli *c, const struct allocation *a);
 /* acl_policy.c, acl_role.c, acl_token.c; policies are a kind of model/kinds.h too */
@@ -61,6 +61,8 @@ extern const struct cli_command cmd_operator_autopilot_get, cmd_operator_autopil
 /* snapshot_verbs.c */
 extern const struct cli_command cmd_operator_raft_recover, cmd_operator_raft_repair,
     cmd_operator_snapshot_inspect, cmd_operator_snapshot_restore, cmd_operator_snapshot_save;
+/* Returns what to add to the error of a step of disaster recovery with this HTTP status, or "". */
+const char *recovery_hint(long status);
 /* named_verbs.c */
 #define KIND(type, ...)                                                                            \
     extern const struct cli_command cmd_##type##_list, cmd_##type##_delete, cmd_##type##_info;

@@ -54,6 +54,10 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
     table_row(t, "Capacity", v->capacity ? bytes_text(c, (double)v->capacity) : "not limited");
     table_row(t, "Used", used_text(c, v));
     table_row(t, "State", v->state);
+    if (v->unconfirmed)
+        table_row(t, "Unconfirmed", "its node has not confirmed it since a snapshot was restored");
+    if (!isempty(v->conflict))
+        table_row(t, "Conflict", v->conflict);
     if (!isempty(v->unfinished))
         table_row(t, "Unfinished", v->unfinished);
     if (!uuid_is_zero(&v->from_node))

@@ -85,6 +85,7 @@ struct client_config {
     const char *volumes_dir;         /* of volumes that are made here [none are] */
     const char *volume_plugin_dir;   /* programs that make some */
     const char *thin_pool;           /* "vg/pool", in which LVM makes some [none] */
+    nsec_t orphan_timeout;           /* 0: orphans run until a restore or an operator decides */
     bool gc_volumes;                 /* the servers forget them with the node */
     struct artifact_limits artifact; /* no defaults here, nor in: */
     struct consul_config consul;     /* address NULL or "": this machine has none */
@@ -169,6 +170,8 @@ int client_servers(const struct client *c, struct arena *a, struct strs *ret);
 int client_set_servers(struct client *c, const struct strs *addresses);
 /* Allocations known here. */
 size_t client_n_allocs(const struct client *c);
+/* Returns the warning about allocations that emptied servers do not know, or NULL. */
+const char *client_orphans_warning(const struct client *c);
 /* For how long the last heartbeat lets the servers count on this node, and when that was
  * (monotonic). 0: none was answered since the agent has started. */
 nsec_t client_heartbeat(const struct client *c, nsec_t *ret_last);

@@ -140,6 +140,8 @@ const struct http_route http_agent_routes[] = {
      .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_GET | HTTP_WRITE, "/v1/client/gc", "Allocations.GarbageCollectAll",
      .params = "node_id=NodeID", .flags = ROUTE_NO_ANSWER},
+    {HTTP_WRITE, "/v1/client/orphans/stop", "ClientAllocations.StopOrphans",
+     .params = "node_id=NodeID"},
     {HTTP_GET, "/v1/status/leader", "Status.Leader", .show = "Text"},
     {HTTP_GET, "/v1/status/peers", "Status.Peers", .show = "Texts"},
     {HTTP_GET, "/v1/regions", "Region.List", .show = "Texts"},

@@ -159,6 +159,19 @@ static const struct field host_volume_fields[] = {
 SCHEMA(host_volume_schema, "ClientHostVolumeConfig", host_volume_fields);
 #undef S
 
+#define S struct volume_report
+static const struct field volume_report_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, ns, "Namespace", NULL, FT_STR, B),
+    F(3, since, "Since", NULL, FT_INT, B),
+    F(4, arriving, "Arriving", NULL, FT_BOOL, B),
+    F(5, capacity_min, "RequestedCapacityMinBytes", NULL, FT_INT, B),
+    F(6, capacity_max, "RequestedCapacityMaxBytes", NULL, FT_INT, B),
+    F(7, capacity, "CapacityBytes", NULL, FT_INT, B),
+};
+SCHEMA(volume_report_schema, "HostVolumeReport", volume_report_fields);
+#undef S
+
 #define S struct host_network
 static const struct field host_network_fields[] = {
     F(1, name, "Name", NULL, FT_STR, B),
@@ -207,6 +220,9 @@ static const struct field node_fields[] = {
     F(30, until_start, "IneligibleUntilStart", NULL, FT_BOOL, B, .flags = FF_SERVER | FF_OMIT),
     F(31, max_allocs, "NodeMaxAllocs", NULL, FT_INT, B),
     F(32, gc_volumes, "GCVolumesOnNodeGC", NULL, FT_BOOL, B),
+    F(33, volume_reports, "VolumeReports", NULL, FT_OBJS, B, .flags = FF_OMIT,
+      .sub = &volume_report_schema),
+    F(34, outdated, "Outdated", NULL, FT_BOOL, B, .flags = FF_SERVER | FF_OMIT),
     F(28, last_drain, "LastDrain", NULL, FT_OBJ, B, .sub = &drain_metadata_schema,
       .flags = FF_SERVER),
 };

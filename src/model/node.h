@@ -78,6 +78,15 @@ struct host_volume {
     bool read_only;
     struct uuid id; /* of a volume that servers know (model/volume.h); zero: configured there */
 };
+/* A node's record of a volume that servers had it create or register, even if the directory is
+ * unavailable. After a restore of their state, the servers learn from these where volumes are. */
+struct volume_report {
+    struct uuid id;
+    const char *ns;
+    int64_t since; /* When the leader gave it to this node, in ns since 1970; 0 if unknown. */
+    bool arriving; /* The node was the target of a move and has not heard that it succeeded. */
+    int64_t capacity_min, capacity_max, capacity;
+};
 struct host_network {
     const char *name, *cidr, *interface, *reserved_ports;
 };
@@ -96,13 +105,15 @@ struct node {
     int32_t status;      /* enum node_status */
     bool held;           /* down with too many others: its work stays its own (heartbeat.h) */
     const char *status_description;
-    int64_t status_updated_at; /* seconds since 1970 */
-    struct objs events;        /* node_event, the last ten */
-    struct omap drivers;       /* driver_info by name */
-    struct omap host_volumes;  /* host_volume by name */
-    struct omap host_networks; /* host_network by name */
-    int64_t max_allocs;        /* it may have at a time; 0: any number */
-    bool gc_volumes;           /* those made on it are forgotten with it */
+    int64_t status_updated_at;  /* seconds since 1970 */
+    struct objs events;         /* node_event, the last ten */
+    struct omap drivers;        /* driver_info by name */
+    struct omap host_volumes;   /* host_volume by name */
+    struct omap host_networks;  /* host_network by name */
+    int64_t max_allocs;         /* it may have at a time; 0: any number */
+    bool gc_volumes;            /* those made on it are forgotten with it */
+    struct objs volume_reports; /* volume_report */
+    bool outdated; /* This record is from a snapshot, and the node has not registered since. */
     uint64_t create_index, modify_index;
     struct val legacy_resources, legacy_reserved; /* only on the wire, for Nomad 1.0 */
 };
@@ -111,7 +122,8 @@ extern const struct enum_def node_status_texts, node_eligibility_texts, drain_st
 extern const struct schema node_schema, driver_info_schema, node_resources_schema, node_cpu_schema,
     node_memory_schema, node_disk_schema, node_network_schema, node_address_schema,
     reserved_resources_schema, reserved_cpu_schema, reserved_networks_schema, drain_strategy_schema,
-    drain_metadata_schema, node_event_schema, host_volume_schema, host_network_schema;
+    drain_metadata_schema, node_event_schema, host_volume_schema, host_network_schema,
+    volume_report_schema;
 
 static inline bool node_is_ready(const struct node *n)
 {

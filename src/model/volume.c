@@ -86,6 +86,8 @@ const char *volume_refusal(const struct volume *v, const struct volume_request *
         return streq(v->unfinished, VOLUME_DELETE) ? "is being deleted"
                : streq(v->unfinished, VOLUME_MOVE) ? "is on its way from another node"
                                                    : "is not finished yet";
+    if (v->unconfirmed)
+        return "has not been confirmed by its node since a snapshot was restored";
     if (!streq(v->state, VOLUME_READY))
         return "is not ready";
     if (!has_capability(v, access,
@@ -96,6 +98,14 @@ const char *volume_refusal(const struct volume *v, const struct volume_request *
     if (streq(access, VOLUME_WRITER) && q->read_only)
         return "is asked for to be written and read-only";
     return NULL;
+}
+
+bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
+{
+    size_t i = 0;
+    while (i < v->copies.n && !uuid_eq(&v->copies.items[i], node))
+        i++;
+    return i < v->copies.n;
 }
 
 bool volume_is_exclusive(const struct volume_request *q)

@@ -31,6 +31,10 @@ struct volume {
     const char *failure;
     int64_t failing_since; /* ns since 1970; 0: nothing fails */
     struct uuid failed_node;
+    /* The next three are for server/volume_recovery.h, and not in Nomad. */
+    bool unconfirmed;     /* This record is from a snapshot, and no node has confirmed it yet. */
+    const char *conflict; /* It tells the operator how the nodes' reports differ from the record. */
+    int64_t chosen_time;  /* When an operator last chose this copy over others, in ns since 1970. */
     uint64_t create_index, modify_index;
     int64_t create_time, modify_time; /* ns since 1970 */
 };
@@ -98,11 +102,20 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(24, AT failing_since, "FailingSince", NULL, FT_INT, CHG_NONE,                            \
           .flags = FF_SERVER | FF_OMIT),                                                           \
         F(25, AT failed_node, "FailedNodeID", NULL, FT_UUID, CHG_NONE,                             \
-          .flags = FF_SERVER | FF_OMIT)
+          .flags = FF_SERVER | FF_OMIT),                                                           \
+        F(26, AT unconfirmed, "Unconfirmed", NULL, FT_BOOL, CHG_NONE,                              \
+          .flags = FF_SERVER | FF_OMIT),                                                           \
+        F(27, AT conflict, "Conflict", NULL, FT_STR, CHG_NONE, .flags = FF_SERVER | FF_OMIT),      \
+        F(28, AT chosen_time, "ChosenTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
 
 #define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */
 #define VOLUME_CHECKS_MOVES_ATTRIBUTE "nomad.checks_volume_moves"
+/* A node with this attribute lists all its volumes in node.volume_reports. */
+#define VOLUME_REPORTS_ATTRIBUTE "nomad.reports_volumes"
+
+/* Returns whether the node is listed as having a copy that is to be deleted. */
+bool volume_has_copy_on(const struct volume *v, const struct uuid *node);
 
 /* Appends the parameters as a plugin receives them. */
 void volume_parameters_json(const struct smap *parameters, struct buf *out);

@@ -61,18 +61,18 @@ static void put_header(struct raft_sink *s, uint64_t index, uint64_t term,
     sink_put(s, &b);
 }
 
-int raft_sink_open(const struct raft_fs *fs, const char *dir, uint64_t index, uint64_t term,
-                   const struct raft_config *c, struct raft_sink **ret, struct err *err)
+static int sink_open(const struct raft_fs *fs, const struct raft_path *path, int flags,
+                     const struct raft_snapshot_info *info, struct raft_sink **ret, struct err *err)
 {
     struct raft_sink *s = calloc(1, sizeof(*s));
     if (!s)
         return err_errno(err, -ENOMEM, "snapshot");
     s->fs = fs;
-    s->path = raft_snapshot_path(dir, index, term, RAFT_SNAPSHOT_WRITTEN);
-    s->fd = fs->open(fs->ctx, s->path.z, O_WRONLY | O_CREAT | O_TRUNC);
+    s->path = *path;
+    s->fd = fs->open(fs->ctx, s->path.z, O_WRONLY | O_CREAT | flags);
     s->failed = MIN(s->fd, 0);
     if (s->failed >= 0)
-        put_header(s, index, term, c);
+        put_header(s, info->index, info->term, &info->config);
     if (s->failed < 0) {
         int r = err_errno(err, s->failed, "%s", s->path.z);
         raft_sink_free(s);
@@ -80,6 +80,21 @@ int raft_sink_open(const struct raft_fs *fs, const char *dir, uint64_t index, ui
     }
     *ret = s;
     return 0;
+}
+
+int raft_sink_open(const struct raft_fs *fs, const char *dir, uint64_t index, uint64_t term,
+                   const struct raft_config *c, struct raft_sink **ret, struct err *err)
+{
+    const struct raft_path path = raft_snapshot_path(dir, index, term, RAFT_SNAPSHOT_WRITTEN);
+    const struct raft_snapshot_info info = {.index = index, .term = term, .config = *c};
+    return sink_open(fs, &path, O_TRUNC, &info, ret, err);
+}
+
+int raft_sink_open_path(const struct raft_fs *fs, const struct raft_path *path,
+                        const struct raft_snapshot_info *info, struct raft_sink **ret,
+                        struct err *err)
+{
+    return sink_open(fs, path, O_EXCL, info, ret, err);
 }
 
 static int flush_chunk(struct raft_sink *s)

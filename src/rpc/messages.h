@@ -577,7 +577,15 @@ struct client_allocs_reply {
     struct rpc_meta m;
     struct imap allocs; /* id text -> alloc_modify_index */
     struct smap migrate_tokens;
+    /* The time of the last restore of a snapshot in ms since 1970, or 1 if there was none. It is 0
+     * from servers that do not send it. */
+    uint64_t epoch;
 };
+struct orphans_reply {
+    struct rpc_meta m;
+    int64_t stopped; /* allocations that had not ended */
+};
+extern const struct schema orphans_reply_schema;
 struct node_events_args {
     struct rpc_common c;
     struct omap events; /* node id text -> struct objs * of node_event */

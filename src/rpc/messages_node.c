@@ -169,8 +169,17 @@ static const struct field client_allocs_reply_fields[] = {
     RPC_META_FIELDS,
     F(1, allocs, "Allocs", NULL, FT_IMAP, CHG_NONE),
     F(2, migrate_tokens, "MigrateTokens", NULL, FT_SMAP, CHG_NONE, .flags = FF_SECRET),
+    F(3, epoch, "Epoch", NULL, FT_UINT, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(client_allocs_reply_schema, "NodeClientAllocsResponse", client_allocs_reply_fields);
+#undef S
+
+#define S struct orphans_reply
+static const struct field orphans_reply_fields[] = {
+    RPC_META_FIELDS,
+    F(1, stopped, "Stopped", NULL, FT_INT, CHG_NONE),
+};
+SCHEMA(orphans_reply_schema, "StopOrphansResponse", orphans_reply_fields);
 #undef S
 
 #define S struct member

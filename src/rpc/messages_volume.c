@@ -27,6 +27,14 @@ static const struct field node_volume_args_fields[] = {
     F(16, must_exist, "MustExist", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(17, create_marker, "CreateMarker", NULL, FT_INT, B, .flags = FF_OMIT),
     F(18, remove_marker, "RemoveMarker", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(19, order_time, "OrderTime", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(20, create_time, "CreateTime", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(21, capabilities, "RequestedCapabilities", NULL, FT_OBJS, B, .flags = FF_OMIT,
+      .sub = &volume_capability_schema),
+    F(22, constraints, "Constraints", NULL, FT_OBJS, B, .flags = FF_OMIT,
+      .sub = &constraint_schema),
+    F(23, arriving, "Arriving", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(24, describe, "Describe", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_args_schema, "ClientHostVolumeCreateRequest", node_volume_args_fields);
 #undef S
@@ -52,6 +60,7 @@ static const struct field node_volume_reply_fields[] = {
     F(6, inode, "Inode", NULL, FT_INT, B, .flags = FF_OMIT),
     F(7, birth_time, "BirthTime", NULL, FT_INT, B, .flags = FF_OMIT),
     F(8, marker_done, "MarkerDone", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(9, described, "Described", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &volume_schema),
 };
 SCHEMA(node_volume_reply_schema, "ClientHostVolumeCreateResponse", node_volume_reply_fields);
 #undef S

@@ -22,6 +22,13 @@ struct node_volume_args {
     /* .Usage creates or removes an empty file with this number in its name, unless it is 0. Two
      * nodes share the directory if one can remove the file that the other has created. */
     int64_t create_marker, remove_marker;
+    /* Unless `order_time` is 0, the node records these, so that servers whose snapshot is older
+     * than the volume can learn it again. `arriving` is set while the node is the target of a move.
+     */
+    int64_t order_time, create_time; /* ns since 1970 */
+    struct objs capabilities, constraints;
+    bool arriving;
+    bool describe; /* .Usage returns the node's record of the volume and measures nothing. */
 };
 /* To the node that has them: ClientHostVolume.Data, a stream. */
 struct volume_data_args {
@@ -38,7 +45,8 @@ struct node_volume_reply {
     int64_t used;     /* bytes of it, or of the snapshot; -1: not known. Not in Nomad */
     /* .Usage identifies a directory that other nodes may share. Each is 0 if it is not known. */
     int64_t inode, birth_time;
-    bool marker_done; /* .Usage has created or removed the marker. */
+    bool marker_done;         /* .Usage has created or removed the marker. */
+    struct volume *described; /* This answers `describe`. */
 };
 
 extern const struct schema node_volume_args_schema, node_volume_reply_schema,

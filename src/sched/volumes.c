@@ -260,7 +260,9 @@ static const char *refusal(const struct ledger_volumes *l, const struct node *n,
     if (!streq(v->ns, ns))
         return "is another namespace's there";
     if (!uuid_eq(&v->node_id, &n->id))
-        return "is a copy there that is to go";
+        return v->unconfirmed || !isempty(v->conflict)
+                   ? "is recorded on another node (see `nomad volume status`)"
+                   : "is a copy there that is to go";
     if (ask->claim && !uuid_eq(&ask->claim->volume_id, &v->id))
         return "is another one there than this allocation has a claim on";
     return volume_refusal(v, ask->q);

@@ -7,7 +7,6 @@
 #include "server/regions.h"
 #include "server/server_parts.h"
 
-enum { SEEN_MAX = 64 };
 #define HEARD_LATELY (5 * NSEC_SEC)
 #define DEAD_AFTER (30 * NSEC_SEC)
 
@@ -59,8 +58,9 @@ const char *cluster_leader(const struct server *s)
 
 const char *cluster_member(const struct server *s)
 {
-    struct peer seen[SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0, found = 0;
+    struct peer seen[CLUSTER_SEEN_MAX];
+    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX) : 0,
+           found = 0;
     nsec_t now = s->env->mono(s->env);
     const char *chosen = NULL;
     if (!s->raft || raft_host_configuration(s->raft)->n)
@@ -115,7 +115,7 @@ static void found(struct server *s, const struct server_intro *const *others, si
 static void consider_founding(struct server *s, const struct peer *seen, size_t n, nsec_t now)
 {
     struct cluster *cl = &s->cluster;
-    const struct server_intro *others[SEEN_MAX];
+    const struct server_intro *others[CLUSTER_SEEN_MAX];
     cleanup_arena struct arena *a = arena_new(0);
     const struct server_intro *self = a ? cluster_introduce(s, a) : NULL;
     size_t k = 0;
@@ -149,8 +149,8 @@ int64_t cluster_command_version(const struct raft_config *c, const struct uuid *
 
 static void choose_command_version(struct server *s)
 {
-    struct peer seen[SEEN_MAX];
-    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, SEEN_MAX) : 0;
+    struct peer seen[CLUSTER_SEEN_MAX];
+    size_t n = s->cluster.peers ? peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX) : 0;
     struct uuid self = raft_host_id(s->raft);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const int64_t written = (int64_t)snap_entry_version(snap);
@@ -288,7 +288,7 @@ static const char *const step_texts[] = {[AUTOPILOT_ADD] = "adding server",
 
 static void look_after(struct server *s, const struct peer *seen, size_t n, nsec_t now)
 {
-    struct autopilot_row rows[RAFT_SERVERS_MAX + SEEN_MAX];
+    struct autopilot_row rows[RAFT_SERVERS_MAX + CLUSTER_SEEN_MAX];
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct autopilot_config *c = state_autopilot_config(snap);
     drop_tracks(&s->cluster, raft_host_configuration(s->raft));
@@ -315,24 +315,84 @@ static void lead(struct server *s, const struct peer *seen, size_t n, nsec_t now
 
 /* ---- both ---- */
 
-static void warn_of_strangers(struct server *s, const struct peer *seen, size_t n)
+bool cluster_is_unused(const struct snap *snap)
 {
-    const struct raft_config *c = raft_host_configuration(s->raft);
-    for (size_t i = 0; i < n && c->n; i++)
-        if (!belongs(c, seen[i].said) && !uuid_eq(&s->cluster.warned, &seen[i].said->id)) {
-            s->cluster.warned = seen[i].said->id;
-            log_error("server",
-                      "%s at %s has a cluster of its own and is not taken in. To make it a server "
-                      "of this one, remove its data",
-                      seen[i].said->name, seen[i].said->rpc_addr);
-        }
+    return !snap_count(snap, TABLE_JOBS) && !snap_count(snap, TABLE_VARIABLES) &&
+           !snap_count(snap, TABLE_VOLUMES);
+}
+
+/* Only the newcomer can be sure that it is one: it is alone, it has applied its whole log and has
+ * nothing to lose, and either the other cluster is larger or its configuration expects others. */
+static bool is_newcomer(const struct server *s, const struct raft_config *c,
+                        const struct server_intro *other)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    return c->n == 1 && s->leader && cluster_is_unused(snap) &&
+           (other->cluster.n > 1 || s->o.bootstrap_expect != 1);
+}
+
+static void describe_stranger(const struct server *s, const struct raft_config *c,
+                              const struct server_intro *other, bool newcomer, char *ret,
+                              size_t size)
+{
+    if (newcomer)
+        snprintf(
+            ret, size,
+            "this machine has begun a cluster of its own, without jobs, variables or volumes, "
+            "and cannot join that of %.64s at %.128s. To join it, stop the agent, remove %s on "
+            "this machine and start the agent again",
+            nonull(other->name), other->rpc_addr, s->o.data_dir);
+    else
+        snprintf(ret, size,
+                 "%.64s at %.128s is in another cluster, of %zu server(s), and is not taken into "
+                 "this one, of %zu. Clusters do not merge: see servers.md",
+                 nonull(other->name), other->rpc_addr, other->cluster.n, c->n);
+}
+
+/* Returns false if the server was noted before. */
+static bool note_stranger(struct cluster *cl, const struct uuid *id)
+{
+    for (size_t i = 0; i < MIN(cl->n_strangers, ARRAY_LEN(cl->strangers)); i++)
+        if (uuid_eq(&cl->strangers[i], id))
+            return false;
+    cl->strangers[cl->n_strangers++ % ARRAY_LEN(cl->strangers)] = *id;
+    return true;
+}
+
+void cluster_warn_of_strangers(struct server *s, const struct raft_config *c,
+                               const struct peer *seen, size_t n)
+{
+    struct cluster *cl = &s->cluster;
+    const nsec_t now = s->env->mono(s->env);
+    bool advised = false;
+    cl->warning[0] = '\0';
+    /* A single server leads within moments, and only then knows what its state holds. */
+    if (c->n == 0 || (c->n == 1 && !s->leader))
+        return;
+    for (size_t i = 0; i < n; i++) {
+        char text[sizeof(cl->warning)];
+        if (belongs(c, seen[i].said) || now - seen[i].heard > DEAD_AFTER)
+            continue;
+        const bool newcomer = is_newcomer(s, c, seen[i].said);
+        describe_stranger(s, c, seen[i].said, newcomer, text, sizeof(text));
+        if (note_stranger(cl, &seen[i].said->id))
+            log_error("server", "%s", text);
+        if (!cl->warning[0] || (newcomer && !advised))
+            snprintf(cl->warning, sizeof(cl->warning), "%s", text);
+        advised |= newcomer;
+    }
+}
+
+const char *server_cluster_warning(const struct server *s)
+{
+    return s->cluster.warning[0] ? s->cluster.warning : NULL;
 }
 
 static void on_looked(void *ctx)
 {
     struct server *s = ctx;
-    struct peer seen[SEEN_MAX];
-    size_t n = peers_all(s->cluster.peers, seen, SEEN_MAX);
+    struct peer seen[CLUSTER_SEEN_MAX];
+    size_t n = peers_all(s->cluster.peers, seen, CLUSTER_SEEN_MAX);
     const struct raft_config *c = raft_host_configuration(s->raft);
     nsec_t now = s->env->mono(s->env);
     for (size_t i = 0; i < c->n; i++)
@@ -343,7 +403,7 @@ static void on_looked(void *ctx)
         lead(s, seen, n, now);
     choose_command_version(s);
     server_share_keys(s, cluster_leader(s), seen, n);
-    warn_of_strangers(s, seen, n);
+    cluster_warn_of_strangers(s, raft_host_configuration(s->raft), seen, n);
 }
 
 static void keep_autopilot(struct server *s, const struct snap *snap, struct command *c)

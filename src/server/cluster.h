@@ -8,6 +8,9 @@
 #include "server/membership/peers.h"
 
 struct server;
+struct snap;
+
+enum { CLUSTER_SEEN_MAX = 64 };
 
 /* What the leader has seen of a server. */
 struct cluster_track {
@@ -23,7 +26,9 @@ struct cluster {
     nsec_t leads_since;
     bool changing; /* a change of servers is under way */
     bool leaving;
-    struct uuid warned; /* of another cluster, and that was logged */
+    struct uuid strangers[CLUSTER_SEEN_MAX]; /* These servers of other clusters were logged. */
+    size_t n_strangers;
+    char warning[512]; /* It is empty while no server of another cluster answers. */
 };
 
 int cluster_start(struct server *s, struct err *err);
@@ -39,6 +44,13 @@ nsec_t cluster_healthy_since(const struct cluster *c, const struct uuid *id);
  */
 int64_t cluster_command_version(const struct raft_config *c, const struct uuid *self, int64_t own,
                                 int64_t written, const struct peer *seen, size_t n);
+
+/* Returns whether the state has no jobs, variables or volumes. */
+bool cluster_is_unused(const struct snap *snap);
+/* Updates the warning about servers of other clusters among `seen`, and logs each of them once.
+ * `c` is this server's configuration of the log. */
+void cluster_warn_of_strangers(struct server *s, const struct raft_config *c,
+                               const struct peer *seen, size_t n);
 
 /* What it says of itself now, in `a`. NULL: memory. */
 struct server_intro *cluster_introduce(const struct server *s, struct arena *a);

@@ -2,6 +2,7 @@
 /* Figures for /v1/metrics, named as Nomad's. What the loop counts is copied a few times a second;
  * the rest is counted from the state on the caller's thread. */
 #include "server/server_parts.h"
+#include "server/snapshot_schedule.h"
 
 void server_publish_figures(struct server *s)
 {
@@ -139,4 +140,5 @@ void server_metrics(struct server *s, bool children, metric_cb cb, void *ctx)
     cleanup_snap struct snap *snap = state_pin(s->state);
     loop_figures(s, &o);
     job_figures(snap, children, &o);
+    snapshot_schedule_metrics(s->snapshots, cb, ctx);
 }

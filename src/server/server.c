@@ -17,6 +17,7 @@
 #include "server/replicate.h"
 #include "server/server_parts.h"
 #include "server/signing.h"
+#include "server/snapshot_schedule.h"
 #include "server/volume_work.h"
 
 /* --- the log's side --- */
@@ -211,7 +212,7 @@ static void closing_took_an_hour(void *ctx)
 static void duties_freed(void *ctx)
 {
     struct server *s = ctx;
-    if (s->signing) {
+    if (s->signing || snapshot_schedule_is_busy(s->snapshots)) {
         s->env->timer(s->env, 10 * NSEC_MSEC, duties_freed, s);
         return;
     }
@@ -219,6 +220,7 @@ static void duties_freed(void *ctx)
     void (*cb)(void *) = s->closed_cb;
     void *cb_ctx = s->closed_ctx;
     server_forget_nodes(s);
+    snapshot_schedule_free(s->snapshots);
     uv_env_free(s->uv_env);
     while (state_reclaim(s->state))
         ;
@@ -246,6 +248,7 @@ void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx)
     if (s->reclaim_timer)
         s->env->cancel(s->env, s->reclaim_timer);
     s->close_timer = s->env->timer(s->env, NSEC_HOUR, closing_took_an_hour, s);
+    snapshot_schedule_stop(s->snapshots);
     server_end_waiting(s);
     server_end_reports(s);
     server_end_volumes(s);
@@ -292,7 +295,7 @@ static int make_parts(struct server *s, struct err *err)
     int r = open_keys(s, err);
     if (r < 0)
         return r;
-    return (server_new_duties(s) < 0 || server_new_events(s) < 0)
+    return (server_new_duties(s) < 0 || server_new_events(s) < 0 || snapshot_schedule_start(s) < 0)
                ? err_set(err, -ENOMEM, "out of memory")
                : open_raft(s, err);
 }

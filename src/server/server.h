@@ -16,6 +16,13 @@ struct server;
 enum introduction { INTRODUCTION_NONE, INTRODUCTION_WARN, INTRODUCTION_STRICT };
 extern const struct enum_def introduction_texts;
 
+/* The leader saves a snapshot to `directory` every `interval`, and keeps `retain` of them. */
+struct snapshot_options {
+    const char *directory; /* NULL or "": none are saved */
+    nsec_t interval;
+    int64_t retain;
+};
+
 struct server_options {
     const char *region, *datacenter, *name; /* borrowed for the server's lifetime */
     const char *data_dir; /* raft's files live below; NULL: memory only, and no other server */
@@ -46,6 +53,7 @@ struct server_options {
         deployment_gc_threshold, node_gc_threshold, token_gc_threshold;
     int64_t gc_max_ended;
     nsec_t root_key_rotation_threshold, root_key_gc_threshold; /* 0: 720 h, 1 h */
+    struct snapshot_options snapshot;
     int64_t job_max_source_size;
     int64_t job_max_count;                          /* allocations a job may ask for; 0: no limit */
     int64_t job_default_priority, job_max_priority; /* 0: 50, 100 */
@@ -92,6 +100,10 @@ void server_leave(struct server *s, bool for_good, void (*done_cb)(void *ctx), v
 void server_close(struct server *s, void (*closed_cb)(void *ctx), void *ctx);
 bool server_is_leader(const struct server *s);
 bool server_knows_leader(const struct server *s);
+/* Each returns a warning for the unit's status, or NULL. The first is about servers of another
+ * cluster, the second about the last scheduled snapshot. It is valid until the loop continues. */
+const char *server_cluster_warning(const struct server *s);
+const char *server_snapshot_warning(const struct server *s);
 /* Another server of the region was reached. */
 bool server_has_met_others(const struct server *s);
 /* Of this region, for clients. -ENOMEM. */

@@ -45,7 +45,8 @@ struct server {
     struct raft_host *raft;
     struct raft_net *raft_net; /* to the other servers; NULL: there are none */
     struct cluster cluster;
-    struct regions *regions; /* NULL: no gossip */
+    struct snapshot_schedule *snapshots; /* NULL: none are scheduled */
+    struct regions *regions;             /* NULL: no gossip */
     struct state *state;
     struct restoring restoring;
     struct event_feed *events; /* NULL: there is no event stream */

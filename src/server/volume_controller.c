@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The leader's controller for volumes. It resumes the operations that the log shows as unfinished,
- * takes back moves that cannot succeed, and deletes the copies that moves have left. */
+ * takes back moves that cannot succeed, deletes the copies that moves have left, and carries out
+ * what volume_recovery.h decides after a restore. */
 #include <errno.h>
 
 #include "model/moving.h"
 #include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
+#include "server/volume_recovery.h"
 #include "server/volume_work_internal.h"
 
-#define RETRY_AFTER (15 * NSEC_SEC)       /* what a node has not finished */
+#define RETRY_AFTER (15 * NSEC_SEC) /* what a node has not finished */
+#define ADOPT_AGAIN_AFTER NSEC_MIN
 #define OTHER_NODE_TIMEOUT (5 * NSEC_MIN) /* for the source of a move, or a node with a copy */
 
 struct unfinished {
@@ -90,7 +93,7 @@ static const struct uuid *old_copy_of(const struct snap *snap, const struct volu
 {
     for (size_t i = 0; i < v->copies.n; i++) {
         const struct node *n = state_get_node(snap, &v->copies.items[i]);
-        if (!n || !node_is_away(n))
+        if (!n || (!node_is_away(n) && volume_copy_is_obsolete(snap, v, n)))
             return &v->copies.items[i];
     }
     return NULL;
@@ -134,7 +137,7 @@ static void finish(struct server *s, struct arena *a, const struct snap *snap,
     bool vain;
     if (w && w->asked && waits_in_vain(w, snap, v))
         rpc_cancel(w->asked);
-    if (w)
+    if (w || v->unconfirmed)
         return;
     if (returns(a, snap, v, s->env->now(s->env), &vain))
         take_back(s, v, vain);
@@ -158,18 +161,71 @@ static void finish_all(void *arg)
     free(u);
 }
 
+struct adoptions {
+    struct server *s;
+    struct arena *arena; /* holds this */
+    struct objs volumes;
+};
+
+static void adopt_all(void *arg)
+{
+    static const struct volume_order order = {.job = VOLUME_ADOPT, .method = "Usage"};
+    struct adoptions *all = arg;
+    struct server *s = all->s;
+    for (size_t i = 0; s->leader && !s->closing && i < all->volumes.n; i++) {
+        const struct volume *v = all->volumes.items[i];
+        struct work *w = volume_work_find(s, &v->id) ? NULL : volume_work_new(s, v, &order);
+        if (!w)
+            continue;
+        w->step = STEP_ASK;
+        volume_work_continue(w);
+    }
+    arena_free(all->arena);
+}
+
+static int post_adoptions(struct server *s, const struct objs *volumes)
+{
+    struct arena *a = arena_new(0);
+    struct adoptions *all = a ? arena_memdup(a, &(struct adoptions){s, a}, sizeof(*all)) : NULL;
+    int r = all ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < volumes->n; i++) {
+        struct volume *v = model_copy(&volume_schema, a, volumes->items[i]);
+        r = v ? objs_add(a, &all->volumes, v) : -ENOMEM;
+    }
+    if (r == 0)
+        r = rpc_post(s->rpc, adopt_all, all);
+    if (r < 0)
+        arena_free(a);
+    return r;
+}
+
+static int recover(struct server *s, struct arena *a, const struct snap *snap, nsec_t now,
+                   uint64_t seed[2], struct duty_result *ret)
+{
+    struct volume_recovery found;
+    int r = volume_recovery_decide(a, snap, now, seed, &found);
+    if (r < 0)
+        return r;
+    ret->commands = found.commands;
+    ret->next = found.adoptions.n ? now + ADOPT_AGAIN_AFTER : found.next;
+    return found.adoptions.n ? post_adoptions(s, &found.adoptions) : 0;
+}
+
 static bool is_unfinished(const struct volume *v)
 {
     return !isempty(v->unfinished) || v->copies.n;
 }
 
-static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
-                  uint64_t seed[2] unused_arg, struct duty_result *ret)
+static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
+                  struct duty_result *ret)
 {
     struct server *s = ctx;
     struct state_iter it;
     const struct volume *v;
     struct uuids ids = {0};
+    int r = recover(s, a, snap, now, seed, ret);
+    if (r < 0)
+        return r;
     state_iter_all(&it, snap, TABLE_VOLUMES);
     while ((v = state_next(&it))) {
         bool vain;
@@ -187,8 +243,8 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     u->s = s;
     u->n = ids.n;
     memcpy(u->ids, ids.items, ids.n * sizeof(*u->ids));
-    ret->next = now + RETRY_AFTER;
-    int r = rpc_post(s->rpc, finish_all, u);
+    ret->next = MIN(ret->next ? ret->next : INT64_MAX, now + RETRY_AFTER);
+    r = rpc_post(s->rpc, finish_all, u);
     if (r < 0)
         free(u);
     return r;
@@ -201,6 +257,8 @@ static bool cares(const struct store_change *c, bool busy)
                         *before = v ? state_data(c->old) : NULL;
     const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
                       *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
+    if (volume_recovery_cares(c))
+        return true;
     if (busy && c->table == TABLE_NODES)
         return !now || !old || node_is_away(now) != node_is_away(old) ||
                node_is_ready(now) != node_is_ready(old);

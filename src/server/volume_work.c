@@ -9,7 +9,10 @@
 #include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
 #include "server/volume_move.h"
+#include "server/volume_recovery.h"
 #include "server/volume_work_internal.h"
+
+enum { VOLUME_KIB = 256 };
 
 static void note(struct work *w, int code, const char *text)
 {
@@ -37,6 +40,13 @@ static void end(struct work *w)
     } else if (w->code && removes_copy(w)) {
         log_warn("server", "volume %s (%s): its old copy on node %s is not deleted yet: %s",
                  w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->copy_on), w->err.text);
+    } else if (w->o.job == VOLUME_ADOPT && w->code) {
+        if (w->code != 404) /* The node has deleted it since its report. */
+            log_warn("server", "volume %s (%s) of node %s is not adopted yet: %s", w->v->name,
+                     UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
+    } else if (w->o.job == VOLUME_ADOPT) {
+        log_warn("server", "volume %s (%s) of node %s was not in the snapshot and is adopted",
+                 w->v->name, UUID_Z(&w->v->id), UUID_Z(&w->v->node_id));
     } else if (w->noted) { /* a reason that is new */
         log_warn("server", "volume %s (%s) on node %s is not finished yet: %s", w->v->name,
                  UUID_Z(&w->v->id), UUID_Z(&w->v->node_id), w->err.text);
@@ -101,6 +111,18 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     volume_work_continue(w);
 }
 
+static int add_evals(struct work *w, struct command *c)
+{
+    struct server_env *env = w->s->env;
+    uint64_t seed[2] = {env->random(env), env->random(env)};
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    int r = volume_recovery_add_evals(w->arena, snap, seed, c);
+    for (size_t i = 0; r == 0 && i < c->evals.n; i++) /* They borrow from the snapshot. */
+        if (!(c->evals.items[i] = model_copy(&evaluation_schema, w->arena, c->evals.items[i])))
+            r = -ENOMEM;
+    return r;
+}
+
 static int send_command(struct work *w, enum volume_op op, struct volume *v, env_proposed_cb cb)
 {
     struct server *s = w->s;
@@ -113,6 +135,8 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
         c->volume.object = v;
         c->volume.region = s->o.region;
         c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
+        if (op == VOLUME_OP_FOUND && add_evals(w, c) < 0)
+            return -ENOMEM;
         command_encode(c, s->env->command_version, &b);
         r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, cb, w);
     }
@@ -215,6 +239,19 @@ static enum step step_after_marker(struct work *w, const struct node_volume_repl
     return STEP_END;
 }
 
+static enum step step_after_description(struct work *w, const struct node_volume_reply *reply)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    struct err err;
+    int r =
+        volume_recovery_complete(w->arena, snap, w->v, reply->described, server_stamp(w->s), &err);
+    if (r == 0 && model_encoded_size(&volume_schema, w->v) > VOLUME_KIB << 10)
+        r = err_set(&err, -EINVAL, "its definition is too large (the limit is %d KiB)", VOLUME_KIB);
+    if (r < 0)
+        note(w, r == -EINVAL ? 400 : 503, err.text);
+    return r < 0 ? STEP_END : STEP_FOUND;
+}
+
 static void on_answered(struct rpc_call *call)
 {
     struct work *w = call->ctx;
@@ -240,7 +277,9 @@ static void on_answered(struct rpc_call *call)
         rpc_call_free(call);
         return;
     }
-    if (w->step == STEP_VERIFY) {
+    if (w->o.job == VOLUME_ADOPT) {
+        w->step = call->code ? STEP_END : step_after_description(w, reply);
+    } else if (w->step == STEP_VERIFY) {
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
         w->step = w->inode ? STEP_MATCH : STEP_LEAVE;
@@ -325,14 +364,31 @@ static int64_t marker_of(const struct work *w)
     return volume_move_marker(w->v, state_get_node(snap, &w->v->from_node));
 }
 
+/* The node keeps this for servers that restore an older snapshot. */
+static int add_definition(const struct work *w, struct arena *arena, struct node_volume_args *a)
+{
+    const struct volume *v = model_copy(&volume_schema, arena, w->v);
+    if (!v)
+        return -ENOMEM;
+    a->order_time = server_stamp(w->s);
+    a->create_time = v->create_time ? v->create_time : a->order_time;
+    a->capabilities = v->capabilities;
+    a->constraints = v->constraints;
+    a->arriving = streq(v->unfinished, VOLUME_MOVE);
+    return 0;
+}
+
 static int add_step_arguments(const struct work *w, struct arena *arena, struct node_volume_args *a)
 {
     switch (w->step) {
+    case STEP_VERIFY: /* The target of a move learns of its success before the source is deleted. */
+        return add_definition(w, arena, a);
     case STEP_ASK:
+        a->describe = w->o.job == VOLUME_ADOPT;
         a->must_exist = isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
         if (w->o.job == VOLUME_TAKE && w->v->snapshots.n)
             a->capacity_min = a->capacity_max = a->capacity = 0;
-        return 0;
+        return a->describe ? 0 : add_definition(w, arena, a);
     case STEP_MARK:
         a->create_marker = marker_of(w);
         return 0;
@@ -448,6 +504,9 @@ void volume_work_continue(struct work *w)
         w->v->from_node = w->copy_on;
         tell_log(w, VOLUME_OP_LEFT);
         break;
+    case STEP_FOUND:
+        tell_log(w, VOLUME_OP_FOUND);
+        break;
     case STEP_NOTE:
         w->noted = true;
         w->v->failure = w->err.text;
@@ -513,7 +572,6 @@ static bool grows_under_quota(const struct server *s, const struct snap *snap,
 static int check_limits(struct server *s, const struct snap *snap, const struct volume *v,
                         const struct volume_order *o, struct err *err)
 {
-    enum { VOLUME_KIB = 256 };
     const bool adds =
         o->job == VOLUME_MAKE || (o->job == VOLUME_CHANGE && !streq(o->method, "SnapshotDelete"));
     if (adds && model_encoded_size(&volume_schema, v) + strlen(nonull(o->snapshot)) > VOLUME_KIB
@@ -543,10 +601,9 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
                  const struct volume_order *o,
                  void (*done)(struct rpc_call *call, const struct volume *v))
 {
-    static const enum step first[] = {[VOLUME_MAKE] = STEP_STORE,
-                                      [VOLUME_CHANGE] = STEP_ASK,
-                                      [VOLUME_REMOVE] = STEP_DOOM,
-                                      [VOLUME_ROLLBACK] = STEP_DOOM};
+    static const enum step first[] = {
+        [VOLUME_MAKE] = STEP_STORE,    [VOLUME_CHANGE] = STEP_ASK, [VOLUME_REMOVE] = STEP_DOOM,
+        [VOLUME_ROLLBACK] = STEP_DOOM, [VOLUME_ADOPT] = STEP_ASK,  [VOLUME_CHOOSE] = STEP_FOUND};
     struct work *w = NULL;
     struct snap *snap = state_pin(s->state);
     const struct volume *old = state_get_volume(snap, &v->id);
@@ -554,6 +611,9 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     struct err err;
     if (volume_work_find(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
+    else if (o->job == VOLUME_REMOVE && !o->force && old && !isempty(old->conflict) &&
+             !old->unconfirmed)
+        rpc_fail(call, 409, "volume %s: %s", UUID_Z(&v->id), old->conflict);
     else if (o->job == VOLUME_CHANGE && drain_is_overdue(s, snap, v))
         rpc_fail(call, 409, "the node of volume %s is finishing a drain: try again",
                  UUID_Z(&v->id));
@@ -586,7 +646,8 @@ int volume_propose_move(void *ctx, const struct command *c, env_proposed_cb cb, 
     struct server *s = ctx;
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct volume *v = c->volume.object, *stored = state_get_volume(snap, &v->id);
-    if (!stored || stored->modify_index != v->modify_index || volume_work_find(s, &v->id))
+    if (!stored || stored->modify_index != v->modify_index || stored->unconfirmed ||
+        volume_work_find(s, &v->id))
         return -EAGAIN;
     /* The work keeps other changes away until the command is applied. */
     struct work *w = volume_work_new(s, v, &(struct volume_order){.job = VOLUME_TAKE});

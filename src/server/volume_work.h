@@ -13,6 +13,8 @@ enum volume_job {
     VOLUME_REMOVE,
     VOLUME_ROLLBACK, /* to a snapshot: nobody may use it meanwhile */
     VOLUME_TAKE,     /* with its data, from another node */
+    VOLUME_ADOPT,    /* Its node describes a volume that the servers have no record of. */
+    VOLUME_CHOOSE,   /* The record is replaced by what volume_recovery_choose() has returned. */
 };
 struct volume_order {
     enum volume_job job;

@@ -24,6 +24,7 @@ enum step {
     STEP_DOOM,    /* the log knows that it is to be deleted */
     STEP_DELETE,  /* its node deletes it */
     STEP_FORGET,  /* the log knows that it is gone */
+    STEP_FOUND,   /* The log records where the nodes' reports say that it is. */
     STEP_NOTE,    /* the log knows what went wrong */
     STEP_END,
 };

@@ -327,6 +327,19 @@ static void renew_allocs(struct state *st, uint64_t raft_index)
         a->alloc_modify_index = raft_index;
 }
 
+/* Nobody else has seen these objects yet, either. */
+void state_reader_mark_unconfirmed(struct state_reader *r)
+{
+    cleanup_snap struct snap *snap = state_reader_pin(r);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (struct node *n; (n = (struct node *)state_next(&it));)
+        n->outdated = true;
+    state_iter_all(&it, snap, TABLE_VOLUMES);
+    for (struct volume *v; (v = (struct volume *)state_next(&it));)
+        v->unconfirmed = true;
+}
+
 struct snap *state_reader_pin(struct state_reader *r)
 {
     assert(r->ended);

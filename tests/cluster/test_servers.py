@@ -17,17 +17,34 @@ from jobs import blocks_of
 def servers(hosts):
     """Three servers and a client agent that are ready, the client last."""
     need_binary()
-    return fleet.start_servers(hosts(4), 3)
+    return fleet.start_servers(hosts(4), 3, 'min_heartbeat_ttl = "1s"')
 
 
 def test_any_server_leads_to_a_client_agent(servers):
-    """The client keeps its connection to one server; the others find it there."""
-    agents = servers[:3]
+    """The client keeps its connection to one server; the others find it there. If that one falls
+    silent without resetting the connection, the client turns to another before it is missed."""
+    *agents, client = servers
     agents[0].put("/v1/jobs", chaos.job("hello", "true", "batch"))
     alloc = agents[0].wait_allocs("hello", "complete")[0]
     for agent in agents:
         files = agent.get(f"/v1/client/fs/ls/{alloc['ID']}?path=/")
         assert "alloc" in {f["Name"] for f in files}, agent.host.label
+
+    def connected():
+        found = client.host.run("ss", "-tnH", "state", "established", "dport = 4647").stdout
+        return {a for a in agents if f"{a.host.address}:4647" in found}
+
+    def on_a_follower():
+        client.stop()
+        client.start().wait_client()
+        return connected() - {leader}
+
+    leader = fleet.wait_leader(agents)
+    (silent,) = wait_until(on_a_follower, what="a connection to a follower")
+    silent.host.cut()
+    wait_until(lambda: connected() - {silent}, what="a connection to another server")
+    wait_until(lambda: leader.get(f"/v1/client/fs/ls/{alloc['ID']}?path=/"))
+    assert "Node heartbeat missed" not in leader.host.journal()
 
 
 LINE = "[INFO]  agent: caught SIGHUP"

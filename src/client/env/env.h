@@ -55,6 +55,8 @@ struct client_env {
     int64_t consul_watches;             /* The blocking queries that templates hold in Consul. */
     struct secrets_wait secrets;
     bool stopping;
+    /* The servers may have lost their state, so an empty answer from them proves nothing. */
+    bool servers_in_doubt;
     uint32_t api_sockets;                /* The number of sockets that were made for tasks. */
     struct vaults *vaults;               /* vault/vault.h; NULL: this node knows no Vault */
     struct volume_keeper *volumes;       /* client/volume/volume_keeper.h */

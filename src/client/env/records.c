@@ -9,10 +9,9 @@
 
 #define S struct token_record
 static const struct field token_record_fields[] = {
-    F(1, name, "Name", NULL, FT_STR, N),
-    F(2, jwt, "JWT", NULL, FT_STR, N, .flags = FF_SECRET),
-    F(3, since, "Since", NULL, FT_TIME, N),
-    F(4, until, "Until", NULL, FT_TIME, N),
+    F(1, name, "Name", NULL, FT_STR, N),     F(2, jwt, "JWT", NULL, FT_STR, N, .flags = FF_SECRET),
+    F(3, since, "Since", NULL, FT_TIME, N),  F(4, until, "Until", NULL, FT_TIME, N),
+    F(5, is_due, "IsDue", NULL, FT_BOOL, N),
 };
 SCHEMA(token_record_schema, "TokenRecord", token_record_fields);
 #undef S

@@ -24,6 +24,7 @@ enum restart_due { RESTART_NONE, RESTART_IN_PLACE, RESTART_FROM_HOOK };
 struct token_record {
     const char *name, *jwt;
     nsec_t since, until; /* until 0: it does not end */
+    bool is_due;         /* It is renewed at once, whatever its age. */
 };
 
 struct task_record {

@@ -285,6 +285,7 @@ static void on_looked(struct alloc_runner *ar)
     checks_look(client_of(ar)->checks, ar);
     service_books_look(&client_of(ar)->services, ar);
     turn_look(ar);
+    client_volumes_note_end(ar);
 }
 
 static void on_forget(struct alloc_runner *ar)
@@ -317,9 +318,11 @@ static int make_timers(struct client *c)
     c->services_resync_timer = env_timer_new(&c->env, c);
     c->networks.timer = env_timer_new(&c->env, c);
     c->networks.sweep = env_timer_new(&c->env, c);
-    return c->heartbeat && c->poll && c->update && c->look && c->gc && c->silence && c->leave &&
-                   c->drivers_timer && c->services_timer && c->services_resync_timer &&
-                   c->networks.timer && c->networks.sweep
+    c->stall.timer = env_timer_new(&c->env, c);
+    c->volumes_timer = env_timer_new(&c->env, c);
+    return c->stall.timer && c->volumes_timer && c->heartbeat && c->poll && c->update && c->look &&
+                   c->gc && c->silence && c->leave && c->drivers_timer && c->services_timer &&
+                   c->services_resync_timer && c->networks.timer && c->networks.sweep
                ? 0
                : -ENOMEM;
 }
@@ -472,6 +475,8 @@ struct client *client_free(struct client *c)
                                      c->gc,
                                      c->silence,
                                      c->leave,
+                                     c->stall.timer,
+                                     c->volumes_timer,
                                      c->services_timer,
                                      c->services_resync_timer};
     for (size_t i = 0; i < ARRAY_LEN(timers); i++)

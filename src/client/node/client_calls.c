@@ -15,8 +15,10 @@ static void deliver(void *arg)
     struct pending *p = arg;
     struct client *c = p->c;
     list_del(&p->node);
-    if (c)
+    if (c) {
+        client_route_answered(c, p->call);
         p->cb(c, p->call, p->user);
+    }
     rpc_call_free(p->call);
     free(p);
 }
@@ -51,6 +53,7 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     list_add_tail(&c->calls, &p->node);
     call->ctx = p;
     call->done = on_done;
+    client_route_sent(c, call);
     /* Thousands of watches can be due at once, and the server may be in this process. */
     if (call->method->flags & RPC_BLOCKING)
         rpc_invoke_later(c->rpc, call);

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "client/node/listing.h"
+#include "client/task/tokens.h"
 
 #define POLL_MAX_TIME (5 * NSEC_MIN)
 #define LOOK_AGAIN_MS 500
@@ -59,30 +60,6 @@ static void forget_versions(struct client *c)
 static bool is_unfinished(const struct alloc_runner *ar)
 {
     return !ar->done && !ar->removed;
-}
-
-/* A blank state was found. What has ended stays, too: it need not be done again if a copy comes
- * back. False: that took too long, or nothing is here. */
-static bool keep_orphans(struct client *c)
-{
-    size_t n = 0;
-    nsec_t now = now_mono();
-    list_for_each (it, &c->allocs.all)
-        n += !list_item(it, struct alloc_runner, node)->removed;
-    if (n == 0 || c->env.config.dev) /* -dev: its servers never have a state from before */
-        return false;
-    if (!c->orphans_until) {
-        c->orphans_until = now + ORPHANS_MAX_TIME;
-        log_warn("client",
-                 "the servers have lost their state and know none of the %zu allocations here: "
-                 "what runs goes on for %d minutes and is stopped then, unless a saved state that "
-                 "has it is restored or this node is given other work",
-                 n, (int)(ORPHANS_MAX_TIME / NSEC_MIN));
-    }
-    if (now < c->orphans_until)
-        return true;
-    log_warn("client", "no saved state was restored: what the servers do not know is stopped");
-    return false;
 }
 
 static bool mentioned(const struct client_allocs_reply *reply, const struct alloc_runner *ar)
@@ -159,7 +136,7 @@ static bool take(struct client *c, const struct allocation *alloc)
 static void go_on(struct client *c, uint64_t index)
 {
     c->allocs_index = index;
-    c->orphans_until = 0;
+    client_end_orphans(c);
     client_let_go(c);
 }
 
@@ -257,6 +234,24 @@ static void follow(struct client *c, const struct client_allocs_reply *reply,
     send_poll(c);
 }
 
+/* A restored state may lack this node's volumes, and the keys that signed identities here. An agent
+ * that has just started has registered already, but may have been away during the restore. */
+static void note_epoch(struct client *c, uint64_t epoch)
+{
+    const uint64_t before = c->epoch;
+    c->epoch = epoch;
+    if (epoch <= before)
+        return;
+    if (before)
+        client_register_again(c);
+    const nsec_t restored = (nsec_t)MIN(epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
+    list_for_each (it, &c->allocs.all) {
+        struct task_home *home = &list_item(it, struct alloc_runner, node)->home;
+        for (size_t i = 0; i < home->n_tasks; i++)
+            task_renew_identities(&home->tasks[i], restored);
+    }
+}
+
 static void on_list(struct client *c, struct rpc_call *call, void *user)
 {
     const struct client_allocs_reply *reply = call->reply;
@@ -275,7 +270,8 @@ static void on_list(struct client *c, struct rpc_call *call, void *user)
         return;
     c->doubts = l.doubtful;
     c->asks_at_once = l.doubtful;
-    if (!l.doubtful && !(listing_is_of_a_blank_state(reply, &l) && keep_orphans(c))) {
+    note_epoch(c, reply->epoch);
+    if (!l.doubtful && !client_keep_orphans(c, reply, listing_is_of_a_blank_state(reply, &l))) {
         follow(c, reply, &l);
         return;
     }
@@ -286,7 +282,7 @@ static void on_list(struct client *c, struct rpc_call *call, void *user)
 
 static nsec_t patience(const struct client *c)
 {
-    return c->orphans_until ? MAX(c->orphans_until - now_mono(), NSEC_SEC) : POLL_MAX_TIME;
+    return MIN(MAX(client_orphans_time_left(c), NSEC_SEC), POLL_MAX_TIME);
 }
 
 static void send_poll(struct client *c)

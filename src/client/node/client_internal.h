@@ -56,7 +56,13 @@ struct client {
     bool io_asked;                /* a task has, or had, an io_weight of its own */
     uint64_t memory_low;          /* of nomad.slice; UINT64_MAX: not known */
     struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
-        *services_timer, *services_resync_timer;
+        *services_timer, *services_resync_timer, *volumes_timer;
+    struct {
+        struct client_timer *timer;
+        const struct rpc_call *call; /* The heartbeat or registration that awaits its answer. */
+        char server[128];            /* It was sent there. */
+        unsigned count;              /* So many in a row have got no answer. */
+    } stall;
     struct service_books services;
     unsigned services_calls; /* that tell the servers of them, under way */
     bool services_late;      /* its timer is that of a retry */
@@ -93,10 +99,16 @@ struct client {
         uint64_t min_index, list_index;
         bool allow_stale, all_taken;
     } pull;
-    bool asks_at_once;     /* the next one is not waited for */
-    bool doubts;           /* ... and is one that the leader vouches for */
-    bool refused;          /* a server has, with this identity: the leader is asked */
-    nsec_t orphans_until;  /* the servers have begun anew; 0: they have not */
+    bool asks_at_once; /* the next one is not waited for */
+    bool doubts;       /* ... and is one that the leader vouches for */
+    bool refused;      /* a server has, with this identity: the leader is asked */
+    uint64_t epoch;    /* of the last list of allocations */
+    struct {
+        nsec_t since;   /* monotonic; 0 if there are none */
+        uint64_t epoch; /* of the emptied servers */
+        bool released;  /* An operator has asked to stop them. */
+        char warning[320];
+    } orphans;
     nsec_t last_heartbeat; /* 0: none yet */
     nsec_t heartbeat_ttl;  /* as the servers said last; 0: they have not taken this agent yet */
     nsec_t heard;          /* the servers, or when this agent began to try */
@@ -158,6 +170,8 @@ void client_consul_passed(struct client *c);
 
 /* client_volumes.c */
 int client_volumes_create(struct client *c, struct err *err);
+/* The allocation may just have ended, and other tasks may be waiting for its volumes. */
+void client_volumes_note_end(struct alloc_runner *ar);
 
 /* client_gc.c: makes room if need be; again whenever something has gone or come */
 void client_gc(struct client *c);
@@ -195,11 +209,25 @@ void client_on_heartbeat_timer(void *user);
 void client_follow_anew(struct client *c);
 void client_on_poll_timer(void *user);
 
+/* client_orphans.c. Returns whether the allocations here are kept although `list` lacks them.
+ * `is_blank` is what listing_is_of_a_blank_state() says of it. */
+bool client_keep_orphans(struct client *c, const struct client_allocs_reply *list, bool is_blank);
+/* Returns the time until client.orphan_timeout has passed, or INT64_MAX. */
+nsec_t client_orphans_time_left(const struct client *c);
+/* The client has followed a list of allocations. */
+void client_end_orphans(struct client *c);
+/* The next list is followed, whatever it lacks. Returns how many allocations that will stop. */
+size_t client_release_orphans(struct client *c);
+
 /* client_silence.c: after each word from the servers, and when an allocation has come */
 void client_watch_silence(struct client *c);
 
 /* client_route.c: where calls go when this agent has no server */
 int client_route(struct client *c, struct err *err);
+/* These enclose every call to the servers. If a heartbeat stays unanswered, the client closes its
+ * connections to that server, and all calls turn to the next one. */
+void client_route_sent(struct client *c, const struct rpc_call *call);
+void client_route_answered(struct client *c, const struct rpc_call *call);
 void client_learn_servers(struct client *c, const struct node_update_reply *reply);
 
 /* client_update.c */

@@ -13,6 +13,7 @@ void client_alloc_restart(void *impl, struct rpc_call *call);
 void client_alloc_signal(void *impl, struct rpc_call *call);
 void client_alloc_gc(void *impl, struct rpc_call *call);
 void client_node_gc(void *impl, struct rpc_call *call);
+void client_stop_orphans(void *impl, struct rpc_call *call);
 void client_alloc_checks(void *impl, struct rpc_call *call);
 void client_alloc_stats(void *impl, struct rpc_call *call);
 void client_identity_get(void *impl, struct rpc_call *call);

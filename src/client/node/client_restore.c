@@ -168,6 +168,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
         resume(list_item(it, struct alloc_runner, node), items, n);
     client_look_at_cores(c);
     c->restored = c->allocs.units_known = true;
+    c->env.servers_in_doubt = !list_empty(&c->allocs.all);
     client_servers_start(c);
 }
 

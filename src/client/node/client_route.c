@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* An agent without a server: what it cannot answer itself goes to one. */
+#include <stdio.h>
+
+#include "base/log.h"
 #include "client/node/client_internal.h"
+
+/* A server holds a call for RPC_HOLD during an election. What is then left of the servers' default
+ * grace of ten seconds is enough to reach another one. */
+#define STALL_MS ((uint64_t)((RPC_HOLD + NSEC_SEC) / NSEC_MSEC))
 
 static uint64_t dice(void)
 {
@@ -43,6 +50,44 @@ static enum rpc_where find(void *ctx, struct rpc_call *call, struct rpc_target *
 static void failed(void *ctx, const char *address)
 {
     server_list_failed(&((struct client *)ctx)->servers, address);
+}
+
+/* A server whose packets are dropped resets no connection, and the keepalive of one takes longer
+ * than the servers wait for a heartbeat. */
+static void on_stall(void *user)
+{
+    struct client *c = user;
+    char current[sizeof(c->stall.server)];
+    snprintf(current, sizeof(current), "%s", server_list_current(&c->servers));
+    log_warn("client", "server %s does not answer the heartbeat: turning to another one", current);
+    c->stall.count++;
+    c->stall.call = NULL;
+    server_list_failed(&c->servers, current);
+    rpc_wire_hang_up(c->env.config.wire, current);
+    /* The list may have moved on since the call was sent, with or without the call. */
+    rpc_wire_hang_up(c->env.config.wire, c->stall.server);
+}
+
+void client_route_sent(struct client *c, const struct rpc_call *call)
+{
+    const struct rpc_method *m = call->method;
+    if (c->servers.all.n < 2 || m->subject.kind != SUBJECT_NODE_SESSION || !(m->flags & RPC_WRITE))
+        return;
+    c->stall.call = call;
+    snprintf(c->stall.server, sizeof(c->stall.server), "%s", server_list_current(&c->servers));
+    /* If no server answers in time, the leader is slow, and new connections only add to its load.
+     */
+    const size_t rounds = MIN(c->stall.count / c->servers.all.n, (size_t)4);
+    env_timer_start(c->stall.timer, on_stall, STALL_MS << rounds);
+}
+
+void client_route_answered(struct client *c, const struct rpc_call *call)
+{
+    if (call != c->stall.call)
+        return;
+    c->stall.call = NULL;
+    c->stall.count = 0;
+    env_timer_stop(c->stall.timer);
 }
 
 int client_route(struct client *c, struct err *err)

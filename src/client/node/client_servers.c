@@ -63,12 +63,18 @@ static void learn_identity(struct client *c, const struct node_update_reply *rep
     client_keep_identity(c);
 }
 
+static void on_unknown(struct client *c)
+{
+    c->registered = c->ready = false;
+    c->env.servers_in_doubt = true;
+}
+
 /* The servers do not know the node, or not by what it has shown. The identity stays on disk until a
  * registration succeeds, because a corrected configuration may make it valid again. */
 static void on_denied(struct client *c)
 {
     credentials_denied(&c->credentials);
-    c->registered = c->ready = false;
+    on_unknown(c);
 }
 
 static void follow_ttl(struct client *c, const struct node_update_reply *reply)
@@ -101,7 +107,7 @@ static void on_status(struct client *c, struct rpc_call *call, void *user unused
         log_warn("client", "heartbeat failed: %s", call->err.text);
         snprintf(c->trouble, sizeof(c->trouble), "%s", call->err.text);
         if (says_unknown_node(call))
-            c->registered = c->ready = false;
+            on_unknown(c);
         else if (call->code == 403)
             on_denied(c);
         try_later(c);

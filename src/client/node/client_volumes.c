@@ -36,6 +36,11 @@ static void on_settled(struct client_env *env)
     }
 }
 
+static void on_user_ended(void *user)
+{
+    on_settled(&((struct client *)user)->env);
+}
+
 static bool uses(const struct alloc_runner *ar, const char *volume)
 {
     const struct task_group *g = ar->home.group;
@@ -55,9 +60,26 @@ static const char *user_of(struct client_env *env, struct arena *a, const char *
     return NULL;
 }
 
+static bool has_unknown_user(struct client_env *env, const char *volume)
+{
+    list_for_each (it, &above(env)->allocs.all) {
+        const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (ar->removed && !ar->done && uses(ar, volume))
+            return true;
+    }
+    return false;
+}
+
+void client_volumes_note_end(struct alloc_runner *ar)
+{
+    if (ar->removed && ar->home.group && ar->home.group->volumes.n && !ar->home.env->stopping)
+        env_timer_start(client_of(ar)->volumes_timer, on_user_ended, 0);
+}
+
 int client_volumes_create(struct client *c, struct err *err)
 {
-    static const struct volume_keeper_ops ops = {on_news, on_ready, on_settled, user_of};
+    static const struct volume_keeper_ops ops = {on_news, on_ready, on_settled, user_of,
+                                                 has_unknown_user};
     return volume_keeper_create(&c->env, &ops, &c->env.volumes, err);
 }
 
@@ -117,6 +139,9 @@ void client_volume_fill(void *impl, struct rpc_call *call)
     const char *user = v ? user_of(&c->env, call->arena, v->name) : NULL;
     if (user)
         rpc_fail(call, 409, "volume \"%s\" is in use by %s", v->name, user);
+    else if (v && volume_keeper_is_complete(c->env.volumes, &v->id))
+        rpc_fail(call, 409, "volume \"%s\" is complete on this node and is not overwritten",
+                 v->name);
     else if (v)
         volume_fill(&c->env, v, call);
     else

@@ -38,7 +38,5 @@ static inline bool listing_has_come(const struct full_allocs_reply *r, uint64_t 
 }
 
 /* A state that gives this node nothing to do and knows less than it does was not restored but begun
- * anew, perhaps because all servers were lost. A copy of theirs may still come back: what runs goes
- * on for so long. */
-#define ORPHANS_MAX_TIME (5 * NSEC_MIN)
+ * anew, perhaps because all servers were lost. A snapshot of theirs may still be restored. */
 bool listing_is_of_a_blank_state(const struct client_allocs_reply *list, const struct listing *l);

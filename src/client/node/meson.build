@@ -18,6 +18,7 @@ client_sources += files(
   'client_names.c',
   'client_networks.c',
   'client_node.c',
+  'client_orphans.c',
   'client_plugins.c',
   'client_restore.c',
   'client_route.c',

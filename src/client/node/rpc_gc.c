@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Allocations.GarbageCollect and GarbageCollectAll. */
+/* Allocations.GarbageCollect and GarbageCollectAll, and ClientAllocations.StopOrphans. */
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
 
@@ -18,5 +18,19 @@ void client_node_gc(void *impl, struct rpc_call *call)
 {
     client_gc_all(impl);
     rpc_reply(call);
+    rpc_finish(call);
+}
+
+void client_stop_orphans(void *impl, struct rpc_call *call)
+{
+    struct client *c = impl;
+    struct orphans_reply *reply = rpc_reply(call);
+    if (!reply) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    reply->stopped = (int64_t)client_release_orphans(c);
+    if (c->orphans.released)
+        client_follow_anew(c);
     rpc_finish(call);
 }

@@ -22,7 +22,8 @@ struct token_renewal {
     struct rpc_call *call;
     struct client_timer *timer;
     unsigned failures;
-    nsec_t begun; /* monotonic: the step waits since then; 0: the task runs */
+    nsec_t begun;   /* monotonic: the step waits since then; 0: the task runs */
+    bool is_active; /* The step has begun and has not been undone. */
 };
 
 static void ask(void *user);
@@ -218,6 +219,13 @@ static void ask(void *user)
     }
 }
 
+void task_renew_identities(struct task_runner *tr, nsec_t restored)
+{
+    struct token_renewal *t = tr->renewal;
+    if (tokens_mark_due(tr->task, &tr->tokens.all, restored) && t && t->is_active && !t->call)
+        wait_for(t, 0);
+}
+
 /* ---- the step ---- */
 
 static int begin_identity(void *of, struct step_failure *f)
@@ -228,6 +236,7 @@ static int begin_identity(void *of, struct step_failure *f)
     struct token_renewal *t = renewal_of(tr);
     if (!t || take_given(t) < 0)
         return -ENOMEM;
+    t->is_active = true;
     if (tokens_next(tr->task, &t->tr->tokens.all) > now_wall())
         return write_files(t, NULL, &f->err);
     t->begun = now_mono();
@@ -243,6 +252,7 @@ static void rest(struct token_renewal *t)
     if (t->timer)
         env_timer_stop(t->timer);
     t->begun = 0;
+    t->is_active = false;
 }
 
 static void cancel_identity(void *of)
@@ -254,7 +264,10 @@ static void cancel_identity(void *of)
 static void started(void *of)
 {
     struct task_runner *tr = of;
-    if (task_has_identities(tr->task) && renewal_of(tr))
+    if (!task_has_identities(tr->task) || !renewal_of(tr))
+        return;
+    tr->renewal->is_active = true;
+    if (!tr->renewal->call)
         wait_for_next(tr->renewal);
 }
 

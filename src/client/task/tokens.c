@@ -54,7 +54,21 @@ const struct token_record *token_find(const struct objs *tokens, const char *nam
 
 nsec_t token_half(const struct token_record *t)
 {
+    if (t->is_due)
+        return 0;
     return t->until ? t->since + (t->until - t->since) / 2 : INT64_MAX;
+}
+
+bool tokens_mark_due(const struct task *t, const struct objs *tokens, nsec_t signed_before)
+{
+    const struct identity *i;
+    bool any = false;
+    for (size_t n = 0; (i = task_identity(t, &n));)
+        OBJS_FOR (struct token_record, token, *tokens)
+            if (streq(token->name, i->name) && token->since < signed_before &&
+                !streq(i->change_mode, "restart"))
+                any = token->is_due = true;
+    return any;
 }
 
 int tokens_due(struct arena *a, const struct task *t, const struct objs *tokens, nsec_t now,

@@ -29,6 +29,9 @@ void tokens_free(struct token_list *l);
 const struct token_record *token_find(const struct objs *tokens, const char *name);
 /* When half of its life is over; INT64_MAX: it does not end. */
 nsec_t token_half(const struct token_record *t);
+/* Makes the tokens due that were signed before that time, unless a new one would restart the task.
+ * Returns whether there are any. */
+bool tokens_mark_due(const struct task *t, const struct objs *tokens, nsec_t signed_before);
 /* Names of the identities that have no token, or one whose half is over. -ENOMEM. */
 int tokens_due(struct arena *a, const struct task *t, const struct objs *tokens, nsec_t now,
                struct strs *ret);
@@ -43,8 +46,11 @@ struct task_home;
 struct user_ids;
 int token_write(const struct task_home *h, const char *task, const struct identity *i,
                 const char *jwt, const struct user_ids *user, bool for_all, struct err *err);
-/* Likewise one that another system has given the task. whose: "vault"; path: below the task's
- * directory. */
 struct task_runner;
+/* task_identity.c: the servers have restored a snapshot at that time, which may lack the key that
+ * signed the task's identities. They are signed again. */
+void task_renew_identities(struct task_runner *tr, nsec_t restored);
+/* Writes a token that another system has given the task, as token_write() does. whose: "vault";
+ * path: below the task's directory. */
 int token_write_secret(struct task_runner *tr, const char *whose, const char *path,
                        const char *token, struct err *err);

@@ -67,6 +67,15 @@ static int check_users(struct volume_change *ch)
                 : 0;
 }
 
+/* A repeated or outdated order to receive the volume does not make a complete copy partial. */
+static void merge_definition(struct volume_record *all, const struct volume_record *w)
+{
+    all->create_time = w->create_time;
+    all->capabilities = w->capabilities;
+    all->constraints = w->constraints;
+    all->arriving &= w->arriving;
+}
+
 /* What the request leaves out stays as it is. */
 static int merge(struct volume_change *ch)
 {
@@ -93,6 +102,8 @@ static int merge(struct volume_change *ch)
         all->capacity = w->capacity;
     if (ch->what == KEEPER_REGISTER && !isempty(path))
         all->host_path = path;
+    if (ch->redefines)
+        merge_definition(all, w);
     ch->want = all;
     return 0;
 }
@@ -215,7 +226,12 @@ static struct volume_record *record_of(struct arena *a, const struct node_volume
                                     .capacity_min = args->capacity_min,
                                     .capacity_max = args->capacity_max,
                                     .capacity = args->capacity,
-                                    .parameters = args->parameters};
+                                    .parameters = args->parameters,
+                                    .since = args->order_time,
+                                    .create_time = args->create_time,
+                                    .arriving = args->arriving,
+                                    .capabilities = args->capabilities,
+                                    .constraints = args->constraints};
     return model_copy(&volume_record_schema, a, &r);
 }
 
@@ -240,6 +256,8 @@ void volume_keeper_call(struct volume_keeper *k, enum keeper_task what, struct r
     ch->must_exist = args->must_exist;
     ch->create_marker = args->create_marker;
     ch->remove_marker = args->remove_marker;
+    ch->describes = what == KEEPER_USAGE && args->describe;
+    ch->redefines = args->order_time != 0;
     ch->call = call;
     ch->is_requested = true;
     call->cancel = on_cancel;

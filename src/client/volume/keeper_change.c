@@ -178,7 +178,7 @@ static bool act(struct volume_change *ch)
     const struct client_config *cf = &ch->k->env->config;
     enum maker_verb verb = plans[ch->what].verb;
     const struct volume_maker *maker = maker_of(ch->want, verb);
-    if (ch->error || verb == MAKER_VERB_MAX ||
+    if (ch->error || verb == MAKER_VERB_MAX || ch->describes ||
         (isempty(ch->want->plugin_id) && verb == MAKER_REMOVE))
         return false;
     ch->order = (struct maker_order){.verb = verb,
@@ -223,12 +223,10 @@ static int take_result(struct volume_change *ch)
     return known_volume_set(ch->volume, ch->want);
 }
 
-static void set_there(struct volume_change *ch, bool there)
+static bool changes_record(const struct volume_change *ch)
 {
-    bool news = ch->volume->there != there;
-    ch->volume->there = there;
-    if (news)
-        ch->k->ops->news(ch->k->env);
+    return plans[ch->what].after == VOLUME_PHASE_READY ||
+           (ch->what == KEEPER_USAGE && ch->redefines);
 }
 
 /* True: it is being written. After an error the record says again what it said before; one of a
@@ -238,12 +236,29 @@ static bool keep(struct volume_change *ch)
     const struct plan *p = &plans[ch->what];
     if (ch->error)
         return ch->phase != VOLUME_PHASE_MAKING && p->before != UNCHANGED && save(ch, ch->phase);
-    if (p->after == UNCHANGED || p->after == FORGOTTEN)
+    if (!changes_record(ch))
         return false;
     int r = take_result(ch);
     if (r < 0)
         fail(ch, 503, r);
-    return r == 0 && save(ch, p->after);
+    return r == 0 && save(ch, VOLUME_PHASE_READY);
+}
+
+static struct volume *describe(struct arena *a, const struct volume_record *r)
+{
+    const struct volume v = {.id = r->id,
+                             .ns = r->ns,
+                             .name = r->name,
+                             .plugin_id = r->plugin_id,
+                             .constraints = r->constraints,
+                             .capacity_min = r->capacity_min,
+                             .capacity_max = r->capacity_max,
+                             .capacity = r->capacity,
+                             .capabilities = r->capabilities,
+                             .parameters = r->parameters,
+                             .host_path = r->host_path,
+                             .create_time = r->create_time};
+    return model_copy(&volume_schema, a, &v);
 }
 
 static void answer(struct volume_change *ch)
@@ -266,6 +281,7 @@ static void answer(struct volume_change *ch)
         .inode = ch->result.inode,
         .birth_time = ch->result.birth_time,
         .marker_done = ch->result.marker_done,
+        .described = ch->describes ? describe(call->arena, ch->want) : NULL,
         .used = ch->order.verb == MAKER_MAKE || !ch->order.volume ? -1 : ch->result.used};
     rpc_finish(call);
 }
@@ -282,13 +298,13 @@ static void end(struct volume_change *ch)
         log_info("client", "volume \"%s\" (%s) %s", ch->want->name, UUID_Z(&ch->want->id), p->done);
     if (ch->volume)
         ch->volume->now = NULL;
-    if (ch->volume && !ch->error && p->after == VOLUME_PHASE_READY)
-        set_there(ch, true);
-    if (ch->volume && gone) {
-        if (ch->volume->there)
-            set_there(ch, false);
+    const bool is_news = ch->volume && (gone || (!ch->error && changes_record(ch)));
+    if (is_news && gone)
         forget(ch);
-    }
+    else if (is_news)
+        ch->volume->there = true;
+    if (is_news)
+        k->ops->news(k->env);
     answer(ch);
     volume_change_drop(ch);
     k->go_on(k);

@@ -48,7 +48,9 @@ struct volume_change {
     const char *snapshot;
     bool must_exist; /* These three are those of node_volume_args. */
     int64_t create_marker, remove_marker;
-    int64_t phase; /* that it had before */
+    bool describes; /* The answer is the record, and nothing is measured. */
+    bool redefines; /* The request has something to record, even if it only asks for the usage. */
+    int64_t phase;  /* that it had before */
     enum change_step step;
     bool begun;
     bool works; /* the thread pool has it */

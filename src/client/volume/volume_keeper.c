@@ -32,9 +32,28 @@ const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, 
     return v && v->record->phase == VOLUME_PHASE_READY ? host_volume_of(a, v) : NULL;
 }
 
+static int add_report(struct arena *a, const struct volume_record *r, struct objs *to)
+{
+    const struct volume_report report = {.id = r->id,
+                                         .ns = r->ns,
+                                         .since = r->since,
+                                         .arriving = r->arriving,
+                                         .capacity_min = r->capacity_min,
+                                         .capacity_max = r->capacity_max,
+                                         .capacity = r->capacity};
+    struct volume_report *copy = model_copy(&volume_report_schema, a, &report);
+    return copy ? objs_add(a, to, copy) : -ENOMEM;
+}
+
+bool volume_keeper_is_complete(const struct volume_keeper *k, const struct uuid *id)
+{
+    const struct known_volume *v = known_volume_find(k, id);
+    return v && v->record->since && !v->record->arriving;
+}
+
 int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct node *n)
 {
-    int r = 0;
+    int r = smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
     for (size_t i = 0; r == 0 && i < k->makers.n; i++) {
         const char *key = arena_printf(a, "plugins.host_volume.%s.version", k->makers.items[i].key);
         r = key ? smap_set(a, &n->attributes, key, arena_strdup(a, k->makers.items[i].value))
@@ -42,6 +61,8 @@ int volume_keeper_add(const struct volume_keeper *k, struct arena *a, struct nod
     }
     list_for_each (it, &k->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (r == 0)
+            r = add_report(a, v->record, &n->volume_reports);
         if (!v->there || r < 0)
             continue;
         struct host_volume *h = host_volume_of(a, v);
@@ -164,7 +185,8 @@ bool volume_keeper_clear(struct volume_keeper *k)
 bool volume_keeper_must_wait(const struct volume_keeper *k, const char *name)
 {
     const struct known_volume *v = known_volume_named(k, name);
-    return v && v->now && (!v->there || volume_change_is_alone(v->now));
+    return (v && v->now && (!v->there || volume_change_is_alone(v->now))) ||
+           k->ops->has_unknown_user(k->env, name);
 }
 
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id)

@@ -14,6 +14,8 @@ struct volume_keeper_ops {
     void (*settled)(struct client_env *env);
     /* Who uses it here, for people, in `a`; NULL: nobody. */
     const char *(*user_of)(struct client_env *env, struct arena *a, const char *volume);
+    /* Returns whether an allocation that the servers have forgotten is still stopping with it. */
+    bool (*has_unknown_user)(struct client_env *env, const char *volume);
 };
 
 /* Reads the records. */
@@ -24,12 +26,14 @@ struct volume_keeper *volume_keeper_free(struct volume_keeper *k);
 /* Once the units of systemd can be asked for: are all volumes there that can be? Nothing that could
  * use one starts before, but a program that hangs holds up nobody for long. */
 bool volume_keeper_start(struct volume_keeper *k);
-/* Tells whether the volume of that name is being brought back, or changed in a way that allows no
- * user. */
+/* Tells whether the volume of that name is being brought back, is changed in a way that allows no
+ * user, or is still used by an allocation that the servers could not count as a writer. */
 bool volume_keeper_must_wait(const struct volume_keeper *k, const char *name);
 /* Returns the volume of that name as its record has it, even if it is not there yet, or NULL. */
 const struct host_volume *volume_keeper_recorded(const struct volume_keeper *k, struct arena *a,
                                                  const char *name);
+/* Returns whether the volume is known to have all its data here, so no move may overwrite it. */
+bool volume_keeper_is_complete(const struct volume_keeper *k, const struct uuid *id);
 /* Its size holds only while its files stay in their project: launch.keep_projects. */
 bool volume_keeper_counts(const struct volume_keeper *k, const struct uuid *id);
 /* Returns whether the node can make such volumes. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/table.h"
+#include "model/volume.h"
 
 #define N CHG_NONE
 
@@ -20,6 +21,11 @@ static const struct field fields[] = {
     F(9, parameters, "Parameters", NULL, FT_SMAP, N),
     F(10, phase, "Phase", NULL, FT_INT, N),
     F(11, snapshot, "Snapshot", NULL, FT_STR, N),
+    F(12, since, "Since", NULL, FT_INT, N),
+    F(13, create_time, "CreateTime", NULL, FT_INT, N),
+    F(14, arriving, "Arriving", NULL, FT_BOOL, N),
+    F(15, capabilities, "Capabilities", NULL, FT_OBJS, N, .sub = &volume_capability_schema),
+    F(16, constraints, "Constraints", NULL, FT_OBJS, N, .sub = &constraint_schema),
 };
 SCHEMA(volume_record_schema, "VolumeRecord", fields);
 #undef S

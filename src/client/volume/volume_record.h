@@ -21,6 +21,11 @@ struct volume_record {
     struct smap parameters;
     int64_t phase; /* enum volume_phase */
     const char *snapshot;
+    /* The rest is only kept for servers whose restored snapshot is older than the volume or its
+     * last move. `since` and `arriving` are those of struct volume_report. */
+    int64_t since, create_time;
+    bool arriving;
+    struct objs capabilities, constraints;
 };
 
 extern const struct schema volume_record_schema;

@@ -148,6 +148,11 @@ static void on_answer(struct client *c, struct rpc_call *call, void *user)
         return;
     }
     w->slot = slot_release(w->slot);
+    /* Emptied servers know no service and no identity. Their answer would restart tasks. */
+    if (w->all->env->servers_in_doubt && (!call->code || call->code == 403)) {
+        env_timer_start(w->timer, ask, retry_ms(w));
+        return;
+    }
     w->is_too_large = is_too_large;
     if (call->code) {
         set_trouble(w, call->err.text);

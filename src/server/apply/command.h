@@ -10,8 +10,8 @@
  * events, and say how many of their versions are kept; each version keeps the status that it ended
  * with; nodes are purged, and may limit how many allocations they get. 4, instances of services,
  * and a client's word that comes after a later one is not heard. 5, access control, variables,
- * keys, quotas, volumes that nodes make, deployments, and jobs that launch others. Version 6 and later
- * ones are listed in docs/raft.md. */
+ * keys, quotas, volumes that nodes make, deployments, and jobs that launch others. Version 6 and
+ * later ones are listed in docs/raft.md. */
 #pragma once
 #include "model/access.h"
 #include "model/cluster.h"
@@ -93,6 +93,7 @@ enum volume_op { /* numbers are part of the log */
                  VOLUME_OP_FORGET,
                  VOLUME_OP_FAILED, /* `failure` says what of it, once more */
                  VOLUME_OP_LEFT,   /* the copy on `from_node` is gone */
+                 VOLUME_OP_FOUND,  /* It is as its nodes report it. Since version 6 */
                  VOLUME_OP_MAX
 };
 

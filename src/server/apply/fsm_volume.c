@@ -268,14 +268,6 @@ static bool name_is_free(struct fsm_apply *f, const struct node *n, const struct
     return !f->result->code;
 }
 
-static bool has_copy(const struct volume *v, const struct uuid *node)
-{
-    size_t i = 0;
-    while (i < v->copies.n && !uuid_eq(&v->copies.items[i], node))
-        i++;
-    return i < v->copies.n;
-}
-
 /* It goes from one node to another, arrives there or returns. Whoever says so late, when something
  * else has become of it, is refused: somebody may write to it by now. */
 static bool may_go(const struct volume *old, const struct volume *v)
@@ -283,7 +275,7 @@ static bool may_go(const struct volume *old, const struct volume *v)
     bool goes = streq(v->unfinished, VOLUME_MOVE);
     if (uuid_eq(&v->node_id, &old->node_id))
         return !goes || streq(old->unfinished, VOLUME_MOVE);
-    return goes ? isempty(old->unfinished) && !has_copy(old, &v->node_id)
+    return goes ? isempty(old->unfinished) && !volume_has_copy_on(old, &v->node_id)
                 : streq(old->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &old->from_node);
 }
 
@@ -320,10 +312,71 @@ static void store(struct fsm_apply *f, const struct volume *old, struct volume *
     v->create_time = old ? old->create_time : f->cmd->now;
     v->modify_time = f->cmd->now;
     v->node_pool = n->node_pool;
-    if (old)
+    if (old) {
         v->state = old->state;
+        v->unconfirmed = old->unconfirmed;
+        v->conflict = old->conflict;
+        v->chosen_time = old->chosen_time;
+    }
     v->state = state_of(n, v);
     state_upsert_volume(f->st, v);
+}
+
+int volume_displaced_users(struct arena *a, const struct snap *snap, const struct volume *v,
+                           struct objs *ret)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->desired_status == ALLOC_RUN && x->client_status != ALLOC_COMPLETE &&
+            !alloc_is_replaced(x) && streq(x->ns, v->ns) && volume_use_of(x, v->name) &&
+            objs_add(a, ret, (void *)x) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* They cannot start where the volume is not, and their failures there were not their own. */
+static void displace_users(struct fsm_apply *f, const struct volume *old)
+{
+    struct objs users = {0};
+    if (volume_displaced_users(f->arena, f->snap, old, &users) < 0)
+        abort();
+    OBJS_FOR (const struct allocation, x, users) {
+        struct allocation *a = model_copy(&allocation_schema, f->arena, x);
+        if (!a || !(a->desired_transition = model_new(&desired_transition_schema, f->arena)))
+            abort();
+        if (a->client_status == ALLOC_FAILED)
+            a->desired_transition->force_reschedule = 1;
+        else
+            a->desired_transition->migrate = 1;
+        a->modify_time = f->cmd->now;
+        state_upsert_alloc(f->st, a);
+    }
+}
+
+/* The leader has compared the record with the nodes' reports (server/volume_recovery.h). The time
+ * of the record stays unless the volume's place changes, because reports are compared with it. */
+static void store_found(struct fsm_apply *f, const struct volume *old, struct volume *v)
+{
+    const struct node *n = state_get_node(f->snap, &v->node_id);
+    const bool changes_node = old && !uuid_eq(&old->node_id, &v->node_id);
+    if (v->modify_index != (old ? old->modify_index : 0))
+        fsm_refuse(f, 409, "volume %s has changed meanwhile: try again", UUID_Z(&v->id));
+    else if ((!old || changes_node) && !is_there(n, v))
+        fsm_refuse(f, 409, "node %s does not have volume %s", UUID_Z(&v->node_id), UUID_Z(&v->id));
+    else if (!state_get_namespace(f->snap, v->ns) && !old)
+        fsm_refuse(f, 400, "host volume %s is in nonexistent namespace %s", UUID_Z(&v->id), v->ns);
+    if (f->result->code || (!old && (!name_is_free(f, n, v) || !quota_has_room(f, NULL, v))))
+        return;
+    if (!old || changes_node || !streq(old->unfinished, v->unfinished))
+        v->modify_time = f->cmd->now;
+    v->node_pool = n ? n->node_pool : v->node_pool;
+    v->state = old ? old->state : VOLUME_PENDING;
+    v->state = state_of(n, v);
+    if (changes_node)
+        displace_users(f, old);
+    state_upsert_volume(f->st, v);
+    fsm_put_evals(f);
 }
 
 /* Its node is about to delete it, or what is in it. */
@@ -371,9 +424,27 @@ static void note_failure(struct fsm_apply *f, const struct volume *old)
     state_upsert_volume(f->st, &now);
 }
 
+/* Until the node registers again, its report would look like a copy that nobody knows of. */
+static void forget_report(struct fsm_apply *f, const struct uuid *node, const struct uuid *volume)
+{
+    const struct node *old = state_get_node(f->snap, node);
+    if (f->cmd->version < 6 || !old || !old->volume_reports.n)
+        return;
+    struct node *n = fsm_node_change(f, node);
+    size_t kept = 0;
+    for (size_t i = 0; i < n->volume_reports.n; i++)
+        if (!uuid_eq(&((struct volume_report *)n->volume_reports.items[i])->id, volume))
+            n->volume_reports.items[kept++] = n->volume_reports.items[i];
+    if (kept == n->volume_reports.n)
+        return;
+    n->volume_reports.n = kept;
+    state_upsert_node(f->st, n);
+}
+
 static void forget_copy(struct fsm_apply *f, const struct volume *old)
 {
     struct volume now = *old;
+    forget_report(f, &f->cmd->volume.object->from_node, &old->id);
     now.copies = (struct uuids){0};
     for (size_t i = 0; i < old->copies.n; i++)
         if (!uuid_eq(&old->copies.items[i], &f->cmd->volume.object->from_node) &&
@@ -387,7 +458,7 @@ void fsm_volume(struct fsm_apply *f)
     struct volume *v = f->cmd->volume.object;
     const struct volume *old = v ? state_get_volume(f->snap, &v->id) : NULL;
     int32_t op = f->cmd->volume.op;
-    if (!v || (!old && op != VOLUME_OP_NEW))
+    if (!v || (!old && op != VOLUME_OP_NEW && op != VOLUME_OP_FOUND))
         fsm_refuse(f, 404, "volume not found");
     else if (old && op == VOLUME_OP_NEW)
         fsm_refuse(f, 409, "volume %s exists already", UUID_Z(&v->id));
@@ -399,6 +470,8 @@ void fsm_volume(struct fsm_apply *f)
         note_failure(f, old);
     else if (op == VOLUME_OP_LEFT)
         forget_copy(f, old);
+    else if (op == VOLUME_OP_FOUND)
+        store_found(f, old, v);
     else
         store(f, old, v);
 }

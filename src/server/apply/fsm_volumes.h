@@ -8,6 +8,11 @@
 int volume_users(struct arena *a, const struct snap *snap, const struct volume *v,
                  struct objs *ret);
 
+/* Lists the allocations that have to be replaced if the volume turns out to be on another node than
+ * v->node_id, including those that have failed there. Returns 0 or -ENOMEM. */
+int volume_displaced_users(struct arena *a, const struct snap *snap, const struct volume *v,
+                           struct objs *ret);
+
 /* What the allocation asks of the volume that its node knows by this name; NULL: nothing. */
 const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
 

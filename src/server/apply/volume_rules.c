@@ -163,6 +163,9 @@ static void keep_history(struct volume *v, const struct volume *old)
     v->failure = old->failure;
     v->failing_since = old->failing_since;
     v->failed_node = old->failed_node;
+    v->unconfirmed = old->unconfirmed;
+    v->conflict = old->conflict;
+    v->chosen_time = old->chosen_time;
     v->from_node = (struct uuid){0};
     v->unfinished = NULL;
 }

@@ -102,6 +102,8 @@ static void handle_register(void *impl, struct rpc_call *call)
     c->node_register.node = args->node;
     if (s->env->command_version < 3) /* older servers would not keep to it */
         args->node->max_allocs = 0;
+    if (s->env->command_version < 6) /* Older servers would not store them. */
+        args->node->volume_reports = (struct objs){0};
     server_write(s, call, c, node_updated);
 }
 
@@ -148,7 +150,7 @@ static void handle_status(void *impl, struct rpc_call *call)
     const struct node *n = state_get_node(snap, &args->node_id);
     bool known = n && !node_shows_identity(call), same = n && n->status == status,
          allowed = n && server_is_node(s, call, n);
-    bool outdated = n && n->modify_index < snap_restored(snap);
+    bool outdated = n && (n->outdated || n->modify_index < snap_restored(snap));
     reply->eligibility = n ? enum_text(&node_eligibility_texts, n->eligibility) : "";
     if (allowed && (args->renew_identity || node_shows_identity(call)))
         reply->signed_identity = server_node_identity(s, call, snap, n, args->renew_identity);
@@ -214,6 +216,7 @@ static int read_client_allocs(struct server *s, struct rpc_call *call, const str
     const struct allocation *a;
     size_t count = 0;
     *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_NODE, &args->node_id);
+    reply->epoch = snap_restored(snap) + 1;
     if (!n) /* Nomad's agents ask before they have registered */
         return 0;
     if (!uuid_eq(&n->secret_id, &args->secret_id))

@@ -8,6 +8,7 @@
 #include "server/apply/volume_rules.h"
 #include "server/methods/job_submitted.h"
 #include "server/volume_move.h"
+#include "server/volume_recovery.h"
 #include "server/volume_work.h"
 
 /* --- reads --- */
@@ -187,6 +188,40 @@ static struct volume *take_volume(struct server *s, struct rpc_call *call)
     return NULL;
 }
 
+/* Returns false if the request is not about a volume that the servers have lost track of. */
+static bool register_found(struct server *s, struct rpc_call *call, const struct volume *asked)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct volume *v = NULL;
+    struct err err;
+    int r = s->env->command_version < 6
+                ? 0
+                : volume_recovery_choose(call->arena, snap, asked, server_stamp(s), &v, &err);
+    if (r < 0) {
+        fail(call, r, &err);
+    } else if (r > 0) {
+        const struct volume_order o = {.job = v->modify_index ? VOLUME_CHOOSE : VOLUME_ADOPT,
+                                       .method = "Usage"};
+        volume_work(s, call, v, &o, show);
+    }
+    return r != 0;
+}
+
+/* Says how to get at a volume that its node holds and the servers do not list. */
+static bool refuse_unknown_name(struct server *s, struct rpc_call *call, const struct volume *v)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct node *n = state_get_node(snap, &v->node_id);
+    const struct host_volume *h = n ? omap_get(&n->host_volumes, nonull(v->name)) : NULL;
+    if (!h || uuid_is_zero(&h->id) || !uuid_is_zero(&v->id) || state_get_volume(snap, &h->id))
+        return false;
+    rpc_fail(call, 409,
+             "node %s has a volume \"%s\" already, of which the servers have no record: `nomad "
+             "volume register` with the path that `nomad node status -verbose` shows adopts it",
+             nonull(n->name), v->name);
+    return true;
+}
+
 static void write_volume(struct server *s, struct rpc_call *call, bool registers)
 {
     struct volume_order o = {.method = registers ? "Register" : "Create",
@@ -203,6 +238,8 @@ static void write_volume(struct server *s, struct rpc_call *call, bool registers
         rpc_fail(call, 400, "cannot register volume: host path is required");
         return;
     }
+    if ((registers && register_found(s, call, v)) || refuse_unknown_name(s, call, v))
+        return;
     int r = complete(s, call, v, registers, &o, &err);
     if (r < 0)
         fail(call, r, &err);

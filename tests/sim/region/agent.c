@@ -372,6 +372,7 @@ static void start(void *ctx)
         .host = {.root = "", .systemd = true, .is_root = true, .own = {.settings = &raw_exec}},
         .data_dir = m->g->data_dir,
         .node_name = "host",
+        .orphan_timeout = ORPHAN_TIMEOUT,
         .bridge = {"nomad", "172.26.64.0/20", ""},
         .artifact = artifact_limits_default,
         .gc = {.interval = NSEC_MIN,

@@ -11,6 +11,8 @@ enum { SERVERS_MAX = 5, AGENTS = 100, RACKS = 5 };
 /* Where links end: servers, then racks, each with a part of the agents. */
 enum { ENDS = SERVERS_MAX + RACKS };
 
+#define ORPHAN_TIMEOUT (5 * NSEC_MIN) /* client.orphan_timeout of all agents */
+
 struct region;
 
 struct proposal {

@@ -253,7 +253,7 @@ static void rest(struct region *g)
     trouble_recover(g, leader);
     run(g, 5 * NSEC_SEC);
     if (g->blank)
-        run(g, ORPHANS_MAX_TIME + NSEC_MIN);
+        run(g, ORPHAN_TIMEOUT + NSEC_MIN);
     if (g->w.failure[0])
         return;
     g->w.v.state = region_leader(g)->v.state;

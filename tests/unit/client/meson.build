@@ -9,6 +9,7 @@ foreach name : [
   'names',
   'network_text',
   'node',
+  'orphans',
   'pass', 'plugin',
   'record_store', 'redact',
   'servers', 'service_books', 'service_resync', 'services',

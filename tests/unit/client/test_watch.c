@@ -215,6 +215,20 @@ static void each_asks_with_its_own_rights(void **state)
     watch_end(&b.w);
 }
 
+static void answers_of_servers_that_may_be_empty_are_ignored(void **state)
+{
+    struct client *x = *state;
+    struct user a = {.w.news = on_news};
+    assert_int_equal(watch_begin(x->all, &web, &a.w), 0);
+    answer(x, 7, "one", 0);
+    x->env.servers_in_doubt = true;
+    answer(x, 1, "", 0);
+    x->env.servers_in_doubt = false;
+    answer(x, 9, "two", 0);
+    watch_end(&a.w);
+    assert_int_equal(a.told, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +236,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_changes_are_news, setup, teardown),
         cmocka_unit_test_setup_teardown(whoever_is_told_may_end_anyone, setup, teardown),
         cmocka_unit_test_setup_teardown(each_asks_with_its_own_rights, setup, teardown),
+        cmocka_unit_test_setup_teardown(answers_of_servers_that_may_be_empty_are_ignored, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,6 +86,7 @@ static const struct schema *const all_schemas[] = {
     &drain_strategy_schema,
     &node_event_schema,
     &host_volume_schema,
+    &volume_report_schema,
     &host_network_schema,
     &host_stats_schema,
     &host_memory_stats_schema,

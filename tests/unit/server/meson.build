@@ -32,7 +32,7 @@ foreach t : ['events', 'login', 'named', 'page', 'paging', 'query', 'references'
     suite: 'unit',
   )
 endforeach
-foreach t : ['drain_plan', 'volume_moves', 'volumes']
+foreach t : ['drain_plan', 'volume_moves', 'volume_recovery', 'volumes']
   test(
     'server-' + t,
     executable(
@@ -58,6 +58,14 @@ test(
     'test-server-subjects',
     'test_subjects.c', 'fixture.c', 'served.c',
     dependencies: [server_test, agent, net_test, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
+  'server-snapshot_files',
+  executable(
+    'test-server-snapshot_files', 'test_snapshot_files.c', 'fixture.c',
+    dependencies: [server_test, net_test, cmocka],
   ),
   suite: 'unit',
 )

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/cluster.h"
+#include "server/server_parts.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -27,10 +27,68 @@ static void entries_are_written_as_the_oldest_server_reads_them(void **state)
     assert_int_equal(cluster_command_version(&c, self, 3, 0, seen, 0), 3);
 }
 
+static unsigned lines, advices;
+
+static void count_line(enum log_level level, const char *subsystem, const char *message)
+{
+    lines++;
+    advices += strstr(message, "remove") != NULL;
+}
+
+static nsec_t stopped_clock(struct server_env *env)
+{
+    return 0;
+}
+
+/* A leader in a cluster of `own` servers hears twice from each server of a cluster of `theirs`. */
+static const char *meet(struct fx *f, size_t own, size_t theirs, int64_t expect)
+{
+    struct server_env env = {.mono = stopped_clock};
+    struct server s = {.env = &env, .state = f->st, .leader = true};
+    struct raft_config c = {.n = own};
+    struct uuid ids[3];
+    struct server_intro said[3];
+    struct peer seen[3];
+    s.o = (struct server_options){.data_dir = "/var/lib/nomad/server", .bootstrap_expect = expect};
+    for (unsigned i = 0; i < 3; i++) {
+        c.servers[i].id = fx_id('s', i);
+        ids[i] = fx_id('t', i);
+        said[i] = (struct server_intro){
+            .id = ids[i], .name = "other", .rpc_addr = "10.0.0.1:4647", .cluster = {ids, theirs}};
+        seen[i] = (struct peer){.said = &said[i]};
+    }
+    lines = advices = 0;
+    log_tap(LOGL_ERROR, count_line);
+    cluster_warn_of_strangers(&s, &c, seen, theirs);
+    cluster_warn_of_strangers(&s, &c, seen, theirs);
+    log_tap(LOGL_ERROR, NULL);
+    assert_int_equal(lines, theirs);
+    const char *warning = arena_strdup(f->a, server_cluster_warning(&s));
+    cluster_warn_of_strangers(&s, &c, seen, 0);
+    assert_null(server_cluster_warning(&s));
+    return warning;
+}
+
+static void only_an_unused_single_server_is_told_to_remove_its_own_data(void **state)
+{
+    struct fx *f = *state;
+    assert_non_null(strstr(meet(f, 1, 3, 1), "remove /var/lib/nomad/server on this machine"));
+    assert_non_null(strstr(meet(f, 1, 1, 0), "this machine has begun a cluster of its own"));
+    assert_non_null(strstr(meet(f, 1, 1, 1), "another cluster"));
+    assert_int_equal(advices, 0);
+    meet(f, 3, 1, 3);
+    assert_int_equal(advices, 0);
+    fx_add_job(f, fx_job(f, "web", 1), 1);
+    meet(f, 1, 3, 3);
+    assert_int_equal(advices, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_are_written_as_the_oldest_server_reads_them),
+        cmocka_unit_test_setup_teardown(only_an_unused_single_server_is_told_to_remove_its_own_data,
+                                        fx_setup, fx_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The files of scheduled snapshots: their names, how they are written, and retention. These
+ * functions block, and may run on any thread. */
+#pragma once
+#include "raft-io/snapshot.h"
+#include "state/state.h"
+
+/* A file is named nomad-<region>-<UTC time>-<first 8 digits of the server's ID>.snap. A server that
+ * has lost its state has another ID, so it never deletes the snapshots from before the loss. */
+struct snapshot_dir {
+    const struct raft_fs *fs;
+    const char *path, *region;
+    struct uuid server_id;
+    size_t retain;
+    const char *data_dir; /* Its file system is never filled. It may be NULL. */
+};
+
+struct snapshot_census {
+    nsec_t newest;   /* The time of this server's newest file that is not after `now`, or 0. */
+    bool has_others; /* Another server of the region has saved a snapshot there. */
+};
+
+/* Creates the directory if it is missing, removes this server's unfinished file, and lists it. */
+int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, struct snapshot_census *ret,
+                      struct err *err);
+/* Saves the state under the name for `now`. After a failure no file is left of it. */
+int snapshot_dir_save(const struct snapshot_dir *d, const struct snap *snap,
+                      const struct raft_snapshot_info *info, nsec_t now, struct err *err);
+/* Deletes this server's oldest files until `retain` are left, but never the one for `now`. */
+int snapshot_dir_prune(const struct snapshot_dir *d, nsec_t now, struct err *err);

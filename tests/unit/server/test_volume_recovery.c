@@ -1,0 +1,534 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Volumes after a snapshot of the servers was restored. The nodes are a mock. */
+#include "server/apply/fsm_volumes.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/volume_mock.h"
+
+/* The times at which nodes got the volume. The snapshot is saved at SAVED. */
+#define EARLIER (NOW - NSEC_HOUR)
+#define SAVED NOW
+#define LATER (NOW + NSEC_MIN)
+#define LATEST (NOW + 2 * NSEC_MIN)
+#define RESTORED (NOW + NSEC_HOUR)
+
+#define ID fx_id('v', 1)
+
+struct held {
+    int64_t since;
+    bool arriving, unavailable;
+    const char *ns, *pool;
+    unsigned id; /* 0 stands for 1. */
+};
+
+static struct node *current_agent(struct srv *x, unsigned n)
+{
+    struct node *m = maker(x->f, n);
+    smap_set(x->f->a, &m->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
+    return m;
+}
+
+static void apply(struct srv *x, struct command *c)
+{
+    c->now = x->v.now;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    begin(x);
+}
+
+static void join(struct srv *x, struct node *m)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_REGISTER);
+    c->node_register.node = m;
+    apply(x, c);
+}
+
+static void lacks(struct srv *x, unsigned n)
+{
+    join(x, current_agent(x, n));
+}
+
+static void holds(struct srv *x, unsigned n, struct held how)
+{
+    struct node *m = current_agent(x, n);
+    const struct uuid id = fx_id('v', how.id ? how.id : 1);
+    struct host_volume h = {.name = "data", .path = arena_printf(x->f->a, "/srv/%u", n), .id = id};
+    struct volume_report r = {id, how.ns ? how.ns : "default", how.since, how.arriving};
+    if (how.pool)
+        m->node_pool = how.pool;
+    if (!how.unavailable)
+        omap_set(x->f->a, &m->host_volumes, "data", &h);
+    objs_add(x->f->a, &m->volume_reports, &r);
+    join(x, m);
+}
+
+static void set_down(struct srv *x, unsigned n)
+{
+    struct command *c = fx_command(x->f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', n);
+    c->node_status.status = NODE_DOWN;
+    apply(x, c);
+}
+
+static void store(struct srv *x, enum volume_op op, struct volume v)
+{
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    c->volume.op = (int32_t)op;
+    c->volume.object = &v;
+    apply(x, c);
+}
+
+/* There are three nodes, and the first has the volume. */
+static int set_up(void **state)
+{
+    static struct volume_capability writer = {VOLUME_FILESYSTEM, VOLUME_WRITER};
+    static void *modes[] = {&writer};
+    open_srv(state);
+    struct srv *x = *state;
+    x->v.now = SAVED;
+    holds(x, 1, (struct held){EARLIER});
+    lacks(x, 2);
+    lacks(x, 3);
+    store(x, VOLUME_OP_NEW,
+          (struct volume){.id = ID,
+                          .ns = "default",
+                          .name = "data",
+                          .plugin_id = "mkdir",
+                          .host_path = "/srv/1",
+                          .capabilities = {modes, 1},
+                          .node_id = fx_id('n', 1)});
+    return 0;
+}
+
+static void begin_move(struct srv *x)
+{
+    struct volume v = *stored(x);
+    v.node_id = fx_id('n', 2);
+    v.from_node = fx_id('n', 1);
+    v.unfinished = VOLUME_MOVE;
+    store(x, VOLUME_OP_SET, v);
+}
+
+static void finish_move(struct srv *x)
+{
+    struct volume v = *stored(x);
+    v.unfinished = NULL;
+    store(x, VOLUME_OP_SET, v);
+}
+
+static int to_buf(void *arg, const void *p, size_t n)
+{
+    buf_add(arg, p, n);
+    return 0;
+}
+
+static void restore(struct srv *x)
+{
+    cleanup_buf struct buf b = {0};
+    struct restoring r = {0};
+    struct fsm_result res = {0};
+    assert_int_equal(state_write(fx_snap(x->f), to_buf, &b), 0);
+    struct restore_part p = {.last = true, .data = buf_str(&b)};
+    const struct command c = {
+        .type = CMD_RESTORE, .version = COMMAND_VERSION, .now = RESTORED, .restore.part = &p};
+    assert_true(restore_apply(&r, x->f->st, x->f->index + 1, &c, &res, &x->f->index));
+    x->v.now = RESTORED;
+    begin(x);
+}
+
+static void lead_for(struct srv *x, nsec_t time)
+{
+    struct duty *d = duty_new(&x->v.env, x->f->st, &volume_rules, &x->s);
+    duty_start(d);
+    for (const nsec_t end = x->v.now + time; x->v.now < end; turn(x))
+        venv_run(&x->v, x->v.now + NSEC_SEC);
+    duty_stop(d);
+    settle(x);
+    duty_free(d, free, NULL);
+}
+
+static void run(struct srv *x)
+{
+    lead_for(x, 2 * NSEC_MIN);
+}
+
+static void assert_on(struct srv *x, unsigned n)
+{
+    const struct uuid id = fx_id('n', n);
+    assert_non_null(stored(x));
+    assert_true(uuid_eq(&stored(x)->node_id, &id));
+}
+
+static void assert_usable_on(struct srv *x, unsigned n)
+{
+    assert_on(x, n);
+    assert_null(volume_refusal(stored(x), &(struct volume_request){0}));
+    assert_string_equal(stored(x)->host_path, arena_printf(x->f->a, "/srv/%u", n));
+}
+
+static void assert_untouched(struct srv *x)
+{
+    assert_string_equal(node.asked, "");
+    assert_int_equal(stored(x)->copies.n, 0);
+}
+
+static int register_on(struct srv *x, unsigned n, const char *ns, bool with_id)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "HostVolume.Register");
+    struct volume_write_args *args = call->args;
+    args->c.ns = ns;
+    args->volume = model_new(&volume_schema, call->arena);
+    *args->volume = (struct volume){.ns = ns,
+                                    .name = "data",
+                                    .node_id = fx_id('n', n),
+                                    .host_path = arena_printf(call->arena, "/srv/%u", n)};
+    if (with_id)
+        args->volume->id = ID;
+    invoke(x, call);
+    return x->code;
+}
+
+/* --- moved --- */
+
+static void a_volume_is_not_used_until_its_node_confirms_it(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    lead_for(x, NSEC_SEC);
+    assert_non_null(volume_refusal(stored(x), &(struct volume_request){0}));
+    holds(x, 1, (struct held){EARLIER});
+    lead_for(x, NSEC_SEC);
+    assert_usable_on(x, 1);
+    assert_untouched(x);
+}
+
+static void add_user(struct srv *x, unsigned n, const char *job, int32_t status)
+{
+    struct job *j = fx_job(x->f, job, 1);
+    ask_for_data(x->f, j);
+    fx_add_job(x->f, j, n);
+    struct command *c = fx_plan(x->f, n, job);
+    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, n, job, 1, 0));
+    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
+    c = fx_command(x->f, CMD_ALLOC_CLIENT);
+    objs_add(x->f->a, &c->alloc_client.allocs,
+             &(struct allocation){.id = fx_id('a', n), .client_status = status});
+    apply(x, c);
+}
+
+static const struct desired_transition *transition_of(struct srv *x, unsigned n)
+{
+    const struct uuid id = fx_id('a', n);
+    const struct desired_transition *t = state_get_alloc(fx_snap(x->f), &id)->desired_transition;
+    assert_non_null(t);
+    return t;
+}
+
+static void a_moved_volume_is_found_and_its_users_follow(void **state)
+{
+    struct srv *x = *state;
+    add_user(x, 1, "running", ALLOC_RUNNING);
+    add_user(x, 2, "failed", ALLOC_FAILED);
+    restore(x);
+    lacks(x, 1);
+    holds(x, 2, (struct held){LATER});
+    lacks(x, 3);
+    const size_t evals = snap_count(fx_snap(x->f), TABLE_EVALS);
+    lead_for(x, 7 * NSEC_SEC);
+    assert_usable_on(x, 2);
+    assert_untouched(x);
+    assert_int_equal(transition_of(x, 1)->migrate, 1);
+    assert_int_equal(transition_of(x, 2)->force_reschedule, 1);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_EVALS), evals + 2);
+}
+
+/* A change of the node's record after the restore is not a report. */
+static void a_silent_node_keeps_its_volume_until_the_operator_decides(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    set_down(x, 1);
+    holds(x, 2, (struct held){LATER});
+    run(x);
+    assert_on(x, 1);
+    assert_non_null(strstr(stored(x)->conflict, "node-2"));
+    assert_int_equal(register_on(x, 2, "default", false), 0);
+    run(x);
+    assert_usable_on(x, 2);
+    assert_untouched(x);
+    assert_true(isempty(stored(x)->conflict));
+}
+
+static void no_node_takes_a_volume_that_its_node_holds(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    holds(x, 2, (struct held){LATER});
+    holds(x, 1, (struct held){EARLIER, .unavailable = true});
+    run(x);
+    assert_on(x, 1);
+    holds(x, 1, (struct held){EARLIER});
+    run(x);
+    assert_usable_on(x, 1);
+    assert_untouched(x);
+    assert_non_null(strstr(stored(x)->conflict, "may be newer"));
+}
+
+static void only_a_request_with_the_id_gives_up_another_copy(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    holds(x, 2, (struct held){LATER});
+    run(x);
+    assert_int_equal(register_on(x, 2, "default", false), 400);
+    assert_untouched(x);
+    assert_int_equal(register_on(x, 1, "default", true), 0);
+    run(x);
+    assert_usable_on(x, 1);
+    assert_string_equal(node.asked, "Usage Delete ");
+    assert_true(isempty(stored(x)->conflict));
+}
+
+static void no_node_takes_a_volume_of_another_namespace_or_pool(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    lacks(x, 1);
+    holds(x, 2, (struct held){LATER, .ns = "other"});
+    holds(x, 3, (struct held){LATER, .pool = "edge"});
+    run(x);
+    assert_on(x, 1);
+    assert_int_equal(register_on(x, 2, "default", true), 400);
+    assert_int_not_equal(register_on(x, 3, "other", false), 0);
+    assert_on(x, 1);
+    assert_untouched(x);
+}
+
+static void the_first_of_two_holders_does_not_win(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    lacks(x, 1);
+    holds(x, 2, (struct held){LATEST});
+    lead_for(x, 20 * NSEC_SEC);
+    holds(x, 3, (struct held){LATER});
+    run(x);
+    assert_on(x, 1);
+    assert_untouched(x);
+    assert_non_null(strstr(stored(x)->conflict, "other nodes"));
+}
+
+static void a_partial_copy_is_deleted_and_never_used(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    lacks(x, 1);
+    holds(x, 2, (struct held){LATER, .arriving = true});
+    lacks(x, 3);
+    run(x);
+    assert_on(x, 1);
+    assert_untouched(x);
+    holds(x, 1, (struct held){EARLIER});
+    run(x);
+    assert_usable_on(x, 1);
+    assert_string_equal(node.asked, "Usage Delete ");
+}
+
+/* --- an operation in the snapshot --- */
+
+static void a_move_that_has_finished_is_not_repeated(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    restore(x);
+    holds(x, 2, (struct held){SAVED});
+    lead_for(x, 20 * NSEC_SEC);
+    assert_untouched(x);
+    holds(x, 1, (struct held){EARLIER});
+    run(x);
+    assert_usable_on(x, 2);
+    assert_string_equal(node.asked, "Usage Delete ");
+}
+
+static void a_move_that_has_not_finished_goes_on(void **state)
+{
+    struct srv *x = *state;
+    struct command *drain = fx_command(x->f, CMD_NODE_DRAIN);
+    drain->node_drain.id = fx_id('n', 1);
+    drain->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+    apply(x, drain);
+    begin_move(x);
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    holds(x, 2, (struct held){SAVED, .arriving = true});
+    run(x);
+    assert_on(x, 2);
+    assert_string_equal(node.asked, "Create Usage Fill Usage Delete ");
+}
+
+static void a_volume_that_has_moved_on_is_found(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    restore(x);
+    lacks(x, 1);
+    lacks(x, 2);
+    holds(x, 3, (struct held){LATER});
+    run(x);
+    assert_usable_on(x, 3);
+    assert_untouched(x);
+}
+
+static void the_copy_of_a_silent_target_is_not_given_up(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    set_down(x, 2);
+    run(x);
+    assert_usable_on(x, 1);
+    holds(x, 2, (struct held){SAVED});
+    run(x);
+    assert_untouched(x);
+    assert_non_null(strstr(stored(x)->conflict, "node-2"));
+}
+
+static void an_old_copy_is_kept_if_the_volume_has_returned_there(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    finish_move(x);
+    restore(x);
+    holds(x, 2, (struct held){SAVED});
+    run(x);
+    assert_string_equal(node.asked, "");
+    holds(x, 1, (struct held){LATER});
+    run(x);
+    assert_untouched(x);
+}
+
+static void the_only_copy_is_not_listed_for_deletion(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    finish_move(x);
+    restore(x);
+    lacks(x, 2);
+    holds(x, 1, (struct held){EARLIER});
+    run(x);
+    assert_untouched(x);
+    assert_on(x, 2); /* The copy is from before the move, so the operator has to accept it. */
+    assert_non_null(strstr(stored(x)->conflict, "node-1"));
+}
+
+static void a_rollback_is_not_repeated(void **state)
+{
+    struct srv *x = *state;
+    struct volume v = *stored(x);
+    v.unfinished = VOLUME_RESTORE "monday";
+    store(x, VOLUME_OP_DOOM, v);
+    restore(x);
+    run(x);
+    holds(x, 1, (struct held){EARLIER});
+    run(x);
+    assert_usable_on(x, 1);
+    assert_untouched(x);
+}
+
+/* --- deleted and created --- */
+
+static void a_deleted_volume_is_forgotten_once_all_nodes_have_reported(void **state)
+{
+    struct srv *x = *state;
+    restore(x);
+    lacks(x, 1);
+    lacks(x, 2);
+    set_down(x, 3);
+    run(x);
+    assert_non_null(stored(x));
+    lacks(x, 3);
+    run(x);
+    assert_null(stored(x));
+}
+
+static void describe(struct srv *x unused_arg, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct node_volume_reply *reply = rpc_reply(call);
+    const struct volume v = {.ns = "default",
+                             .name = "data",
+                             .plugin_id = "mkdir",
+                             .host_path = "/srv/1",
+                             .create_time = LATER};
+    assert_true(args->describe);
+    reply->described = model_copy(&volume_schema, call->arena, &v);
+    rpc_finish(call);
+}
+
+static void a_volume_that_was_created_again_takes_the_name(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid second = fx_id('v', 2);
+    node.act = describe;
+    restore(x);
+    holds(x, 1, (struct held){LATER, .id = 2});
+    run(x);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 1);
+    assert_true(uuid_eq(&stored(x)->id, &second));
+    assert_usable_on(x, 1);
+}
+
+static void a_volume_that_was_replaced_before_the_snapshot_is_not_adopted(void **state)
+{
+    struct srv *x = *state;
+    node.act = describe;
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    holds(x, 2, (struct held){EARLIER - NSEC_HOUR, .id = 2});
+    run(x);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 1);
+}
+
+static void register_adopts_a_forgotten_volume_of_its_own_namespace(void **state)
+{
+    struct srv *x = *state;
+    struct command *c = fx_command(x->f, CMD_NAMESPACES);
+    objs_add(x->f->a, &c->named.objects, &(struct namespace){.name = "other"});
+    apply(x, c);
+    node.act = describe;
+    store(x, VOLUME_OP_FORGET, *stored(x));
+    run(x);
+    assert_null(stored(x));
+    assert_int_equal(register_on(x, 1, "other", false), 400);
+    assert_non_null(strstr(x->text, "another namespace"));
+    assert_int_equal(register_on(x, 1, "default", false), 0);
+    assert_usable_on(x, 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, srv_close)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_volume_is_not_used_until_its_node_confirms_it),
+        TEST(a_moved_volume_is_found_and_its_users_follow),
+        TEST(a_silent_node_keeps_its_volume_until_the_operator_decides),
+        TEST(no_node_takes_a_volume_that_its_node_holds),
+        TEST(only_a_request_with_the_id_gives_up_another_copy),
+        TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
+        TEST(the_first_of_two_holders_does_not_win),
+        TEST(a_partial_copy_is_deleted_and_never_used),
+        TEST(a_move_that_has_finished_is_not_repeated),
+        TEST(a_move_that_has_not_finished_goes_on),
+        TEST(a_volume_that_has_moved_on_is_found),
+        TEST(the_copy_of_a_silent_target_is_not_given_up),
+        TEST(an_old_copy_is_kept_if_the_volume_has_returned_there),
+        TEST(the_only_copy_is_not_listed_for_deletion),
+        TEST(a_rollback_is_not_repeated),
+        TEST(a_deleted_volume_is_forgotten_once_all_nodes_have_reported),
+        TEST(a_volume_that_was_created_again_takes_the_name),
+        TEST(a_volume_that_was_replaced_before_the_snapshot_is_not_adopted),
+        TEST(register_adopts_a_forgotten_volume_of_its_own_namespace),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
