@@ -315,6 +315,7 @@ static int make_timers(struct client *c)
     c->leave = env_timer_new(&c->env, c);
     c->drivers_timer = env_timer_new(&c->env, c);
     c->services_timer = env_timer_new(&c->env, c);
+    c->update_resync_timer = env_timer_new(&c->env, c);
     c->services_resync_timer = env_timer_new(&c->env, c);
     c->networks.timer = env_timer_new(&c->env, c);
     c->networks.sweep = env_timer_new(&c->env, c);
@@ -322,7 +323,8 @@ static int make_timers(struct client *c)
     c->volumes_timer = env_timer_new(&c->env, c);
     return c->stall.timer && c->volumes_timer && c->heartbeat && c->poll && c->update && c->look &&
                    c->gc && c->silence && c->leave && c->drivers_timer && c->services_timer &&
-                   c->services_resync_timer && c->networks.timer && c->networks.sweep
+                   c->services_resync_timer && c->update_resync_timer && c->networks.timer &&
+                   c->networks.sweep
                ? 0
                : -ENOMEM;
 }
@@ -478,6 +480,7 @@ struct client *client_free(struct client *c)
                                      c->stall.timer,
                                      c->volumes_timer,
                                      c->services_timer,
+                                     c->update_resync_timer,
                                      c->services_resync_timer};
     for (size_t i = 0; i < ARRAY_LEN(timers); i++)
         env_timer_free(timers[i]);

@@ -15,6 +15,9 @@
 #include "rpc/route.h"
 #include "systemd/relay_unit.h"
 
+/* After this time, no request that was given up is still on its way to the servers. */
+#define CLIENT_RESYNC_MS 30000
+
 struct client {
     struct client_env env;
     struct allocs allocs;
@@ -56,7 +59,7 @@ struct client {
     bool io_asked;                /* a task has, or had, an io_weight of its own */
     uint64_t memory_low;          /* of nomad.slice; UINT64_MAX: not known */
     struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
-        *services_timer, *services_resync_timer, *volumes_timer;
+        *services_timer, *services_resync_timer, *update_resync_timer, *volumes_timer;
     struct {
         struct client_timer *timer;
         const struct rpc_call *call; /* The heartbeat or registration that awaits its answer. */

@@ -6,7 +6,6 @@
 
 #define SOON_MS 20
 #define RETRY_MS 1000
-#define RESYNC_MS 30000
 #define UPSERT_MAX 1000
 #define UPSERT_BYTES (1 << 20) /* With one more service, a request still fits into the log. */
 #define DELETES_MAX 64
@@ -51,7 +50,7 @@ static void resync_cb(void *user)
 static void schedule_resync(struct client *c)
 {
     if (!c->env.stopping)
-        env_timer_start(c->services_resync_timer, resync_cb, RESYNC_MS);
+        env_timer_start(c->services_resync_timer, resync_cb, CLIENT_RESYNC_MS);
 }
 
 const char *client_service_status(const struct alloc_runner *ar, const struct service_instance *is)

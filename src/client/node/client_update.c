@@ -32,8 +32,27 @@ static void update_soon(struct client *c)
         start_timer(c);
 }
 
+static void resync_cb(void *user)
+{
+    struct client *c = user;
+    list_for_each (it, &c->allocs.all) {
+        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        ar->version += !ar->done; /* The servers ignore late reports of one that has ended. */
+    }
+    update_soon(c);
+}
+
+/* A report that got no response, or that the previous agent process sent, may still wait at a
+ * server and overwrite a later one. The servers cannot always tell, so all is reported again. */
+static void schedule_resync(struct client *c)
+{
+    if (!c->env.stopping && !list_empty(&c->allocs.all))
+        env_timer_start(c->update_resync_timer, resync_cb, CLIENT_RESYNC_MS);
+}
+
 void client_update_all(struct client *c)
 {
+    schedule_resync(c);
     list_for_each (it, &c->allocs.all)
         list_item(it, struct alloc_runner, node)->version++;
     update_soon(c);
@@ -153,8 +172,10 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
     struct sent *sent = user;
     const struct alloc_update_args *args = call->args;
     c->update_in_flight = false;
-    if (call->code)
+    if (call->code) {
         log_warn("client", "cannot report allocations: %s", call->err.text);
+        schedule_resync(c);
+    }
     bool more = false;
     for (size_t i = 0; i < args->allocs.n && !call->code; i++) {
         struct alloc_runner *ar = client_find(c, &sent[i].id);
