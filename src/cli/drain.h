@@ -12,7 +12,7 @@ enum { DRAIN_EXIT_NO_PLACE = 2 };
 /* Prints what that drain would do, and returns the exit code. */
 int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy);
 
-/* --- drain_waits.c --- */
+/* --- drain_text.c --- */
 
 /* Returns a text such as `job "web"`, which also names a namespace other than the default. */
 const char *drain_job_text(struct cli *c, const char *ns, const char *job_id);
@@ -20,6 +20,9 @@ const char *drain_job_text(struct cli *c, const char *ns, const char *job_id);
 const char *drain_job_suffix(struct cli *c, const struct allocation *a);
 /* Returns why a blocked evaluation found no node, by task group. The map may be empty. */
 struct omap drain_placement_failures(struct cli *c, const struct evaluation *blocked);
+
+/* --- drain_waits.c --- */
+
 /* Returns a text for each job of a draining node that has no room elsewhere, with the reason, and
  * one for each service that is kept running. `strategy` is NULL if it is not known. */
 struct strs drain_waits(struct cli *c, const struct objs *allocs,

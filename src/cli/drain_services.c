@@ -2,6 +2,7 @@
 /* Finds the services that a drain has left without a running instance. It reads only routes that
  * Nomad's servers have, too. */
 #include "cli/drain.h"
+#include "model/job_services.h"
 #include "model/moving.h"
 #include "rpc/messages_volume.h"
 
@@ -20,7 +21,7 @@ static bool is_affected(const struct allocation *a, nsec_t since)
     const bool is_recent = since && a->modify_time >= since;
     if (!a->job || a->job->type != JOB_SERVICE)
         return false;
-    if (alloc_is_told_to_migrate(a))
+    if (alloc_is_told_to_migrate(a) && alloc_terminal(a))
         return is_recent || uuid_is_zero(&a->next_allocation);
     return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
 }
@@ -75,15 +76,20 @@ static void keep_newest(const struct alloc_stub **newest, const struct alloc_stu
         *newest = a;
 }
 
-/* Health is decided once, so an allocation that runs counts even if it was late long ago. */
+/* Health is decided once, so an allocation that ran before the drain counts even if it was late
+ * long ago. A replacement has to pass its checks. */
 static void count_instance(struct instances *found, const struct alloc_stub *a,
-                           const struct task_group *g)
+                           const struct task_group *g, nsec_t since)
 {
     const int8_t health = a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
     const bool runs = a->client_status == ALLOC_RUNNING, waits = a->client_status == ALLOC_PENDING;
-    if (runs && (health != TRI_UNSET || has_run_steadily(a, g)))
+    const bool is_new = since && a->create_time >= since;
+    const bool needs_verdict =
+        is_new && group_has_checks(g) && g->migrate && streq(g->migrate->health_check, "checks");
+    if (runs &&
+        (health == TRI_UNSET ? !needs_verdict && has_run_steadily(a, g) : health || !is_new))
         found->running++;
-    else if (runs || (waits && health != 0))
+    else if ((runs || waits) && health != 0)
         keep_newest(&found->starting, a);
     else if (uuid_is_zero(&a->next))
         keep_newest(&found->failed, a);
@@ -96,7 +102,7 @@ static const char *job_path(struct cli *c, const struct drained_service *s, cons
 }
 
 static int read_instances(struct cli *c, const struct drained_service *s,
-                          const struct task_group *g, struct instances *ret)
+                          const struct task_group *g, nsec_t since, struct instances *ret)
 {
     struct objs allocs;
     int r = api_get_list(c, &alloc_stub_schema, job_path(c, s, "/allocations"), &allocs);
@@ -104,7 +110,7 @@ static int read_instances(struct cli *c, const struct drained_service *s,
     for (size_t i = 0; r == 0 && i < allocs.n; i++) {
         const struct alloc_stub *a = allocs.items[i];
         if (a->desired_status == ALLOC_RUN && streq(nonull(a->task_group), s->group))
-            count_instance(ret, a, g);
+            count_instance(ret, a, g, since);
     }
     return r;
 }
@@ -166,9 +172,15 @@ static const char *describe(struct cli *c, const struct alloc_stub *a)
         if (e && (!last || e->time > last->time))
             last = e;
     }
+    const bool is_unhealthy = a->client_status == ALLOC_RUNNING && a->deployment_status &&
+                              a->deployment_status->healthy == 0;
+    if (is_unhealthy) /* Its last event is only its start. */
+        last = NULL;
     return arena_printf(c->arena, "alloc \"%s\" on node %s is %s%s%s", UUID_Z(&a->id),
                         one_line(c->arena, nonull(a->node_name)),
-                        enum_text(&alloc_client_texts, a->client_status), last ? ": " : "",
+                        is_unhealthy ? "running but unhealthy (see `nomad alloc checks`)"
+                                     : enum_text(&alloc_client_texts, a->client_status),
+                        last ? ": " : "",
                         last ? one_line(c->arena, nonull(last->display_message)) : "");
 }
 
@@ -261,7 +273,8 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     if (r || !g)
         return r;
     const bool gets_volume = volume_is_arriving(c, n, s->ns, g);
-    if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, &found)))
+    const nsec_t since = n->last_drain ? n->last_drain->started_at : 0;
+    if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, since, &found)))
         return r;
     const char *name = arena_printf(c->arena, "group \"%s\" of %s", one_line(c->arena, s->group),
                                     drain_job_text(c, s->ns, s->job_id));

@@ -42,13 +42,14 @@ static void hint_given_up(struct cli *c, const struct job *j)
 {
     struct objs allocs;
     size_t n = 0;
-    if (api_get_list(c, &alloc_stub_schema,
+    if (j->type == JOB_SYSTEM ||
+        api_get_list(c, &alloc_stub_schema,
                      arena_printf(c->arena, "/v1/job/%s/allocations", url_escape(c, j->id)),
                      &allocs))
         return;
     OBJS_FOR (struct alloc_stub, a, allocs)
         n += a->client_status == ALLOC_FAILED && a->desired_status == ALLOC_RUN &&
-             uuid_is_zero(&a->followup_eval_id);
+             uuid_is_zero(&a->followup_eval_id) && uuid_is_zero(&a->next);
     if (n)
         say("\n%zu allocation%s failed and will not be replaced: the reschedule policy allows no "
             "more attempts.\nTo replace %s now:\n\nnomad job eval -force-reschedule %s",

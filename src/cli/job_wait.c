@@ -22,7 +22,7 @@ struct tally {
 
 static bool is_followed(const struct task_group *g)
 {
-    return g && g->count > 0 && (!g->update || g->update->max_parallel > 0);
+    return g && g->count > 0;
 }
 
 /* The clients' verdict counts. A system job gets none without a deployment, so its allocations

@@ -109,7 +109,7 @@ enum migrate_mode {
 };
 struct desired_transition {
     int8_t migrate, reschedule, force_reschedule, no_shutdown_delay;
-    int64_t migrate_mode; /* enum migrate_mode */
+    int64_t migrate_mode;             /* enum migrate_mode */
     int8_t migrate_disable_placement; /* of batch work on a drained node: nothing takes its place */
 };
 /* Its tasks are to hear of changed templates, which the allocations of a group do in turns. */

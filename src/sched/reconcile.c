@@ -193,18 +193,6 @@ static int mark_orphan(struct reconciler *r, const struct allocation *x)
     return add_stop(r, x, STOP_LOST, ALLOC_LOST);
 }
 
-static int stop_one(struct reconciler *r, const struct allocation *x, struct reconcile_group *g)
-{
-    /* A failed one that nobody replaced keeps its place; who runs the job again means a new one. */
-    if (x->desired_status == ALLOC_RUN && x->client_status == ALLOC_FAILED)
-        return add_stop(r, x, STOP_NOT_NEEDED, -1);
-    if (alloc_terminal(x))
-        return 0;
-    g->updates.stop++;
-    return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
-                           : add_stop(r, x, STOP_NOT_NEEDED, -1);
-}
-
 static size_t find_group(const struct reconcile_result *out, const char *name, size_t hint)
 {
     if (hint < out->n_groups && streq(out->groups[hint].name, name))
@@ -264,28 +252,13 @@ static int stop_purged(struct reconciler *r, size_t *of)
         if (!outlives_its_job(in->job, allocs[i])) {
             of[n] = of[i];
             allocs[n++] = allocs[i];
-        } else if (stop_one(r, allocs[i], &r->out->groups[of[i]]) < 0) {
+        } else if (stop_needless(r, allocs[i], &r->out->groups[of[i]]) < 0) {
             return -ENOMEM;
         }
     }
     rest->allocs = allocs;
     rest->n_allocs = n;
     r->in = rest;
-    return 0;
-}
-
-/* Stops the allocations of groups that the job no longer has. Unless `all` is set, those that can
- * go on running do so. */
-static int stop_removed_groups(struct reconciler *r, const size_t *of, size_t n_living, bool all)
-{
-    for (size_t i = 0; r->out->n_groups > n_living && i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
-        if (of[i] < n_living ||
-            (!all && !alloc_terminal(x) && !node_lost(r, x) && !alloc_is_told_to_migrate(x)))
-            continue;
-        if (stop_one(r, x, &r->out->groups[of[i]]) < 0)
-            return -ENOMEM;
-    }
     return 0;
 }
 
@@ -315,6 +288,8 @@ static int run(struct reconciler *r, size_t n_living)
     for (size_t i = 0; i < in->n_allocs; i++) {
         const struct allocation *x = in->allocs[i];
         e = mark_orphan(r, x);
+        if (e == 0 && n_living && of[i] >= n_living && may_outlive_group(r, x))
+            e = alloc_list_add(r->a, &r->removed, x);
         if (e == 0 && of[i] < n_living && older(in->job, x))
             e = alloc_list_add(r->a, &sets[of[i]].older, x);
         if (e == 0 && of[i] < n_living && !r->everywhere)
@@ -322,14 +297,13 @@ static int run(struct reconciler *r, size_t n_living)
         if (e < 0)
             return e;
     }
-    bool stops_removed = true;
     if (r->everywhere && n_living)
-        e = reconcile_everywhere(r, sets, &stops_removed);
+        e = reconcile_everywhere(r, sets);
     for (size_t i = 0; e == 0 && !r->everywhere && i < n_living; i++) {
         e = reconcile_group(r, in->job->task_groups.items[i], &sets[i], &r->out->groups[i]);
         r->out->rolling_left += r->out->groups[i].rolling_left;
     }
-    return e < 0 ? e : stop_removed_groups(r, of, n_living, stops_removed);
+    return e < 0 ? e : stop_removed_groups(r, sets, of, n_living);
 }
 
 /* One list, destructive requests first: the room they free may be what the others need. */

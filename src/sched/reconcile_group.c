@@ -230,6 +230,7 @@ int reconcile_group(struct reconciler *r, struct task_group *g, struct group_set
     struct alloc_list outdated = {0}, all_outdated = {0};
     struct rollout ro;
     out->updates.ignore += (int64_t)s->ignored;
+    s->progress.wanted = g->count;
     if (stop_lost(r, s, out) < 0 || stop_surplus(r, g, s, out) < 0 ||
         migrate_finish_handovers(r, g, s, out) < 0 || split_updates(r, g, s, &outdated, out) < 0 ||
         add_outdated(r, g, &outdated, &all_outdated) < 0 ||

@@ -20,6 +20,13 @@ struct later {
     nsec_t at;
 };
 
+/* How far the newest version of a group has come. */
+struct group_progress {
+    bool is_unproven;  /* It has deployments, and does not fully serve or is held back. */
+    bool lacks_places; /* Allocations are still to be placed. */
+    int64_t wanted, serving, max_parallel;
+};
+
 /* One task group's allocations, by what their state means for the count. */
 struct group_sets {
     /* These three count towards the group's count. */
@@ -32,7 +39,8 @@ struct group_sets {
     struct alloc_list handing_over; /* See alloc_is_handing_over(). */
     struct alloc_list older;        /* These are all of earlier versions, in any state. */
     struct name_index names;
-    struct later *later; /* These failed allocations get a follow-up evaluation. */
+    struct group_progress progress; /* It is known once the group has been reconciled. */
+    struct later *later;            /* These failed allocations get a follow-up evaluation. */
     size_t n_later, cap_later;
     size_t ignored;
     struct alloc_list canaries;       /* of the deployment under way; they do not count */
@@ -49,6 +57,7 @@ struct group_versions {
     bool is_searched;    /* The next two members are valid. */
     struct job *working; /* An earlier version that has worked, or NULL. */
     bool working_serves;
+    bool newest_has_worked; /* A stable version differs from the newest one only in counts. */
 };
 
 struct feasible;
@@ -75,14 +84,19 @@ struct reconciler {
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     const struct deployment *joint; /* of several regions: it has just begun here, or is done */
     bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
+    bool stays_paused; /* The deployment that begins now takes over the pause of the last one. */
     struct group_versions versions;
-    bool steps_on;            /* of a system job: its update is looked at again after a pause */
-    bool all_done;            /* nothing is left to do for the deployment, as far as seen, */
-    bool places;              /* ... but for placements */
-    struct map changes;       /* It caches the results of version_change(). */
-    struct budget budget;     /* of all checkers */
+    struct alloc_list
+        removed;          /* The job no longer has their groups, and they may_outlive_group(). */
+    bool steps_on;        /* of a system job: its update is looked at again after a pause */
+    bool all_done;        /* nothing is left to do for the deployment, as far as seen, */
+    bool places;          /* ... but for placements */
+    struct map changes;   /* It caches the results of version_change(). */
+    struct budget budget; /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
+    const struct task_group *sized_group; /* One allocation of it needs `group_size`. */
+    struct capacity group_size;
     struct map checked;   /* The last result of group_fits() for each node ID. */
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
@@ -147,8 +161,13 @@ int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets
 /* surplus.c. Removes the allocations that it stops from the sets. */
 int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                  struct reconcile_group *out);
-/* Returns whether an allocation's index selects its volumes, so that indexes must be kept. */
-bool group_is_indexed(const struct task_group *g);
+
+/* removed.c. `of` has the group of each allocation; the first `n_living` groups are the job's. */
+int stop_removed_groups(struct reconciler *r, struct group_sets *sets, const size_t *of,
+                        size_t n_living);
+bool may_outlive_group(const struct reconciler *r, const struct allocation *x);
+/* Stops an allocation of a group or a job that is gone. */
+int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
 
 /* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
 int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
@@ -196,9 +215,8 @@ int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets 
 int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
                              const struct group_sets *s, const struct rollout *ro);
 /* `total` is the number of allocations that a new deployment would be about. */
-int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                size_t n_outdated, int64_t total, const struct rollout *ro,
-                const struct reconcile_group *out);
+int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s, size_t n_outdated,
+                int64_t total, const struct rollout *ro, const struct reconcile_group *out);
 int rollout_finish(struct reconciler *r); /* requests are one list */
 static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
 {
@@ -246,9 +264,8 @@ int place_destructive(struct reconciler *r, struct task_group *g, struct group_s
                       size_t most, struct reconcile_group *out);
 struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
                                 const char *description);
-/* reconcile_system.c: all groups of a system job. Of `sets`, only `older` is filled in.
- * *ret_runs tells whether the newest version may run on some node, or is not meant to run. */
-int reconcile_everywhere(struct reconciler *r, const struct group_sets *sets, bool *ret_runs);
+/* reconcile_system.c: all groups of a system job. Of `sets`, only `older` is filled in before. */
+int reconcile_everywhere(struct reconciler *r, struct group_sets *sets);
 /* update.c: what a new job version means for a running allocation: 0 nothing, CHG_INPLACE or
  * CHG_DESTROY. */
 enum change update_class(struct reconciler *r, const struct task_group *g,
@@ -259,6 +276,11 @@ enum change version_change(struct reconciler *r, const struct job *old, const st
                            const struct task_group *g);
 /* Returns whether the two versions differ in nothing but the counts of their groups. */
 bool job_is_rescaled(const struct job *a, const struct job *b);
+/* Returns whether an allocation's index selects its volumes, so that indexes must be kept. */
+bool group_is_indexed(const struct task_group *g);
+/* Returns whether the node has the capacity for the group once `leaving`, or NULL, has ended. */
+bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
+                        const struct allocation *leaving);
 /* May the group, as it is now, run on that node? Room is no question. */
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n);
 /* What says so, as long as no other group is asked for. NULL: no memory. */

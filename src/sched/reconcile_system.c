@@ -6,7 +6,6 @@
 #include "model/moving.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
-#include "sched/run.h"
 
 /* A node and the job's allocations there: living ones first, then the newest. */
 struct host {
@@ -64,8 +63,7 @@ struct everywhere {
     struct task_group *g;
     const char **names; /* of the group's allocations on any node */
     size_t count;
-    bool distinct;          /* the group asks for distinct hosts or properties */
-    struct capacity needed; /* It is what one allocation of the newest version needs. */
+    bool distinct; /* the group asks for distinct hosts or properties */
     struct group_sets sets;
     struct alloc_list destructive;
     struct place_request *missing; /* a deployment has its say before they are asked for */
@@ -94,15 +92,7 @@ static bool is_newest(const struct everywhere *e, const struct allocation *x)
 /* Returns whether the node has the capacity for the newest version once its allocation is gone. */
 static bool has_capacity(const struct everywhere *e, const struct host *h)
 {
-    if (!h->node || !e->r->in->free_cb)
-        return true;
-    const struct allocation *x = e->count ? find_named(h, e->names[0]) : NULL;
-    const struct capacity left = e->r->in->free_cb(e->r->in->ctx, h->node);
-    const struct capacity own =
-        x && !alloc_terminal(x) ? alloc_usage(x->resources) : (struct capacity){0};
-    return e->needed.cpu <= left.cpu + own.cpu &&
-           e->needed.memory_mb <= left.memory_mb + own.memory_mb &&
-           e->needed.disk_mb <= left.disk_mb + own.disk_mb;
+    return group_has_capacity(e->r, e->g, h->node, e->count ? find_named(h, e->names[0]) : NULL);
 }
 
 static int place_here(struct everywhere *e, const struct host *h, const char *name,
@@ -237,15 +227,18 @@ static int see_host(struct everywhere *e, const struct host *h)
 /* Returns on how many nodes the group ran, if its newest version may run on none. */
 static size_t count_stranded(const struct everywhere *e)
 {
-    const bool fits_nowhere = !e->sets.keep.n && !e->n_missing;
-    return fits_nowhere && e->r->in->job->type == JOB_SYSTEM ? e->displaced.n + e->vacated.n : 0;
+    if (e->sets.keep.n || e->n_missing || !e->count || e->r->in->job->type != JOB_SYSTEM)
+        return 0;
+    const struct alloc_list *removed = &e->r->removed;
+    const bool is_renamed = removed->n && !job_find_group(removed->items[0]->job, e->g->name);
+    return e->displaced.n + e->vacated.n + (is_renamed ? removed->n : 0);
 }
 
-/* An update never leaves the group on no node: displaced allocations run until the group serves
- * elsewhere. The exception is a new allocation that may need their distinct place. */
-static int stop_displaced(struct everywhere *e, bool serves)
+/* Displaced allocations stop last, once the new version serves wherever the group stays. The
+ * exception is a new allocation that may need their distinct place. */
+static int stop_displaced(struct everywhere *e, bool is_proven)
 {
-    if (!serves && (!e->distinct || count_stranded(e))) {
+    if (!is_proven && (!e->distinct || count_stranded(e))) {
         e->out->updates.ignore += (int64_t)e->displaced.n;
         return 0;
     }
@@ -255,10 +248,10 @@ static int stop_displaced(struct everywhere *e, bool serves)
     return 0;
 }
 
-/* While the newest version fits nowhere, each node gets back the version that it had. */
+/* While the newest version is held back, each node gets back the version that it had. */
 static int restore_vacated(struct everywhere *e)
 {
-    for (size_t i = 0; count_stranded(e) && i < e->vacated.n; i++) {
+    for (size_t i = 0; e->r->versions.holds_back && i < e->vacated.n; i++) {
         struct place_request p = replacement_of(e->g, e->vacated.items[i], NULL);
         p.node = e->r->in->node_cb(e->r->in->ctx, &p.previous->node_id);
         versions_choose(e->r, &p);
@@ -299,9 +292,9 @@ static int place_all(struct everywhere *e)
     struct availability v =
         count_available(r, &e->sets, &e->destructive, (int64_t)(e->sets.keep.n + e->restarts));
     const size_t stranded = count_stranded(e);
-    int q = stop_displaced(e, v.serving > 0);
+    int q = rollout_begin(r, e->g, &e->sets, &e->destructive, &ro, e->out);
     if (q == 0)
-        q = rollout_begin(r, e->g, &e->sets, &e->destructive, &ro, e->out);
+        q = stop_displaced(e, v.serving > 0 && !e->destructive.n && !ro.waits);
     r->versions.holds_back |= stranded > 0;
     for (size_t i = 0; q == 0 && i < e->n_missing; i++)
         q = system_place(r, e->missing[i], &ro, e->out);
@@ -310,6 +303,7 @@ static int place_all(struct everywhere *e)
     if (q == 0)
         q = ro.on ? system_step(r, e->g, &e->sets, &e->destructive, &v, &ro, e->out)
                   : roll(e, &v, &ro);
+    e->sets.progress.wanted = (int64_t)MAX(e->sets.keep.n + e->n_missing, stranded);
     e->out->wanted = MAX(e->out->wanted, (int64_t)stranded);
     const struct desired_updates *u = &e->out->updates;
     const int64_t total = (int64_t)(e->destructive.n + stranded) + u->in_place + u->place;
@@ -338,10 +332,8 @@ static int reconcile_one(struct everywhere *e, const struct hosts *hosts)
     e->distinct = asks_distinct(e->r->in->job, e->g);
     e->count = (size_t)MAX(e->g->count, (int64_t)0);
     e->names = arena_array(e->r->a, const char *, e->count + 1);
-    const struct allocated_resources *asked = group_resources(e->r->a, e->g);
-    if (!e->names || !asked)
+    if (!e->names)
         return -ENOMEM;
-    e->needed = alloc_usage(asked);
     for (size_t i = 0; i < e->count; i++)
         if (!(e->names[i] = member_name(e->r, e->g, (int64_t)i)))
             return -ENOMEM;
@@ -362,11 +354,10 @@ static int plan_next_step(struct reconciler *r)
              : -ENOMEM;
 }
 
-int reconcile_everywhere(struct reconciler *r, const struct group_sets *sets, bool *ret_runs)
+int reconcile_everywhere(struct reconciler *r, struct group_sets *sets)
 {
     struct hosts hosts;
     const struct job *j = r->in->job;
-    bool is_wanted = false, is_placed = false;
     if (find_hosts(r, &hosts) < 0)
         return -ENOMEM;
     for (size_t i = 0; i < j->task_groups.n; i++) {
@@ -375,9 +366,7 @@ int reconcile_everywhere(struct reconciler *r, const struct group_sets *sets, bo
         if (reconcile_one(&e, &hosts) < 0)
             return -ENOMEM;
         r->out->rolling_left += e.out->rolling_left;
-        is_wanted |= e.count > 0;
-        is_placed |= e.sets.keep.n || e.n_missing;
+        sets[i].progress = e.sets.progress;
     }
-    *ret_runs = j->type != JOB_SYSTEM || is_placed || !is_wanted;
     return r->steps_on ? plan_next_step(r) : 0;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
 #include "model/deployment.h"
-#include "model/job_services.h"
 #include "model/moving.h"
 #include "sched/reconcile_impl.h"
 
@@ -63,22 +62,6 @@ void take_names(struct name_index *names, const struct alloc_list *l)
 bool node_lost(const struct reconciler *r, const struct allocation *x)
 {
     return node_is_lost(r->in->node_cb(r->in->ctx, &x->node_id));
-}
-
-/* Without deployments, clients judge by the `migrate` block. An update then waits for the verdict
- * only if it is to wait for checks. */
-static bool ignores_verdict(const struct reconciler *r, const struct allocation *x)
-{
-    const struct task_group *g = r->in->deploys ? NULL : job_find_group(r->in->job, x->task_group);
-    return g && !(g->update && streq(g->update->health_check, "checks") && group_has_checks(g));
-}
-
-enum standing standing_of(const struct reconciler *r, const struct allocation *x)
-{
-    const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
-    if (n && !node_is_away(n) && x->client_status == ALLOC_RUNNING && ignores_verdict(r, x))
-        return STANDING_SERVING;
-    return alloc_standing(x, n);
 }
 
 /* --- what is to be done --- */

@@ -73,12 +73,11 @@ static bool has_outdated_allocs(struct reconciler *r)
     return false;
 }
 
-/* Scaling makes a new version, but it is no reason to try again what has failed. */
-static bool inherits_failure(struct reconciler *r, const struct deployment *d)
+/* Scaling makes a new version, but it is no reason to resume an update or to try it again. */
+static bool is_scaled_since(struct reconciler *r, const struct deployment *d)
 {
     const struct job *j = r->in->job;
-    if (d->status != DEPLOYMENT_FAILED || d->job_create_index != j->create_index ||
-        !d->task_groups.n || !r->in->has_format_6)
+    if (d->job_create_index != j->create_index || !d->task_groups.n || !r->in->has_format_6)
         return false;
     const struct job *v = j;
     while (v && v->version > d->job_version && job_is_rescaled(v, j))
@@ -104,8 +103,12 @@ int rollout_init(struct reconciler *r)
     const struct job *j = r->in->job;
     if (!d || !j || j->stop)
         return 0;
-    if (!deployment_is_of(d, j))
-        return inherits_failure(r, d) ? inherit_failure(r, d) : 0;
+    if (!deployment_is_of(d, j)) {
+        if (d->status == DEPLOYMENT_FAILED)
+            return is_scaled_since(r, d) ? inherit_failure(r, d) : 0;
+        r->stays_paused = d->paused_at && is_scaled_since(r, d);
+        return 0;
+    }
     if (deployment_terminal(d) && d->status != DEPLOYMENT_FAILED)
         return 0;
     bool unplanned = d->multiregion && !d->task_groups.n;
@@ -263,7 +266,7 @@ int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets 
     const struct deployment *d = r->deployment;
     const struct update_strategy *u = rollout_strategy(r, g);
     *ro = (struct rollout){.on = deploys(r, u, s)};
-    const bool held = d && !deployment_runs(d);
+    const bool held = r->stays_paused || (d && !deployment_runs(d));
     if (ro->on) {
         ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
         ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
@@ -330,11 +333,26 @@ static int begin(struct reconciler *r, const struct task_group *g, int64_t total
     return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
 }
 
-int rollout_end(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                size_t n_outdated, int64_t total, const struct rollout *ro,
-                const struct reconcile_group *out)
+/* A system job may have nodes without room, which the group does not wait for here. */
+static void note_progress(const struct reconciler *r, const struct task_group *g,
+                          struct group_sets *s, const struct rollout *ro,
+                          const struct reconcile_group *out)
+{
+    struct group_progress *p = &s->progress;
+    for (size_t i = 0; i < s->keep.n; i++)
+        p->serving += standing_of(r, s->keep.items[i]) == STANDING_SERVING;
+    const int64_t needed = r->everywhere && s->keep.n ? (int64_t)s->keep.n : p->wanted;
+    p->lacks_places = out->queued > 0;
+    p->is_unproven = ro->on && p->wanted && (p->serving < needed || ro->waits);
+    p->max_parallel = rollout_max_parallel(r, g, s, ro);
+}
+
+int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s, size_t n_outdated,
+                int64_t total, const struct rollout *ro, const struct reconcile_group *out)
 {
     const struct desired_updates *u = &out->updates;
+    if (r->removed.n)
+        note_progress(r, g, s, ro, out);
     r->all_done &= is_done(r, s, out, ro, n_outdated);
     r->places |= u->place || out->queued;
     /* Earlier formats mark a scaled version as stable before it is deployed. */
@@ -352,6 +370,11 @@ int rollout_finish(struct reconciler *r)
         if (map_sort(r->a, &out->begun->task_groups) < 0)
             return -ENOMEM;
         out->begun->status_description = deployment_running_text(out->begun);
+        if (r->stays_paused) {
+            out->begun->status = DEPLOYMENT_PAUSED;
+            out->begun->status_description = DEPLOYMENT_IS_PAUSED;
+            out->begun->paused_at = r->in->now;
+        }
         d = out->begun;
     }
     if (!d || deployment_terminal(d))

@@ -20,16 +20,6 @@ static int by_rank(const void *left, const void *right)
     return uuid_cmp(&b->alloc->id, &a->alloc->id);
 }
 
-bool group_is_indexed(const struct task_group *g)
-{
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        if (q->per_alloc || q->sticky)
-            return true;
-    }
-    return false;
-}
-
 static int rank_of(const struct reconciler *r, const struct task_group *g,
                    const struct allocation *x)
 {

@@ -1,7 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a new job version means for a running allocation. */
+/* Facts about a running allocation: whether it serves, and what a new job version means for it. */
+#include "model/job_services.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+#include "sched/run.h"
+
+/* Without deployments, clients judge by the `migrate` block. An update then waits for the verdict
+ * only if it is to wait for checks. */
+static bool ignores_verdict(const struct reconciler *r, const struct allocation *x)
+{
+    const struct task_group *g = r->in->deploys ? NULL : job_find_group(r->in->job, x->task_group);
+    return g && !(g->update && streq(g->update->health_check, "checks") && group_has_checks(g));
+}
+
+enum standing standing_of(const struct reconciler *r, const struct allocation *x)
+{
+    const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
+    if (n && !node_is_away(n) && x->client_status == ALLOC_RUNNING && ignores_verdict(r, x))
+        return STANDING_SERVING;
+    return alloc_standing(x, n);
+}
+
+bool group_is_indexed(const struct task_group *g)
+{
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (q->per_alloc || q->sticky)
+            return true;
+    }
+    return false;
+}
 
 /* A job's meta reaches every task that does not override it in its group. */
 static bool job_meta_differs(const struct smap *a, const struct smap *b, const struct smap *over)
@@ -102,6 +130,24 @@ bool group_fits(struct reconciler *r, const struct task_group *g, const struct n
     if (last)
         *last = (struct node_check){g, fits};
     return fits;
+}
+
+bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
+                        const struct allocation *leaving)
+{
+    if (!n || !r->in->free_cb)
+        return true;
+    if (r->sized_group != g) {
+        const struct allocated_resources *asked = group_resources(r->a, g);
+        r->group_size = asked ? alloc_usage(asked) : (struct capacity){0};
+        r->sized_group = g;
+    }
+    const struct capacity left = r->in->free_cb(r->in->ctx, n), needed = r->group_size;
+    const struct capacity own = leaving && !alloc_terminal(leaving)
+                                    ? alloc_usage(leaving->resources)
+                                    : (struct capacity){0};
+    return needed.cpu <= left.cpu + own.cpu && needed.memory_mb <= left.memory_mb + own.memory_mb &&
+           needed.disk_mb <= left.disk_mb + own.disk_mb;
 }
 
 enum change update_class(struct reconciler *r, const struct task_group *g,

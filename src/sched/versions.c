@@ -57,7 +57,8 @@ static void find_working_version(struct reconciler *r, const struct task_group *
     const struct job *milestone = v->is_updating ? find_milestone(r) : r->in->job;
     enum evidence best = EVIDENCE_NONE;
     if (v->is_updating && milestone && !milestone->stop && is_usable(r, milestone, g)) {
-        if (!job_is_rescaled(milestone, r->in->job)) /* Otherwise the newest one has worked. */
+        v->newest_has_worked = job_is_rescaled(milestone, r->in->job);
+        if (!v->newest_has_worked)
             v->working = (struct job *)(uintptr_t)milestone;
         best = EVIDENCE_SERVED;
     }
@@ -118,7 +119,8 @@ static struct job *held_version(struct reconciler *r, const struct task_group *g
 {
     struct job *newest = r->in->job, *own = is_usable(r, x->job, g) ? x->job : NULL;
     const struct group_versions *v = &r->versions;
-    if (own && (alloc_was_healthy(x) || (!v->has_failed && !older(newest, x))))
+    if (own && (alloc_was_healthy(x) ||
+                (!v->has_failed && !older(newest, x) && x->client_status != ALLOC_FAILED)))
         return own;
     struct job *working = working_version(r, g);
     const bool is_broken = v->has_failed && x->client_status == ALLOC_FAILED;
@@ -156,7 +158,8 @@ void versions_choose(struct reconciler *r, struct place_request *p)
 bool versions_may_fill(struct reconciler *r, const struct task_group *g)
 {
     return !r->versions.holds_back || working_version(r, g) ||
-           (r->versions.has_failed && !r->frozen && r->in->has_format_6);
+           ((r->versions.has_failed || r->versions.newest_has_worked) && !r->frozen &&
+            r->in->has_format_6);
 }
 
 int versions_add_fallback(struct reconciler *r, struct place_request *p,

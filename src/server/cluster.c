@@ -315,12 +315,6 @@ static void lead(struct server *s, const struct peer *seen, size_t n, nsec_t now
 
 /* ---- both ---- */
 
-bool cluster_is_unused(const struct snap *snap)
-{
-    return !snap_count(snap, TABLE_JOBS) && !snap_count(snap, TABLE_VARIABLES) &&
-           !snap_count(snap, TABLE_VOLUMES);
-}
-
 /* Only the newcomer can be sure that it is one: it is alone, it has applied its whole log and has
  * nothing to lose, and either the other cluster is larger or its configuration expects others. */
 static bool is_newcomer(const struct server *s, const struct raft_config *c,

@@ -46,7 +46,11 @@ int64_t cluster_command_version(const struct raft_config *c, const struct uuid *
                                 int64_t written, const struct peer *seen, size_t n);
 
 /* Returns whether the state has no jobs, variables or volumes. */
-bool cluster_is_unused(const struct snap *snap);
+static inline bool cluster_is_unused(const struct snap *snap)
+{
+    return !snap_count(snap, TABLE_JOBS) && !snap_count(snap, TABLE_VARIABLES) &&
+           !snap_count(snap, TABLE_VOLUMES);
+}
 /* Updates the warning about servers of other clusters among `seen`, and logs each of them once.
  * `c` is this server's configuration of the log. */
 void cluster_warn_of_strangers(struct server *s, const struct raft_config *c,

@@ -47,21 +47,27 @@ static bool is_healthy_member(const struct allocation *x, const struct uuid *dep
            !alloc_terminal(x);
 }
 
-/* The termination rule of docs/updates.md: each healthy allocation restarts the progress deadline.
- * So does any placement but a reschedule, and the loss of a healthy allocation, because the time
- * before them may have been spent waiting for capacity or for the promotion. */
+/* The termination rule of docs/updates.md. Each placement, each healthy allocation and the loss of
+ * one restart the progress deadline, because the time before them may have been spent waiting for
+ * capacity or for the promotion. A rescheduled allocation does so only if it has lasted for a whole
+ * deadline, or a version that crashes soon after it is healthy would never fail. */
 static bool restarts_deadline(const struct state *st, const struct deployment_state *s,
                               const struct allocation *old, const struct allocation *now,
                               struct progress p)
 {
-    if (p.healthy > 0 || (p.placed && s->require_progress_by == 0))
+    if (p.placed && s->require_progress_by == 0)
         return true;
     if (snap_entry_version(state_txn(st)) < 6)
-        return false;
+        return p.healthy > 0;
     if (p.placed)
         return old || !now->reschedule_tracker || s->placed == 0;
+    const bool is_retry =
+        now->reschedule_tracker && now->modify_time - now->create_time < s->progress_deadline;
+    if (p.healthy > 0)
+        return !is_retry;
     return is_healthy_member(old, &now->deployment_id) &&
-           !is_healthy_member(now, &now->deployment_id);
+           !is_healthy_member(now, &now->deployment_id) &&
+           !(is_retry && now->client_status == ALLOC_FAILED);
 }
 
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now)

@@ -469,7 +469,7 @@ UPDATES = [
     (
         "honesty: an update leaves no system job without a node",
         "src/sched/reconcile_system.c",
-        "if (!serves && (!e->distinct || count_stranded(e)))",
+        "if (!is_proven && (!e->distinct || count_stranded(e)))",
         "if (false)",
     ),
 ]

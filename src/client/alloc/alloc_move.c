@@ -100,6 +100,8 @@ static void end(struct alloc_move *m, const char *why_not)
         say(m, text);
     }
     alloc_runner_release(ar);
+    alloc_wait_cancel(ar);
+    alloc_move_cancel(ar);
     steps_went(&ar->steps, 0, NULL);
 }
 

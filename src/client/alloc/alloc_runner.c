@@ -15,29 +15,6 @@
 
 /* ---- the ones before it ---- */
 
-bool alloc_runner_has_begun(const struct alloc_runner *ar)
-{
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].status.head.started_at)
-            return true;
-    return false;
-}
-
-bool alloc_runner_is_held_back(const struct alloc_runner *ar)
-{
-    return !uuid_is_zero(&ar->home.alloc->previous_allocation) && !ar->has_taken_over &&
-           !ar->ready && !alloc_runner_has_begun(ar);
-}
-
-void alloc_runner_release(struct alloc_runner *ar)
-{
-    if (alloc_runner_is_held_back(ar))
-        ar->received_at = now_wall();
-    ar->has_taken_over = true;
-    alloc_wait_cancel(ar);
-    alloc_move_cancel(ar);
-}
-
 /* On this node. Whoever never began had nothing of its own, so the one before it counts too. */
 static struct alloc_runner *one_before(const struct alloc_runner *ar)
 {
@@ -218,7 +195,7 @@ static void wake_followers(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready && (comes_after(other, ar) || alloc_waits_for(other, &ar->home.id) ||
+        if (!other->ready && (comes_after(other, ar) || uuid_eq(&other->awaited, &ar->home.id) ||
                               uuid_eq(&other->ports.holder, &ar->home.id)))
             allocs_soon(ar->allocs, other);
     }

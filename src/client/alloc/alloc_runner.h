@@ -4,6 +4,7 @@
  * re-enters a runner. */
 #pragma once
 #include "base/hash.h"
+#include "base/clock.h"
 #include "client/alloc/alloc_fsm.h"
 #include "client/task/task_runner.h"
 
@@ -93,9 +94,10 @@ struct alloc_runner {
     struct arena *arena;    /* owns home.alloc */
     struct alloc_job *job;  /* what its job is of */
     struct steps steps;
-    size_t next_unmount;                 /* step_alloc_secrets continues with this task. */
-    struct alloc_wait *wait;             /* step_alloc_data awaits a predecessor, or it is NULL. */
-    struct alloc_move *move;             /* of step_alloc_data; NULL: none is under way */
+    size_t next_unmount;     /* step_alloc_secrets continues with this task. */
+    struct alloc_wait *wait; /* step_alloc_data awaits a predecessor, or it is NULL. */
+    struct uuid awaited;     /* That wait is for this allocation. It is zero if there is none. */
+    struct alloc_move *move; /* of step_alloc_data; NULL: none is under way */
     struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
@@ -164,12 +166,27 @@ void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, 
 /* Its record: record_store_save(). */
 int alloc_runner_save(struct alloc_runner *ar, record_saved_cb cb, void *user);
 /* Whether one of its tasks has ever started. */
-bool alloc_runner_has_begun(const struct alloc_runner *ar);
+static inline bool alloc_runner_has_begun(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (ar->home.tasks[i].status.head.started_at)
+            return true;
+    return false;
+}
 /* Returns whether it is a replacement that has yet to see its predecessor end, or to get its data.
  * That time counts neither for healthy_deadline nor for max_run_duration. */
-bool alloc_runner_is_held_back(const struct alloc_runner *ar);
-/* Ends that state, and frees what the wait and the migration hold. */
-void alloc_runner_release(struct alloc_runner *ar);
+static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
+{
+    return !uuid_is_zero(&ar->home.alloc->previous_allocation) && !ar->has_taken_over &&
+           !ar->ready && !alloc_runner_has_begun(ar);
+}
+/* Ends that state. */
+static inline void alloc_runner_release(struct alloc_runner *ar)
+{
+    if (alloc_runner_is_held_back(ar))
+        ar->received_at = now_wall();
+    ar->has_taken_over = true;
+}
 /* It wants the disk of the one that it replaces. */
 bool alloc_runner_takes_data(const struct alloc_runner *ar);
 /* Whose data it takes: of the one that it replaces, or if that one never began and has none, of the
@@ -217,7 +234,6 @@ int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *er
  * STEP_WAITS, the allocation is evaluated again when the result may have changed. */
 int alloc_wait_for_previous(struct alloc_runner *ar);
 void alloc_wait_cancel(struct alloc_runner *ar); /* It accepts that nothing is awaited. */
-bool alloc_waits_for(const struct alloc_runner *ar, const struct uuid *id);
 
 /* alloc_move.c: the data of that allocation, from another node. STEP_WAITS: steps_went() follows.
  * Cancel accepts that none is under way. */

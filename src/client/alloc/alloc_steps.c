@@ -137,21 +137,23 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
     return r;
 }
 
+static void cancel_take_over(void *of)
+{
+    alloc_wait_cancel(of);
+    alloc_move_cancel(of);
+}
+
 static int take_over(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
     int r = ar->move ? STEP_WAITS : alloc_wait_for_previous(ar);
     if (r == 0)
         r = take_data(ar, f);
-    if (r != STEP_WAITS)
+    if (r != STEP_WAITS) {
         alloc_runner_release(ar);
+        cancel_take_over(ar);
+    }
     return r;
-}
-
-static void cancel_take_over(void *of)
-{
-    alloc_wait_cancel(of);
-    alloc_move_cancel(of);
 }
 
 const struct step step_alloc_data = {

@@ -15,15 +15,14 @@
 
 struct alloc_wait {
     struct alloc_watch watch;
-    struct uuid awaited; /* It is zero when nothing is left to wait for. */
-    bool is_watching;    /* The watch has been started and has not called back. */
-    bool stops_here;     /* It is on this node, and the servers have denied that it runs on. */
+    bool is_watching; /* The watch has been started and has not called back. */
+    bool stops_here;  /* It is on this node, and the servers have denied that it runs on. */
     struct client_timer *event_timer;
 };
 
 static void await_next(struct alloc_wait *w, const struct uuid *id)
 {
-    w->awaited = id ? *id : (struct uuid){0};
+    w->watch.ar->awaited = id ? *id : (struct uuid){0};
     w->is_watching = w->stops_here = false;
     alloc_watch_stop(&w->watch);
     env_timer_stop(w->event_timer);
@@ -35,7 +34,7 @@ static void report_unreadable(struct alloc_wait *w)
     snprintf(text, sizeof(text),
              "Starting although previous allocation %.8s may still run: the servers refuse to "
              "show its status",
-             UUID_Z(&w->awaited));
+             UUID_Z(&w->watch.ar->awaited));
     log_warn("client", "allocation %s: %s", UUID_Z(&w->watch.ar->home.id), text);
     alloc_watch_event(&w->watch, text);
 }
@@ -45,7 +44,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 {
     struct alloc_wait *w = container_of(watch, struct alloc_wait, watch);
     w->is_watching = false;
-    if (state != WATCHED_RUNS_ON && allocs_find(watch->ar->allocs, &w->awaited)) {
+    if (state != WATCHED_RUNS_ON && allocs_find(watch->ar->allocs, &w->watch.ar->awaited)) {
         w->stops_here = true; /* This node knows better whether its tasks still run. */
     } else {
         if (state == WATCHED_UNREADABLE)
@@ -59,7 +58,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 static void report_local_cb(void *user)
 {
     struct alloc_wait *w = user;
-    alloc_watch_report_wait(&w->watch, &w->awaited, w->watch.ar->home.alloc->node_name);
+    alloc_watch_report_wait(&w->watch, &w->watch.ar->awaited, w->watch.ar->home.alloc->node_name);
 }
 
 static void await_local(struct alloc_wait *w)
@@ -72,8 +71,8 @@ static void await_local(struct alloc_wait *w)
 static bool advance(struct alloc_wait *w)
 {
     const struct alloc_runner *ar = w->watch.ar;
-    while (!uuid_is_zero(&w->awaited)) {
-        const struct alloc_runner *local = allocs_find(ar->allocs, &w->awaited);
+    while (!uuid_is_zero(&w->watch.ar->awaited)) {
+        const struct alloc_runner *local = allocs_find(ar->allocs, &w->watch.ar->awaited);
         /* The servers show a node nothing on behalf of an allocation that they have forgotten. */
         if (!local && ar->removed)
             return true;
@@ -85,7 +84,7 @@ static bool advance(struct alloc_wait *w)
             return false;
         } else {
             if (!w->is_watching)
-                alloc_watch_start(&w->watch, &w->awaited, 0);
+                alloc_watch_start(&w->watch, &w->watch.ar->awaited, 0);
             w->is_watching = true;
             return false;
         }
@@ -100,6 +99,7 @@ void alloc_wait_cancel(struct alloc_runner *ar)
     alloc_watch_clear(&ar->wait->watch);
     env_timer_free(ar->wait->event_timer);
     free(take_ptr(ar->wait));
+    ar->awaited = (struct uuid){0};
 }
 
 static int wait_create(struct alloc_runner *ar)
@@ -107,7 +107,7 @@ static int wait_create(struct alloc_runner *ar)
     struct alloc_wait *w = ar->wait = calloc(1, sizeof(*w));
     if (!w)
         return -ENOMEM;
-    w->awaited = ar->home.alloc->previous_allocation;
+    ar->awaited = ar->home.alloc->previous_allocation;
     w->event_timer = env_timer_new(ar->home.env, w);
     if (alloc_watch_init(&w->watch, ar, watch_cb) == 0 && w->event_timer)
         return 0;
@@ -122,9 +122,4 @@ int alloc_wait_for_previous(struct alloc_runner *ar)
     if (!ar->wait && wait_create(ar) < 0)
         return -ENOMEM;
     return advance(ar->wait) ? 0 : STEP_WAITS;
-}
-
-bool alloc_waits_for(const struct alloc_runner *ar, const struct uuid *id)
-{
-    return ar->wait && uuid_eq(&ar->wait->awaited, id);
 }

@@ -430,7 +430,9 @@ static void forget_report(struct fsm_apply *f, const struct uuid *node, const st
     const struct node *old = state_get_node(f->snap, node);
     if (f->cmd->version < 6 || !old || !old->volume_reports.n)
         return;
-    struct node *n = fsm_node_change(f, node);
+    struct node *n = model_copy(&node_schema, f->arena, old);
+    if (!n)
+        abort();
     size_t kept = 0;
     for (size_t i = 0; i < n->volume_reports.n; i++)
         if (!uuid_eq(&((struct volume_report *)n->volume_reports.items[i])->id, volume))

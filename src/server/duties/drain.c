@@ -216,8 +216,8 @@ static int sort_out(struct pass *p, const struct task_group *g, const struct all
 
 static int by_name(const void *a, const void *b)
 {
-    return strverscmp((*(const struct allocation *const *)a)->name,
-                      (*(const struct allocation *const *)b)->name);
+    return strverscmp(nonull((*(const struct allocation *const *)a)->name),
+                      nonull((*(const struct allocation *const *)b)->name));
 }
 
 static int move_some(struct pass *p, const struct job *j, const struct task_group *g,

@@ -105,9 +105,9 @@ static int compare_residents(const void *left, const void *right)
     const int64_t lp = l->job ? l->job->priority : 0, rp = r->job ? r->job->priority : 0;
     if (lp != rp)
         return lp > rp ? -1 : 1;
-    int order = strcmp(l->alloc->ns, r->alloc->ns);
-    order = order ?: strcmp(l->alloc->job_id, r->alloc->job_id);
-    order = order ?: strcmp(l->alloc->name, r->alloc->name);
+    int order = strcmp(nonull(l->alloc->ns), nonull(r->alloc->ns));
+    order = order ?: strcmp(nonull(l->alloc->job_id), nonull(r->alloc->job_id));
+    order = order ?: strcmp(nonull(l->alloc->name), nonull(r->alloc->name));
     return order ?: memcmp(l->alloc->id.b, r->alloc->id.b, sizeof(l->alloc->id.b));
 }
 

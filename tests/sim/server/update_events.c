@@ -194,6 +194,27 @@ static bool is_run(const struct moment *m, enum version_kind kind)
     return true;
 }
 
+/* The new version allows only the first node. */
+static bool is_narrowed(const struct moment *m, enum version_kind kind)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct job *next = update_new_version(call->arena, m->job, kind);
+    struct constraint *c = model_new(&constraint_schema, call->arena);
+    *c = (struct constraint){.ltarget = "${node.unique.name}", .operand = "=", .rtarget = "host-0"};
+    objs_add(call->arena, &next->constraints, c);
+    update_register(m->w, call, next);
+    return true;
+}
+
+static bool is_renamed(const struct moment *m, enum version_kind kind)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct job *next = update_new_version(call->arena, m->job, kind);
+    ((struct task_group *)next->task_groups.items[0])->name = "h";
+    update_register(m->w, call, next);
+    return true;
+}
+
 static bool is_changed_in_place(const struct moment *m)
 {
     struct rpc_call *call = world_call("Job.Register");
@@ -285,7 +306,7 @@ static bool is_idle(const struct moment *m)
     X(first_is_judged, "the first one is judged", CERTAIN, is_judged(m, 0))                        \
     X(last_is_judged, "the last one is judged", CERTAIN, is_judged(m, LAST))                       \
     X(promoted, "promoted", CERTAIN, change(m, awaits_promotion(m), "Deployment.Promote", false))  \
-    X(resumed, "resumed", CERTAIN,                                                                 \
+    X(resumed, "resumed", OPTIONAL,                                                                \
       change(m, m->d && m->d->status == DEPLOYMENT_PAUSED, "Deployment.Pause", false))             \
     X(timer, "half a minute passes", CERTAIN,                                                      \
       passes(m, update_has_timer(m->snap, m->w->v.now), UPDATE_RESCHEDULE_DELAY))                  \
@@ -318,6 +339,11 @@ static bool is_idle(const struct moment *m)
     X(old_stopped, "an old one is stopped", STORY, is_stopped(m, IS_OLD))                          \
     X(canary_stopped, "a canary is stopped", STORY, is_stopped(m, IS_CANARY))                      \
     X(deadline, "the deadline passes", STORY, passes(m, true, UPDATE_DEADLINE))                    \
+    X(good_narrowed, "a good version is run on one node", STORY, is_narrowed(m, VERSION_GOOD))     \
+    X(bad_narrowed, "a bad version is run on one node", STORY, is_narrowed(m, VERSION_BAD))        \
+    X(good_renamed, "a good group is renamed", STORY, is_renamed(m, VERSION_GOOD))                 \
+    X(bad_renamed, "a bad group is renamed", STORY, is_renamed(m, VERSION_BAD))                    \
+    X(typo_renamed, "a misspelt group is renamed", STORY, is_renamed(m, VERSION_TYPO))             \
     X(joins, "a node joins", STORY, node_joins(m))                                                 \
     X(stopped, "the job is stopped", STORY, job_is_stopped(m))
 

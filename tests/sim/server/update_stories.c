@@ -9,7 +9,7 @@ enum { TOLD_MAX = 1200 };
 
 struct story {
     struct setting set;
-    const char *steps[10];
+    const char *steps[14];
     const char *want; /* update_state() */
 };
 
@@ -51,6 +51,7 @@ struct story {
         .count = (n), .parallel = 1, .patient = true, .is_new = true, __VA_ARGS__                  \
     }
 #define JUDGED "the first one is judged"
+#define CRASH "a new one fails", "half a minute passes"
 #define BAD_UPDATE "a bad version is run", JUDGED
 
 static const struct story stories[] = {
@@ -160,8 +161,27 @@ static const struct story stories[] = {
     {JOB(2, .hangs = true),
      {BAD_UPDATE, "an old one's node is drained"},
      "running 0:0- 1:1+drained"},
+    {JOB(3, .system = true), {"a bad version is run on one node", JUDGED}, "failed 0:1+ 0:1+ 0:1?"},
+    {JOB(3, .system = true, .canary = 1),
+     {"a good version is run on one node", JUDGED},
+     "running 0*:0+ 0:1+ 0:1+"},
+    {JOB(3, .system = true), {"a good version is run on one node", JUDGED}, "successful 0:0+"},
+    {JOB(2), {"a good group is renamed", JUDGED}, "running 0:0+ 0:1+ 1:0? 1:1+"},
+    {JOB(2), {"a good group is renamed", JUDGED, JUDGED}, "successful 0:0+ 1:0+"},
+    {JOB(1), {"a bad group is renamed", JUDGED, "failed by a person"}, "failed 0:0-waits 0:1+"},
+    {JOB(1, .nodes = 1, .wide = true), {"a misspelt group is renamed"}, "running 0:1+"},
+    {JOB(1, .nodes = 1, .wide = true), {"a good group is renamed", JUDGED}, "successful 0:0+"},
+    {JOB(2, .nodes = 2, .wide = true),
+     {"a good group is renamed", JUDGED, JUDGED},
+     "successful 0:0+ 1:0+"},
+    {JOB(2, .system = true), {"a good group is renamed", JUDGED, JUDGED}, "successful 0:0+ 0:0+"},
+    {JOB(2, .system = true, .reverts = true),
+     {"a misspelt group is renamed", "the deadline passes"},
+     "running 0:0? 0:0?"},
+    {JOB(3), {"a good version is run", "paused", JUDGED, "the count falls"}, "paused 0:0? 1:2+"},
 
     /* Liveness. */
+    {JOB(1), {BAD_UPDATE, "paused", "half a minute passes"}, "paused 0:1?"},
     {JOB(3, .no_attempts = true),
      {"a new one fails", "a new one fails", "a new one fails", "a good version is run"},
      "running 0:0? 1:0? 2:0?"},
@@ -190,6 +210,9 @@ static const struct story stories[] = {
     {JOB(1), {"a constraint is misspelt", "an old one's node is lost"}, "running 0:1?"},
 
     /* Termination. */
+    {JOB(2),
+     {"a good version is run", JUDGED, CRASH, JUDGED, CRASH, JUDGED, CRASH, JUDGED, CRASH},
+     "failed 0:1? 1:0?"},
     {JOB(1, .canary = 1),
      {"a good version is run", JUDGED, "the deadline passes", "a canary is stopped"},
      "running 0*:0? 0:1+"},

@@ -193,10 +193,12 @@ static void note_goals(const struct setting *set, const struct snap *snap, struc
     /* The reschedule policy may forbid healing, and an allocation that runs is left alone. */
     const bool heals = set->patient && !set->no_attempts, is_whole = c.serving >= c.wanted;
     p->reached[GOAL_COUNT] = !heals || is_whole || (set->hangs && c.running >= c.wanted);
-    p->reached[GOAL_END] = !is_active || (streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY) &&
-                                          (!set->patient || c.running == c.newest));
-    p->reached[GOAL_REPAIR] =
-        !p->is_repaired || (!is_active && c.newest >= c.wanted && c.newest == c.running);
+    const bool is_paused = is_active && !deployment_runs(d);
+    p->reached[GOAL_END] = !is_active || is_paused ||
+                           (streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY) &&
+                            (!set->patient || c.running == c.newest));
+    p->reached[GOAL_REPAIR] = !p->is_repaired || is_paused ||
+                              (!is_active && c.newest >= c.wanted && c.newest == c.running);
     p->reached[GOAL_DRAIN] =
         !c.draining || (!set->system && (!heals || set->hangs || !c.has_spare_node));
 }

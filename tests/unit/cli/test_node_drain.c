@@ -322,9 +322,11 @@ static void a_service_that_waits_for_an_unhealthy_instance_is_named(void **state
         {"GET", "/v1/nodes", 200, "[" NODE "]"},
         {"GET", "/v1/node/" ID, 200, DRAINING},
         {"GET", "/v1/node/" ID "/allocations", 200,
-         ONE("running", ",\"Namespace\":\"team\",\"JobID\":\"web\",\"TaskGroup\":\"app\","
-                        "\"DeploymentStatus\":{\"Healthy\":true},\"Job\":{\"Type\":\"service\","
-                        "\"TaskGroups\":[{\"Name\":\"app\",\"Migrate\":{\"MaxParallel\":1}}]}")},
+         ONE("running",
+             TOLD ",\"NextAllocation\":\"" ID "\""
+                  ",\"Namespace\":\"team\",\"JobID\":\"web\",\"TaskGroup\":\"app\","
+                  "\"DeploymentStatus\":{\"Healthy\":true},\"Job\":{\"Type\":\"service\","
+                  "\"TaskGroups\":[{\"Name\":\"app\",\"Migrate\":{\"MaxParallel\":1}}]}")},
         {"GET", "/v1/job/web/allocations", 200,
          ONE("failed", ",\"TaskGroup\":\"app\",\"NodeName\":\"n2\"")},
         {NULL},
@@ -395,6 +397,25 @@ static void a_service_that_is_being_placed_or_started_is_awaited(void **state)
     };
     struct ran r = force_drain(answers, 0, "Waiting for " WEB " to run\n");
     assert_true(has_suffix(r.out, "Drain complete for node " ID "\n"));
+}
+
+static void a_replacement_that_fails_its_checks_is_down(void **state)
+{
+#define LATER ",\"CreateTime\":1800000000000000000"
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200,
+         "{\"ID\":\"" ID "\",\"SchedulingEligibility\":\"ineligible\","
+         "\"LastDrain\":{\"Status\":\"complete\",\"StartedAt\":\"2026-01-02T03:04:05Z\"}}"},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+        {"GET", "/v1/job/web", 200,
+         JOB("1", ",\"Migrate\":{\"HealthCheck\":\"checks\"},\"Services\":[{\"Checks\":[{}]}]")},
+        {"GET", "/v1/job/web/evaluations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("running", LATER TASK("running", ""))},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("running", LATER HEALTHY("false"))},
+        {NULL},
+    };
+    run_against(answers, "node drain -monitor " ID, 2, "on node n2 is running but unhealthy");
 }
 
 static void a_replacement_that_crashes_at_its_start_is_down(void **state)
@@ -604,6 +625,7 @@ int main(void)
         cmocka_unit_test(a_drain_that_ended_before_it_was_monitored_still_lists_them),
         cmocka_unit_test(a_service_that_is_being_placed_or_started_is_awaited),
         cmocka_unit_test(a_replacement_that_crashes_at_its_start_is_down),
+        cmocka_unit_test(a_replacement_that_fails_its_checks_is_down),
         cmocka_unit_test(a_replacement_that_misses_its_healthy_deadline_is_down),
         cmocka_unit_test(a_service_whose_volume_is_arriving_is_awaited),
         cmocka_unit_test(a_service_that_runs_fewer_instances_is_named_but_not_down),

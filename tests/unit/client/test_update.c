@@ -12,6 +12,7 @@ static struct world {
     struct rpc_call call;
     client_call_cb answered;
     void *user;
+    client_timer_cb resync_cb; /* It is the callback of the second timer. */
 } w;
 
 nsec_t now_mono(void)
@@ -31,7 +32,10 @@ void uuid_random(struct uuid *ret)
 
 void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
 {
-    w.due = w.now + (nsec_t)ms * NSEC_MSEC;
+    if (cb == client_on_update_timer)
+        w.due = w.now + (nsec_t)ms * NSEC_MSEC;
+    else
+        w.resync_cb = cb;
 }
 
 void env_timer_stop(struct client_timer *t)
@@ -127,6 +131,32 @@ static void a_new_status_goes_at_once_and_events_wait_for_more(void **state)
     assert_int_equal(send_report(), 200);
 }
 
+static void expect_another_report_later(void)
+{
+    assert_false(w.due);
+    assert_non_null(w.resync_cb);
+    take_ptr(w.resync_cb)(&w.c);
+    send_report();
+    answer(0);
+    assert_null(w.resync_cb);
+}
+
+static void a_report_that_may_arrive_late_is_followed_by_another(void **state)
+{
+    news(ALLOC_PENDING);
+    send_report();
+    answer(500);
+    news(ALLOC_RUNNING);
+    send_report();
+    answer(0);
+    expect_another_report_later();
+
+    client_update_all(&w.c); /* A new agent process has registered the node. */
+    send_report();
+    answer(0);
+    expect_another_report_later();
+}
+
 static void an_end_goes_at_once_when_nothing_is_left(void **state)
 {
     news(ALLOC_COMPLETE);
@@ -167,6 +197,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_new_status_goes_at_once_and_events_wait_for_more),
         TEST(an_end_goes_at_once_when_nothing_is_left),
+        TEST(a_report_that_may_arrive_late_is_followed_by_another),
         TEST(reports_in_a_row_get_further_apart),
         TEST(a_refused_report_is_sent_again_after_a_second),
     };
