@@ -83,10 +83,11 @@ struct copier {
     struct rpc_call *call; /* under way, or NULL */
     struct rpc_call *list; /* It has been answered, and waits for on_confirmed(). */
     struct env_timer *timer;
-    uint64_t seen;    /* index over there */
-    nsec_t wait;      /* This is the longest wait of the next blocking query. */
-    uint64_t failure; /* This is a hash of the failure that was logged last, or 0. */
-    bool is_current;  /* A comparison has found nothing to change. */
+    uint64_t seen;      /* index over there */
+    nsec_t wait;        /* This is the longest wait of the next blocking query. */
+    uint64_t failure;   /* This is a hash of the failure that was logged last, or 0. */
+    bool is_new_region; /* The other region has had no token since its first bootstrap. */
+    bool is_current;    /* A comparison has found nothing to change. */
     struct replication_stats stats;
     uint64_t logged_digest; /* This is the digest of the postponed changes that were logged last. */
     bool writes_singly;     /* An entry was refused, so each change gets an entry of its own. */
@@ -297,13 +298,24 @@ static bool is_access_kind(const struct copied *k)
     return k->command == CMD_ACCESS || k->command == CMD_ACL_POLICIES;
 }
 
+static bool is_replication_token(const struct server *s, const struct acl_token *t)
+{
+    struct uuid secret;
+    return uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0 &&
+           uuid_eq(&secret, &t->secret_id);
+}
+
 /* A list of a table that was never written has index 0 or 1. That region has deleted nothing, and
- * it may have lost its state. Rights are removed in any case, so that no region grants more. */
+ * it may have lost its state. Rights are kept only until it stores a second token. Its first token
+ * is the replication token, whose old copy has to go because it has the same secret. */
 static bool can_delete(struct difference *d, const void *own, struct err *why)
 {
     const struct copied *k = d->c->what;
-    if (is_access_kind(k))
-        return true;
+    if (is_access_kind(k)) {
+        err_set(why, 0, "the copies are kept, because that region has only been bootstrapped");
+        return !d->c->is_new_region ||
+               (is_token(d->c) ? is_replication_token(d->c->r->s, own) : d->c->seen > 1);
+    }
     if (is_referenced(d->trial.snap, k->table, name_of(own), COMMAND_VERSION, why))
         return false;
     err_set(why, 0, "\"%s\" is kept, because that region has never stored any", name_of(own));
@@ -584,6 +596,13 @@ _Static_assert(offsetof(struct named_list_reply, objects) == offsetof(struct rol
                        offsetof(struct binding_rules_reply, rules),
                "see use_list()");
 
+/* A deletion, too, would have advanced the index of the list. */
+static bool has_only_first_token(const struct tokens_reply *reply)
+{
+    const struct acl_token *t = reply->tokens.n == 1 ? reply->tokens.items[0] : NULL;
+    return t && t->create_index == reply->m.index;
+}
+
 static void on_confirmed(struct rpc_call *call)
 {
     struct copier *c = call->ctx;
@@ -593,6 +612,7 @@ static void on_confirmed(struct rpc_call *call)
         fail(c, call->err.text);
         c->list = rpc_call_free(c->list);
     } else {
+        c->is_new_region = !call->code && has_only_first_token(call->reply);
         use_list(c, take_ptr(c->list));
     }
     rpc_call_free(call);
@@ -614,7 +634,7 @@ static void on_list(struct rpc_call *call)
         return;
     }
     c->list = call;
-    rpc_common_of(check)->prefix = "00000000";
+    rpc_common_of(check)->per_page = 2;
     ask(c, check, on_confirmed);
 }
 

@@ -193,6 +193,54 @@ static void an_authoritative_region_that_has_no_state_deletes_nothing(void **sta
     assert_int_equal(r->copy->v.index, before);
 }
 
+static bool has_token(struct srv *x, int number)
+{
+    const struct uuid id = fx_id('t', number);
+    return state_get_token(fx_snap(x->f), &id);
+}
+
+static void put_global_token(struct srv *x, int number, struct uuid secret)
+{
+    CHANGE(x, state_upsert_token,
+           &(struct acl_token){.accessor_id = fx_id('t', number),
+                               .secret_id = secret,
+                               .type = "management",
+                               .global = true});
+}
+
+/* The recovery begins with `acl bootstrap`, which can make the replication token valid again. */
+static void a_region_that_has_only_been_bootstrapped_removes_no_rights(void **state)
+{
+    struct regions_fixture *r = *state;
+    const struct uuid first = fx_id('t', 1);
+    CHANGE(r->home, state_delete_token, &first);
+    put_global_token(r->home, 2, r->secret);
+    put_global_token(r->copy, 1, r->secret);
+    put_global_token(r->copy, 3, fx_id('s', 3));
+    put_one_of_each_named_kind(r->copy, "kept");
+    replicate_for(r, 2);
+    assert_true(has_copy(r, TABLE_ACL_POLICIES, "kept"));
+    assert_true(has_token(r->copy, 2) && has_token(r->copy, 3));
+    assert_int_equal(stats_of(r, "global_tokens").postponed, 1);
+
+    put_global_token(r->home, 4, fx_id('s', 4));
+    replicate_for(r, 35);
+    assert_false(has_copy(r, TABLE_ACL_POLICIES, "kept"));
+    assert_false(has_token(r->copy, 3));
+}
+
+static void the_last_but_one_token_is_revoked_everywhere(void **state)
+{
+    struct regions_fixture *r = *state;
+    const struct uuid revoked = fx_id('t', 2);
+    put_global_token(r->home, 2, fx_id('s', 2));
+    replicate_for(r, 1);
+    assert_true(has_token(r->copy, 2));
+    CHANGE(r->home, state_delete_token, &revoked);
+    replicate_for(r, 1);
+    assert_false(has_token(r->copy, 2));
+}
+
 static void a_namespace_follows_soon_after_the_quota_that_it_names(void **state)
 {
     struct regions_fixture *r = *state;
@@ -283,6 +331,8 @@ int main(void)
         T(a_filtered_list_deletes_nothing),
         T(a_refusal_that_the_leader_cannot_foresee_affects_one_object),
         T(an_authoritative_region_that_has_no_state_deletes_nothing),
+        T(a_region_that_has_only_been_bootstrapped_removes_no_rights),
+        T(the_last_but_one_token_is_revoked_everywhere),
         T(a_namespace_follows_soon_after_the_quota_that_it_names),
         T(an_entry_that_the_state_machine_refuses_is_repeated_without_the_cause),
         T(an_auth_method_that_cannot_be_sealed_does_not_stop_the_others),
