@@ -107,12 +107,30 @@ static const char *text_of(struct run *r, const struct volume_conflict *c)
                : text;
 }
 
+/* Without a claim, an allocation waits for a volume if no usable node has one of that name. */
+static const struct volume *awaited_volume(const struct run *r, const struct volume_ask *ask)
+{
+    const struct volume *found = NULL;
+    if (ask->claim)
+        return volumes_get(&r->l->volumes, &ask->claim->volume_id);
+    for (uint32_t i = 0; i < r->l->n; i++) {
+        const struct node *n = r->l->nodes[i];
+        const struct host_volume *h = n ? omap_get(&n->host_volumes, ask->name) : NULL;
+        const struct volume *v = h ? volumes_get(&r->l->volumes, &h->id) : NULL;
+        if (v && (!streq(v->ns, r->in->job->ns) || !uuid_eq(&v->node_id, &n->id)))
+            continue;
+        if (h && r->l->ready[i])
+            return NULL;
+        found = found ?: v;
+    }
+    return found;
+}
+
 /* The allocation's own volume is on a node that may not be used now. Its data may still be written
  * there, so nothing takes its place before somebody says that the node is gone. */
 static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_ask *ask)
 {
-    const struct volume *v =
-        ask->claim ? volumes_get(&r->l->volumes, &ask->claim->volume_id) : NULL;
+    const struct volume *v = awaited_volume(r, ask);
     uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
     const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
     if (!v || (n && r->l->ready[slot]))

@@ -203,7 +203,7 @@ def test_a_restore_finds_volumes_where_they_are(agents):
     old.host.run("test", "!", "-e", f"{path}/two-writers")
 
 
-def test_without_a_snapshot_the_operator_stops_orphans_and_registers_volumes(agents):
+def test_without_a_snapshot_the_operator_registers_volumes_and_stops_orphans(agents):
     server, old, new = agents
     (data,) = [v for v in server.get("/v1/volumes?type=host") if v["Name"] == "data"]
     path = server.get(f"/v1/volume/host/{data['ID']}")["HostPath"]
@@ -211,10 +211,20 @@ def test_without_a_snapshot_the_operator_stops_orphans_and_registers_volumes(age
     server.cli("acl", "bootstrap", "-", stdin=TOKEN)
     assert len(tasks([old])[0]) == 1
     wait_until(lambda: node_of(server, old) in [n["ID"] for n in server.wait_nodes()])
-    type_in(server, blocks_of("servers.md", "When all servers are lost")[1])
-    wait_until(lambda: tasks([old, new]) == [[], []] and "WARNING" not in status_of(old))
-
     spec = {"type": "host", "name": "data", "node_id": node_of(server, old), "host_path": path}
     server.host.write("/root/data.hcl", "".join(f'{k} = "{v}"\n' for k, v in spec.items()))
     server.cli("volume", "register", "/root/data.hcl")
     assert server.get(f"/v1/volume/host/{data['ID']}")["PluginID"] == "mkdir"
+
+    # The servers do not know that the orphan writes to the volume, so its node has to refuse a move.
+    wait_until(lambda: len(server.wait_nodes()) == 2)
+    server.cli("node", "eligibility", "-disable", node_of(server, old))
+    server.run_job(job("db", WRITER, in_group=VOLUME % "data", in_task=MOUNT))
+    server.cli("node", "drain", "-enable", "-detach", "-yes", node_of(server, old))
+    status = ("volume", "status", "-type", "host", data["ID"])
+    wait_until(lambda: "is in use by allocation" in server.cli(*status).stdout, what="a refusal")
+    assert [len(t) for t in tasks([old, new])] == [1, 0]
+
+    type_in(server, blocks_of("servers.md", "When all servers are lost")[1])
+    wait_until(lambda: tasks([old]) == [[]] and "WARNING" not in status_of(old))
+    wait_starts(new, path, 5)

@@ -173,6 +173,9 @@ void client_consul_passed(struct client *c);
 
 /* client_volumes.c */
 int client_volumes_create(struct client *c, struct err *err);
+/* Returns -EBUSY if an allocation on this node uses the volume. After a restore or a loss of their
+ * state, the servers may not know that allocation. */
+int client_volume_check_unused(struct client *c, const struct uuid *id, struct err *err);
 /* The allocation may just have ended, and other tasks may be waiting for its volumes. */
 void client_volumes_note_end(struct alloc_runner *ar);
 

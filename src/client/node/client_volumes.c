@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Volumes that are made on this node, and their methods. */
+#include <errno.h>
+
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
@@ -50,14 +52,29 @@ static bool uses(const struct alloc_runner *ar, const char *volume)
     return false;
 }
 
-static const char *user_of(struct client_env *env, struct arena *a, const char *volume)
+static const struct alloc_runner *find_user(struct client *c, const char *volume)
 {
-    list_for_each (it, &above(env)->allocs.all) {
+    list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (!ar->done && uses(ar, volume))
-            return arena_printf(a, "allocation %s", UUID_Z(&ar->home.id));
+            return ar;
     }
     return NULL;
+}
+
+static const char *user_of(struct client_env *env, struct arena *a, const char *volume)
+{
+    const struct alloc_runner *ar = find_user(above(env), volume);
+    return ar ? arena_printf(a, "allocation %s", UUID_Z(&ar->home.id)) : NULL;
+}
+
+int client_volume_check_unused(struct client *c, const struct uuid *id, struct err *err)
+{
+    const struct host_volume *v = client_volume_of_id(&c->env, id);
+    const struct alloc_runner *ar = v ? find_user(c, v->name) : NULL;
+    return ar ? err_set(err, -EBUSY, "volume \"%s\" is in use by allocation %s", v->name,
+                        UUID_Z(&ar->home.id))
+              : 0;
 }
 
 static bool has_unknown_user(struct client_env *env, const char *volume)
@@ -126,9 +143,16 @@ void client_volume_restore(void *impl, struct rpc_call *call)
     volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_RESTORE, call);
 }
 
+/* A move begins by seeking a marker, and on shared storage it reads no data afterwards. */
 void client_volume_usage(void *impl, struct rpc_call *call)
 {
-    volume_keeper_call(((struct client *)impl)->env.volumes, KEEPER_USAGE, call);
+    struct client *c = impl;
+    const struct node_volume_args *args = call->args;
+    struct err why;
+    if (args->remove_marker && client_volume_check_unused(c, &args->id, &why) < 0)
+        rpc_fail(call, 409, "%s", why.text);
+    else
+        volume_keeper_call(c->env.volumes, KEEPER_USAGE, call);
 }
 
 void client_volume_fill(void *impl, struct rpc_call *call)
@@ -136,9 +160,9 @@ void client_volume_fill(void *impl, struct rpc_call *call)
     struct client *c = impl;
     const struct node_volume_args *args = call->args;
     const struct host_volume *v = client_volume_of_id(&c->env, &args->id);
-    const char *user = v ? user_of(&c->env, call->arena, v->name) : NULL;
-    if (user)
-        rpc_fail(call, 409, "volume \"%s\" is in use by %s", v->name, user);
+    struct err why;
+    if (client_volume_check_unused(c, &args->id, &why) < 0)
+        rpc_fail(call, 409, "%s", why.text);
     else if (v && volume_keeper_is_complete(c->env.volumes, &v->id))
         rpc_fail(call, 409, "volume \"%s\" is complete on this node and is not overwritten",
                  v->name);

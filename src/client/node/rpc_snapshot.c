@@ -105,6 +105,8 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     }
     if (check->code || !s->to)
         sending_fail(s, check->code == 403 ? 403 : 503, &check->err);
+    else if (client_volume_check_unused(c, &s->volume, &s->err) < 0)
+        sending_fail(s, 409, &s->err);
     else if (!s->pack)
         open_volume(s);
     else
@@ -233,7 +235,6 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         open_directory(s, ar->home.dir.path, &roots, task_home_user(&ar->home), args->offset);
 }
 
-/* The servers ask for no copy of what is in use. */
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)
 {
     const struct volume_data_args *args = call->args;

@@ -218,9 +218,26 @@ static void a_claim_waits_for_its_node(void **state unused_arg)
     assert_int_equal(node_of(placed(w, 0)), 0);
 }
 
+static void a_volume_on_an_ineligible_node_is_named_without_a_claim(void **state unused_arg)
+{
+    WORLD(w, 2, 1);
+    volume_on(w, 1, "data");
+    want(w, "data");
+    w->nodes[1]->eligibility = NODE_INELIGIBLE;
+    feed(w);
+    ask_count(w, 1);
+    place(w);
+    const struct imap *why = &failure(w)->volumes_missing;
+    size_t named = 0;
+    for (size_t i = 0; i < why->n; i++)
+        named += strstr(why->items[i].key, "which is not eligible") != NULL;
+    assert_int_equal(named, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_volume_on_an_ineligible_node_is_named_without_a_claim),
         cmocka_unit_test(a_volume_draws_its_job),
         cmocka_unit_test(who_finds_none_learns_its_name),
         cmocka_unit_test(anothers_or_unfinished_volumes_are_not_used),
