@@ -216,7 +216,7 @@ def test_without_a_snapshot_the_operator_registers_volumes_and_stops_orphans(age
     server.cli("volume", "register", "/root/data.hcl")
     assert server.get(f"/v1/volume/host/{data['ID']}")["PluginID"] == "mkdir"
 
-    # The servers do not know that the orphan writes to the volume, so its node has to refuse a move.
+    # The servers do not know that the orphan writes to the volume, so its node refuses the move.
     wait_until(lambda: len(server.wait_nodes()) == 2)
     server.cli("node", "eligibility", "-disable", node_of(server, old))
     server.run_job(job("db", WRITER, in_group=VOLUME % "data", in_task=MOUNT))
