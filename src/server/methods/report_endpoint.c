@@ -83,12 +83,12 @@ static bool has_settled(const struct snap *snap, const struct allocation *old,
            (may_serve && s != alloc_standing(old, n));
 }
 
-/* System jobs are not rescheduled, but a member of a failed deployment gives way to the version
- * before. Its replacement is no member, so this cannot repeat. */
+/* System jobs are not rescheduled, but a member of a failed or paused deployment gives way to the
+ * version before. Its replacement is no member, so this cannot repeat. */
 static bool may_fall_back(const struct snap *snap, const struct allocation *a)
 {
     const struct deployment *d = state_get_deployment(snap, &a->deployment_id);
-    return d && (d->status == DEPLOYMENT_FAILED || d->status == DEPLOYMENT_CANCELLED);
+    return d && !deployment_runs(d) && d->status != DEPLOYMENT_SUCCESSFUL;
 }
 
 /* When a deployment has no step left, its controller ends it (server/duties/deployments.h). */
