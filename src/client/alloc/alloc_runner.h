@@ -231,8 +231,9 @@ extern const struct step step_alloc_ports;
 int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *err);
 
 /* alloc_wait.c: returns 0 once no predecessor has to be awaited any more, or -ENOMEM. After
- * STEP_WAITS, the allocation is evaluated again when the result may have changed. */
-int alloc_wait_for_previous(struct alloc_runner *ar);
+ * STEP_WAITS, it calls `changed_cb` when an answer of the servers may have changed the result. */
+typedef void (*alloc_wait_cb)(struct allocs *allocs, struct alloc_runner *ar);
+int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb);
 void alloc_wait_cancel(struct alloc_runner *ar); /* It accepts that nothing is awaited. */
 
 /* alloc_move.c: the data of that allocation, from another node. STEP_WAITS: steps_went() follows.

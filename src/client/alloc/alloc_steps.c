@@ -146,7 +146,7 @@ static void cancel_take_over(void *of)
 static int take_over(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
-    int r = ar->move ? STEP_WAITS : alloc_wait_for_previous(ar);
+    int r = ar->move ? STEP_WAITS : alloc_wait_for_previous(ar, allocs_soon);
     if (r == 0)
         r = take_data(ar, f);
     if (r != STEP_WAITS) {

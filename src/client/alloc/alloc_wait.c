@@ -18,6 +18,7 @@ struct alloc_wait {
     bool is_watching; /* The watch has been started and has not called back. */
     bool stops_here;  /* It is on this node, and the servers have denied that it runs on. */
     struct client_timer *event_timer;
+    alloc_wait_cb changed_cb;
 };
 
 static void await_next(struct alloc_wait *w, const struct uuid *id)
@@ -52,7 +53,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
         const bool never_started = watched && state != WATCHED_RUNS_ON && !alloc_has_begun(watched);
         await_next(w, never_started ? &watched->previous_allocation : NULL);
     }
-    allocs_soon(watch->ar->allocs, watch->ar);
+    w->changed_cb(watch->ar->allocs, watch->ar);
 }
 
 static void report_local_cb(void *user)
@@ -115,11 +116,12 @@ static int wait_create(struct alloc_runner *ar)
     return -ENOMEM;
 }
 
-int alloc_wait_for_previous(struct alloc_runner *ar)
+int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb)
 {
     if (!alloc_runner_is_held_back(ar))
         return 0;
     if (!ar->wait && wait_create(ar) < 0)
         return -ENOMEM;
+    ar->wait->changed_cb = changed_cb;
     return advance(ar->wait) ? 0 : STEP_WAITS;
 }
