@@ -94,6 +94,20 @@ static void on_get_allocs(void *impl, struct rpc_call *call)
     rpc_finish(call);
 }
 
+static void on_get_alloc(void *impl, struct rpc_call *call)
+{
+    struct client_rig *r = impl;
+    const struct alloc_args *args = call->args;
+    if (nobody_there(r, call))
+        return;
+    struct alloc_reply *reply = rpc_reply(call);
+    reply->m.index = r->index;
+    for (size_t i = 0; i < r->n_allocs; i++)
+        if (uuid_eq(&r->allocs[i].alloc->id, &args->alloc_id) && !r->allocs[i].forgotten)
+            reply->alloc = model_copy(&allocation_schema, call->arena, r->allocs[i].alloc);
+    rpc_finish(call);
+}
+
 static void on_update(void *impl, struct rpc_call *call)
 {
     struct client_rig *r = impl;
@@ -142,6 +156,10 @@ static const struct rpc_method methods[] = {
      .args = &alloc_ids_args_schema,
      .reply = &full_allocs_reply_schema,
      .handle = on_get_allocs},
+    {.name = "Alloc.GetAlloc",
+     .args = &alloc_args_schema,
+     .reply = &alloc_reply_schema,
+     .handle = on_get_alloc},
     {.name = "Node.UpdateAlloc",
      .args = &alloc_update_args_schema,
      .reply = &index_reply_schema,

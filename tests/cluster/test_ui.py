@@ -200,6 +200,8 @@ def test_a_node_is_drained(agent, page):
     page.follow("node " + HOSTILE)
     page.press("Drain")
     page.see("have left")
+    # The only instance has nowhere to go, so it would be kept until the deadline.
+    agent.cli("node", "drain", "-enable", "-force", "-detach", "-yes", "-self")
     wait_until(lambda: agent.allocs("slow")[0]["DesiredStatus"] == "stop")
     agent.host.run("touch", "/tmp/go")
     page.see("The node is empty")
