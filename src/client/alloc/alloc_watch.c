@@ -113,6 +113,12 @@ static void alloc_cb(struct client *c unused_arg, struct rpc_call *call, void *u
     const struct alloc_reply *reply = call->reply;
     const struct allocation *a = call->code ? NULL : reply->alloc;
     w->call = NULL;
+    if (!a && (!call->code || call->code == 403 || call->code == 404) &&
+        w->ar->home.env->servers_in_doubt) {
+        w->refused_since = 0;
+        retry(w, "the servers may have lost their state");
+        return;
+    }
     if (call->code && call->code != 404) {
         handle_error(w, call);
         return;

@@ -354,6 +354,22 @@ static void servers_that_refuse_the_query_delay_the_start_by_a_minute(void **sta
     assert_int_equal(count_events(b, "01000000 may still run"), 1);
 }
 
+static void servers_that_have_lost_their_state_do_not_end_the_wait(void **state)
+{
+    struct alloc_runner *b = wait_for_a();
+    w.env.servers_in_doubt = true;
+    w.error = 403;
+    pass(2 * NSEC_MIN);
+    assert_false(b->ready);
+    w.error = 0;
+    w.stored[A] = NULL;
+    pass(2 * NSEC_MIN);
+    assert_false(b->ready);
+    w.env.servers_in_doubt = false;
+    pass(5 * NSEC_SEC);
+    assert_true(b->ready);
+}
+
 static void a_replacement_that_is_stopped_waits_no_longer(void **state)
 {
     struct alloc_runner *b = wait_for_a();
@@ -556,6 +572,7 @@ int main(void)
         TEST(the_wait_ends_when_the_node_is_lost_although_nobody_marks_the_allocation),
         TEST(the_wait_ends_when_the_node_is_purged),
         TEST(the_wait_outlasts_servers_that_are_away),
+        TEST(servers_that_have_lost_their_state_do_not_end_the_wait),
         TEST(servers_that_refuse_the_query_delay_the_start_by_a_minute),
         TEST(a_replacement_that_is_stopped_waits_no_longer),
         TEST(the_wait_does_not_count_for_the_healthy_deadline),
