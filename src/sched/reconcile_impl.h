@@ -226,6 +226,9 @@ static inline bool rollout_has(const struct reconciler *r, const struct allocati
 /* rollout_system.c. For a node that lacks the group, unless that has to wait. */
 int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
                  struct reconcile_group *out);
+/* Returns whether this evaluation has to leave the allocation that ended last on a node as it is.
+ */
+bool system_restart_would_loop(const struct reconciler *r, const struct allocation *last);
 /* The next step, after system_place(). */
 int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s,
                 struct alloc_list *outdated, struct availability *v, const struct rollout *ro,

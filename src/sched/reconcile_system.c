@@ -255,7 +255,8 @@ static int restore_vacated(struct everywhere *e)
         struct place_request p = replacement_of(e->g, e->vacated.items[i], NULL);
         p.node = e->r->in->node_cb(e->r->in->ctx, &p.previous->node_id);
         versions_choose(e->r, &p);
-        if (p.job && add_request(e->r, p, e->out) < 0)
+        if (p.job && !system_restart_would_loop(e->r, p.previous) &&
+            add_request(e->r, p, e->out) < 0)
             return -ENOMEM;
     }
     return 0;

@@ -7,13 +7,22 @@
 
 /* A node that never had the group gets the newest version, also after a failure: else one bad node
  * would keep a monitoring agent from all that join. */
+/* The start of a replacement causes an evaluation. If that restarted the replacements that have
+ * failed on other nodes, a crashing version would be placed in a loop without any delay. */
+bool system_restart_would_loop(const struct reconciler *r, const struct allocation *last)
+{
+    return r->versions.holds_back && last && last->client_status == ALLOC_FAILED &&
+           !uuid_is_zero(&last->previous_allocation) && uuid_is_zero(&last->deployment_id) &&
+           streq(r->in->eval->triggered_by, TRIGGER_ROLLING_UPDATE);
+}
+
 int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
                  struct reconcile_group *out)
 {
     const struct deployment *d = r->deployment;
     bool failed = d && d->status == DEPLOYMENT_FAILED;
     bool waits = r->frozen || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
-    if (waits && !was_wanted(p.previous))
+    if ((waits && !was_wanted(p.previous)) || system_restart_would_loop(r, p.previous))
         return 0;
     p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
     out->updates.canary += p.canary;

@@ -13,6 +13,7 @@ struct world {
     size_t n;
     struct node *nodes[NODES];
     uint64_t seed;
+    const char *trigger;
     const struct node *full; /* This node has no capacity left. */
     struct reconcile_result *r;
 };
@@ -79,7 +80,8 @@ static struct allocation *nth(struct world *w, size_t i)
 static struct desired_updates run(struct world *w)
 {
     struct err err = {""};
-    struct evaluation eval = {.id = fx_id(9, 1), .job_id = "web", .ns = "default"};
+    struct evaluation eval = {
+        .id = fx_id(9, 1), .job_id = "web", .ns = "default", .triggered_by = w->trigger};
     struct reconcile_input in = {
         .ns = "default",
         .job_id = "web",
@@ -297,6 +299,22 @@ static void an_allocation_that_failed_before_the_update_counts_against_its_limit
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
+/* The start of each replacement causes an evaluation, which would restart those on other nodes. */
+static void a_crashing_earlier_version_is_not_restarted_in_a_loop(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    fill(&w);
+    nth(&w, 0)->client_status = ALLOC_FAILED;
+    nth(&w, 0)->previous_allocation = fx_id(7, 7);
+    next_version(&w, "nobody");
+    constrain(&w, "${node.unique.name}", "misspelt");
+    run(&w);
+    assert_true(placed_on(&w, 0));
+    w.trigger = TRIGGER_ROLLING_UPDATE;
+    run(&w);
+    assert_false(placed_on(&w, 0));
+}
+
 static void what_the_new_version_may_not_use_is_cleared(void **state)
 {
     WORLD(w, JOB_SYSTEM);
@@ -362,6 +380,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_node_it_may_use_gets_one_and_the_others_none),
         cmocka_unit_test(a_node_that_comes_later_gets_its_own),
+        cmocka_unit_test(a_crashing_earlier_version_is_not_restarted_in_a_loop),
         cmocka_unit_test(a_lost_node_is_not_made_up_for_elsewhere),
         cmocka_unit_test(a_node_closed_for_new_work_keeps_what_it_has),
         cmocka_unit_test(a_stopped_allocation_comes_back_on_its_node_only_for_system_jobs),
