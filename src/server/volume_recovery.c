@@ -279,13 +279,21 @@ static void confirm_elsewhere(const struct survey *s, struct volume *v)
         confirm_on(v, h);
 }
 
-/* If its node has given the name to another volume, that one must not wait for absent nodes. */
+static bool is_claimed(const struct snap *snap, const struct volume *v)
+{
+    struct state_iter it;
+    state_claims_by_volume(&it, snap, &v->id);
+    return state_next(&it);
+}
+
+/* If its node has given the name to another volume, that one must not wait for absent nodes. A
+ * claim would go with the record, although a node that the snapshot lacks may have the data. */
 static bool was_deleted(const struct survey *s, const struct volume *v)
 {
     if (!v->unconfirmed || !s->is_complete || holders_of(s, &v->id) || !recorded_nodes_lack(s, v))
         return false;
     const struct node *n = state_get_node(s->snap, &v->node_id);
-    return !map_get(&s->open_pools, str_of(node_pool_of(n))) ||
+    return (!map_get(&s->open_pools, str_of(node_pool_of(n))) && !is_claimed(s->snap, v)) ||
            omap_get(&n->host_volumes, v->name) || streq(v->unfinished, VOLUME_DELETE);
 }
 

@@ -6,10 +6,11 @@
  * 1. A restored record is unconfirmed. Nothing is placed on its volume, and no operation in it is
  *    resumed, until a node has confirmed it.
  * 2. The recorded node keeps a volume that it holds. Of a move, both nodes are recorded, and the
- * one that received the volume last keeps it.
+ *    one that received the volume last keeps it.
  * 3. Another node gets it only if the recorded nodes have reported that they lack it, and if it is
  *    the only one that holds it, in the same namespace and node pool.
- * 4. A record that no node holds is forgotten once all nodes of its pool have reported.
+ * 4. A record that no node holds is forgotten once all nodes of its pool have reported,
+ *    unless a job has a claim on it.
  * 5. A volume without a record is adopted, unless a later one has replaced it.
  * 6. Only partial copies, and copies that a move has left behind, are deleted. In any other case
  *    volume.conflict asks the operator, who decides with `volume register`. */

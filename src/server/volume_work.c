@@ -296,6 +296,8 @@ static void on_answered(struct rpc_call *call)
         if (w->step == STEP_SIZE && !call->code)
             w->v->capacity = reported_capacity(reply);
         w->step = call->code ? STEP_END : step_after_fill(w);
+    } else if (deletes && w->before && call->code == 409) {
+        w->step = STEP_RELEASE; /* It is in use there, and the node has changed nothing. */
     } else if (deletes) {
         w->step = call->code && !w->o.force ? STEP_END : STEP_FORGET;
     } else if (!w->call && rpc_failed_with(call, "No path to node")) {
@@ -608,6 +610,7 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
     struct snap *snap = state_pin(s->state);
     const struct volume *old = state_get_volume(snap, &v->id);
     const bool reserves = o->job == VOLUME_CHANGE && grows_under_quota(s, snap, old, v);
+    const bool may_withdraw = o->job == VOLUME_REMOVE && !o->force && old;
     struct err err;
     if (volume_work_find(s, &v->id))
         rpc_fail(call, 409, "volume %s is being changed: try again", UUID_Z(&v->id));
@@ -621,7 +624,7 @@ void volume_work(struct server *s, struct rpc_call *call, const struct volume *v
         rpc_fail(call, 400, "%s", err.text);
     else if (!(w = volume_work_new(s, v, o)))
         rpc_fail(call, 503, "out of memory");
-    else if (reserves && !(w->before = model_copy(&volume_schema, w->arena, old)))
+    else if ((reserves || may_withdraw) && !(w->before = model_copy(&volume_schema, w->arena, old)))
         note(w, 503, "out of memory");
     state_unpin(snap);
     if (!w)

@@ -337,15 +337,15 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     return 0;
 }
 
-int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct allocation *user, struct budget *budget, struct err *err)
+/* `j` and `group` are NULL if no job waits for the volume. */
+static int place_for(struct arena *a, const struct snap *snap, struct volume *v,
+                     const struct job *j, const char *group, struct budget *budget, struct err *err)
 {
     struct budget own = loop_budget();
     struct candidates c = {.budget = budget ? budget : &own};
     if (c.budget->state)
         return budget_error(c.budget, err, -EINVAL);
-    const struct job *j = user ? state_get_job(snap, user->ns, user->job_id) : NULL;
-    const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
+    const struct task_group *g = j ? job_find_group(j, group) : NULL;
     int r = g && feasible_new(j, g, c.budget, err, &c.user) < 0 ? -EINVAL : 0;
     if (r == 0)
         r = compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
@@ -358,4 +358,21 @@ int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
     for (size_t i = 0; i < c.n; i++)
         constraint_clear(&c.constraints[i]);
     return r;
+}
+
+/* A replacement keeps its version if the newest one is held back or finds no node. */
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct allocation *user, struct budget *budget, struct err *err)
+{
+    const char *group = user ? user->task_group : NULL;
+    const struct job *newest = user ? state_get_job(snap, user->ns, user->job_id) : NULL;
+    const struct job *own = newest && newest->type == JOB_SERVICE && user->job &&
+                                    user->job_create_index == newest->create_index &&
+                                    user->job_version != newest->version
+                                ? user->job
+                                : NULL;
+    int r = -EINVAL;
+    if (!own || !state_holds_back(snap, newest, group))
+        r = place_for(a, snap, v, newest, group, budget, err);
+    return own && r == -EINVAL ? place_for(a, snap, v, own, group, budget, err) : r;
 }

@@ -4,7 +4,6 @@
 #include <errno.h>
 
 #include "base/hash.h"
-#include "model/deployment.h"
 #include "sched/placer.h"
 #include "server/duties/drain_volumes.h"
 #include "server/duties/feed.h"
@@ -157,11 +156,7 @@ static struct place_request request_of(const struct allocation *x, struct job *v
 static int request_for(const struct planner *p, const struct resident *r, struct place_request *ret)
 {
     const struct allocation *x = r->alloc;
-    const struct deployment *d = state_latest_deployment(p->in->snap, x->ns, x->job_id);
-    const struct deployment_state *s = d ? omap_get(&d->task_groups, x->task_group) : NULL;
-    const bool is_held_back = s && deployment_is_of(d, r->job) &&
-                              d->status != DEPLOYMENT_SUCCESSFUL &&
-                              (!deployment_runs(d) || deployment_waits_for_promotion(s));
+    const bool is_held_back = state_holds_back(p->in->snap, r->job, x->task_group);
     const struct place_request same = request_of(x, x->job);
     *ret = is_held_back ? same : request_of(x, r->job);
     if (is_held_back || x->job_version == r->job->version)

@@ -300,6 +300,64 @@ static void a_volume_goes_only_where_its_job_can_run(void **state)
     assert_true(uuid_eq(&stored(x)->node_id, &there));
 }
 
+static void require_node(struct srv *x, struct job *j, const char *operand, unsigned n)
+{
+    const struct uuid id = fx_id('n', n);
+    struct constraint *c = model_new(&constraint_schema, x->f->a);
+    *c = (struct constraint){"${node.unique.id}", arena_strdup(x->f->a, UUID_Z(&id)), operand};
+    objs_add(x->f->a, &j->constraints, c);
+}
+
+/* The running version has no constraint. The next one requires node `wanted`. */
+static unsigned move_during_update(struct srv *x, unsigned wanted, int32_t deployment_status)
+{
+    drain_node_1(x, NSEC_HOUR, 1);
+    struct node *without_old_driver = maker(x->f, 3);
+    struct driver_info *driver = omap_get(&without_old_driver->drivers, "raw_exec");
+    without_old_driver->drivers = (struct omap){0};
+    omap_set(x->f->a, &without_old_driver->drivers, "exec", driver);
+    fx_add_node(x->f, without_old_driver);
+    struct job *next = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, next);
+    ((struct task *)job_find_group(next, "g")->tasks.items[0])->driver = "exec";
+    require_node(x, next, "=", wanted);
+    fx_add_job(x->f, next, 2);
+    const struct job *j = state_get_job(fx_snap(x->f), "default", "db");
+    struct deployment d = {.id = fx_id('d', 1),
+                           .ns = "default",
+                           .job_id = "db",
+                           .job_version = j->version,
+                           .job_create_index = j->create_index,
+                           .status = deployment_status};
+    omap_set(x->f->a, &d.task_groups, "g", &(struct deployment_state){.desired_total = 1});
+    state_begin(x->f->st, ++x->f->index, CMD_NONE);
+    state_upsert_deployment(x->f->st, &d);
+    state_commit(x->f->st);
+    begin(x);
+    lead_for(x, NSEC_SEC);
+    tell_of_work(x, 1, ALLOC_COMPLETE);
+    lead_for(x, NSEC_MIN);
+    unsigned n = 1;
+    while (n < 4 && !uuid_eq(&stored(x)->node_id, (struct uuid[]){fx_id('n', n)}))
+        n++;
+    return n;
+}
+
+static void a_volume_follows_the_version_that_is_being_deployed(void **state)
+{
+    assert_int_equal(move_during_update(*state, 3, DEPLOYMENT_RUNNING), 3);
+}
+
+static void a_volume_does_not_follow_a_version_that_has_failed(void **state)
+{
+    assert_int_equal(move_during_update(*state, 3, DEPLOYMENT_FAILED), 2);
+}
+
+static void a_volume_does_not_wait_for_a_version_that_fits_nowhere(void **state)
+{
+    assert_int_equal(move_during_update(*state, 9, DEPLOYMENT_RUNNING), 2);
+}
+
 /* --- jobs that name the volume, but have no allocation on its node --- */
 
 /* Returns a job that is not registered yet. */
@@ -946,6 +1004,9 @@ int main(void)
         TEST(an_instance_is_kept_until_its_volume_has_a_node_to_go_to),
         TEST(another_node_gets_what_one_cannot_have),
         TEST(a_volume_goes_only_where_its_job_can_run),
+        TEST(a_volume_follows_the_version_that_is_being_deployed),
+        TEST(a_volume_does_not_follow_a_version_that_has_failed),
+        TEST(a_volume_does_not_wait_for_a_version_that_fits_nowhere),
         TEST(the_volumes_of_a_drained_namespace_share_one_budget),
         TEST(a_token_is_valid_only_during_the_move_to_its_node),
         TEST(a_moving_volume_is_not_changed),

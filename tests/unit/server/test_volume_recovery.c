@@ -451,6 +451,41 @@ static void a_deleted_volume_is_forgotten_once_all_nodes_have_reported(void **st
     assert_null(stored(x));
 }
 
+/* The volume has moved to a node that the snapshot does not know, and that node reports late. */
+static void a_claimed_volume_is_not_forgotten(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = fx_job(x->f, "db", 1);
+    ask_for_data(x->f, j)->sticky = true;
+    fx_add_job(x->f, j, 1);
+    struct command *c = fx_plan(x->f, 1, "db");
+    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
+    apply(x, c);
+    restore(x);
+    for (unsigned n = 1; n <= 3; n++)
+        lacks(x, n);
+    run(x);
+    assert_non_null(stored(x));
+    assert_non_null(strstr(stored(x)->conflict, "no node has reported"));
+    holds(x, 4, (struct held){LATER});
+    run(x);
+    assert_usable_on(x, 4);
+}
+
+/* The servers do not know the allocation that uses it. */
+static void a_deletion_that_the_node_refuses_is_withdrawn(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid id = ID;
+    node.code = 409;
+    node.text = "volume \"data\" is in use by allocation 1";
+    about(x, "HostVolume.Delete", &id, false);
+    assert_int_equal(x->code, 409);
+    node.code = 0;
+    run(x);
+    assert_usable_on(x, 1);
+}
+
 static void describe(struct srv *x unused_arg, struct rpc_call *call)
 {
     const struct node_volume_args *args = call->args;
@@ -525,6 +560,8 @@ int main(void)
         TEST(an_old_copy_is_kept_if_the_volume_has_returned_there),
         TEST(the_only_copy_is_not_listed_for_deletion),
         TEST(a_rollback_is_not_repeated),
+        TEST(a_claimed_volume_is_not_forgotten),
+        TEST(a_deletion_that_the_node_refuses_is_withdrawn),
         TEST(a_deleted_volume_is_forgotten_once_all_nodes_have_reported),
         TEST(a_volume_that_was_created_again_takes_the_name),
         TEST(a_volume_that_was_replaced_before_the_snapshot_is_not_adopted),
