@@ -24,6 +24,7 @@ int system_place(struct reconciler *r, struct place_request p, const struct roll
     bool waits = r->frozen || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
     if ((waits && !was_wanted(p.previous)) || system_restart_would_loop(r, p.previous))
         return 0;
+    failed |= waits && p.previous->client_status == ALLOC_FAILED; /* A pause starts no new try. */
     p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
     out->updates.canary += p.canary;
     out->updates.place += !p.stop_description;
