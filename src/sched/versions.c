@@ -113,6 +113,15 @@ static bool is_like(struct reconciler *r, const struct allocation *x, const stru
     return version_change(r, x->job, v, job_find_group(v, x->task_group)) != CHG_DESTROY;
 }
 
+/* Canaries would share their names with allocations of the same version. */
+static bool is_paused_revert(const struct reconciler *r, const struct task_group *g)
+{
+    const struct deployment *d = r->deployment;
+    const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
+    return r->versions.newest_has_worked && s && d->status == DEPLOYMENT_PAUSED &&
+           !deployment_waits_for_promotion(s);
+}
+
 /* Returns the version of a replacement while the newest version is held back. */
 static struct job *held_version(struct reconciler *r, const struct task_group *g,
                                 const struct allocation *x)
@@ -124,6 +133,8 @@ static struct job *held_version(struct reconciler *r, const struct task_group *g
         return own;
     struct job *working = working_version(r, g);
     const bool is_broken = v->has_failed && x->client_status == ALLOC_FAILED;
+    if (!working && x->client_status == ALLOC_FAILED && is_paused_revert(r, g))
+        return newest;
     if (!working)
         return own && !is_broken ? own : newest;
     /* If the working version has stopped working, the two are tried in turns. */
