@@ -16,6 +16,8 @@ int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *st
 
 /* Returns a text such as `job "web"`, which also names a namespace other than the default. */
 const char *drain_job_text(struct cli *c, const char *ns, const char *job_id);
+/* Returns a text such as `group "app" of job "web"`. */
+const char *drain_group_text(struct cli *c, const char *ns, const char *job_id, const char *group);
 /* Returns a text such as ` (job "web")`, to be put behind a line about the allocation. */
 const char *drain_job_suffix(struct cli *c, const struct allocation *a);
 /* Returns why a blocked evaluation found no node, by task group. The map may be empty. */

@@ -36,9 +36,7 @@ static void print_failures(struct cli *c, struct objs allocs)
     OBJS_FOR (const struct drain_plan_entry, e, allocs) {
         if (!e->metrics)
             continue;
-        const char *name =
-            arena_printf(c->arena, "group \"%s\" of %s", one_line(c->arena, nonull(e->task_group)),
-                         drain_job_text(c, e->ns, e->job_id));
+        const char *name = drain_group_text(c, e->ns, e->job_id, e->task_group);
         if (!streq(name, last))
             say("No other node can take %s:\n%s\n", name,
                 alloc_metrics_text(c, e->metrics, false, "  "));

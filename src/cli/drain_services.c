@@ -210,10 +210,9 @@ static void add_if_blocked(struct cli *c, const struct allocation *here,
     if (newest && (down >= m->max_parallel || !uuid_is_zero(&here->next_allocation)))
         strs_add(c->arena, out,
                  arena_printf(c->arena,
-                              "Service cannot move yet: group \"%s\" of %s has %lld unhealthy "
-                              "instance%s; %s",
-                              one_line(c->arena, s->group), drain_job_text(c, s->ns, s->job_id),
-                              (long long)down, down == 1 ? "" : "s", describe(c, newest)));
+                              "Service cannot move yet: %s has %lld unhealthy instance%s; %s",
+                              drain_group_text(c, s->ns, s->job_id, s->group), (long long)down,
+                              down == 1 ? "" : "s", describe(c, newest)));
 }
 
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out)
@@ -276,8 +275,7 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     const nsec_t since = n->last_drain ? n->last_drain->started_at : 0;
     if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, since, &found)))
         return r;
-    const char *name = arena_printf(c->arena, "group \"%s\" of %s", one_line(c->arena, s->group),
-                                    drain_job_text(c, s->ns, s->job_id));
+    const char *name = drain_group_text(c, s->ns, s->job_id, s->group);
     const bool is_coming = found.starting || scheduling.is_due || gets_volume;
     if (found.running && (found.running >= g->count || !scheduling.blocked || is_coming))
         return 0;

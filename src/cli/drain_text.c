@@ -10,6 +10,12 @@ const char *drain_job_text(struct cli *c, const char *ns, const char *job_id)
                : arena_printf(c->arena, "%s in namespace \"%s\"", job, one_line(c->arena, ns));
 }
 
+const char *drain_group_text(struct cli *c, const char *ns, const char *job_id, const char *group)
+{
+    return arena_printf(c->arena, "group \"%s\" of %s", one_line(c->arena, nonull(group)),
+                        drain_job_text(c, ns, job_id));
+}
+
 const char *drain_job_suffix(struct cli *c, const struct allocation *a)
 {
     return isempty(a->job_id)

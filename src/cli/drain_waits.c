@@ -57,11 +57,9 @@ static void add_kept(struct cli *c, const struct objs *allocs, const struct eval
         if (!wants_away(a, blocked) || !streq(nonull(a->task_group), group) || !runs_on(a) ||
             !a->job || a->job->type != JOB_SERVICE || !is_kept(c, a))
             continue;
-        strs_add(
-            c->arena, out,
-            arena_printf(c->arena,
-                         "Service has nowhere to go: group \"%s\" of %s is kept on this node %s",
-                         one_line(c->arena, group), drain_job_text(c, a->ns, a->job_id), until));
+        strs_add(c->arena, out,
+                 arena_printf(c->arena, "Service has nowhere to go: %s is kept on this node %s",
+                              drain_group_text(c, a->ns, a->job_id, group), until));
         return;
     }
 }
