@@ -89,8 +89,8 @@ struct reconciler {
     struct alloc_list
         removed;          /* The job no longer has their groups, and they may_outlive_group(). */
     bool steps_on;        /* of a system job: its update is looked at again after a pause */
-    bool all_done;        /* nothing is left to do for the deployment, as far as seen, */
-    bool places;          /* ... but for placements */
+    bool all_done;        /* The groups seen so far need nothing but placements. */
+    bool places;          /* One of those groups needs a placement. */
     struct map changes;   /* It caches the results of version_change(). */
     struct budget budget; /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */

@@ -103,7 +103,7 @@ struct client {
         bool allow_stale, all_taken;
     } pull;
     bool asks_at_once; /* the next one is not waited for */
-    bool doubts;       /* ... and is one that the leader vouches for */
+    bool doubts;       /* The leader has to confirm the next list of allocations. */
     bool refused;      /* a server has, with this identity: the leader is asked */
     uint64_t epoch;    /* of the last list of allocations */
     struct {

@@ -37,6 +37,7 @@ static inline bool listing_has_come(const struct full_allocs_reply *r, uint64_t 
     return r->m.index > min_index;
 }
 
-/* A state that gives this node nothing to do and knows less than it does was not restored but begun
- * anew, perhaps because all servers were lost. A snapshot of theirs may still be restored. */
+/* A state that gives this node nothing to do and knows less than it does was not restored but
+ * started empty, perhaps because all servers were lost. A snapshot of theirs may still be restored.
+ */
 bool listing_is_of_a_blank_state(const struct client_allocs_reply *list, const struct listing *l);
