@@ -40,6 +40,7 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed);
 /* A task group of a service job that had an instance on the drained node. */
 struct drained_service {
     const char *ns, *job_id, *group;
+    const struct task_group *last_seen; /* It is the group in that instance's version, or NULL. */
 };
 struct drained_services {
     struct arena *arena; /* It holds the texts, and is borrowed. */

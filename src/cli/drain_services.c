@@ -40,9 +40,11 @@ void drained_services_note(struct drained_services *s, const struct objs *allocs
     OBJS_FOR (const struct allocation, a, *allocs) {
         if (!is_affected(a, since) || is_noted(s, a))
             continue;
-        const struct drained_service service = {arena_strdup(s->arena, nonull(a->ns)),
-                                                arena_strdup(s->arena, nonull(a->job_id)),
-                                                arena_strdup(s->arena, nonull(a->task_group))};
+        const struct task_group *g = job_find_group(a->job, a->task_group);
+        const struct drained_service service = {
+            arena_strdup(s->arena, nonull(a->ns)), arena_strdup(s->arena, nonull(a->job_id)),
+            arena_strdup(s->arena, nonull(a->task_group)),
+            g ? model_copy(&task_group_schema, s->arena, g) : NULL};
         if (vec_push(&s->all, service) < 0)
             abort();
     }
@@ -194,8 +196,7 @@ static bool is_down(const struct alloc_stub *a)
 static void add_if_blocked(struct cli *c, const struct allocation *here,
                            const struct drained_service *s, struct strs *out)
 {
-    const struct task_group *g = job_find_group(here->job, s->group);
-    const struct migrate_strategy *m = g ? g->migrate : NULL;
+    const struct migrate_strategy *m = s->last_seen ? s->last_seen->migrate : NULL;
     const struct alloc_stub *newest = NULL;
     struct objs allocs;
     int64_t down = 0;
@@ -250,14 +251,28 @@ static nsec_t max_start_time(const struct task_group *g)
     return (limit > 0 ? limit : DEFAULT_HEALTHY_DEADLINE) + REPORT_TIME;
 }
 
-/* *ret is NULL if the job wants no instance of the group any more. */
+/* *ret is NULL if the job wants no instance of the group any more. It is `s->last_seen` if an
+ * unfinished update has removed the group, which may then still be needed. */
 static int read_group(struct cli *c, const struct drained_service *s, const struct task_group **ret)
 {
     struct job *j = NULL;
     const int r = api_get(c, &job_schema, job_path(c, s, ""), (void **)&j);
     const struct task_group *g = r == 0 && j && !j->stop ? job_find_group(j, s->group) : NULL;
+    if (r == 0 && j && !j->stop && !j->stable && !g)
+        g = s->last_seen;
     *ret = g && g->count > 0 ? g : NULL;
     return r == 404 ? 0 : r;
+}
+
+/* Returns whether the scheduler still keeps a removed group, or has yet to decide. */
+static bool is_outgoing(struct cli *c, const char *group, const struct instances *found,
+                        struct scheduling *scheduling)
+{
+    if (scheduling->blocked) {
+        const struct omap failures = drain_placement_failures(c, scheduling->blocked);
+        scheduling->blocked = omap_get(&failures, group) ? scheduling->blocked : NULL;
+    }
+    return scheduling->blocked || scheduling->is_due || found->starting || found->failed;
 }
 
 /* The reads go from cause to effect, so that no step of a placement falls between two of them. */
@@ -275,6 +290,8 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     const nsec_t since = n->last_drain ? n->last_drain->started_at : 0;
     if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, since, &found)))
         return r;
+    if (g == s->last_seen && !is_outgoing(c, s->group, &found, &scheduling))
+        return 0;
     const char *name = drain_group_text(c, s->ns, s->job_id, s->group);
     const bool is_coming = found.starting || scheduling.is_due || gets_volume;
     if (found.running && (found.running >= g->count || !scheduling.blocked || is_coming))

@@ -309,6 +309,13 @@ int64_t alloc_memory_max(const struct allocated_resources *r)
     return usage(r, true).memory_mb;
 }
 
+const struct task_group *alloc_latest_group(const struct job *newest, const struct allocation *a)
+{
+    const bool is_same_job = newest && newest->create_index == a->job_create_index;
+    const struct task_group *g = is_same_job ? job_find_group(newest, a->task_group) : NULL;
+    return g || !a->job ? g : job_find_group(a->job, a->task_group);
+}
+
 int64_t alloc_name_index(const char *name)
 {
     const char *open = strrchr(nonull(name), '[');

@@ -184,6 +184,9 @@ static inline bool alloc_is_replaced(const struct allocation *a)
     return !uuid_is_zero(&a->next_allocation) &&
            (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN);
 }
+/* Returns the allocation's group as `newest`, which may be NULL, defines it. If that is another job
+ * or has no such group, the allocation's own version decides. */
+const struct task_group *alloc_latest_group(const struct job *newest, const struct allocation *a);
 /* Holds its node's resources: until the client says it ended, stopping ones too. */
 static inline bool alloc_holds_resources(const struct allocation *a)
 {

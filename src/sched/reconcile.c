@@ -94,8 +94,11 @@ bool sched_needs_ended(const struct job *j, const struct allocation *x)
 {
     bool stopped = x->desired_status != ALLOC_RUN;
     if (!j || j->stop || is_of_purged_job(j, x) ||
-        (!uuid_is_zero(&x->next_allocation) && !returned_done(j, x)) ||
-        !job_find_group(j, x->task_group))
+        (!uuid_is_zero(&x->next_allocation) && !returned_done(j, x)))
+        return false;
+    /* Until the job is stable, a group that it no longer has may be outgoing. */
+    const bool may_keep_group = !j->stable && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM);
+    if (!may_keep_group && !job_find_group(j, x->task_group))
         return false;
     switch ((enum job_type)j->type) {
     case JOB_SERVICE:
@@ -193,35 +196,22 @@ static int mark_orphan(struct reconciler *r, const struct allocation *x)
     return add_stop(r, x, STOP_LOST, ALLOC_LOST);
 }
 
-static size_t find_group(const struct reconcile_result *out, const char *name, size_t hint)
-{
-    if (hint < out->n_groups && streq(out->groups[hint].name, name))
-        return hint;
-    for (size_t i = 0; i < out->n_groups; i++)
-        if (streq(out->groups[i].name, name))
-            return i;
-    return out->n_groups;
-}
-
 /* The groups of the job, then those only allocations name; *ret_of maps allocations to them. */
 static int collect_groups(struct reconciler *r, size_t n_living, size_t **ret_of)
 {
     const struct reconcile_input *in = r->in;
     struct reconcile_result *out = r->out;
-    size_t cap = 0, hint = 0;
+    size_t hint = 0;
     size_t *of = arena_array(r->a, size_t, in->n_allocs + 1);
     for (size_t i = 0; i < n_living; i++) {
         struct reconcile_group g = {.name =
                                         ((struct task_group *)in->job->task_groups.items[i])->name};
-        if (arena_push(r->a, out->groups, out->n_groups, cap, g) < 0)
+        if (arena_push(r->a, out->groups, out->n_groups, r->cap_groups, g) < 0)
             return -ENOMEM;
     }
     for (size_t i = 0; of && i < in->n_allocs; i++) {
-        of[i] = hint = find_group(out, in->allocs[i]->task_group, hint);
-        if (hint < out->n_groups)
-            continue;
-        struct reconcile_group g = {.name = in->allocs[i]->task_group};
-        if (arena_push(r->a, out->groups, out->n_groups, cap, g) < 0)
+        of[i] = hint = group_index(r, in->allocs[i]->task_group, hint);
+        if (hint == out->n_groups)
             return -ENOMEM;
     }
     *ret_of = of;
@@ -287,7 +277,7 @@ static int run(struct reconciler *r, size_t n_living)
         return -ENOMEM;
     for (size_t i = 0; i < in->n_allocs; i++) {
         const struct allocation *x = in->allocs[i];
-        e = mark_orphan(r, x);
+        e = r->is_outgoing ? 0 : mark_orphan(r, x);
         if (e == 0 && n_living && of[i] >= n_living && may_outlive_group(r, x))
             e = alloc_list_add(r->a, &r->removed, x);
         if (e == 0 && of[i] < n_living && older(in->job, x))
@@ -303,7 +293,7 @@ static int run(struct reconciler *r, size_t n_living)
         e = reconcile_group(r, in->job->task_groups.items[i], &sets[i], &r->out->groups[i]);
         r->out->rolling_left += r->out->groups[i].rolling_left;
     }
-    return e < 0 ? e : stop_removed_groups(r, sets, of, n_living);
+    return e < 0 ? e : sort_removed_groups(r, sets, of, n_living);
 }
 
 /* One list, destructive requests first: the room they free may be what the others need. */
@@ -343,6 +333,48 @@ static struct budget make_budget(const struct arena *a, const struct reconcile_i
     return b;
 }
 
+static struct reconciler reconciler_of(struct arena *a, const struct reconcile_input *in,
+                                       const uint64_t seed[2], struct budget budget)
+{
+    return (struct reconciler){
+        .a = a,
+        .in = in,
+        .out = arena_new_of(a, struct reconcile_result),
+        .batch = in->job && in->job->type == JOB_BATCH,
+        .everywhere = in->job && job_runs_everywhere(in->job),
+        .seed = {seed[0], seed[1]},
+        .budget = budget,
+    };
+}
+
+static void reconciler_clear(struct reconciler *r)
+{
+    feasible_free(r->checker);
+    map_free(&r->changes);
+    map_free(&r->checked);
+    map_free(&r->forbidden);
+    map_free(&r->living);
+    map_free(&r->surplus);
+    map_free(&r->taken);
+    map_free(&r->held);
+    map_free(&r->newest);
+}
+
+/* The second reconciler continues with the seed and the budget of the first. */
+static int run_outgoing(struct reconciler *r, const struct outgoing *o)
+{
+    struct reconcile_input in;
+    if (outgoing_input(r, o, &in) < 0)
+        return -ENOMEM;
+    struct reconciler own = reconciler_of(r->a, &in, r->seed, r->budget);
+    own.is_outgoing = true;
+    const bool ok = own.out && rollout_init(&own) == 0 && run(&own, 1) == 0;
+    reconciler_clear(&own);
+    memcpy(r->seed, own.seed, sizeof(r->seed));
+    r->budget = own.budget;
+    return ok ? outgoing_take_result(r, o, own.out) : -ENOMEM;
+}
+
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
@@ -351,26 +383,12 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     const struct job *j = in->job;
     /* Of a job that launches others, `job plan` shows what a launch would do. */
     bool living = j && !j->stop && (!job_is_template(j) || in->eval->annotate_plan);
-    struct reconciler r = {
-        .a = a,
-        .in = in,
-        .out = arena_new_of(a, struct reconcile_result),
-        .batch = j && j->type == JOB_BATCH,
-        .everywhere = j && job_runs_everywhere(j),
-        .seed = {in->seed[0], in->seed[1]},
-        .budget = make_budget(a, in),
-    };
-    bool ok = r.out && rollout_init(&r) == 0 && run(&r, living ? j->task_groups.n : 0) == 0 &&
-              join_requests(&r) == 0 && rollout_finish(&r) == 0;
-    feasible_free(r.checker);
-    map_free(&r.changes);
-    map_free(&r.checked);
-    map_free(&r.forbidden);
-    map_free(&r.living);
-    map_free(&r.surplus);
-    map_free(&r.taken);
-    map_free(&r.held);
-    map_free(&r.newest);
+    struct reconciler r = reconciler_of(a, in, in->seed, make_budget(a, in));
+    bool ok = r.out && rollout_init(&r) == 0 && run(&r, living ? j->task_groups.n : 0) == 0;
+    for (size_t i = 0; ok && i < r.n_outgoing; i++)
+        ok = run_outgoing(&r, &r.outgoing[i]) == 0;
+    ok = ok && join_requests(&r) == 0 && rollout_finish(&r) == 0;
+    reconciler_clear(&r);
     if (r.budget.state)
         return budget_error(&r.budget, err, -E2BIG);
     if (!ok)

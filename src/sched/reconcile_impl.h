@@ -23,6 +23,7 @@ struct later {
 /* How far the newest version of a group has come. */
 struct group_progress {
     bool is_unproven;  /* It has deployments, and does not fully serve or is held back. */
+    bool is_held_back; /* The deployment has failed, is paused or waits for another region. */
     bool lacks_places; /* Allocations are still to be placed. */
     int64_t wanted, serving, max_parallel;
 };
@@ -60,6 +61,16 @@ struct group_versions {
     bool newest_has_worked; /* A stable version differs from the newest one only in counts. */
 };
 
+/* A group that the job no longer has, and that runs until its successor serves (removed.c). */
+struct outgoing {
+    struct job *version; /* It is the last one that had the group. */
+    size_t group;        /* It is the index in the result's groups. */
+    struct alloc_list allocs;
+    const char *successor;
+    int64_t substitutes; /* So many allocations of other groups serve in its place. */
+    bool is_held_back;   /* The successor is held back. */
+};
+
 struct feasible;
 
 struct reconciler {
@@ -68,7 +79,7 @@ struct reconciler {
     struct reconcile_result *out;
     bool batch, everywhere;
     uint64_t seed[2];
-    size_t cap_place, cap_stop, cap_inplace, cap_marks, cap_followups, cap_unknown;
+    size_t cap_groups, cap_place, cap_stop, cap_inplace, cap_marks, cap_followups, cap_unknown;
     /* destructive requests are collected apart, they come first in the result */
     struct place_request *destructive;
     size_t n_destructive, cap_destructive;
@@ -87,12 +98,15 @@ struct reconciler {
     bool stays_paused; /* The deployment that begins now takes over the pause of the last one. */
     struct group_versions versions;
     struct alloc_list
-        removed;          /* The job no longer has their groups, and they may_outlive_group(). */
-    bool steps_on;        /* of a system job: its update is looked at again after a pause */
-    bool all_done;        /* The groups seen so far need nothing but placements. */
-    bool places;          /* One of those groups needs a placement. */
-    struct map changes;   /* It caches the results of version_change(). */
-    struct budget budget; /* of all checkers */
+        removed; /* The job no longer has their groups, and they may_outlive_group(). */
+    struct outgoing *outgoing;
+    size_t n_outgoing, cap_outgoing;
+    bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
+    bool steps_on;            /* of a system job: its update is looked at again after a pause */
+    bool all_done;            /* The groups seen so far need nothing but placements. */
+    bool places;              /* One of those groups needs a placement. */
+    struct map changes;       /* It caches the results of version_change(). */
+    struct budget budget;     /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
     const struct task_group *sized_group; /* One allocation of it needs `group_size`. */
@@ -162,12 +176,18 @@ int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets
 int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                  struct reconcile_group *out);
 
-/* removed.c. `of` has the group of each allocation; the first `n_living` groups are the job's. */
-int stop_removed_groups(struct reconciler *r, struct group_sets *sets, const size_t *of,
+/* removed.c. Stops each removed group or adds it to `r->outgoing`. `of` has the group of each
+ * allocation; the first `n_living` groups are the job's. */
+int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
                         size_t n_living);
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x);
 /* Stops an allocation of a group or a job that is gone. */
 int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+
+/* outgoing.c. The caller reconciles the input and hands the result back. */
+int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret);
+int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
+                         const struct reconcile_result *from);
 
 /* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
 int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
@@ -175,7 +195,11 @@ int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, s
 int migrate_marked(struct reconciler *r, struct task_group *g, struct group_sets *s,
                    struct availability *v, struct reconcile_group *out);
 
-/* versions.c. The other functions refer to the group of the last call of versions_begin(). */
+/* versions.c. Returns the newest version that is stable or that stopped the job, or NULL. */
+const struct job *versions_milestone(const struct reconciler *r);
+/* Returns whether allocations of that version of the group may be placed. */
+bool versions_is_usable(struct reconciler *r, const struct job *v, const struct task_group *g);
+/* The remaining functions refer to the group of the last call of versions_begin(). */
 void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds_back);
 /* Changes a request for the newest version if that is held back. */
 void versions_choose(struct reconciler *r, struct place_request *p);
@@ -189,6 +213,9 @@ bool versions_skip_back_off(struct reconciler *r, const struct allocation *faile
                             const struct place_request *p);
 
 /* requests.c */
+/* Returns the index of that group in the result, to which it is added if it is new, or the number
+ * of groups if memory is short. The index `hint` is tried first. */
+size_t group_index(struct reconciler *r, const char *name, size_t hint);
 void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
 /* Puts those first that contribute least, and otherwise keeps the order. */
 int alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l);

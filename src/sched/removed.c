@@ -1,10 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Stops the allocations of groups that the job no longer has. An update that also adds a group may
- * be a renaming, so the safety rule applies to it: the old allocations run until the new group
- * serves. Only those that keep it from being placed stop earlier, max_parallel at a time. */
+/* Decides what becomes of the groups that the job no longer has. An update that removes one group
+ * and adds another may be a renaming, so the rules of docs/updates.md apply across the two names:
+ * the removed group is outgoing (outgoing.c) until the added one, its successor, serves. Only the
+ * allocations that keep the successor from being placed stop earlier, max_parallel at a time. */
 #include "model/moving.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
+
+struct removed_group {
+    struct alloc_list allocs;
+    int64_t serving;
+};
+
+struct removal {
+    struct reconciler *r;
+    const struct group_sets *sets; /* These belong to the job's own groups. */
+    size_t n_living;
+    struct removed_group *groups; /* They have the indexes of the result's groups. */
+    const struct job *milestone;  /* It is the result of versions_milestone(). */
+};
 
 int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
 {
@@ -21,8 +35,73 @@ int stop_needless(struct reconciler *r, const struct allocation *x, struct recon
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x)
 {
     return !alloc_terminal(x) && x->job && !node_lost(r, x) && !alloc_is_told_to_migrate(x) &&
-           !alloc_is_canary(x);
+           (r->everywhere || !alloc_is_canary(x));
 }
+
+/* --- which groups are outgoing --- */
+
+static bool is_in_stable_version(const struct removal *m, const char *name)
+{
+    return m->milestone && !m->milestone->stop && job_find_group(m->milestone, name);
+}
+
+static bool has_worked(const struct removal *m, size_t k)
+{
+    const struct alloc_list *l = &m->groups[k].allocs;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct allocation *x = l->items[i];
+        if (!alloc_is_canary(x) && (!alloc_terminal(x) || alloc_was_healthy(x)) &&
+            (!m->milestone || x->job_version > m->milestone->version))
+            return true;
+    }
+    return is_in_stable_version(m, m->r->out->groups[k].name);
+}
+
+/* Returns the last version that had the group, or NULL if the job has been stable or stopped
+ * without it. The job's history may have dropped a version that allocations still have. */
+static const struct job *find_last_version(const struct removal *m, size_t k)
+{
+    const struct alloc_list *l = &m->groups[k].allocs;
+    const struct job *last = m->r->in->job;
+    while (last && !job_find_group(last, m->r->out->groups[k].name))
+        last = version_before(m->r, last->version);
+    for (size_t i = 0; i < l->n; i++)
+        if (l->items[i]->job && (!last || l->items[i]->job_version > last->version))
+            last = l->items[i]->job;
+    const bool is_past = last && m->milestone && m->milestone->version > last->version;
+    return last && !last->stop && !is_past ? last : NULL;
+}
+
+static bool adds_group(const struct job *j, const struct job *base)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (g->count > 0 && !job_find_group(base, g->name))
+            return true;
+    return false;
+}
+
+/* Returns the index of the added group that has the fewest serving allocations and is unproven, or
+ * `n_living`. A version that only removed the group has ended it for good. */
+static size_t find_successor(const struct removal *m, const struct job *last, const char *name)
+{
+    const struct job *j = m->r->in->job,
+                     *base = is_in_stable_version(m, name) ? m->milestone : last;
+    size_t best = m->n_living;
+    for (const struct job *v = j; v && v->version > last->version;
+         v = version_before(m->r, v->version))
+        if (!budget_step(&m->r->budget, v->task_groups.n * base->task_groups.n) ||
+            !adds_group(v, base))
+            return best;
+    for (size_t i = 0; i < m->n_living; i++) {
+        const struct group_progress *p = &m->sets[i].progress;
+        if (p->is_unproven && !job_find_group(base, m->r->out->groups[i].name) &&
+            (best == m->n_living || p->serving < m->sets[best].progress.serving))
+            best = i;
+    }
+    return best;
+}
+
+/* --- making way for the successor --- */
 
 static bool has_fixed_claims(const struct job *j, const struct task_group *g)
 {
@@ -47,46 +126,116 @@ static bool is_in_the_way(struct reconciler *r, const struct task_group *g,
             (has_fixed_claims(r->in->job, g) && old && has_fixed_claims(x->job, old)));
 }
 
-/* Returns the index of a group that was added after the allocation's version and does not serve
- * yet, or the number of groups. */
-static size_t find_successor(const struct reconciler *r, const struct group_sets *sets,
-                             const struct allocation *x)
+/* Counts what serves in the group's place: its successor, and its names of other renamings. */
+static int64_t count_substitutes(const struct removal *m, const struct job *last, size_t successor)
 {
-    const struct objs *groups = &r->in->job->task_groups;
-    size_t i = 0;
-    while (i < groups->n &&
-           (!sets[i].progress.is_unproven ||
-            job_find_group(x->job, ((const struct task_group *)groups->items[i])->name)))
-        i++;
-    return i;
+    int64_t n = m->sets[successor].progress.serving;
+    for (size_t k = m->n_living; k < m->r->out->n_groups; k++)
+        if (m->groups[k].serving && !job_find_group(last, m->r->out->groups[k].name))
+            n += m->groups[k].serving;
+    return n;
 }
 
-int stop_removed_groups(struct reconciler *r, struct group_sets *sets, const size_t *of,
+/* The group's list gets a stopped copy in the place of each allocation that stops. */
+static int make_way(struct removal *m, size_t k, size_t successor, const struct outgoing *o)
+{
+    struct reconciler *r = m->r;
+    struct removed_group *group = &m->groups[k];
+    const struct group_progress *p = &m->sets[successor].progress;
+    const int64_t own_count = job_find_group(o->version, r->out->groups[k].name)->count;
+    struct availability v = {.count = r->everywhere ? p->wanted : MIN(p->wanted, own_count),
+                             .serving = group->serving + o->substitutes};
+    for (size_t i = 0; p->lacks_places && p->max_parallel && i < group->allocs.n; i++) {
+        const struct allocation *x = group->allocs.items[i];
+        const bool serves = standing_of(r, x) == STANDING_SERVING;
+        if (!may_outlive_group(r, x) ||
+            !is_in_the_way(r, r->in->job->task_groups.items[successor], x) ||
+            (serves && !availability_take(&v, STANDING_SERVING, p->max_parallel)))
+            continue;
+        struct allocation *stopped = arena_memdup(r->a, x, sizeof(*x));
+        if (!stopped || add_stop(r, x, STOP_UPDATING, -1) < 0)
+            return -ENOMEM;
+        stopped->desired_status = ALLOC_STOP;
+        stopped->desired_description = STOP_UPDATING;
+        group->allocs.items[i] = stopped;
+        group->serving -= serves;
+        r->out->groups[k].updates.stop++;
+    }
+    return 0;
+}
+
+/* --- all removed groups --- */
+
+static int stop_group(struct removal *m, size_t k)
+{
+    struct removed_group *group = &m->groups[k];
+    for (size_t i = 0; i < group->allocs.n; i++)
+        if (stop_needless(m->r, group->allocs.items[i], &m->r->out->groups[k]) < 0)
+            return -ENOMEM;
+    group->serving = 0;
+    return 0;
+}
+
+static int decide(struct removal *m, size_t k, bool may_be_outgoing)
+{
+    struct reconciler *r = m->r;
+    const char *name = r->out->groups[k].name;
+    const struct job *last = may_be_outgoing && has_worked(m, k) ? find_last_version(m, k) : NULL;
+    const size_t successor = last ? find_successor(m, last, name) : m->n_living;
+    if (successor == m->n_living)
+        return stop_group(m, k);
+    if (!budget_step(&r->budget, r->out->n_groups * last->task_groups.n))
+        return -E2BIG;
+    const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
+                               .group = k,
+                               .allocs = m->groups[k].allocs,
+                               .successor = r->out->groups[successor].name,
+                               .substitutes = count_substitutes(m, last, successor),
+                               .is_held_back = m->sets[successor].progress.is_held_back};
+    if (make_way(m, k, successor, &o) < 0)
+        return -ENOMEM;
+    return arena_push(r->a, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
+}
+
+/* The allocations of a stable group may all have made way, and been collected since. */
+static int add_stable_groups(const struct removal *m)
+{
+    struct reconciler *r = m->r;
+    if (!m->milestone || m->milestone->stop)
+        return 0;
+    OBJS_FOR (const struct task_group, g, m->milestone->task_groups)
+        if (!budget_step(&r->budget, r->out->n_groups) ||
+            group_index(r, g->name, 0) == r->out->n_groups)
+            return -ENOMEM;
+    return 0;
+}
+
+int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
                         size_t n_living)
 {
-    int64_t serving = 0;
-    for (size_t i = 0; i < r->removed.n; i++)
-        serving += standing_of(r, r->removed.items[i]) == STANDING_SERVING;
-    for (size_t i = 0; r->out->n_groups > n_living && i < r->in->n_allocs; i++) {
+    struct removal m = {.r = r, .sets = sets, .n_living = n_living};
+    bool is_unproven = false;
+    for (size_t i = 0; i < n_living; i++)
+        is_unproven |= sets[i].progress.is_unproven;
+    m.milestone = is_unproven ? versions_milestone(r) : NULL;
+    if (add_stable_groups(&m) < 0)
+        return -ENOMEM;
+    if (r->out->n_groups == n_living)
+        return 0;
+    if (!(m.groups = arena_array(r->a, struct removed_group, r->out->n_groups)))
+        return -ENOMEM;
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
         if (of[i] < n_living)
             continue;
-        if (!budget_step(&r->budget, n_living))
-            return -E2BIG;
-        const size_t next =
-            n_living && may_outlive_group(r, x) ? find_successor(r, sets, x) : n_living;
-        const bool serves = next < n_living && standing_of(r, x) == STANDING_SERVING;
-        if (next < n_living) {
-            const struct group_progress *p = &sets[next].progress;
-            struct availability v = {.count = p->wanted, .serving = p->serving + serving};
-            if (!p->lacks_places || !p->max_parallel ||
-                !is_in_the_way(r, r->in->job->task_groups.items[next], x) ||
-                (serves && !availability_take(&v, STANDING_SERVING, p->max_parallel)))
-                continue;
-        }
-        serving -= serves;
-        if (stop_needless(r, x, &r->out->groups[of[i]]) < 0)
+        m.groups[of[i]].serving += is_unproven && standing_of(r, x) == STANDING_SERVING;
+        if ((is_of_purged_job(r->in->job, x)
+                 ? stop_needless(r, x, &r->out->groups[of[i]])
+                 : alloc_list_add(r->a, &m.groups[of[i]].allocs, x)) < 0)
             return -ENOMEM;
     }
-    return 0;
+    int e = 0;
+    for (size_t k = n_living; e == 0 && k < r->out->n_groups; k++)
+        e = decide(&m, k, is_unproven);
+    return e;
 }

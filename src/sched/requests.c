@@ -24,6 +24,20 @@ int alloc_list_add(struct arena *a, struct alloc_list *l, const struct allocatio
     return arena_push(a, l->items, l->n, l->cap, x);
 }
 
+size_t group_index(struct reconciler *r, const char *name, size_t hint)
+{
+    struct reconcile_result *out = r->out;
+    if (hint < out->n_groups && streq(out->groups[hint].name, name))
+        return hint;
+    size_t i = 0;
+    while (i < out->n_groups && !streq(out->groups[i].name, name))
+        i++;
+    if (i == out->n_groups)
+        (void)arena_push(r->a, out->groups, out->n_groups, r->cap_groups,
+                         (struct reconcile_group){.name = name});
+    return i;
+}
+
 static int by_index(const void *pa, const void *pb)
 {
     const struct allocation *a = *(const struct allocation *const *)pa,

@@ -242,7 +242,7 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
 static bool deploys(const struct reconciler *r, const struct update_strategy *u,
                     const struct group_sets *s)
 {
-    if (r->frozen)
+    if (r->frozen || r->is_outgoing)
         return true;
     if (!u || u->max_parallel <= 0 || (r->joint && !deployment_runs(r->joint)))
         return false;
@@ -333,6 +333,12 @@ static int begin(struct reconciler *r, const struct task_group *g, int64_t total
     return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
 }
 
+/* A system job's allocation outside of a deployment counts as serving without a verdict. */
+static bool is_proven(const struct reconciler *r, const struct allocation *x)
+{
+    return standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
+}
+
 /* A system job may have nodes without room, which the group does not wait for here. */
 static void note_progress(const struct reconciler *r, const struct task_group *g,
                           struct group_sets *s, const struct rollout *ro,
@@ -340,10 +346,14 @@ static void note_progress(const struct reconciler *r, const struct task_group *g
 {
     struct group_progress *p = &s->progress;
     for (size_t i = 0; i < s->keep.n; i++)
-        p->serving += standing_of(r, s->keep.items[i]) == STANDING_SERVING;
+        p->serving += is_proven(r, s->keep.items[i]);
+    for (size_t i = 0; i < s->migrate.n; i++)
+        p->serving += alloc_migrate_mode(s->migrate.items[i]) != MIGRATE_NOW &&
+                      is_proven(r, s->migrate.items[i]);
     const int64_t needed = r->everywhere && s->keep.n ? (int64_t)s->keep.n : p->wanted;
     p->lacks_places = out->queued > 0;
-    p->is_unproven = ro->on && p->wanted && (p->serving < needed || ro->waits);
+    p->is_held_back = ro->waits;
+    p->is_unproven = p->wanted && (p->serving < needed || ro->waits);
     p->max_parallel = rollout_max_parallel(r, g, s, ro);
 }
 
@@ -351,7 +361,7 @@ int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s
                 int64_t total, const struct rollout *ro, const struct reconcile_group *out)
 {
     const struct desired_updates *u = &out->updates;
-    if (r->removed.n)
+    if (ro->on && r->in->job->version && !r->in->job->stable)
         note_progress(r, g, s, ro, out);
     r->all_done &= is_done(r, s, out, ro, n_outdated);
     r->places |= u->place || out->queued;

@@ -18,7 +18,7 @@ static bool is_forbidden(struct reconciler *r, const struct job *j)
 }
 
 /* An earlier version must not come back if the namespace has forbidden it since. */
-static bool is_usable(struct reconciler *r, const struct job *v, const struct task_group *g)
+bool versions_is_usable(struct reconciler *r, const struct job *v, const struct task_group *g)
 {
     return v && v->create_index == r->in->job->create_index && job_find_group(v, g->name) &&
            (!is_forbidden(r, v) || is_forbidden(r, r->in->job));
@@ -40,8 +40,7 @@ static enum evidence evidence_of(const struct reconciler *r, const struct alloca
     return s == STANDING_UNPROVEN ? EVIDENCE_RUNS : EVIDENCE_NONE;
 }
 
-/* Returns the newest version that is stable or that stopped the job, or NULL. */
-static const struct job *find_milestone(const struct reconciler *r)
+const struct job *versions_milestone(const struct reconciler *r)
 {
     const struct job *v = r->in->job;
     while (v && !v->stable && !v->stop)
@@ -54,9 +53,9 @@ static const struct job *find_milestone(const struct reconciler *r)
 static void find_working_version(struct reconciler *r, const struct task_group *g)
 {
     struct group_versions *v = &r->versions;
-    const struct job *milestone = v->is_updating ? find_milestone(r) : r->in->job;
+    const struct job *milestone = v->is_updating ? versions_milestone(r) : r->in->job;
     enum evidence best = EVIDENCE_NONE;
-    if (v->is_updating && milestone && !milestone->stop && is_usable(r, milestone, g)) {
+    if (v->is_updating && milestone && !milestone->stop && versions_is_usable(r, milestone, g)) {
         v->newest_has_worked = job_is_rescaled(milestone, r->in->job);
         if (!v->newest_has_worked)
             v->working = (struct job *)(uintptr_t)milestone;
@@ -68,7 +67,7 @@ static void find_working_version(struct reconciler *r, const struct task_group *
         if (!e || e < best ||
             (e == best && (!v->working || x->job_version <= v->working->version)) ||
             (alloc_terminal(x) && milestone && x->job_version < milestone->version) ||
-            update_class(r, g, x) != CHG_DESTROY || !is_usable(r, x->job, g))
+            update_class(r, g, x) != CHG_DESTROY || !versions_is_usable(r, x->job, g))
             continue;
         v->working = x->job;
         best = e;
@@ -126,7 +125,7 @@ static bool is_paused_revert(const struct reconciler *r, const struct task_group
 static struct job *held_version(struct reconciler *r, const struct task_group *g,
                                 const struct allocation *x)
 {
-    struct job *newest = r->in->job, *own = is_usable(r, x->job, g) ? x->job : NULL;
+    struct job *newest = r->in->job, *own = versions_is_usable(r, x->job, g) ? x->job : NULL;
     const struct group_versions *v = &r->versions;
     if (own && (alloc_was_healthy(x) ||
                 (!v->has_failed && !older(newest, x) && x->client_status != ALLOC_FAILED)))

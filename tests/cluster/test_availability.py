@@ -144,6 +144,27 @@ def test_a_drain_keeps_a_service_that_has_nowhere_to_go_until_its_deadline(agent
     server.wait_allocs("pinned")
 
 
+def test_a_drain_moves_or_reports_the_old_group_of_a_failed_renaming(agents):
+    server = agents[0]
+    server.cli("job", "stop", "-purge", "-yes", "pinned", check=False)
+    assert submit(server, "run", web(SERVES % 0, 1)).returncode == 0
+    renamed = web("exit 1", 1).replace('group "g"', 'group "h"')
+    assert submit(server, "run", renamed).returncode == 1
+    first = healthy(server, "web")[0]["NodeID"]
+    server.cli("node", "drain", "-enable", "-yes", first)
+    (moved,) = wait_until(lambda: healthy(server, "web"), what="the old group on the other node")
+    assert (moved["TaskGroup"], moved["JobVersion"]) == ("g", 0)
+    drain = ("node", "drain", "-enable", "-yes", "-deadline", "2s")
+    assert server.cli(*drain, "-dry-run", moved["NodeID"], check=False).returncode == 2
+    drained = server.cli(*drain, moved["NodeID"], check=False)
+    assert 'Service is down: group "g" of job "web"' in drained.stdout
+    assert drained.returncode == 2
+    for node in (first, moved["NodeID"]):
+        server.cli("node", "drain", "-disable", "-yes", node)
+    wait_until(lambda: healthy(server, "web"), what="the old group's return")
+    server.cli("job", "stop", "-purge", "-yes", "web")
+
+
 def test_a_misspelt_constraint_stops_no_system_job(agents):
     server = agents[0]
     server.run_job(job("ingress", kind="system"))

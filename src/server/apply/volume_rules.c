@@ -372,7 +372,7 @@ int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
                                 ? user->job
                                 : NULL;
     int r = -EINVAL;
-    if (!own || !state_holds_back(snap, newest, group))
+    if (!own || (job_find_group(newest, group) && !state_holds_back(snap, newest, group)))
         r = place_for(a, snap, v, newest, group, budget, err);
     return own && r == -EINVAL ? place_for(a, snap, v, own, group, budget, err) : r;
 }

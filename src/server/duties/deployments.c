@@ -156,6 +156,22 @@ static int has_too_few_places(struct look *l, const struct task_group *g, struct
     return budget ? places_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget) : -ENOMEM;
 }
 
+/* A group that the update has renamed runs until its successor serves (sched/removed.c). */
+static bool has_outgoing_group(const struct look *l, const struct map *by_group)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(by_group, &i));) {
+        const struct objs *allocs = slot->value;
+        const struct allocation *runs = NULL;
+        OBJS_FOR (const struct allocation, x, *allocs)
+            runs = alloc_terminal(x) ? runs : x;
+        if (runs && !omap_get(&l->d->task_groups, runs->task_group) &&
+            !job_find_group(l->job, runs->task_group))
+            return true;
+    }
+    return false;
+}
+
 static int look_at(struct look *l)
 {
     bool hopeless = false, late = false, revert = false, waits = false, promotes = true, all = true;
@@ -165,12 +181,14 @@ static int look_at(struct look *l)
     state_allocs_by_job(&it, l->snap, l->d->ns, l->d->job_id);
     if (allocs_by_group(&it, l->a, &by_group) < 0)
         return -ENOMEM;
+    const bool is_renaming = has_outgoing_group(l, &by_group);
     OBJS_FOR (const struct task_group, g, l->job->task_groups) {
         const struct deployment_state *s = omap_get(&l->d->task_groups, g->name);
         if (!s)
             continue;
         const struct objs allocs = allocs_of_group(&by_group, g->name);
         struct counted c = count(l, g, s, allocs);
+        c.open |= is_renaming;
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
         bool late_here = !enough && is_late(l, s, c);
         int too_many = !enough && job_runs_everywhere(l->job)

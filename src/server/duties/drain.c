@@ -240,6 +240,27 @@ static int move_some(struct pass *p, const struct job *j, const struct task_grou
     return 0;
 }
 
+/* A group that an unfinished update has renamed runs with its last version. Its successor may have
+ * filled some of its places, so only the occupied ones count here. The scheduler has the last word.
+ */
+static int move_outgoing(struct pass *p, const struct job *j, struct objs allocs)
+{
+    const struct allocation *newest = NULL;
+    int64_t count = 0;
+    OBJS_FOR (const struct allocation, x, allocs) {
+        if (x->desired_status != ALLOC_RUN || x->job_create_index != j->create_index)
+            continue;
+        count += !alloc_is_replaced(x);
+        newest = !newest || x->job_version > newest->job_version ? x : newest;
+    }
+    const struct task_group *last = newest ? alloc_latest_group(j, newest) : NULL;
+    if (!last)
+        return 0;
+    struct task_group g = *last;
+    g.count = MIN(g.count, count);
+    return move_some(p, j, &g, allocs);
+}
+
 static int look_at_services(struct pass *p)
 {
     size_t i = 0;
@@ -251,8 +272,12 @@ static int look_at_services(struct pass *p)
         struct state_iter it;
         state_allocs_by_job(&it, p->snap, j->ns, j->id);
         r = allocs_by_group(&it, p->a, &by_group);
-        OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task_group, g, j->task_groups) {
             r = r < 0 ? r : move_some(p, j, g, allocs_of_group(&by_group, g->name));
+            map_del(&by_group, str_of(g->name));
+        }
+        for (size_t k = 0; r == 0 && (slot = map_next(&by_group, &k));)
+            r = move_outgoing(p, j, *(const struct objs *)slot->value);
     }
     return r;
 }

@@ -98,7 +98,7 @@ static bool leads_to_data(const struct walk *w, const struct job *j, const struc
 {
     if (!j || j->stop)
         return false;
-    const struct task_group *g = job_find_group(j, x->task_group);
+    const struct task_group *g = alloc_latest_group(j, x);
     return (alloc_wants_data(x) && has_disk_to_migrate(w, x)) ||
            (g && g->volumes.n && awaits_replacement(w, x));
 }

@@ -52,11 +52,7 @@ static bool is_same_group(const struct allocation *x, const struct allocation *y
 static void find_limits(const struct snap *snap, struct turns *t)
 {
     const struct job *j = state_get_job(snap, t->of->ns, t->of->job_id);
-    const struct task_group *g = NULL;
-    if (j && j->create_index == t->of->job_create_index)
-        g = job_find_group(j, t->of->task_group);
-    if (!g)
-        g = job_find_group(t->of->job, t->of->task_group);
+    const struct task_group *g = alloc_latest_group(j, t->of);
     const struct update_strategy *u = g ? g->update : NULL;
     t->parallel = u ? u->max_parallel : 1;
     t->deadline = u && u->healthy_deadline > 0 ? MIN(u->healthy_deadline, LONGEST) : USUAL_DEADLINE;

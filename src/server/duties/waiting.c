@@ -23,7 +23,7 @@ static bool has_alloc_to_reschedule(const struct snap *snap, const struct job *j
     state_allocs_by_job(&it, snap, j->ns, j->id);
     for (const struct allocation *x; (x = state_next(&it));) {
         const struct task_group *g =
-            uuid_eq(&x->followup_eval_id, &e->id) ? job_find_group(j, x->task_group) : NULL;
+            uuid_eq(&x->followup_eval_id, &e->id) ? alloc_latest_group(j, x) : NULL;
         if (g && g->count > 0 && sched_needs_ended(j, x) && !was_done_by_another(snap, j, x))
             return true;
     }

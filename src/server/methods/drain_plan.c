@@ -78,8 +78,7 @@ static void classify(const struct drain_strategy *d, const struct resident *r)
     const struct allocation *x = r->alloc;
     struct drain_plan_entry *e = r->entry;
     e->action = DRAIN_ACTION_STOP;
-    if (!r->job || r->job->stop || r->job->create_index != x->job_create_index ||
-        !job_find_group(r->job, x->task_group)) {
+    if (!r->job || r->job->stop || r->job->create_index != x->job_create_index) {
         e->reason = "its job no longer needs it";
     } else if (x->job->type == JOB_SERVICE) {
         e->action = DRAIN_ACTION_NO_PLACE;
@@ -151,12 +150,13 @@ static struct place_request request_of(const struct allocation *x, struct job *v
                                   .stop_description = STOP_MIGRATING};
 }
 
-/* A replacement keeps its version if a deployment holds the newest one back or that finds no node.
- */
+/* A replacement keeps its version if the newest one lacks its group, is held back by a deployment
+ * or finds no node. */
 static int request_for(const struct planner *p, const struct resident *r, struct place_request *ret)
 {
     const struct allocation *x = r->alloc;
-    const bool is_held_back = state_holds_back(p->in->snap, r->job, x->task_group);
+    const bool is_held_back = !job_find_group(r->job, x->task_group) ||
+                              state_holds_back(p->in->snap, r->job, x->task_group);
     const struct place_request same = request_of(x, x->job);
     *ret = is_held_back ? same : request_of(x, r->job);
     if (is_held_back || x->job_version == r->job->version)

@@ -182,7 +182,7 @@ static bool is_active(const struct moment *m)
 
 static bool awaits_promotion(const struct moment *m)
 {
-    return is_active(m) && deployment_waits_for_promotion(omap_get(&m->d->task_groups, "g"));
+    return is_active(m) && deployment_waits_for_promotion(m->d->task_groups.items[0].value);
 }
 
 /* --- the job --- */
@@ -210,7 +210,7 @@ static bool is_renamed(const struct moment *m, enum version_kind kind)
 {
     struct rpc_call *call = world_call("Job.Register");
     struct job *next = update_new_version(call->arena, m->job, kind);
-    ((struct task_group *)next->task_groups.items[0])->name = "h";
+    update_group(next)->name = arena_printf(call->arena, "%c", *update_group(m->job)->name + 1);
     update_register(m->w, call, next);
     return true;
 }
@@ -226,14 +226,15 @@ static bool is_changed_in_place(const struct moment *m)
 
 static bool is_scaled(const struct moment *m, int64_t by)
 {
-    const int64_t count = ((const struct task_group *)m->job->task_groups.items[0])->count + by;
+    const int64_t count = update_group(m->job)->count + by;
     if (m->set->system || count < 1)
         return false;
     struct rpc_call *call = world_call("Job.Scale");
     struct job_scale_args *args = call->args;
     args->job_id = "web";
     args->count = count;
-    smap_set(call->arena, &args->target, "Group", "g");
+    smap_set(call->arena, &args->target, "Group",
+             arena_strdup(call->arena, update_group(m->job)->name));
     world_send(m->w, call);
     return true;
 }
@@ -253,6 +254,13 @@ static bool job_is_stopped(const struct moment *m)
     struct rpc_call *call = world_call("Job.Deregister");
     ((struct job_deregister_args *)call->args)->job_id = "web";
     world_send(m->w, call);
+    return true;
+}
+
+/* `nomad system gc` removes the allocations that have ended and are not needed. */
+static bool garbage_is_collected(const struct moment *m)
+{
+    world_send(m->w, world_call("System.GarbageCollect"));
     return true;
 }
 
@@ -318,6 +326,8 @@ static bool is_idle(const struct moment *m)
     X(bad, "a bad version is run", ACTION, is_run(m, VERSION_BAD))                                 \
     X(huge, "a huge version is run", ACTION, is_run(m, VERSION_HUGE))                              \
     X(typo, "a constraint is misspelt", ACTION, is_run(m, VERSION_TYPO))                           \
+    X(good_renamed, "a good group is renamed", ACTION, is_renamed(m, VERSION_GOOD))                \
+    X(bad_renamed, "a bad group is renamed", ACTION, is_renamed(m, VERSION_BAD))                   \
     X(in_place, "the priority changes", ACTION, is_changed_in_place(m))                            \
     X(up, "the count rises", ACTION, is_scaled(m, 1))                                              \
     X(down, "the count falls", ACTION, is_scaled(m, -1))                                           \
@@ -341,9 +351,8 @@ static bool is_idle(const struct moment *m)
     X(deadline, "the deadline passes", STORY, passes(m, true, UPDATE_DEADLINE))                    \
     X(good_narrowed, "a good version is run on one node", STORY, is_narrowed(m, VERSION_GOOD))     \
     X(bad_narrowed, "a bad version is run on one node", STORY, is_narrowed(m, VERSION_BAD))        \
-    X(good_renamed, "a good group is renamed", STORY, is_renamed(m, VERSION_GOOD))                 \
-    X(bad_renamed, "a bad group is renamed", STORY, is_renamed(m, VERSION_BAD))                    \
     X(typo_renamed, "a misspelt group is renamed", STORY, is_renamed(m, VERSION_TYPO))             \
+    X(collected, "garbage is collected", STORY, garbage_is_collected(m))                           \
     X(joins, "a node joins", STORY, node_joins(m))                                                 \
     X(stopped, "the job is stopped", STORY, job_is_stopped(m))
 

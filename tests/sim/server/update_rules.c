@@ -94,6 +94,34 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
     }
 }
 
+/* If the only group of a service is renamed, the allocations of both names count. */
+static void check_renamed_stops(struct world *w, const struct plan_view *p,
+                                const struct task_group *g, bool replaces)
+{
+    struct state_iter it;
+    const struct allocation *stopped = NULL;
+    int64_t serving = 0, least = 0;
+    state_allocs_by_job(&it, p->snap, p->job->ns, p->job->id);
+    for (const struct allocation *a; (a = state_next(&it));) {
+        const struct stop_record *s = map_get(&p->stops, uuid_key(&a->id));
+        if (!s || (!replaces && is_replacement(a, s))) {
+            serving +=
+                check_serves(p->snap, a) || (a->desired_status == ALLOC_RUN && has_changed(p, a));
+        } else if (a->job_create_index == p->job->create_index &&
+                   is_replacement(a, s) == replaces && !job_find_group(a->job, g->name) &&
+                   check_serves(p->snap, a) && !has_changed(p, a) &&
+                   !streq(s->description, STOP_RECONNECTED)) {
+            struct task_group both = *g;
+            both.count = MIN(g->count, job_find_group(a->job, a->task_group)->count);
+            least = least_serving(p, &both, a, s);
+            stopped = a;
+        }
+    }
+    if (stopped && serving < least)
+        world_fail(w, "safety: %s stops for a renamed group, and %lld serve", stopped->name,
+                   (long long)serving);
+}
+
 /* A system job has no count. Its nodes are those where it runs or has just failed. */
 static void check_system_stops(struct world *w, const struct plan_view *p,
                                const struct task_group *g)
@@ -138,8 +166,13 @@ void check_safety(struct world *w, const struct snap *snap, const struct command
     OBJS_FOR (struct stop_record, s, c->plan.stops)
         map_put(&p.stops, uuid_key(&s->id), s, NULL);
     OBJS_FOR (const struct task_group, g, p.job->task_groups) {
-        for (int step = 0; step < 2 && p.stops.n && p.job->type == JOB_SERVICE; step++)
+        const bool may_be_renamed = p.job->task_groups.n == 1 && !p.job->stop && !p.job->stable &&
+                                    g->update && g->update->max_parallel;
+        for (int step = 0; step < 2 && p.stops.n && p.job->type == JOB_SERVICE; step++) {
             check_service_stops(w, &p, g, step);
+            if (may_be_renamed)
+                check_renamed_stops(w, &p, g, step);
+        }
         if (p.stops.n && p.job->type == JOB_SYSTEM)
             check_system_stops(w, &p, g);
     }

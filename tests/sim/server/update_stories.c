@@ -53,6 +53,7 @@ struct story {
 #define JUDGED "the first one is judged"
 #define CRASH "a new one fails", "half a minute passes"
 #define BAD_UPDATE "a bad version is run", JUDGED
+#define BAD_RENAMING "a bad group is renamed", JUDGED, "failed by a person"
 
 static const struct story stories[] = {
     {ROLLS, {NULL}, "running 0:0? 1:1+"},
@@ -187,6 +188,17 @@ static const struct story stories[] = {
      "running 0:0? 1:0? 2:0?"},
     {JOB(2), {"a new one fails", "a good version is run"}, "running 0:0? 1:1+"},
     {JOB(2), {BAD_UPDATE, "failed by a person"}, "failed 0:1? 1:1+"},
+    {JOB(1), {BAD_RENAMING, "an old one's node is drained"}, "failed 0:0-drainedwaits 0:1?"},
+    {JOB(1), {BAD_RENAMING, "an old one's node is lost"}, "failed 0:0-waits 0:1?"},
+    {JOB(1), {BAD_RENAMING, "an old one fails"}, "failed 0:0-waits 0:1+waits"},
+    {JOB(1, .reconcile = "keep_original"),
+     {BAD_RENAMING, "an old one's node is lost", "the node returns"},
+     "failed 0:0-waits 0:1+"},
+    {JOB(1, .nodes = 1, .wide = true), {BAD_RENAMING}, "failed 0:0-waits 0:1?"},
+    {JOB(1, .nodes = 1, .wide = true),
+     {"a bad group is renamed", JUDGED, "garbage is collected", "failed by a person"},
+     "failed 0:0-waits 0:1?"},
+    {JOB(1), {"the job is stopped", BAD_RENAMING}, "failed 0:0-waits"},
     {JOB(1), {BAD_UPDATE, "failed by a person"}, "failed 0:1?"},
     {JOB(1, .keeps_data = true),
      {BAD_UPDATE, "failed by a person", "half a minute passes"},

@@ -109,23 +109,27 @@ static const char *alloc_key(struct arena *arena, const struct snap *snap, const
 {
     const struct node *n = state_get_node(snap, &a->node_id);
     const int8_t health = deployment_health_of(a);
-    return arena_printf(
-        arena, " [%lld]%s%s:%s:%s:%c%s%s%s%s%s%.*s", (long long)alloc_name_index(a->name),
-        alloc_is_canary(a) ? "*" : "", a->job_version == j->version ? "new" : "old",
-        update_content(a->job), enum_text(&alloc_client_texts, a->client_status),
-        "?-+"[health == TRI_UNSET ? 0 : health + 1],
-        health == TRI_UNSET && a->healthy_before_update ? "+" : "",
-        d && uuid_eq(&a->deployment_id, &d->id) ? ",member" : "",
-        uuid_is_zero(&a->followup_eval_id) ? "" : ",waits",
-        uuid_is_zero(&a->next_allocation) ? "" : ",replaced", n && n->drain ? ",drains" : "",
-        alloc_is_told_to_migrate(a) ? 1 + (int)alloc_migrate_mode(a) : 0, "!!!!");
+    const bool is_trusted = j->type == JOB_SYSTEM && uuid_is_zero(&a->deployment_id);
+    return arena_printf(arena, " %s[%lld]%s%s:%s:%s:%c%s%s%s%s%s%.*s", a->task_group,
+                        (long long)alloc_name_index(a->name), alloc_is_canary(a) ? "*" : "",
+                        a->job_version == j->version ? "new" : "old", update_content(a->job),
+                        enum_text(&alloc_client_texts, a->client_status),
+                        "?-+"[health == TRI_UNSET ? 0 : health + 1],
+                        health == TRI_UNSET && a->healthy_before_update ? "+" : "",
+                        d && uuid_eq(&a->deployment_id, &d->id) ? ",member"
+                        : is_trusted                            ? ",trusted"
+                                                                : "",
+                        uuid_is_zero(&a->followup_eval_id) ? "" : ",waits",
+                        uuid_is_zero(&a->next_allocation) ? "" : ",replaced",
+                        n && n->drain ? ",drains" : "",
+                        alloc_is_told_to_migrate(a) ? 1 + (int)alloc_migrate_mode(a) : 0, "!!!!");
 }
 
 static const char *key_of(struct arena *arena, const struct snap *snap, const struct place *p)
 {
     const struct job *j = state_get_job(snap, "default", "web"), *stable;
     const struct deployment *d = state_latest_deployment(snap, "default", "web");
-    const struct deployment_state *g = d ? omap_get(&d->task_groups, "g") : NULL;
+    const struct deployment_state *g = d ? omap_get(&d->task_groups, update_group(j)->name) : NULL;
     struct strs allocs = {0};
     struct state_iter it;
     int away = 0, ineligible = 0;
@@ -143,10 +147,11 @@ static const char *key_of(struct arena *arena, const struct snap *snap, const st
         ;
     const bool is_active = d && !deployment_terminal(d);
     return arena_printf(
-        arena, "%s x%lld (stable %s x%lld) %s%s%s%s; %d away, %d ineligible, %llu actions left%s%s",
-        update_content(j), (long long)((struct task_group *)j->task_groups.items[0])->count,
+        arena,
+        "%s %s x%lld (stable %s x%lld) %s%s%s%s; %d away, %d ineligible, %llu actions left%s%s",
+        update_group(j)->name, update_content(j), (long long)update_group(j)->count,
         stable ? update_content(stable) : "none",
-        stable ? (long long)((struct task_group *)stable->task_groups.items[0])->count : 0,
+        stable ? (long long)update_group(stable)->count : 0,
         d && deployment_is_of(d, j) ? enum_text(&deployment_status_texts, d->status) : "none",
         is_active && g && deployment_waits_for_promotion(g) ? ",unpromoted" : "",
         is_active && g && g->require_progress_by && g->require_progress_by <= p->now ? ",late" : "",
@@ -159,10 +164,27 @@ struct census {
     bool has_spare_node;
 };
 
+/* Scaling a renamed group that has never worked does not scale the group that it is to replace. */
+static int64_t count_in_force(const struct snap *snap, const struct job *j)
+{
+    struct state_iter it;
+    int64_t count = update_group(j)->count;
+    const char *name = update_group(j)->name;
+    state_job_versions(&it, snap, "default", "web");
+    for (const struct job *v; (v = state_next(&it));) {
+        if (!streq(update_group(v)->name, name))
+            count = MIN(count, update_group(v)->count);
+        name = update_group(v)->name;
+        if (v->stable)
+            break;
+    }
+    return count;
+}
+
 static struct census take_census(const struct setting *set, const struct snap *snap,
                                  const struct job *j)
 {
-    struct census c = {.wanted = ((const struct task_group *)j->task_groups.items[0])->count};
+    struct census c = {.wanted = count_in_force(snap, j)};
     struct state_iter it;
     int64_t ready = 0;
     state_iter_all(&it, snap, TABLE_NODES);
@@ -299,8 +321,8 @@ static void explore_place(struct search *s, uint32_t at)
         arrive(s, &w,
                (struct place){.now = began,
                               .actions_left = from.actions_left - is_action,
-                              .is_repaired = is_action ? streq(e->what, "a good version is run")
-                                                       : from.is_repaired,
+                              .is_repaired =
+                                  is_action ? has_prefix(e->what, "a good ") : from.is_repaired,
                               .parent = at,
                               .event = e});
         world_free(&w);

@@ -75,6 +75,11 @@ void update_begin(struct world *w, const struct setting *set);
 /* Returns a copy of the job with new content of that kind. */
 struct job *update_new_version(struct arena *a, const struct job *j, enum version_kind kind);
 void update_register(struct world *w, struct rpc_call *call, struct job *j);
+/* Returns the only group of the job. Its name is "g", and each renaming takes the next letter. */
+static inline struct task_group *update_group(const struct job *j)
+{
+    return j->task_groups.items[0];
+}
 /* Returns the name of the version's content, such as "b2". Scaling and reverting keep it. */
 const char *update_content(const struct job *j);
 /* Describes the deployment and the allocations that are to run: the index of the name, `*` for a

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Keeps an outgoing group (removed.c) at its count. The group is reconciled by itself, as if the
+ * job were the last version that had it and that version's deployment had failed. Its allocations
+ * are thus rescheduled, moved and waited for as usual, but never updated. */
+#include "model/deployment.h"
+#include "sched/reconcile_impl.h"
+
+/* --- the input --- */
+
+/* Allocations that serve under the group's new name fill its vacant places. */
+static int64_t count_in_force(const struct outgoing *o, int64_t count)
+{
+    int64_t vacant = count;
+    for (size_t i = 0; i < o->allocs.n; i++) {
+        const struct allocation *x = o->allocs.items[i];
+        vacant -= x->desired_status == ALLOC_RUN && !alloc_is_replaced(x) && !alloc_is_canary(x);
+    }
+    return count - MAX(MIN(vacant, o->substitutes), (int64_t)0);
+}
+
+int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret)
+{
+    struct job *j = job_with_group_only(r->a, o->version, r->out->groups[o->group].name);
+    struct task_group *g = j ? arena_memdup(r->a, j->task_groups.items[0], sizeof(*g)) : NULL;
+    struct deployment *d = g ? deployment_new(r->a, j) : NULL;
+    if (!d)
+        return -ENOMEM;
+    if (!r->everywhere)
+        g->count = count_in_force(o, g->count);
+    j->task_groups.items[0] = g;
+    d->status = DEPLOYMENT_FAILED;
+    uuid_from_seed(r->seed, &d->id);
+    *ret = *r->in;
+    ret->job = j;
+    ret->deployment = d;
+    ret->allocs = o->allocs.items;
+    ret->n_allocs = o->allocs.n;
+    return 0;
+}
+
+/* --- the result --- */
+
+static bool writes_to_volume(const struct task_group *g)
+{
+    for (size_t i = 0; i < g->volumes.n; i++)
+        if (!((const struct volume_request *)g->volumes.items[i].value)->read_only)
+            return true;
+    return false;
+}
+
+/* A place that the group gave up is filled again once the successor is held back, unless the
+ * successor may have converted its data or runs on that node. */
+static bool may_place(const struct outgoing *o, const struct map *successor_nodes,
+                      const struct place_request *p)
+{
+    if (was_wanted(p->previous) && !streq(p->previous->desired_description, STOP_UPDATING))
+        return true;
+    return o->is_held_back && !writes_to_volume(p->group) &&
+           !(p->node && map_get(successor_nodes, uuid_key(&p->node->id)));
+}
+
+/* Gives the request a real version of the job. Returns whether that may be placed. */
+static bool adopt(struct reconciler *r, const struct outgoing *o, struct place_request *p)
+{
+    p->job = p->job ? p->job : o->version;
+    p->group = job_find_group(p->job, p->group->name);
+    return r->in->has_format_6 && versions_is_usable(r, p->job, p->group);
+}
+
+static int add_outgoing_request(struct reconciler *r, const struct outgoing *o,
+                                struct place_request p)
+{
+    struct reconcile_group *out = &r->out->groups[o->group];
+    if (!adopt(r, o, &p))
+        return 0;
+    struct place_request *fallback = p.fallback ? arena_memdup(r->a, p.fallback, sizeof(p)) : NULL;
+    p.fallback = fallback && adopt(r, o, fallback) ? fallback : NULL;
+    out->updates.place++;
+    if (!o->is_held_back)
+        return add_request(r, p, out);
+    /* The group that works chooses before the one that is held back. */
+    out->queued++;
+    return arena_push(r->a, r->destructive, r->n_destructive, r->cap_destructive, p);
+}
+
+static int add_requests(struct reconciler *r, const struct outgoing *o,
+                        const struct reconcile_result *from)
+{
+    cleanup_map struct map successor_nodes = {0};
+    for (size_t i = 0; r->everywhere && from->n_place && i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (!alloc_terminal(x) && streq(x->task_group, o->successor) &&
+            map_put(&successor_nodes, uuid_key(&x->node_id), r, NULL) < 0)
+            return -ENOMEM;
+    }
+    for (size_t i = 0; i < from->n_place; i++) {
+        const struct place_request *p = &from->place[i];
+        /* A system job's request without a node only asks why no node fits. */
+        if ((p->node || !r->everywhere) && may_place(o, &successor_nodes, p) &&
+            add_outgoing_request(r, o, *p) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
+                         const struct reconcile_result *from)
+{
+    struct reconcile_result *to = r->out;
+    struct desired_updates *u = &to->groups[o->group].updates;
+    int e = add_requests(r, o, from);
+    for (size_t i = 0; e == 0 && i < from->n_stop; i++)
+        e = arena_push(r->a, to->stop, to->n_stop, r->cap_stop, from->stop[i]);
+    for (size_t i = 0; e == 0 && i < from->n_unknown; i++)
+        e = arena_push(r->a, to->unknown, to->n_unknown, r->cap_unknown, from->unknown[i]);
+    for (size_t i = 0; e == 0 && i < from->n_marks; i++)
+        e = arena_push(r->a, to->marks, to->n_marks, r->cap_marks, from->marks[i]);
+    for (size_t i = 0; e == 0 && i < from->n_followups; i++)
+        e = arena_push(r->a, to->followups, to->n_followups, r->cap_followups, from->followups[i]);
+    u->stop += (int64_t)from->n_stop;
+    u->ignore += from->groups[0].updates.ignore + from->groups[0].updates.in_place;
+    return e;
+}
