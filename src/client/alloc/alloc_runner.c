@@ -29,7 +29,7 @@ static bool comes_after(const struct alloc_runner *ar, const struct alloc_runner
     return at;
 }
 
-struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret)
+static struct alloc_runner *find_predecessor(const struct alloc_runner *ar, struct uuid *ret)
 {
     const struct alloc_runner *at = ar;
     for (;;) {
@@ -41,6 +41,18 @@ struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct u
             return before;
         at = before;
     }
+}
+
+/* A kept disk is newer than that of any allocation which was placed before its own. */
+struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret)
+{
+    struct alloc_runner *before = find_predecessor(ar, ret),
+                        *kept = alloc_runner_find_kept_disk(ar);
+    const uint64_t since = (before ? before : ar)->home.alloc->create_index;
+    if (!kept || (!uuid_is_zero(ret) && since > kept->home.alloc->create_index))
+        return before;
+    *ret = kept->home.id;
+    return kept;
 }
 
 /* `data_taken` does not outlive the agent, and the allocations in between may be on other nodes. */
@@ -116,6 +128,7 @@ static void encode_record(void *runner, struct buf *out)
                                .job = ar->home.alloc->job,
                                .received_at = ar->received_at,
                                .removed = ar->removed,
+                               .disk_kept_until = ar->disk_kept_until,
                                .timed_out = ar->timed_out,
                                .setup_unfinished = ar->setup_unfinished,
                                .namespace_user = *ar->home.namespace_user,
@@ -195,8 +208,9 @@ static void wake_followers(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready && (comes_after(other, ar) || uuid_eq(&other->awaited, &ar->home.id) ||
-                              uuid_eq(&other->ports.holder, &ar->home.id)))
+        if (!other->ready &&
+            (ar->disk_kept_until || comes_after(other, ar) ||
+             uuid_eq(&other->awaited, &ar->home.id) || uuid_eq(&other->ports.holder, &ar->home.id)))
             allocs_soon(ar->allocs, other);
     }
 }
@@ -368,6 +382,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->found = true;
         ar->received_at = rec->received_at;
         ar->removed = rec->removed;
+        ar->disk_kept_until = rec->disk_kept_until;
         ar->timed_out = rec->timed_out;
         ar->setup_unfinished = rec->setup_unfinished;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
@@ -710,6 +725,10 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     /* Until the end is on disk, the next agent would resume the tasks, and they need all this. */
     if (!ar->done || ar->recording_end || !ar->removed || ar->home.placements > 0)
         return;
+    if (alloc_runner_keeps_disk(ar)) {
+        alloc_runner_look_at(ar, &ar->clock_timer, ar->disk_kept_until);
+        return;
+    }
     if (alloc_runner_is_needed(ar)) {
         env_timer_start(ar->allocs->again, on_again, AGAIN_MS);
         return;

@@ -102,16 +102,17 @@ struct alloc_runner {
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
     struct network_ask *network_request; /* step_alloc_network awaits its answer, or it is NULL. */
-    char *setup_error;     /* Why `setup_failed` is set. It is allocated, and may be NULL. */
-    bool setup_unfinished; /* The steps have begun, perhaps in an earlier agent. */
-    bool setup_failed;     /* `ready` is set too, but no task may start. */
-    nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
-    size_t undoing;        /* tasks whose steps are being undone, for step_alloc_tasks */
-    bool found;            /* an earlier agent had it */
-    bool ready;            /* directory and slice are there */
-    bool removed;          /* the servers forgot it: destroy once all is dead */
-    bool data_taken;       /* A replacement on this node has its ephemeral disk. */
-    bool has_taken_over;   /* step_alloc_data has completed in this agent. */
+    char *setup_error;      /* Why `setup_failed` is set. It is allocated, and may be NULL. */
+    bool setup_unfinished;  /* The steps have begun, perhaps in an earlier agent. */
+    bool setup_failed;      /* `ready` is set too, but no task may start. */
+    nsec_t stopping_since;  /* This agent saw the stop at that monotonic time, or it is 0. */
+    size_t undoing;         /* tasks whose steps are being undone, for step_alloc_tasks */
+    bool found;             /* an earlier agent had it */
+    bool ready;             /* directory and slice are there */
+    bool removed;           /* the servers forgot it: destroy once all is dead */
+    bool data_taken;        /* A replacement on this node has its ephemeral disk. */
+    nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
+    bool has_taken_over;    /* step_alloc_data has completed in this agent. */
     bool destroying;
     bool freeing;       /* Its record can no longer be encoded. */
     bool held;          /* its host restarted: it waits for what the servers want now */
@@ -212,6 +213,14 @@ void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
 extern const struct step step_alloc_record, step_alloc_directory, step_alloc_secrets,
     step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
     step_alloc_shares;
+
+/* alloc_kept_disk.c: keeps the disk of an allocation that is about to be removed, if the restore of
+ * a snapshot at that time is why the servers do not know it. */
+void alloc_runner_keep_disk(struct alloc_runner *ar, nsec_t restored_at);
+bool alloc_runner_keeps_disk(const struct alloc_runner *ar);
+void alloc_runner_drop_disk(struct alloc_runner *ar); /* It accepts that none is kept. */
+/* Returns the allocation that keeps a disk for the same instance of the same job, or NULL. */
+struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir);
 
 /* alloc_steps.c: this step of a task waits until its allocation is set up, or fails with it. */
 extern const struct step step_allocation;

@@ -134,6 +134,8 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
     ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
     int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
     before->data_taken = r == 0;
+    if (r == 0)
+        alloc_runner_drop_disk(before);
     return r;
 }
 

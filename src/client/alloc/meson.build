@@ -6,6 +6,7 @@ client_sources += files(
   'alloc_health.c',
   'alloc_holder.c',
   'alloc_job.c',
+  'alloc_kept_disk.c',
   'alloc_move.c',
   'alloc_network.c',
   'alloc_owner.c',

@@ -52,6 +52,7 @@ static const struct field alloc_record_fields[] = {
     F(10, timed_out, "TimedOut", NULL, FT_BOOL, N),
     F(11, namespace_user, "NamespaceUser", NULL, FT_BOOL, N),
     F(12, setup_unfinished, "SetupUnfinished", NULL, FT_BOOL, N),
+    F(13, disk_kept_until, "DiskKeptUntil", NULL, FT_TIME, N),
 };
 SCHEMA(alloc_record_schema, "AllocRecord", alloc_record_fields);
 #undef S

@@ -49,6 +49,7 @@ struct alloc_record {
     struct objs tasks;        /* task_record */
     struct alloc_deployment_status *health;
     struct alloc_network_status *network; /* NULL: the host's */
+    nsec_t disk_kept_until;               /* It is 0 unless the disk outlasts the removal. */
     nsec_t received_at;
     bool removed; /* the servers forgot it: only clean-up is left */
     bool timed_out;

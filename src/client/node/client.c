@@ -435,6 +435,7 @@ void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
         list_for_each_safe (it, &c->allocs.all) {
             struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
             ar->removed = true;
+            ar->disk_kept_until = 0;
             alloc_runner_kill_all(ar);
             client_soon(c, ar);
         }

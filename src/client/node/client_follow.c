@@ -32,7 +32,8 @@ static uint64_t known_index(void *ctx, const struct uuid *id)
     if (!ar)
         return client_gone_index(ctx, id);
     uint64_t index = ar->home.alloc->alloc_modify_index;
-    return ar->held && index ? index - 1 : index; /* read again: take() */
+    const bool is_in_doubt = ar->held || alloc_runner_keeps_disk(ar);
+    return is_in_doubt && index ? index - 1 : index; /* read again: take() */
 }
 
 /* Also of what an earlier agent has recorded. */
@@ -68,17 +69,25 @@ static bool mentioned(const struct client_allocs_reply *reply, const struct allo
     return imap_get(&reply->allocs, UUID_Z(&ar->home.id), &index);
 }
 
+/* A restore continues the indexes from its time in milliseconds, and the epoch is that index. */
+static nsec_t restore_time(const struct client *c)
+{
+    return (nsec_t)MIN(c->epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
+}
+
 static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply)
 {
     list_for_each_safe (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (ar->removed || mentioned(reply, ar))
             continue;
-        if (is_unfinished(ar))
+        if (is_unfinished(ar)) {
             log_warn("client", "allocation %s (%s) stops: the servers do not know it",
                      UUID_Z(&ar->home.id), nonull(ar->home.alloc->name));
-        else
+            alloc_runner_keep_disk(ar, restore_time(c));
+        } else {
             log_debug("client", "allocation %s was removed by the servers", UUID_Z(&ar->home.id));
+        }
         alloc_runner_remove(ar);
     }
 }
@@ -119,6 +128,10 @@ static bool take(struct client *c, const struct allocation *alloc)
     struct alloc_runner *ar = client_find(c, &alloc->id);
     if (!ar)
         return run_new(c, alloc);
+    if (alloc_runner_keeps_disk(ar)) { /* A later snapshot has been restored, which knows it. */
+        ar->removed = false;
+        alloc_runner_drop_disk(ar);
+    }
     if (!ar->removed && alloc_runner_was_cut_short(ar, alloc)) {
         log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->home.id));
         alloc_runner_remove(ar);
@@ -244,11 +257,10 @@ static void note_epoch(struct client *c, uint64_t epoch)
         return;
     if (before)
         client_register_again(c);
-    const nsec_t restored = (nsec_t)MIN(epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
     list_for_each (it, &c->allocs.all) {
         struct task_home *home = &list_item(it, struct alloc_runner, node)->home;
         for (size_t i = 0; i < home->n_tasks; i++)
-            task_renew_identities(&home->tasks[i], restored);
+            task_renew_identities(&home->tasks[i], restore_time(c));
     }
 }
 

@@ -84,8 +84,10 @@ static struct alloc_runner *oldest(const struct client *c)
 static size_t count_removed(const struct client *c)
 {
     size_t n = 0;
-    list_for_each (it, &c->allocs.all)
-        n += list_item(it, struct alloc_runner, node)->removed;
+    list_for_each (it, &c->allocs.all) {
+        const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        n += ar->removed && !alloc_runner_keeps_disk(ar);
+    }
     return n;
 }
 
@@ -161,6 +163,8 @@ void client_on_gc_timer(void *user)
 void client_gc_all(struct client *c)
 {
     c->gc_all_before = now_wall();
+    list_for_each (it, &c->allocs.all)
+        alloc_runner_drop_disk(list_item(it, struct alloc_runner, node));
     client_gc(c);
 }
 
