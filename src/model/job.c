@@ -180,6 +180,20 @@ struct task_group *job_find_group(const struct job *j, const char *name)
     return NULL;
 }
 
+bool job_is_rescaled(const struct job *a, const struct job *b)
+{
+    struct job x = *a, y = *b;
+    x.task_groups = y.task_groups = (struct objs){0};
+    bool same = a->task_groups.n == b->task_groups.n && model_equal(&job_schema, &x, &y, false);
+    for (size_t i = 0; same && i < a->task_groups.n; i++) {
+        const struct task_group *other = b->task_groups.items[i];
+        struct task_group g = *(const struct task_group *)a->task_groups.items[i];
+        g.count = other->count;
+        same = model_equal(&task_group_schema, &g, other, false);
+    }
+    return same;
+}
+
 struct job *job_with_group_only(struct arena *a, const struct job *j, const char *name)
 {
     struct task_group *g = job_find_group(j, name);

@@ -368,6 +368,8 @@ static inline bool job_is_template(const struct job *j)
     return j->periodic || (j->parameterized && !j->dispatched);
 }
 struct task_group *job_find_group(const struct job *j, const char *name);
+/* Returns whether the two versions differ in nothing but the counts of their groups. */
+bool job_is_rescaled(const struct job *a, const struct job *b);
 /* Returns a shallow copy of the job without its other groups, or NULL if memory is short. */
 struct job *job_with_group_only(struct arena *a, const struct job *j, const char *name);
 /* Includes the groups that such a copy lacks. */

@@ -40,14 +40,6 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 
 /* --- the result --- */
 
-static bool writes_to_volume(const struct task_group *g)
-{
-    for (size_t i = 0; i < g->volumes.n; i++)
-        if (!((const struct volume_request *)g->volumes.items[i].value)->read_only)
-            return true;
-    return false;
-}
-
 /* A place that the group gave up is filled again once the successor is held back, unless the
  * successor may have converted its data or runs on that node. */
 static bool may_place(const struct outgoing *o, const struct map *successor_nodes,
@@ -55,7 +47,7 @@ static bool may_place(const struct outgoing *o, const struct map *successor_node
 {
     if (was_wanted(p->previous) && !streq(p->previous->desired_description, STOP_UPDATING))
         return true;
-    return o->is_held_back && !writes_to_volume(p->group) &&
+    return o->is_held_back && !group_writes_to_volume(p->group) &&
            !(p->node && map_get(successor_nodes, uuid_key(&p->node->id)));
 }
 

@@ -41,19 +41,6 @@ static int index_names(struct reconciler *r, const struct task_group *g, struct 
     return 0;
 }
 
-int take_update(struct reconciler *r, const struct allocation *x, enum change c,
-                struct alloc_list *destructive, struct reconcile_group *out)
-{
-    if (c == CHG_DESTROY)
-        return alloc_list_add(r->a, destructive, x);
-    if (c != CHG_INPLACE) {
-        out->updates.ignore++;
-        return 0;
-    }
-    out->updates.in_place++;
-    return arena_push(r->a, r->out->inplace, r->out->n_inplace, r->cap_inplace, x);
-}
-
 /* Splits `keep`: in-place updates go to the result, destructive ones to the list. */
 static int split_updates(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                          struct alloc_list *destructive, struct reconcile_group *out)
@@ -67,7 +54,9 @@ static int split_updates(struct reconciler *r, const struct task_group *g, struc
         bool stays = true;
         if (distinct && c == CHG_INPLACE && keep_distinct(r, g, x, &stays) < 0)
             return -ENOMEM;
-        if (take_update(r, x, stays ? c : CHG_DESTROY, destructive, out) < 0)
+        if ((stays && c == CHG_INPLACE && needs_recheck(r, g, x)
+                 ? alloc_list_add(r->a, &s->rechecks, x)
+                 : take_update(r, x, stays ? c : CHG_DESTROY, destructive, out)) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -242,11 +231,13 @@ int reconcile_group(struct reconciler *r, struct task_group *g, struct group_set
         add_outdated(r, g, &s->migrate, &all_outdated) < 0 ||
         add_outdated(r, g, &s->handing_over, &all_outdated) < 0)
         return -ENOMEM;
-    const int64_t unchanged = (int64_t)(s->keep.n - outdated.n) - out->updates.in_place;
+    const int64_t unchanged =
+        (int64_t)(s->keep.n - outdated.n - s->rechecks.n) - out->updates.in_place;
     const bool needs_names = all_outdated.n || (int64_t)s->keep.n < g->count;
     if ((needs_names && index_names(r, g, s) < 0) ||
         rollout_begin(r, g, s, &all_outdated, &ro, out) < 0 || replace_failed(r, g, s, out) < 0 ||
-        place_missing(r, g, s, out) < 0 || replace_running(r, g, s, &outdated, &ro, out) < 0)
+        place_missing(r, g, s, out) < 0 || replace_running(r, g, s, &outdated, &ro, out) < 0 ||
+        recheck_some(r, g, s, outdated.n ? 0 : rollout_max_parallel(r, g, s, &ro), out) < 0)
         return -ENOMEM;
-    return rollout_end(r, g, s, all_outdated.n, g->count - unchanged, &ro, out);
+    return rollout_end(r, g, s, all_outdated.n + s->rechecks.n, g->count - unchanged, &ro, out);
 }

@@ -39,6 +39,7 @@ struct group_sets {
     struct alloc_list absent;       /* Their node may return, and they are to be replaced. */
     struct alloc_list handing_over; /* See alloc_is_handing_over(). */
     struct alloc_list older;        /* These are all of earlier versions, in any state. */
+    struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
     struct name_index names;
     struct group_progress progress; /* It is known once the group has been reconciled. */
     struct later *later;            /* These failed allocations get a follow-up evaluation. */
@@ -189,6 +190,12 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
                          const struct reconcile_result *from);
 
+/* rechecks.c. Returns whether the allocation's in-place update has to wait for its turn. */
+bool needs_recheck(const struct reconciler *r, const struct task_group *g,
+                   const struct allocation *x);
+int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                 int64_t max_parallel, struct reconcile_group *out);
+
 /* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
 int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                              struct reconcile_group *out);
@@ -304,10 +311,9 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
  * the version `old`, if its node suits both. */
 enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
                            const struct task_group *g);
-/* Returns whether the two versions differ in nothing but the counts of their groups. */
-bool job_is_rescaled(const struct job *a, const struct job *b);
 /* Returns whether an allocation's index selects its volumes, so that indexes must be kept. */
 bool group_is_indexed(const struct task_group *g);
+bool group_writes_to_volume(const struct task_group *g);
 /* Returns whether the node has the capacity for the group once `leaving`, or NULL, has ended. */
 bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
                         const struct allocation *leaving);

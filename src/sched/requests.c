@@ -123,6 +123,19 @@ bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
     return s && !s->promoted;
 }
 
+int take_update(struct reconciler *r, const struct allocation *x, enum change c,
+                struct alloc_list *destructive, struct reconcile_group *out)
+{
+    if (c == CHG_DESTROY)
+        return alloc_list_add(r->a, destructive, x);
+    if (c != CHG_INPLACE) {
+        out->updates.ignore++;
+        return 0;
+    }
+    out->updates.in_place++;
+    return arena_push(r->a, r->out->inplace, r->out->n_inplace, r->cap_inplace, x);
+}
+
 int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out)
 {
     out->queued++;

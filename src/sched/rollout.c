@@ -67,7 +67,8 @@ static bool has_outdated_allocs(struct reconciler *r)
         if (alloc_terminal(x) || is_of_purged_job(r->in->job, x))
             continue;
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
-        if (g && update_class(r, g, x) == CHG_DESTROY)
+        const enum change c = g ? update_class(r, g, x) : CHG_NONE;
+        if (c == CHG_DESTROY || (c == CHG_INPLACE && needs_recheck(r, g, x)))
             return true;
     }
     return false;

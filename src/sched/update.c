@@ -31,6 +31,14 @@ bool group_is_indexed(const struct task_group *g)
     return false;
 }
 
+bool group_writes_to_volume(const struct task_group *g)
+{
+    for (size_t i = 0; i < g->volumes.n; i++)
+        if (!((const struct volume_request *)g->volumes.items[i].value)->read_only)
+            return true;
+    return false;
+}
+
 /* A job's meta reaches every task that does not override it in its group. */
 static bool job_meta_differs(const struct smap *a, const struct smap *b, const struct smap *over)
 {
@@ -77,20 +85,6 @@ enum change version_change(struct reconciler *r, const struct job *old, const st
     if ((c = arena_memdup(r->a, &now, sizeof(now)))) /* Without memory it is compared again. */
         (void)map_put(&r->changes, str_n((char *)c->key, sizeof(c->key)), c, NULL);
     return now.change;
-}
-
-bool job_is_rescaled(const struct job *a, const struct job *b)
-{
-    struct job x = *a, y = *b;
-    x.task_groups = y.task_groups = (struct objs){0};
-    bool same = a->task_groups.n == b->task_groups.n && model_equal(&job_schema, &x, &y, false);
-    for (size_t i = 0; same && i < a->task_groups.n; i++) {
-        const struct task_group *other = b->task_groups.items[i];
-        struct task_group g = *(const struct task_group *)a->task_groups.items[i];
-        g.count = other->count;
-        same = model_equal(&task_group_schema, &g, other, false);
-    }
-    return same;
 }
 
 struct feasible *group_checker(struct reconciler *r, const struct task_group *g)

@@ -98,13 +98,15 @@ void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds
 /* --- the version of one allocation --- */
 
 /* A later version may have converted the data, so only the operator or auto_revert goes back. */
-static bool may_have_written_data(const struct allocation *x)
+static bool may_have_converted_data(const struct allocation *x, const struct job *earlier)
 {
-    const struct task_group *g = job_find_group(x->job, x->task_group);
-    bool keeps_data = g && disk_is_taken_over(g->ephemeral_disk);
-    for (size_t i = 0; g && i < g->volumes.n; i++)
-        keeps_data |= !((const struct volume_request *)g->volumes.items[i].value)->read_only;
-    return keeps_data && (alloc_has_begun(x) || !uuid_is_zero(&x->previous_allocation));
+    const struct task_group *g = job_find_group(x->job, x->task_group),
+                            *reader = job_find_group(earlier, x->task_group);
+    if (!g || x->job_version <= earlier->version)
+        return false;
+    const bool shares_data = disk_is_taken_over(reader->ephemeral_disk) ||
+                             (reader->volumes.n && group_writes_to_volume(g));
+    return shares_data && (alloc_has_begun(x) || !uuid_is_zero(&x->previous_allocation));
 }
 
 static bool is_like(struct reconciler *r, const struct allocation *x, const struct job *v)
@@ -139,7 +141,7 @@ static struct job *held_version(struct reconciler *r, const struct task_group *g
     /* If the working version has stopped working, the two are tried in turns. */
     if (is_broken && !v->working_serves && !r->everywhere && is_like(r, x, working))
         return newest;
-    if (x->job_version > working->version && may_have_written_data(x))
+    if (may_have_converted_data(x, working))
         return own ? own : newest;
     return working;
 }
@@ -177,7 +179,7 @@ int versions_add_fallback(struct reconciler *r, struct place_request *p,
 {
     const struct allocation *x = model->previous;
     struct job *v = p->job || p->canary ? NULL : working_version(r, p->group);
-    if (!v || (x && x->job_version > v->version && may_have_written_data(x)))
+    if (!v || (x && may_have_converted_data(x, v)))
         return 0;
     struct place_request *fallback = arena_memdup(r->a, model, sizeof(*model));
     if (!fallback)

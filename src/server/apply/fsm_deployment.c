@@ -147,6 +147,32 @@ void fsm_plan_finish_deployment(struct fsm_apply *f)
 
 /* --- failure --- */
 
+/* Scaling during an update is no part of what has failed, so a group that was scaled keeps its
+ * count. Returns whether that has changed `j`, which is a copy of the stable version. */
+static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, struct job *j)
+{
+    struct state_iter it;
+    state_job_versions(&it, f->snap, j->ns, j->id);
+    const struct job *now = state_next(&it), *later = now;
+    bool has_changed = false;
+    for (const struct job *v; (v = state_next(&it)) && v->version > stable->version; later = v) {
+        if (!job_is_rescaled(v, later) || job_is_rescaled(v, stable))
+            continue;
+        for (size_t i = 0; i < v->task_groups.n; i++) {
+            const struct task_group *before = v->task_groups.items[i],
+                                    *after = later->task_groups.items[i];
+            if (before->count == after->count)
+                continue;
+            const struct task_group *newest = job_find_group(now, after->name);
+            struct task_group *g = newest ? job_find_group(j, after->name) : NULL;
+            has_changed |= g && g->count != newest->count;
+            if (g)
+                g->count = newest->count;
+        }
+    }
+    return has_changed;
+}
+
 /* The stable version's content becomes the newest version, with the text that it was made from. */
 static void go_back(struct fsm_apply *f, const struct job *stable, const struct deployment *d,
                     const char *why)
@@ -159,6 +185,8 @@ static void go_back(struct fsm_apply *f, const struct job *stable, const struct 
         abort();
     j->stable = false;
     if (f->cmd->version >= 6) {
+        if (keep_scaled_counts(f, stable, j))
+            own = NULL;
         j->submit_time = f->cmd->now;
         j->status_description = arena_printf(
             f->arena, "Reverted automatically from version %llu to version %llu: %s",

@@ -58,7 +58,10 @@ static bool is_judged(const struct moment *m, unsigned which)
         return false;
     const struct task_group *g = a->job->task_groups.items[0];
     const bool is_bad = *smap_get(&g->meta, "v") == VERSION_BAD;
-    update_report(m->w, a, is_bad && !m->set->hangs ? ALLOC_FAILED : ALLOC_RUNNING, !is_bad);
+    const struct service *s = g->services.n ? g->services.items[0] : NULL;
+    const bool passes = !s || !streq(((struct service_check *)s->checks.items[0])->path, "/typo");
+    update_report(m->w, a, is_bad && !m->set->hangs ? ALLOC_FAILED : ALLOC_RUNNING,
+                  !is_bad && passes);
     return true;
 }
 
@@ -224,6 +227,38 @@ static bool is_changed_in_place(const struct moment *m)
     return true;
 }
 
+/* The new version differs only by its check, which can be changed in place. */
+static bool check_is_changed(const struct moment *m, const char *path)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct job *next = model_copy(&job_schema, call->arena, m->job);
+    struct task_group *g = update_group(next);
+    struct service *s = model_new(&service_schema, call->arena);
+    struct service_check *c = model_new(&service_check_schema, call->arena);
+    c->type = "http";
+    c->path = path;
+    c->interval = c->timeout = NSEC_SEC;
+    s->name = "web";
+    s->provider = "nomad";
+    s->port_label = "8080";
+    s->address = "192.0.2.1";
+    objs_add(call->arena, &s->checks, c);
+    g->services = (struct objs){0};
+    objs_add(call->arena, &g->services, s);
+    update_register(m->w, call, next);
+    return true;
+}
+
+/* The new version is bad, and is the first to keep its disk. */
+static bool gets_sticky_disk(const struct moment *m)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct job *next = update_new_version(call->arena, m->job, VERSION_BAD);
+    update_group(next)->ephemeral_disk->sticky = true;
+    update_register(m->w, call, next);
+    return true;
+}
+
 static bool is_scaled(const struct moment *m, int64_t by)
 {
     const int64_t count = update_group(m->job)->count + by;
@@ -352,6 +387,9 @@ static bool is_idle(const struct moment *m)
     X(good_narrowed, "a good version is run on one node", STORY, is_narrowed(m, VERSION_GOOD))     \
     X(bad_narrowed, "a bad version is run on one node", STORY, is_narrowed(m, VERSION_BAD))        \
     X(typo_renamed, "a misspelt group is renamed", STORY, is_renamed(m, VERSION_TYPO))             \
+    X(bad_check, "a check is misspelt", STORY, check_is_changed(m, "/typo"))                       \
+    X(good_check, "a good check is set", STORY, check_is_changed(m, "/health"))                    \
+    X(bad_sticky, "a bad version gets a sticky disk", STORY, gets_sticky_disk(m))                  \
     X(collected, "garbage is collected", STORY, garbage_is_collected(m))                           \
     X(joins, "a node joins", STORY, node_joins(m))                                                 \
     X(stopped, "the job is stopped", STORY, job_is_stopped(m))
