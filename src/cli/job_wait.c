@@ -55,8 +55,9 @@ static struct tally count(const struct job *j, struct objs allocs, bool has_next
         const bool is_current = a->job_version == j->version;
         /* An older allocation of a system job may be on a node that is not eligible. */
         t.wanted += j->type == JOB_SYSTEM && (is_current || has_next_step);
-        t.healthy += is_current && health_of(j, g, a) == 1;
-        t.is_open |= is_current && health_of(j, g, a) == TRI_UNSET;
+        const int8_t health = is_current ? health_of(j, g, a) : 0;
+        t.healthy += health == 1;
+        t.is_open |= health == TRI_UNSET;
     }
     t.timeout = t.timeout > 0 ? t.timeout : DEFAULT_PROGRESS_DEADLINE;
     return t;

@@ -298,11 +298,14 @@ static bool is_access_kind(const struct copied *k)
     return k->command == CMD_ACCESS || k->command == CMD_ACL_POLICIES;
 }
 
-static bool is_replication_token(const struct server *s, const struct acl_token *t)
+/* Returns this region's copy of the replication token, or NULL. */
+static const struct acl_token *find_replication_token(const struct server *s,
+                                                      const struct snap *snap)
 {
     struct uuid secret;
-    return uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0 &&
-           uuid_eq(&secret, &t->secret_id);
+    return uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0
+               ? state_get_token_by_secret(snap, &secret)
+               : NULL;
 }
 
 /* A list of a table that was never written has index 0 or 1. That region has deleted nothing, and
@@ -314,7 +317,8 @@ static bool can_delete(struct difference *d, const void *own, struct err *why)
     if (is_access_kind(k)) {
         err_set(why, 0, "the copies are kept, because that region has only been bootstrapped");
         return !d->c->is_new_region ||
-               (is_token(d->c) ? is_replication_token(d->c->r->s, own) : d->c->seen > 1);
+               (is_token(d->c) ? own == find_replication_token(d->c->r->s, d->trial.snap)
+                               : d->c->seen > 1);
     }
     if (is_referenced(d->trial.snap, k->table, name_of(own), COMMAND_VERSION, why))
         return false;
@@ -437,10 +441,7 @@ static void drop_replication_token(struct server *s, struct arena *a)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct command *deletes = new_entry(s, a, CMD_ACCESS);
-    struct uuid secret;
-    const struct acl_token *t = uuid_parse(str_of(nonull(s->o.replication_token)), &secret) == 0
-                                    ? state_get_token_by_secret(snap, &secret)
-                                    : NULL;
+    const struct acl_token *t = find_replication_token(s, snap);
     if (t && t->global && streq(t->type, "management") && deletes &&
         uuids_add(a, &deletes->access.dead_tokens, &t->accessor_id) == 0)
         (void)server_write_own(s, deletes);
