@@ -28,14 +28,6 @@ bool alloc_runner_keeps_disk(const struct alloc_runner *ar)
     return ar->removed && !ar->destroying && !ar->data_taken && now_wall() < ar->disk_kept_until;
 }
 
-void alloc_runner_drop_disk(struct alloc_runner *ar)
-{
-    if (!ar->disk_kept_until)
-        return;
-    ar->disk_kept_until = 0;
-    alloc_runner_changed(ar);
-}
-
 struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir)
 {
     const struct allocation *own = heir->home.alloc;

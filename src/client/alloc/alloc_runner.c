@@ -791,6 +791,14 @@ bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allo
     return batch && killed && ar->home.alloc->desired_status != ALLOC_RUN && !alloc_terminal(alloc);
 }
 
+void alloc_runner_drop_disk(struct alloc_runner *ar)
+{
+    if (!ar->disk_kept_until)
+        return;
+    ar->disk_kept_until = 0;
+    alloc_runner_changed(ar);
+}
+
 void alloc_runner_remove(struct alloc_runner *ar)
 {
     ar->removed = true;

@@ -158,6 +158,8 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
 bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allocation *alloc);
 void alloc_runner_evaluate(struct alloc_runner *ar);
 void alloc_runner_remove(struct alloc_runner *ar); /* end its tasks, then destroy and free it */
+/* Stops keeping its disk (alloc_kept_disk.c). It accepts that none is kept. */
+void alloc_runner_drop_disk(struct alloc_runner *ar);
 void alloc_runner_changed(struct alloc_runner *ar);
 /* alloc_clock.c */
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar); /* when to look again; 0: never */
@@ -218,7 +220,6 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
  * a snapshot at that time is why the servers do not know it. */
 void alloc_runner_keep_disk(struct alloc_runner *ar, nsec_t restored_at);
 bool alloc_runner_keeps_disk(const struct alloc_runner *ar);
-void alloc_runner_drop_disk(struct alloc_runner *ar); /* It accepts that none is kept. */
 /* Returns the allocation that keeps a disk for the same instance of the same job, or NULL. */
 struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir);
 
