@@ -365,6 +365,30 @@ SERVER_LOST_NODES = [
 # The rules of docs/updates.md.
 UPDATES = [
     (
+        "safety: a renamed group runs until its successor serves",
+        "src/sched/rollout.c",
+        "(p->serving < needed || ro->waits)",
+        "(p->serving < MIN(needed, (int64_t)1) || ro->waits)",
+    ),
+    (
+        "safety: a renamed group makes way max_parallel at a time",
+        "src/sched/removed.c",
+        "(serves && !availability_take(&v, STANDING_SERVING, p->max_parallel))",
+        "(serves && !availability_take(&v, STANDING_SERVING, INT64_MAX))",
+    ),
+    (
+        "liveness: a renamed group returns to the places that it gave up",
+        "src/sched/outgoing.c",
+        "return o->is_held_back && ",
+        "return false && ",
+    ),
+    (
+        "termination: a renaming that cannot be placed fails at its deadline",
+        "src/server/duties/deployments.c",
+        "c.open |= is_renaming;",
+        "",
+    ),
+    (
         "safety: whatever is down counts against max_parallel",
         "src/sched/availability.c",
         "        return v->count - v->serving;",

@@ -19,7 +19,7 @@ PROGRAMS = {
 }
 
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
-# 15 CPU seconds.
+# 15 CPU seconds, and one of server_updates up to a minute.
 SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("raft_sim", "release", (), 600, 10),
     ("raft_sim", "sanitized", (), 120, 3),

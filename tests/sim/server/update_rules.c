@@ -94,6 +94,12 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
     }
 }
 
+static bool has_serving_replacement(const struct plan_view *p, const struct allocation *a)
+{
+    const struct allocation *next = state_get_alloc(p->snap, &a->next_allocation);
+    return next && check_serves(p->snap, next) && !map_get(&p->stops, uuid_key(&next->id));
+}
+
 /* If the only group of a service is renamed, the allocations of both names count. */
 static void check_renamed_stops(struct world *w, const struct plan_view *p,
                                 const struct task_group *g, bool replaces)
@@ -110,7 +116,7 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
         } else if (a->job_create_index == p->job->create_index &&
                    is_replacement(a, s) == replaces && !job_find_group(a->job, g->name) &&
                    check_serves(p->snap, a) && !has_changed(p, a) &&
-                   !streq(s->description, STOP_RECONNECTED)) {
+                   !streq(s->description, STOP_RECONNECTED) && !has_serving_replacement(p, a)) {
             struct task_group both = *g;
             both.count = MIN(g->count, job_find_group(a->job, a->task_group)->count);
             least = least_serving(p, &both, a, s);
@@ -147,7 +153,8 @@ static void check_system_stops(struct world *w, const struct plan_view *p,
     }
     OBJS_FOR (const struct allocation, x, p->c->plan.placed) {
         const struct allocation *a = state_get_alloc(p->snap, &x->previous_allocation);
-        down += a && a->client_status == ALLOC_FAILED && !has_changed(p, a);
+        down += a && streq(a->task_group, g->name) && a->client_status == ALLOC_FAILED &&
+                !has_changed(p, a);
     }
     if (updated && g->update && g->update->max_parallel && updated + down > g->update->max_parallel)
         world_fail(w, "safety: %lld allocations of %s stop while %lld are down", (long long)updated,
