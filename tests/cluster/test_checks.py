@@ -209,6 +209,38 @@ def test_a_task_restarts_when_its_check_goes_on_failing(agent):
     purge(agent, "sick")
 
 
+BRIEF_UPDATE = """
+update {
+  min_healthy_time  = "1s"
+  healthy_deadline  = "5s"
+  progress_deadline = "0"
+}
+"""
+
+
+def verdict(agent, name, version):
+    def judged():
+        allocs = [a for a in agent.allocs(name) if a["JobVersion"] == version]
+        return [h for h in (healthy(agent, a) for a in allocs) if h is not None]
+
+    return wait_until(judged, what=f"a verdict on version {version}")
+
+
+def test_a_restart_by_a_failing_check_makes_nothing_healthy(agent):
+    limit = check("tcp", inner='check_restart {\n limit = 2\n grace = "1s"\n}')
+    run(agent, "deaf", 8105, limit, script="exec sleep 100000", in_job=BRIEF_UPDATE)
+    assert verdict(agent, "deaf", 0) == [False]
+    purge(agent, "deaf")
+
+
+def test_a_check_that_changes_in_place_has_to_pass_again(agent):
+    run(agent, "moved", 8106, check("tcp"), in_job=BRIEF_UPDATE)
+    assert verdict(agent, "moved", 0) == [True]
+    run(agent, "moved", 8107, check("tcp"), script=SERVER % 8106, in_job=BRIEF_UPDATE)
+    assert verdict(agent, "moved", 1) == [False]
+    purge(agent, "moved")
+
+
 def test_a_silent_script_has_no_output(agent):
     alloc = run(agent, "silent", 8110, check("script", command="/bin/true"))
     wait_status(agent, alloc, script="success")

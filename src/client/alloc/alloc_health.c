@@ -63,6 +63,18 @@ static void tell(struct alloc_runner *ar, bool healthy)
     alloc_runner_changed(ar);
 }
 
+/* A task that is being ended, for example by check_restart, still counts as running, and its checks
+ * are gone already. */
+static bool is_ending_a_task(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        if (tr->status.head.state == TASK_RUNNING && tr->fsm.state != TFS_RUNNING)
+            return true;
+    }
+    return false;
+}
+
 void alloc_runner_check_health(struct alloc_runner *ar)
 {
     nsec_t at = 0;
@@ -70,7 +82,7 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     if ((!deployment && ar->job->job->type != JOB_SERVICE) || ar->health != TRI_UNSET ||
         ar->home.alloc->desired_status != ALLOC_RUN || ar->removed)
         return;
-    const struct health_times times = alloc_health_times(ar->home.group, deployment);
+    struct health_times times = alloc_health_times(ar->home.group, deployment);
     if (times.by_people)
         return;
     cleanup_free struct alloc_fsm_task *t = calloc(ar->home.n_tasks + 1, sizeof(*t));
@@ -79,8 +91,11 @@ void alloc_runner_check_health(struct alloc_runner *ar)
                                        .state = &ar->home.tasks[i].status.head};
     if (!t)
         return;
+    const bool is_ending = is_ending_a_task(ar);
+    times.by_checks |= is_ending;
+    const nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
     enum alloc_health h = alloc_health_decide(t, ar->home.n_tasks, times, ar->received_at,
-                                              ar->allocs->ops->passing_since(ar), now_wall(), &at);
+                                              passing_since, now_wall(), &at);
     if (h == HEALTH_WAIT)
         alloc_runner_look_at(ar, &ar->health_timer, at);
     else

@@ -128,9 +128,16 @@ static int find_address(struct check *c, const struct making *m)
     return r == -ENOMEM || (r < 0 && !c->problem) ? -ENOMEM : 0;
 }
 
+/* The ID, which is Nomad's, covers only a part of what a check asks. */
+static bool asks_the_same(const struct check *a, const struct check *b)
+{
+    return streq(a->target.address, b->target.address) && a->target.port == b->target.port &&
+           model_equal(&service_check_schema, a->check, b->check, false);
+}
+
 static void take_over(struct check *c, struct check *old)
 {
-    if (old->tr != c->tr || (c->tr && old->started != c->started))
+    if (old->tr != c->tr || (c->tr && old->started != c->started) || !asks_the_same(c, old))
         return;
     c->state = old->state;
     c->lets_since = old->lets_since;
