@@ -5,7 +5,7 @@ sched_lib = static_library(
   'ledger.c', 'members.c', 'metric.c', 'migrate.c', 'names.c', 'offer.c', 'outgoing.c', 'placer.c', 'ports.c',
   'quotas.c', 'rechecks.c', 'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'removed.c', 'requests.c',
   'reschedule.c', 'rollout.c', 'rollout_system.c', 'run.c', 'run_cost.c', 'score.c', 'surplus.c',
-  'update.c', 'versions.c', 'volumes.c', 'volumes_run.c',
+  'update.c', 'vacancies.c', 'versions.c', 'volumes.c', 'volumes_run.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, math, openssl],

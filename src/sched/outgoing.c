@@ -3,11 +3,12 @@
  * job were the last version that had it and that version's deployment had failed. Its allocations
  * are thus rescheduled, moved and waited for as usual, but never updated. */
 #include "model/deployment.h"
+#include "model/moving.h"
 #include "sched/reconcile_impl.h"
 
 /* --- the input --- */
 
-/* Allocations that serve under the group's new name fill its vacant places. */
+/* Allocations of the group's new name fill its vacant places. */
 static int64_t count_in_force(const struct outgoing *o, int64_t count)
 {
     int64_t vacant = count;
@@ -40,15 +41,53 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 
 /* --- the result --- */
 
-/* A place that the group gave up is filled again once the successor is held back, unless the
- * successor may have converted its data or runs on that node. */
-static bool may_place(const struct outgoing *o, const struct map *successor_nodes,
-                      const struct place_request *p)
+/* What the allocations of the groups that came after the outgoing one mean for it. */
+struct successors {
+    struct map nodes; /* They fill the group's place on these nodes. */
+    struct alloc_list unproven;
+    bool have_written; /* They may have converted the data in the group's volumes. */
+};
+
+static bool writes_for(const struct allocation *x, const struct task_group *reader)
+{
+    const struct task_group *g = x->job ? job_find_group(x->job, x->task_group) : NULL;
+    for (size_t i = 0; g && i < g->volumes.n; i++) {
+        const struct volume_request *own = g->volumes.items[i].value;
+        for (size_t k = 0; !own->read_only && k < reader->volumes.n; k++)
+            if (streq(own->source,
+                      ((const struct volume_request *)reader->volumes.items[k].value)->source))
+                return true;
+    }
+    return false;
+}
+
+static int find_successors(struct reconciler *r, const struct outgoing *o,
+                           const struct task_group *g, struct successors *ret)
+{
+    if (!budget_step(&r->budget, r->in->n_allocs * (o->version->task_groups.n + g->volumes.n)))
+        return -E2BIG;
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (x->job_version <= o->version->version || job_find_group(o->version, x->task_group))
+            continue;
+        const bool is_proven = standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
+        const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
+        ret->have_written |= alloc_has_begun(x) && writes_for(x, g);
+        if ((o->is_held_back ? is_proven : is_wanted) &&
+            map_put(&ret->nodes, uuid_key(&x->node_id), ret, NULL) < 0)
+            return -ENOMEM;
+        if (!is_proven && may_outlive_group(r, x) && alloc_list_add(r->a, &ret->unproven, x) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* A place that the group gave up stays empty if a successor fills it or has used its data. */
+static bool may_place(const struct successors *s, const struct place_request *p)
 {
     if (was_wanted(p->previous) && !streq(p->previous->desired_description, STOP_UPDATING))
         return true;
-    return o->is_held_back && !group_writes_to_volume(p->group) &&
-           !(p->node && map_get(successor_nodes, uuid_key(&p->node->id)));
+    return !s->have_written && !(p->node && map_get(&s->nodes, uuid_key(&p->node->id)));
 }
 
 /* Gives the request a real version of the job. Returns whether that may be placed. */
@@ -75,24 +114,23 @@ static int add_outgoing_request(struct reconciler *r, const struct outgoing *o,
     return arena_push(r->a, r->destructive, r->n_destructive, r->cap_destructive, p);
 }
 
+/* Once the deployment has failed, the group takes its places back from what does not serve. */
 static int add_requests(struct reconciler *r, const struct outgoing *o,
                         const struct reconcile_result *from)
 {
-    cleanup_map struct map successor_nodes = {0};
-    for (size_t i = 0; r->everywhere && from->n_place && i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
-        if (!alloc_terminal(x) && streq(x->task_group, o->successor) &&
-            map_put(&successor_nodes, uuid_key(&x->node_id), r, NULL) < 0)
-            return -ENOMEM;
-    }
-    for (size_t i = 0; i < from->n_place; i++) {
+    const struct task_group *g = job_find_group(o->version, r->out->groups[o->group].name);
+    struct successors s = {0};
+    int e = from->n_place ? find_successors(r, o, g, &s) : 0;
+    for (size_t i = 0; e == 0 && i < from->n_place; i++) {
         const struct place_request *p = &from->place[i];
         /* A system job's request without a node only asks why no node fits. */
-        if ((p->node || !r->everywhere) && may_place(o, &successor_nodes, p) &&
-            add_outgoing_request(r, o, *p) < 0)
-            return -ENOMEM;
+        if ((p->node || !r->everywhere) && may_place(&s, p))
+            e = add_outgoing_request(r, o, *p);
     }
-    return 0;
+    map_free(&s.nodes);
+    if (e < 0 || !r->deployment || r->deployment->status != DEPLOYMENT_FAILED)
+        return e;
+    return offer_vacancies(r, g, &s.unproven, (struct vacancy_terms){STOP_FALLING_BACK, INT64_MAX});
 }
 
 int outgoing_take_result(struct reconciler *r, const struct outgoing *o,

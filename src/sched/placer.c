@@ -384,7 +384,7 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
             return -ENOMEM;
     }
     if (prev_slot != SLOT_NONE)
-        run_member(&c->run, prev_slot, q->group->name, -1);
+        run_member(&c->run, prev_slot, q->previous->task_group, -1);
     if (volumes_by_allocation(q->group) && run_check_volumes(&c->run, q) < 0)
         return -ENOMEM;
     find_exceptions(c, q, &x);
@@ -401,7 +401,7 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
         lift_exceptions(&c->run, &x);
         unclaim(c, keep);
         if (prev_slot != SLOT_NONE)
-            run_member(&c->run, prev_slot, q->group->name, 1);
+            run_member(&c->run, prev_slot, q->previous->task_group, 1);
         return e;
     }
     if (!(a->metrics = metric_of(c, q, slot, &x)))
@@ -423,7 +423,8 @@ static int place_version(struct call *c, const struct place_request *q, bool rep
 {
     const struct str key = str_n((const char *)&q->group, sizeof(q->group));
     const bool is_like_others = !q->node && !volumes_by_allocation(q->group);
-    if (is_like_others && map_get(&c->full, key) && map_get(&c->failed, str_of(q->group->name))) {
+    if (is_like_others && map_get(&c->full, key) &&
+        (!reports || map_get(&c->failed, str_of(q->group->name)))) {
         if (reports)
             coalesce(c, q->group->name);
         return 0;
@@ -436,9 +437,63 @@ static int place_version(struct call *c, const struct place_request *q, bool rep
     return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
 }
 
+static int add_further_stop(struct call *c, const struct allocation *x, const char *why)
+{
+    struct stop_request *s = arena_new_of(c->a, struct stop_request);
+    if (!s || claim_stop(c, x) < 0)
+        return -ENOMEM;
+    *s = (struct stop_request){x, why, -1};
+    return objs_add(c->a, &c->out->further_stops, s);
+}
+
+/* A joint place overlaps with the other places on its node. */
+static int note_taken(struct call *c, const struct place_request *q, const struct vacancy *v)
+{
+    int e = q->stop_description ? add_further_stop(c, q->previous, q->stop_description) : 0;
+    OBJS_FOR (const struct allocation, x, v->others)
+        e = e < 0 ? e : add_further_stop(c, x, q->terms->stop_description);
+    for (size_t i = 0; i < q->n_vacancies; i++)
+        q->vacancies[i].is_spent |=
+            q->vacancies[i].node == v->node && (v->others.n || q->vacancies[i].others.n);
+    q->terms->taken++;
+    return e < 0 ? e : 1;
+}
+
+static int place_in_vacancy(struct call *c, const struct place_request *q)
+{
+    if (!budget_step(&c->p->x.budget, q->n_vacancies))
+        return -E2BIG;
+    for (size_t i = 0; i < q->n_vacancies && q->terms->taken < q->terms->most; i++) {
+        struct vacancy *v = &q->vacancies[i];
+        struct place_request instead = *q;
+        if (v->is_spent)
+            continue;
+        v->is_spent = true;
+        instead.node = v->node;
+        instead.previous = v->alloc;
+        instead.stop_description = q->terms->stop_description;
+        const int e = place_version(c, &instead, false);
+        if (e != 0)
+            return e < 0 ? e : note_taken(c, q, v);
+    }
+    return 0;
+}
+
+/* A request that still has a vacancy waits for the next step of the update. That is no failure. */
+static int place_with_vacancies(struct call *c, const struct place_request *q)
+{
+    int e = place_version(c, q, false);
+    if (e == 0)
+        e = place_in_vacancy(c, q);
+    bool waits = false;
+    for (size_t i = 0; e == 0 && !waits && i < q->n_vacancies; i++)
+        waits = !q->vacancies[i].is_spent;
+    return e == 0 && !waits ? place_version(c, q, true) : e;
+}
+
 static int place_request(struct call *c, const struct place_request *q)
 {
-    int e = place_version(c, q, true);
+    int e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, true);
     if (e == 0 && q->fallback)
         e = place_version(c, q->fallback, false);
     return MIN(e, 0);

@@ -36,7 +36,9 @@ struct place_result {
     struct objs stops;  /* struct allocation (borrowed): the `previous` of the requests that were
                            placed and carry a stop_description; n <= allocs.n */
     const char **stop_descriptions; /* beside `stops` */
-    size_t next;                    /* first request not looked at; n_requests when done */
+    /* These stop because a request has taken a vacancy, but are not its `previous`. */
+    struct objs further_stops; /* struct stop_request */
+    size_t next;               /* first request not looked at; n_requests when done */
     /* By group: requests that would add to a node which the group may not use after all, as its
      * distinct place or its volume is taken. Nothing waits for them. */
     struct imap declined;

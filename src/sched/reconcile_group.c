@@ -106,6 +106,8 @@ static int find_predecessor(struct reconciler *r, struct place_request *p)
     if (r->newest.n == 0 && index_newest(r) < 0)
         return -ENOMEM;
     const struct allocation *x = map_get(&r->newest, str_of(p->name));
+    if (x && r->is_outgoing && streq(x->desired_description, STOP_UPDATING))
+        p->previous = x; /* It has made way for another group. */
     if (!x || !uuid_is_zero(&x->next_allocation) || x->job_create_index != r->in->job->create_index)
         return 0;
     if (x->desired_status != ALLOC_RUN

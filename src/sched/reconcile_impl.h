@@ -26,6 +26,7 @@ struct group_progress {
     bool is_held_back; /* The deployment has failed, is paused or waits for another region. */
     bool lacks_places; /* Allocations are still to be placed. */
     int64_t wanted, serving, max_parallel;
+    int64_t running, failed; /* `running` includes those that serve or are starting. */
 };
 
 /* One task group's allocations, by what their state means for the count. */
@@ -67,8 +68,7 @@ struct outgoing {
     struct job *version; /* It is the last one that had the group. */
     size_t group;        /* It is the index in the result's groups. */
     struct alloc_list allocs;
-    const char *successor;
-    int64_t substitutes; /* So many allocations of other groups serve in its place. */
+    int64_t substitutes; /* So many allocations of other groups fill its vacant places. */
     bool is_held_back;   /* The successor is held back. */
 };
 
@@ -184,6 +184,10 @@ int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, con
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x);
 /* Stops an allocation of a group or a job that is gone. */
 int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+
+/* vacancies.c. Offers the places of `allocs` to the requests that the group has made so far. */
+int offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
+                    struct vacancy_terms terms);
 
 /* outgoing.c. The caller reconciles the input and hands the result back. */
 int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret);

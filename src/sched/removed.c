@@ -4,7 +4,6 @@
  * the removed group is outgoing (outgoing.c) until the added one, its successor, serves. Only the
  * allocations that keep the successor from being placed stop earlier, max_parallel at a time. */
 #include "model/moving.h"
-#include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
 struct removed_group {
@@ -18,6 +17,9 @@ struct removal {
     size_t n_living;
     struct removed_group *groups; /* They have the indexes of the result's groups. */
     const struct job *milestone;  /* It is the result of versions_milestone(). */
+    struct alloc_list offered;    /* The group `taker` may displace `most` of these. */
+    size_t taker;
+    int64_t most;
 };
 
 int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
@@ -103,64 +105,54 @@ static size_t find_successor(const struct removal *m, const struct job *last, co
 
 /* --- making way for the successor --- */
 
-static bool has_fixed_claims(const struct job *j, const struct task_group *g)
+/* Counts what serves under the group's names of other renamings. */
+static int64_t count_namesakes(const struct removal *m, const struct job *last)
 {
-    OBJS_FOR (const struct network_resource, n, g->networks)
-        if (n->reserved_ports.n)
-            return true;
-    OBJS_FOR (const struct task, t, g->tasks)
-        if (t->resources && (t->resources->networks.n || t->resources->cores))
-            return true;
-    return g->volumes.n || asks_distinct(j, g);
-}
-
-/* Returns whether the new group could run on the allocation's node, but only in its place. */
-static bool is_in_the_way(struct reconciler *r, const struct task_group *g,
-                          const struct allocation *x)
-{
-    const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
-    const struct task_group *old = job_find_group(x->job, x->task_group);
-    return node_is_ready(n) && job_targets(r->in->job, n) && group_fits(r, g, n) &&
-           group_has_capacity(r, g, n, x) &&
-           (!group_has_capacity(r, g, n, NULL) ||
-            (has_fixed_claims(r->in->job, g) && old && has_fixed_claims(x->job, old)));
-}
-
-/* Counts what serves in the group's place: its successor, and its names of other renamings. */
-static int64_t count_substitutes(const struct removal *m, const struct job *last, size_t successor)
-{
-    int64_t n = m->sets[successor].progress.serving;
+    int64_t n = 0;
     for (size_t k = m->n_living; k < m->r->out->n_groups; k++)
         if (m->groups[k].serving && !job_find_group(last, m->r->out->groups[k].name))
             n += m->groups[k].serving;
     return n;
 }
 
-/* The group's list gets a stopped copy in the place of each allocation that stops. */
-static int make_way(struct removal *m, size_t k, size_t successor, const struct outgoing *o)
+/* Counts the allocations of all added groups that have yet to prove themselves. */
+static int64_t count_starting(const struct removal *m, const struct job *last)
+{
+    int64_t n = 0;
+    for (size_t i = 0; i < m->n_living; i++)
+        if (!job_find_group(last, m->r->out->groups[i].name))
+            n += m->sets[i].progress.running - m->sets[i].progress.serving;
+    return n;
+}
+
+/* Adds the allocations that the safety rule lets the successor displace. Only one successor gets
+ * offers in an evaluation, because the limit is for all of them together. */
+static int add_offers(struct removal *m, size_t k, size_t successor, const struct job *last)
 {
     struct reconciler *r = m->r;
-    struct removed_group *group = &m->groups[k];
+    const struct removed_group *group = &m->groups[k];
     const struct group_progress *p = &m->sets[successor].progress;
-    const int64_t own_count = job_find_group(o->version, r->out->groups[k].name)->count;
+    if (!p->lacks_places || (m->offered.n && m->taker != successor))
+        return 0;
+    const int64_t own_count = job_find_group(last, r->out->groups[k].name)->count;
     struct availability v = {.count = r->everywhere ? p->wanted : MIN(p->wanted, own_count),
-                             .serving = group->serving + o->substitutes};
-    for (size_t i = 0; p->lacks_places && p->max_parallel && i < group->allocs.n; i++) {
+                             .serving = group->serving + p->serving + count_namesakes(m, last)};
+    int64_t spare = 0;
+    while (spare < group->serving && availability_take(&v, STANDING_SERVING, p->max_parallel))
+        spare++;
+    const size_t before = m->offered.n;
+    for (size_t i = 0; i < group->allocs.n; i++) {
         const struct allocation *x = group->allocs.items[i];
-        const bool serves = standing_of(r, x) == STANDING_SERVING;
-        if (!may_outlive_group(r, x) ||
-            !is_in_the_way(r, r->in->job->task_groups.items[successor], x) ||
-            (serves && !availability_take(&v, STANDING_SERVING, p->max_parallel)))
-            continue;
-        struct allocation *stopped = arena_memdup(r->a, x, sizeof(*x));
-        if (!stopped || add_stop(r, x, STOP_UPDATING, -1) < 0)
+        if (may_outlive_group(r, x) && (spare || standing_of(r, x) != STANDING_SERVING) &&
+            alloc_list_add(r->a, &m->offered, x) < 0)
             return -ENOMEM;
-        stopped->desired_status = ALLOC_STOP;
-        stopped->desired_description = STOP_UPDATING;
-        group->allocs.items[i] = stopped;
-        group->serving -= serves;
-        r->out->groups[k].updates.stop++;
     }
+    if (m->offered.n == before)
+        return 0;
+    m->taker = successor;
+    m->most = MIN(m->most, p->max_parallel - count_starting(m, last));
+    if (spare && spare < group->serving)
+        m->most = MIN(m->most, spare);
     return 0;
 }
 
@@ -186,13 +178,14 @@ static int decide(struct removal *m, size_t k, bool may_be_outgoing)
         return stop_group(m, k);
     if (!budget_step(&r->budget, r->out->n_groups * last->task_groups.n))
         return -E2BIG;
+    const struct group_progress *p = &m->sets[successor].progress;
+    const int64_t own = p->is_held_back ? p->serving : p->running + p->failed;
     const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
                                .group = k,
                                .allocs = m->groups[k].allocs,
-                               .successor = r->out->groups[successor].name,
-                               .substitutes = count_substitutes(m, last, successor),
-                               .is_held_back = m->sets[successor].progress.is_held_back};
-    if (make_way(m, k, successor, &o) < 0)
+                               .substitutes = own + count_namesakes(m, last),
+                               .is_held_back = p->is_held_back};
+    if (add_offers(m, k, successor, last) < 0)
         return -ENOMEM;
     return arena_push(r->a, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
 }
@@ -213,7 +206,7 @@ static int add_stable_groups(const struct removal *m)
 int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
                         size_t n_living)
 {
-    struct removal m = {.r = r, .sets = sets, .n_living = n_living};
+    struct removal m = {.r = r, .sets = sets, .n_living = n_living, .most = INT64_MAX};
     bool is_unproven = false;
     for (size_t i = 0; i < n_living; i++)
         is_unproven |= sets[i].progress.is_unproven;
@@ -228,7 +221,8 @@ int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, con
         const struct allocation *x = r->in->allocs[i];
         if (of[i] < n_living)
             continue;
-        m.groups[of[i]].serving += is_unproven && standing_of(r, x) == STANDING_SERVING;
+        m.groups[of[i]].serving +=
+            is_unproven && may_outlive_group(r, x) && standing_of(r, x) == STANDING_SERVING;
         if ((is_of_purged_job(r->in->job, x)
                  ? stop_needless(r, x, &r->out->groups[of[i]])
                  : alloc_list_add(r->a, &m.groups[of[i]].allocs, x)) < 0)
@@ -237,5 +231,8 @@ int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, con
     int e = 0;
     for (size_t k = n_living; e == 0 && k < r->out->n_groups; k++)
         e = decide(&m, k, is_unproven);
-    return e;
+    if (e < 0 || !m.offered.n)
+        return e;
+    return offer_vacancies(r, r->in->job->task_groups.items[m.taker], &m.offered,
+                           (struct vacancy_terms){STOP_UPDATING, m.most});
 }

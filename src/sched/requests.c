@@ -144,7 +144,12 @@ int add_request(struct reconciler *r, struct place_request p, struct reconcile_g
 
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
 {
+    const struct place_request newest = p;
     versions_choose(r, &p);
+    /* The newest version may be the only one that suits a node which joins. */
+    if (r->everywhere && p.job && !p.previous &&
+        !(p.fallback = arena_memdup(r->a, &newest, sizeof(newest))))
+        return -ENOMEM;
     /* A system job's earlier version returns only to a node that was meant to keep it. */
     if ((!r->everywhere || was_wanted(p.previous)) && versions_add_fallback(r, &p, &p) < 0)
         return -ENOMEM;

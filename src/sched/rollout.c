@@ -67,7 +67,7 @@ static bool has_outdated_allocs(struct reconciler *r)
         if (alloc_terminal(x) || is_of_purged_job(r->in->job, x))
             continue;
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
-        const enum change c = g ? update_class(r, g, x) : CHG_NONE;
+        const enum change c = g ? update_class(r, g, x) : CHG_DESTROY;
         if (c == CHG_DESTROY || (c == CHG_INPLACE && needs_recheck(r, g, x)))
             return true;
     }
@@ -352,6 +352,8 @@ static void note_progress(const struct reconciler *r, const struct task_group *g
         p->serving += alloc_migrate_mode(s->migrate.items[i]) != MIGRATE_NOW &&
                       is_proven(r, s->migrate.items[i]);
     const int64_t needed = r->everywhere && s->keep.n ? (int64_t)s->keep.n : p->wanted;
+    p->running = (int64_t)(s->keep.n + s->migrate.n);
+    p->failed = (int64_t)s->failed.n;
     p->lacks_places = out->queued > 0;
     p->is_held_back = ro->waits;
     p->is_unproven = p->wanted && (p->serving < needed || ro->waits);

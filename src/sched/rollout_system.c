@@ -5,8 +5,6 @@
 #include "model/deployment.h"
 #include "sched/reconcile_impl.h"
 
-/* A node that never had the group gets the newest version, also after a failure: else one bad node
- * would keep a monitoring agent from all that join. */
 /* The start of a replacement causes an evaluation. If that restarted the replacements that have
  * failed on other nodes, a crashing version would be placed in a loop without any delay. */
 bool system_restart_would_loop(const struct reconciler *r, const struct allocation *last)

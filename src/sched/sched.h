@@ -74,6 +74,20 @@ struct stop_request {
     int32_t client_status; /* enum alloc_client to be set (ALLOC_LOST), or -1: left alone */
 };
 
+/* The place of a running allocation of another group, which stops if a request takes it. */
+struct vacancy {
+    const struct allocation *alloc; /* Its resources include those of `others`. */
+    struct objs others;             /* These allocations of the same node stop with it. */
+    const struct node *node;
+    bool is_spent; /* The placer sets it once the place is taken or has proved useless. */
+};
+
+/* The requests of one group share these terms, and the placer updates them. */
+struct vacancy_terms {
+    const char *stop_description;
+    int64_t most, taken;
+};
+
 /* One allocation to place. With stop_description, `previous` is stopped in the same plan entry, and
  * only when the placement succeeds; on its own node the room of `previous` counts as free. */
 struct place_request {
@@ -88,6 +102,10 @@ struct place_request {
     bool canary, joins; /* joins: it belongs to the deployment */
     /* A request for an earlier version, which is tried if this one fails. It may be NULL. */
     const struct place_request *fallback;
+    /* These places are tried before the fallback. Several requests may share the array. */
+    struct vacancy *vacancies;
+    size_t n_vacancies;
+    struct vacancy_terms *terms; /* It is NULL if the group is offered none. */
 };
 
 /* A failed allocation that will be replaced later: followup_eval_id is to be set on it. */
@@ -141,6 +159,9 @@ void reconcile_take_declined(struct reconcile_result *r, const struct imap *decl
  * deployment says, as nodes came or went. -ENOMEM. */
 int reconcile_resized(struct arena *a, const struct reconcile_result *r, struct omap *ret);
 
+struct place_result;
+/* Counts the allocations whose places the placer has given to another group as stopped. */
+void reconcile_take_displaced(struct reconcile_result *r, const struct place_result *placed);
 /* Desired updates by group, for `job plan`. NULL when memory is short. */
 struct plan_annotations *reconcile_annotations(struct arena *a, const struct reconcile_result *r);
 
@@ -158,7 +179,6 @@ bool sched_needs_ended(const struct job *job, const struct allocation *x);
  */
 bool sched_may_return(const struct allocation *x);
 
-struct place_result;
 /* The blocked evaluation of `eval`'s failed placements: status blocked, trigger queued-allocs,
  * class eligibility, failed_tg_allocs. NULL when memory is short. */
 struct evaluation *sched_blocked_eval(struct arena *a, const struct evaluation *eval,

@@ -161,7 +161,7 @@ void versions_choose(struct reconciler *r, struct place_request *p)
     struct job *v = NULL;
     if (p->previous)
         v = held_version(r, p->group, p->previous);
-    else if (!r->everywhere)
+    else if (!r->everywhere || r->versions.has_failed)
         v = working_version(r, p->group);
     if (v)
         set_version(r, p, v);

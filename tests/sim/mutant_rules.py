@@ -373,13 +373,13 @@ UPDATES = [
     (
         "safety: a renamed group makes way max_parallel at a time",
         "src/sched/removed.c",
-        "(serves && !availability_take(&v, STANDING_SERVING, p->max_parallel))",
-        "(serves && !availability_take(&v, STANDING_SERVING, INT64_MAX))",
+        "(struct vacancy_terms){STOP_UPDATING, m.most}",
+        "(struct vacancy_terms){STOP_UPDATING, INT64_MAX}",
     ),
     (
         "liveness: a renamed group returns to the places that it gave up",
         "src/sched/outgoing.c",
-        "return o->is_held_back && ",
+        "return !s->have_written && ",
         "return false && ",
     ),
     (

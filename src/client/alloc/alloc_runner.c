@@ -29,15 +29,19 @@ static bool comes_after(const struct alloc_runner *ar, const struct alloc_runner
     return at;
 }
 
+/* An allocation may have taken the place of one of another group, whose disk is not for it. */
 static struct alloc_runner *find_predecessor(const struct alloc_runner *ar, struct uuid *ret)
 {
     const struct alloc_runner *at = ar;
-    for (;;) {
+    for (bool is_own = true;;) {
         struct alloc_runner *before = one_before(at);
-        *ret = at->home.alloc->previous_allocation;
-        if (!before || alloc_runner_has_begun(before) ||
-            uuid_is_zero(&before->home.alloc->previous_allocation) ||
-            alloc_data_is_there(&before->home.dir, &ar->home))
+        *ret = before || is_own ? at->home.alloc->previous_allocation : (struct uuid){0};
+        if (!before)
+            return NULL;
+        is_own = streq(before->home.alloc->task_group, ar->home.alloc->task_group);
+        if (is_own && (alloc_runner_has_begun(before) ||
+                       uuid_is_zero(&before->home.alloc->previous_allocation) ||
+                       alloc_data_is_there(&before->home.dir, &ar->home)))
             return before;
         at = before;
     }

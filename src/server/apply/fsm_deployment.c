@@ -147,28 +147,31 @@ void fsm_plan_finish_deployment(struct fsm_apply *f)
 
 /* --- failure --- */
 
-/* Scaling during an update is no part of what has failed, so a group that was scaled keeps its
- * count. Returns whether that has changed `j`, which is a copy of the stable version. */
+/* Scaling is no part of an update that has failed, so a group keeps the count to which it was last
+ * scaled since the stable version. Returns whether that has changed `j`, a copy of that version. */
 static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, struct job *j)
 {
+    cleanup_map struct map scaled = {0};
     struct state_iter it;
     state_job_versions(&it, f->snap, j->ns, j->id);
-    const struct job *now = state_next(&it), *later = now;
-    bool has_changed = false;
-    for (const struct job *v; (v = state_next(&it)) && v->version > stable->version; later = v) {
-        if (!job_is_rescaled(v, later) || job_is_rescaled(v, stable))
-            continue;
-        for (size_t i = 0; i < v->task_groups.n; i++) {
-            const struct task_group *before = v->task_groups.items[i],
-                                    *after = later->task_groups.items[i];
-            if (before->count == after->count)
-                continue;
-            const struct task_group *newest = job_find_group(now, after->name);
-            struct task_group *g = newest ? job_find_group(j, after->name) : NULL;
-            has_changed |= g && g->count != newest->count;
-            if (g)
-                g->count = newest->count;
+    const struct job *later = state_next(&it);
+    if (job_is_rescaled(later, stable)) /* The scaling itself has failed. */
+        return false;
+    for (const struct job *v; (v = state_next(&it)) && v->version >= stable->version; later = v) {
+        const size_t n = job_is_rescaled(v, later) ? v->task_groups.n : 0;
+        for (size_t i = 0; i < n; i++) {
+            const struct task_group *before = v->task_groups.items[i];
+            struct task_group *after = later->task_groups.items[i];
+            if (before->count != after->count && !map_get(&scaled, str_of(after->name)) &&
+                map_put(&scaled, str_of(after->name), after, NULL) < 0)
+                abort();
         }
+    }
+    bool has_changed = false;
+    OBJS_FOR (struct task_group, g, j->task_groups) {
+        const struct task_group *last = map_get(&scaled, str_of(g->name));
+        has_changed |= last && last->count != g->count;
+        g->count = last ? last->count : g->count;
     }
     return has_changed;
 }

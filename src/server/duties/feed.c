@@ -194,5 +194,7 @@ void feed_release(struct feed *f, const struct reconcile_result *todo,
         release(b, placed->allocs.items[i]);
     for (size_t i = 0; i < placed->stops.n; i++)
         release(b, placed->stops.items[i]);
+    OBJS_FOR (const struct stop_request, s, placed->further_stops)
+        release(b, s->alloc);
     send(b);
 }

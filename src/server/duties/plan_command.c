@@ -57,6 +57,9 @@ static int add_placed(struct eval_run *r, struct command *c)
         if (add_stop(r->arena, c, &a->id, p->stop_descriptions[i], -1) < 0)
             return -ENOMEM;
     }
+    OBJS_FOR (const struct stop_request, s, p->further_stops)
+        if (add_stop(r->arena, c, &s->alloc->id, s->description, s->client_status) < 0)
+            return -ENOMEM;
     return 0;
 }
 

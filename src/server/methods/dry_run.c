@@ -57,6 +57,8 @@ static void answer(void *ctx)
     if (a.code == 503)
         err_set(&a.err, 0, "No cluster leader");
     if (a.code == 0 && !d->work) {
+        if (r->placed)
+            reconcile_take_displaced(r->todo, r->placed);
         a.annotations = reconcile_annotations(r->arena, r->todo);
         if (r->placed)
             a.failed = r->placed->failed;

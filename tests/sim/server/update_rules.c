@@ -221,6 +221,14 @@ static bool may_wait(const struct deployment *d, const struct task_group *g)
             (s && (deployment_waits_for_promotion(s) || !s->progress_deadline)));
 }
 
+/* An allocation under a group's old name holds its place until the next step of the renaming. */
+static bool fills_place_of(const struct job *j, const struct task_group *g,
+                           const struct allocation *a)
+{
+    return streq(a->task_group, g->name) ||
+           (!job_find_group(j, a->task_group) && !job_find_group(a->job, g->name));
+}
+
 /* A service that is below its count always has an evaluation on its way. */
 void check_liveness(struct world *w, const struct snap *snap, const struct job *j)
 {
@@ -233,7 +241,7 @@ void check_liveness(struct world *w, const struct snap *snap, const struct job *
         state_allocs_by_job(&it, snap, j->ns, j->id);
         /* A failure that has overtaken its placement gets its evaluation a moment later. */
         for (const struct allocation *a; (a = state_next(&it));)
-            present += streq(a->task_group, g->name) && a->desired_status == ALLOC_RUN &&
+            present += fills_place_of(j, g, a) && a->desired_status == ALLOC_RUN &&
                        !alloc_is_canary(a) &&
                        (!alloc_terminal(a) || w->v.now - a->create_time < 10 * NSEC_SEC);
         if (present < g->count && g->reschedule->unlimited == 1 && !may_wait(d, g))
