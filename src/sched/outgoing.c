@@ -8,7 +8,7 @@
 
 /* --- the input --- */
 
-/* Allocations of the group's new name fill its vacant places. */
+/* Allocations that serve under the group's new name fill its vacant places. */
 static int64_t count_in_force(const struct outgoing *o, int64_t count)
 {
     int64_t vacant = count;
@@ -44,6 +44,7 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 /* What the allocations of the groups that came after the outgoing one mean for it. */
 struct successors {
     struct map nodes; /* They fill the group's place on these nodes. */
+    int64_t reserved; /* They fill so many of a service's places. */
     struct alloc_list unproven;
     bool have_written; /* They may have converted the data in the group's volumes. */
 };
@@ -83,11 +84,13 @@ static int find_successors(struct reconciler *r, const struct outgoing *o,
 }
 
 /* A place that the group gave up stays empty if a successor fills it or has used its data. */
-static bool may_place(const struct successors *s, const struct place_request *p)
+static bool may_place(struct successors *s, const struct place_request *p)
 {
     if (was_wanted(p->previous) && !streq(p->previous->desired_description, STOP_UPDATING))
         return true;
-    return !s->have_written && !(p->node && map_get(&s->nodes, uuid_key(&p->node->id)));
+    const bool is_filled =
+        p->node ? map_get(&s->nodes, uuid_key(&p->node->id)) != NULL : s->reserved-- > 0;
+    return !s->have_written && !is_filled;
 }
 
 /* Gives the request a real version of the job. Returns whether that may be placed. */
@@ -119,7 +122,7 @@ static int add_requests(struct reconciler *r, const struct outgoing *o,
                         const struct reconcile_result *from)
 {
     const struct task_group *g = job_find_group(o->version, r->out->groups[o->group].name);
-    struct successors s = {0};
+    struct successors s = {.reserved = o->reserved};
     int e = from->n_place ? find_successors(r, o, g, &s) : 0;
     for (size_t i = 0; e == 0 && i < from->n_place; i++) {
         const struct place_request *p = &from->place[i];

@@ -68,7 +68,8 @@ struct outgoing {
     struct job *version; /* It is the last one that had the group. */
     size_t group;        /* It is the index in the result's groups. */
     struct alloc_list allocs;
-    int64_t substitutes; /* So many allocations of other groups fill its vacant places. */
+    int64_t substitutes; /* So many allocations of other groups serve in its place. */
+    int64_t reserved;    /* So many more places are left to a successor that is still trying. */
     bool is_held_back;   /* The successor is held back. */
 };
 

@@ -179,11 +179,12 @@ static int decide(struct removal *m, size_t k, bool may_be_outgoing)
     if (!budget_step(&r->budget, r->out->n_groups * last->task_groups.n))
         return -E2BIG;
     const struct group_progress *p = &m->sets[successor].progress;
-    const int64_t own = p->is_held_back ? p->serving : p->running + p->failed;
     const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
                                .group = k,
                                .allocs = m->groups[k].allocs,
-                               .substitutes = own + count_namesakes(m, last),
+                               .substitutes = p->serving + count_namesakes(m, last),
+                               .reserved =
+                                   p->is_held_back ? 0 : p->running + p->failed - p->serving,
                                .is_held_back = p->is_held_back};
     if (add_offers(m, k, successor, last) < 0)
         return -ENOMEM;

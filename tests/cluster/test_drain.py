@@ -244,38 +244,6 @@ def test_a_disk_migrates_although_its_task_was_renamed(agents):
     assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
 
 
-def test_a_restore_does_not_cost_a_service_its_disk(agents):
-    """The snapshot knows only the allocation that has given its disk to the updated one."""
-    server, two, three = agents
-
-    def runs():
-        live = [a for a in server.allocs("keeps") if a["ClientStatus"] == "running"]
-        return live and server.cli("alloc", "logs", live[0]["ID"], check=False).stdout.count("run")
-
-    def restore(name):
-        server.cli("operator", "snapshot", "restore", name)
-
-    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2"))
-    wait_until(lambda: runs() == 1)
-    server.cli("operator", "snapshot", "save", "/tmp/first.snap")
-    server.run_job(job("keeps", "trap '' TERM INT; " + RUNS, in_group=ON_NODE % "h2"))
-    wait_until(lambda: runs() == 2)
-    restore("/tmp/first.snap")
-    wait_until(lambda: runs() == 3, what="the disk of the allocation that the snapshot lacks")
-
-    server.cli("operator", "snapshot", "save", "/tmp/second.snap")
-    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h3"))
-    wait_until(lambda: runs() == 4)
-    server.cli("operator", "snapshot", "save", "/tmp/third.snap")
-    restore("/tmp/second.snap")
-    kept = wait_until(lambda: re.search(r"kept for 24 hours in (\S+),", three.host.journal()))[1]
-    wait_until(lambda: not three.host.run("pgrep", "-x", "sleep", check=False).stdout)
-    three.host.run("systemctl", "restart", "nomad")
-    assert three.host.run("cat", f"{kept}/alloc/data/runs").stdout == "run\n" * 4
-    restore("/tmp/third.snap")
-    wait_until(lambda: runs() == 5, what="the kept disk after the newer snapshot is restored")
-
-
 @pytest.mark.parametrize("collector", ["servers", "node"])
 def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(hosts, collector):
     need_binary()

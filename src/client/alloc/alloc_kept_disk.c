@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A restored snapshot does not know the allocations that were placed after it was saved, so they
- * stop. One with a sticky or migrating disk has the newest data of its instance, and often the only
- * copy. Its directory is therefore kept for a day, and the next allocation of that name on this
- * node takes the disk over. */
+/* A restored snapshot does not know the allocations that were placed after it was saved, and empty
+ * servers know none. Such an allocation is removed, but its sticky or migrating disk may have the
+ * newest data of its instance, and is often the only copy. Its directory is therefore kept for a
+ * day, and the next allocation of that name on this node takes the disk over. */
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
 
 #define KEEP_TIME (24 * NSEC_HOUR)
+/* The servers replace within this time what a restore has ended. */
+#define REPLACEMENT_TIME NSEC_MIN
 
-void alloc_runner_keep_disk(struct alloc_runner *ar, nsec_t restored_at)
+void alloc_runner_keep_disk(struct alloc_runner *ar)
 {
     const int32_t type = ar->home.alloc->job->type;
-    if ((type != JOB_SERVICE && type != JOB_SYSTEM) || ar->home.alloc->create_time >= restored_at ||
-        now_wall() - KEEP_TIME >= restored_at || !alloc_runner_takes_data(ar) ||
-        !alloc_runner_has_begun(ar) || alloc_is_canary(ar->home.alloc))
+    if ((type != JOB_SERVICE && type != JOB_SYSTEM) || !alloc_runner_takes_data(ar) ||
+        ar->data_taken || (ar->done && !alloc_data_is_there(&ar->home.dir, &ar->home)))
         return;
     ar->disk_kept_until = now_wall() + KEEP_TIME;
     log_warn("client",
@@ -28,17 +29,32 @@ bool alloc_runner_keeps_disk(const struct alloc_runner *ar)
     return ar->removed && !ar->destroying && !ar->data_taken && now_wall() < ar->disk_kept_until;
 }
 
-struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir)
+static bool is_same_instance(const struct allocation *a, const struct allocation *b)
 {
-    const struct allocation *own = heir->home.alloc;
+    return streq(a->name, b->name) && streq(a->ns, b->ns) && streq(a->job_id, b->job_id) &&
+           a->job_create_index == b->job_create_index && !alloc_is_canary(a) && !alloc_is_canary(b);
+}
+
+/* A predecessor on another node has newer data only if it has run since the restore. */
+static bool is_newer(const struct alloc_runner *kept, const struct alloc_runner *heir,
+                     const struct alloc_runner *predecessor, bool is_remote)
+{
+    const nsec_t kept_since = kept->disk_kept_until - KEEP_TIME;
+    if (predecessor)
+        return predecessor->received_at < kept->received_at;
+    return !is_remote || heir->home.alloc->create_time < kept_since + REPLACEMENT_TIME;
+}
+
+struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir,
+                                                 const struct alloc_runner *predecessor,
+                                                 bool is_remote)
+{
     struct alloc_runner *newest = NULL;
     list_for_each (it, &heir->allocs->all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        const struct allocation *x = ar->home.alloc;
-        if (ar != heir && alloc_runner_keeps_disk(ar) && streq(x->name, own->name) &&
-            streq(x->ns, own->ns) && streq(x->job_id, own->job_id) &&
-            x->job_create_index == own->job_create_index && !alloc_is_canary(own) &&
-            (!newest || newest->home.alloc->create_index < x->create_index) &&
+        if (ar != heir && alloc_runner_keeps_disk(ar) &&
+            is_same_instance(ar->home.alloc, heir->home.alloc) &&
+            is_newer(ar, heir, newest ? newest : predecessor, is_remote) &&
             alloc_data_is_there(&ar->home.dir, &heir->home))
             newest = ar;
     }

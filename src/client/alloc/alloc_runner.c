@@ -47,16 +47,17 @@ static struct alloc_runner *find_predecessor(const struct alloc_runner *ar, stru
     }
 }
 
-/* A kept disk is newer than that of any allocation which was placed before its own. */
+/* An allocation that the servers show as running before it is set up starts again after a restore.
+ * It has fetched its predecessor's disk long ago, and may not read it any more. */
 struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret)
 {
-    struct alloc_runner *before = find_predecessor(ar, ret),
-                        *kept = alloc_runner_find_kept_disk(ar);
-    const uint64_t since = (before ? before : ar)->home.alloc->create_index;
-    if (!kept || (!uuid_is_zero(ret) && since > kept->home.alloc->create_index))
-        return before;
-    *ret = kept->home.id;
-    return kept;
+    struct alloc_runner *before = find_predecessor(ar, ret);
+    if (!before && ar->home.alloc->client_status == ALLOC_RUNNING)
+        *ret = (struct uuid){0};
+    struct alloc_runner *kept = alloc_runner_find_kept_disk(ar, before, !uuid_is_zero(ret));
+    if (kept)
+        *ret = kept->home.id;
+    return kept ? kept : before;
 }
 
 /* `data_taken` does not outlive the agent, and the allocations in between may be on other nodes. */

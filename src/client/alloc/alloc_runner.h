@@ -112,6 +112,7 @@ struct alloc_runner {
     bool removed;           /* the servers forgot it: destroy once all is dead */
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
+    uint64_t listed_in;     /* The servers had this epoch when they last listed it, or it is 0. */
     bool has_taken_over;    /* step_alloc_data has completed in this agent. */
     bool destroying;
     bool freeing;       /* Its record can no longer be encoded. */
@@ -216,12 +217,15 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
     step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
     step_alloc_shares;
 
-/* alloc_kept_disk.c: keeps the disk of an allocation that is about to be removed, if the restore of
- * a snapshot at that time is why the servers do not know it. */
-void alloc_runner_keep_disk(struct alloc_runner *ar, nsec_t restored_at);
+/* alloc_kept_disk.c: keeps the disk of an allocation that is about to be removed because the
+ * servers have another state now. */
+void alloc_runner_keep_disk(struct alloc_runner *ar);
 bool alloc_runner_keeps_disk(const struct alloc_runner *ar);
-/* Returns the allocation that keeps a disk for the same instance of the same job, or NULL. */
-struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir);
+/* Returns the allocation that keeps a newer disk of the same instance than the heir's predecessor
+ * has, or NULL. `predecessor` is NULL if there is none or it `is_remote`. */
+struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir,
+                                                 const struct alloc_runner *predecessor,
+                                                 bool is_remote);
 
 /* alloc_steps.c: this step of a task waits until its allocation is set up, or fails with it. */
 extern const struct step step_allocation;

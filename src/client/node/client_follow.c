@@ -75,19 +75,34 @@ static nsec_t restore_time(const struct client *c)
     return (nsec_t)MIN(c->epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
 }
 
-static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply)
+/* Returns whether a restore, and not the garbage collection, has made the servers forget it. An
+ * agent that has just started can only go by the times. */
+static bool is_undone_by_restore(const struct client *c, const struct alloc_runner *ar)
+{
+    const nsec_t restored = restore_time(c);
+    if (ar->listed_in)
+        return ar->listed_in != c->epoch;
+    return ar->home.alloc->create_time < restored &&
+           (is_unfinished(ar) || now_wall() - restored < 24 * NSEC_HOUR);
+}
+
+static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply,
+                             bool is_other_state)
 {
     list_for_each_safe (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->removed || mentioned(reply, ar))
+        const bool is_listed = mentioned(reply, ar);
+        if (is_listed)
+            ar->listed_in = c->epoch;
+        if (ar->removed || is_listed)
             continue;
-        if (is_unfinished(ar)) {
+        if (is_unfinished(ar))
             log_warn("client", "allocation %s (%s) stops: the servers do not know it",
                      UUID_Z(&ar->home.id), nonull(ar->home.alloc->name));
-            alloc_runner_keep_disk(ar, restore_time(c));
-        } else {
+        else
             log_debug("client", "allocation %s was removed by the servers", UUID_Z(&ar->home.id));
-        }
+        if (is_other_state || is_undone_by_restore(c, ar))
+            alloc_runner_keep_disk(ar);
         alloc_runner_remove(ar);
     }
 }
@@ -121,6 +136,21 @@ static bool run_new(struct client *c, const struct allocation *alloc)
     return true;
 }
 
+/* Two restores in a row can bring back an allocation that the first one has removed, and can end
+ * one that it has started again. What replaces the latter waits for it as for any unknown one. */
+static void follow_later_snapshot(struct alloc_runner *ar, const struct allocation *alloc)
+{
+    const bool has_ended =
+        alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED;
+    if (alloc_runner_keeps_disk(ar) && !has_ended) {
+        ar->removed = false;
+        alloc_runner_drop_disk(ar);
+    } else if (has_ended && is_unfinished(ar) && !ar->held) {
+        alloc_runner_keep_disk(ar);
+        alloc_runner_remove(ar);
+    }
+}
+
 /* False: to be looked at again soon. It may be on its way out here though the servers want it: it
  * begins anew once all of it is gone. */
 static bool take(struct client *c, const struct allocation *alloc)
@@ -128,10 +158,7 @@ static bool take(struct client *c, const struct allocation *alloc)
     struct alloc_runner *ar = client_find(c, &alloc->id);
     if (!ar)
         return run_new(c, alloc);
-    if (alloc_runner_keeps_disk(ar)) { /* A later snapshot has been restored, which knows it. */
-        ar->removed = false;
-        alloc_runner_drop_disk(ar);
-    }
+    follow_later_snapshot(ar, alloc);
     if (!ar->removed && alloc_runner_was_cut_short(ar, alloc)) {
         log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->home.id));
         alloc_runner_remove(ar);
@@ -237,7 +264,7 @@ static void follow(struct client *c, const struct client_allocs_reply *reply,
         forget_versions(c);
     if (allocs_take_tokens(&c->allocs, &reply->migrate_tokens) < 0)
         log_warn("client", "out of memory: data on other nodes cannot be asked for yet");
-    remove_forgotten(c, reply);
+    remove_forgotten(c, reply, l->other_state);
     client_gone_keep(c, &reply->allocs);
     if (l->fetch.n) {
         pull(c, l, reply->m.index);

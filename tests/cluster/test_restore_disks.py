@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A restore does not cost a service its migrating disk. Each start adds a line to a file there."""
+
+import re
+
+import fleet
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import job
+from test_drain import ON_NODE, RUNS
+
+SLOW_TO_STOP = "trap '' TERM INT; " + RUNS
+NO_RESTART = 'restart {\n attempts = 0\n mode = "fail"\n}'
+
+
+@pytest.fixture(scope="module")
+def agents(module_hosts):
+    need_binary()
+    return fleet.start(module_hosts(3))
+
+
+class Service:
+    def __init__(self, server, name):
+        self.server, self.name = server, name
+
+    def run(self, script=RUNS, node="h2"):
+        text = job(self.name, script, in_group=ON_NODE % node + NO_RESTART)
+        self.server.run_job(text.replace("driver", 'kill_timeout = "2s"\ndriver', 1))
+
+    def starts(self):
+        live = [a for a in self.server.allocs(self.name) if a["ClientStatus"] == "running"]
+        logs = live and self.server.cli("alloc", "logs", live[0]["ID"], check=False)
+        return logs and logs.stdout.count("run")
+
+    def wait_starts(self, count):
+        wait_until(lambda: self.starts() == count, what=f"{count} starts on the disk")
+
+    def save(self, name):
+        self.server.cli("operator", "snapshot", "save", f"/tmp/{self.name}-{name}.snap")
+
+    def restore(self, name):
+        self.server.cli("operator", "snapshot", "restore", f"/tmp/{self.name}-{name}.snap")
+
+    def collect(self):
+        def only_one_is_left():
+            self.server.cli("system", "gc")
+            return len(self.server.allocs(self.name)) == 1
+
+        wait_until(only_one_is_left, what="the collection of ended allocations")
+
+
+@pytest.fixture
+def service(agents, request):
+    made = Service(agents[0], f"keeps{request.node.location[1]}")
+    made.run()
+    made.wait_starts(1)
+    yield made
+    agents[0].cli("job", "stop", "-purge", "-yes", made.name)
+
+
+def test_an_update_is_undone(service):
+    service.save("first")
+    service.run(SLOW_TO_STOP)
+    service.wait_starts(2)
+    service.restore("first")
+    service.wait_starts(3)
+
+
+def test_an_update_that_has_crashed_is_undone(service):
+    service.save("first")
+    service.run("exit 1")
+    wait_until(lambda: "failed" in [a["ClientStatus"] for a in service.server.allocs(service.name)])
+    service.restore("first")
+    service.wait_starts(2)
+
+
+def test_a_move_is_undone_and_done_again(agents, service):
+    three = agents[2].host
+    service.save("before")
+    service.run(node="h3")
+    service.wait_starts(2)
+    service.save("after")
+    service.restore("before")
+    pattern = rf"\({service.name}.g\[0\]\) is kept for 24 hours in (\S+),"
+    kept = wait_until(lambda: re.search(pattern, three.journal()), what="the kept disk")[1]
+    wait_until(lambda: not three.run("pgrep", "-x", "sleep", check=False).stdout)
+    three.run("systemctl", "restart", "nomad")
+    assert three.run("cat", f"{kept}/alloc/data/runs").stdout == "run\n" * 2
+    service.restore("after")
+    service.wait_starts(3)
+
+
+def test_the_wrong_snapshot_is_restored_first(service):
+    """The newer snapshot has the first allocation as ended, and the third one as running."""
+    service.save("older")
+    for count in (2, 3):
+        service.run(f"{RUNS} # {count}")
+        service.wait_starts(count)
+    service.save("newer")
+    service.collect()
+    service.restore("older")
+    service.wait_starts(4)
+    service.restore("newer")
+    service.wait_starts(5)
+
+
+def test_an_allocation_that_starts_again_does_not_repeat_its_migration(service):
+    service.run(node="h3")
+    service.wait_starts(2)
+    service.save("moved")
+    service.run(node="h2")
+    service.wait_starts(3)
+    service.collect()
+    service.restore("moved")
+    service.wait_starts(1)
