@@ -467,11 +467,6 @@ nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)
     return last;
 }
 
-bool alloc_runner_takes_data(const struct alloc_runner *ar)
-{
-    return ar->home.group && disk_is_taken_over(ar->home.group->ephemeral_disk);
-}
-
 bool alloc_runner_moves_data(const struct alloc_runner *ar)
 {
     struct uuid id;

@@ -192,7 +192,10 @@ static inline void alloc_runner_release(struct alloc_runner *ar)
     ar->has_taken_over = true;
 }
 /* It wants the disk of the one that it replaces. */
-bool alloc_runner_takes_data(const struct alloc_runner *ar);
+static inline bool alloc_runner_takes_data(const struct alloc_runner *ar)
+{
+    return ar->home.group && disk_is_taken_over(ar->home.group->ephemeral_disk);
+}
 /* Whose data it takes: of the one that it replaces, or if that one never began and has none, of the
  * one before. *ret: its ID; zero: nobody's. NULL: it is not of this node. */
 struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret);
