@@ -114,3 +114,21 @@ def test_an_allocation_that_starts_again_does_not_repeat_its_migration(service):
     service.collect()
     service.restore("moved")
     service.wait_starts(1)
+
+
+def test_a_migration_does_not_wait_for_a_disk_that_was_deleted(agents, service):
+    server, two, three = agents
+    three.host.run("ip", "route", "add", "prohibit", two.host.address)
+    service.run(node="h3")
+    wait_until(lambda: "Cannot take over" in str(server.allocs(service.name)))
+    (source,) = [a for a in server.allocs(service.name) if a["NodeName"] == "h2"]
+    service.save("waiting")
+    three.host.run("ip", "route", "del", "prohibit", two.host.address)
+    service.wait_starts(2)
+    service.run(node="h2")
+    service.wait_starts(3)
+    service.collect()
+    path = f"/var/lib/nomad/alloc/{source['ID']}"
+    wait_until(lambda: two.host.run("test", "-e", path, check=False).returncode)
+    service.restore("waiting")
+    service.wait_starts(1)

@@ -14,6 +14,7 @@
 #include "client/env/fetch_unit.h"
 #include "client/env/move_order.h"
 #include "client/env/user.h"
+#include "client/fetch/pack.h"
 #include "model/moving.h"
 #include "rpc/messages.h"
 
@@ -188,7 +189,10 @@ static void on_moved(void *user, const struct errand_result *result)
     }
     if (m->aside.path)
         env_remove_fairly(m->ar->home.env, take_ptr(m->aside.path), m->ar->home.alloc->ns);
-    failed(m, *err.text ? err.text : result->text);
+    if (strstr(result->text, PACK_GONE))
+        look_back(m, "its node has removed it");
+    else
+        failed(m, *err.text ? err.text : result->text);
 }
 
 /* One of this node after all. */
@@ -326,6 +330,8 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     case WATCHED_ENDED:
         if (here)
             take_here(m, here);
+        else if (uuid_eq(&before->node_id, &m->ar->home.alloc->node_id))
+            look_back(m, "this node has removed it");
         else
             ask_for_node(m, before);
         break;

@@ -14,6 +14,8 @@
 enum { PACK_DIGEST_LEN = 64 };
 /* The body of a response with status 500 begins with this if the sender could not pack its data. */
 #define PACK_FAILURE "the node cannot pack the data"
+/* That of a response with status 404 begins with this if the sender has deleted them. */
+#define PACK_GONE PACK_FAILURE ": unknown allocation"
 #define PACK_NO_BYTES INT64_MAX /* to skip: all but the digest */
 
 /* The user of tasks has another number on each node; it travels as `nobody`, with this name. */

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "client/env/fetch_unit.h"
+#include "client/fetch/pack.h"
 #include "client/node/client_internal.h"
 #include "rpc/move_token.h"
 #include "tests/sim/region/region.h"
@@ -28,10 +29,22 @@ static struct agent *giver(const struct fetch_unit *u)
     for (size_t i = 0; i < AGENTS; i++) {
         struct agent *m = &g->agents[i];
         const struct alloc_runner *ar = m->c ? client_find(m->c, &u->from) : NULL;
-        if (ar && ar->done && !ar->removed)
+        if (ar && ar->done && (!ar->removed || alloc_runner_keeps_disk(ar)))
             return m;
     }
     return NULL;
+}
+
+/* An agent that is away may still have the allocation. */
+static bool is_deleted(const struct fetch_unit *u)
+{
+    struct region *g = container_of(u->b, struct agent, box)->g;
+    for (size_t i = 0; i < AGENTS; i++) {
+        const struct agent *m = &g->agents[i];
+        if (move_token_is(u->token, &u->from, &m->h->secret))
+            return m->c && !client_find(m->c, &u->from);
+    }
+    return false;
 }
 
 static void on_end(void *ctx)
@@ -41,7 +54,9 @@ static void on_end(void *ctx)
     struct errand_result r = {0};
     u->timer = NULL;
     box_enter(u->b);
-    if (!m || box_refuses(u->b))
+    if (is_deleted(u))
+        r = (struct errand_result){.error = -EREMOTEIO, .text = PACK_GONE};
+    else if (!m || box_refuses(u->b))
         r = (struct errand_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
     else if (!move_token_is(u->token, &u->from, &m->h->secret))
         r = (struct errand_result){.error = -EACCES, .text = "Permission denied"};
