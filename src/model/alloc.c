@@ -252,6 +252,7 @@ static const struct field allocation_fields[] = {
       .flags = FF_WIRE | FF_OMIT | FF_SECRET),
     F(35, turn, "Turn", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &alloc_turn_schema),
     F(36, healthy_before_update, "HealthyBeforeUpdate", NULL, FT_BOOL, B, .flags = FF_LOCAL),
+    F(37, checks_failing, "ChecksFailing", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

@@ -140,6 +140,7 @@ struct allocation {
     struct omap task_states; /* task_state by task name */
     struct alloc_deployment_status *deployment_status;
     bool healthy_before_update; /* It is the verdict that an in-place update has cleared. */
+    bool checks_failing;        /* It was found healthy, but a check does not pass now. */
     struct alloc_network_status *network_status;
     struct alloc_turn *turn; /* NULL: it neither has nor wants one */
     struct reschedule_tracker *reschedule_tracker;

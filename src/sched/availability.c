@@ -9,6 +9,26 @@ bool alloc_was_healthy(const struct allocation *x)
     return health == 1 || (health == TRI_UNSET && x->healthy_before_update);
 }
 
+/* The allocation's status stays `running` as long as any task runs, such as a sidecar. */
+static bool awaits_main_task(const struct allocation *x)
+{
+    for (size_t i = 0; x->job && i < x->task_states.n; i++) {
+        const struct task_state *s = x->task_states.items[i].value;
+        const bool waits = s->state == TASK_PENDING && !task_is_paused(s);
+        const struct task_group *g = waits ? job_find_group(x->job, x->task_group) : NULL;
+        const struct task *t = g ? group_find_task(g, x->task_states.items[i].key) : NULL;
+        if (t && !t->lifecycle)
+            return true;
+    }
+    return false;
+}
+
+bool alloc_has_relapsed(const struct allocation *x)
+{
+    return !alloc_terminal(x) && deployment_health_of(x) == 1 &&
+           (x->checks_failing || awaits_main_task(x));
+}
+
 /* Clients judge the allocations of services, and all members of a deployment. */
 static bool gets_verdict(const struct allocation *x)
 {
@@ -18,9 +38,9 @@ static bool gets_verdict(const struct allocation *x)
 enum standing alloc_standing(const struct allocation *x, const struct node *node)
 {
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
-        deployment_health_of(x) == 0)
+        deployment_health_of(x) == 0 || x->checks_failing)
         return STANDING_UNHEALTHY;
-    if (x->client_status != ALLOC_RUNNING)
+    if (x->client_status != ALLOC_RUNNING || awaits_main_task(x))
         return STANDING_STARTING;
     if (alloc_is_canary(x) && !job_runs_everywhere(x->job))
         return STANDING_UNPROVEN;

@@ -6,7 +6,7 @@
 
 /* What an allocation contributes to its service. Lower values are given up first. */
 enum standing {
-    STANDING_UNHEALTHY, /* It was found unhealthy, has ended, or its node does not answer. */
+    STANDING_UNHEALTHY, /* It is unhealthy, fails a check, has ended, or its node is away. */
     STANDING_STARTING,  /* Its tasks do not run yet, or wait for a restart. */
     STANDING_UNPROVEN,  /* It runs, but has not been found healthy. It may well serve. */
     STANDING_SERVING,
@@ -15,6 +15,9 @@ enum standing {
 /* Returns whether the last verdict on the allocation was "healthy". A verdict counts beyond an
  * in-place update, until the next one arrives. */
 bool alloc_was_healthy(const struct allocation *x);
+/* Returns whether an allocation that was found healthy is restarting a main task or fails a check.
+ */
+bool alloc_has_relapsed(const struct allocation *x);
 /* `node` is the allocation's node, or NULL if that is gone. An unpromoted canary of a service is at
  * most STANDING_UNPROVEN. */
 enum standing alloc_standing(const struct allocation *x, const struct node *node);

@@ -73,6 +73,7 @@ struct everywhere {
     size_t restarts;  /* These requests replace an allocation that has failed or was stopped. */
     struct alloc_list displaced; /* They run where the newest version may not. */
     struct alloc_list vacated;   /* They have ended on such a node. */
+    struct objs bare;            /* These are such nodes, but no allocation has ended there. */
 };
 
 static const struct allocation *find_named(const struct host *h, const char *name)
@@ -172,8 +173,12 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
     return update_living(e, h, x);
 }
 
-static int note_vacated(struct everywhere *e, const struct allocation *last)
+static int note_vacated(struct everywhere *e, const struct host *h, const struct allocation *last)
 {
+    const struct deployment *d = e->r->deployment;
+    const bool is_bare = !last && d && d->status == DEPLOYMENT_FAILED;
+    if (is_bare && (!e->bare.n || e->bare.items[e->bare.n - 1] != h))
+        return objs_add(e->r->a, &e->bare, (void *)(uintptr_t)h);
     const bool is_vacated = was_wanted(last) && older(e->r->in->job, last);
     return is_vacated ? alloc_list_add(e->r->a, &e->vacated, last) : 0;
 }
@@ -185,7 +190,7 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
     if (!h->node || !node_is_ready(h->node))
         return 0;
     if (!job_targets(e->r->in->job, h->node))
-        return note_vacated(e, last);
+        return note_vacated(e, h, last);
     bool done = last && e->r->in->job->type == JOB_SYSBATCH &&
                 sched_needs_ended(e->r->in->job, last) &&
                 update_class(e->r, e->g, last) != CHG_DESTROY;
@@ -195,7 +200,7 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
     }
     if (!group_fits(e->r, e->g, h->node)) {
         e->elsewhere++;
-        return note_vacated(e, last);
+        return note_vacated(e, h, last);
     }
     bool failed = last && last->client_status == ALLOC_FAILED && is_newest(e, last);
     if (failed && rollout_has(e->r, last) && deployment_runs(e->r->deployment)) {
@@ -262,6 +267,21 @@ static int restore_vacated(struct everywhere *e)
     return 0;
 }
 
+/* After a failure, a node on which the newest version may not run gets the working one. The placer
+ * declines it if that may not run there either. */
+static int fill_bare(struct everywhere *e)
+{
+    OBJS_FOR (const struct host, h, e->bare)
+        for (size_t i = 0; i < e->count; i++) {
+            struct place_request p = {.name = e->names[i], .group = e->g, .node = h->node};
+            versions_choose(e->r, &p);
+            if (p.job && !find_named(h, p.name) && job_targets(p.job, h->node) &&
+                (!budget_hold(&e->r->budget, 8 * sizeof(p)) || add_request(e->r, p, e->out) < 0))
+                return -ENOMEM;
+        }
+    return 0;
+}
+
 /* There are nodes, and the group may run on none of them. That is worth telling: the placer finds
  * out why. */
 static int ask_anywhere(struct everywhere *e)
@@ -301,6 +321,8 @@ static int place_all(struct everywhere *e)
         q = system_place(r, e->missing[i], &ro, e->out);
     if (q == 0)
         q = restore_vacated(e);
+    if (q == 0)
+        q = fill_bare(e);
     if (q == 0)
         q = ro.on ? system_step(r, e->g, &e->sets, &e->destructive, &v, &ro, e->out)
                   : roll(e, &v, &ro);
@@ -369,5 +391,8 @@ int reconcile_everywhere(struct reconciler *r, struct group_sets *sets)
         r->out->rolling_left += e.out->rolling_left;
         sets[i].progress = e.sets.progress;
     }
+    /* A renamed group's deployment can succeed without the nodes that the placer declines. The old
+     * group stops there only in a later evaluation. */
+    r->steps_on |= r->removed.n && deployment_runs(r->deployment);
     return r->steps_on ? plan_next_step(r) : 0;
 }

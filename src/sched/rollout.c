@@ -311,7 +311,8 @@ static bool is_done(const struct reconciler *r, const struct group_sets *s,
         return false;
     for (size_t i = 0; i < s->keep.n; i++) {
         const struct allocation *x = s->keep.items[i];
-        if (rollout_has(r, x) && (deployment_health_of(x) != 1 || alloc_terminal(x)))
+        if (rollout_has(r, x) &&
+            (deployment_health_of(x) != 1 || alloc_terminal(x) || alloc_has_relapsed(x)))
             return false;
     }
     return true;
@@ -340,7 +341,6 @@ static bool is_proven(const struct reconciler *r, const struct allocation *x)
     return standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
 }
 
-/* A system job may have nodes without room, which the group does not wait for here. */
 static void note_progress(const struct reconciler *r, const struct task_group *g,
                           struct group_sets *s, const struct rollout *ro,
                           const struct reconcile_group *out)
@@ -351,12 +351,11 @@ static void note_progress(const struct reconciler *r, const struct task_group *g
     for (size_t i = 0; i < s->migrate.n; i++)
         p->serving += alloc_migrate_mode(s->migrate.items[i]) != MIGRATE_NOW &&
                       is_proven(r, s->migrate.items[i]);
-    const int64_t needed = r->everywhere && s->keep.n ? (int64_t)s->keep.n : p->wanted;
     p->running = (int64_t)(s->keep.n + s->migrate.n);
     p->failed = (int64_t)s->failed.n;
     p->lacks_places = out->queued > 0;
     p->is_held_back = ro->waits;
-    p->is_unproven = p->wanted && (p->serving < needed || ro->waits);
+    p->is_unproven = p->wanted && (p->serving < p->wanted || ro->waits);
     p->max_parallel = rollout_max_parallel(r, g, s, ro);
 }
 

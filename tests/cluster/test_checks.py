@@ -241,6 +241,20 @@ def test_a_check_that_changes_in_place_has_to_pass_again(agent):
     purge(agent, "moved")
 
 
+def test_scaling_down_stops_the_instance_whose_check_has_turned_critical(agent):
+    script = "cd $NOMAD_TASK_DIR; touch fine; exec python3 -m http.server $NOMAD_PORT_http"
+    service = f'service {{\n port = "http"\n provider = "nomad"\n {check("http", path="/fine")}\n}}'
+    group = 'network {\n port "http" {}\n}\n' + service
+    agent.run_job(job("two", script, count=2, in_group=group, in_job=BRIEF_UPDATE, memory=64))
+    first, second = sorted(agent.wait_allocs("two", count=2), key=lambda a: a["Name"])
+    wait_until(lambda: healthy(agent, first) and healthy(agent, second), what="two healthy ones")
+    agent.host.run("rm", alloc_path(agent, first, "t/local/fine"))
+    wait_until(lambda: agent.get(f"/v1/allocation/{first['ID']}").get("ChecksFailing"))
+    agent.cli("job", "scale", "two", "1")
+    assert [a["ID"] for a in agent.allocs("two") if a["DesiredStatus"] == "run"] == [second["ID"]]
+    purge(agent, "two")
+
+
 def test_a_silent_script_has_no_output(agent):
     alloc = run(agent, "silent", 8110, check("script", command="/bin/true"))
     wait_status(agent, alloc, script="success")

@@ -367,8 +367,8 @@ UPDATES = [
     (
         "safety: a renamed group runs until its successor serves",
         "src/sched/rollout.c",
-        "(p->serving < needed || ro->waits)",
-        "(p->serving < MIN(needed, (int64_t)1) || ro->waits)",
+        "(p->serving < p->wanted || ro->waits)",
+        "(p->serving < MIN(p->wanted, (int64_t)1) || ro->waits)",
     ),
     (
         "safety: a renamed group makes way max_parallel at a time",

@@ -75,10 +75,24 @@ static bool is_ending_a_task(const struct alloc_runner *ar)
     return false;
 }
 
+/* The verdict is final, but the servers must know whether a healthy allocation still serves. */
+static void follow_checks(struct alloc_runner *ar, bool deployment)
+{
+    const bool is_failing = ar->health == 1 && !alloc_runner_is_stopping(ar) &&
+                            ar->allocs->ops->passing_since(ar) == 0 &&
+                            alloc_health_times(ar->home.group, deployment).by_checks;
+    if (is_failing == ar->checks_failing)
+        return;
+    ar->checks_failing = is_failing;
+    ar->version++;
+    ar->allocs->ops->news(ar);
+}
+
 void alloc_runner_check_health(struct alloc_runner *ar)
 {
     nsec_t at = 0;
     bool deployment = !uuid_is_zero(&ar->home.alloc->deployment_id);
+    follow_checks(ar, deployment);
     if ((!deployment && ar->job->job->type != JOB_SERVICE) || ar->health != TRI_UNSET ||
         ar->home.alloc->desired_status != ALLOC_RUN || ar->removed)
         return;

@@ -115,15 +115,16 @@ struct alloc_runner {
     uint64_t listed_in;     /* The servers had this epoch when they last listed it, or it is 0. */
     bool has_taken_over;    /* step_alloc_data has completed in this agent. */
     bool destroying;
-    bool freeing;       /* Its record can no longer be encoded. */
-    bool held;          /* its host restarted: it waits for what the servers want now */
-    bool returns;       /* ... and goes on: its tasks do once it is ready again */
-    bool done;          /* all tasks dead, seen by the deferred pass */
-    bool end_recorded;  /* and told to nobody before: what the servers know as done must not run
-                           again after a power cut */
-    bool recording_end; /* The write that sets end_recorded is in progress. */
-    bool gone;          /* nothing of it is left running */
-    int health;         /* TRI: deployment health as reported */
+    bool freeing;        /* Its record can no longer be encoded. */
+    bool held;           /* its host restarted: it waits for what the servers want now */
+    bool returns;        /* ... and goes on: its tasks do once it is ready again */
+    bool done;           /* all tasks dead, seen by the deferred pass */
+    bool end_recorded;   /* and told to nobody before: what the servers know as done must not run
+                            again after a power cut */
+    bool recording_end;  /* The write that sets end_recorded is in progress. */
+    bool gone;           /* nothing of it is left running */
+    int health;          /* TRI: deployment health as reported */
+    bool checks_failing; /* It is reported as that field of the allocation. */
     nsec_t received_at, health_at;
     struct client_timer *health_timer, *clock_timer;
     bool timed_out;              /* by max_run_duration: its tasks are ended */

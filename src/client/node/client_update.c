@@ -121,6 +121,7 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
     to->node_id = client_of(ar)->env.node_id;
     to->ns = arena_strdup(a, ar->home.alloc->ns);
     to->client_status = alloc_runner_status(ar, &to->client_description);
+    to->checks_failing = ar->checks_failing;
     to->modify_time = now_wall();
     if (ar->home.network)
         to->network_status = model_copy(&alloc_network_status_schema, a, &ar->home.network->status);

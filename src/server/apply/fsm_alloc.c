@@ -46,6 +46,7 @@ static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
     a->client_status = update->client_status;
     a->client_description = update->client_description;
     a->task_states = update->task_states;
+    a->checks_failing = f->cmd->version >= 6 && update->checks_failing;
     if (update->network_status)
         a->network_status = update->network_status;
     if (update->deployment_status)

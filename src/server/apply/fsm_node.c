@@ -46,6 +46,15 @@ static void add_eval(struct fsm_apply *f, const struct node *n, const struct job
     fsm_put_eval(f, e);
 }
 
+/* A failed update may have left the node's datacenter or pool by mistake. */
+static bool working_version_targets(struct fsm_apply *f, const struct job *j, const struct node *n)
+{
+    const struct deployment *d =
+        f->cmd->version >= 6 && !j->stable ? state_latest_deployment(f->snap, j->ns, j->id) : NULL;
+    const struct job *stable = d ? state_revert_target(f->snap, d) : NULL;
+    return stable && job_targets(stable, n);
+}
+
 /* Something about the node is new: its jobs are looked at, and if it may be used, the system jobs
  * that are not there yet. Only here is it certain that none is missed. */
 void fsm_node_tell(struct fsm_apply *f, const struct node *n)
@@ -62,7 +71,7 @@ void fsm_node_tell(struct fsm_apply *f, const struct node *n)
         return;
     state_jobs_everywhere(&it, f->snap);
     while ((j = state_next(&it)))
-        if (job_targets(j, n))
+        if (job_targets(j, n) || working_version_targets(f, j, n))
             add_eval(f, n, j);
 }
 

@@ -27,6 +27,7 @@ struct look {
 struct counted {
     int64_t healthy, canaries; /* canaries: healthy ones that are not promoted */
     int64_t ready;             /* These canaries also run at the moment. */
+    int64_t relapsed;          /* These are healthy, but do not serve at the moment. */
     bool hopeless;             /* one is unhealthy, and nothing may take its place */
     bool open;                 /* one is not healthy, or of an older version */
 };
@@ -54,11 +55,14 @@ static struct counted count(const struct look *l, const struct task_group *g,
             continue;
         bool good = ours && health == 1 && !alloc_terminal(x);
         c.healthy += good;
+        c.relapsed += good && alloc_has_relapsed(x);
         c.canaries += good && alloc_is_canary(x);
         c.ready += good && alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
         c.hopeless |= ours && health == 0 && !may_be_replaced(g, s, x);
         c.open |= !good;
     }
+    /* While the group waits for capacity, its deadline may have passed long ago. */
+    c.open |= c.relapsed && c.healthy >= s->desired_total;
     return c;
 }
 
@@ -74,7 +78,7 @@ static bool is_late(const struct look *l, const struct deployment_state *s, stru
 static bool has_enough(const struct deployment_state *s, struct counted c)
 {
     return deployment_waits_for_promotion(s) ? c.canaries >= s->desired_canaries
-                                             : c.healthy >= s->desired_total;
+                                             : c.healthy - c.relapsed >= s->desired_total;
 }
 
 /* --- what follows --- */
@@ -241,6 +245,7 @@ static bool cares(const struct store_change *c, bool busy)
     const struct allocation *old = x ? state_data(c->old) : NULL;
     return x && !uuid_is_zero(&x->deployment_id) &&
            (deployment_health_of(x) != deployment_health_of(old) ||
+            (old && alloc_has_relapsed(x) != alloc_has_relapsed(old)) ||
             (old && alloc_is_canary(x) && x->client_status != old->client_status));
 }
 

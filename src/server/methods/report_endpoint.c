@@ -74,6 +74,8 @@ static bool has_settled(const struct snap *snap, const struct allocation *old,
     const struct node *n = state_get_node(snap, &old->node_id);
     struct allocation now = *old;
     now.client_status = u->client_status;
+    now.task_states = u->task_states;
+    now.checks_failing = u->checks_failing;
     if (u->deployment_status)
         now.deployment_status = u->deployment_status;
     const enum standing s = alloc_standing(&now, n);

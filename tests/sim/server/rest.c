@@ -230,7 +230,9 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
             world_fail(w, "at rest: %s.%s runs on %s, where it may not", j->id, g->name, n->name);
         return;
     }
-    for (int64_t i = 0; i < g->count; i++) {
+    /* A request that `distinct_hosts` has declined waits for nothing, not even for a run's end. */
+    const int64_t count = j->type == JOB_SYSBATCH && distinct(g) ? MIN(g->count, 1) : g->count;
+    for (int64_t i = 0; i < count; i++) {
         snprintf(name, sizeof(name), "%s.%s[%lld]", j->id, g->name, (long long)i);
         if (is_served(snap, j, n, name) || (has_member(snap, n, j, g) && is_held_up(snap, j)))
             continue;

@@ -74,6 +74,24 @@ static bool fails(const struct moment *m, unsigned which)
     return a;
 }
 
+static bool relapses(const struct moment *m, unsigned which, enum relapse how)
+{
+    const struct allocation *a = choose(m, which | IS_NEW | IS_HEALTHY);
+    if (a)
+        update_report_relapse(m->w, a, how);
+    return a;
+}
+
+static bool all_recover(const struct moment *m)
+{
+    struct state_iter it;
+    state_allocs_by_job(&it, m->snap, "default", "web");
+    for (const struct allocation *a; (a = state_next(&it));)
+        if (matches(m, a, IS_HEALTHY))
+            update_report(m->w, a, ALLOC_RUNNING, 1);
+    return true;
+}
+
 static bool is_stopped(const struct moment *m, unsigned which)
 {
     const struct allocation *a = choose(m, which);
@@ -205,6 +223,15 @@ static bool is_narrowed(const struct moment *m, enum version_kind kind)
     struct constraint *c = model_new(&constraint_schema, call->arena);
     *c = (struct constraint){.ltarget = "${node.unique.name}", .operand = "=", .rtarget = "host-0"};
     objs_add(call->arena, &next->constraints, c);
+    update_register(m->w, call, next);
+    return true;
+}
+
+static bool datacenter_is_misspelt(const struct moment *m)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct job *next = model_copy(&job_schema, call->arena, m->job);
+    next->datacenters.items[0] = "cd1";
     update_register(m->w, call, next);
     return true;
 }
@@ -390,6 +417,11 @@ static bool is_idle(const struct moment *m)
     X(bad_check, "a check is misspelt", STORY, check_is_changed(m, "/typo"))                       \
     X(good_check, "a good check is set", STORY, check_is_changed(m, "/health"))                    \
     X(bad_sticky, "a bad version gets a sticky disk", STORY, gets_sticky_disk(m))                  \
+    X(restarting, "a main task is restarting", STORY, relapses(m, 0, RELAPSE_RESTART))             \
+    X(critical, "a check turns critical", STORY, relapses(m, 0, RELAPSE_CHECK))                    \
+    X(last_critical, "the last check turns critical", STORY, relapses(m, LAST, RELAPSE_CHECK))     \
+    X(recovered, "all recover", STORY, all_recover(m))                                             \
+    X(bad_datacenter, "the datacenter is misspelt", STORY, datacenter_is_misspelt(m))              \
     X(collected, "garbage is collected", STORY, garbage_is_collected(m))                           \
     X(joins, "a node joins", STORY, node_joins(m))                                                 \
     X(stopped, "the job is stopped", STORY, job_is_stopped(m))

@@ -30,7 +30,8 @@ void update_pass(struct world *w, nsec_t t)
     }
 }
 
-void update_report(struct world *w, const struct allocation *a, int status, int8_t health)
+static void report(struct world *w, const struct allocation *a, int status, int8_t health,
+                   enum relapse how)
 {
     struct rpc_call *call = world_call("Node.UpdateAlloc");
     struct alloc_update_args *args = call->args;
@@ -39,11 +40,25 @@ void update_report(struct world *w, const struct allocation *a, int status, int8
             args->c.auth_token = arena_strdup(call->arena, UUID_Z(&w->hosts[i].secret));
     struct allocation *x = host_report(call->arena, &a->id, JOB_SERVICE, status, w->v.now);
     x->deployment_status->healthy = health;
-    ((struct task_state *)x->task_states.items[0].value)->started_at = a->create_time;
+    struct task_state *main_task = x->task_states.items[0].value;
+    main_task->started_at = a->create_time;
+    if (how == RELAPSE_RESTART)
+        main_task->state = TASK_PENDING;
+    x->checks_failing = how == RELAPSE_CHECK;
     if (health == TRI_UNSET)
         x->deployment_status = NULL;
     objs_add(call->arena, &args->allocs, x);
     world_send(w, call);
+}
+
+void update_report(struct world *w, const struct allocation *a, int status, int8_t health)
+{
+    report(w, a, status, health, RELAPSE_NONE);
+}
+
+void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how)
+{
+    report(w, a, ALLOC_RUNNING, 1, how);
 }
 
 /* Clients start what is new and end what is to end, at once. */

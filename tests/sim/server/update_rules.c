@@ -6,6 +6,17 @@
 #include "sched/sched.h"
 #include "tests/sim/server/world.h"
 
+static bool restarts_main_task(const struct allocation *a)
+{
+    const struct task_group *g = job_find_group(a->job, a->task_group);
+    OBJS_FOR (const struct task, t, g->tasks) {
+        const struct task_state *s = omap_get(&a->task_states, t->name);
+        if (!t->lifecycle && s && s->state == TASK_PENDING && !task_is_paused(s))
+            return true;
+    }
+    return false;
+}
+
 bool check_serves(const struct snap *snap, const struct allocation *a)
 {
     const struct node *n = state_get_node(snap, &a->node_id);
@@ -14,7 +25,8 @@ bool check_serves(const struct snap *snap, const struct allocation *a)
     const bool is_trusted =
         a->healthy_before_update || (is_system && uuid_is_zero(&a->deployment_id));
     return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING && n &&
-           !node_is_away(n) && (is_system || !alloc_is_canary(a)) &&
+           !a->checks_failing && !restarts_main_task(a) && !node_is_away(n) &&
+           (is_system || !alloc_is_canary(a)) &&
            (health == 1 || (health == TRI_UNSET && is_trusted));
 }
 
