@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What one task group needs: how many to stop, update and place, and under which names. */
+#include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/reconcile_impl.h"
 
@@ -86,12 +87,13 @@ static int place_lost(struct reconciler *r, struct task_group *g, struct alloc_l
     return 0;
 }
 
+/* A canary shares its name with another allocation, but neither its version nor its disk. */
 static int index_newest(struct reconciler *r)
 {
     for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
         const struct allocation *other = map_get(&r->newest, str_of(x->name));
-        if ((!other || other->create_index < x->create_index) &&
+        if (!alloc_is_canary(x) && (!other || other->create_index < x->create_index) &&
             map_put(&r->newest, str_of(x->name), (void *)x, NULL) < 0)
             return -ENOMEM;
     }

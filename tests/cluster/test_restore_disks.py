@@ -10,6 +10,7 @@ from conftest import need_binary
 from jobs import job
 from test_drain import ON_NODE, RUNS
 
+ON_NODES = ON_NODE.replace("value", 'operator = "regexp"\n  value')
 SLOW_TO_STOP = "trap '' TERM INT; " + RUNS
 NO_RESTART = 'restart {\n attempts = 0\n mode = "fail"\n}'
 
@@ -24,12 +25,18 @@ class Service:
     def __init__(self, server, name):
         self.server, self.name = server, name
 
-    def run(self, script=RUNS, node="h2"):
-        text = job(self.name, script, in_group=ON_NODE % node + NO_RESTART)
+    def run(self, script=RUNS, node="h2", more=""):
+        text = job(self.name, script, in_group=f"{ON_NODES % node}{NO_RESTART}\n{more}")
         self.server.run_job(text.replace("driver", 'kill_timeout = "2s"\ndriver', 1))
 
+    def running(self):
+        return [a for a in self.server.allocs(self.name) if a["ClientStatus"] == "running"]
+
+    def nodes(self):
+        return [a["NodeName"] for a in self.running()]
+
     def starts(self):
-        live = [a for a in self.server.allocs(self.name) if a["ClientStatus"] == "running"]
+        live = self.running()
         logs = live and self.server.cli("alloc", "logs", live[0]["ID"], check=False)
         return logs and logs.stdout.count("run")
 
@@ -132,3 +139,52 @@ def test_a_migration_does_not_wait_for_a_disk_that_was_deleted(agents, service):
     wait_until(lambda: two.host.run("test", "-e", path, check=False).returncode)
     service.restore("waiting")
     service.wait_starts(1)
+
+
+def test_a_kept_disk_does_not_replace_data_that_were_written_since(service):
+    service.save("before")
+    service.run(node="h3")
+    service.wait_starts(2)
+    service.restore("before")
+    wait_until(lambda: service.nodes() == ["h2"])
+    service.wait_starts(2)
+    service.run(f"{RUNS} # written since")
+    service.wait_starts(3)
+    service.run(node="h3")
+    wait_until(lambda: service.nodes() == ["h3"])
+    assert wait_until(service.starts) == 4
+
+
+def test_a_kept_disk_migrates_in_the_place_of_the_one_that_it_took_over(agents, service):
+    server = agents[0]
+    node = next(n["ID"] for n in server.get("/v1/nodes") if n["Name"] == "h2")
+    service.run(node="h[23]")
+    server.cli("node", "eligibility", "-disable", node)
+    service.save("ineligible")
+    server.cli("node", "eligibility", "-enable", node)
+    service.run(f"{RUNS} # updated")
+    service.wait_starts(2)
+    service.restore("ineligible")
+    wait_until(lambda: service.nodes() == ["h3"])
+    starts = wait_until(service.starts)
+    server.cli("node", "eligibility", "-enable", node)
+    assert starts == 3
+
+
+def test_a_canary_is_not_the_predecessor_of_its_namesake(agents, service):
+    server = agents[0]
+    service.run(f"{RUNS} # canary", more='update {\n canary = 1\n min_healthy_time = "0s"\n}')
+    wait_until(lambda: service.nodes() == ["h2", "h2"])
+    service.save("waiting")
+    server.cli("job", "stop", "-yes", service.name)
+    wait_until(lambda: not service.nodes())
+    ended = {a["ID"] for a in server.allocs(service.name)}
+    service.restore("waiting")
+
+    def replacements():
+        fresh = [a for a in service.running() if a["ID"] not in ended]
+        return len(fresh) == 2 and sorted(fresh, key=lambda a: a["JobVersion"])
+
+    old, canary = wait_until(replacements, what="two new allocations")
+    assert (old["JobVersion"], canary["JobVersion"]) == (0, 1)
+    assert wait_until(lambda: server.cli("alloc", "logs", old["ID"]).stdout) == "run\n" * 2

@@ -8,8 +8,6 @@
 #include "client/alloc/alloc_runner.h"
 
 #define KEEP_TIME (24 * NSEC_HOUR)
-/* The servers replace within this time what a restore has ended. */
-#define REPLACEMENT_TIME NSEC_MIN
 
 void alloc_runner_keep_disk(struct alloc_runner *ar)
 {
@@ -32,31 +30,27 @@ bool alloc_runner_keeps_disk(const struct alloc_runner *ar)
 static bool is_same_instance(const struct allocation *a, const struct allocation *b)
 {
     return streq(a->name, b->name) && streq(a->ns, b->ns) && streq(a->job_id, b->job_id) &&
-           a->job_create_index == b->job_create_index && !alloc_is_canary(a) && !alloc_is_canary(b);
+           !alloc_is_canary(a) && !alloc_is_canary(b);
 }
 
-/* A predecessor on another node has newer data only if it has run since the restore. */
-static bool is_newer(const struct alloc_runner *kept, const struct alloc_runner *heir,
-                     const struct alloc_runner *predecessor, bool is_remote)
+/* An allocation that has run since the restore has the newer data, whenever it was placed. */
+static bool is_newer(const struct alloc_runner *kept, const struct alloc_runner *other)
 {
-    const nsec_t kept_since = kept->disk_kept_until - KEEP_TIME;
-    if (predecessor)
-        return predecessor->received_at < kept->received_at;
-    return !is_remote || heir->home.alloc->create_time < kept_since + REPLACEMENT_TIME;
+    const nsec_t ended = alloc_runner_ended_at(other);
+    return other->received_at < kept->received_at &&
+           (other->removed || (ended && ended < kept->disk_kept_until - KEEP_TIME));
 }
 
-struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir,
-                                                 const struct alloc_runner *predecessor,
-                                                 bool is_remote)
+struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
+                                                 const struct alloc_runner *rival)
 {
     struct alloc_runner *newest = NULL;
-    list_for_each (it, &heir->allocs->all) {
-        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar != heir && alloc_runner_keeps_disk(ar) &&
-            is_same_instance(ar->home.alloc, heir->home.alloc) &&
-            is_newer(ar, heir, newest ? newest : predecessor, is_remote) &&
-            alloc_data_is_there(&ar->home.dir, &heir->home))
-            newest = ar;
+    list_for_each (it, &ar->allocs->all) {
+        struct alloc_runner *kept = list_item(it, struct alloc_runner, node);
+        if (kept != ar && alloc_runner_keeps_disk(kept) &&
+            is_same_instance(kept->home.alloc, ar->home.alloc) &&
+            (!rival || is_newer(kept, rival)) && alloc_data_is_there(&kept->home.dir, &ar->home))
+            rival = newest = kept;
     }
     return newest;
 }

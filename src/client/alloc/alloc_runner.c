@@ -54,7 +54,9 @@ struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct u
     struct alloc_runner *before = find_predecessor(ar, ret);
     if (!before && ar->home.alloc->client_status == ALLOC_RUNNING)
         *ret = (struct uuid){0};
-    struct alloc_runner *kept = alloc_runner_find_kept_disk(ar, before, !uuid_is_zero(ret));
+    if (!before && !uuid_is_zero(ret)) /* The other node's data may be newer than a kept disk. */
+        return NULL;
+    struct alloc_runner *kept = alloc_runner_find_kept_disk(ar, before);
     if (kept)
         *ret = kept->home.id;
     return kept ? kept : before;
@@ -455,17 +457,6 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 }
 
 /* ---- how long its directory stays ---- */
-
-nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)
-{
-    nsec_t last = 0;
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        if (ar->home.tasks[i].fsm.state != TFS_DEAD)
-            return 0;
-        last = MAX(last, ar->home.tasks[i].status.head.finished_at);
-    }
-    return last;
-}
 
 bool alloc_runner_moves_data(const struct alloc_runner *ar)
 {

@@ -206,7 +206,16 @@ const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar
  * that a drain waits for it. */
 bool alloc_runner_moves_data(const struct alloc_runner *ar);
 /* The end of its last task; 0 while one lives. */
-nsec_t alloc_runner_ended_at(const struct alloc_runner *ar);
+static inline nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)
+{
+    nsec_t last = 0;
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        if (ar->home.tasks[i].fsm.state != TFS_DEAD)
+            return 0;
+        last = MAX(last, ar->home.tasks[i].status.head.finished_at);
+    }
+    return last;
+}
 /* Its directory must stay: output is still on its way there, or a replacement will take its data.
  */
 bool alloc_runner_is_needed(const struct alloc_runner *ar);
@@ -225,11 +234,10 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
  * servers have another state now. */
 void alloc_runner_keep_disk(struct alloc_runner *ar);
 bool alloc_runner_keeps_disk(const struct alloc_runner *ar);
-/* Returns the allocation that keeps a newer disk of the same instance than the heir's predecessor
- * has, or NULL. `predecessor` is NULL if there is none or it `is_remote`. */
-struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *heir,
-                                                 const struct alloc_runner *predecessor,
-                                                 bool is_remote);
+/* Returns the allocation that keeps the newest disk of the same instance as `ar`, or NULL. That
+ * disk has to be newer than the one of `rival`, which may be NULL. */
+struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
+                                                 const struct alloc_runner *rival);
 
 /* alloc_steps.c: this step of a task waits until its allocation is set up, or fails with it. */
 extern const struct step step_allocation;

@@ -216,6 +216,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
     struct client *c = impl;
     const struct fs_args *args = call->args;
     struct alloc_runner *ar = client_find(c, &args->alloc_id);
+    struct alloc_runner *kept = ar ? alloc_runner_find_kept_disk(ar, ar) : NULL;
     struct strs roots = {0};
     const struct alloc_runner *taker;
     struct sending *s;
@@ -223,7 +224,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
     else if (!ar || (ar->removed && !alloc_runner_keeps_disk(ar)))
         rpc_fail(call, 404, PACK_GONE " \"%s\"", UUID_Z(&args->alloc_id));
-    else if (!ar->done)
+    else if (!ar->done || (kept && !kept->done))
         rpc_fail(call, 503, PACK_FAILURE ": allocation %s has not ended", UUID_Z(&args->alloc_id));
     else if ((taker = alloc_runner_disk_taker(ar))) /* What is left would pass for an empty disk. */
         rpc_fail(call, 503, PACK_FAILURE ": allocation %.8s has taken them over",
@@ -232,7 +233,8 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
              !(s = sending_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
     else
-        open_directory(s, ar->home.dir.path, &roots, task_home_user(&ar->home), args->offset);
+        open_directory(s, (kept ?: ar)->home.dir.path, &roots, task_home_user(&(kept ?: ar)->home),
+                       args->offset);
 }
 
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)
