@@ -173,7 +173,10 @@ def test_a_kept_disk_migrates_in_the_place_of_the_one_that_it_took_over(agents, 
 
 def test_a_canary_is_not_the_predecessor_of_its_namesake(agents, service):
     server = agents[0]
-    service.run(f"{RUNS} # canary", more='update {\n canary = 1\n min_healthy_time = "0s"\n}')
+    update = 'update {\n canary = 1\n min_healthy_time = "1ms"\n}'
+    service.run(more=update)
+    wait_until(lambda: server.get(f"/v1/job/{service.name}")["Stable"], what="a stable version")
+    service.run(f"{RUNS} # canary", more=update)
     wait_until(lambda: service.nodes() == ["h2", "h2"])
     service.save("waiting")
     server.cli("job", "stop", "-yes", service.name)
@@ -186,5 +189,5 @@ def test_a_canary_is_not_the_predecessor_of_its_namesake(agents, service):
         return len(fresh) == 2 and sorted(fresh, key=lambda a: a["JobVersion"])
 
     old, canary = wait_until(replacements, what="two new allocations")
-    assert (old["JobVersion"], canary["JobVersion"]) == (0, 1)
+    assert (old["JobVersion"], canary["JobVersion"]) == (1, 2)
     assert wait_until(lambda: server.cli("alloc", "logs", old["ID"]).stdout) == "run\n" * 2

@@ -330,7 +330,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     case WATCHED_ENDED:
         if (here)
             take_here(m, here);
-        else if (uuid_eq(&before->node_id, &m->ar->home.alloc->node_id))
+        else if (uuid_eq(&before->node_id, &m->ar->home.env->node_id))
             look_back(m, "this node has removed it");
         else
             ask_for_node(m, before);

@@ -189,6 +189,7 @@ static int set_up(void **state)
     describe_job();
     w.other_node = model_new(&node_schema, w.arena);
     w.other_node->status = NODE_READY;
+    w.env.node_id.b[0] = 1; /* The stored allocations have another node. */
     venv_init(&w.clock, 1, 1000 * NSEC_HOUR, NULL, 0);
     box_init(&w.box, &w.clock.env, &box_ops, 1, 0);
     box_enter(&w.box);

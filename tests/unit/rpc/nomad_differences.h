@@ -14,7 +14,7 @@ static const struct difference ours_alone[] = {
     {"Template", "Rolling"},
     {"JobSummary", "Runs Outcome"},
     {"JobDispatchRequest", "Count"},
-    {"Allocation", "Turn"},
+    {"Allocation", "Turn ChecksFailing"},
     {"MigrateStrategy", "StartFirst"},
     {"HostStats", "Timestamp"},
     {"JobApplyTagRequest", "Description"},
