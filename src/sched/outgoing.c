@@ -65,7 +65,7 @@ static bool writes_for(const struct allocation *x, const struct task_group *read
 static int find_successors(struct reconciler *r, const struct outgoing *o,
                            const struct task_group *g, struct successors *ret)
 {
-    if (!budget_step(&r->budget, r->in->n_allocs * (o->version->task_groups.n + g->volumes.n)))
+    if (!budget_step(&r->budget, r->in->n_allocs * (1 + g->volumes.n)))
         return -E2BIG;
     for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];

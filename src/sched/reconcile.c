@@ -293,7 +293,7 @@ static int run(struct reconciler *r, size_t n_living)
         e = reconcile_group(r, in->job->task_groups.items[i], &sets[i], &r->out->groups[i]);
         r->out->rolling_left += r->out->groups[i].rolling_left;
     }
-    return e < 0 ? e : sort_removed_groups(r, sets, of, n_living);
+    return e < 0 || r->is_outgoing ? e : sort_removed_groups(r, sets, of, n_living);
 }
 
 /* One list, destructive requests first: the room they free may be what the others need. */

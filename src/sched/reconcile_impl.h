@@ -99,6 +99,7 @@ struct reconciler {
     bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
     bool stays_paused; /* The deployment that begins now takes over the pause of the last one. */
     struct group_versions versions;
+    int8_t is_like_milestone; /* It caches a comparison of the whole job; 0: none was made yet. */
     struct alloc_list
         removed; /* The job no longer has their groups, and they may_outlive_group(). */
     struct outgoing *outgoing;

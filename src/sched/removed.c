@@ -11,7 +11,16 @@ struct removed_group {
     int64_t serving;
 };
 
+/* What follows a removed group. It is the same for all groups of the same versions. */
+struct succession {
+    const struct job *last; /* It is the last version that had the group. */
+    const struct job *base; /* A successor is a group that this version lacks. */
+    size_t successor;
+    int64_t namesakes, starting;
+};
+
 struct removal {
+    struct succession known; /* It is that of the previous removed group. */
     struct reconciler *r;
     const struct group_sets *sets; /* These belong to the job's own groups. */
     size_t n_living;
@@ -84,15 +93,14 @@ static bool adds_group(const struct job *j, const struct job *base)
 
 /* Returns the index of the added group that has the fewest serving allocations and is unproven, or
  * `n_living`. A version that only removed the group has ended it for good. */
-static size_t find_successor(const struct removal *m, const struct job *last, const char *name)
+static size_t find_successor(const struct removal *m, const struct job *last,
+                             const struct job *base)
 {
-    const struct job *j = m->r->in->job,
-                     *base = is_in_stable_version(m, name) ? m->milestone : last;
+    const struct job *j = m->r->in->job;
     size_t best = m->n_living;
     for (const struct job *v = j; v && v->version > last->version;
          v = version_before(m->r, v->version))
-        if (!budget_step(&m->r->budget, v->task_groups.n * base->task_groups.n) ||
-            !adds_group(v, base))
+        if (!adds_group(v, base))
             return best;
     for (size_t i = 0; i < m->n_living; i++) {
         const struct group_progress *p = &m->sets[i].progress;
@@ -127,16 +135,16 @@ static int64_t count_starting(const struct removal *m, const struct job *last)
 
 /* Adds the allocations that the safety rule lets the successor displace. Only one successor gets
  * offers in an evaluation, because the limit is for all of them together. */
-static int add_offers(struct removal *m, size_t k, size_t successor, const struct job *last)
+static int add_offers(struct removal *m, size_t k, const struct succession *s)
 {
     struct reconciler *r = m->r;
     const struct removed_group *group = &m->groups[k];
-    const struct group_progress *p = &m->sets[successor].progress;
-    if (!p->lacks_places || (m->offered.n && m->taker != successor))
+    const struct group_progress *p = &m->sets[s->successor].progress;
+    if (!p->lacks_places || (m->offered.n && m->taker != s->successor))
         return 0;
-    const int64_t own_count = job_find_group(last, r->out->groups[k].name)->count;
+    const int64_t own_count = job_find_group(s->last, r->out->groups[k].name)->count;
     struct availability v = {.count = r->everywhere ? p->wanted : MIN(p->wanted, own_count),
-                             .serving = group->serving + p->serving + count_namesakes(m, last)};
+                             .serving = group->serving + p->serving + s->namesakes};
     int64_t spare = 0;
     while (spare < group->serving && availability_take(&v, STANDING_SERVING, p->max_parallel))
         spare++;
@@ -149,8 +157,8 @@ static int add_offers(struct removal *m, size_t k, size_t successor, const struc
     }
     if (m->offered.n == before)
         return 0;
-    m->taker = successor;
-    m->most = MIN(m->most, p->max_parallel - count_starting(m, last));
+    m->taker = s->successor;
+    m->most = MIN(m->most, p->max_parallel - s->starting);
     if (spare && spare < group->serving)
         m->most = MIN(m->most, spare);
     return 0;
@@ -168,25 +176,41 @@ static int stop_group(struct removal *m, size_t k)
     return 0;
 }
 
+/* Comparing two versions takes their groups' product in time, so the result is kept. */
+static const struct succession *find_succession(struct removal *m, const struct job *last,
+                                                const char *name)
+{
+    enum { COMPARISONS_PER_STEP = 64 };
+    const struct job *base = is_in_stable_version(m, name) ? m->milestone : last;
+    if (m->known.last == last && m->known.base == base)
+        return &m->known;
+    const size_t comparisons = m->r->out->n_groups * MAX(last->task_groups.n, base->task_groups.n);
+    if (!budget_step(&m->r->budget, comparisons / COMPARISONS_PER_STEP))
+        return NULL;
+    m->known = (struct succession){last, base, find_successor(m, last, base),
+                                   count_namesakes(m, last), count_starting(m, last)};
+    return &m->known;
+}
+
 static int decide(struct removal *m, size_t k, bool may_be_outgoing)
 {
     struct reconciler *r = m->r;
     const char *name = r->out->groups[k].name;
     const struct job *last = may_be_outgoing && has_worked(m, k) ? find_last_version(m, k) : NULL;
-    const size_t successor = last ? find_successor(m, last, name) : m->n_living;
-    if (successor == m->n_living)
-        return stop_group(m, k);
-    if (!budget_step(&r->budget, r->out->n_groups * last->task_groups.n))
+    const struct succession *s = last ? find_succession(m, last, name) : NULL;
+    if (last && !s)
         return -E2BIG;
-    const struct group_progress *p = &m->sets[successor].progress;
+    if (!s || s->successor == m->n_living)
+        return stop_group(m, k);
+    const struct group_progress *p = &m->sets[s->successor].progress;
     const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
                                .group = k,
                                .allocs = m->groups[k].allocs,
-                               .substitutes = p->serving + count_namesakes(m, last),
+                               .substitutes = p->serving + s->namesakes,
                                .reserved =
                                    p->is_held_back ? 0 : p->running + p->failed - p->serving,
                                .is_held_back = p->is_held_back};
-    if (add_offers(m, k, successor, last) < 0)
+    if (add_offers(m, k, s) < 0)
         return -ENOMEM;
     return arena_push(r->a, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
 }
@@ -197,10 +221,12 @@ static int add_stable_groups(const struct removal *m)
     struct reconciler *r = m->r;
     if (!m->milestone || m->milestone->stop)
         return 0;
-    OBJS_FOR (const struct task_group, g, m->milestone->task_groups)
-        if (!budget_step(&r->budget, r->out->n_groups) ||
-            group_index(r, g->name, 0) == r->out->n_groups)
+    size_t next = 0;
+    OBJS_FOR (const struct task_group, g, m->milestone->task_groups) {
+        next = group_index(r, g->name, next) + 1;
+        if (next > r->out->n_groups)
             return -ENOMEM;
+    }
     return 0;
 }
 

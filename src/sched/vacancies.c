@@ -2,6 +2,7 @@
 /* Offers the places of some allocations to the requests of another group (struct vacancy). The
  * placer takes an offer only if a request has no other room, and then stops the allocation in the
  * same plan entry. So nothing stops in vain, and no other job gets the room in between. */
+#include "model/moving.h"
 #include "sched/placer.h"
 #include "sched/reconcile_impl.h"
 
@@ -133,6 +134,9 @@ static void offer_to(const struct reconciler *r, const struct task_group *g,
                      const struct map *places, struct vacancy_terms *terms, struct place_request *p)
 {
     if (!streq(p->group->name, g->name) || p->canary || (r->everywhere && !p->node))
+        return;
+    /* An allocation that moves must stay the predecessor, for its disk and as a single writer. */
+    if (p->previous && alloc_is_told_to_migrate(p->previous) && !alloc_client_terminal(p->previous))
         return;
     const struct vacancy_list *l =
         map_get(places, key_of(r, g, p->name, p->node ? &p->node->id : NULL));

@@ -56,7 +56,9 @@ static void find_working_version(struct reconciler *r, const struct task_group *
     const struct job *milestone = v->is_updating ? versions_milestone(r) : r->in->job;
     enum evidence best = EVIDENCE_NONE;
     if (v->is_updating && milestone && !milestone->stop && versions_is_usable(r, milestone, g)) {
-        v->newest_has_worked = job_is_rescaled(milestone, r->in->job);
+        if (!r->is_like_milestone)
+            r->is_like_milestone = job_is_rescaled(milestone, r->in->job) ? 1 : -1;
+        v->newest_has_worked = r->is_like_milestone > 0;
         if (!v->newest_has_worked)
             v->working = (struct job *)(uintptr_t)milestone;
         best = EVIDENCE_SERVED;
@@ -104,8 +106,9 @@ static bool may_have_converted_data(const struct allocation *x, const struct job
                             *reader = job_find_group(earlier, x->task_group);
     if (!g || x->job_version <= earlier->version)
         return false;
-    const bool shares_data = disk_is_taken_over(reader->ephemeral_disk) ||
-                             (reader->volumes.n && group_writes_to_volume(g));
+    const bool shares_data =
+        (disk_is_taken_over(reader->ephemeral_disk) && disk_is_taken_over(g->ephemeral_disk)) ||
+        (reader->volumes.n && group_writes_to_volume(g));
     return shares_data && (alloc_has_begun(x) || !uuid_is_zero(&x->previous_allocation));
 }
 

@@ -233,6 +233,13 @@ static bool is_busy(struct region *g)
 static bool is_settled(struct region *g)
 {
     run(g, REST);
+    struct voter *leader = region_leader(g);
+    uint64_t index = leader ? leader->v.index : 0;
+    for (int i = 0; leader && i < 10; i++, index = leader->v.index) {
+        run(g, NSEC_SEC); /* Nodes need a moment to remove what has just been collected. */
+        if (!(leader = region_leader(g)) || leader->v.index == index)
+            break;
+    }
     if (g->w.failure[0])
         return true;
     rules_end(g);

@@ -276,12 +276,12 @@ static bool check_is_changed(const struct moment *m, const char *path)
     return true;
 }
 
-/* The new version is bad, and is the first to keep its disk. */
-static bool gets_sticky_disk(const struct moment *m)
+/* The new version is bad, and keeps its disk only if the one before did not. */
+static bool stickiness_changes(const struct moment *m)
 {
     struct rpc_call *call = world_call("Job.Register");
     struct job *next = update_new_version(call->arena, m->job, VERSION_BAD);
-    update_group(next)->ephemeral_disk->sticky = true;
+    update_group(next)->ephemeral_disk->sticky = !m->set->keeps_data;
     update_register(m->w, call, next);
     return true;
 }
@@ -416,7 +416,7 @@ static bool is_idle(const struct moment *m)
     X(typo_renamed, "a misspelt group is renamed", STORY, is_renamed(m, VERSION_TYPO))             \
     X(bad_check, "a check is misspelt", STORY, check_is_changed(m, "/typo"))                       \
     X(good_check, "a good check is set", STORY, check_is_changed(m, "/health"))                    \
-    X(bad_sticky, "a bad version gets a sticky disk", STORY, gets_sticky_disk(m))                  \
+    X(bad_sticky, "a bad version changes `sticky`", STORY, stickiness_changes(m))                  \
     X(restarting, "a main task is restarting", STORY, relapses(m, 0, RELAPSE_RESTART))             \
     X(critical, "a check turns critical", STORY, relapses(m, 0, RELAPSE_CHECK))                    \
     X(last_critical, "the last check turns critical", STORY, relapses(m, LAST, RELAPSE_CHECK))     \

@@ -233,12 +233,23 @@ static bool may_wait(const struct deployment *d, const struct task_group *g)
             (s && (deployment_waits_for_promotion(s) || !s->progress_deadline)));
 }
 
-/* An allocation under a group's old name holds its place until the next step of the renaming. */
+/* An allocation under a group's old name may have taken its place back. */
 static bool fills_place_of(const struct job *j, const struct task_group *g,
                            const struct allocation *a)
 {
     return streq(a->task_group, g->name) ||
            (!job_find_group(j, a->task_group) && !job_find_group(a->job, g->name));
+}
+
+/* The next step of a renaming follows the verdict on the last one, and has a deadline. */
+static bool is_renaming(const struct snap *snap, const struct job *j, const struct deployment *d)
+{
+    struct state_iter it;
+    const struct allocation *a;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    while ((a = state_next(&it)) && (alloc_terminal(a) || job_find_group(j, a->task_group)))
+        ;
+    return a && deployment_runs(d);
 }
 
 /* A service that is below its count always has an evaluation on its way. */
@@ -247,6 +258,8 @@ void check_liveness(struct world *w, const struct snap *snap, const struct job *
     if (j->type != JOB_SERVICE || j->stop || has_open_evaluation(snap, j))
         return;
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    if (is_renaming(snap, j, d))
+        return;
     OBJS_FOR (const struct task_group, g, j->task_groups) {
         struct state_iter it;
         int64_t present = 0;

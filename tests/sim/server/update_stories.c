@@ -222,7 +222,10 @@ static const struct story stories[] = {
      "running 0:0? 1:0?"},
 
     /* Liveness. */
-    {JOB(1), {"a bad version gets a sticky disk", JUDGED, "failed by a person"}, "failed 0:1?"},
+    {JOB(1), {"a bad version changes `sticky`", JUDGED, "failed by a person"}, "failed 0:1?"},
+    {JOB(1, .keeps_data = true),
+     {"a bad version changes `sticky`", JUDGED, "failed by a person"},
+     "failed 0:1?"},
     {JOB(1), {BAD_UPDATE, "paused", "half a minute passes"}, "paused 0:1?"},
     {JOB(3, .no_attempts = true),
      {"a new one fails", "a new one fails", "a new one fails", "a good version is run"},

@@ -368,6 +368,39 @@ static void a_jobs_count_enlarges_its_budget_only_up_to_a_limit(void **state)
     assert_non_null(strstr(err.text, "too many steps (the limit is 120"));
 }
 
+static struct job *with_groups(struct world *w, struct job *j, const char *prefix, unsigned n)
+{
+    const struct task_group *model = fx_group(j);
+    j->task_groups = (struct objs){0};
+    for (unsigned i = 0; i < n; i++) {
+        struct task_group *g = arena_memdup(w->a, model, sizeof(*model));
+        g->name = arena_printf(w->a, "%s%u", prefix, i);
+        objs_add(w->a, &j->task_groups, g);
+    }
+    return j;
+}
+
+static void renaming_many_groups_stays_within_the_budget(void **state)
+{
+    enum { GROUPS = 1000 };
+    WORLD(w, JOB_SERVICE, 1);
+    w.deploys = true;
+    fx_group(w.job)->update = model_new(&update_strategy_schema, w.a);
+    fx_group(w.job)->update->max_parallel = 1;
+    struct job *next = with_groups(&w, fx_next(w.a, w.job), "new", GROUPS);
+    with_groups(&w, w.job, "old", GROUPS);
+    for (unsigned i = 0; i < GROUPS; i++) {
+        struct allocation *x = add(&w, w.job, 0, 0);
+        x->id = fx_id('r', i);
+        x->task_group = arena_printf(w.a, "old%u", i);
+        x->name = arena_printf(w.a, "web.old%u[0]", i);
+    }
+    w.job = next;
+    run(&w);
+    assert_int_equal(w.r->n_place, GROUPS);
+    assert_int_equal(w.r->n_stop, 0);
+}
+
 static void distinct_places_are_counted_group_by_group(void **state)
 {
     enum { COUNT = 30, LENGTH = 4000000 };
@@ -864,6 +897,7 @@ int main(void)
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
         cmocka_unit_test(an_update_checks_the_constraints_once_for_each_node),
         cmocka_unit_test(a_jobs_count_enlarges_its_budget_only_up_to_a_limit),
+        cmocka_unit_test(renaming_many_groups_stays_within_the_budget),
         cmocka_unit_test(distinct_places_are_counted_group_by_group),
         cmocka_unit_test(groups_of_a_job_with_distinct_hosts_part),
         cmocka_unit_test(batch_work_of_a_drained_node_is_stopped_and_not_replaced),
