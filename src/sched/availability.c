@@ -38,8 +38,10 @@ static bool gets_verdict(const struct allocation *x)
 enum standing alloc_standing(const struct allocation *x, const struct node *node)
 {
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
-        deployment_health_of(x) == 0 || x->checks_failing)
+        deployment_health_of(x) == 0)
         return STANDING_UNHEALTHY;
+    if (alloc_has_relapsed(x))
+        return STANDING_UNPROVEN;
     if (x->client_status != ALLOC_RUNNING || awaits_main_task(x))
         return STANDING_STARTING;
     if (alloc_is_canary(x) && !job_runs_everywhere(x->job))
@@ -49,7 +51,7 @@ enum standing alloc_standing(const struct allocation *x, const struct node *node
 
 bool alloc_is_ready_canary(const struct allocation *x, const struct node *node)
 {
-    return alloc_is_canary(x) && deployment_health_of(x) == 1 &&
+    return alloc_is_canary(x) && deployment_health_of(x) == 1 && !alloc_has_relapsed(x) &&
            alloc_standing(x, node) >= STANDING_UNPROVEN;
 }
 

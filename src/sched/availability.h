@@ -6,9 +6,9 @@
 
 /* What an allocation contributes to its service. Lower values are given up first. */
 enum standing {
-    STANDING_UNHEALTHY, /* It is unhealthy, fails a check, has ended, or its node is away. */
+    STANDING_UNHEALTHY, /* It was found unhealthy, has ended, or its node does not answer. */
     STANDING_STARTING,  /* Its tasks do not run yet, or wait for a restart. */
-    STANDING_UNPROVEN,  /* It runs, but has not been found healthy. It may well serve. */
+    STANDING_UNPROVEN,  /* It has no verdict yet or has relapsed. It may serve, or soon. */
     STANDING_SERVING,
 };
 

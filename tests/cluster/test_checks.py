@@ -3,6 +3,7 @@
 
 import json
 import shlex
+from datetime import UTC, datetime
 
 import pytest
 from cluster import wait_until
@@ -253,6 +254,29 @@ def test_scaling_down_stops_the_instance_whose_check_has_turned_critical(agent):
     agent.cli("job", "scale", "two", "1")
     assert [a["ID"] for a in agent.allocs("two") if a["DesiredStatus"] == "run"] == [second["ID"]]
     purge(agent, "two")
+
+
+def test_a_restart_in_a_group_that_has_finished_does_not_fail_the_deployment(agent):
+    """The group `g` passes its deadline while a second group waits for its verdict."""
+    update = 'update {\n min_healthy_time = "1ms"\n healthy_deadline = "2s"\n %s\n}'
+    quick = update % 'progress_deadline = "5s"' + '\nrestart {\n delay = "1s"\n}'
+    text = job("pair", in_group=quick, in_task='kill_timeout = "1s"')
+    group = text[text.index('group "g"') : text.rindex("}")]
+    manual = group.replace('"g"', '"h"')
+    manual = manual.replace('progress_deadline = "5s"', 'health_check = "manual"')
+    agent.run_job(text.replace(group, group + manual))
+    (alloc,) = [a for a in agent.wait_allocs("pair", count=2) if a["TaskGroup"] == "g"]
+    wait_until(lambda: healthy(agent, alloc), what="the first group's verdict")
+
+    def deployment():
+        return agent.get("/v1/job/pair/deployment")
+
+    due = datetime.fromisoformat(deployment()["TaskGroups"]["g"]["RequireProgressBy"])
+    wait_until(lambda: datetime.now(UTC) > due, what="the first group's deadline")
+    agent.cli("alloc", "signal", "-s", "SIGKILL", alloc["ID"])
+    wait_until(lambda: len(events(agent, alloc, "Started")) == 2, what="the restart")
+    assert deployment()["Status"] == "running"
+    purge(agent, "pair")
 
 
 def test_a_silent_script_has_no_output(agent):

@@ -28,6 +28,7 @@ struct counted {
     int64_t healthy, canaries; /* canaries: healthy ones that are not promoted */
     int64_t ready;             /* These canaries also run at the moment. */
     int64_t relapsed;          /* These are healthy, but do not serve at the moment. */
+    nsec_t relapsed_at;        /* It is the oldest of their last reports. */
     bool hopeless;             /* one is unhealthy, and nothing may take its place */
     bool open;                 /* one is not healthy, or of an older version */
 };
@@ -55,14 +56,13 @@ static struct counted count(const struct look *l, const struct task_group *g,
             continue;
         bool good = ours && health == 1 && !alloc_terminal(x);
         c.healthy += good;
-        c.relapsed += good && alloc_has_relapsed(x);
+        if (good && alloc_has_relapsed(x))
+            c.relapsed_at = c.relapsed++ ? MIN(c.relapsed_at, x->modify_time) : x->modify_time;
         c.canaries += good && alloc_is_canary(x);
         c.ready += good && alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
         c.hopeless |= ours && health == 0 && !may_be_replaced(g, s, x);
         c.open |= !good;
     }
-    /* While the group waits for capacity, its deadline may have passed long ago. */
-    c.open |= c.relapsed && c.healthy >= s->desired_total;
     return c;
 }
 
@@ -73,6 +73,16 @@ static bool is_late(const struct look *l, const struct deployment_state *s, stru
     if (!s->require_progress_by || s->require_progress_by > l->now)
         return false;
     return c.open || (!c.healthy && state_revert_target(l->snap, l->d));
+}
+
+/* The group's own deadline may have passed while it waited for another group, for its promotion or
+ * for capacity. An allocation that has relapsed therefore gets one of its own. Returns 0 if none
+ * has. */
+static nsec_t relapse_deadline(const struct task_group *g, const struct deployment_state *s,
+                               struct counted c)
+{
+    const nsec_t time = s->progress_deadline ?: g->update ? g->update->healthy_deadline : 0;
+    return c.relapsed && time > 0 ? c.relapsed_at + MIN(time, INT64_MAX - c.relapsed_at) : 0;
 }
 
 static bool has_enough(const struct deployment_state *s, struct counted c)
@@ -194,7 +204,8 @@ static int look_at(struct look *l)
         struct counted c = count(l, g, s, allocs);
         c.open |= is_renaming;
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
-        bool late_here = !enough && is_late(l, s, c);
+        const nsec_t recover_by = relapse_deadline(g, s, c);
+        bool late_here = (!enough && is_late(l, s, c)) || (recover_by && recover_by <= l->now);
         int too_many = !enough && job_runs_everywhere(l->job)
                            ? has_too_few_places(l, g, allocs, s->desired_total)
                            : 0;
@@ -209,6 +220,8 @@ static int look_at(struct look *l)
         promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
         if (!enough && s->require_progress_by > l->now)
             look_again(l->out, s->require_progress_by);
+        if (recover_by > l->now)
+            look_again(l->out, recover_by);
     }
     if (hopeless || late)
         return fail(l, hopeless ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE, revert);

@@ -175,8 +175,9 @@ static int mark(struct pass *p, const struct task_group *g, const struct allocat
         return -ENOMEM;
     /* Keeping an instance on a machine that is shutting down would only delay its return. */
     enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
-    if (g->migrate && g->migrate->start_first == 1 && s >= STANDING_UNPROVEN &&
-        !alloc_wants_data(x))
+    const bool may_serve = s >= STANDING_UNPROVEN || x->healthy_before_update ||
+                           alloc_migrate_mode(x) == MIGRATE_START_FIRST;
+    if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
         mode = MIGRATE_START_FIRST;
     OBJS_FOR (const struct volume_outlook, o, *outlooks)
         if (o->moved && streq(o->volume->ns, x->ns) && volume_use_of(x, o->volume->name))

@@ -74,6 +74,14 @@ static bool fails(const struct moment *m, unsigned which)
     return a;
 }
 
+static bool is_found_unhealthy(const struct moment *m)
+{
+    const struct allocation *a = choose(m, IS_NEW | NO_VERDICT);
+    if (a)
+        update_report(m->w, a, ALLOC_RUNNING, 0);
+    return a;
+}
+
 static bool relapses(const struct moment *m, unsigned which, enum relapse how)
 {
     const struct allocation *a = choose(m, which | IS_NEW | IS_HEALTHY);
@@ -417,6 +425,7 @@ static bool is_idle(const struct moment *m)
     X(bad_check, "a check is misspelt", STORY, check_is_changed(m, "/typo"))                       \
     X(good_check, "a good check is set", STORY, check_is_changed(m, "/health"))                    \
     X(bad_sticky, "a bad version changes `sticky`", STORY, stickiness_changes(m))                  \
+    X(unhealthy, "the new one is found unhealthy", STORY, is_found_unhealthy(m))                   \
     X(restarting, "a main task is restarting", STORY, relapses(m, 0, RELAPSE_RESTART))             \
     X(critical, "a check turns critical", STORY, relapses(m, 0, RELAPSE_CHECK))                    \
     X(last_critical, "the last check turns critical", STORY, relapses(m, LAST, RELAPSE_CHECK))     \
