@@ -191,3 +191,17 @@ def test_a_canary_is_not_the_predecessor_of_its_namesake(agents, service):
     old, canary = wait_until(replacements, what="two new allocations")
     assert (old["JobVersion"], canary["JobVersion"]) == (1, 2)
     assert wait_until(lambda: server.cli("alloc", "logs", old["ID"]).stdout) == "run\n" * 2
+
+
+def test_garbage_collection_spares_the_disk_of_a_replacement_that_waits(agents, service):
+    server = agents[0]
+    node = next(n["ID"] for n in server.get("/v1/nodes") if n["Name"] == "h2")
+    server.cli("node", "eligibility", "-disable", node)
+    service.save("ineligible")
+    server.cli("job", "stop", "-yes", service.name)
+    wait_until(lambda: not service.nodes())
+    service.restore("ineligible")
+    wait_until(lambda: server.get("/v1/evaluations?status=blocked"), what="the wait for a place")
+    server.cli("system", "gc")
+    server.cli("node", "eligibility", "-enable", node)
+    assert wait_until(service.starts) == 2

@@ -66,10 +66,13 @@ static bool is_needed(const struct walk *w, const struct job *j, const struct al
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
-/* A drain has ended the allocation, and its replacement has no place yet. */
+/* A drain has ended the allocation, or it had ended before a snapshot was restored in which it is
+ * to run. Its replacement has no place yet. */
 static bool awaits_replacement(const struct walk *w, const struct allocation *x)
 {
-    return w->awaits_placement && alloc_is_told_to_migrate(x) &&
+    const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
+                           x->client_status == ALLOC_COMPLETE;
+    return w->awaits_placement && (alloc_is_told_to_migrate(x) || is_undone) &&
            uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id);
 }
 
@@ -100,7 +103,8 @@ static bool leads_to_data(const struct walk *w, const struct job *j, const struc
         return false;
     const struct task_group *g = alloc_latest_group(j, x);
     return (alloc_wants_data(x) && has_disk_to_migrate(w, x)) ||
-           (g && g->volumes.n && awaits_replacement(w, x));
+           (g && (g->volumes.n || disk_is_taken_over(g->ephemeral_disk)) &&
+            awaits_replacement(w, x));
 }
 
 /* It never began, so its replacement follows it back to the allocation that is still stopping. */
