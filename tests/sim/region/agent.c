@@ -5,6 +5,7 @@
 #include "client/node/client_node.h"
 #include "drivers/raw_exec.h"
 #include "model/moving.h"
+#include "sched/sched.h"
 #include "tests/sim/region/region.h"
 
 #define LONG (10 * NSEC_SEC) /* between two heartbeats */
@@ -240,7 +241,10 @@ static const struct allocation *bequeather(const struct snap *snap, const struct
         a = state_get_alloc(snap, &a->previous_allocation);
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     bool ended = a && (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED);
-    return ended && n && n->status == NODE_READY &&
+    /* The node of a lost allocation may have returned after its data had been given up. */
+    const bool was_away = ended && n && streq(a->desired_description, STOP_LOST) &&
+                          n->status_updated_at * NSEC_SEC >= ar->home.alloc->create_time - NSEC_SEC;
+    return ended && !was_away && n && n->status == NODE_READY &&
                    n->status_updated_at * NSEC_SEC < a->modify_time - NSEC_SEC
                ? a
                : NULL;
