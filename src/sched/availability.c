@@ -41,7 +41,7 @@ enum standing alloc_standing(const struct allocation *x, const struct node *node
         deployment_health_of(x) == 0)
         return STANDING_UNHEALTHY;
     if (alloc_has_relapsed(x))
-        return STANDING_UNPROVEN;
+        return STANDING_RELAPSED;
     if (x->client_status != ALLOC_RUNNING || awaits_main_task(x))
         return STANDING_STARTING;
     if (alloc_is_canary(x) && !job_runs_everywhere(x->job))
@@ -59,7 +59,7 @@ void availability_add(struct availability *v, enum standing s, bool is_candidate
 {
     if (s == STANDING_SERVING)
         v->serving++;
-    else if (is_candidate)
+    else if (is_candidate || s == STANDING_RELAPSED)
         v->idle++;
     else
         v->starting += s != STANDING_UNHEALTHY;
@@ -71,7 +71,7 @@ static int64_t count_against(const struct availability *v, enum standing s)
 {
     if (s == STANDING_SERVING)
         return v->count - v->serving;
-    return s == STANDING_UNPROVEN ? v->count - v->serving - v->idle : v->starting;
+    return s >= STANDING_UNPROVEN ? v->count - v->serving - v->idle : v->starting;
 }
 
 bool availability_take(struct availability *v, enum standing s, int64_t max_parallel)

@@ -8,7 +8,8 @@
 enum standing {
     STANDING_UNHEALTHY, /* It was found unhealthy, has ended, or its node does not answer. */
     STANDING_STARTING,  /* Its tasks do not run yet, or wait for a restart. */
-    STANDING_UNPROVEN,  /* It has no verdict yet or has relapsed. It may serve, or soon. */
+    STANDING_UNPROVEN,  /* It runs, but has not been found healthy. It may well serve. */
+    STANDING_RELAPSED,  /* See alloc_has_relapsed(). It may serve again at any moment. */
     STANDING_SERVING,
 };
 
@@ -29,7 +30,7 @@ bool alloc_is_ready_canary(const struct allocation *x, const struct node *node);
 struct availability {
     int64_t count;
     int64_t serving;
-    int64_t idle;     /* These do not serve and are candidates for being stopped. */
+    int64_t idle; /* These do not serve, and have relapsed or are candidates for being stopped. */
     int64_t starting; /* These are no candidates and have no verdict yet. */
 };
 

@@ -78,11 +78,12 @@ static bool is_late(const struct look *l, const struct deployment_state *s, stru
 /* The group's own deadline may have passed while it waited for another group, for its promotion or
  * for capacity. An allocation that has relapsed therefore gets one of its own. Returns 0 if none
  * has. */
-static nsec_t relapse_deadline(const struct task_group *g, const struct deployment_state *s,
-                               struct counted c)
+static nsec_t relapse_deadline(const struct deployment *d, const struct task_group *g,
+                               const struct deployment_state *s, struct counted c)
 {
     const nsec_t time = s->progress_deadline ?: g->update ? g->update->healthy_deadline : 0;
-    return c.relapsed && time > 0 ? c.relapsed_at + MIN(time, INT64_MAX - c.relapsed_at) : 0;
+    const nsec_t since = MAX(c.relapsed_at, d->modify_time); /* A pause may just have ended. */
+    return c.relapsed && time > 0 ? since + MIN(time, INT64_MAX - since) : 0;
 }
 
 static bool has_enough(const struct deployment_state *s, struct counted c)
@@ -204,7 +205,7 @@ static int look_at(struct look *l)
         struct counted c = count(l, g, s, allocs);
         c.open |= is_renaming;
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
-        const nsec_t recover_by = relapse_deadline(g, s, c);
+        const nsec_t recover_by = relapse_deadline(l->d, g, s, c);
         bool late_here = (!enough && is_late(l, s, c)) || (recover_by && recover_by <= l->now);
         int too_many = !enough && job_runs_everywhere(l->job)
                            ? has_too_few_places(l, g, allocs, s->desired_total)

@@ -80,7 +80,7 @@ static bool has_settled(const struct snap *snap, const struct allocation *old,
         now.deployment_status = u->deployment_status;
     const enum standing s = alloc_standing(&now, n);
     const bool may_serve =
-        s == STANDING_SERVING || (s == STANDING_UNPROVEN && uuid_is_zero(&old->deployment_id));
+        s >= STANDING_RELAPSED || (s == STANDING_UNPROVEN && uuid_is_zero(&old->deployment_id));
     return deployment_health_of(&now) != deployment_health_of(old) ||
            (may_serve && s != alloc_standing(old, n));
 }

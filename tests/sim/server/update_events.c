@@ -84,7 +84,7 @@ static bool is_found_unhealthy(const struct moment *m)
 
 static bool relapses(const struct moment *m, unsigned which, enum relapse how)
 {
-    const struct allocation *a = choose(m, which | IS_NEW | IS_HEALTHY);
+    const struct allocation *a = choose(m, which | IS_HEALTHY);
     if (a)
         update_report_relapse(m->w, a, how);
     return a;
@@ -426,9 +426,12 @@ static bool is_idle(const struct moment *m)
     X(good_check, "a good check is set", STORY, check_is_changed(m, "/health"))                    \
     X(bad_sticky, "a bad version changes `sticky`", STORY, stickiness_changes(m))                  \
     X(unhealthy, "the new one is found unhealthy", STORY, is_found_unhealthy(m))                   \
-    X(restarting, "a main task is restarting", STORY, relapses(m, 0, RELAPSE_RESTART))             \
-    X(critical, "a check turns critical", STORY, relapses(m, 0, RELAPSE_CHECK))                    \
-    X(last_critical, "the last check turns critical", STORY, relapses(m, LAST, RELAPSE_CHECK))     \
+    X(restarting, "a main task is restarting", STORY, relapses(m, IS_NEW, RELAPSE_RESTART))        \
+    X(critical, "a check turns critical", STORY, relapses(m, IS_NEW, RELAPSE_CHECK))               \
+    X(last_critical, "the last check turns critical", STORY,                                       \
+      relapses(m, IS_NEW | LAST, RELAPSE_CHECK))                                                   \
+    X(old_critical, "an old one's check turns critical", STORY,                                    \
+      relapses(m, IS_OLD, RELAPSE_CHECK))                                                          \
     X(recovered, "all recover", STORY, all_recover(m))                                             \
     X(bad_datacenter, "the datacenter is misspelt", STORY, datacenter_is_misspelt(m))              \
     X(collected, "garbage is collected", STORY, garbage_is_collected(m))                           \
