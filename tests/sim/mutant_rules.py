@@ -234,8 +234,8 @@ REGION = [
     (
         "a client ends what the servers have forgotten",
         "src/client/node/client_follow.c",
-        "if (ar->removed || mentioned(reply, ar))",
-        "if (is_unfinished(ar) || ar->removed || mentioned(reply, ar))",
+        "if (ar->removed || is_listed)",
+        "if (is_unfinished(ar) || ar->removed || is_listed)",
     ),
     (
         "what servers without a state do not know goes on until one is restored",
