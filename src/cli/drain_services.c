@@ -88,10 +88,10 @@ static void count_instance(struct instances *found, const struct alloc_stub *a,
     const bool is_new = since && a->create_time >= since;
     const bool needs_verdict =
         is_new && group_has_checks(g) && g->migrate && streq(g->migrate->health_check, "checks");
-    if (runs &&
+    if (runs && !a->checks_failing &&
         (health == TRI_UNSET ? !needs_verdict && has_run_steadily(a, g) : health || !is_new))
         found->running++;
-    else if ((runs || waits) && health != 0)
+    else if ((runs || waits) && health != 0 && !a->checks_failing)
         keep_newest(&found->starting, a);
     else if (uuid_is_zero(&a->next))
         keep_newest(&found->failed, a);
@@ -165,6 +165,11 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
 
 /* --- the verdict --- */
 
+static bool was_found_unhealthy(const struct alloc_stub *a)
+{
+    return a->checks_failing || (a->deployment_status && a->deployment_status->healthy == 0);
+}
+
 static const char *describe(struct cli *c, const struct alloc_stub *a)
 {
     const struct task_event *last = NULL;
@@ -174,8 +179,7 @@ static const char *describe(struct cli *c, const struct alloc_stub *a)
         if (e && (!last || e->time > last->time))
             last = e;
     }
-    const bool is_unhealthy = a->client_status == ALLOC_RUNNING && a->deployment_status &&
-                              a->deployment_status->healthy == 0;
+    const bool is_unhealthy = a->client_status == ALLOC_RUNNING && was_found_unhealthy(a);
     if (is_unhealthy) /* Its last event is only its start. */
         last = NULL;
     return arena_printf(c->arena, "alloc \"%s\" on node %s is %s%s%s", UUID_Z(&a->id),
@@ -188,7 +192,7 @@ static const char *describe(struct cli *c, const struct alloc_stub *a)
 
 static bool is_down(const struct alloc_stub *a)
 {
-    const bool is_unhealthy = a->deployment_status && a->deployment_status->healthy == 0;
+    const bool is_unhealthy = was_found_unhealthy(a);
     return a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
            (is_unhealthy || a->client_status == ALLOC_FAILED || a->client_status == ALLOC_UNKNOWN);
 }

@@ -32,6 +32,8 @@ static int8_t health_of(const struct job *j, const struct task_group *g, const s
     const int8_t verdict = a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
     if (a->client_status != ALLOC_RUNNING)
         return a->client_status == ALLOC_PENDING ? TRI_UNSET : 0;
+    if (a->checks_failing && verdict != 0)
+        return TRI_UNSET;
     if (j->stable || verdict != TRI_UNSET || j->type != JOB_SYSTEM)
         return j->stable ? 1 : verdict;
     const nsec_t least = g->update ? g->update->min_healthy_time : DEFAULT_MIN_HEALTHY_TIME;

@@ -31,6 +31,7 @@ struct alloc_stub {
     const char *name, *ns, *node_name, *job_id, *task_group, *desired_description,
         *client_description;
     int32_t job_type, desired_status, client_status;
+    bool checks_failing;
     uint64_t job_version, create_index, modify_index;
     struct omap task_states;
     struct alloc_deployment_status *deployment_status;

@@ -57,6 +57,7 @@ static const struct field alloc_stub_fields[] = {
       .sub = &reschedule_tracker_schema),
     F(21, preempted_by, "PreemptedByAllocation", NULL, FT_UUID, CHG_NONE),
     F(26, next, "NextAllocation", NULL, FT_UUID, CHG_NONE),
+    F(28, checks_failing, "ChecksFailing", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
     F(27, preempted, "PreemptedAllocations", NULL, FT_UUIDS, CHG_NONE),
     F(22, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),

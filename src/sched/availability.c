@@ -25,8 +25,7 @@ static bool awaits_main_task(const struct allocation *x)
 
 bool alloc_has_relapsed(const struct allocation *x)
 {
-    return !alloc_terminal(x) && deployment_health_of(x) == 1 &&
-           (x->checks_failing || awaits_main_task(x));
+    return !alloc_terminal(x) && alloc_was_healthy(x) && (x->checks_failing || awaits_main_task(x));
 }
 
 /* Clients judge the allocations of services, and all members of a deployment. */

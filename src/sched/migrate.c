@@ -24,7 +24,7 @@ static int move_within_limit(struct reconciler *r, struct task_group *g, const s
         return 0;
     }
     out->updates.migrate++;
-    const bool is_last = !v->serving && (s == STANDING_SERVING || !others_live);
+    const bool is_last = !v->serving && (s >= STANDING_RELAPSED || !others_live);
     if (is_last && alloc_migrate_mode(x) == MIGRATE_KEEP_LAST)
         return add_place(r, replacement_of(g, x, STOP_MIGRATING), out);
     return move_now(r, g, x, out);

@@ -251,6 +251,10 @@ def test_scaling_down_stops_the_instance_whose_check_has_turned_critical(agent):
     wait_until(lambda: healthy(agent, first) and healthy(agent, second), what="two healthy ones")
     agent.host.run("rm", alloc_path(agent, first, "t/local/fine"))
     wait_until(lambda: agent.get(f"/v1/allocation/{first['ID']}").get("ChecksFailing"))
+    assert [a.get("ChecksFailing") for a in agent.allocs("two")].count(True) == 1
+    agent.cli("job", "scale", "-detach", "two", "3")
+    wait_until(lambda: {a["JobVersion"] for a in agent.allocs("two")} == {1}, what="the new count")
+    wait_until(lambda: healthy(agent, second), what="the verdict after the in-place update")
     agent.cli("job", "scale", "two", "1")
     assert [a["ID"] for a in agent.allocs("two") if a["DesiredStatus"] == "run"] == [second["ID"]]
     purge(agent, "two")

@@ -78,7 +78,8 @@ static bool is_ending_a_task(const struct alloc_runner *ar)
 /* The verdict is final, but the servers must know whether a healthy allocation still serves. */
 static void follow_checks(struct alloc_runner *ar, bool deployment)
 {
-    const bool is_failing = ar->health == 1 && !alloc_runner_is_stopping(ar) &&
+    ar->was_healthy |= ar->health == 1;
+    const bool is_failing = ar->was_healthy && !alloc_runner_is_stopping(ar) &&
                             ar->allocs->ops->passing_since(ar) == 0 &&
                             alloc_health_times(ar->home.group, deployment).by_checks;
     if (is_failing == ar->checks_failing)

@@ -124,6 +124,7 @@ struct alloc_runner {
     bool recording_end;  /* The write that sets end_recorded is in progress. */
     bool gone;           /* nothing of it is left running */
     int health;          /* TRI: deployment health as reported */
+    bool was_healthy;    /* It outlasts an in-place update, which clears `health`. */
     bool checks_failing; /* It is reported as that field of the allocation. */
     nsec_t received_at, health_at;
     struct client_timer *health_timer, *clock_timer;

@@ -33,6 +33,7 @@ struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x
         .create_index = x->create_index,
         .modify_index = x->modify_index,
         .task_states = x->task_states,
+        .checks_failing = x->checks_failing,
         .deployment_status = x->deployment_status,
         .reschedule_tracker = x->reschedule_tracker,
         .desired_transition = x->desired_transition,

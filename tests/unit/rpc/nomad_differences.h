@@ -15,6 +15,7 @@ static const struct difference ours_alone[] = {
     {"JobSummary", "Runs Outcome"},
     {"JobDispatchRequest", "Count"},
     {"Allocation", "Turn ChecksFailing"},
+    {"AllocListStub", "ChecksFailing"},
     {"MigrateStrategy", "StartFirst"},
     {"HostStats", "Timestamp"},
     {"JobApplyTagRequest", "Description"},
