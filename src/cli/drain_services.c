@@ -2,6 +2,7 @@
 /* Finds the services that a drain has left without a running instance. It reads only routes that
  * Nomad's servers have, too. */
 #include "cli/drain.h"
+#include "model/deployment.h"
 #include "model/job_services.h"
 #include "model/moving.h"
 #include "rpc/messages_volume.h"
@@ -78,20 +79,21 @@ static void keep_newest(const struct alloc_stub **newest, const struct alloc_stu
         *newest = a;
 }
 
-/* Health is decided once, so an allocation that ran before the drain counts even if it was late
- * long ago. A replacement has to pass its checks. */
+/* Nomad's clients report no recovery, so an allocation that ran before the drain counts even if it
+ * was late long ago. A replacement has to pass its checks. */
 static void count_instance(struct instances *found, const struct alloc_stub *a,
                            const struct task_group *g, nsec_t since)
 {
-    const int8_t health = a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
+    const bool is_good = verdict_is_good(a->deployment_status);
+    const bool is_bad = verdict_is_bad(a->deployment_status);
     const bool runs = a->client_status == ALLOC_RUNNING, waits = a->client_status == ALLOC_PENDING;
     const bool is_new = since && a->create_time >= since;
     const bool needs_verdict =
         is_new && group_has_checks(g) && g->migrate && streq(g->migrate->health_check, "checks");
     if (runs && !a->checks_failing &&
-        (health == TRI_UNSET ? !needs_verdict && has_run_steadily(a, g) : health || !is_new))
+        (is_good || (is_bad ? !is_new : !needs_verdict && has_run_steadily(a, g))))
         found->running++;
-    else if ((runs || waits) && health != 0 && !a->checks_failing)
+    else if ((runs || waits) && !is_bad && !a->checks_failing)
         keep_newest(&found->starting, a);
     else if (uuid_is_zero(&a->next))
         keep_newest(&found->failed, a);
@@ -167,7 +169,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
 
 static bool was_found_unhealthy(const struct alloc_stub *a)
 {
-    return a->checks_failing || (a->deployment_status && a->deployment_status->healthy == 0);
+    return a->checks_failing || verdict_is_bad(a->deployment_status);
 }
 
 static const char *describe(struct cli *c, const struct alloc_stub *a)
@@ -225,7 +227,7 @@ void drained_services_add_blocked(struct cli *c, const struct objs *allocs, stru
     struct drained_services seen = {.arena = c->arena};
     OBJS_FOR (struct allocation, a, *allocs) {
         const size_t n = seen.all.n;
-        if (!alloc_terminal(a) && a->deployment_status && a->deployment_status->healthy == 1)
+        if (!alloc_terminal(a) && verdict_is_good(a->deployment_status))
             drained_services_note(&seen, &(struct objs){(void *[]){a}, 1}, 0);
         if (seen.all.n > n)
             add_if_blocked(c, a, &seen.all.items[n], out);

@@ -174,6 +174,7 @@ static const struct field alloc_deployment_status_fields[] = {
     F(2, timestamp, "Timestamp", NULL, FT_TIME, B),
     F(3, canary, "Canary", NULL, FT_BOOL, B),
     F(4, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(5, recovered, "Recovered", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(alloc_deployment_status_schema, "AllocDeploymentStatus", alloc_deployment_status_fields);
 #undef S

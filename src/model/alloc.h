@@ -98,6 +98,7 @@ struct alloc_deployment_status {
     nsec_t timestamp;
     bool canary;
     uint64_t modify_index;
+    bool recovered; /* It was found unhealthy, and has since met the conditions for "healthy". */
 };
 /* The condition under which the scheduler stops an allocation that is marked for migration. The
  * numbers are part of the log. */

@@ -58,6 +58,16 @@ static inline int8_t deployment_health_of(const struct allocation *a)
 {
     return a && a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
 }
+/* These two tell what the verdict means for the service. An allocation that has recovered works,
+ * although its deployment still counts it as unhealthy. `s` may be NULL. */
+static inline bool verdict_is_good(const struct alloc_deployment_status *s)
+{
+    return s && (s->healthy == 1 || (s->healthy == 0 && s->recovered));
+}
+static inline bool verdict_is_bad(const struct alloc_deployment_status *s)
+{
+    return s && s->healthy == 0 && !s->recovered;
+}
 /* While it runs: what it waits for. */
 const char *deployment_running_text(const struct deployment *d);
 

@@ -5,8 +5,8 @@
 
 bool alloc_was_healthy(const struct allocation *x)
 {
-    const int8_t health = deployment_health_of(x);
-    return health == 1 || (health == TRI_UNSET && x->healthy_before_update);
+    return verdict_is_good(x->deployment_status) ||
+           (deployment_health_of(x) == TRI_UNSET && x->healthy_before_update);
 }
 
 /* The allocation's status stays `running` as long as any task runs, such as a sidecar. */
@@ -37,7 +37,7 @@ static bool gets_verdict(const struct allocation *x)
 enum standing alloc_standing(const struct allocation *x, const struct node *node)
 {
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
-        deployment_health_of(x) == 0)
+        verdict_is_bad(x->deployment_status))
         return STANDING_UNHEALTHY;
     if (alloc_has_relapsed(x))
         return STANDING_RELAPSED;

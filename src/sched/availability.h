@@ -6,15 +6,15 @@
 
 /* What an allocation contributes to its service. Lower values are given up first. */
 enum standing {
-    STANDING_UNHEALTHY, /* It was found unhealthy, has ended, or its node does not answer. */
+    STANDING_UNHEALTHY, /* It is unhealthy, has ended, or its node does not answer. */
     STANDING_STARTING,  /* Its tasks do not run yet, or wait for a restart. */
     STANDING_UNPROVEN,  /* It runs, but has not been found healthy. It may well serve. */
     STANDING_RELAPSED,  /* See alloc_has_relapsed(). It may serve again at any moment. */
     STANDING_SERVING,
 };
 
-/* Returns whether the last verdict on the allocation was "healthy". A verdict counts beyond an
- * in-place update, until the next one arrives. */
+/* Returns whether the last verdict on the allocation was "healthy", or it has recovered since. A
+ * verdict counts beyond an in-place update, until the next one arrives. */
 bool alloc_was_healthy(const struct allocation *x);
 /* Returns whether an allocation that was found healthy is restarting a main task or fails a check.
  */

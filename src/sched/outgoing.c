@@ -45,9 +45,14 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 struct successors {
     struct map nodes; /* They fill the group's place on these nodes. */
     int64_t reserved; /* They fill so many of a service's places. */
-    struct alloc_list unproven;
+    struct alloc_list displaceable;
     bool have_written; /* They may have converted the data in the group's volumes. */
 };
+
+static bool has_failed(const struct reconciler *r)
+{
+    return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;
+}
 
 static bool writes_for(const struct allocation *x, const struct task_group *reader)
 {
@@ -62,22 +67,40 @@ static bool writes_for(const struct allocation *x, const struct task_group *read
     return false;
 }
 
+/* Returns whether the allocation has only a part of the tasks of the outgoing group `g`, and the
+ * group that has the rest has failed. It is then no substitute, even if it serves. */
+static bool is_lone_half(const struct reconciler *r, const struct outgoing *o,
+                         const struct task_group *g, const struct allocation *x)
+{
+    const struct task_group *half =
+        has_failed(r) ? job_find_group(r->in->job, x->task_group) : NULL;
+    bool lacks_task = false, shares_task = false;
+    for (size_t i = 0; half && i < g->tasks.n; i++) {
+        const char *name = ((const struct task *)g->tasks.items[i])->name;
+        const bool has_task = group_find_task(half, name);
+        shares_task |= has_task;
+        lacks_task |= !has_task && group_find_task(o->successor, name);
+    }
+    return shares_task && lacks_task;
+}
+
 static int find_successors(struct reconciler *r, const struct outgoing *o,
                            const struct task_group *g, struct successors *ret)
 {
-    if (!budget_step(&r->budget, r->in->n_allocs * (1 + g->volumes.n)))
+    if (!budget_step(&r->budget, r->in->n_allocs * (g->tasks.n + g->volumes.n)))
         return -E2BIG;
     for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
         if (x->job_version <= o->version->version || job_find_group(o->version, x->task_group))
             continue;
-        const bool is_proven = standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
+        const bool is_substitute = is_proven(r, x) && !is_lone_half(r, o, g, x);
         const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
         ret->have_written |= alloc_has_begun(x) && writes_for(x, g);
-        if ((o->is_held_back ? is_proven : is_wanted) &&
+        if ((o->is_held_back ? is_substitute : is_wanted) &&
             map_put(&ret->nodes, uuid_key(&x->node_id), ret, NULL) < 0)
             return -ENOMEM;
-        if (!is_proven && may_outlive_group(r, x) && alloc_list_add(r->a, &ret->unproven, x) < 0)
+        if (!is_substitute && may_outlive_group(r, x) &&
+            alloc_list_add(r->a, &ret->displaceable, x) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -131,9 +154,10 @@ static int add_requests(struct reconciler *r, const struct outgoing *o,
             e = add_outgoing_request(r, o, *p);
     }
     map_free(&s.nodes);
-    if (e < 0 || !r->deployment || r->deployment->status != DEPLOYMENT_FAILED)
+    if (e < 0 || !has_failed(r))
         return e;
-    return offer_vacancies(r, g, &s.unproven, (struct vacancy_terms){STOP_FALLING_BACK, INT64_MAX});
+    return offer_vacancies(r, g, &s.displaceable,
+                           (struct vacancy_terms){STOP_FALLING_BACK, INT64_MAX});
 }
 
 int outgoing_take_result(struct reconciler *r, const struct outgoing *o,

@@ -68,6 +68,7 @@ struct outgoing {
     struct job *version; /* It is the last one that had the group. */
     size_t group;        /* It is the index in the result's groups. */
     struct alloc_list allocs;
+    const struct task_group *successor;
     int64_t substitutes; /* So many allocations of other groups serve in its place. */
     int64_t reserved;    /* So many more places are left to a successor that is still trying. */
     bool is_held_back;   /* The successor is held back. */
@@ -99,6 +100,8 @@ struct reconciler {
     bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
     bool stays_paused; /* The deployment that begins now takes over the pause of the last one. */
     struct group_versions versions;
+    bool knows_first_rescaled;
+    uint64_t first_rescaled;  /* It caches first_rescaled_version(). */
     int8_t is_like_milestone; /* It caches a comparison of the whole job; 0: none was made yet. */
     struct alloc_list
         removed; /* The job no longer has their groups, and they may_outlive_group(). */
@@ -127,6 +130,11 @@ static inline bool is_of_purged_job(const struct job *j, const struct allocation
 int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client);
 bool node_lost(const struct reconciler *r, const struct allocation *x);
 enum standing standing_of(const struct reconciler *r, const struct allocation *x);
+/* A system job's allocation outside of a deployment counts as serving without a verdict. */
+static inline bool is_proven(const struct reconciler *r, const struct allocation *x)
+{
+    return standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
+}
 /* Returns the newest stored version of the job below that number, or NULL. */
 static inline const struct job *version_before(const struct reconciler *r, uint64_t version)
 {
@@ -238,7 +246,8 @@ bool awaits_promotion(const struct reconciler *r, const struct allocation *x);
 
 /* rollout.c, in this order; `on`: the group has deployments. */
 struct rollout {
-    bool on, waits; /* waits: nothing but replacements until it is resumed or promoted */
+    bool on, waits;   /* waits: nothing but replacements until it is resumed or promoted */
+    bool spares_last; /* The next step would stop all that serves for a version that has failed. */
     const struct deployment_state *known; /* of the deployment there is; or NULL */
     int64_t canaries;                     /* to be promoted first */
 };

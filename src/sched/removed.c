@@ -206,6 +206,7 @@ static int decide(struct removal *m, size_t k, bool may_be_outgoing)
     const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
                                .group = k,
                                .allocs = m->groups[k].allocs,
+                               .successor = r->in->job->task_groups.items[s->successor],
                                .substitutes = p->serving + s->namesakes,
                                .reserved =
                                    p->is_held_back ? 0 : p->running + p->failed - p->serving,

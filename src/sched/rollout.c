@@ -74,16 +74,24 @@ static bool has_outdated_allocs(struct reconciler *r)
     return false;
 }
 
+/* Returns the earliest version from which the job has only been scaled. */
+static uint64_t first_rescaled_version(struct reconciler *r)
+{
+    const struct job *j = r->in->job;
+    for (const struct job *v = j; !r->knows_first_rescaled && v && job_is_rescaled(v, j);
+         v = version_before(r, v->version))
+        r->first_rescaled = v->version;
+    r->knows_first_rescaled = true;
+    return r->first_rescaled;
+}
+
 /* Scaling makes a new version, but it is no reason to resume an update or to try it again. */
 static bool is_scaled_since(struct reconciler *r, const struct deployment *d)
 {
     const struct job *j = r->in->job;
     if (d->job_create_index != j->create_index || !d->task_groups.n || !r->in->has_format_6)
         return false;
-    const struct job *v = j;
-    while (v && v->version > d->job_version && job_is_rescaled(v, j))
-        v = version_before(r, v->version);
-    return v && v->version == d->job_version && job_is_rescaled(v, j) && has_outdated_allocs(r);
+    return first_rescaled_version(r) <= d->job_version && has_outdated_allocs(r);
 }
 
 static int inherit_failure(struct reconciler *r, const struct deployment *failed)
@@ -261,6 +269,24 @@ static int64_t canaries_wanted(const struct reconciler *r, const struct update_s
     return r->everywhere ? system_canaries(u, n_replaced) : u->canary;
 }
 
+/* Scaling down removes unhealthy allocations first, and with them the reason why the update had
+ * halted. Returns whether only such allocations have tried what the job says now. */
+static bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s)
+{
+    uint64_t newest_bad = 0, newest_good = 0;
+    for (size_t i = 0; i < s->older.n; i++) {
+        const struct allocation *x = s->older.items[i];
+        if (!is_of_purged_job(r->in->job, x) && !alloc_is_canary(x) &&
+            verdict_is_bad(x->deployment_status))
+            newest_bad = MAX(newest_bad, x->job_version);
+    }
+    for (size_t i = 0; newest_bad && i < s->keep.n; i++)
+        if (alloc_was_healthy(s->keep.items[i]))
+            newest_good = MAX(newest_good, s->keep.items[i]->job_version);
+    return newest_bad > newest_good && newest_bad >= first_rescaled_version(r) &&
+           newest_good < first_rescaled_version(r);
+}
+
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
                   struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out)
 {
@@ -272,6 +298,8 @@ int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets 
         ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
         ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
         ro->waits = held || ro->canaries > 0;
+        ro->spares_last = outdated->n && !r->everywhere && u && g->count <= u->max_parallel &&
+                          has_only_failed_trials(r, s);
     }
     versions_begin(r, s, ro->waits);
     if (held || !ro->canaries || r->everywhere)
@@ -294,7 +322,8 @@ int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group
     const struct update_strategy *u = rollout_strategy(r, g);
     if (!u || u->max_parallel <= 0)
         return ro->waits ? 0 : INT64_MAX;
-    if (ro->waits || has_unhealthy_member(r, &s->keep) || has_unhealthy_member(r, &s->failed))
+    if (ro->waits || ro->spares_last || has_unhealthy_member(r, &s->keep) ||
+        has_unhealthy_member(r, &s->failed))
         return 0;
     return u->max_parallel;
 }
@@ -333,12 +362,6 @@ static int begin(struct reconciler *r, const struct task_group *g, int64_t total
     s->desired_total = total;
     s->desired_canaries = canaries;
     return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
-}
-
-/* A system job's allocation outside of a deployment counts as serving without a verdict. */
-static bool is_proven(const struct reconciler *r, const struct allocation *x)
-{
-    return standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
 }
 
 static void note_progress(const struct reconciler *r, const struct task_group *g,

@@ -48,7 +48,7 @@ export function verdictOf(job) {
 }
 
 /** @param {Alloc} a */
-const isUnhealthy = (a) => a.DeploymentStatus?.Healthy === false;
+const isUnhealthy = (a) => a.DeploymentStatus?.Healthy === false && !a.DeploymentStatus.Recovered;
 
 /**
  * The task that is in trouble, and what its events say; undefined: all is well.

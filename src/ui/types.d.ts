@@ -137,7 +137,7 @@ interface Alloc extends Named {
   ModifyTime: number;
   Job?: Job | null;
   TaskStates: Dict<TaskState>;
-  DeploymentStatus: { Healthy: boolean | null; Canary: boolean } | null;
+  DeploymentStatus: { Healthy: boolean | null; Canary: boolean; Recovered?: boolean } | null;
   DesiredTransition: { Migrate: boolean | null } | null;
   AllocatedResources: {
     Tasks: Dict<Capacity>;

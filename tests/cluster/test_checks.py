@@ -242,12 +242,38 @@ def test_a_check_that_changes_in_place_has_to_pass_again(agent):
     purge(agent, "moved")
 
 
-def test_scaling_down_stops_the_instance_whose_check_has_turned_critical(agent):
-    script = "cd $NOMAD_TASK_DIR; touch fine; exec python3 -m http.server $NOMAD_PORT_http"
+def run_two_file_servers(agent, name, prepare):
+    """Their checks pass while the file `local/fine` exists. Returns them in the order of names."""
+    script = f"cd $NOMAD_TASK_DIR; {prepare}; exec python3 -m http.server $NOMAD_PORT_http"
     service = f'service {{\n port = "http"\n provider = "nomad"\n {check("http", path="/fine")}\n}}'
     group = 'network {\n port "http" {}\n}\n' + service
-    agent.run_job(job("two", script, count=2, in_group=group, in_job=BRIEF_UPDATE, memory=64))
-    first, second = sorted(agent.wait_allocs("two", count=2), key=lambda a: a["Name"])
+    agent.run_job(job(name, script, count=2, in_group=group, in_job=BRIEF_UPDATE, memory=64))
+    return sorted(agent.wait_allocs(name, count=2), key=lambda a: a["Name"])
+
+
+def test_an_unhealthy_instance_serves_once_its_checks_pass(agent):
+    def read():
+        return agent.get(f"/v1/allocation/{second['ID']}")
+
+    first, second = run_two_file_servers(agent, "late", "true")
+    wait_until(lambda: healthy(agent, first) is False and healthy(agent, second) is False)
+    fine = alloc_path(agent, second, "t/local/fine")
+    agent.host.run("touch", fine)
+    wait_until(lambda: read()["DeploymentStatus"].get("Recovered"), what="the recovery")
+    assert healthy(agent, second) is False
+    restart_hard(agent)
+    agent.host.run("rm", fine)
+    wait_until(lambda: read().get("ChecksFailing"), what="the failing check")
+    assert read()["DeploymentStatus"]["Recovered"]
+    agent.host.run("touch", fine)
+    wait_until(lambda: not read().get("ChecksFailing"), what="the passing check")
+    agent.cli("job", "scale", "late", "1")
+    assert [a["ID"] for a in agent.allocs("late") if a["DesiredStatus"] == "run"] == [second["ID"]]
+    purge(agent, "late")
+
+
+def test_scaling_down_stops_the_instance_whose_check_has_turned_critical(agent):
+    first, second = run_two_file_servers(agent, "two", "touch fine")
     wait_until(lambda: healthy(agent, first) and healthy(agent, second), what="two healthy ones")
     agent.host.run("rm", alloc_path(agent, first, "t/local/fine"))
     wait_until(lambda: agent.get(f"/v1/allocation/{first['ID']}").get("ChecksFailing"))

@@ -58,8 +58,16 @@ enum alloc_health alloc_health_decide(const struct alloc_fsm_task *tasks, size_t
 
 static void tell(struct alloc_runner *ar, bool healthy)
 {
-    ar->health = healthy;
+    ar->health = ar->was_healthy = healthy;
     ar->health_at = now_wall();
+    alloc_runner_changed(ar);
+}
+
+/* The verdict is final, because a deployment goes by it. The scheduler must still know that the
+ * allocation works by now. */
+static void tell_recovery(struct alloc_runner *ar)
+{
+    ar->was_healthy = true;
     alloc_runner_changed(ar);
 }
 
@@ -75,10 +83,9 @@ static bool is_ending_a_task(const struct alloc_runner *ar)
     return false;
 }
 
-/* The verdict is final, but the servers must know whether a healthy allocation still serves. */
+/* The servers must know whether a healthy allocation still serves. */
 static void follow_checks(struct alloc_runner *ar, bool deployment)
 {
-    ar->was_healthy |= ar->health == 1;
     const bool is_failing = ar->was_healthy && !alloc_runner_is_stopping(ar) &&
                             ar->allocs->ops->passing_since(ar) == 0 &&
                             alloc_health_times(ar->home.group, deployment).by_checks;
@@ -94,12 +101,15 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     nsec_t at = 0;
     bool deployment = !uuid_is_zero(&ar->home.alloc->deployment_id);
     follow_checks(ar, deployment);
-    if ((!deployment && ar->job->job->type != JOB_SERVICE) || ar->health != TRI_UNSET ||
+    const bool is_judged = ar->health != TRI_UNSET;
+    if ((!deployment && ar->job->job->type != JOB_SERVICE) || (is_judged && ar->was_healthy) ||
         ar->home.alloc->desired_status != ALLOC_RUN || ar->removed)
         return;
     struct health_times times = alloc_health_times(ar->home.group, deployment);
     if (times.by_people)
         return;
+    if (is_judged)
+        times.healthy_deadline = INT64_MAX - ar->received_at;
     cleanup_free struct alloc_fsm_task *t = calloc(ar->home.n_tasks + 1, sizeof(*t));
     for (size_t i = 0; t && i < ar->home.n_tasks; i++)
         t[i] = (struct alloc_fsm_task){.role = alloc_task_role(ar->home.tasks[i].task),
@@ -111,8 +121,17 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     const nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
     enum alloc_health h = alloc_health_decide(t, ar->home.n_tasks, times, ar->received_at,
                                               passing_since, now_wall(), &at);
-    if (h == HEALTH_WAIT)
+    if (h == HEALTH_WAIT && at < INT64_MAX)
         alloc_runner_look_at(ar, &ar->health_timer, at);
-    else
+    else if (h != HEALTH_WAIT && !is_judged)
         tell(ar, h == HEALTH_GOOD);
+    else if (h == HEALTH_GOOD)
+        tell_recovery(ar);
+}
+
+struct alloc_deployment_status alloc_runner_verdict(const struct alloc_runner *ar)
+{
+    return (struct alloc_deployment_status){.healthy = (int8_t)ar->health,
+                                            .timestamp = ar->health_at,
+                                            .recovered = ar->health == 0 && ar->was_healthy};
 }

@@ -7,15 +7,13 @@
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
 
-#define KEEP_TIME (24 * NSEC_HOUR)
-
 void alloc_runner_keep_disk(struct alloc_runner *ar)
 {
     const int32_t type = ar->home.alloc->job->type;
     if ((type != JOB_SERVICE && type != JOB_SYSTEM) || !alloc_runner_takes_data(ar) ||
         ar->data_taken || (ar->done && !alloc_data_is_there(&ar->home.dir, &ar->home)))
         return;
-    ar->disk_kept_until = now_wall() + KEEP_TIME;
+    ar->disk_kept_until = now_wall() + KEPT_DISK_TIME;
     log_warn("client",
              "the ephemeral disk of allocation %s (%s) is kept for 24 hours in %s, or until the "
              "next allocation of that name on this node takes it over",
@@ -38,7 +36,7 @@ static bool is_newer(const struct alloc_runner *kept, const struct alloc_runner 
 {
     const nsec_t ended = alloc_runner_ended_at(other);
     return other->received_at < kept->received_at &&
-           (other->removed || (ended && ended < kept->disk_kept_until - KEEP_TIME));
+           (other->removed || (ended && ended < kept->disk_kept_until - KEPT_DISK_TIME));
 }
 
 struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,

@@ -140,8 +140,7 @@ static void encode_record(void *runner, struct buf *out)
                                .setup_unfinished = ar->setup_unfinished,
                                .namespace_user = *ar->home.namespace_user,
                                .checks = ar->checks_record};
-    struct alloc_deployment_status health = {.healthy = (int8_t)ar->health,
-                                             .timestamp = ar->health_at};
+    struct alloc_deployment_status health = alloc_runner_verdict(ar);
     rec.health = &health;
     rec.network = ar->home.network ? &ar->home.network->status : NULL;
     out->failed = !a;
@@ -402,6 +401,8 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
     if (rec && rec->health) {
         ar->health = rec->health->healthy;
         ar->health_at = rec->health->timestamp;
+        ar->was_healthy = ar->health == TRI_UNSET ? alloc->healthy_before_update
+                                                  : ar->health || rec->health->recovered;
     }
     r = enlist(ar, rec ? &rec->tasks : NULL);
     ar->end_recorded = rec && all_dead(ar);

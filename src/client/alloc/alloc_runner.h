@@ -117,14 +117,14 @@ struct alloc_runner {
     bool destroying;
     bool freeing;        /* Its record can no longer be encoded. */
     bool held;           /* its host restarted: it waits for what the servers want now */
-    bool returns;        /* ... and goes on: its tasks do once it is ready again */
+    bool returns;        /* The servers still want it, so its tasks start once it is ready. */
     bool done;           /* all tasks dead, seen by the deferred pass */
     bool end_recorded;   /* and told to nobody before: what the servers know as done must not run
                             again after a power cut */
     bool recording_end;  /* The write that sets end_recorded is in progress. */
     bool gone;           /* nothing of it is left running */
     int health;          /* TRI: deployment health as reported */
-    bool was_healthy;    /* It outlasts an in-place update, which clears `health`. */
+    bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* It is reported as that field of the allocation. */
     nsec_t received_at, health_at;
     struct client_timer *health_timer, *clock_timer;
@@ -231,6 +231,7 @@ extern const struct step step_alloc_record, step_alloc_directory, step_alloc_sec
     step_alloc_memory, step_alloc_data, step_alloc_tasks, step_alloc_slice, step_alloc_network,
     step_alloc_shares;
 
+#define KEPT_DISK_TIME (24 * NSEC_HOUR)
 /* alloc_kept_disk.c: keeps the disk of an allocation that is about to be removed because the
  * servers have another state now. */
 void alloc_runner_keep_disk(struct alloc_runner *ar);
@@ -270,3 +271,5 @@ void alloc_move_cancel(struct alloc_runner *ar);
 
 /* alloc_health.c (pure part: alloc_health.h) */
 void alloc_runner_check_health(struct alloc_runner *ar);
+/* Returns the verdict as it is reported and recorded. */
+struct alloc_deployment_status alloc_runner_verdict(const struct alloc_runner *ar);

@@ -83,7 +83,7 @@ static bool is_undone_by_restore(const struct client *c, const struct alloc_runn
     if (ar->listed_in)
         return ar->listed_in != c->epoch;
     return ar->home.alloc->create_time < restored &&
-           (is_unfinished(ar) || now_wall() - restored < 24 * NSEC_HOUR);
+           (is_unfinished(ar) || now_wall() - restored < KEPT_DISK_TIME);
 }
 
 static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply,

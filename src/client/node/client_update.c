@@ -84,10 +84,9 @@ static int add_health(struct arena *a, struct alloc_runner *ar, struct allocatio
     struct alloc_deployment_status *d = model_new(&alloc_deployment_status_schema, a);
     if (!d)
         return -ENOMEM;
+    *d = alloc_runner_verdict(ar);
     if (ar->home.alloc->deployment_status)
         d->canary = ar->home.alloc->deployment_status->canary;
-    d->healthy = (int8_t)ar->health;
-    d->timestamp = ar->health_at;
     to->deployment_status = d;
     return 0;
 }

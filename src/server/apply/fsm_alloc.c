@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/deployment.h"
 #include "model/moving.h"
 #include "server/apply/fsm_parts.h"
 
@@ -10,6 +11,7 @@ static void merge_health(struct fsm_apply *f, struct allocation *a,
     if (!s && !(s = model_new(&alloc_deployment_status_schema, f->arena)))
         abort();
     s->healthy = update->healthy;
+    s->recovered = f->cmd->version >= 6 && update->recovered;
     s->timestamp = update->timestamp;
     s->modify_index = f->result->index;
     a->deployment_status = s;
@@ -19,12 +21,13 @@ static void merge_health(struct fsm_apply *f, struct allocation *a,
 static void doubt_health(struct fsm_apply *f, struct allocation *a)
 {
     struct alloc_deployment_status *s = a->deployment_status;
-    const struct deployment *d = a->client_status == ALLOC_FAILED && s && s->healthy == 1
+    const struct deployment *d = a->client_status == ALLOC_FAILED && verdict_is_good(s)
                                      ? state_get_deployment(f->snap, &a->deployment_id)
                                      : NULL;
     if (!d || deployment_terminal(d))
         return;
     s->healthy = 0;
+    s->recovered = false;
     s->timestamp = f->cmd->now;
 }
 

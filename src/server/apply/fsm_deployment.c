@@ -381,6 +381,7 @@ static void set_health(struct fsm_apply *f, const struct deployment *d, const st
             continue; /* An earlier release has logged the ID more than once. */
         struct allocation *own = own_alloc(f, x);
         own->deployment_status->healthy = healthy;
+        own->deployment_status->recovered = false;
         own->deployment_status->timestamp = f->cmd->now;
         state_upsert_alloc(f->st, own);
     }

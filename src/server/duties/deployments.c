@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "model/constraint.h"
+#include "model/moving.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_home.h"
@@ -54,7 +55,8 @@ static struct counted count(const struct look *l, const struct task_group *g,
         bool ours = uuid_eq(&x->deployment_id, &l->d->id);
         if (!stays)
             continue;
-        bool good = ours && health == 1 && !alloc_terminal(x);
+        const bool has_successor = alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation);
+        bool good = ours && health == 1 && !alloc_terminal(x) && !has_successor;
         c.healthy += good;
         if (good && alloc_has_relapsed(x))
             c.relapsed_at = c.relapsed++ ? MIN(c.relapsed_at, x->modify_time) : x->modify_time;

@@ -116,11 +116,21 @@ static bool links_to_stopping(const struct walk *w, const struct allocation *x)
     return x && x->desired_status != ALLOC_RUN && !alloc_client_terminal(x);
 }
 
+/* After scaling down, only this allocation shows that the update under way does not work. */
+static bool halts_update(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    if (!j || j->type != JOB_SERVICE || !verdict_is_bad(x->deployment_status) ||
+        !streq(x->desired_description, STOP_NOT_NEEDED))
+        return false;
+    const struct deployment *d = state_latest_deployment(w->snap, j->ns, j->id);
+    return d && !deployment_terminal(d);
+}
+
 static bool alloc_goes(const struct walk *w, const struct job *j, const struct allocation *x)
 {
     return alloc_client_terminal(x) && !is_needed(w, j, x) &&
            is_old(w, x->modify_time, eval_threshold(w, x->job->type)) && !leads_to_data(w, j, x) &&
-           !links_to_stopping(w, x);
+           !links_to_stopping(w, x) && !halts_update(w, j, x);
 }
 
 /* *ret_changed: when it or the last of its allocations did. */

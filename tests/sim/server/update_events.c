@@ -11,7 +11,8 @@ enum {
     IS_OLD = 1 << 3,
     NO_VERDICT = 1 << 4,
     IS_HEALTHY = 1 << 5,
-    LAST = 1 << 6, /* The last one by name is wanted instead of the first. */
+    IS_UNHEALTHY = 1 << 6, /* It has not recovered either. */
+    LAST = 1 << 7,         /* The last one by name is wanted instead of the first. */
 };
 
 static bool matches(const struct moment *m, const struct allocation *a, unsigned wanted)
@@ -19,10 +20,11 @@ static bool matches(const struct moment *m, const struct allocation *a, unsigned
     const struct node *n = state_get_node(m->snap, &a->node_id);
     const int8_t health = deployment_health_of(a);
     const bool is_judged = !m->set->system || !uuid_is_zero(&a->deployment_id);
-    const unsigned has = (alloc_is_canary(a) ? IS_CANARY : NO_CANARY) |
-                         (a->job_version == m->job->version ? IS_NEW : IS_OLD) |
-                         (health == TRI_UNSET && is_judged ? NO_VERDICT : 0) |
-                         (health == 1 ? IS_HEALTHY : 0) | LAST;
+    const unsigned has =
+        (alloc_is_canary(a) ? IS_CANARY : NO_CANARY) |
+        (a->job_version == m->job->version ? IS_NEW : IS_OLD) |
+        (health == TRI_UNSET && is_judged ? NO_VERDICT : 0) | (health == 1 ? IS_HEALTHY : 0) |
+        (health == 0 && !a->deployment_status->recovered ? IS_UNHEALTHY : 0) | LAST;
     return !alloc_terminal(a) && n && !node_is_away(n) && (has & wanted) == wanted;
 }
 
@@ -98,6 +100,14 @@ static bool all_recover(const struct moment *m)
         if (matches(m, a, IS_HEALTHY))
             update_report(m->w, a, ALLOC_RUNNING, 1);
     return true;
+}
+
+static bool unhealthy_one_recovers(const struct moment *m)
+{
+    const struct allocation *a = choose(m, IS_UNHEALTHY);
+    if (a)
+        update_report_recovery(m->w, a);
+    return a;
 }
 
 static bool is_stopped(const struct moment *m, unsigned which)
@@ -433,6 +443,7 @@ static bool is_idle(const struct moment *m)
     X(old_critical, "an old one's check turns critical", STORY,                                    \
       relapses(m, IS_OLD, RELAPSE_CHECK))                                                          \
     X(recovered, "all recover", STORY, all_recover(m))                                             \
+    X(late, "an unhealthy one recovers", STORY, unhealthy_one_recovers(m))                         \
     X(bad_datacenter, "the datacenter is misspelt", STORY, datacenter_is_misspelt(m))              \
     X(collected, "garbage is collected", STORY, garbage_is_collected(m))                           \
     X(joins, "a node joins", STORY, node_joins(m))                                                 \

@@ -31,7 +31,7 @@ void update_pass(struct world *w, nsec_t t)
 }
 
 static void report(struct world *w, const struct allocation *a, int status, int8_t health,
-                   enum relapse how)
+                   enum relapse how, bool recovered)
 {
     struct rpc_call *call = world_call("Node.UpdateAlloc");
     struct alloc_update_args *args = call->args;
@@ -40,6 +40,7 @@ static void report(struct world *w, const struct allocation *a, int status, int8
             args->c.auth_token = arena_strdup(call->arena, UUID_Z(&w->hosts[i].secret));
     struct allocation *x = host_report(call->arena, &a->id, JOB_SERVICE, status, w->v.now);
     x->deployment_status->healthy = health;
+    x->deployment_status->recovered = recovered;
     struct task_state *main_task = x->task_states.items[0].value;
     main_task->started_at = a->create_time;
     if (how == RELAPSE_RESTART)
@@ -53,12 +54,18 @@ static void report(struct world *w, const struct allocation *a, int status, int8
 
 void update_report(struct world *w, const struct allocation *a, int status, int8_t health)
 {
-    report(w, a, status, health, RELAPSE_NONE);
+    report(w, a, status, health, RELAPSE_NONE,
+           health == 0 && a->deployment_status && a->deployment_status->recovered);
 }
 
 void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how)
 {
-    report(w, a, ALLOC_RUNNING, 1, how);
+    report(w, a, ALLOC_RUNNING, 1, how, false);
+}
+
+void update_report_recovery(struct world *w, const struct allocation *a)
+{
+    report(w, a, ALLOC_RUNNING, 0, RELAPSE_NONE, true);
 }
 
 /* Clients start what is new and end what is to end, at once. */

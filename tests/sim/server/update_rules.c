@@ -27,7 +27,7 @@ bool check_serves(const struct snap *snap, const struct allocation *a)
     return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING && n &&
            !a->checks_failing && !restarts_main_task(a) && !node_is_away(n) &&
            (is_system || !alloc_is_canary(a)) &&
-           (health == 1 || (health == TRI_UNSET && is_trusted));
+           (health == TRI_UNSET ? is_trusted : health == 1 || a->deployment_status->recovered);
 }
 
 /* --- safety --- */

@@ -53,6 +53,8 @@ struct story {
 #define JUDGED "the first one is judged"
 #define CRASH "a new one fails", "half a minute passes"
 #define BAD_UPDATE "a bad version is run", JUDGED
+#define LATE "the new one is found unhealthy"
+#define RECOVERS "an unhealthy one recovers"
 #define BAD_RENAMING "a bad group is renamed", JUDGED, "failed by a person"
 
 static const struct story stories[] = {
@@ -248,6 +250,23 @@ static const struct story stories[] = {
     {JOB(1, .reverts = true),
      {"a huge version is run", "the count rises", JUDGED, "the deadline passes"},
      "running 0:0? 1:0?"},
+    {JOB(1, .hangs = true),
+     {"the count rises", LATE, LATE, "the deadline passes", RECOVERS, RECOVERS, BAD_UPDATE,
+      "the deadline passes", "the count falls"},
+     "failed 1:2-"},
+    {JOB(2, .hangs = true),
+     {"the count rises", LATE, LATE, LATE, RECOVERS, RECOVERS, RECOVERS, "a bad version is run",
+      "the count falls"},
+     "running 1:0? 2:2-"},
+    {JOB(1), {"a good version is run", LATE, RECOVERS, "the deadline passes"}, "failed 0:0-"},
+    {JOB(2, .hangs = true), {BAD_UPDATE, "the count falls"}, "running 1:2+"},
+    {JOB(2, .hangs = true), {BAD_UPDATE, "the count falls", "the deadline passes"}, "failed 1:2+"},
+    {JOB(2, .reverts = true),
+     {BAD_UPDATE, "the count falls", "the deadline passes"},
+     "running 1:0?"},
+    {JOB(2), {BAD_UPDATE, "the count falls", "half a minute passes"}, "running 1:2+"},
+    {JOB(2), {BAD_UPDATE, "the count falls", "a good version is run"}, "running 0:0?"},
+    {JOB(2), {"a good version is run", "the count falls"}, "running 0:0?"},
 
     /* Liveness. */
     {JOB(1), {"a bad version changes `sticky`", JUDGED, "failed by a person"}, "failed 0:1?"},
@@ -322,6 +341,10 @@ static const struct story stories[] = {
      {"the count rises", "a new one fails"},
      "running 1:0?"},
     {JOB(2, .system = true), {"a huge version is run", "the deadline passes"}, "failed 0:1+ 0:1+"},
+    {JOB(2, .start_first = true, .nodes = 1),
+     {"a node joins", "a new one's node is drained", LATE, "the count falls", JUDGED,
+      "the deadline passes"},
+     "failed 1:0+drained 1:0?"},
 
     /* Honesty. */
     {JOB(2, .system = true),
@@ -352,6 +375,12 @@ static const struct story stories[] = {
     {JOB(1, .start_first = true),
      {"a new one's node is drained", "the drain is forced"},
      "successful 0:0?"},
+    {JOB(1, .start_first = true),
+     {"a new one's node is drained", LATE, RECOVERS},
+     "successful 0:0-"},
+    {JOB(2, .nodes = 1),
+     {"a node joins", "a new one's node is drained", LATE, RECOVERS},
+     "successful 0:0- 1:0?"},
 };
 
 static const struct update_event *event_named(const char *what)

@@ -69,6 +69,8 @@ void update_report(struct world *w, const struct allocation *a, int status, int8
 /* Reports that a healthy allocation does not serve, although its status stays `running`. */
 enum relapse { RELAPSE_NONE, RELAPSE_RESTART, RELAPSE_CHECK };
 void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how);
+/* Reports that an allocation which was found unhealthy has recovered. */
+void update_report_recovery(struct world *w, const struct allocation *a);
 /* Runs until only another event can change something. */
 void update_settle(struct world *w);
 /* Starts a new leader with that state and index. */

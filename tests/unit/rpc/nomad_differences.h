@@ -16,6 +16,7 @@ static const struct difference ours_alone[] = {
     {"JobDispatchRequest", "Count"},
     {"Allocation", "Turn ChecksFailing"},
     {"AllocListStub", "ChecksFailing"},
+    {"AllocDeploymentStatus", "Recovered"},
     {"MigrateStrategy", "StartFirst"},
     {"HostStats", "Timestamp"},
     {"JobApplyTagRequest", "Description"},
