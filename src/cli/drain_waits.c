@@ -7,7 +7,7 @@
 
 static bool wants_away(const struct allocation *a, const struct evaluation *e)
 {
-    bool told = alloc_is_told_to_migrate(a);
+    bool told = alloc_is_told_to_leave(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
            (told ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
 }
@@ -179,7 +179,7 @@ static bool went_without(const struct allocation *next, nsec_t since, const char
 static bool disk_is_awaited(struct cli *c, const struct allocation *a)
 {
     struct job *j = NULL;
-    if (!alloc_wants_data(a) || !alloc_is_told_to_migrate(a) || !alloc_has_begun(a))
+    if (!alloc_wants_data(a) || !alloc_is_told_to_leave(a) || !alloc_has_begun(a))
         return false;
     const char *path =
         arena_printf(c->arena, "/v1/job/%s?namespace=%s", url_escape(c, a->job_id), nonull(a->ns));

@@ -42,6 +42,19 @@ static inline bool alloc_is_handing_over(const struct allocation *a)
     return !alloc_terminal(a) && alloc_migrate_mode(a) == MIGRATE_START_FIRST;
 }
 
+/* Returns whether a failed allocation is to be replaced at once, whatever its policy says. */
+static inline bool alloc_is_forced(const struct allocation *a)
+{
+    return a->desired_transition && a->desired_transition->force_reschedule == 1;
+}
+
+/* Returns whether a drain or a user has asked for its replacement, whether it runs or has failed.
+ */
+static inline bool alloc_is_told_to_leave(const struct allocation *a)
+{
+    return alloc_is_told_to_migrate(a) || (a->client_status == ALLOC_FAILED && alloc_is_forced(a));
+}
+
 /* Its group wants the data of the one that it replaces, from other nodes too. */
 static inline bool alloc_wants_data(const struct allocation *a)
 {

@@ -2,6 +2,7 @@
 /* Decides when a failed allocation is replaced: at once if another version takes its place, and
  * otherwise as its reschedule policy says. */
 #include "model/deployment.h"
+#include "model/moving.h"
 #include "sched/reconcile_impl.h"
 
 #define RESCHEDULE_WINDOW NSEC_SEC

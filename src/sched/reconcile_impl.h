@@ -140,11 +140,6 @@ static inline const struct job *version_before(const struct reconciler *r, uint6
 {
     return r->in->version_cb ? r->in->version_cb(r->in->ctx, version) : NULL;
 }
-/* Somebody wants another in its place. */
-static inline bool alloc_is_forced(const struct allocation *x)
-{
-    return x->desired_transition && x->desired_transition->force_reschedule == 1;
-}
 static inline bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || is_of_purged_job(j, x);

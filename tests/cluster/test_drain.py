@@ -236,6 +236,23 @@ def output_on(server, node):
     return server.cli("alloc", "logs", alloc["ID"]).stdout
 
 
+def test_the_disk_of_a_failed_allocation_leaves_before_the_drain_ends(agents):
+    server, two, three = agents
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    group = f"""{QUICK}
+        ephemeral_disk {{ migrate = true }}
+        restart {{ attempts = 0 }}
+        reschedule {{ delay = "1h" }}"""
+    script = RUNS.replace("exec", "test $(wc -l < runs) = 2 && exec")
+    server.run_job(job("keeps", script, in_group=group))
+    wait_until(lambda: any(a["FollowupEvalID"] for a in server.allocs("keeps")), what="the failure")
+    server.cli("node", "eligibility", "-enable", spare)
+    drain(server, two)
+    assert [a for a in server.allocs("keeps") if a["NodeName"] == "h3"]
+    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
+
+
 def test_a_disk_migrates_although_its_task_was_renamed(agents):
     server = agents[0]
     server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2").replace('task "t"', 'task "old"'))

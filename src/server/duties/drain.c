@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "model/moving.h"
 #include "sched/availability.h"
+#include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/duties/drain_volumes.h"
 #include "state/by_group.h"
@@ -19,8 +20,9 @@ struct pass {
     /* Allocations that are told to go, and the evaluations of their jobs. */
     struct command *move[MIGRATE_START_FIRST + 1]; /* to other nodes, by enum migrate_mode */
     struct command *end;                           /* batch work, which is not placed again */
-    struct command *done;                          /* nodes that are empty */
-    struct map services;                           /* jobs whose allocations go a few at a time */
+    struct command *reschedule; /* These have failed, and their disks are to migrate. */
+    struct command *done;       /* nodes that are empty */
+    struct map services;        /* jobs whose allocations go a few at a time */
     struct map evaluated[MIGRATE_START_FIRST + 1]; /* jobs that have an evaluation in an order */
     struct map outlooks;                           /* It caches volume_outlooks() by node ID. */
     bool marks_conditions; /* All servers know the modes other than MIGRATE_NOW. */
@@ -105,7 +107,23 @@ static bool has_data_to_give(const struct pass *p, const struct allocation *x, b
     const struct allocation *next = state_get_alloc(p->snap, &last->next_allocation);
     const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
     return next ? there && !node_is_away(there) && alloc_is_needed_by(x, next)
-                : !over && (last != x || alloc_is_told_to_migrate(x)) && is_awaited(p, last);
+                : !over && (last != x || alloc_is_told_to_leave(x)) && is_awaited(p, last);
+}
+
+/* A failed allocation's disk can leave only with its replacement, so that does not wait for the
+ * reschedule delay. */
+static bool is_to_be_rescheduled_now(const struct pass *p, const struct allocation *x)
+{
+    nsec_t at;
+    return x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
+           uuid_is_zero(&x->next_allocation) && !alloc_is_forced(x) && is_awaited(p, x) &&
+           reschedule_time(x, &at);
+}
+
+static int reschedule(struct pass *p, const struct allocation *x)
+{
+    const int r = evaluate(p, p->reschedule, x);
+    return r < 0 ? r : uuids_add(p->a, &p->reschedule->alloc_transition.ids, &x->id);
 }
 
 /* An order of its own says what stays. */
@@ -131,8 +149,12 @@ static int look_at_node(struct pass *p, const struct node *n)
     p->out->busy = true;
     state_allocs_by_node(&it, p->snap, &n->id);
     while (r == 0 && (x = state_next(&it))) {
-        if (alloc_client_terminal(x))
+        if (!over && is_to_be_rescheduled_now(p, x)) {
+            empty = false;
+            r = reschedule(p, x);
+        } else if (alloc_client_terminal(x)) {
             empty = empty && !has_data_to_give(p, x, over);
+        }
         if (!must_go(n, x))
             continue;
         empty = false;
@@ -305,8 +327,11 @@ static int run(struct pass *p)
     struct state_iter it;
     const struct node *n;
     int r = 0;
-    if (!p->done || !(p->end = order_new(p, MIGRATE_NOW)))
+    if (!p->done || !(p->end = order_new(p, MIGRATE_NOW)) ||
+        !(p->reschedule = order_new(p, MIGRATE_NOW)))
         return -ENOMEM;
+    p->reschedule->alloc_transition.transition->migrate = TRI_UNSET;
+    p->reschedule->alloc_transition.transition->force_reschedule = 1;
     for (size_t mode = 0; mode < ARRAY_LEN(p->move); mode++)
         if (!(p->move[mode] = order_new(p, (enum migrate_mode)mode)))
             return -ENOMEM;
@@ -322,6 +347,8 @@ static int run(struct pass *p)
         r = give_order(p, p->move[mode]);
     if (r == 0)
         r = give_order(p, p->end);
+    if (r == 0)
+        r = give_order(p, p->reschedule);
     if (r == 0 && p->done->node_drained.ids.n)
         r = objs_add(p->a, &p->out->commands, p->done);
     return r;
