@@ -54,19 +54,6 @@ static bool has_failed(const struct reconciler *r)
     return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;
 }
 
-static bool writes_for(const struct allocation *x, const struct task_group *reader)
-{
-    const struct task_group *g = x->job ? job_find_group(x->job, x->task_group) : NULL;
-    for (size_t i = 0; g && i < g->volumes.n; i++) {
-        const struct volume_request *own = g->volumes.items[i].value;
-        for (size_t k = 0; !own->read_only && k < reader->volumes.n; k++)
-            if (streq(own->source,
-                      ((const struct volume_request *)reader->volumes.items[k].value)->source))
-                return true;
-    }
-    return false;
-}
-
 /* Returns whether the allocation has only a part of the tasks of the outgoing group `g`, and the
  * group that has the rest has failed. It is then no substitute, even if it serves. */
 static bool is_lone_half(const struct reconciler *r, const struct outgoing *o,
@@ -93,9 +80,10 @@ static int find_successors(struct reconciler *r, const struct outgoing *o,
         const struct allocation *x = r->in->allocs[i];
         if (x->job_version <= o->version->version || job_find_group(o->version, x->task_group))
             continue;
+        const struct task_group *own = x->job ? job_find_group(x->job, x->task_group) : NULL;
         const bool is_substitute = is_proven(r, x) && !is_lone_half(r, o, g, x);
         const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
-        ret->have_written |= alloc_has_begun(x) && writes_for(x, g);
+        ret->have_written |= alloc_has_begun(x) && own && group_writes_for(own, g);
         if ((o->is_held_back ? is_substitute : is_wanted) &&
             map_put(&ret->nodes, uuid_key(&x->node_id), ret, NULL) < 0)
             return -ENOMEM;

@@ -251,6 +251,8 @@ int rollout_init(struct reconciler *r);
  * but has deployments too. */
 const struct update_strategy *rollout_strategy(const struct reconciler *r,
                                                const struct task_group *g);
+/* Returns whether a group with that strategy, which may be NULL, is updated in steps now. */
+bool rollout_has_steps(const struct reconciler *r, const struct update_strategy *u);
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x);
 /* `outdated` are the allocations that the newest version cannot update in place. */
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
@@ -323,7 +325,8 @@ enum change version_change(struct reconciler *r, const struct job *old, const st
                            const struct task_group *g);
 /* Returns whether an allocation's index selects its volumes, so that indexes must be kept. */
 bool group_is_indexed(const struct task_group *g);
-bool group_writes_to_volume(const struct task_group *g);
+/* Returns whether `writer` may write to a volume that `reader` uses. */
+bool group_writes_for(const struct task_group *writer, const struct task_group *reader);
 /* Returns whether the node has the capacity for the group once `leaving`, or NULL, has ended. */
 bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
                         const struct allocation *leaving);

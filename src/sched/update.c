@@ -31,11 +31,23 @@ bool group_is_indexed(const struct task_group *g)
     return false;
 }
 
-bool group_writes_to_volume(const struct task_group *g)
+/* "data" with `per_alloc` includes "data[0]". */
+static bool may_be_same_volume(const struct volume_request *a, const struct volume_request *b)
 {
-    for (size_t i = 0; i < g->volumes.n; i++)
-        if (!((const struct volume_request *)g->volumes.items[i].value)->read_only)
-            return true;
+    const char *x = nonull(a->source), *y = nonull(b->source);
+    if (a->per_alloc == b->per_alloc)
+        return streq(x, y);
+    return str_eq(str_n(x, strcspn(x, "[")), str_n(y, strcspn(y, "[")));
+}
+
+bool group_writes_for(const struct task_group *writer, const struct task_group *reader)
+{
+    for (size_t i = 0; i < writer->volumes.n; i++) {
+        const struct volume_request *own = writer->volumes.items[i].value;
+        for (size_t k = 0; !own->read_only && k < reader->volumes.n; k++)
+            if (may_be_same_volume(own, reader->volumes.items[k].value))
+                return true;
+    }
     return false;
 }
 

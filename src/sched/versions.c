@@ -108,7 +108,7 @@ static bool may_have_converted_data(const struct allocation *x, const struct job
         return false;
     const bool shares_data =
         (disk_is_taken_over(reader->ephemeral_disk) && disk_is_taken_over(g->ephemeral_disk)) ||
-        (reader->volumes.n && group_writes_to_volume(g));
+        group_writes_for(g, reader);
     return shares_data && (alloc_has_begun(x) || !uuid_is_zero(&x->previous_allocation));
 }
 
