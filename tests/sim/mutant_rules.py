@@ -330,7 +330,7 @@ REGION = [
     (
         "before its deadline, a drain waits for a replacement that is not placed yet",
         "src/server/duties/drain.c",
-        "!over && (last != x || alloc_is_told_to_migrate(x)) && is_awaited(p, last)",
+        "!over && (last != x || alloc_is_told_to_leave(x)) && is_awaited(p, last)",
         "false",
     ),
     (
