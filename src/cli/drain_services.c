@@ -22,7 +22,7 @@ static bool is_affected(const struct allocation *a, nsec_t since)
     const bool is_recent = since && a->modify_time >= since;
     if (!a->job || a->job->type != JOB_SERVICE)
         return false;
-    if (alloc_is_told_to_migrate(a) && alloc_terminal(a))
+    if (alloc_is_told_to_leave(a) && alloc_terminal(a))
         return is_recent || uuid_is_zero(&a->next_allocation);
     return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
 }

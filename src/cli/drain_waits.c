@@ -179,7 +179,8 @@ static bool went_without(const struct allocation *next, nsec_t since, const char
 static bool disk_is_awaited(struct cli *c, const struct allocation *a)
 {
     struct job *j = NULL;
-    if (!alloc_wants_data(a) || !alloc_is_told_to_leave(a) || !alloc_has_begun(a))
+    const bool has_failed = a->client_status == ALLOC_FAILED && a->desired_status == ALLOC_RUN;
+    if (!alloc_wants_data(a) || !(has_failed || alloc_is_told_to_migrate(a)) || !alloc_has_begun(a))
         return false;
     const char *path =
         arena_printf(c->arena, "/v1/job/%s?namespace=%s", url_escape(c, a->job_id), nonull(a->ns));

@@ -28,6 +28,12 @@ bool alloc_has_relapsed(const struct allocation *x)
     return !alloc_terminal(x) && alloc_was_healthy(x) && (x->checks_failing || awaits_main_task(x));
 }
 
+bool alloc_is_stuck(const struct allocation *x)
+{
+    return !alloc_terminal(x) && verdict_is_bad(x->deployment_status) &&
+           (x->client_status == ALLOC_PENDING || awaits_main_task(x));
+}
+
 /* Clients judge the allocations of services, and all members of a deployment. */
 static bool gets_verdict(const struct allocation *x)
 {

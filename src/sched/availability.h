@@ -19,6 +19,9 @@ bool alloc_was_healthy(const struct allocation *x);
 /* Returns whether an allocation that was found healthy is restarting a main task or fails a check.
  */
 bool alloc_has_relapsed(const struct allocation *x);
+/* Returns whether an unhealthy allocation waits for the start or the restart of a main task. It may
+ * do so for ever without failing, for example if a template reads a variable that is missing. */
+bool alloc_is_stuck(const struct allocation *x);
 /* `node` is the allocation's node, or NULL if that is gone. An unpromoted canary of a service is at
  * most STANDING_UNPROVEN. */
 enum standing alloc_standing(const struct allocation *x, const struct node *node);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Decides when a failed allocation is replaced: at once if another version takes its place, and
- * otherwise as its reschedule policy says. */
+ * otherwise as its reschedule policy says. A failed deployment also gives up stuck allocations. */
 #include "model/deployment.h"
 #include "model/moving.h"
 #include "sched/reconcile_impl.h"
@@ -112,4 +112,23 @@ int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets
         if (replace_one(r, g, s, s->failed.items[i], out) < 0)
             return -ENOMEM;
     return plan_followups(r, s);
+}
+
+int replace_stuck(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                  struct reconcile_group *out)
+{
+    for (size_t i = 0; r->versions.has_failed && i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        if (!alloc_is_stuck(x) || node_lost(r, x))
+            continue;
+        struct place_request p = replacement_of(g, x, STOP_FALLING_BACK);
+        p.node = r->everywhere ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
+        versions_choose(r, &p);
+        if (!versions_skip_back_off(r, x, &p) || (p.node && !node_is_ready(p.node)))
+            continue;
+        out->updates.destructive++;
+        if (add_request(r, p, out) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }

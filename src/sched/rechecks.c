@@ -24,18 +24,17 @@ static bool adds_checks(const struct objs *old, const struct objs *fresh)
     return false;
 }
 
-bool needs_recheck(const struct reconciler *r, const struct task_group *g,
-                   const struct allocation *x)
+bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old)
 {
     if (r->in->job->type != JOB_SERVICE || !r->in->deploys || !rollout_has_steps(r, g->update) ||
         !streq(g->update->health_check, "checks"))
         return false;
-    const struct task_group *was = job_find_group(x->job, g->name);
+    const struct task_group *was = job_find_group(old, g->name);
     bool any = adds_checks(&was->services, &g->services);
     for (size_t i = 0; !any && i < MIN(was->tasks.n, g->tasks.n); i++) {
-        const struct task *t = g->tasks.items[i], *old = was->tasks.items[i];
-        old = streq(old->name, t->name) ? old : group_find_task(was, t->name);
-        any = old && adds_checks(&old->services, &t->services);
+        const struct task *t = g->tasks.items[i], *before = was->tasks.items[i];
+        before = streq(before->name, t->name) ? before : group_find_task(was, t->name);
+        any = before && adds_checks(&before->services, &t->services);
     }
     return any;
 }

@@ -358,6 +358,7 @@ static void reconciler_clear(struct reconciler *r)
     map_free(&r->taken);
     map_free(&r->held);
     map_free(&r->newest);
+    map_free(&r->by_id);
 }
 
 /* The second reconciler continues with the seed and the budget of the first. */

@@ -55,7 +55,7 @@ static int split_updates(struct reconciler *r, const struct task_group *g, struc
         bool stays = true;
         if (distinct && c == CHG_INPLACE && keep_distinct(r, g, x, &stays) < 0)
             return -ENOMEM;
-        if ((stays && c == CHG_INPLACE && needs_recheck(r, g, x)
+        if ((stays && c == CHG_INPLACE && needs_recheck(r, g, x->job)
                  ? alloc_list_add(r->a, &s->rechecks, x)
                  : take_update(r, x, stays ? c : CHG_DESTROY, destructive, out)) < 0)
             return -ENOMEM;
@@ -221,11 +221,30 @@ static int replace_running(struct reconciler *r, struct task_group *g, struct gr
                              out);
 }
 
+/* A canary that has found no room must not get the place of an allocation that has just left it. It
+ * does come before allocations that are new to the count. */
+static int put_replacements_first(struct reconciler *r, size_t first)
+{
+    const size_t n = r->out->n_place - first;
+    if (!n || !r->out->place[first].canary)
+        return 0;
+    struct place_request *own = r->out->place + first;
+    const struct place_request *copy = arena_memdup(r->a, own, n * sizeof(*own));
+    if (!copy)
+        return -ENOMEM;
+    for (int pass = 0; pass < 2; pass++)
+        for (size_t i = 0; i < n; i++)
+            if ((copy[i].previous && !copy[i].canary) == (pass == 0))
+                *own++ = copy[i];
+    return 0;
+}
+
 int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,
                     struct reconcile_group *out)
 {
     struct alloc_list outdated = {0}, all_outdated = {0};
     struct rollout ro;
+    const size_t first_request = r->out->n_place;
     out->updates.ignore += (int64_t)s->ignored;
     s->progress.wanted = g->count;
     if (stop_lost(r, s, out) < 0 || stop_surplus(r, g, s, out) < 0 ||
@@ -241,6 +260,7 @@ int reconcile_group(struct reconciler *r, struct task_group *g, struct group_set
     if ((needs_names && index_names(r, g, s) < 0) ||
         rollout_begin(r, g, s, &all_outdated, &ro, out) < 0 || replace_failed(r, g, s, out) < 0 ||
         place_missing(r, g, s, out) < 0 || replace_running(r, g, s, &outdated, &ro, out) < 0 ||
+        replace_stuck(r, g, s, out) < 0 || put_replacements_first(r, first_request) < 0 ||
         recheck_some(r, g, s, outdated.n ? 0 : rollout_max_parallel(r, g, s, &ro), out) < 0)
         return -ENOMEM;
     return rollout_end(r, g, s, all_outdated.n + s->rechecks.n, g->count - unchanged, &ro, out);

@@ -91,6 +91,7 @@ struct reconciler {
     struct map taken;   /* owned: by value, how many allocations have a distinct place */
     bool taken_known;   /* those of the newest version are in it */
     struct map surplus; /* owned: those that came back and have to yield, or their replacements */
+    struct map by_id;   /* It is owned, and filled when it is first needed. */
     struct map newest;  /* owned: by name, ended ones too; filled when it is first needed */
     nsec_t planned;     /* memo: then an evaluation looks at those that are away */
     bool living_known;
@@ -177,6 +178,9 @@ enum replace replace_when(const struct reconciler *r, const struct allocation *x
 int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
 int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets *s,
                    struct reconcile_group *out);
+/* After a failed deployment, gives the working version the places of allocations that are stuck. */
+int replace_stuck(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                  struct reconcile_group *out);
 
 /* surplus.c. Removes the allocations that it stops from the sets. */
 int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
@@ -199,11 +203,18 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
 int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
                          const struct reconcile_result *from);
 
-/* rechecks.c. Returns whether the allocation's in-place update has to wait for its turn. */
-bool needs_recheck(const struct reconciler *r, const struct task_group *g,
-                   const struct allocation *x);
+/* rechecks.c. Returns whether an in-place update from the version `old` has to wait for its turn.
+ */
+bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
 int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                  int64_t max_parallel, struct reconcile_group *out);
+
+/* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
+ * unfinished. */
+bool is_scaled_since(struct reconciler *r, const struct deployment *d);
+/* Scaling down removes unhealthy allocations first, and with them the reason why the update had
+ * halted. Returns whether only such allocations have tried what the job says now. */
+bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s);
 
 /* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
 int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
@@ -224,7 +235,8 @@ int versions_add_fallback(struct reconciler *r, struct place_request *p,
                           const struct place_request *model);
 /* Returns whether an allocation without a predecessor may be placed. */
 bool versions_may_fill(struct reconciler *r, const struct task_group *g);
-/* Returns whether the request replaces the failed allocation regardless of its back-off. */
+/* Returns whether the request replaces the failed or stuck allocation regardless of its back-off.
+ */
 bool versions_skip_back_off(struct reconciler *r, const struct allocation *failed,
                             const struct place_request *p);
 

@@ -324,6 +324,8 @@ static int place_all(struct everywhere *e)
     if (q == 0)
         q = fill_bare(e);
     if (q == 0)
+        q = replace_stuck(r, e->g, &e->sets, e->out);
+    if (q == 0)
         q = ro.on ? system_step(r, e->g, &e->sets, &e->destructive, &v, &ro, e->out)
                   : roll(e, &v, &ro);
     e->sets.progress.wanted = (int64_t)MAX(e->sets.keep.n + e->n_missing, stranded);

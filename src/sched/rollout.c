@@ -60,40 +60,6 @@ static struct deployment *new_deployment(struct reconciler *r)
     return d;
 }
 
-static bool has_outdated_allocs(struct reconciler *r)
-{
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
-        if (alloc_terminal(x) || is_of_purged_job(r->in->job, x))
-            continue;
-        const struct task_group *g = job_find_group(r->in->job, x->task_group);
-        const enum change c = g ? update_class(r, g, x) : CHG_DESTROY;
-        if (c == CHG_DESTROY || (c == CHG_INPLACE && needs_recheck(r, g, x)))
-            return true;
-    }
-    return false;
-}
-
-/* Returns the earliest version from which the job has only been scaled. */
-static uint64_t first_rescaled_version(struct reconciler *r)
-{
-    const struct job *j = r->in->job;
-    for (const struct job *v = j; !r->knows_first_rescaled && v && job_is_rescaled(v, j);
-         v = version_before(r, v->version))
-        r->first_rescaled = v->version;
-    r->knows_first_rescaled = true;
-    return r->first_rescaled;
-}
-
-/* Scaling makes a new version, but it is no reason to resume an update or to try it again. */
-static bool is_scaled_since(struct reconciler *r, const struct deployment *d)
-{
-    const struct job *j = r->in->job;
-    if (d->job_create_index != j->create_index || !d->task_groups.n || !r->in->has_format_6)
-        return false;
-    return first_rescaled_version(r) <= d->job_version && has_outdated_allocs(r);
-}
-
 static int inherit_failure(struct reconciler *r, const struct deployment *failed)
 {
     struct deployment *d = new_deployment(r);
@@ -274,22 +240,19 @@ static int64_t canaries_wanted(const struct reconciler *r, const struct update_s
     return r->everywhere ? system_canaries(u, n_replaced) : u->canary;
 }
 
-/* Scaling down removes unhealthy allocations first, and with them the reason why the update had
- * halted. Returns whether only such allocations have tried what the job says now. */
-static bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s)
+/* Canaries that have found no room so far do not get the place of a healthy allocation that has
+ * failed and waits for its reschedule delay. */
+static bool would_take_place_of_failed(const struct reconciler *r, const struct group_sets *s,
+                                       const struct deployment_state *known)
 {
-    uint64_t newest_bad = 0, newest_good = 0;
-    for (size_t i = 0; i < s->older.n; i++) {
-        const struct allocation *x = s->older.items[i];
-        if (!is_of_purged_job(r->in->job, x) && !alloc_is_canary(x) &&
-            verdict_is_bad(x->deployment_status))
-            newest_bad = MAX(newest_bad, x->job_version);
+    nsec_t at;
+    for (size_t i = 0; known && known->placed < known->desired_canaries && i < s->failed.n; i++) {
+        const enum replace when = replace_when(r, s->failed.items[i], &at);
+        if (alloc_was_healthy(s->failed.items[i]) &&
+            (when == REPLACE_LATER || when == REPLACE_WAITS))
+            return true;
     }
-    for (size_t i = 0; newest_bad && i < s->keep.n; i++)
-        if (alloc_was_healthy(s->keep.items[i]))
-            newest_good = MAX(newest_good, s->keep.items[i]->job_version);
-    return newest_bad > newest_good && newest_bad >= first_rescaled_version(r) &&
-           newest_good < first_rescaled_version(r);
+    return false;
 }
 
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
@@ -307,7 +270,7 @@ int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets 
                           has_only_failed_trials(r, s);
     }
     versions_begin(r, s, ro->waits);
-    if (held || !ro->canaries || r->everywhere)
+    if (held || !ro->canaries || r->everywhere || would_take_place_of_failed(r, s, ro->known))
         return 0;
     alloc_list_sort(outdated);
     return place_canaries(r, g, s, outdated, ro->canaries, out);

@@ -99,8 +99,20 @@ void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds
 
 /* --- the version of one allocation --- */
 
+/* Returns the allocation that `x` has replaced, or NULL if that is unknown or memory is short. */
+static const struct allocation *predecessor_of(struct reconciler *r, const struct allocation *x)
+{
+    for (size_t i = r->by_id.n; i < r->in->n_allocs; i++) {
+        const struct allocation *each = r->in->allocs[i];
+        if (map_put(&r->by_id, uuid_key(&each->id), (void *)each, NULL) < 0)
+            return NULL;
+    }
+    return map_get(&r->by_id, uuid_key(&x->previous_allocation));
+}
+
 /* A later version may have converted the data, so only the operator or auto_revert goes back. */
-static bool may_have_converted_data(const struct allocation *x, const struct job *earlier)
+static bool may_have_converted_data(struct reconciler *r, const struct allocation *x,
+                                    const struct job *earlier)
 {
     const struct task_group *g = job_find_group(x->job, x->task_group),
                             *reader = job_find_group(earlier, x->task_group);
@@ -109,7 +121,10 @@ static bool may_have_converted_data(const struct allocation *x, const struct job
     const bool shares_data =
         (disk_is_taken_over(reader->ephemeral_disk) && disk_is_taken_over(g->ephemeral_disk)) ||
         group_writes_for(g, reader);
-    return shares_data && (alloc_has_begun(x) || !uuid_is_zero(&x->previous_allocation));
+    if (!shares_data || alloc_has_begun(x) || uuid_is_zero(&x->previous_allocation))
+        return shares_data && alloc_has_begun(x);
+    const struct allocation *before = predecessor_of(r, x);
+    return !before || before->job_version > earlier->version;
 }
 
 static bool is_like(struct reconciler *r, const struct allocation *x, const struct job *v)
@@ -144,7 +159,7 @@ static struct job *held_version(struct reconciler *r, const struct task_group *g
     /* If the working version has stopped working, the two are tried in turns. */
     if (is_broken && !v->working_serves && !r->everywhere && is_like(r, x, working))
         return newest;
-    if (may_have_converted_data(x, working))
+    if (may_have_converted_data(r, x, working))
         return own ? own : newest;
     return working;
 }
@@ -182,7 +197,7 @@ int versions_add_fallback(struct reconciler *r, struct place_request *p,
 {
     const struct allocation *x = model->previous;
     struct job *v = p->job || p->canary ? NULL : working_version(r, p->group);
-    if (!v || (x && may_have_converted_data(x, v)))
+    if (!v || (x && may_have_converted_data(r, x, v)))
         return 0;
     struct place_request *fallback = arena_memdup(r->a, model, sizeof(*model));
     if (!fallback)
@@ -204,5 +219,5 @@ bool versions_skip_back_off(struct reconciler *r, const struct allocation *faile
     if (!r->versions.holds_back)
         return older(r->in->job, failed);
     return p->job && p->job == working_version(r, p->group) && !is_like(r, failed, p->job) &&
-           allows_rescheduling(job_find_group(r->in->job, p->group->name));
+           (r->everywhere || allows_rescheduling(job_find_group(r->in->job, p->group->name)));
 }

@@ -152,6 +152,29 @@ def test_a_bad_version_goes_back_by_itself(agent):
     assert f'job=back version=1 reason="{text}"' in agent.host.journal("nomad.service")
 
 
+def test_the_working_version_replaces_one_that_never_starts(agent):
+    script = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
+
+    def update(**more):
+        deadlines = 'healthy_deadline = "2s"\nprogress_deadline = "0"'
+        group = FAST % deadlines + "\nephemeral_disk { sticky = true }"
+        agent.run_job(job("stuck", script, in_group=group, **more))
+
+    def versions():
+        allocs = [a for a in agent.allocs("stuck") if a["DesiredStatus"] == "run"]
+        return [(a["JobVersion"], a["ClientStatus"]) for a in allocs]
+
+    update()
+    wait_status(agent, "stuck", 0, "successful")
+    data = '{{ with nomadVar \\"nomad/jobs/stuck\\" }}{{ .missing }}{{ end }}'
+    update(in_task=f'template {{\n destination = "local/x"\n data = "{data}"\n}}')
+    wait_status(agent, "stuck", 1, "failed")
+    wait_until(lambda: versions() == [(0, "running")], what="the working version")
+    (back,) = agent.wait_allocs("stuck")
+    assert wait_until(lambda: agent.cli("alloc", "logs", back["ID"]).stdout) == "run\nrun\n"
+    purge(agent, "stuck")
+
+
 def test_a_paused_deployment_goes_on_after_the_server_died(agent):
     wait_status(agent, "halt", run(agent, "halt", good("one"), count=2), "successful")
     version = run(agent, "halt", good("two"), "canary = 1", count=2)

@@ -253,6 +253,14 @@ def test_the_disk_of_a_failed_allocation_leaves_before_the_drain_ends(agents):
     assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
 
 
+def test_a_drain_names_the_disk_of_an_allocation_that_is_not_rescheduled(agents):
+    server, two, _ = agents
+    never = "restart { attempts = 0 }\nreschedule {\n attempts = 0\n unlimited = false\n}"
+    server.run_job(job("keeps", "exit 1", in_group=ON_NODE % "h2" + never))
+    (failed,) = server.wait_allocs("keeps", status="failed")
+    assert f'Stays on the node: ephemeral disk of alloc "{failed["ID"]}"' in drain(server, two).stdout
+
+
 def test_a_disk_migrates_although_its_task_was_renamed(agents):
     server = agents[0]
     server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2").replace('task "t"', 'task "old"'))

@@ -66,18 +66,25 @@ static bool job_waits_for_health(struct batch *b, const struct snap *snap,
     return waits;
 }
 
-/* Returns whether the allocation begins to serve, or gets a verdict, by this report. Both can free
- * a place within max_parallel. */
-static bool has_settled(const struct snap *snap, const struct allocation *old,
-                        const struct allocation *u)
+/* Returns a shallow copy of the allocation as it is after the report `u`. */
+static struct allocation as_reported(const struct allocation *old, const struct allocation *u)
 {
-    const struct node *n = state_get_node(snap, &old->node_id);
     struct allocation now = *old;
     now.client_status = u->client_status;
     now.task_states = u->task_states;
     now.checks_failing = u->checks_failing;
     if (u->deployment_status)
         now.deployment_status = u->deployment_status;
+    return now;
+}
+
+/* Returns whether the allocation begins to serve, or gets a verdict, by this report. Both can free
+ * a place within max_parallel. */
+static bool has_settled(const struct snap *snap, const struct allocation *old,
+                        const struct allocation *u)
+{
+    const struct node *n = state_get_node(snap, &old->node_id);
+    const struct allocation now = as_reported(old, u);
     const enum standing s = alloc_standing(&now, n);
     const bool may_serve =
         s >= STANDING_RELAPSED || (s == STANDING_UNPROVEN && uuid_is_zero(&old->deployment_id));
@@ -110,6 +117,9 @@ static const char *eval_trigger(struct batch *b, const struct snap *snap,
         return TRIGGER_ALLOC_FAILURE;
     if (has_changed && !everywhere && old->client_status == ALLOC_UNKNOWN)
         return TRIGGER_RECONNECT;
+    const struct allocation now = as_reported(old, u);
+    if (alloc_is_stuck(&now) && !alloc_is_stuck(old) && may_fall_back(snap, old))
+        return TRIGGER_DEPLOYMENT;
     if (alloc_client_terminal(u) || !has_settled(snap, old, u) ||
         !job_waits_for_health(b, snap, old))
         return NULL;

@@ -76,9 +76,9 @@ static bool fails(const struct moment *m, unsigned which)
     return a;
 }
 
-static bool is_found_unhealthy(const struct moment *m)
+static bool is_found_unhealthy(const struct moment *m, unsigned which)
 {
-    const struct allocation *a = choose(m, IS_NEW | NO_VERDICT);
+    const struct allocation *a = choose(m, which | NO_VERDICT);
     if (a)
         update_report(m->w, a, ALLOC_RUNNING, 0);
     return a;
@@ -86,7 +86,7 @@ static bool is_found_unhealthy(const struct moment *m)
 
 static bool relapses(const struct moment *m, unsigned which, enum relapse how)
 {
-    const struct allocation *a = choose(m, which | IS_HEALTHY);
+    const struct allocation *a = choose(m, which & IS_UNHEALTHY ? which : which | IS_HEALTHY);
     if (a)
         update_report_relapse(m->w, a, how);
     return a;
@@ -304,11 +304,8 @@ static bool stickiness_changes(const struct moment *m)
     return true;
 }
 
-static bool is_scaled(const struct moment *m, int64_t by)
+static bool is_scaled_to(const struct moment *m, int64_t count)
 {
-    const int64_t count = update_group(m->job)->count + by;
-    if (m->set->system || count < 1)
-        return false;
     struct rpc_call *call = world_call("Job.Scale");
     struct job_scale_args *args = call->args;
     args->job_id = "web";
@@ -317,6 +314,12 @@ static bool is_scaled(const struct moment *m, int64_t by)
              arena_strdup(call->arena, update_group(m->job)->name));
     world_send(m->w, call);
     return true;
+}
+
+static bool is_scaled(const struct moment *m, int64_t by)
+{
+    const int64_t count = update_group(m->job)->count + by;
+    return !m->set->system && count >= 1 && is_scaled_to(m, count);
 }
 
 static bool is_reverted(const struct moment *m)
@@ -435,7 +438,8 @@ static bool is_idle(const struct moment *m)
     X(bad_check, "a check is misspelt", STORY, check_is_changed(m, "/typo"))                       \
     X(good_check, "a good check is set", STORY, check_is_changed(m, "/health"))                    \
     X(bad_sticky, "a bad version changes `sticky`", STORY, stickiness_changes(m))                  \
-    X(unhealthy, "the new one is found unhealthy", STORY, is_found_unhealthy(m))                   \
+    X(unhealthy, "the new one is found unhealthy", STORY, is_found_unhealthy(m, IS_NEW))           \
+    X(old_unhealthy, "an old one is found unhealthy", STORY, is_found_unhealthy(m, IS_OLD))        \
     X(restarting, "a main task is restarting", STORY, relapses(m, IS_NEW, RELAPSE_RESTART))        \
     X(critical, "a check turns critical", STORY, relapses(m, IS_NEW, RELAPSE_CHECK))               \
     X(last_critical, "the last check turns critical", STORY,                                       \
@@ -444,6 +448,9 @@ static bool is_idle(const struct moment *m)
       relapses(m, IS_OLD, RELAPSE_CHECK))                                                          \
     X(recovered, "all recover", STORY, all_recover(m))                                             \
     X(late, "an unhealthy one recovers", STORY, unhealthy_one_recovers(m))                         \
+    X(stuck, "an unhealthy one waits for its task", STORY,                                         \
+      relapses(m, IS_UNHEALTHY, RELAPSE_RESTART))                                                  \
+    X(zero, "the count falls to zero", STORY, is_scaled_to(m, 0))                                  \
     X(bad_datacenter, "the datacenter is misspelt", STORY, datacenter_is_misspelt(m))              \
     X(collected, "garbage is collected", STORY, garbage_is_collected(m))                           \
     X(joins, "a node joins", STORY, node_joins(m))                                                 \

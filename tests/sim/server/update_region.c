@@ -60,7 +60,7 @@ void update_report(struct world *w, const struct allocation *a, int status, int8
 
 void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how)
 {
-    report(w, a, ALLOC_RUNNING, 1, how, false);
+    report(w, a, ALLOC_RUNNING, deployment_health_of(a), how, false);
 }
 
 void update_report_recovery(struct world *w, const struct allocation *a)

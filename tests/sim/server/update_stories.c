@@ -54,7 +54,10 @@ struct story {
 #define CRASH "a new one fails", "half a minute passes"
 #define BAD_UPDATE "a bad version is run", JUDGED
 #define LATE "the new one is found unhealthy"
+#define LATE_OLD "an old one is found unhealthy"
 #define RECOVERS "an unhealthy one recovers"
+#define STUCK "an unhealthy one waits for its task"
+#define ZERO_AND_BACK "the count falls to zero", "the count rises"
 #define BAD_RENAMING "a bad group is renamed", JUDGED, "failed by a person"
 
 static const struct story stories[] = {
@@ -269,6 +272,48 @@ static const struct story stories[] = {
     {JOB(2), {"a good version is run", "the count falls"}, "running 0:0?"},
 
     /* Liveness. */
+    {JOB(2), {BAD_UPDATE, "failed by a person", ZERO_AND_BACK}, "failed 0:3?"},
+    {JOB(1, .canary = 1),
+     {"a good version is run", JUDGED, "failed by a person", ZERO_AND_BACK},
+     "failed 0:3?"},
+    {JOB(2), {BAD_UPDATE, "paused", ZERO_AND_BACK}, "paused 0:3?"},
+    {JOB(1, .hangs = true),
+     {BAD_UPDATE, "failed by a person", "the count rises"},
+     "failed 0:0- 1:2?"},
+    {JOB(1),
+     {"a good version is run", LATE, "the deadline passes", RECOVERS, "the count rises"},
+     "running 0:0? 1:0?"},
+    {JOB(1), {"the count rises", "failed by a person", ZERO_AND_BACK}, "running 0:0?"},
+    {JOB(1, .hangs = true), {BAD_UPDATE, STUCK}, "running 0:0-"},
+    {JOB(1, .hangs = true), {BAD_UPDATE, STUCK, "the deadline passes"}, "failed 0:1?"},
+    {JOB(1, .hangs = true), {BAD_UPDATE, "the deadline passes", STUCK}, "failed 0:1?"},
+    {JOB(1, .hangs = true),
+     {BAD_UPDATE, "the deadline passes", "the count rises", STUCK},
+     "failed 0:2? 1:2?"},
+    {JOB(1, .hangs = true),
+     {BAD_UPDATE, "the deadline passes", STUCK, LATE_OLD, STUCK},
+     "failed 0:1-"},
+    {JOB(1, .hangs = true, .keeps_data = true),
+     {BAD_UPDATE, "the deadline passes", STUCK},
+     "failed 0:0-"},
+    {JOB(2, .hangs = true, .system = true),
+     {BAD_UPDATE, "the deadline passes", STUCK},
+     "failed 0:1+ 0:1?"},
+    {JOB(1, .canary = 1, .nodes = 1, .wide = true),
+     {"a good version is run", "an old one is stopped"},
+     "running 0:1?"},
+    {JOB(1, .canary = 1, .nodes = 1, .wide = true),
+     {"a good version is run", "an old one's node is lost", "the node returns"},
+     "running 0:1?"},
+    {JOB(1, .canary = 1, .nodes = 1, .wide = true),
+     {"a good version is run", "an old one fails", "half a minute passes"},
+     "running 0:1?"},
+    {JOB(1, .canary = 1, .nodes = 1, .wide = true),
+     {"a new one fails", "a good version is run"},
+     "running 0*:0? 0:1+waits"},
+    {JOB(1, .canary = 1, .nodes = 2, .wide = true),
+     {"a good version is run", "the count rises"},
+     "running 0*:0? 0:2+"},
     {JOB(1), {"a bad version changes `sticky`", JUDGED, "failed by a person"}, "failed 0:1?"},
     {JOB(1, .keeps_data = true),
      {"a bad version changes `sticky`", JUDGED, "failed by a person"},

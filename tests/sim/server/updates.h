@@ -66,7 +66,7 @@ void update_join(struct world *w, const struct host *h);
 void update_pass(struct world *w, nsec_t t);
 /* `health` is TRI_UNSET if there is no verdict. */
 void update_report(struct world *w, const struct allocation *a, int status, int8_t health);
-/* Reports that a healthy allocation does not serve, although its status stays `running`. */
+/* Reports that an allocation with a verdict does not serve, although its status stays `running`. */
 enum relapse { RELAPSE_NONE, RELAPSE_RESTART, RELAPSE_CHECK };
 void update_report_relapse(struct world *w, const struct allocation *a, enum relapse how);
 /* Reports that an allocation which was found unhealthy has recovered. */
