@@ -6,6 +6,19 @@
 #define LAST_LINES 5
 #define TROUBLES_MAX 5
 
+const char *deployment_description(const struct deployment *d)
+{
+    bool has_canaries = false, lacks_canaries = false;
+    for (size_t i = 0; i < d->task_groups.n; i++) {
+        const struct deployment_state *s = d->task_groups.items[i].value;
+        has_canaries |= deployment_waits_for_promotion(s);
+        lacks_canaries |= deployment_waits_for_promotion(s) && s->placed < s->desired_canaries;
+    }
+    if (has_canaries && !lacks_canaries && streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY))
+        return DEPLOYMENT_NEEDS_CAPACITY ", and for the promotion of its canaries";
+    return nonull(d->status_description);
+}
+
 const char *deployment_table(struct cli *c, const struct objs *deployments)
 {
     struct table t = {{0}};
@@ -14,7 +27,7 @@ const char *deployment_table(struct cli *c, const struct objs *deployments)
     table_head(&t, "ID|Job ID|Job Version|Status|Description");
     OBJS_FOR (const struct deployment, d, *deployments)
         table_row(&t, id_short(c, &d->id), d->job_id, number(c, (int64_t)d->job_version),
-                  enum_text(&deployment_status_texts, d->status), nonull(d->status_description));
+                  enum_text(&deployment_status_texts, d->status), deployment_description(d));
     return table_format(c->arena, &t);
 }
 
@@ -213,6 +226,6 @@ const char *deployment_text(struct cli *c, const struct deployment *d)
     table_row(&t, "Job ID", d->job_id);
     table_row(&t, "Job Version", number(c, (int64_t)d->job_version));
     table_row(&t, "Status", enum_text(&deployment_status_texts, d->status));
-    table_row(&t, "Description", d->status_description);
+    table_row(&t, "Description", deployment_description(d));
     return arena_printf(c->arena, "%s\n\n%s", kv_format(c->arena, &t), deployment_detail(c, d));
 }

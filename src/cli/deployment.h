@@ -3,6 +3,8 @@
 #pragma once
 #include "cli/internal.h"
 
+/* Adds the promotion to a description that only tells of missing capacity. */
+const char *deployment_description(const struct deployment *d);
 const char *deployment_table(struct cli *c, const struct objs *deployments);
 /* The groups: what is wanted, placed and healthy; unless it went well also its allocations that are
  * not, each with what it wrote last. */

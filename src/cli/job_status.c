@@ -187,7 +187,7 @@ static int print_deployment(struct cli *c, const char *job_path)
         return 0;
     table_row(&t, "ID", id_short(c, &d->id));
     table_row(&t, "Status", enum_text(&deployment_status_texts, d->status));
-    table_row(&t, "Description", d->status_description);
+    table_row(&t, "Description", deployment_description(d));
     say("%s\n%s\n\n%s", colorize(c, "\n[bold]Latest Deployment[reset]"), kv_format(c->arena, &t),
         deployment_detail(c, d));
     return 0;

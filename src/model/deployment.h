@@ -78,8 +78,7 @@ const char *deployment_running_text(const struct deployment *d);
 #define DEPLOYMENT_BAD_ALLOCS "Failed due to unhealthy allocations"
 #define DEPLOYMENT_TOO_LATE "Failed due to progress deadline"
 #define DEPLOYMENT_STILL_FAILED "Failed before the job was scaled; scaling does not try it again"
-#define DEPLOYMENT_WAITS_FOR_NODE "waits for a node with capacity"
-#define DEPLOYMENT_NEEDS_CAPACITY "Deployment is running but " DEPLOYMENT_WAITS_FOR_NODE
+#define DEPLOYMENT_NEEDS_CAPACITY "Deployment is running but waits for a node with capacity"
 #define DEPLOYMENT_FAILED_BY_USER "Deployment marked as failed"
 #define DEPLOYMENT_FAILED_BY_PEER "Failed because of an error in peer region"
 #define DEPLOYMENT_IS_PENDING "Deployment is pending, waiting for peer region"

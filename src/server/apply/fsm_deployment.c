@@ -115,31 +115,14 @@ void fsm_plan_deployment(struct fsm_apply *f)
         resize(f, &f->cmd->plan.resized);
 }
 
-/* Canaries that have their places may be promoted although other allocations have none. */
-static const char *capacity_text(struct fsm_apply *f, const struct deployment *d)
-{
-    bool has_canaries = false;
-    for (size_t i = 0; i < d->task_groups.n; i++) {
-        const struct deployment_state *s = d->task_groups.items[i].value;
-        if (deployment_waits_for_promotion(s) && s->placed < s->desired_canaries)
-            return DEPLOYMENT_NEEDS_CAPACITY;
-        has_canaries |= deployment_waits_for_promotion(s);
-    }
-    const char *text = has_canaries ? arena_printf(f->arena, "%s, and " DEPLOYMENT_WAITS_FOR_NODE,
-                                                   deployment_running_text(d))
-                                    : DEPLOYMENT_NEEDS_CAPACITY;
-    if (!text)
-        abort();
-    return text;
-}
-
 /* The last entry of a plan has the evaluation, which tells whether all was placed. */
 static void describe_progress(struct fsm_apply *f, const struct deployment *d)
 {
     OBJS_FOR (const struct evaluation, e, f->cmd->evals) {
         if (!uuid_eq(&e->id, &f->cmd->plan.eval_id))
             continue;
-        const char *text = e->failed_tg_allocs.n ? capacity_text(f, d) : deployment_running_text(d);
+        const char *text =
+            e->failed_tg_allocs.n ? DEPLOYMENT_NEEDS_CAPACITY : deployment_running_text(d);
         if (streq(text, d->status_description))
             return;
         struct deployment *own = copy_of(f, d);
