@@ -21,6 +21,7 @@
 struct file {
     struct str bytes; /* mapped */
     struct raft_snapshot_info info;
+    char region[128]; /* It is empty if the snapshot does not tell. */
 };
 
 static void file_close(struct file *f)
@@ -54,6 +55,11 @@ static int read_all(struct file *f, const char *path, struct err *err)
         if (state_reader_feed(state, chunk, (size_t)n, err) < 0)
             n = -EBADMSG;
     int r = n < 0 ? (int)n : state_reader_finish(state, err);
+    struct snap *snap = r == 0 ? state_reader_pin(state) : NULL;
+    if (snap) {
+        snprintf(f->region, sizeof(f->region), "%s", nonull(state_region(snap)));
+        state_unpin(snap);
+    }
     state_reader_free(state);
     raft_source_free(source);
     return r;
@@ -151,6 +157,8 @@ static int run_inspect(struct cli *c)
     table_row(&t, "Index", number(c, (int64_t)f.info.index));
     table_row(&t, "Term", number(c, (int64_t)f.info.term));
     table_row(&t, "Version", number(c, f.info.version));
+    if (f.region[0])
+        table_row(&t, "Region", one_line(c->arena, f.region));
     file_close(&f);
     say("%s", kv_format(c->arena, &t));
     return 0;
@@ -175,7 +183,8 @@ const char *recovery_hint(long status)
                ? ""
                : "\nServers that have lost their state know no ACL token. Make them accept "
                  "yours first:\n  echo \"$NOMAD_TOKEN\" | nomad acl bootstrap -\n"
-                 "See \"When all servers are lost\" in servers.md.";
+                 "A region that is not the authoritative one needs other steps. See \"When all "
+                 "servers are lost\" in servers.md.";
 }
 
 static int run_restore(struct cli *c)

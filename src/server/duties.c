@@ -175,6 +175,12 @@ STATE_DUTY(turns)
 STATE_DUTY(deployments)
 STATE_DUTY(launcher)
 
+static void start_watching_deployments(struct server *s, const struct snap *snap)
+{
+    __atomic_store_n(&s->deployment_options.leading_since, s->env->now(s->env), __ATOMIC_RELAXED);
+    start_deployments(s, snap);
+}
+
 static int make_drainer(struct server *s)
 {
     if (!(s->drainer = duty_new(s->env, s->state, &drain_rules, s)))
@@ -272,7 +278,7 @@ static const struct {
     {make_collector, start_collector, stop_collector, free_collector},
     {make_drainer, start_drainer, stop_drainer, free_drainer},
     {make_turns, start_turns, stop_turns, free_turns},
-    {make_deployments, start_deployments, stop_deployments, free_deployments},
+    {make_deployments, start_watching_deployments, stop_deployments, free_deployments},
     {make_launcher, start_launcher, stop_launcher, free_launcher},
     {make_locks, start_locks, stop_locks, free_locks},
     {make_key_keeper, start_key_keeper, stop_key_keeper, free_key_keeper},

@@ -338,6 +338,17 @@ static bool opens(const struct uuid *root_key, struct str sealed, const struct u
     return sealed.n && (!root_key || uuid_eq(root_key, key_id));
 }
 
+const char *state_region(const struct snap *v)
+{
+    struct state_iter it;
+    const char *region = NULL;
+    state_iter_all(&it, v, TABLE_JOBS);
+    for (const struct job *j; (j = state_next(&it)); region = j->region)
+        if (isempty(j->region) || (region && !streq(region, j->region)))
+            return NULL;
+    return region;
+}
+
 bool state_is_sealed(const struct snap *v, const struct uuid *root_key)
 {
     struct state_iter it;

@@ -195,6 +195,8 @@ const struct variable *state_get_variable(const struct snap *v, const char *ns, 
 const struct root_key *state_get_root_key(const struct snap *v, const struct uuid *id);
 /* The active one; NULL: there is none yet. */
 const struct root_key *state_active_root_key(const struct snap *v);
+/* Returns the region that all jobs name, or NULL if there is no job or they differ. */
+const char *state_region(const struct snap *v);
 /* Is there anything that this root key opens? NULL: that any does? */
 bool state_is_sealed(const struct snap *v, const struct uuid *root_key);
 const struct volume *state_get_volume(const struct snap *v, const struct uuid *id);

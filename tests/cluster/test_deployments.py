@@ -2,6 +2,7 @@
 """Deployments: a new version comes step by step, and goes again if it is no good."""
 
 import ast
+from datetime import UTC, datetime
 
 import pytest
 from cluster import wait_until
@@ -135,6 +136,16 @@ def test_canaries_wait_for_their_promotion(agent):
     assert running(agent, "can") == ["0:1", "1:1", "2:1"]
 
 
+def test_a_deployment_names_both_capacity_and_its_promotion(agent):
+    wait_status(agent, "both", run(agent, "both", good("one"), count=1), "successful")
+    huge = job("both", memory=1 << 20)
+    huge = huge[huge.index('group "g"') : huge.rindex("}")].replace('"g"', '"h"')
+    run(agent, "both", good("two"), "canary = 1", count=1, in_job=huge)
+    wanted = "waits for a node with capacity, and for the promotion"
+    wait_until(lambda: wanted in agent.cli("job", "status", "both").stdout, what="both reasons")
+    purge(agent, "both")
+
+
 def test_a_bad_version_goes_back_by_itself(agent):
     wait_status(agent, "back", run(agent, "back", good("one")), "successful")
     version = run(agent, "back", BAD, 'auto_revert = true\nprogress_deadline = "0"')
@@ -173,6 +184,22 @@ def test_the_working_version_replaces_one_that_never_starts(agent):
     (back,) = agent.wait_allocs("stuck")
     assert wait_until(lambda: agent.cli("alloc", "logs", back["ID"]).stdout) == "run\nrun\n"
     purge(agent, "stuck")
+
+
+def test_a_deadline_that_passed_without_a_leader_fails_no_update(agent):
+    """The agent is the client too, so the same holds for the healthy_deadline."""
+    deadlines = 'healthy_deadline = "4s"\nprogress_deadline = "5s"\nauto_revert = true'
+    group = (FAST % deadlines).replace("100ms", "2s")
+    for version, word in enumerate(("one", "two")):
+        agent.run_job(job("away", good(word), in_group=group, in_task='kill_timeout = "1s"'))
+        wait_status(agent, "away", version, "running" if version else "successful")
+    wait_until(lambda: [a["JobVersion"] for a in agent.wait_allocs("away")] == [1])
+    deadline = latest(agent, "away")["TaskGroups"]["g"]["RequireProgressBy"]
+    agent.kill()
+    wait_until(lambda: datetime.now(UTC) > datetime.fromisoformat(deadline), what="the deadline")
+    agent.start().wait_leader()
+    wait_status(agent, "away", 1, "successful")
+    purge(agent, "away")
 
 
 def test_a_paused_deployment_goes_on_after_the_server_died(agent):

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Rights that were taken away stay away when servers restart and when regions copy them."""
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 import fleet
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, job, ready
+from jobs import CONFIG, blocks_of, job, ready
 from test_access import CLOSED, new_token, refused, region
 
 # A server answers these by itself: one from its state, and one about its own process.
@@ -139,6 +140,47 @@ def test_a_refusal_names_the_region_that_a_request_was_sent_to(regions):
     there = regions[1]
     there.token = there.put("/v1/acl/token", {"Name": "local", "Type": "management"})["SecretID"]
     assert 'authoritative region "eu"' in refused(there, "PUT", "/v1/namespace/n", {"Name": "n"})
+
+
+def test_a_region_refuses_the_snapshot_of_its_neighbour(regions):
+    home, there, _, _ = regions
+    there.run_job(job("theirs"))
+    home.cli("operator", "snapshot", "save", "-region", "us", "/root/us.snap")
+    shown = home.cli("operator", "snapshot", "inspect", "/root/us.snap").stdout
+    assert shown.split()[-3:] == ["Region", "=", "us"]
+    said = home.cli("operator", "snapshot", "restore", "/root/us.snap", check=False).stderr
+    assert 'is of region "us"' in said
+    assert not home.get("/v1/jobs")
+    home.cli("operator", "snapshot", "restore", "-region", "us", "/root/us.snap")
+
+
+def test_a_region_is_recovered_while_the_authoritative_one_is_away(regions):
+    home, there, _, copying = regions
+    there.token = copying["SecretID"]
+    there.run_job(job("theirs"))
+    there.cli("var", "put", "kept", "word=one")
+    environment = [f"NOMAD_ADDR=http://{there.host.address}:4646", f"NOMAD_TOKEN={there.token}"]
+
+    def type_in(commands):
+        there.host.run("env", "-C", "/root", *environment, "sh", "-ec", commands)
+
+    def restart(authoritative, *erased):
+        there.stop()
+        there.host.run("rm", "-rf", *erased)
+        there.config = re.sub(r'(authoritative_region = )".*"', rf'\1"{authoritative}"', there.config)
+        there.start().wait_leader()
+
+    type_in("nomad operator root keyring export > outer.key")
+    type_in("nomad operator snapshot save backup.snap")
+    home.stop()
+    restart("us", there.data_dir)
+    type_in(blocks_of("servers.md", "When all servers are lost")[0])
+    restart("eu")
+    assert there.get("/v1/var/kept")["Items"] == {"word": "one"}
+    home.start().wait_leader()
+    home.put("/v1/namespace/later", {"Name": "later"})
+    wait_until(lambda: len(there.get("/v1/namespaces")) == 2, what="the copy")
+    assert [j["ID"] for j in there.get("/v1/jobs")] == ["theirs"]
 
 
 POSTSTOP = """

@@ -108,8 +108,10 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     struct health_times times = alloc_health_times(ar->home.group, deployment);
     if (times.by_people)
         return;
+    /* While no agent ran, nothing started the tasks or checked them. */
+    const nsec_t from = MAX(ar->received_at, ar->resumed_at);
     if (is_judged)
-        times.healthy_deadline = INT64_MAX - ar->received_at;
+        times.healthy_deadline = INT64_MAX - from;
     cleanup_free struct alloc_fsm_task *t = calloc(ar->home.n_tasks + 1, sizeof(*t));
     for (size_t i = 0; t && i < ar->home.n_tasks; i++)
         t[i] = (struct alloc_fsm_task){.role = alloc_task_role(ar->home.tasks[i].task),
@@ -119,19 +121,12 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     const bool is_ending = is_ending_a_task(ar);
     times.by_checks |= is_ending;
     const nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
-    enum alloc_health h = alloc_health_decide(t, ar->home.n_tasks, times, ar->received_at,
-                                              passing_since, now_wall(), &at);
+    enum alloc_health h =
+        alloc_health_decide(t, ar->home.n_tasks, times, from, passing_since, now_wall(), &at);
     if (h == HEALTH_WAIT && at < INT64_MAX)
         alloc_runner_look_at(ar, &ar->health_timer, at);
     else if (h != HEALTH_WAIT && !is_judged)
         tell(ar, h == HEALTH_GOOD);
     else if (h == HEALTH_GOOD)
         tell_recovery(ar);
-}
-
-struct alloc_deployment_status alloc_runner_verdict(const struct alloc_runner *ar)
-{
-    return (struct alloc_deployment_status){.healthy = (int8_t)ar->health,
-                                            .timestamp = ar->health_at,
-                                            .recovered = ar->health == 0 && ar->was_healthy};
 }

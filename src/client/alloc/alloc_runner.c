@@ -387,6 +387,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
     if (rec) {
         ar->found = true;
         ar->received_at = rec->received_at;
+        ar->resumed_at = now_wall();
         ar->removed = rec->removed;
         ar->disk_kept_until = rec->disk_kept_until;
         ar->timed_out = rec->timed_out;

@@ -127,6 +127,7 @@ struct alloc_runner {
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* It is reported as that field of the allocation. */
     nsec_t received_at, health_at;
+    nsec_t resumed_at; /* This agent took it over from an earlier one then, or it is 0. */
     struct client_timer *health_timer, *clock_timer;
     bool timed_out;              /* by max_run_duration: its tasks are ended */
     struct alloc_checks *checks; /* client/check; NULL: there was none yet */
@@ -272,4 +273,9 @@ void alloc_move_cancel(struct alloc_runner *ar);
 /* alloc_health.c (pure part: alloc_health.h) */
 void alloc_runner_check_health(struct alloc_runner *ar);
 /* Returns the verdict as it is reported and recorded. */
-struct alloc_deployment_status alloc_runner_verdict(const struct alloc_runner *ar);
+static inline struct alloc_deployment_status alloc_runner_verdict(const struct alloc_runner *ar)
+{
+    return (struct alloc_deployment_status){.healthy = (int8_t)ar->health,
+                                            .timestamp = ar->health_at,
+                                            .recovered = ar->health == 0 && ar->was_healthy};
+}

@@ -12,6 +12,9 @@
 #include "server/duties/places.h"
 #include "state/by_group.h"
 
+/* Clients find a new leader and report to it within this time. */
+#define REPORT_TIME NSEC_MIN
+
 struct look {
     struct arena *a;
     const struct deployment_options *o;
@@ -68,11 +71,26 @@ static struct counted count(const struct look *l, const struct task_group *g,
     return c;
 }
 
+/* Clients could not report while there was no leader, and a restored state lacks their reports. A
+ * deadline from before that time, which would leave them no time to report, starts again. */
+static nsec_t after_outage(const struct look *l, nsec_t deadline, nsec_t length)
+{
+    const nsec_t since = __atomic_load_n(&l->o->leading_since, __ATOMIC_RELAXED);
+    if (!deadline || deadline - length >= since || deadline >= since + REPORT_TIME)
+        return deadline;
+    return since + MIN(MAX(length, REPORT_TIME), INT64_MAX - since);
+}
+
+static nsec_t progress_deadline(const struct look *l, const struct deployment_state *s)
+{
+    return after_outage(l, s->require_progress_by, s->progress_deadline);
+}
+
 /* If all allocations are healthy and of the new version, the rest may wait for capacity without a
  * deadline. So may a job that has never worked, because there is nothing to go back to. */
 static bool is_late(const struct look *l, const struct deployment_state *s, struct counted c)
 {
-    if (!s->require_progress_by || s->require_progress_by > l->now)
+    if (!s->require_progress_by || progress_deadline(l, s) > l->now)
         return false;
     return c.open || (!c.healthy && state_revert_target(l->snap, l->d));
 }
@@ -80,12 +98,12 @@ static bool is_late(const struct look *l, const struct deployment_state *s, stru
 /* The group's own deadline may have passed while it waited for another group, for its promotion or
  * for capacity. An allocation that has relapsed therefore gets one of its own. Returns 0 if none
  * has. */
-static nsec_t relapse_deadline(const struct deployment *d, const struct task_group *g,
+static nsec_t relapse_deadline(const struct look *l, const struct task_group *g,
                                const struct deployment_state *s, struct counted c)
 {
     const nsec_t time = s->progress_deadline ?: g->update ? g->update->healthy_deadline : 0;
-    const nsec_t since = MAX(c.relapsed_at, d->modify_time); /* A pause may just have ended. */
-    return c.relapsed && time > 0 ? since + MIN(time, INT64_MAX - since) : 0;
+    const nsec_t since = MAX(c.relapsed_at, l->d->modify_time); /* A pause may just have ended. */
+    return c.relapsed && time > 0 ? after_outage(l, since + MIN(time, INT64_MAX - since), time) : 0;
 }
 
 static bool has_enough(const struct deployment_state *s, struct counted c)
@@ -207,7 +225,7 @@ static int look_at(struct look *l)
         struct counted c = count(l, g, s, allocs);
         c.open |= is_renaming;
         bool enough = has_enough(s, c), waits_here = deployment_waits_for_promotion(s);
-        const nsec_t recover_by = relapse_deadline(l->d, g, s, c);
+        const nsec_t recover_by = relapse_deadline(l, g, s, c);
         bool late_here = (!enough && is_late(l, s, c)) || (recover_by && recover_by <= l->now);
         int too_many = !enough && job_runs_everywhere(l->job)
                            ? has_too_few_places(l, g, allocs, s->desired_total)
@@ -221,8 +239,8 @@ static int look_at(struct look *l)
         all &= enough;
         waits |= waits_here;
         promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
-        if (!enough && s->require_progress_by > l->now)
-            look_again(l->out, s->require_progress_by);
+        if (!enough && progress_deadline(l, s) > l->now)
+            look_again(l->out, progress_deadline(l, s));
         if (recover_by > l->now)
             look_again(l->out, recover_by);
     }

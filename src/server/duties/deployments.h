@@ -15,6 +15,7 @@
 
 struct deployment_options {
     uint64_t versions_kept; /* of a job that goes back */
+    nsec_t leading_since;   /* A restore counts as a new beginning. Access to it is atomic. */
 };
 extern const struct duty_rules deployment_rules; /* ctx: struct deployment_options */
 

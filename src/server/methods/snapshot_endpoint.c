@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
+#include "server/regions.h"
 #include "server/server_parts.h"
 
 enum { CHUNK = 64 * 1024, BURST = 16, PART = 256 * 1024 };
@@ -127,6 +128,7 @@ struct upload {
     struct raft_snapshot_info info;
     struct uuid id;
     struct uuid outer; /* key that its root keys are sealed with; zero: never mind */
+    char *region;      /* It is owned, and NULL if the snapshot does not tell. */
     uint64_t number;
     char *part;
     ssize_t n; /* bytes of it, or an error */
@@ -138,6 +140,7 @@ static void end_upload(struct upload *u, int code, const char *text)
     struct rpc_call *call = u->call;
     raft_source_free(u->source);
     free(u->part);
+    free(u->region);
     free(u);
     if (code)
         rpc_fail(call, code, "%s", text);
@@ -163,6 +166,26 @@ static void find_outer(struct upload *u, struct state_reader *r)
         u->outer = k->outer_id;
 }
 
+static void find_region(struct upload *u, struct state_reader *r)
+{
+    cleanup_snap struct snap *snap = state_reader_pin(r);
+    const char *region = state_region(snap);
+    u->region = region ? strdup(region) : NULL;
+}
+
+/* A cluster may be copied under another name, but the state of a neighbour is always a mistake. */
+static bool is_of_neighbour(const struct upload *u)
+{
+    struct strs known = {0};
+    bool is_known = false;
+    if (!u->region || streq(u->region, u->s->o.region) ||
+        regions_all(u->s, u->call->arena, &known) < 0)
+        return false;
+    for (size_t i = 0; i < known.n; i++)
+        is_known |= streq(known.items[i], u->region);
+    return is_known;
+}
+
 /* All of it, also what the checksums cannot know: whether it is a state that this version reads. */
 static void verify(void *ctx)
 {
@@ -171,8 +194,10 @@ static void verify(void *ctx)
     struct state_reader *r =
         u->n < 0 ? NULL : restore_read(u->source, u->s->env->command_version, &u->err);
     u->source = raft_source_free(u->source);
-    if (r)
+    if (r) {
         find_outer(u, r);
+        find_region(u, r);
+    }
     u->n = r ? open_upload(u) : -EBADMSG;
     state_reader_free(r);
 }
@@ -258,6 +283,14 @@ static void on_verified(void *ctx)
     struct upload *u = ctx;
     if (u->n < 0) {
         end_upload(u, u->n == -ENOMEM ? 503 : 400, u->err.text);
+        return;
+    }
+    if (is_of_neighbour(u)) {
+        err_set(&u->err, 0,
+                "the snapshot is of region \"%s\", and this is region \"%s\": choose the region "
+                "with -region",
+                u->region, u->s->o.region);
+        end_upload(u, 400, u->err.text);
         return;
     }
     if (uuid_is_zero(&u->outer)) {
