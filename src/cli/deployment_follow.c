@@ -54,8 +54,8 @@ static const char *line_text(struct cli *c, const struct deployment *d)
         if (s->unhealthy)
             buf_printf(&b, ", %lld unhealthy", (long long)s->unhealthy);
     }
-    const char *text = arena_printf(c->arena, "%s%s%s", deployment_description(d),
-                                    b.n ? ": " : "", b.n ? b.p : "");
+    const char *text = arena_printf(c->arena, "%s%s%s", deployment_description(d), b.n ? ": " : "",
+                                    b.n ? b.p : "");
     buf_free(&b);
     return text;
 }

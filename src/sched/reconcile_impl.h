@@ -5,6 +5,7 @@
 
 #include "base/budget.h"
 #include "base/hash.h"
+#include "model/deployment.h"
 #include "sched/availability.h"
 #include "sched/names.h"
 #include "sched/sched.h"
@@ -264,7 +265,10 @@ int rollout_init(struct reconciler *r);
 const struct update_strategy *rollout_strategy(const struct reconciler *r,
                                                const struct task_group *g);
 /* Returns whether a group with that strategy, which may be NULL, is updated in steps now. */
-bool rollout_has_steps(const struct reconciler *r, const struct update_strategy *u);
+static inline bool rollout_has_steps(const struct reconciler *r, const struct update_strategy *u)
+{
+    return u && u->max_parallel > 0 && (!r->joint || deployment_runs(r->joint));
+}
 int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x);
 /* `outdated` are the allocations that the newest version cannot update in place. */
 int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,

@@ -214,11 +214,6 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
 
 /* --- the group's step --- */
 
-bool rollout_has_steps(const struct reconciler *r, const struct update_strategy *u)
-{
-    return u && u->max_parallel > 0 && (!r->joint || deployment_runs(r->joint));
-}
-
 static bool deploys(const struct reconciler *r, const struct update_strategy *u,
                     const struct group_sets *s)
 {

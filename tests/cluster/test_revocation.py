@@ -167,7 +167,8 @@ def test_a_region_is_recovered_while_the_authoritative_one_is_away(regions):
     def restart(authoritative, *erased):
         there.stop()
         there.host.run("rm", "-rf", *erased)
-        there.config = re.sub(r'(authoritative_region = )".*"', rf'\1"{authoritative}"', there.config)
+        setting = f'authoritative_region = "{authoritative}"'
+        there.config = re.sub("authoritative_region = .*", setting, there.config)
         there.start().wait_leader()
 
     type_in("nomad operator root keyring export > outer.key")
