@@ -6,6 +6,7 @@
 #include "model/job_services.h"
 #include "model/moving.h"
 #include "rpc/messages_volume.h"
+#include "sched/availability.h"
 
 /* A task that crashes at its start is reported as running for a moment. */
 #define MIN_RUN_TIME (3 * NSEC_SEC)
@@ -54,7 +55,7 @@ void drained_services_note(struct drained_services *s, const struct objs *allocs
 /* --- the instances of one service --- */
 
 struct instances {
-    int64_t running;
+    int64_t running, canaries;
     const struct alloc_stub *starting; /* The newest one that may yet run. */
     const struct alloc_stub *failed;   /* The newest one that will not. */
 };
@@ -73,6 +74,16 @@ static bool has_run_steadily(const struct alloc_stub *a, const struct task_group
     return true;
 }
 
+static bool runs_main_tasks(const struct alloc_stub *a, const struct task_group *g)
+{
+    return a->client_status == ALLOC_RUNNING && !group_awaits_main_task(g, &a->task_states);
+}
+
+static bool is_canary(const struct alloc_stub *a)
+{
+    return a->deployment_status && a->deployment_status->canary;
+}
+
 static void keep_newest(const struct alloc_stub **newest, const struct alloc_stub *a)
 {
     if (!*newest || (*newest)->create_index < a->create_index)
@@ -86,14 +97,17 @@ static void count_instance(struct instances *found, const struct alloc_stub *a,
 {
     const bool is_good = verdict_is_good(a->deployment_status);
     const bool is_bad = verdict_is_bad(a->deployment_status);
-    const bool runs = a->client_status == ALLOC_RUNNING, waits = a->client_status == ALLOC_PENDING;
+    const bool runs = runs_main_tasks(a, g);
+    const bool lives = a->client_status == ALLOC_RUNNING || a->client_status == ALLOC_PENDING;
     const bool is_new = since && a->create_time >= since;
     const bool needs_verdict =
         is_new && group_has_checks(g) && g->migrate && streq(g->migrate->health_check, "checks");
-    if (runs && !a->checks_failing &&
-        (is_good || (is_bad ? !is_new : !needs_verdict && has_run_steadily(a, g))))
+    if (is_canary(a))
+        found->canaries += runs;
+    else if (runs && !a->checks_failing &&
+             (is_good || (is_bad ? !is_new : !needs_verdict && has_run_steadily(a, g))))
         found->running++;
-    else if ((runs || waits) && !is_bad && !a->checks_failing)
+    else if (lives && !is_bad && !a->checks_failing)
         keep_newest(&found->starting, a);
     else if (uuid_is_zero(&a->next))
         keep_newest(&found->failed, a);
@@ -172,30 +186,35 @@ static bool was_found_unhealthy(const struct alloc_stub *a)
     return a->checks_failing || verdict_is_bad(a->deployment_status);
 }
 
-static const char *describe(struct cli *c, const struct alloc_stub *a)
+static const char *describe(struct cli *c, const struct alloc_stub *a, const struct task_group *g)
 {
+    const bool waits = a->client_status == ALLOC_RUNNING && !runs_main_tasks(a, g);
     const struct task_event *last = NULL;
     for (size_t i = 0; i < a->task_states.n; i++) {
         const struct task_state *t = a->task_states.items[i].value;
         const struct task_event *e = t->events.n ? t->events.items[t->events.n - 1] : NULL;
-        if (e && (!last || e->time > last->time))
+        const bool is_relevant = !waits || t->state == TASK_PENDING;
+        if (e && is_relevant && (!last || e->time > last->time))
             last = e;
     }
-    const bool is_unhealthy = a->client_status == ALLOC_RUNNING && was_found_unhealthy(a);
-    if (is_unhealthy) /* Its last event is only its start. */
-        last = NULL;
+    const char *state =
+        waits ? "waiting for a main task" : enum_text(&alloc_client_texts, a->client_status);
+    if (runs_main_tasks(a, g) && was_found_unhealthy(a)) {
+        state = group_has_checks(g) ? "running but unhealthy (see `nomad alloc checks`)"
+                                    : "running but unhealthy";
+        last = NULL; /* Its last event is only its start. */
+    }
     return arena_printf(c->arena, "alloc \"%s\" on node %s is %s%s%s", UUID_Z(&a->id),
-                        one_line(c->arena, nonull(a->node_name)),
-                        is_unhealthy ? "running but unhealthy (see `nomad alloc checks`)"
-                                     : enum_text(&alloc_client_texts, a->client_status),
-                        last ? ": " : "",
+                        one_line(c->arena, nonull(a->node_name)), state, last ? ": " : "",
                         last ? one_line(c->arena, nonull(last->display_message)) : "");
 }
 
-static bool is_down(const struct alloc_stub *a)
+static bool is_down(const struct alloc_stub *a, const struct task_group *g)
 {
-    const bool is_unhealthy = was_found_unhealthy(a);
-    return a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
+    const bool is_restarting = verdict_is_good(a->deployment_status) &&
+                               a->client_status != ALLOC_COMPLETE && !runs_main_tasks(a, g);
+    const bool is_unhealthy = was_found_unhealthy(a) || is_restarting;
+    return !is_canary(a) && a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
            (is_unhealthy || a->client_status == ALLOC_FAILED || a->client_status == ALLOC_UNKNOWN);
 }
 
@@ -209,7 +228,7 @@ static void add_if_blocked(struct cli *c, const struct allocation *here,
     if (!m || api_get_list(c, &alloc_stub_schema, job_path(c, s, "/allocations"), &allocs))
         return;
     OBJS_FOR (const struct alloc_stub, a, allocs) {
-        if (!streq(nonull(a->task_group), s->group) || !is_down(a))
+        if (!streq(nonull(a->task_group), s->group) || !is_down(a, s->last_seen))
             continue;
         down++;
         keep_newest(&newest, a);
@@ -219,7 +238,7 @@ static void add_if_blocked(struct cli *c, const struct allocation *here,
                  arena_printf(c->arena,
                               "Service cannot move yet: %s has %lld unhealthy instance%s; %s",
                               drain_group_text(c, s->ns, s->job_id, s->group), (long long)down,
-                              down == 1 ? "" : "s", describe(c, newest)));
+                              down == 1 ? "" : "s", describe(c, newest, s->last_seen)));
 }
 
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out)
@@ -236,18 +255,21 @@ void drained_services_add_blocked(struct cli *c, const struct objs *allocs, stru
 }
 
 static const char *why_down(struct cli *c, const struct instances *found,
-                            const struct scheduling *scheduling, const char *group)
+                            const struct scheduling *scheduling, const struct task_group *g)
 {
     if (found->starting)
-        return describe(c, found->starting);
+        return describe(c, found->starting, g);
     if (scheduling->blocked) {
         const struct omap failures = drain_placement_failures(c, scheduling->blocked);
-        const struct alloc_metric *m = omap_get(&failures, group);
+        const struct alloc_metric *m = omap_get(&failures, g->name);
         if (m || !found->failed)
             return arena_printf(c->arena, "no other node can take it%s%s", m ? "\n" : "",
                                 m ? alloc_metrics_text(c, m, false, "    ") : "");
     }
-    return found->failed ? describe(c, found->failed) : "no replacement has been placed";
+    if (found->failed)
+        return describe(c, found->failed, g);
+    return found->canaries ? "only a canary runs, which has not been promoted"
+                           : "no replacement has been placed";
 }
 
 static nsec_t max_start_time(const struct task_group *g)
@@ -310,9 +332,9 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     else if (is_coming && waited < max_start_time(g))
         *ret = (struct service_verdict){SERVICE_STARTING,
                                         arena_printf(c->arena, "Waiting for %s to run", name)};
-    else if (!found.starting || found.starting->client_status != ALLOC_RUNNING)
+    else if (!found.starting || !runs_main_tasks(found.starting, g))
         *ret = (struct service_verdict){SERVICE_DOWN,
                                         arena_printf(c->arena, "Service is down: %s: %s", name,
-                                                     why_down(c, &found, &scheduling, s->group))};
+                                                     why_down(c, &found, &scheduling, g))};
     return 0;
 }

@@ -27,6 +27,8 @@ struct following {
     uint64_t node_index, allocs_index;
     struct drain_strategy last;
     const struct drain_metadata *before; /* what the node said of its last drain before this one */
+    bool has_metadata; /* The node's last drain has been this one, which began at `began`. */
+    nsec_t began;
     VEC(struct seen) allocs;
     VEC(uint64_t) waits; /* hashes of what was said about jobs that wait */
     struct drained_services services;
@@ -211,6 +213,11 @@ static int follow_node(struct following *f, bool *ret_over)
         return fail(c,
                     "Node \"%s\" does not drain: the servers took the request and changed nothing",
                     f->id);
+    if (!n->drain && f->has_metadata && (!n->last_drain || n->last_drain->started_at < f->began))
+        return fail(c,
+                    "The servers no longer know the drain of node \"%s\", as after the restore of "
+                    "a snapshot",
+                    f->id);
     if (!n->drain && n->last_drain && n->last_drain->status == DRAIN_CANCELED) {
         tell(f, "[yellow]", arena_printf(c->arena, "Drain canceled for node %s", f->id));
         return 1;
@@ -228,6 +235,8 @@ static int follow_node(struct following *f, bool *ret_over)
         tell(f, "[green]",
              arena_printf(c->arena, "Node \"%s\" drain updated: %s", f->id, describe(c, n->drain)));
     f->last = *n->drain;
+    f->has_metadata = n->last_drain;
+    f->began = n->last_drain ? n->last_drain->started_at : 0;
     if (f->stopped)
         tell_waits(f, drain_moves(c, f->id));
     return 0;

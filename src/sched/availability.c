@@ -9,17 +9,28 @@ bool alloc_was_healthy(const struct allocation *x)
            (deployment_health_of(x) == TRI_UNSET && x->healthy_before_update);
 }
 
-/* The allocation's status stays `running` as long as any task runs, such as a sidecar. */
-static bool awaits_main_task(const struct allocation *x)
+static bool is_waiting(const struct task_state *s)
 {
-    for (size_t i = 0; x->job && i < x->task_states.n; i++) {
-        const struct task_state *s = x->task_states.items[i].value;
-        const bool waits = s->state == TASK_PENDING && !task_is_paused(s);
-        const struct task_group *g = waits ? job_find_group(x->job, x->task_group) : NULL;
-        const struct task *t = g ? group_find_task(g, x->task_states.items[i].key) : NULL;
+    return s->state == TASK_PENDING && !task_is_paused(s);
+}
+
+bool group_awaits_main_task(const struct task_group *g, const struct omap *task_states)
+{
+    for (size_t i = 0; g && i < task_states->n; i++) {
+        const struct okv *state = &task_states->items[i];
+        const struct task *t = is_waiting(state->value) ? group_find_task(g, state->key) : NULL;
         if (t && !t->lifecycle)
             return true;
     }
+    return false;
+}
+
+/* Finding the group takes time in a large job, so that is done only if a task waits. */
+static bool awaits_main_task(const struct allocation *x)
+{
+    for (size_t i = 0; x->job && i < x->task_states.n; i++)
+        if (is_waiting(x->task_states.items[i].value))
+            return group_awaits_main_task(job_find_group(x->job, x->task_group), &x->task_states);
     return false;
 }
 

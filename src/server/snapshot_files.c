@@ -51,11 +51,10 @@ static struct raft_path temporary_path(const struct snapshot_dir *d)
 struct listing {
     const struct snapshot_dir *d;
     VEC(time_t) own;
-    bool has_others;
     int error;
 };
 
-/* A name counts only if name_of() gives exactly the same for its time and server. */
+/* A name counts only if name_of() gives exactly the same for its time and this server. */
 static void on_name(void *arg, const char *name)
 {
     struct listing *l = arg;
@@ -63,11 +62,9 @@ static void on_name(void *arg, const char *name)
     struct tm tm = {0};
     const char *rest = n > tail ? strptime(name + n - tail, TIME_FORMAT "-", &tm) : NULL;
     const time_t time = rest ? timegm(&tm) : 0;
-    if (!rest || !streq(name, name_of(l->d, time, rest).z))
+    if (!rest || !streq(name, name_of(l->d, time, UUID_Z(&l->d->server_id)).z))
         return;
-    if (!streq(name, name_of(l->d, time, UUID_Z(&l->d->server_id)).z))
-        l->has_others = true;
-    else if (vec_push(&l->own, time) < 0)
+    if (vec_push(&l->own, time) < 0)
         l->error = -ENOMEM;
 }
 
@@ -93,8 +90,7 @@ static int make_directories(const struct snapshot_dir *d, struct err *err)
     return r < 0 ? err_errno(err, r, "cannot create %s", d->path) : 0;
 }
 
-int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, struct snapshot_census *ret,
-                      struct err *err)
+int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, nsec_t *ret_newest, struct err *err)
 {
     struct listing l = {.d = d};
     time_t newest = 0;
@@ -108,7 +104,7 @@ int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, struct snapshot_
             newest = MAX(newest, l.own.items[i]);
     vec_free(&l.own);
     if (r == 0)
-        *ret = (struct snapshot_census){newest * NSEC_SEC, l.has_others};
+        *ret_newest = newest * NSEC_SEC;
     return r;
 }
 

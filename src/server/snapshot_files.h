@@ -15,13 +15,9 @@ struct snapshot_dir {
     const char *data_dir; /* Its file system is never filled. It may be NULL. */
 };
 
-struct snapshot_census {
-    nsec_t newest;   /* The time of this server's newest file that is not after `now`, or 0. */
-    bool has_others; /* Another server of the region has saved a snapshot there. */
-};
-
-/* Creates the directory if it is missing, removes this server's unfinished file, and lists it. */
-int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, struct snapshot_census *ret,
+/* Creates the directory if it is missing, removes this server's unfinished file, and lists it.
+ * *ret_newest is the time of this server's newest file that is not after `now`, or 0. */
+int snapshot_dir_scan(const struct snapshot_dir *d, nsec_t now, nsec_t *ret_newest,
                       struct err *err);
 /* Saves the state under the name for `now`. After a failure no file is left of it. */
 int snapshot_dir_save(const struct snapshot_dir *d, const struct snap *snap,

@@ -40,14 +40,13 @@ static void run_attempt(uv_work_t *work)
 {
     const struct snapshot_schedule *x = work->data;
     struct attempt *t = container_of(work, struct attempt, work);
-    struct snapshot_census census;
-    if ((t->error = snapshot_dir_scan(&x->dir, t->now, &census, &t->err)) < 0)
+    if ((t->error = snapshot_dir_scan(&x->dir, t->now, &t->newest, &t->err)) < 0)
         return;
-    t->newest = census.newest;
-    if (census.newest && t->now - census.newest < x->interval)
+    if (t->newest && t->now - t->newest < x->interval)
         return;
-    /* Servers that have lost their state must not put a newer file beside the one to restore. */
-    t->skipped = census.has_others && cluster_is_unused(t->snap);
+    /* Servers that have lost their state must not save a file that is newer than the one to
+     * restore. */
+    t->skipped = cluster_is_unused(t->snap);
     if (t->skipped ||
         (t->error = snapshot_dir_save(&x->dir, t->snap, &t->info, t->now, &t->err)) < 0)
         return;
@@ -64,9 +63,7 @@ static void report(struct snapshot_schedule *x, const struct attempt *t)
                  (unsigned long long)t->info.index, x->dir.path);
     if (t->skipped && !x->was_skipped)
         log_warn("server",
-                 "no snapshot is saved while this cluster has no jobs, variables or volumes, "
-                 "because %s has snapshots of other servers",
-                 x->dir.path);
+                 "no snapshot is saved while this cluster has no jobs, variables or volumes");
     x->was_skipped = t->skipped;
     if (t->error == 0)
         return;

@@ -82,6 +82,7 @@ def agents(module_hosts):
     for agent in (server, *clients):
         agent.token = TOKEN
     server.wait_nodes(2)
+    wait_until(lambda: "no snapshot is saved" in first.journal(), what="the first attempt")
     return server, *clients
 
 
@@ -125,7 +126,7 @@ def wait_starts(client, path, count):
 
 
 def saved_snapshots(server):
-    return sorted(server.host.run("sh", "-c", "ls /var/backups/nomad/*.snap").stdout.split())
+    return sorted(server.host.run("find", "/var/backups/nomad", "-name", "*.snap").stdout.split())
 
 
 def lose_state(server, clients):
@@ -151,7 +152,7 @@ def test_the_page_recovers_a_cluster_without_restarting_a_task(agents):
     server.run_job(job("web", "exec sleep 300002", count=2, in_job=apart, in_task=TEMPLATE))
     wait_until(lambda: len(server.allocs("web")) == 2)
     type_in(server, "nomad operator root keyring export > outer.key")
-    older = saved_snapshots(server)[-1]
+    older = wait_until(lambda: saved_snapshots(server))[-1]
     wait_until(lambda: len([s for s in saved_snapshots(server) if s > older]) > 1)
     server.host.run("cp", "-p", saved_snapshots(server)[-1], "/root/backup.snap")
     assert server.host.run("stat", "-c", "%a", "/root/backup.snap").stdout == "600\n"
@@ -163,7 +164,7 @@ def test_the_page_recovers_a_cluster_without_restarting_a_task(agents):
     before = wait_until(lambda: [len(t) for t in tasks(clients)] == [2, 1] and tasks(clients))
 
     lose_state(server, clients)
-    assert "no snapshot is saved" in server.host.journal()
+    assert server.host.journal().count("no snapshot is saved") == 2
     refused = server.cli("operator", "snapshot", "restore", "/root/backup.snap", check=False)
     assert "nomad acl bootstrap" in refused.stderr
     type_in(server, blocks_of("servers.md", "When all servers are lost")[0])

@@ -8,7 +8,7 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jobs import job
-from test_drain import ON_NODE, RUNS
+from test_drain import ON_NODE, RUNS, node_of
 
 ON_NODES = ON_NODE.replace("value", 'operator = "regexp"\n  value')
 SLOW_TO_STOP = "trap '' TERM INT; " + RUNS
@@ -96,6 +96,20 @@ def test_a_move_is_undone_and_done_again(agents, service):
     assert three.run("cat", f"{kept}/alloc/data/runs").stdout == "run\n" * 2
     service.restore("after")
     service.wait_starts(3)
+
+
+def test_a_restore_cancels_a_drain_whose_time_is_over(agents, service):
+    server, two, _ = agents
+    node = node_of(server, two)["ID"]
+    before = service.running()[0]["ID"]
+    server.cli("node", "drain", "-enable", "-yes", "-detach", "-deadline", "50s", node)
+    service.save("draining")
+    server.cli("node", "drain", "-disable", "-yes", node)
+    service.restore("draining")
+    wait_until(lambda: not server.get(f"/v1/node/{node}")["DrainStrategy"], 40, "the drain's end")
+    assert server.get(f"/v1/node/{node}")["LastDrain"]["Status"] == "canceled"
+    assert [(a["ID"], a["DesiredStatus"]) for a in service.running()] == [(before, "run")]
+    server.cli("node", "eligibility", "-enable", node)
 
 
 def test_the_wrong_snapshot_is_restored_first(service):

@@ -171,6 +171,28 @@ static int look_at_node(struct pass *p, const struct node *n)
     return r;
 }
 
+/* A drain in a restored snapshot may have ended long ago. If it has no time left, it would stop all
+ * that runs on the node at once. */
+static bool is_outdated_by_restore(const struct pass *p, const struct node *n)
+{
+    const uint64_t restored_ms = snap_restored(p->snap); /* The index continues from the time. */
+    if (!n->last_drain || restored_ms > (uint64_t)(p->now / NSEC_MSEC))
+        return false;
+    const nsec_t restored = (nsec_t)restored_ms * NSEC_MSEC;
+    return n->last_drain->updated_at < restored && is_over(n->drain, restored + NSEC_MIN);
+}
+
+static int cancel(struct pass *p, const struct node *n)
+{
+    struct command *c = command_new(p->a, CMD_NODE_DRAIN);
+    if (!c || smap_set(p->a, &c->node_drain.meta, "cancel_message",
+                       "A snapshot was restored when the drain had no time left") < 0)
+        return -ENOMEM;
+    c->node_drain.id = n->id;
+    c->node_drain.mark_eligible = n->until_start;
+    return objs_add(p->a, &p->out->commands, c);
+}
+
 /* --- a service --- */
 
 /* Returns the volume_outlook of each of the node's volumes, or NULL if memory is short. */
@@ -340,7 +362,7 @@ static int run(struct pass *p)
     state_iter_all(&it, p->snap, TABLE_NODES);
     while (r == 0 && (n = state_next(&it)))
         if (n->drain)
-            r = look_at_node(p, n);
+            r = is_outdated_by_restore(p, n) ? cancel(p, n) : look_at_node(p, n);
     if (r == 0)
         r = look_at_services(p);
     for (size_t mode = 0; r == 0 && mode < ARRAY_LEN(p->move); mode++)

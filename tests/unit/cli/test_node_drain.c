@@ -93,6 +93,23 @@ static void a_drain_that_somebody_ends_did_not_empty_the_node(void **state)
     fake_stop();
 }
 
+static void a_drain_that_a_restore_has_erased_is_not_complete(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200, NODE},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", "")},
+        {NULL},
+    };
+    fake_start(one);
+    struct ran r = run_cli("node drain -monitor " ID);
+    assert_int_equal(r.code, 1);
+    assert_non_null(strstr(r.err, "no longer know the drain"));
+    fake_stop();
+}
+
 /* Servers that read the request otherwise than it was meant. */
 static void a_drain_that_did_nothing_is_not_complete(void **state)
 {
@@ -336,6 +353,23 @@ static void a_service_that_waits_for_an_unhealthy_instance_is_named(void **state
                 "unhealthy instance; alloc \"" RUNS "\" on node n2 is failed");
 }
 
+static void a_service_that_waits_for_a_restart_elsewhere_is_named(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID "/allocations", 200,
+         ONE("running",
+             OF_WEB HEALTHY("true") ",\"TaskGroup\":\"app\",\"Job\":{\"Type\":\"service\","
+                                    "\"TaskGroups\":[{\"Name\":\"app\",\"Tasks\":[{\"Name\":\"t\"}]"
+                                    ",\"Migrate\":{\"MaxParallel\":1}}]}")},
+        {"GET", "/v1/job/web/allocations", 200,
+         INSTANCE("running", HEALTHY("true") TASK("pending", ""))},
+        {NULL},
+    };
+    run_against(answers, "node status -short " ID, 0, "on node n2 is waiting for a main task");
+}
+
 /* Nomad's servers stop it at once. */
 static void a_service_that_has_just_been_stopped_is_not_said_to_be_kept(void **state)
 {
@@ -444,6 +478,25 @@ static void a_replacement_that_misses_its_healthy_deadline_is_down(void **state)
         {NULL},
     };
     force_drain(answers, 2, "on node n2 is pending\n");
+}
+
+static void a_sidecar_or_a_canary_is_no_running_instance(void **state)
+{
+    static const char *const left[][2] = {
+        {INSTANCE("running", HEALTHY("false") TASK("pending", "")), "is waiting for a main task"},
+        {INSTANCE("running", ",\"DeploymentStatus\":{\"Healthy\":true,\"Canary\":true}"),
+         "only a canary runs"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(left); i++) {
+        const struct canned answers[] = {
+            DRAINED,
+            {"GET", "/v1/job/web", 200, JOB("1", "")},
+            {"GET", "/v1/job/web/evaluations", 200, "[]"},
+            {"GET", "/v1/job/web/allocations", 200, left[i][0]},
+            {NULL},
+        };
+        force_drain(answers, 2, left[i][1]);
+    }
 }
 
 static void a_service_whose_volume_is_arriving_is_awaited(void **state)
@@ -613,6 +666,9 @@ int main(void)
         cmocka_unit_test(a_drain_that_is_over_at_the_second_look_is_told_whole),
         cmocka_unit_test(a_drain_that_somebody_ends_did_not_empty_the_node),
         cmocka_unit_test(a_drain_that_did_nothing_is_not_complete),
+        cmocka_unit_test(a_drain_that_a_restore_has_erased_is_not_complete),
+        cmocka_unit_test(a_service_that_waits_for_a_restart_elsewhere_is_named),
+        cmocka_unit_test(a_sidecar_or_a_canary_is_no_running_instance),
         cmocka_unit_test(an_empty_node_is_drained_at_once),
         cmocka_unit_test(a_drain_that_waits_for_room_says_so_once),
         cmocka_unit_test(a_piped_drain_prints_no_control_characters),

@@ -38,11 +38,11 @@ static int tear_down(void **state)
     return fx_teardown(state);
 }
 
-static struct snapshot_census scan(nsec_t now)
+static nsec_t scan(nsec_t now)
 {
-    struct snapshot_census census;
-    assert_int_equal(snapshot_dir_scan(&w.dir, now, &census, &w.err), 0);
-    return census;
+    nsec_t newest;
+    assert_int_equal(snapshot_dir_scan(&w.dir, now, &newest, &w.err), 0);
+    return newest;
 }
 
 static int save(struct fx *f, nsec_t now)
@@ -101,15 +101,13 @@ static void retention_deletes_only_the_oldest_files_of_this_server(void **state)
     scan(NOW);
     for (size_t i = 0; i < ARRAY_LEN(others); i++)
         touch(others[i]);
-    assert_false(scan(NOW).has_others);
     touch("nomad-eu-20200101T000000Z-11111111.snap");
     touch(".nomad-abcd0000.tmp"); /* A crash has left it. */
     for (int i = 0; i < 4; i++)
         assert_int_equal(save(*state, NOW + i * NSEC_HOUR), 0);
     assert_int_equal(count_files(), ARRAY_LEN(others) + 1 + 2);
-    assert_true(scan(NOW).has_others);
-    assert_int_equal(scan(NOW + NSEC_HOUR).newest, 0);
-    assert_int_equal(scan(NOW + 9 * NSEC_HOUR).newest, NOW + 3 * NSEC_HOUR);
+    assert_int_equal(scan(NOW + NSEC_HOUR), 0);
+    assert_int_equal(scan(NOW + 9 * NSEC_HOUR), NOW + 3 * NSEC_HOUR);
 }
 
 static void the_new_file_stays_when_the_clock_has_gone_back(void **state)
@@ -117,7 +115,7 @@ static void the_new_file_stays_when_the_clock_has_gone_back(void **state)
     w.dir.retain = 1;
     assert_int_equal(save(*state, NOW + NSEC_HOUR), 0);
     assert_int_equal(save(*state, NOW), 0);
-    assert_int_equal(scan(NOW + NSEC_HOUR).newest, NOW);
+    assert_int_equal(scan(NOW + NSEC_HOUR), NOW);
 }
 
 static int fail_write(void *ctx, int fd, const void *p, size_t n, uint64_t at)
@@ -138,7 +136,7 @@ static void a_full_disk_costs_no_older_file_and_leaves_no_partial_one(void **sta
     w.fs.pwrite = fail_write;
     assert_int_equal(save(*state, NOW + NSEC_HOUR), -ENOSPC);
     assert_int_equal(count_files(), 1);
-    assert_int_equal(scan(NOW + NSEC_HOUR).newest, NOW);
+    assert_int_equal(scan(NOW + NSEC_HOUR), NOW);
 }
 
 static void the_disk_of_the_log_is_not_filled(void **state)
