@@ -218,7 +218,9 @@ struct candidates {
     struct compiled *constraints; /* the plugin's first */
     size_t n;
     struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
+    const struct allocation *leaving; /* Its replacement should fit on the node, or it is NULL. */
     const struct node *best;
+    bool fits;    /* The best node has room for that replacement. */
     int64_t room; /* MB, of the best */
     size_t taken, infeasible;
 };
@@ -290,6 +292,36 @@ int volume_check_count(const struct snap *snap, const struct uuid *node, const c
                    UUID_Z(node), OF_NAMESPACE_MAX, ALL_MAX);
 }
 
+static bool has_port_in_use(const struct snap *snap, const struct node *n, int64_t port)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        if (alloc_client_terminal(x) || !x->resources || !x->resources->shared)
+            continue;
+        OBJS_FOR (const struct port_mapping, used, x->resources->shared->ports)
+            if (used->value == port)
+                return true;
+    }
+    return false;
+}
+
+bool volume_user_fits(const struct snap *snap, const struct node *n, const struct allocation *user)
+{
+    const struct task_group *g = user->job ? job_find_group(user->job, user->task_group) : NULL;
+    if (!g || !user->resources || job_runs_everywhere(user->job))
+        return true;
+    const struct capacity all = node_capacity(n), needed = alloc_usage(user->resources);
+    const struct node_usage used = state_node_usage(snap, &n->id);
+    if (used.cpu + needed.cpu > all.cpu || used.memory_mb + needed.memory_mb > all.memory_mb)
+        return false;
+    OBJS_FOR (const struct network_resource, network, g->networks)
+        OBJS_FOR (const struct port, p, network->reserved_ports)
+            if (!p->ignore_collision && has_port_in_use(snap, n, p->value))
+                return false;
+    return true;
+}
+
 static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
                     struct candidates *c)
 {
@@ -302,8 +334,11 @@ static void look_at(const struct snap *snap, const struct node *n, const struct 
         room = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
-    if (!feasible || (c->best && room <= c->room))
+    const bool fits =
+        feasible && room != INT64_MIN && (!c->leaving || volume_user_fits(snap, n, c->leaving));
+    if (!feasible || (c->best && (fits == c->fits ? room <= c->room : c->fits)))
         return;
+    c->fits = fits;
     c->best = n;
     c->room = room;
 }
@@ -337,15 +372,16 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     return 0;
 }
 
-/* `j` and `group` are NULL if no job waits for the volume. */
+/* `j` and `user` are NULL if no job waits for the volume. */
 static int place_for(struct arena *a, const struct snap *snap, struct volume *v,
-                     const struct job *j, const char *group, struct budget *budget, struct err *err)
+                     const struct job *j, const struct allocation *user, struct budget *budget,
+                     struct err *err)
 {
     struct budget own = loop_budget();
-    struct candidates c = {.budget = budget ? budget : &own};
+    struct candidates c = {.budget = budget ? budget : &own, .leaving = user};
     if (c.budget->state)
         return budget_error(c.budget, err, -EINVAL);
-    const struct task_group *g = j ? job_find_group(j, group) : NULL;
+    const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
     int r = g && feasible_new(j, g, c.budget, err, &c.user) < 0 ? -EINVAL : 0;
     if (r == 0)
         r = compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
@@ -373,6 +409,6 @@ int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
                                 : NULL;
     int r = -EINVAL;
     if (!own || (job_find_group(newest, group) && !state_holds_back(snap, newest, group)))
-        r = place_for(a, snap, v, newest, group, budget, err);
-    return own && r == -EINVAL ? place_for(a, snap, v, own, group, budget, err) : r;
+        r = place_for(a, snap, v, newest, user, budget, err);
+    return own && r == -EINVAL ? place_for(a, snap, v, own, user, budget, err) : r;
 }

@@ -8,6 +8,7 @@
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"
+#include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
 #include "state/by_group.h"
 
@@ -224,7 +225,8 @@ static int mark(struct pass *p, const struct task_group *g, const struct allocat
     if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
         mode = MIGRATE_START_FIRST;
     OBJS_FOR (const struct volume_outlook, o, *outlooks)
-        if (o->moved && streq(o->volume->ns, x->ns) && volume_use_of(x, o->volume->name))
+        if (o->moved && streq(o->volume->ns, x->ns) && volume_use_of(x, o->volume->name) &&
+            volume_user_fits(p->snap, state_get_node(p->snap, &o->moved->node_id), x))
             mode = MIGRATE_WITHIN_LIMIT;
     if (mode == alloc_migrate_mode(x))
         return 0;
