@@ -172,6 +172,18 @@ static void set_version(const struct reconciler *r, struct place_request *p, str
     p->group = job_find_group(v, p->group->name);
 }
 
+/* Returns the version of an allocation without a predecessor, or NULL for the newest one. If no
+ * earlier version still reads a service's volume, the deployment may have converted its data. */
+static struct job *filling_version(struct reconciler *r, const struct task_group *g)
+{
+    struct job *v = working_version(r, g);
+    const struct deployment *d = r->deployment ? r->deployment : r->in->deployment;
+    const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
+    if (!v || r->everywhere || r->versions.working_serves || !s || !s->placed)
+        return v;
+    return group_writes_for(g, job_find_group(v, g->name)) ? NULL : v;
+}
+
 void versions_choose(struct reconciler *r, struct place_request *p)
 {
     if (!r->versions.holds_back || p->canary)
@@ -180,7 +192,7 @@ void versions_choose(struct reconciler *r, struct place_request *p)
     if (p->previous)
         v = held_version(r, p->group, p->previous);
     else if (!r->everywhere || r->versions.has_failed)
-        v = working_version(r, p->group);
+        v = filling_version(r, p->group);
     if (v)
         set_version(r, p, v);
 }

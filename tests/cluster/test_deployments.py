@@ -8,6 +8,7 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jobs import blocks_of, job, purge, restart_hard, start_agent
+from test_drain import ASKS, VOLUME
 
 FAST = """
 update {
@@ -184,6 +185,24 @@ def test_the_working_version_replaces_one_that_never_starts(agent):
     (back,) = agent.wait_allocs("stuck")
     assert wait_until(lambda: agent.cli("alloc", "logs", back["ID"]).stdout) == "run\nrun\n"
     purge(agent, "stuck")
+
+
+def test_scaling_gives_no_earlier_version_a_volume_that_a_later_one_has_had(agent):
+    def update(script):
+        group = FAST % 'progress_deadline = "0"' + ASKS
+        agent.run_job(job("data", script, in_group=group))
+
+    agent.host.write("/tmp/db.hcl", VOLUME % agent.get("/v1/nodes")[0]["ID"])
+    agent.cli("volume", "create", "/tmp/db.hcl")
+    update(good("one"))
+    wait_status(agent, "data", 0, "successful")
+    update("exit 1")
+    wait_status(agent, "data", 1, "failed")
+    agent.cli("job", "scale", "-detach", "data", "0")
+    wait_until(lambda: not running(agent, "data"), what="the count of zero")
+    agent.cli("job", "scale", "-detach", "data", "1")
+    assert wait_until(lambda: running(agent, "data")) == ["0:3"]
+    purge(agent, "data")
 
 
 def test_a_deadline_that_passed_without_a_leader_fails_no_update(agent):
