@@ -58,10 +58,8 @@ static int replace_one(struct reconciler *r, struct task_group *g, struct group_
         return -ENOMEM;
     versions_choose(r, &p);
     const bool at_once = versions_skip_back_off(r, x, &p);
-    /* If the newest version finds no room, only a deadline or the policy brings another try. */
-    const bool has_deadline = g->update && g->update->max_parallel && g->update->progress_deadline;
-    if (when == REPLACE_LATER && (!at_once || (!p.job && !has_deadline)) &&
-        add_later(r, s, x, at) < 0)
+    /* If the newest version finds no room, the policy brings another try. */
+    if (when == REPLACE_LATER && (!at_once || !p.job) && add_later(r, s, x, at) < 0)
         return -ENOMEM;
     if (!at_once && when != REPLACE_NOW) {
         out->updates.ignore++;

@@ -236,26 +236,6 @@ def output_on(server, node):
     return server.cli("alloc", "logs", alloc["ID"]).stdout
 
 
-@pytest.mark.parametrize("scarce", ["port", "memory"])
-def test_the_user_of_a_volume_stays_until_a_node_has_room_for_it(agents, scarce):
-    server, two, three = agents
-    needs = {"in_group": 'network {\n port "p" { static = 7400 }\n}\n'}
-    if scarce == "memory":
-        resources = server.get(f"/v1/node/{node_of(server, three)['ID']}")["NodeResources"]
-        needs = {"in_group": "", "memory": resources["Memory"]["MemoryMB"] * 2 // 3}
-    server.host.write("/tmp/db.hcl", VOLUME % node_of(server, two)["ID"])
-    server.cli("volume", "create", "/tmp/db.hcl")
-    server.run_job(job("db", **needs | {"in_group": needs["in_group"] + QUICK + ASKS}))
-    (first,) = server.wait_allocs("db")
-    server.run_job(job("holder", **needs))
-    server.wait_allocs("holder")
-    drain(server, two, "-detach")
-    wait_until(lambda: server.get("/v1/evaluations?status=blocked"), what="the wait for a place")
-    assert "is kept on this node" in server.cli("node", "status", first["NodeID"]).stdout
-    server.cli("job", "stop", "-detach", "holder")
-    wait_until(lambda: [a["NodeName"] for a in server.wait_allocs("db")] == ["h3"], what="the move")
-
-
 def test_the_disk_of_a_failed_allocation_leaves_before_the_drain_ends(agents):
     server, two, three = agents
     spare = node_of(server, three)["ID"]

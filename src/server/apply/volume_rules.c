@@ -218,11 +218,10 @@ struct candidates {
     struct compiled *constraints; /* the plugin's first */
     size_t n;
     struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
-    const struct allocation *leaving; /* Its replacement should fit on the node, or it is NULL. */
+    const struct allocation *leaving; /* Its replacement has to fit on the node, or it is NULL. */
     const struct node *best;
-    bool fits;    /* The best node has room for that replacement. */
     int64_t room; /* MB, of the best */
-    size_t taken, infeasible;
+    size_t taken, infeasible, full;
 };
 
 static int compile(struct arena *a, const struct volume *v, struct candidates *c)
@@ -306,9 +305,28 @@ static bool has_port_in_use(const struct snap *snap, const struct node *n, int64
     return false;
 }
 
-bool volume_user_fits(const struct snap *snap, const struct node *n, const struct allocation *user)
+static bool breaks_distinct_hosts(const struct snap *snap, const struct node *n,
+                                  const struct candidates *c)
 {
-    const struct task_group *g = user->job ? job_find_group(user->job, user->task_group) : NULL;
+    struct state_iter it;
+    if (!c->user || (!c->user->distinct_hosts_job && !c->user->distinct_hosts_group))
+        return false;
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) && streq(x->ns, c->leaving->ns) &&
+            streq(x->job_id, c->leaving->job_id) &&
+            (c->user->distinct_hosts_job || streq(x->task_group, c->leaving->task_group)))
+            return true;
+    return false;
+}
+
+/* This is an estimate, because the placer considers a node only once it has the volume. */
+static bool has_room_for_user(const struct snap *snap, const struct node *n,
+                              const struct candidates *c)
+{
+    const struct allocation *user = c->leaving;
+    const struct task_group *g =
+        user && user->job ? job_find_group(user->job, user->task_group) : NULL;
     if (!g || !user->resources || job_runs_everywhere(user->job))
         return true;
     const struct capacity all = node_capacity(n), needed = alloc_usage(user->resources);
@@ -319,7 +337,7 @@ bool volume_user_fits(const struct snap *snap, const struct node *n, const struc
         OBJS_FOR (const struct port, p, network->reserved_ports)
             if (!p->ignore_collision && has_port_in_use(snap, n, p->value))
                 return false;
-    return true;
+    return !breaks_distinct_hosts(snap, n, c);
 }
 
 static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
@@ -334,11 +352,10 @@ static void look_at(const struct snap *snap, const struct node *n, const struct 
         room = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
-    const bool fits =
-        feasible && room != INT64_MIN && (!c->leaving || volume_user_fits(snap, n, c->leaving));
-    if (!feasible || (c->best && (fits == c->fits ? room <= c->room : c->fits)))
+    const bool fits = feasible && has_room_for_user(snap, n, c);
+    c->full += feasible && !fits;
+    if (!fits || (c->best && room <= c->room))
         return;
-    c->fits = fits;
     c->best = n;
     c->room = room;
 }
@@ -362,6 +379,12 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
         while ((n = state_next(&it)))
             look_at(snap, n, v, c);
     }
+    if (!c->best && c->full)
+        return err_set(
+            err, -EINVAL,
+            "could not place volume \"%s\": %zu nodes lack the CPU, the memory or the ports for "
+            "its allocation, or are ruled out by distinct_hosts",
+            v->name, c->full);
     if (!c->best)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": no node meets constraints: %zu nodes had "

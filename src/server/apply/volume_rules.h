@@ -12,13 +12,10 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 
 /* Gives a new volume its node, unless it names one: that with most room among those that have its
  * plugin, meet its constraints and have none of its name. Unless `user` is NULL, the node must also
- * be able to run that allocation's replacement, and one on which that fits comes first. On the
- * event loop, `budget` is NULL, which stands for a small one. -EINVAL with text, -ENOMEM. */
+ * be able to run that allocation's replacement and have room for it. On the event loop, `budget` is
+ * NULL, which stands for a small one. -EINVAL with text, -ENOMEM. */
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
                  const struct allocation *user, struct budget *budget, struct err *err);
-/* Returns whether the node has the CPU, the memory and the static ports for another allocation like
- * `user`. It is an estimate, because the placer considers a node only once it has the volume. */
-bool volume_user_fits(const struct snap *snap, const struct node *n, const struct allocation *user);
 /* Checks that the node may get another volume of the namespace, after `pending` that are not stored
  * yet. Returns 0 or -EINVAL. */
 int volume_check_count(const struct snap *snap, const struct uuid *node, const char *ns,

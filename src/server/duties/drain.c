@@ -8,7 +8,7 @@
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"
-#include "server/apply/volume_rules.h"
+#include "server/duties/drain_room.h"
 #include "server/duties/drain_volumes.h"
 #include "state/by_group.h"
 
@@ -26,7 +26,9 @@ struct pass {
     struct map services;        /* jobs whose allocations go a few at a time */
     struct map evaluated[MIGRATE_START_FIRST + 1]; /* jobs that have an evaluation in an order */
     struct map outlooks;                           /* It caches volume_outlooks() by node ID. */
-    bool marks_conditions; /* All servers know the modes other than MIGRATE_NOW. */
+    struct objs followers;                         /* Each is a struct follower. */
+    struct capacity in_transit; /* This pass has told services of so many resources to leave. */
+    bool marks_conditions;      /* All servers know the modes other than MIGRATE_NOW. */
 };
 
 static bool is_over(const struct drain_strategy *d, nsec_t now)
@@ -209,6 +211,30 @@ static const struct objs *volume_outlooks(struct pass *p, const struct node *n)
                : NULL;
 }
 
+/* An allocation that is to stop so that its volume can move to `target`. */
+struct follower {
+    const struct allocation *alloc;
+    const struct node *target;
+};
+
+/* These come after all other services, and each waits until those that are under way leave room. */
+static int mark_followers(struct pass *p)
+{
+    if (!p->followers.n)
+        return 0;
+    struct capacity in_transit = drain_room_in_transit(p->snap);
+    in_transit.cpu += p->in_transit.cpu;
+    in_transit.memory_mb += p->in_transit.memory_mb;
+    OBJS_FOR (const struct follower, f, p->followers) {
+        if (!drain_room_suffices(p->snap, f->target, f->alloc, in_transit))
+            continue;
+        drain_room_add(&in_transit, f->alloc);
+        if (tell(p, f->alloc, MIGRATE_WITHIN_LIMIT) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 /* Marks a service's allocation, or updates the mode of its mark. A volume or a disk follows only
  * after the allocation has ended, so its replacement cannot come first. */
 static int mark(struct pass *p, const struct task_group *g, const struct allocation *x,
@@ -224,12 +250,22 @@ static int mark(struct pass *p, const struct task_group *g, const struct allocat
                            alloc_migrate_mode(x) == MIGRATE_START_FIRST;
     if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
         mode = MIGRATE_START_FIRST;
-    OBJS_FOR (const struct volume_outlook, o, *outlooks)
-        if (o->moved && streq(o->volume->ns, x->ns) && volume_use_of(x, o->volume->name) &&
-            volume_user_fits(p->snap, state_get_node(p->snap, &o->moved->node_id), x))
-            mode = MIGRATE_WITHIN_LIMIT;
+    struct follower f = {x, NULL};
+    OBJS_FOR (const struct volume_outlook, o, *outlooks) {
+        if (!o->moved || !streq(o->volume->ns, x->ns) || !volume_use_of(x, o->volume->name))
+            continue;
+        if (!n->drain->until_start && drain_volume_is_held(p->snap, o->volume))
+            return 0;
+        mode = MIGRATE_WITHIN_LIMIT;
+        f.target = state_get_node(p->snap, &o->moved->node_id);
+    }
     if (mode == alloc_migrate_mode(x))
         return 0;
+    if (f.target && p->marks_conditions && !n->drain->until_start) {
+        struct follower *later = arena_memdup(p->a, &f, sizeof(f));
+        return later ? objs_add(p->a, &p->followers, later) : -ENOMEM;
+    }
+    drain_room_add(&p->in_transit, x);
     return tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
 }
 
@@ -367,6 +403,8 @@ static int run(struct pass *p)
             r = is_outdated_by_restore(p, n) ? cancel(p, n) : look_at_node(p, n);
     if (r == 0)
         r = look_at_services(p);
+    if (r == 0)
+        r = mark_followers(p);
     for (size_t mode = 0; r == 0 && mode < ARRAY_LEN(p->move); mode++)
         r = give_order(p, p->move[mode]);
     if (r == 0)
@@ -404,7 +442,7 @@ static bool cares(const struct store_change *c, bool busy)
 {
     const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;
     return (n && n->drain) || (busy && (n || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
-                                        c->table == TABLE_VOLUMES));
+                                        c->table == TABLE_VOLUMES || c->table == TABLE_EVALS));
 }
 
 const struct duty_rules drain_rules = {cares, decide};

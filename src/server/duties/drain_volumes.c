@@ -337,7 +337,14 @@ static int look_at(struct look *l, const struct use *u)
         return 0;
     }
     const char *why = obstacle(l, v, wanted, u->is_active), *key;
-    int r = why ? 0 : send_away(l, u, &why);
+    const bool may_go = !why;
+    int r = may_go ? send_away(l, u, &why) : 0;
+    /* Its user was stopped for a place that something else has taken since. */
+    if (r == 0 && may_go && why && alloc_migrate_mode(u->waiting) == MIGRATE_WITHIN_LIMIT &&
+        !l->n->drain->until_start && drain_has_time(l->n, l->now)) {
+        l->ret->moving = true;
+        return 0;
+    }
     if (r < 0 || !why || l->ret->left.n >= LEFT_MAX)
         return r;
     key = arena_printf(l->a, DRAIN_LEFT "%s (%.8s)", v->name, UUID_Z(&v->id));

@@ -360,6 +360,7 @@ static const struct story stories[] = {
      {BAD_UPDATE, "failed by a person", "an old one's node is drained", "the drain is forced",
       "the deadline passes", "the drain is ended"},
      "failed 0:1?"},
+    {JOB(1), {"a huge version is run", "an old one fails", "half a minute passes"}, "running 0:1?"},
     {JOB(2), {"a huge version is run", "an old one is stopped"}, "running 0:1? 1:1+"},
     {JOB(2, .canary = 1), {"a huge version is run", "an old one is stopped"}, "running 0:1? 1:1+"},
     {JOB(1), {"a constraint is misspelt", "an old one's node is lost"}, "running 0:1?"},

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A drain stops the user of a volume, and moves the volume, only if another node has room."""
+
+import fleet
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import job
+from test_drain import ASKS, QUICK, VOLUME, drain, node_of
+
+PORT = 'network {\n port "p" { static = 7400 }\n}\n'
+
+
+class Cluster:
+    """Work starts on h2, because h3 is not eligible until open_spare() is called."""
+
+    def __init__(self, server, two, three):
+        self.server, self.two = server, two
+        self.first, self.spare = (node_of(server, agent)["ID"] for agent in (two, three))
+        self.memory = server.get(f"/v1/node/{self.spare}")["NodeResources"]["Memory"]["MemoryMB"]
+
+    def open_spare(self):
+        self.server.cli("node", "eligibility", "-enable", self.spare)
+
+    def create_volume(self, name, node=None, mode="single-writer"):
+        text = VOLUME.replace('"db"', f'"{name}"').replace("single-writer", mode)
+        self.server.host.write("/tmp/volume.hcl", text % (node or self.first))
+        self.server.cli("volume", "create", "/tmp/volume.hcl")
+
+    def run(self, name, volume=None, in_group="", mode="single-writer", **more):
+        asks = ASKS.replace('"db"', f'"{volume}"').replace("single-writer", mode) if volume else ""
+        quick = "" if more.get("kind") == "batch" else QUICK
+        self.server.run_job(job(name, in_group=in_group + quick + asks, **more))
+        return self.server.wait_allocs(name, count=more.get("count", 1))
+
+    def nodes(self, *names):
+        allocs = [a for name in names for a in self.server.allocs(name)]
+        running = [a for a in allocs if (a["DesiredStatus"], a["ClientStatus"]) == ("run", "running")]
+        return sorted(a["NodeName"] for a in running)
+
+    def wait_kept(self):
+        def is_kept():
+            return "is kept on this node" in self.server.cli("node", "status", self.first).stdout
+
+        wait_until(is_kept, what="an instance that is kept")
+
+
+@pytest.fixture(scope="module")
+def started(module_hosts):
+    need_binary()
+    return Cluster(*fleet.start(module_hosts(3)))
+
+
+@pytest.fixture
+def nodes(started):
+    server = started.server
+    server.cli("node", "eligibility", "-disable", started.spare)
+    yield started
+    server.cli("node", "drain", "-disable", "-yes", started.first)
+    for each in server.get("/v1/jobs"):
+        server.cli("job", "stop", "-purge", "-detach", each["ID"])
+    wait_until(
+        lambda: all(a["ClientStatus"] != "running" for a in server.get("/v1/allocations")),
+        what="the end of all allocations",
+    )
+
+
+@pytest.mark.parametrize("scarce", ["port", "memory"])
+def test_the_user_of_a_volume_stays_until_a_node_has_room_for_it(nodes, scarce):
+    needs = {"in_group": PORT} if scarce == "port" else {"memory": nodes.memory * 2 // 3}
+    nodes.create_volume(scarce)
+    nodes.run(scarce, volume=scarce, **needs)
+    nodes.open_spare()
+    nodes.run("holder", **needs)
+    drain(nodes.server, nodes.two, "-detach")
+    nodes.wait_kept()
+    nodes.server.cli("job", "stop", "-detach", "holder")
+    wait_until(lambda: nodes.nodes(scarce) == ["h3"], what="the move")
+
+
+@pytest.mark.parametrize("other_volume", ["second", None])
+def test_two_services_are_not_stopped_for_the_same_room(nodes, other_volume):
+    names = [f"one-{other_volume}", f"two-{other_volume}"]
+    for name, volume in zip(names, (names[0], other_volume)):
+        if volume:
+            nodes.create_volume(volume)
+        nodes.run(name, volume=volume, memory=nodes.memory * 2 // 5)
+    nodes.open_spare()
+    nodes.run("holder", memory=nodes.memory * 2 // 5)
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.nodes(*names) == ["h2", "h3"], what="one move")
+    nodes.wait_kept()
+    assert nodes.nodes(*names) == ["h2", "h3"]
+
+
+def test_a_volume_stays_if_distinct_hosts_leaves_its_replica_no_node(nodes):
+    nodes.open_spare()
+    nodes.create_volume("replica[0]")
+    nodes.create_volume("replica[1]", nodes.spare)
+    apart = "constraint { distinct_hosts = true }\n"
+    asks = ASKS.replace('"db"', '"replica"').replace("type", "per_alloc = true\n type")
+    nodes.run("replicas", in_group=apart + asks, count=2)
+    said = drain(nodes.server, nodes.two).stdout
+    assert "Stays on the node: volume replica[0]" in said
+    assert "Service is short of instances" in said
+    nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
+    wait_until(lambda: nodes.nodes("replicas") == ["h2", "h3"], what="the replica's return")
+
+
+def test_a_service_runs_while_batch_work_holds_its_volume(nodes):
+    nodes.create_volume("shared", mode="multi-writer")
+    nodes.run("db", volume="shared", mode="multi-writer")
+    nodes.run("backup", volume="shared", mode="multi-writer", kind="batch")
+    nodes.run("plain")
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.nodes("plain") == ["h3"], what="the move of the other service")
+    assert nodes.nodes("db") == ["h2"]
+    nodes.server.cli("job", "stop", "-detach", "backup")
+    wait_until(lambda: nodes.nodes("db") == ["h3"], what="the move")
