@@ -42,6 +42,9 @@ static inline bool alloc_is_handing_over(const struct allocation *a)
     return !alloc_terminal(a) && alloc_migrate_mode(a) == MIGRATE_START_FIRST;
 }
 
+/* Clients find a new leader, or notice a restore, and report within this time. */
+#define CLIENT_REPORT_TIME NSEC_MIN
+
 /* Returns whether a failed allocation is to be replaced at once, whatever its policy says. */
 static inline bool alloc_is_forced(const struct allocation *a)
 {

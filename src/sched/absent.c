@@ -65,6 +65,9 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
     if (n && !asked && !dispensable && a.wait &&
         __builtin_add_overflow(n->status_updated_at * NSEC_SEC, a.wait, &until))
         until = INT64_MAX;
+    /* The node may have returned long before the snapshot was restored. */
+    if (until && n->status_updated_at * NSEC_SEC < r->in->restored)
+        until = MAX(until, r->in->restored + CLIENT_REPORT_TIME);
     if (until <= r->in->now) {
         *ret = replaced ? ABSENT_OVER : ABSENT_LOST;
         return 0;

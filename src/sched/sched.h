@@ -63,6 +63,7 @@ struct reconcile_input {
     bool deploys; /* jobs get new ones: all servers can read them in the log */
     /* All servers read format 6 of the log, which lets any version of the job be placed. */
     bool has_format_6;
+    nsec_t restored;  /* It is the result of state_restore_time(). */
     nsec_t now;       /* wall clock */
     uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
     struct budget_cancel cancel;

@@ -195,6 +195,13 @@ const struct variable *state_get_variable(const struct snap *v, const char *ns, 
 const struct root_key *state_get_root_key(const struct snap *v, const struct uuid *id);
 /* The active one; NULL: there is none yet. */
 const struct root_key *state_active_root_key(const struct snap *v);
+/* Returns when the state was restored from a snapshot. It is 0 if that never happened, or if the
+ * clock has been set back since. */
+static inline nsec_t state_restore_time(const struct snap *v, nsec_t now)
+{
+    const uint64_t ms = snap_restored(v); /* The indexes continue from the time. */
+    return ms <= (uint64_t)(now / NSEC_MSEC) ? (nsec_t)ms * NSEC_MSEC : 0;
+}
 /* Returns the region that all jobs name, or NULL if there is no job or they differ. */
 const char *state_region(const struct snap *v);
 /* Is there anything that this root key opens? NULL: that any does? */

@@ -2,6 +2,7 @@
 """A restore does not cost a service its migrating disk. Each start adds a line to a file there."""
 
 import re
+import time
 
 import fleet
 import pytest
@@ -72,6 +73,39 @@ def test_an_update_is_undone(service):
     service.wait_starts(2)
     service.restore("first")
     service.wait_starts(3)
+
+
+def test_an_update_is_repeated_while_the_disk_is_still_in_use(service):
+    service.save("first")
+    service.run(SLOW_TO_STOP)
+    service.wait_starts(2)
+    service.collect()
+    service.restore("first")
+    service.run(SLOW_TO_STOP)
+    wait_until(lambda: [a["JobVersion"] for a in service.running()] == [1] and service.starts())
+    assert service.starts() >= 3
+
+
+def test_a_node_that_was_away_keeps_its_disks_and_its_allocations(agents, service):
+    """`service` is lost and its allocation could be collected. `waits` outlasts the absence."""
+    server, two, _ = agents
+    waits = Service(server, "waits")
+    waits.run(more='disconnect {\n lost_after = "10s"\n replace = false\n}')
+    waits.wait_starts(1)
+    two.stop()
+    wait_until(lambda: server.allocs("waits")[0]["ClientStatus"] == "unknown", what="the absence")
+    service.save("away")
+    expiry = server.get(f"/v1/node/{node_of(server, two)['ID']}")["StatusUpdatedAt"] + 11
+    wait_until(lambda: server.allocs(service.name)[0]["ClientStatus"] == "lost", what="the loss")
+    server.cli("system", "gc")
+    two.start()
+    assert wait_until(service.starts) == 2
+
+    wait_until(lambda: time.time() > expiry, what="the end of lost_after")
+    service.restore("away")
+    wait_until(waits.running, what="the node's report")
+    assert [a["DesiredStatus"] for a in server.allocs("waits")] == ["run"]
+    server.cli("job", "stop", "-purge", "-yes", "waits")
 
 
 def test_an_update_that_has_crashed_is_undone(service):

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A restored snapshot does not know the allocations that were placed after it was saved, and empty
- * servers know none. Such an allocation is removed, but its sticky or migrating disk may have the
- * newest data of its instance, and is often the only copy. Its directory is therefore kept for a
- * day, and the next allocation of that name on this node takes the disk over. */
+ * servers know none. Garbage collection forgets those of a node that is away for long. Such an
+ * allocation is removed, but its sticky or migrating disk may have the newest data of its instance,
+ * and is often the only copy. Its directory is therefore kept for a day, and the next allocation of
+ * that name on this node takes the disk over. */
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_runner.h"
@@ -39,15 +40,23 @@ static bool is_newer(const struct alloc_runner *kept, const struct alloc_runner 
            (other->removed || (ended && ended < kept->disk_kept_until - KEPT_DISK_TIME));
 }
 
+static bool has_data(const struct alloc_runner *ar)
+{
+    return ar->home.dir.path && alloc_data_is_there(&ar->home.dir, &ar->home);
+}
+
 struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
                                                  const struct alloc_runner *rival)
 {
     struct alloc_runner *newest = NULL;
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *kept = list_item(it, struct alloc_runner, node);
-        if (kept != ar && alloc_runner_keeps_disk(kept) &&
-            is_same_instance(kept->home.alloc, ar->home.alloc) &&
-            (!rival || is_newer(kept, rival)) && alloc_data_is_there(&kept->home.dir, &ar->home))
+        if (kept == ar || !alloc_runner_keeps_disk(kept) ||
+            !is_same_instance(kept->home.alloc, ar->home.alloc))
+            continue;
+        /* A rival that was stopped while it waited for the kept disk has no data of its own. */
+        const bool wins = !rival || is_newer(kept, rival) || (!has_data(rival) && !has_data(ar));
+        if (wins && alloc_data_is_there(&kept->home.dir, &ar->home))
             rival = newest = kept;
     }
     return newest;

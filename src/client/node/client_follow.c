@@ -82,8 +82,7 @@ static bool is_undone_by_restore(const struct client *c, const struct alloc_runn
     const nsec_t restored = restore_time(c);
     if (ar->listed_in)
         return ar->listed_in != c->epoch;
-    return ar->home.alloc->create_time < restored &&
-           (is_unfinished(ar) || now_wall() - restored < KEPT_DISK_TIME);
+    return ar->home.alloc->create_time < restored && now_wall() - restored < KEPT_DISK_TIME;
 }
 
 static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply,
@@ -101,7 +100,7 @@ static void remove_forgotten(struct client *c, const struct client_allocs_reply 
                      UUID_Z(&ar->home.id), nonull(ar->home.alloc->name));
         else
             log_debug("client", "allocation %s was removed by the servers", UUID_Z(&ar->home.id));
-        if (is_other_state || is_undone_by_restore(c, ar))
+        if (is_other_state || is_unfinished(ar) || is_undone_by_restore(c, ar))
             alloc_runner_keep_disk(ar);
         alloc_runner_remove(ar);
     }

@@ -12,9 +12,6 @@
 #include "server/duties/places.h"
 #include "state/by_group.h"
 
-/* Clients find a new leader and report to it within this time. */
-#define REPORT_TIME NSEC_MIN
-
 struct look {
     struct arena *a;
     const struct deployment_options *o;
@@ -76,9 +73,9 @@ static struct counted count(const struct look *l, const struct task_group *g,
 static nsec_t after_outage(const struct look *l, nsec_t deadline, nsec_t length)
 {
     const nsec_t since = __atomic_load_n(&l->o->leading_since, __ATOMIC_RELAXED);
-    if (!deadline || deadline - length >= since || deadline >= since + REPORT_TIME)
+    if (!deadline || deadline - length >= since || deadline >= since + CLIENT_REPORT_TIME)
         return deadline;
-    return since + MIN(MAX(length, REPORT_TIME), INT64_MAX - since);
+    return since + MIN(MAX(length, CLIENT_REPORT_TIME), INT64_MAX - since);
 }
 
 static nsec_t progress_deadline(const struct look *l, const struct deployment_state *s)

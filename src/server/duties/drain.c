@@ -178,11 +178,9 @@ static int look_at_node(struct pass *p, const struct node *n)
  * that runs on the node at once. */
 static bool is_outdated_by_restore(const struct pass *p, const struct node *n)
 {
-    const uint64_t restored_ms = snap_restored(p->snap); /* The index continues from the time. */
-    if (!n->last_drain || restored_ms > (uint64_t)(p->now / NSEC_MSEC))
-        return false;
-    const nsec_t restored = (nsec_t)restored_ms * NSEC_MSEC;
-    return n->last_drain->updated_at < restored && is_over(n->drain, restored + NSEC_MIN);
+    const nsec_t restored = state_restore_time(p->snap, p->now);
+    return n->last_drain && n->last_drain->updated_at < restored &&
+           is_over(n->drain, restored + NSEC_MIN);
 }
 
 static int cancel(struct pass *p, const struct node *n)

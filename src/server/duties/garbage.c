@@ -66,13 +66,14 @@ static bool is_needed(const struct walk *w, const struct job *j, const struct al
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
-/* A drain has ended the allocation, or it had ended before a snapshot was restored in which it is
- * to run. Its replacement has no place yet. */
+/* A drain has ended the allocation, it is lost, or it had ended before a snapshot was restored in
+ * which it is to run. Its replacement has no place yet. */
 static bool awaits_replacement(const struct walk *w, const struct allocation *x)
 {
     const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
                            x->client_status == ALLOC_COMPLETE;
-    return w->awaits_placement && (alloc_is_told_to_migrate(x) || is_undone) &&
+    return w->awaits_placement &&
+           (alloc_is_told_to_migrate(x) || is_undone || x->client_status == ALLOC_LOST) &&
            uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id);
 }
 

@@ -120,6 +120,7 @@ void run_reconcile(void *ctx)
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->s->env->command_version >= 5,
         .has_format_6 = r->s->env->command_version >= 6,
+        .restored = state_restore_time(r->snap, r->now),
         .now = r->now,
         .seed = {r->seed[0], r->seed[1]},
         .cancel = r->cancel,
