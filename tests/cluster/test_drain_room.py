@@ -35,8 +35,8 @@ class Cluster:
 
     def nodes(self, *names):
         allocs = [a for name in names for a in self.server.allocs(name)]
-        running = [a for a in allocs if (a["DesiredStatus"], a["ClientStatus"]) == ("run", "running")]
-        return sorted(a["NodeName"] for a in running)
+        wanted = [a for a in allocs if a["DesiredStatus"] == "run"]
+        return sorted(a["NodeName"] for a in wanted if a["ClientStatus"] == "running")
 
     def wait_kept(self):
         def is_kept():
