@@ -8,6 +8,7 @@
 #include "model/moving.h"
 #include "server/apply/volume_rules.h"
 #include "server/duties/drain_volumes.h"
+#include "server/duties/duty.h"
 #include "server/volume_move.h"
 #include "server/volume_recovery.h"
 #include "server/volume_work_internal.h"
@@ -111,12 +112,41 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
     volume_work_continue(w);
 }
 
+static bool has_volumes(const struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (g->volumes.n)
+            return true;
+    return false;
+}
+
+/* A system job leaves no blocked evaluation for a node that it cannot use yet, so the end of a move
+ * has to bring one. */
+static int add_evals_for_arrival(struct arena *a, const struct snap *snap, uint64_t seed[2],
+                                 struct command *c)
+{
+    const struct volume *v = c->volume.object, *old = state_get_volume(snap, &v->id);
+    struct state_iter it;
+    if (!old || !streq(old->unfinished, VOLUME_MOVE) || !isempty(v->unfinished))
+        return 0;
+    state_jobs_everywhere(&it, snap);
+    for (const struct job *j; (j = state_next(&it));) {
+        if (j->type != JOB_SYSTEM || !streq(j->ns, v->ns) || !has_volumes(j))
+            continue;
+        struct evaluation *e = duty_eval(a, seed, j, TRIGGER_NODE_UPDATE);
+        if (!e || objs_add(a, &c->evals, e) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 static int add_evals(struct work *w, struct command *c)
 {
     struct server_env *env = w->s->env;
     uint64_t seed[2] = {env->random(env), env->random(env)};
     cleanup_snap struct snap *snap = state_pin(w->s->state);
-    int r = volume_recovery_add_evals(w->arena, snap, seed, c);
+    int r = c->volume.op == VOLUME_OP_FOUND ? volume_recovery_add_evals(w->arena, snap, seed, c)
+                                            : add_evals_for_arrival(w->arena, snap, seed, c);
     for (size_t i = 0; r == 0 && i < c->evals.n; i++) /* They borrow from the snapshot. */
         if (!(c->evals.items[i] = model_copy(&evaluation_schema, w->arena, c->evals.items[i])))
             r = -ENOMEM;
@@ -135,7 +165,8 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
         c->volume.object = v;
         c->volume.region = s->o.region;
         c->volume.force = w->o.force || w->code; /* nobody uses what was never made */
-        if (op == VOLUME_OP_FOUND && add_evals(w, c) < 0)
+        const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
+        if ((op == VOLUME_OP_FOUND || may_arrive) && add_evals(w, c) < 0)
             return -ENOMEM;
         command_encode(c, s->env->command_version, &b);
         r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, cb, w);

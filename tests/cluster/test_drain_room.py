@@ -29,7 +29,7 @@ class Cluster:
 
     def run(self, name, volume=None, in_group="", mode="single-writer", **more):
         asks = ASKS.replace('"db"', f'"{volume}"').replace("single-writer", mode) if volume else ""
-        quick = "" if more.get("kind") == "batch" else QUICK
+        quick = "" if "kind" in more else QUICK
         self.server.run_job(job(name, in_group=in_group + quick + asks, **more))
         return self.server.wait_allocs(name, count=more.get("count", 1))
 
@@ -118,3 +118,37 @@ def test_a_service_runs_while_batch_work_holds_its_volume(nodes):
     assert nodes.nodes("db") == ["h2"]
     nodes.server.cli("job", "stop", "-detach", "backup")
     wait_until(lambda: nodes.nodes("db") == ["h3"], what="the move")
+
+
+def test_services_that_share_a_volume_stay_until_there_is_room_for_all(nodes):
+    nodes.create_volume("both", mode="multi-writer")
+    for name in ("app", "worker"):
+        nodes.run(name, volume="both", mode="multi-writer", memory=nodes.memory * 2 // 5)
+    nodes.open_spare()
+    nodes.run("holder", memory=nodes.memory * 2 // 5)
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 2, 15)
+    assert nodes.nodes("app", "worker") == ["h2", "h2"]
+    nodes.server.cli("job", "stop", "-detach", "holder")
+    wait_until(lambda: nodes.nodes("app", "worker") == ["h3", "h3"], what="the move")
+
+
+def test_a_service_stays_while_another_one_cannot_leave_its_volume(nodes):
+    nodes.create_volume("held", mode="multi-writer")
+    nodes.run("single", volume="held", mode="multi-writer")
+    nodes.run("pair", volume="held", mode="multi-writer", count=2)
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 2, 15)
+    assert nodes.nodes("single") == ["h2"]
+
+
+def test_a_system_job_lets_go_of_a_volume_that_a_service_waits_for(nodes):
+    nodes.create_volume("logs", mode="multi-writer")
+    nodes.run("writer", volume="logs", mode="multi-writer")
+    nodes.run("shipper", volume="logs", mode="multi-writer", kind="system")
+    nodes.run("slow", kind="batch")
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.nodes("writer") == ["h3"], 15, "the move")
+    wait_until(lambda: nodes.nodes("shipper") == ["h3"], 15, "the system job beside its volume")

@@ -476,6 +476,8 @@ void fsm_volume(struct fsm_apply *f)
         store_found(f, old, v);
     else
         store(f, old, v);
+    if (op == VOLUME_OP_SET && !f->result->code)
+        fsm_put_evals(f);
 }
 
 void fsm_volume_claim(struct fsm_apply *f)

@@ -4,6 +4,8 @@
 #include <errno.h>
 
 #include "model/constraint.h"
+#include "model/moving.h"
+#include "server/apply/fsm_volumes.h"
 #include "sched/feasible.h"
 #include "server/apply/fsm_home.h"
 
@@ -220,7 +222,8 @@ struct candidates {
     struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
     const struct allocation *leaving; /* Its replacement has to fit on the node, or it is NULL. */
     const struct node *best;
-    int64_t room; /* MB, of the best */
+    int64_t room;           /* MB, of the best */
+    struct capacity needed; /* All services that follow the volume need so much. */
     size_t taken, infeasible, full;
 };
 
@@ -329,7 +332,7 @@ static bool has_room_for_user(const struct snap *snap, const struct node *n,
         user && user->job ? job_find_group(user->job, user->task_group) : NULL;
     if (!g || !user->resources || job_runs_everywhere(user->job))
         return true;
-    const struct capacity all = node_capacity(n), needed = alloc_usage(user->resources);
+    const struct capacity all = node_capacity(n), needed = c->needed;
     const struct node_usage used = state_node_usage(snap, &n->id);
     if (used.cpu + needed.cpu > all.cpu || used.memory_mb + needed.memory_mb > all.memory_mb)
         return false;
@@ -395,13 +398,37 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     return 0;
 }
 
+static struct capacity needs_of_users(const struct snap *snap, const struct volume *v,
+                                      const struct allocation *user)
+{
+    struct state_iter it;
+    if (!user || !user->resources)
+        return (struct capacity){0};
+    struct capacity sum = alloc_usage(user->resources);
+    state_allocs_by_node(&it, snap, &user->node_id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const bool follows = x->job->type == JOB_SERVICE && uuid_is_zero(&x->next_allocation) &&
+                             (!alloc_terminal(x) || alloc_is_told_to_migrate(x));
+        if (x == user || !follows || !x->resources || !streq(x->ns, v->ns) ||
+            !volume_use_of(x, v->name))
+            continue;
+        const struct job *j = state_get_job(snap, x->ns, x->job_id);
+        const struct capacity own =
+            j && !j->stop ? alloc_usage(x->resources) : (struct capacity){0};
+        sum.cpu += own.cpu;
+        sum.memory_mb += own.memory_mb;
+    }
+    return sum;
+}
+
 /* `j` and `user` are NULL if no job waits for the volume. */
 static int place_for(struct arena *a, const struct snap *snap, struct volume *v,
                      const struct job *j, const struct allocation *user, struct budget *budget,
                      struct err *err)
 {
     struct budget own = loop_budget();
-    struct candidates c = {.budget = budget ? budget : &own, .leaving = user};
+    struct candidates c = {
+        .budget = budget ? budget : &own, .leaving = user, .needed = needs_of_users(snap, v, user)};
     if (c.budget->state)
         return budget_error(c.budget, err, -EINVAL);
     const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;

@@ -27,6 +27,7 @@ struct pass {
     struct map evaluated[MIGRATE_START_FIRST + 1]; /* jobs that have an evaluation in an order */
     struct map outlooks;                           /* It caches volume_outlooks() by node ID. */
     struct objs followers;                         /* Each is a struct follower. */
+    struct map follower_ids;
     struct capacity in_transit; /* This pass has told services of so many resources to leave. */
     bool marks_conditions;      /* All servers know the modes other than MIGRATE_NOW. */
 };
@@ -89,7 +90,7 @@ static int look_at_alloc(struct pass *p, const struct allocation *x, bool over, 
     bool fresh;
     if (alloc_terminal(x) || (alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW))
         return 0;
-    if (over || (x->job->type == JOB_SYSTEM && !others))
+    if (over || (x->job->type == JOB_SYSTEM && (!others || drain_volume_waits_for(p->snap, x))))
         return tell(p, x, MIGRATE_NOW);
     return x->job->type == JOB_SERVICE && j ? add_job(p, &p->services, j->ns, j->id, j, &fresh) : 0;
 }
@@ -213,7 +214,17 @@ static const struct objs *volume_outlooks(struct pass *p, const struct node *n)
 struct follower {
     const struct allocation *alloc;
     const struct node *target;
+    struct objs volumes;
+    enum migrate_mode otherwise; /* This mode applies while another service holds a volume. */
 };
+
+static bool is_held_by_service(const struct pass *p, const struct follower *f)
+{
+    OBJS_FOR (const struct volume, v, f->volumes)
+        if (drain_volume_has_other_service(p->snap, v, &p->follower_ids))
+            return true;
+    return false;
+}
 
 /* These come after all other services, and each waits until those that are under way leave room. */
 static int mark_followers(struct pass *p)
@@ -224,10 +235,13 @@ static int mark_followers(struct pass *p)
     in_transit.cpu += p->in_transit.cpu;
     in_transit.memory_mb += p->in_transit.memory_mb;
     OBJS_FOR (const struct follower, f, p->followers) {
-        if (!drain_room_suffices(p->snap, f->target, f->alloc, in_transit))
+        const bool is_held = is_held_by_service(p, f);
+        if (is_held ? alloc_migrate_mode(f->alloc) == f->otherwise
+                    : !drain_room_suffices(p->snap, f->target, f->alloc, in_transit))
             continue;
-        drain_room_add(&in_transit, f->alloc);
-        if (tell(p, f->alloc, MIGRATE_WITHIN_LIMIT) < 0)
+        if (!is_held)
+            drain_room_add(&in_transit, f->alloc);
+        if (tell(p, f->alloc, is_held ? f->otherwise : MIGRATE_WITHIN_LIMIT) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -248,7 +262,7 @@ static int mark(struct pass *p, const struct task_group *g, const struct allocat
                            alloc_migrate_mode(x) == MIGRATE_START_FIRST;
     if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
         mode = MIGRATE_START_FIRST;
-    struct follower f = {x, NULL};
+    struct follower f = {.alloc = x, .otherwise = mode};
     OBJS_FOR (const struct volume_outlook, o, *outlooks) {
         if (!o->moved || !streq(o->volume->ns, x->ns) || !volume_use_of(x, o->volume->name))
             continue;
@@ -256,12 +270,16 @@ static int mark(struct pass *p, const struct task_group *g, const struct allocat
             return 0;
         mode = MIGRATE_WITHIN_LIMIT;
         f.target = state_get_node(p->snap, &o->moved->node_id);
+        if (objs_add(p->a, &f.volumes, (void *)o->volume) < 0)
+            return -ENOMEM;
     }
     if (mode == alloc_migrate_mode(x))
         return 0;
     if (f.target && p->marks_conditions && !n->drain->until_start) {
         struct follower *later = arena_memdup(p->a, &f, sizeof(f));
-        return later ? objs_add(p->a, &p->followers, later) : -ENOMEM;
+        if (!later || map_put(&p->follower_ids, uuid_key(&x->id), later, NULL) < 0)
+            return -ENOMEM;
+        return objs_add(p->a, &p->followers, later);
     }
     drain_room_add(&p->in_transit, x);
     return tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
@@ -429,6 +447,7 @@ static int decide(void *ctx, struct arena *a, const struct snap *snap, nsec_t no
     int r = run(&p);
     map_free(&p.services);
     map_free(&p.outlooks);
+    map_free(&p.follower_ids);
     for (size_t mode = 0; mode < ARRAY_LEN(p.evaluated); mode++)
         map_free(&p.evaluated[mode]);
     return r;

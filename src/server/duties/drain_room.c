@@ -62,13 +62,54 @@ bool drain_room_suffices(const struct snap *snap, const struct node *n, const st
            used.memory_mb + in_transit.memory_mb <= all.memory_mb;
 }
 
+static bool uses(const struct allocation *x, const struct volume *v)
+{
+    return streq(x->ns, v->ns) && volume_use_of(x, v->name);
+}
+
 bool drain_volume_is_held(const struct snap *snap, const struct volume *v)
 {
     struct state_iter it;
     state_allocs_by_node(&it, snap, &v->node_id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (!alloc_terminal(x) && (x->job->type == JOB_BATCH || x->job->type == JOB_SYSBATCH) &&
-            streq(x->ns, v->ns) && volume_use_of(x, v->name))
+            uses(x, v))
+            return true;
+    return false;
+}
+
+bool drain_volume_has_other_service(const struct snap *snap, const struct volume *v,
+                                    const struct map *stopping)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const bool stops =
+            alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT;
+        if (!alloc_terminal(x) && x->job->type == JOB_SERVICE && !stops &&
+            !map_get(stopping, uuid_key(&x->id)) && uses(x, v))
+            return true;
+    }
+    return false;
+}
+
+static bool has_ended_for(const struct snap *snap, const struct volume *v)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (alloc_client_terminal(x) && alloc_migrate_mode(x) == MIGRATE_WITHIN_LIMIT &&
+            uses(x, v) && is_in_transit(snap, x))
+            return true;
+    return false;
+}
+
+bool drain_volume_waits_for(const struct snap *snap, const struct allocation *x)
+{
+    struct state_iter it;
+    state_volumes_by_node(&it, snap, &x->node_id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (uses(x, v) && has_ended_for(snap, v))
             return true;
     return false;
 }
