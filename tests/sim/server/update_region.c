@@ -2,6 +2,8 @@
 /* The nodes and the job of updates.h. */
 #include "tests/sim/server/updates.h"
 
+#include "server/server_parts.h"
+
 #define START (INT64_C(1700000000) * NSEC_SEC)
 
 void update_join(struct world *w, const struct host *h)
@@ -204,6 +206,9 @@ void update_lead(struct world *w, nsec_t now, struct state *st, uint64_t index)
     w->v.delay_ms = 0;
     hosts_start(w, 0);
     world_lead(w);
+    /* The new leader only stands for the last one. An outage would restart the deadlines. */
+    assert(world_server()->deployment_options.leading_since);
+    world_server()->deployment_options.leading_since = 0;
 }
 
 void update_begin(struct world *w, const struct setting *set)
