@@ -152,3 +152,53 @@ def test_a_system_job_lets_go_of_a_volume_that_a_service_waits_for(nodes):
     drain(nodes.server, nodes.two, "-detach")
     wait_until(lambda: nodes.nodes("writer") == ["h3"], 15, "the move")
     wait_until(lambda: nodes.nodes("shipper") == ["h3"], 15, "the system job beside its volume")
+
+
+def test_a_shared_volume_stays_for_the_service_that_cannot_move(nodes):
+    pinned = 'constraint {\n attribute = "${node.unique.name}"\n value = "h2"\n}\n'
+    nodes.create_volume("common", mode="multi-writer")
+    for name, constraint in (("free-a", ""), ("free-b", ""), ("pinned", pinned), ("free-c", "")):
+        nodes.run(name, volume="common", mode="multi-writer", in_group=constraint)
+    nodes.open_spare()
+    assert "stays" in drain(nodes.server, nodes.two, "-dry-run", check=False).stdout
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 4)
+    assert nodes.nodes("free-a", "free-b", "pinned", "free-c") == ["h2"] * 4
+
+
+def test_a_volume_stays_beside_a_registered_one(nodes):
+    nodes.create_volume("movable")
+    nodes.two.host.run("mkdir", "/srv/fixed")
+    text = VOLUME.replace('"db"', '"fixed"')
+    text = text.replace('plugin_id = "mkdir"', 'host_path = "/srv/fixed"')
+    nodes.server.host.write("/tmp/volume.hcl", text % nodes.first)
+    nodes.server.cli("volume", "register", "/tmp/volume.hcl")
+    nodes.run("two-volumes", volume="movable", in_group=ASKS.replace('"db"', '"fixed"'))
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.server.get("/v1/evaluations?status=blocked"))
+    assert nodes.nodes("two-volumes") == ["h2"]
+
+
+def test_a_system_job_on_the_volume_needs_room_too(nodes):
+    needs = {"volume": "crowded", "mode": "multi-writer", "memory": nodes.memory * 2 // 5}
+    nodes.create_volume("crowded", mode="multi-writer")
+    nodes.run("main", **needs)
+    nodes.run("beside", kind="system", **needs)
+    nodes.open_spare()
+    nodes.run("holder", memory=needs["memory"])
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.server.get("/v1/evaluations?status=blocked"))
+    assert nodes.nodes("main", "beside") == ["h2", "h2"]
+
+
+def test_the_allocation_of_a_purged_job_needs_no_room(nodes):
+    needs = {"volume": "again", "memory": nodes.memory * 2 // 3}
+    nodes.create_volume("again")
+    nodes.run("again", **needs)
+    drain(nodes.server, nodes.two, "-force", check=False)
+    nodes.server.cli("job", "stop", "-purge", "-detach", "again")
+    nodes.server.cli("node", "eligibility", "-enable", nodes.first)
+    nodes.run("again", **needs)
+    nodes.open_spare()
+    assert drain(nodes.server, nodes.two, "-dry-run", check=False).returncode == 0

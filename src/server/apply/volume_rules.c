@@ -4,9 +4,8 @@
 #include <errno.h>
 
 #include "model/constraint.h"
-#include "model/moving.h"
-#include "server/apply/fsm_volumes.h"
 #include "sched/feasible.h"
+#include "server/apply/volume_followers.h"
 #include "server/apply/fsm_home.h"
 
 static struct budget loop_budget(void)
@@ -220,11 +219,10 @@ struct candidates {
     struct compiled *constraints; /* the plugin's first */
     size_t n;
     struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
-    const struct allocation *leaving; /* Its replacement has to fit on the node, or it is NULL. */
+    struct volume_followers followers;
     const struct node *best;
-    int64_t room;           /* MB, of the best */
-    struct capacity needed; /* All services that follow the volume need so much. */
-    size_t taken, infeasible, full;
+    int64_t room; /* MB, of the best */
+    size_t taken, infeasible, unfit;
 };
 
 static int compile(struct arena *a, const struct volume *v, struct candidates *c)
@@ -294,55 +292,6 @@ int volume_check_count(const struct snap *snap, const struct uuid *node, const c
                    UUID_Z(node), OF_NAMESPACE_MAX, ALL_MAX);
 }
 
-static bool has_port_in_use(const struct snap *snap, const struct node *n, int64_t port)
-{
-    struct state_iter it;
-    state_allocs_by_node(&it, snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));) {
-        if (alloc_client_terminal(x) || !x->resources || !x->resources->shared)
-            continue;
-        OBJS_FOR (const struct port_mapping, used, x->resources->shared->ports)
-            if (used->value == port)
-                return true;
-    }
-    return false;
-}
-
-static bool breaks_distinct_hosts(const struct snap *snap, const struct node *n,
-                                  const struct candidates *c)
-{
-    struct state_iter it;
-    if (!c->user || (!c->user->distinct_hosts_job && !c->user->distinct_hosts_group))
-        return false;
-    state_allocs_by_node(&it, snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (!alloc_terminal(x) && streq(x->ns, c->leaving->ns) &&
-            streq(x->job_id, c->leaving->job_id) &&
-            (c->user->distinct_hosts_job || streq(x->task_group, c->leaving->task_group)))
-            return true;
-    return false;
-}
-
-/* This is an estimate, because the placer considers a node only once it has the volume. */
-static bool has_room_for_user(const struct snap *snap, const struct node *n,
-                              const struct candidates *c)
-{
-    const struct allocation *user = c->leaving;
-    const struct task_group *g =
-        user && user->job ? job_find_group(user->job, user->task_group) : NULL;
-    if (!g || !user->resources || job_runs_everywhere(user->job))
-        return true;
-    const struct capacity all = node_capacity(n), needed = c->needed;
-    const struct node_usage used = state_node_usage(snap, &n->id);
-    if (used.cpu + needed.cpu > all.cpu || used.memory_mb + needed.memory_mb > all.memory_mb)
-        return false;
-    OBJS_FOR (const struct network_resource, network, g->networks)
-        OBJS_FOR (const struct port, p, network->reserved_ports)
-            if (!p->ignore_collision && has_port_in_use(snap, n, p->value))
-                return false;
-    return !breaks_distinct_hosts(snap, n, c);
-}
-
 static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
                     struct candidates *c)
 {
@@ -355,8 +304,8 @@ static void look_at(const struct snap *snap, const struct node *n, const struct 
         room = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
-    const bool fits = feasible && has_room_for_user(snap, n, c);
-    c->full += feasible && !fits;
+    const bool fits = feasible && volume_followers_fit(snap, &c->followers, n);
+    c->unfit += feasible && !fits;
     if (!fits || (c->best && room <= c->room))
         return;
     c->best = n;
@@ -382,12 +331,12 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
         while ((n = state_next(&it)))
             look_at(snap, n, v, c);
     }
-    if (!c->best && c->full)
-        return err_set(
-            err, -EINVAL,
-            "could not place volume \"%s\": %zu nodes lack the CPU, the memory or the ports for "
-            "its allocation, or are ruled out by distinct_hosts",
-            v->name, c->full);
+    if (!c->best && c->unfit)
+        return err_set(err, -EINVAL,
+                       "could not place volume \"%s\": %zu nodes lack the CPU, the memory, the "
+                       "ports or the other volumes for "
+                       "the allocations that use it, or do not meet their constraints",
+                       v->name, c->unfit);
     if (!c->best)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": no node meets constraints: %zu nodes had "
@@ -398,47 +347,26 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     return 0;
 }
 
-static struct capacity needs_of_users(const struct snap *snap, const struct volume *v,
-                                      const struct allocation *user)
-{
-    struct state_iter it;
-    if (!user || !user->resources)
-        return (struct capacity){0};
-    struct capacity sum = alloc_usage(user->resources);
-    state_allocs_by_node(&it, snap, &user->node_id);
-    for (const struct allocation *x; (x = state_next(&it));) {
-        const bool follows = x->job->type == JOB_SERVICE && uuid_is_zero(&x->next_allocation) &&
-                             (!alloc_terminal(x) || alloc_is_told_to_migrate(x));
-        if (x == user || !follows || !x->resources || !streq(x->ns, v->ns) ||
-            !volume_use_of(x, v->name))
-            continue;
-        const struct job *j = state_get_job(snap, x->ns, x->job_id);
-        const struct capacity own =
-            j && !j->stop ? alloc_usage(x->resources) : (struct capacity){0};
-        sum.cpu += own.cpu;
-        sum.memory_mb += own.memory_mb;
-    }
-    return sum;
-}
-
 /* `j` and `user` are NULL if no job waits for the volume. */
 static int place_for(struct arena *a, const struct snap *snap, struct volume *v,
                      const struct job *j, const struct allocation *user, struct budget *budget,
                      struct err *err)
 {
     struct budget own = loop_budget();
-    struct candidates c = {
-        .budget = budget ? budget : &own, .leaving = user, .needed = needs_of_users(snap, v, user)};
+    struct candidates c = {.budget = budget ? budget : &own};
     if (c.budget->state)
         return budget_error(c.budget, err, -EINVAL);
     const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
     int r = g && feasible_new(j, g, c.budget, err, &c.user) < 0 ? -EINVAL : 0;
+    if (r == 0 && (r = volume_followers_find(a, snap, v, user, c.budget, &c.followers)) < 0)
+        r = err_set(err, r == -ENOMEM ? r : -EINVAL, "the users of the volume cannot be checked");
     if (r == 0)
         r = compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
                                   : choose(snap, v, &c, err);
     if (r == -EINVAL && g)
         err_wrap(err, r, "for group \"%s\" of job \"%s\"", g->name, j->id);
     feasible_free(c.user);
+    volume_followers_clear(&c.followers);
     if (c.budget->state)
         r = budget_error(c.budget, err, -EINVAL);
     for (size_t i = 0; i < c.n; i++)

@@ -21,7 +21,7 @@ static bool is_in_transit(const struct snap *snap, const struct allocation *x)
     if (!alloc_is_told_to_migrate(x) || !uuid_is_zero(&x->next_allocation))
         return false;
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    if (!j || j->stop || j->type != JOB_SERVICE)
+    if (!j || j->stop || j->type != JOB_SERVICE || j->create_index != x->job_create_index)
         return false;
     if (alloc_migrate_mode(x) == MIGRATE_WITHIN_LIMIT)
         return !alloc_terminal(x) || state_job_awaits_placement(snap, j);
