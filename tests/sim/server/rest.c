@@ -219,6 +219,20 @@ static bool is_held_up(const struct snap *snap, const struct job *j)
     return false;
 }
 
+/* Where the new version of a system job may not run, the old one stops last (docs/updates.md). It
+ * therefore still runs while the deployment waits for room on another node. */
+static bool awaits_end_of_update(const struct snap *snap, const struct job *j, const struct node *n)
+{
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    for (const struct allocation *a; (a = state_next(&it));)
+        if (!alloc_terminal(a) && uuid_eq(&a->node_id, &n->id) && a->job_version == j->version)
+            return false;
+    return d && deployment_is_of(d, j) && deployment_runs(d) &&
+           streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
+}
+
 static void rest_on_node(struct world *w, const struct snap *snap, const struct job *j,
                          const struct task_group *g, const struct node *n)
 {
@@ -226,7 +240,7 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
     if (!node_is_ready(n))
         return;
     if (!fits(j, g, n)) {
-        if (has_member(snap, n, j, g))
+        if (has_member(snap, n, j, g) && !awaits_end_of_update(snap, j, n))
             world_fail(w, "at rest: %s.%s runs on %s, where it may not", j->id, g->name, n->name);
         return;
     }
