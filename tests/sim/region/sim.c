@@ -234,10 +234,10 @@ static bool is_settled(struct region *g)
 {
     run(g, REST);
     struct voter *leader = region_leader(g);
-    uint64_t index = leader ? leader->v.index : 0;
-    for (int i = 0; leader && i < 10; i++, index = leader->v.index) {
+    uint64_t index = leader ? leader->r.applied : 0;
+    for (int i = 0; leader && i < 10; i++, index = leader->r.applied) {
         run(g, NSEC_SEC); /* Nodes need a moment to remove what has just been collected. */
-        if (!(leader = region_leader(g)) || leader->v.index == index)
+        if (!(leader = region_leader(g)) || leader->r.applied == index)
             break;
     }
     if (g->w.failure[0])
