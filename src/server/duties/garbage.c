@@ -72,9 +72,11 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
 {
     const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
                            x->client_status == ALLOC_COMPLETE;
-    return w->awaits_placement &&
+    const struct node *n = state_get_node(w->snap, &x->node_id);
+    /* A system job has no evaluation while it waits for its node. */
+    return n && (w->awaits_placement || (x->job->type == JOB_SYSTEM && !node_is_ready(n))) &&
            (alloc_is_told_to_migrate(x) || is_undone || x->client_status == ALLOC_LOST) &&
-           uuid_is_zero(&x->next_allocation) && state_get_node(w->snap, &x->node_id);
+           uuid_is_zero(&x->next_allocation);
 }
 
 /* A node deletes the directory of an allocation that the servers have forgotten. */

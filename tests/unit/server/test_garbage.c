@@ -179,6 +179,32 @@ static void the_way_to_a_disk_stays_while_its_job_waits_for_a_place(void **state
     assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
 }
 
+static void the_sticky_disk_of_a_system_job_stays_until_its_node_is_back(void **state)
+{
+    struct fx *f = *state;
+    const struct uuid first = fx_id('a', 1);
+    struct job *j = fx_job(f, "logs", 1);
+    struct task_group *group = j->task_groups.items[0];
+    j->type = JOB_SYSTEM;
+    group->ephemeral_disk = model_new(&ephemeral_disk_schema, f->a);
+    group->ephemeral_disk->sticky = true;
+    fx_add_node(f, fx_node(f, 1));
+    fx_add_job(f, j, 1);
+    place(f, "logs", 1, 0);
+    struct node *drained = fx_node(f, 1);
+    drained->eligibility = NODE_INELIGIBLE;
+    struct allocation *x = arena_memdup(f->a, state_get_alloc(fx_snap(f), &first), sizeof(*x));
+    x->desired_status = ALLOC_STOP;
+    x->desired_transition = model_new(&desired_transition_schema, f->a);
+    x->desired_transition->migrate = 1;
+    state_begin(f->st, ++f->index, 0);
+    state_upsert_node(f->st, drained);
+    state_upsert_alloc(f->st, x);
+    state_commit(f->st);
+    client_says(f, 1, ALLOC_COMPLETE);
+    assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
+}
+
 /* The next replacement finds out through it that the first allocation has to be awaited. */
 static void a_replacement_that_never_began_stays_while_its_predecessor_stops(void **state)
 {
@@ -659,6 +685,7 @@ int main(void)
         T(a_failure_that_is_still_to_be_replaced_stays),
         T(a_disk_stays_for_a_replacement_whose_node_may_return),
         T(the_way_to_a_disk_stays_while_its_job_waits_for_a_place),
+        T(the_sticky_disk_of_a_system_job_stays_until_its_node_is_back),
         T(a_replacement_that_never_began_stays_while_its_predecessor_stops),
         T(a_batch_job_keeps_what_says_that_it_ran_until_it_goes_itself),
         T(old_versions_of_batch_work_go_after_a_day),
