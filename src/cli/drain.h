@@ -11,6 +11,10 @@ enum { DRAIN_EXIT_NO_PLACE = 2 };
 
 /* Prints what that drain would do, and returns the exit code. */
 int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy);
+/* Adds a text for each volume that a job needs and that cannot leave the draining node. Returns
+ * whether there is certainly none, which is not known if the token may not plan a drain. */
+bool drain_add_held_volumes(struct cli *c, const struct uuid *node,
+                            const struct drain_strategy *strategy, struct strs *out);
 
 /* --- drain_text.c --- */
 
@@ -50,6 +54,8 @@ struct drained_services {
 /* Remembers the services among a node's allocations that still run, or that a drain has stopped
  * which began at `since`. That time is 0 as long as it is not known. */
 void drained_services_note(struct drained_services *s, const struct objs *allocs, nsec_t since);
+
+bool drain_group_names_volume(const struct task_group *g, const char *name);
 
 /* Adds a text for each service that stays on the node because its other instances are down. */
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out);

@@ -57,15 +57,39 @@ static void print_plan(struct cli *c, const struct node *n, const struct drain_p
     say("Dry run for node %s: %s. Nothing was changed.", UUID_Z(&n->id), result);
 }
 
-int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy)
+static int read_plan(struct cli *c, const struct uuid *node, struct drain_strategy *strategy,
+                     struct drain_plan_reply **ret)
 {
     struct node_drain_args *args = model_new(&node_drain_args_schema, c->arena);
-    struct drain_plan_reply *plan = NULL;
-    args->node_id = n->id;
+    args->node_id = *node;
     args->spec = strategy;
-    const int r = api_send(
-        c, "PUT", arena_printf(c->arena, "/v1/node/%s/drain/plan", UUID_Z(&n->id)),
-        format_json(c, &node_drain_args_schema, args), &drain_plan_reply_schema, (void **)&plan);
+    return api_send(c, "PUT", arena_printf(c->arena, "/v1/node/%s/drain/plan", UUID_Z(node)),
+                    format_json(c, &node_drain_args_schema, args), &drain_plan_reply_schema,
+                    (void **)ret);
+}
+
+bool drain_add_held_volumes(struct cli *c, const struct uuid *node,
+                            const struct drain_strategy *strategy, struct strs *out)
+{
+    struct drain_strategy spec = {.deadline = strategy->deadline,
+                                  .ignore_system_jobs = strategy->ignore_system_jobs};
+    struct drain_plan_reply *plan = NULL;
+    if (read_plan(c, node, &spec, &plan) || !plan)
+        return false;
+    const size_t before = out->n;
+    OBJS_FOR (const struct drain_plan_entry, e, plan->volumes)
+        if (e->action == DRAIN_ACTION_NO_PLACE)
+            strs_add(c->arena, out,
+                     arena_printf(c->arena, "Volume \"%s\" (%.8s) cannot move yet: %s",
+                                  one_line(c->arena, nonull(e->name)), UUID_Z(&e->id),
+                                  one_line(c->arena, nonull(e->reason))));
+    return out->n == before && !plan->hidden;
+}
+
+int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy)
+{
+    struct drain_plan_reply *plan = NULL;
+    const int r = read_plan(c, &n->id, strategy, &plan);
     if (r == 404 || r == 405)
         return fail(c,
                     "Error planning the drain: %s\nThe agent or its servers may be too old for "

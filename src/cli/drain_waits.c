@@ -20,16 +20,6 @@ static bool concerns(const struct objs *allocs, const struct evaluation *blocked
     return false;
 }
 
-static const char *reason(struct cli *c, const struct evaluation *blocked, struct omap failures)
-{
-    const char *out = arena_printf(c->arena, "Job \"%s\" waits for room on another node",
-                                   nonull(blocked->job_id));
-    for (size_t i = 0; i < failures.n; i++)
-        out = arena_printf(c->arena, "%s\n  Task Group \"%s\":\n%s", out, failures.items[i].key,
-                           alloc_metrics_text(c, failures.items[i].value, false, "    "));
-    return out;
-}
-
 static bool runs_on(const struct allocation *a)
 {
     return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING;
@@ -43,6 +33,65 @@ static bool is_kept(struct cli *c, const struct allocation *a)
     const char *path = arena_printf(c->arena, "/v1/allocation/%s?namespace=%s", UUID_Z(&a->id),
                                     url_escape(c, nonull(a->ns)));
     return api_get(c, &allocation_schema, path, (void **)&now) == 0 && now && runs_on(now);
+}
+
+static bool is_service_with_volumes(const struct allocation *a)
+{
+    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
+    return g && g->volumes.n && a->job->type == JOB_SERVICE;
+}
+
+static bool has_plugin_volume(struct cli *c, const struct allocation *a)
+{
+    struct objs volumes;
+    const char *path =
+        arena_printf(c->arena, "/v1/volumes?type=host&namespace=%s", url_escape(c, nonull(a->ns)));
+    if (!is_service_with_volumes(a) || api_get_list(c, &volume_stub_schema, path, &volumes))
+        return false;
+    OBJS_FOR (const struct volume, v, volumes)
+        if (!isempty(v->plugin_id) &&
+            drain_group_names_volume(job_find_group(a->job, a->task_group), nonull(v->name)))
+            return true;
+    return false;
+}
+
+/* A replacement finds no node until its volume has arrived, which is no reason for a warning. */
+static bool only_awaits_volumes(struct cli *c, const struct objs *allocs,
+                                const struct evaluation *blocked, struct omap failures)
+{
+    bool awaits = false;
+    for (size_t i = 0; i < failures.n; i++)
+        if (((const struct alloc_metric *)failures.items[i].value)->nodes_exhausted)
+            return false;
+    OBJS_FOR (const struct allocation, a, *allocs) {
+        if (!wants_away(a, blocked) || !omap_get(&failures, nonull(a->task_group)))
+            continue;
+        if (!has_plugin_volume(c, a))
+            return false;
+        awaits = awaits || !is_kept(c, a);
+    }
+    return awaits;
+}
+
+/* Returns whether the servers expect all volumes that services need to move. */
+static bool add_held_volumes(struct cli *c, const struct objs *allocs,
+                             const struct drain_strategy *strategy, struct strs *out)
+{
+    OBJS_FOR (const struct allocation, a, *allocs)
+        if (is_service_with_volumes(a) && uuid_is_zero(&a->next_allocation) &&
+            (!alloc_terminal(a) || alloc_is_told_to_leave(a)))
+            return drain_add_held_volumes(c, &a->node_id, strategy, out);
+    return false;
+}
+
+static const char *reason(struct cli *c, const struct evaluation *blocked, struct omap failures)
+{
+    const char *out = arena_printf(c->arena, "Job \"%s\" waits for room on another node",
+                                   nonull(blocked->job_id));
+    for (size_t i = 0; i < failures.n; i++)
+        out = arena_printf(c->arena, "%s\n  Task Group \"%s\":\n%s", out, failures.items[i].key,
+                           alloc_metrics_text(c, failures.items[i].value, false, "    "));
+    return out;
 }
 
 static void add_kept(struct cli *c, const struct objs *allocs, const struct evaluation *blocked,
@@ -72,6 +121,7 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
     struct objs evals;
     if (has_time)
         drained_services_add_blocked(c, allocs, &out);
+    const bool volumes_move = has_time && add_held_volumes(c, allocs, strategy, &out);
     if (!allocs->n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;
@@ -79,6 +129,8 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
         if (e->status != EVAL_BLOCKED || !concerns(allocs, e))
             continue;
         const struct omap failures = drain_placement_failures(c, e);
+        if (volumes_move && only_awaits_volumes(c, allocs, e, failures))
+            continue;
         strs_add(c->arena, &out, reason(c, e, failures));
         for (size_t i = 0; has_time && i < failures.n; i++)
             add_kept(c, allocs, e, failures.items[i].key, strategy, &out);

@@ -11,6 +11,13 @@ from test_drain import ASKS, QUICK, VOLUME, drain, node_of
 PORT = 'network {\n port "p" { static = 7400 }\n}\n'
 
 
+def asks_for(*volumes):
+    return "".join(
+        ASKS.replace('"db"', f'"{name}"').replace("single-writer", "multi-writer")
+        for name in volumes
+    )
+
+
 class Cluster:
     """Work starts on h2, because h3 is not eligible until open_spare() is called."""
 
@@ -32,6 +39,10 @@ class Cluster:
         quick = "" if "kind" in more else QUICK
         self.server.run_job(job(name, in_group=in_group + quick + asks, **more))
         return self.server.wait_allocs(name, count=more.get("count", 1))
+
+    def run_unmovable(self, name, volume):
+        self.server.run_job(job(name, in_group="migrate { max_parallel = 0 }" + asks_for(volume)))
+        self.server.wait_allocs(name)
 
     def nodes(self, *names):
         allocs = [a for name in names for a in self.server.allocs(name)]
@@ -136,10 +147,10 @@ def test_services_that_share_a_volume_stay_until_there_is_room_for_all(nodes):
 def test_a_service_stays_while_another_one_cannot_leave_its_volume(nodes):
     nodes.create_volume("held", mode="multi-writer")
     nodes.run("single", volume="held", mode="multi-writer")
-    nodes.run("pair", volume="held", mode="multi-writer", count=2)
+    nodes.run_unmovable("stuck", "held")
     nodes.open_spare()
     drain(nodes.server, nodes.two, "-detach")
-    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 2, 15)
+    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 1, 15)
     assert nodes.nodes("single") == ["h2"]
 
 
@@ -202,3 +213,67 @@ def test_the_allocation_of_a_purged_job_needs_no_room(nodes):
     nodes.run("again", **needs)
     nodes.open_spare()
     assert drain(nodes.server, nodes.two, "-dry-run", check=False).returncode == 0
+
+
+def test_instances_that_share_a_volume_run_until_they_may_stop_together(nodes):
+    nodes.create_volume("twins", mode="multi-writer")
+    nodes.run("twins", volume="twins", mode="multi-writer", count=2)
+    nodes.run("plain")
+    nodes.open_spare()
+    reason = 'instances of group "g" of job "twins" have to stop together'
+    assert reason in drain(nodes.server, nodes.two, "-dry-run", check=False).stdout
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.nodes("plain") == ["h3"], what="the move of the other service")
+    assert reason in nodes.server.cli("node", "status", nodes.first).stdout
+    assert nodes.nodes("twins") == ["h2", "h2"]
+    together = QUICK.replace("migrate {", "migrate {\n max_parallel = 2\n")
+    nodes.server.run_job(job("twins", in_group=together + asks_for("twins"), count=2))
+    wait_until(lambda: nodes.nodes("twins") == ["h3", "h3"], what="the move")
+
+
+def test_a_service_stays_for_one_that_it_shares_no_volume_with_directly(nodes):
+    for name in ("left", "right"):
+        nodes.create_volume(name, mode="multi-writer")
+    nodes.run("near", in_group=asks_for("left"))
+    nodes.run("middle", in_group=asks_for("left", "right"))
+    nodes.run_unmovable("far", "right")
+    nodes.run("plain")
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.nodes("plain") == ["h3"], what="the move of the other service")
+    assert nodes.nodes("near", "middle", "far") == ["h2"] * 3
+
+
+def test_a_volume_stays_beside_one_that_its_constraints_hold(nodes):
+    nodes.create_volume("loose", mode="multi-writer")
+    text = VOLUME.replace('"db"', '"tied"').replace("single-writer", "multi-writer")
+    pinned = 'constraint {\n attribute = "${node.unique.name}"\n value = "h2"\n}\n'
+    nodes.server.host.write("/tmp/volume.hcl", text % nodes.first + pinned)
+    nodes.server.cli("volume", "create", "/tmp/volume.hcl")
+    nodes.run("tied", in_group=asks_for("loose", "tied"))
+    nodes.open_spare()
+    said = drain(nodes.server, nodes.two, "-force", check=False).stdout
+    assert "Stays on the node: volume loose" in said
+    nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
+    wait_until(lambda: nodes.nodes("tied") == ["h2"], 15, "the return of the service")
+
+
+def test_a_forced_drain_sends_only_one_volume_to_the_room_for_one(nodes):
+    for name in ("big-a", "big-b"):
+        nodes.create_volume(name)
+        nodes.run(name, volume=name, memory=nodes.memory * 2 // 5)
+    nodes.open_spare()
+    nodes.run("holder", memory=nodes.memory * 2 // 5)
+    plan = drain(nodes.server, nodes.two, "-dry-run", check=False).stdout
+    assert plan.count("has no place: for group") == 1
+    drain(nodes.server, nodes.two, "-force", check=False)
+    nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
+    wait_until(lambda: nodes.nodes("big-a", "big-b") == ["h2", "h3"], 15, "both services")
+
+
+def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):
+    nodes.create_volume("quiet")
+    nodes.run("quiet", volume="quiet")
+    nodes.open_spare()
+    said = drain(nodes.server, nodes.two).stdout
+    assert "waits for room" not in said and "cannot move" not in said

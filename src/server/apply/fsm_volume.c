@@ -39,7 +39,7 @@ int volume_users(struct arena *a, const struct snap *snap, const struct volume *
     const struct allocation *x;
     state_allocs_by_node(&it, snap, &v->node_id);
     while ((x = state_next(&it)))
-        if (volumes_are_used_by(x) && streq(x->ns, v->ns) && volume_use_of(x, v->name) &&
+        if (volumes_are_used_by(x) && alloc_mounts(x, v->ns, v->name) &&
             objs_add(a, ret, (void *)x) < 0)
             return -ENOMEM;
     return 0;
@@ -329,7 +329,7 @@ int volume_displaced_users(struct arena *a, const struct snap *snap, const struc
     state_allocs_by_node(&it, snap, &v->node_id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (x->desired_status == ALLOC_RUN && x->client_status != ALLOC_COMPLETE &&
-            !alloc_is_replaced(x) && streq(x->ns, v->ns) && volume_use_of(x, v->name) &&
+            !alloc_is_replaced(x) && alloc_mounts(x, v->ns, v->name) &&
             objs_add(a, ret, (void *)x) < 0)
             return -ENOMEM;
     return 0;

@@ -15,6 +15,11 @@ int volume_displaced_users(struct arena *a, const struct snap *snap, const struc
 
 /* What the allocation asks of the volume that its node knows by this name; NULL: nothing. */
 const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
+/* Returns whether the allocation is in that namespace and mounts a volume of that name. */
+static inline bool alloc_mounts(const struct allocation *x, const char *ns, const char *name)
+{
+    return streq(x->ns, ns) && volume_use_of(x, name);
+}
 
 bool nodes_have_same_volumes(const struct node *a, const struct node *b);
 /* The node says what it has, or its status is another. */

@@ -5,7 +5,6 @@
 
 #include "model/constraint.h"
 #include "sched/feasible.h"
-#include "server/apply/volume_followers.h"
 #include "server/apply/fsm_home.h"
 
 static struct budget loop_budget(void)
@@ -218,20 +217,17 @@ struct candidates {
     struct budget *budget;
     struct compiled *constraints; /* the plugin's first */
     size_t n;
-    struct feasible *user; /* The rules of the group that waits for the volume, or NULL. */
-    struct volume_followers followers;
+    struct volume_needs needs;
     const struct node *best;
     int64_t room; /* MB, of the best */
     size_t taken, infeasible, unfit;
 };
 
-static int compile(struct arena *a, const struct volume *v, struct candidates *c)
+static int compile_one(struct arena *a, const struct volume *v, struct candidates *c)
 {
     const char *plugin =
         arena_printf(a, "${attr.plugins.host_volume.%s.version}", nonull(v->plugin_id));
-    c->constraints = arena_array(a, struct compiled, v->constraints.n + 1);
-    if (!plugin || !c->constraints ||
-        constraint_compile(a, plugin, "is_set", "", &c->constraints[c->n]) < 0)
+    if (!plugin || constraint_compile(a, plugin, "is_set", "", &c->constraints[c->n]) < 0)
         return -ENOMEM;
     c->n++;
     OBJS_FOR (const struct constraint, x, v->constraints) {
@@ -244,12 +240,25 @@ static int compile(struct arena *a, const struct volume *v, struct candidates *c
     return 0;
 }
 
+static int compile(struct arena *a, const struct volume *v, struct candidates *c)
+{
+    size_t n = v->constraints.n + 1;
+    OBJS_FOR (const struct volume, other, c->needs.companions)
+        n += other->constraints.n + 1;
+    c->constraints = arena_array(a, struct compiled, n);
+    int r = c->constraints ? compile_one(a, v, c) : -ENOMEM;
+    OBJS_FOR (const struct volume, other, c->needs.companions)
+        if (r == 0 && !uuid_eq(&other->id, &v->id))
+            r = compile_one(a, other, c);
+    return r;
+}
+
 static bool is_feasible(const struct candidates *c, const struct node *n)
 {
     for (size_t i = 0; i < c->n; i++)
         if (!constraint_check(&c->constraints[i], n))
             return false;
-    return node_is_ready(n) && (!c->user || feasible_given_volumes(c->user, n));
+    return node_is_ready(n) && (!c->needs.user || feasible_given_volumes(c->needs.user, n));
 }
 
 static bool has_name(const struct snap *snap, const struct node *n, const char *name)
@@ -292,6 +301,15 @@ int volume_check_count(const struct snap *snap, const struct uuid *node, const c
                    UUID_Z(node), OF_NAMESPACE_MAX, ALL_MAX);
 }
 
+static bool can_take_companions(const struct snap *snap, const struct node *n,
+                                const struct candidates *c)
+{
+    OBJS_FOR (const struct volume, other, c->needs.companions)
+        if (!uuid_eq(&other->node_id, &n->id) && has_name(snap, n, other->name))
+            return false;
+    return true;
+}
+
 static void look_at(const struct snap *snap, const struct node *n, const struct volume *v,
                     struct candidates *c)
 {
@@ -304,7 +322,8 @@ static void look_at(const struct snap *snap, const struct node *n, const struct 
         room = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
-    const bool fits = feasible && volume_followers_fit(snap, &c->followers, n);
+    const bool fits = feasible && can_take_companions(snap, n, c) &&
+                      (!c->needs.has_room || c->needs.has_room(c->needs.ctx, n));
     c->unfit += feasible && !fits;
     if (!fits || (c->best && room <= c->room))
         return;
@@ -334,8 +353,8 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     if (!c->best && c->unfit)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": %zu nodes lack the CPU, the memory, the "
-                       "ports or the other volumes for "
-                       "the allocations that use it, or do not meet their constraints",
+                       "ports or the other volumes for the allocations that use it, or do not meet "
+                       "their constraints",
                        v->name, c->unfit);
     if (!c->best)
         return err_set(err, -EINVAL,
@@ -347,46 +366,18 @@ static int choose(const struct snap *snap, struct volume *v, struct candidates *
     return 0;
 }
 
-/* `j` and `user` are NULL if no job waits for the volume. */
-static int place_for(struct arena *a, const struct snap *snap, struct volume *v,
-                     const struct job *j, const struct allocation *user, struct budget *budget,
-                     struct err *err)
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
+                 const struct volume_needs *needs, struct budget *budget, struct err *err)
 {
     struct budget own = loop_budget();
     struct candidates c = {.budget = budget ? budget : &own};
-    if (c.budget->state)
-        return budget_error(c.budget, err, -EINVAL);
-    const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
-    int r = g && feasible_new(j, g, c.budget, err, &c.user) < 0 ? -EINVAL : 0;
-    if (r == 0 && (r = volume_followers_find(a, snap, v, user, c.budget, &c.followers)) < 0)
-        r = err_set(err, r == -ENOMEM ? r : -EINVAL, "the users of the volume cannot be checked");
-    if (r == 0)
-        r = compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
-                                  : choose(snap, v, &c, err);
-    if (r == -EINVAL && g)
-        err_wrap(err, r, "for group \"%s\" of job \"%s\"", g->name, j->id);
-    feasible_free(c.user);
-    volume_followers_clear(&c.followers);
+    if (needs)
+        c.needs = *needs;
+    int r =
+        compile(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory") : choose(snap, v, &c, err);
     if (c.budget->state)
         r = budget_error(c.budget, err, -EINVAL);
     for (size_t i = 0; i < c.n; i++)
         constraint_clear(&c.constraints[i]);
     return r;
-}
-
-/* A replacement keeps its version if the newest one is held back or finds no node. */
-int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct allocation *user, struct budget *budget, struct err *err)
-{
-    const char *group = user ? user->task_group : NULL;
-    const struct job *newest = user ? state_get_job(snap, user->ns, user->job_id) : NULL;
-    const struct job *own = newest && newest->type == JOB_SERVICE && user->job &&
-                                    user->job_create_index == newest->create_index &&
-                                    user->job_version != newest->version
-                                ? user->job
-                                : NULL;
-    int r = -EINVAL;
-    if (!own || (job_find_group(newest, group) && !state_holds_back(snap, newest, group)))
-        r = place_for(a, snap, v, newest, user, budget, err);
-    return own && r == -EINVAL ? place_for(a, snap, v, own, user, budget, err) : r;
 }

@@ -181,7 +181,7 @@ static bool is_outdated_by_restore(const struct pass *p, const struct node *n)
 {
     const nsec_t restored = state_restore_time(p->snap, p->now);
     return n->last_drain && n->last_drain->updated_at < restored &&
-           is_over(n->drain, restored + NSEC_MIN);
+           is_over(n->drain, restored + CLIENT_REPORT_TIME);
 }
 
 static int cancel(struct pass *p, const struct node *n)
@@ -204,46 +204,47 @@ static const struct objs *volume_outlooks(struct pass *p, const struct node *n)
     if (all)
         return all;
     all = arena_new_of(p->a, struct objs);
-    return all && drain_volumes_preview(p->a, p->snap, n, p->now, all) == 0 &&
+    return all && drain_volumes_preview(p->a, p->snap, n, p->now, false, all) == 0 &&
                    map_put(&p->outlooks, uuid_key(&n->id), all, NULL) == 0
                ? all
                : NULL;
 }
 
-/* An allocation that is to stop so that its volume can move to `target`. */
+/* This allocation is to stop so that the volumes of its party can move. */
 struct follower {
     const struct allocation *alloc;
-    const struct node *target;
-    struct objs volumes;
+    const struct party *party;
     enum migrate_mode otherwise; /* This mode applies while another service holds a volume. */
 };
 
-static bool is_held_by_service(const struct pass *p, const struct follower *f)
+/* A party stops as a whole, and only when what is under way leaves it room. */
+static int mark_party(struct pass *p, const struct follower *first, struct capacity *in_transit)
 {
-    OBJS_FOR (const struct volume, v, f->volumes)
-        if (drain_volume_has_other_service(p->snap, v, &p->follower_ids))
-            return true;
-    return false;
+    const struct party *party = first->party;
+    const struct node *from = state_get_node(p->snap, &first->alloc->node_id);
+    const bool is_held = party_is_held_by_service(p->snap, party, from, &p->follower_ids);
+    const bool may_stop = !is_held && drain_room_take(p->snap, party, in_transit);
+    OBJS_FOR (struct follower, f, p->followers) {
+        if (f->party != party)
+            continue;
+        f->party = NULL;
+        const bool changes = may_stop || (is_held && alloc_migrate_mode(f->alloc) != f->otherwise);
+        if (changes && tell(p, f->alloc, may_stop ? MIGRATE_WITHIN_LIMIT : f->otherwise) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }
 
-/* These come after all other services, and each waits until those that are under way leave room. */
+/* Followers come after all other services. */
 static int mark_followers(struct pass *p)
 {
     if (!p->followers.n)
         return 0;
     struct capacity in_transit = drain_room_in_transit(p->snap);
-    in_transit.cpu += p->in_transit.cpu;
-    in_transit.memory_mb += p->in_transit.memory_mb;
-    OBJS_FOR (const struct follower, f, p->followers) {
-        const bool is_held = is_held_by_service(p, f);
-        if (is_held ? alloc_migrate_mode(f->alloc) == f->otherwise
-                    : !drain_room_suffices(p->snap, f->target, f->alloc, in_transit))
-            continue;
-        if (!is_held)
-            drain_room_add(&in_transit, f->alloc);
-        if (tell(p, f->alloc, is_held ? f->otherwise : MIGRATE_WITHIN_LIMIT) < 0)
+    capacity_add_compute(&in_transit, p->in_transit);
+    OBJS_FOR (const struct follower, f, p->followers)
+        if (f->party && mark_party(p, f, &in_transit) < 0)
             return -ENOMEM;
-    }
     return 0;
 }
 
@@ -264,24 +265,25 @@ static int mark(struct pass *p, const struct task_group *g, const struct allocat
         mode = MIGRATE_START_FIRST;
     struct follower f = {.alloc = x, .otherwise = mode};
     OBJS_FOR (const struct volume_outlook, o, *outlooks) {
-        if (!o->moved || !streq(o->volume->ns, x->ns) || !volume_use_of(x, o->volume->name))
+        if (!o->party || !alloc_mounts(x, o->volume->ns, o->volume->name))
             continue;
-        if (!n->drain->until_start && drain_volume_is_held(p->snap, o->volume))
+        if (o->is_delayed ||
+            (o->moved && !n->drain->until_start && party_is_held_by_batch(p->snap, o->party, n)))
             return 0;
-        mode = MIGRATE_WITHIN_LIMIT;
-        f.target = state_get_node(p->snap, &o->moved->node_id);
-        if (objs_add(p->a, &f.volumes, (void *)o->volume) < 0)
-            return -ENOMEM;
+        if (o->moved) {
+            mode = MIGRATE_WITHIN_LIMIT;
+            f.party = o->party;
+        }
     }
     if (mode == alloc_migrate_mode(x))
         return 0;
-    if (f.target && p->marks_conditions && !n->drain->until_start) {
+    if (f.party && p->marks_conditions && !n->drain->until_start) {
         struct follower *later = arena_memdup(p->a, &f, sizeof(f));
         if (!later || map_put(&p->follower_ids, uuid_key(&x->id), later, NULL) < 0)
             return -ENOMEM;
         return objs_add(p->a, &p->followers, later);
     }
-    drain_room_add(&p->in_transit, x);
+    capacity_add_compute(&p->in_transit, alloc_needs(x));
     return tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
 }
 

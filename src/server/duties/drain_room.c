@@ -28,13 +28,6 @@ static bool is_in_transit(const struct snap *snap, const struct allocation *x)
     return has_pending_evaluation(snap, j);
 }
 
-void drain_room_add(struct capacity *sum, const struct allocation *x)
-{
-    const struct capacity own = x->resources ? alloc_usage(x->resources) : (struct capacity){0};
-    sum->cpu += own.cpu;
-    sum->memory_mb += own.memory_mb;
-}
-
 struct capacity drain_room_in_transit(const struct snap *snap)
 {
     struct capacity sum = {0};
@@ -46,48 +39,57 @@ struct capacity drain_room_in_transit(const struct snap *snap)
         state_allocs_by_node(&allocs, snap, &n->id);
         for (const struct allocation *x; (x = state_next(&allocs));)
             if (is_in_transit(snap, x))
-                drain_room_add(&sum, x);
+                capacity_add_compute(&sum, alloc_needs(x));
     }
     return sum;
 }
 
-bool drain_room_suffices(const struct snap *snap, const struct node *n, const struct allocation *x,
-                         struct capacity in_transit)
+bool drain_room_take(const struct snap *snap, const struct party *p, struct capacity *in_transit)
 {
-    const struct capacity all = node_capacity(n);
-    const struct node_usage used = state_node_usage(snap, &n->id);
-    if (!is_in_transit(snap, x))
-        drain_room_add(&in_transit, x);
-    return used.cpu + in_transit.cpu <= all.cpu &&
-           used.memory_mb + in_transit.memory_mb <= all.memory_mb;
+    struct capacity sum = *in_transit;
+    OBJS_FOR (const struct party_member, m, p->members)
+        if (!is_in_transit(snap, m->alloc))
+            capacity_add_compute(&sum, alloc_needs(m->alloc));
+    if (!node_has_room(snap, p->target, sum))
+        return false;
+    *in_transit = sum;
+    return true;
 }
 
 static bool uses(const struct allocation *x, const struct volume *v)
 {
-    return streq(x->ns, v->ns) && volume_use_of(x, v->name);
+    return alloc_mounts(x, v->ns, v->name);
 }
 
-bool drain_volume_is_held(const struct snap *snap, const struct volume *v)
+static bool uses_any(const struct allocation *x, const struct party *p)
 {
-    struct state_iter it;
-    state_allocs_by_node(&it, snap, &v->node_id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (!alloc_terminal(x) && (x->job->type == JOB_BATCH || x->job->type == JOB_SYSBATCH) &&
-            uses(x, v))
+    OBJS_FOR (const struct volume, v, p->volumes)
+        if (uses(x, v))
             return true;
     return false;
 }
 
-bool drain_volume_has_other_service(const struct snap *snap, const struct volume *v,
-                                    const struct map *stopping)
+bool party_is_held_by_batch(const struct snap *snap, const struct party *p, const struct node *from)
 {
     struct state_iter it;
-    state_allocs_by_node(&it, snap, &v->node_id);
+    state_allocs_by_node(&it, snap, &from->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) && (x->job->type == JOB_BATCH || x->job->type == JOB_SYSBATCH) &&
+            uses_any(x, p))
+            return true;
+    return false;
+}
+
+bool party_is_held_by_service(const struct snap *snap, const struct party *p,
+                              const struct node *from, const struct map *stopping)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &from->id);
     for (const struct allocation *x; (x = state_next(&it));) {
         const bool stops =
             alloc_is_told_to_migrate(x) && alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT;
         if (!alloc_terminal(x) && x->job->type == JOB_SERVICE && !stops &&
-            !map_get(stopping, uuid_key(&x->id)) && uses(x, v))
+            !map_get(stopping, uuid_key(&x->id)) && uses_any(x, p))
             return true;
     }
     return false;

@@ -8,47 +8,9 @@
 #include "sched/feasible.h"
 #include "sched/volumes.h"
 #include "server/apply/fsm_volumes.h"
-#include "server/apply/volume_rules.h"
+#include "server/duties/drain_targets.h"
 
 #define LEFT_MAX 20 /* that are named */
-
-/* --- where to --- */
-
-static int add_constraint(struct arena *a, struct objs *to, const char *what, const char *operand,
-                          const char *value)
-{
-    struct constraint *c = model_new(&constraint_schema, a);
-    if (!c || !value)
-        return -ENOMEM;
-    c->ltarget = what;
-    c->operand = operand;
-    c->rtarget = value;
-    return objs_add(a, to, c);
-}
-
-/* Gives `v` another node than it has and than `but`. Nomad's own agents cannot take data over.
- * -EINVAL with text, -ENOMEM. */
-static int place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct allocation *user, const struct uuid *but, struct budget *budget,
-                 struct err *err)
-{
-    const struct objs own = v->constraints;
-    v->node_id = (struct uuid){0};
-    v->constraints = (struct objs){0};
-    int r = add_constraint(a, &v->constraints, "${attr.nomad.release}", "is_set", "");
-    OBJS_FOR (const struct constraint, c, own)
-        r = r < 0 ? r : objs_add(a, &v->constraints, (void *)c);
-    for (size_t i = 0; r == 0 && i < v->copies.n; i++) /* it is to go there first */
-        r = add_constraint(a, &v->constraints, "${node.unique.id}",
-                           "!=", arena_strdup(a, UUID_Z(&v->copies.items[i])));
-    if (r == 0 && !uuid_is_zero(but))
-        r = add_constraint(a, &v->constraints, "${node.unique.id}",
-                           "!=", arena_strdup(a, UUID_Z(but)));
-    if (r == 0)
-        r = volume_place(a, snap, v, user, budget, err);
-    v->constraints = own;
-    return r;
-}
 
 /* --- who needs the volumes of a node --- */
 
@@ -135,6 +97,14 @@ static void note_namesakes(struct survey *s)
         if (u && streq(v->ns, u->volume->ns) && !uuid_eq(&v->id, &u->volume->id))
             u->has_namesake = true;
     }
+    state_iter_all(&it, s->snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        for (size_t i = 0; i < n->host_volumes.n; i++) {
+            const struct host_volume *h = n->host_volumes.items[i].value;
+            struct use *u = map_get(&s->by_name, str_of(n->host_volumes.items[i].key));
+            if (u && uuid_is_zero(&h->id))
+                u->has_namesake = true;
+        }
 }
 
 /* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
@@ -234,9 +204,14 @@ bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volum
     if (move_is_vain(from, v->failing_since, now))
         return true;
     struct survey s = {.a = a, .snap = snap, .n = from};
-    const bool has_other_node = add_volume(&s, v) == 0 && find_users(&s) == 0 &&
-                                place(a, snap, &other, ((struct use *)s.uses.items[0])->waiting,
-                                      &v->node_id, NULL, NULL) == 0;
+    struct drain_targets t = {a, snap, from};
+    struct party *party;
+    const bool is_surveyed = add_volume(&s, v) == 0 && find_users(&s) == 0;
+    const struct allocation *user = is_surveyed ? ((struct use *)s.uses.items[0])->waiting : NULL;
+    const bool has_other_node =
+        is_surveyed && drain_targets_party(&t, v, user, NULL, &party) == 0 &&
+        drain_targets_choose(&t, party, &other, user, &v->node_id, NULL) == 0;
+    drain_targets_clear(&t);
     survey_clear(&s);
     return has_other_node;
 }
@@ -250,7 +225,8 @@ struct look {
     nsec_t now;
     struct objs *commands;
     struct drained_volumes *ret;
-    struct map budgets; /* By namespace. What does not fit follows once the others have moved. */
+    struct drain_targets targets;
+    bool is_preview;
 };
 
 static int order(struct look *l, const struct volume *v, struct volume *now)
@@ -270,16 +246,23 @@ static int order(struct look *l, const struct volume *v, struct volume *now)
     return objs_add(l->a, l->commands, c);
 }
 
+/* With a volume of the same name on another node, the users can leave one after the other. */
+static bool is_delayed(const struct look *l, const struct use *u, const struct party *p)
+{
+    return p && p->delay && !u->has_namesake && !l->n->drain->until_start &&
+           drain_has_time(l->n, l->now);
+}
+
 /* *ret_why: NULL: it goes; else why it stays. */
-static int send_away(struct look *l, const struct use *u, const char **ret_why)
+static int send_away(struct look *l, const struct use *u, const char **ret_why,
+                     struct party **ret_party)
 {
     const struct volume *v = u->volume;
     static const struct uuid none;
     bool failed = !uuid_is_zero(&v->failed_node) && v->failing_since >= l->n->drain->started_at;
     struct volume *now = model_copy(&volume_schema, l->a, v);
     struct err err = {0};
-    struct budget *budget = constraint_budget_of_namespace(&l->budgets, v->ns);
-    if (!now || !budget)
+    if (!now)
         return -ENOMEM;
     if (failed && !drain_has_time(l->n, l->now)) {
         const struct node *to = state_get_node(l->snap, &v->failed_node);
@@ -288,9 +271,17 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why)
                          to ? nonull(to->name) : UUID_Z(&v->failed_node), nonull(v->failure));
         return *ret_why ? smap_set(l->a, &l->ret->left, DRAIN_FAILED, "true") : -ENOMEM;
     }
-    int r = place(l->a, l->snap, now, u->waiting, failed ? &v->failed_node : &none, budget, &err);
-    if (r == -EINVAL && failed)
-        r = place(l->a, l->snap, now, u->waiting, &none, budget, &err);
+    int r = drain_targets_party(&l->targets, v, u->waiting, &err, ret_party);
+    if (r == 0 && l->is_preview && is_delayed(l, u, *ret_party)) {
+        *ret_why = (*ret_party)->delay;
+        return 0;
+    }
+    if (r == 0) {
+        r = drain_targets_choose(&l->targets, *ret_party, now, u->waiting,
+                                 failed ? &v->failed_node : &none, &err);
+        if (r == -EINVAL && failed)
+            r = drain_targets_choose(&l->targets, *ret_party, now, u->waiting, &none, &err);
+    }
     if (r == -EINVAL && !(*ret_why = arena_strdup(l->a, err.text)))
         return -ENOMEM;
     return r == 0 ? order(l, v, now) : r == -EINVAL ? 0 : r;
@@ -300,16 +291,6 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why)
 static bool is_busy(const struct volume *v)
 {
     return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY);
-}
-
-/* Those of these plugins are directories that another node can read. */
-static bool has_fixed_snapshots(const struct volume *v)
-{
-    static const char *const plain[] = {"mkdir", "quota", "btrfs"};
-    bool fixed = v->snapshots.n;
-    for (size_t i = 0; i < ARRAY_LEN(plain); i++)
-        fixed &= !streq(v->plugin_id, plain[i]);
-    return fixed;
 }
 
 /* What stands in its way; NULL: nothing. */
@@ -323,7 +304,7 @@ static const char *obstacle(const struct look *l, const struct volume *v, bool w
         return "it is not ready";
     if (!smap_get(&l->n->attributes, "nomad.release"))
         return "the node's agent is Nomad's, which does not give data away";
-    if (has_fixed_snapshots(v))
+    if (volume_has_fixed_snapshots(v))
         return "its plugin cannot take snapshots along";
     return is_used ? "an allocation uses it" : NULL;
 }
@@ -338,7 +319,8 @@ static int look_at(struct look *l, const struct use *u)
     }
     const char *why = obstacle(l, v, wanted, u->is_active), *key;
     const bool may_go = !why;
-    int r = may_go ? send_away(l, u, &why) : 0;
+    struct party *party;
+    int r = may_go ? send_away(l, u, &why, &party) : 0;
     /* Its user was stopped for a place that something else has taken since. */
     if (r == 0 && may_go && why && alloc_migrate_mode(u->waiting) == MIGRATE_WITHIN_LIMIT &&
         !l->n->drain->until_start && drain_has_time(l->n, l->now)) {
@@ -354,7 +336,7 @@ static int look_at(struct look *l, const struct use *u)
 int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n, nsec_t now,
                   struct objs *commands, struct drained_volumes *ret)
 {
-    struct look l = {a, snap, n, now, commands, ret};
+    struct look l = {a, snap, n, now, commands, ret, {a, snap, n, .claims_room = true}};
     struct state_iter it;
     const struct volume *v;
     struct survey s = {.a = a, .snap = snap, .n = n};
@@ -363,7 +345,7 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
         r = look_at(&l, s.uses.items[i]);
     survey_clear(&s);
-    map_free_with_values(&l.budgets);
+    drain_targets_clear(&l.targets);
     state_iter_all(&it, snap, TABLE_VOLUMES);
     while (r == 0 && (v = state_next(&it)))
         ret->moving |= streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &n->id);
@@ -382,24 +364,32 @@ static int preview(struct look *l, const struct use *u, struct objs *ret)
         return -ENOMEM;
     o->volume = v;
     o->why = obstacle(l, v, u->waiting || u->is_active, u->is_active);
-    int r = o->why ? 0 : send_away(l, u, &o->why);
+    int r = o->why ? 0 : send_away(l, u, &o->why, &o->party);
     if (r < 0)
         return r;
     if (!o->why)
         o->moved = ((struct command *)l->commands->items[l->commands->n - 1])->volume.object;
+    o->is_delayed = is_delayed(l, u, o->party);
     o->is_missed = o->why && j && !job_runs_everywhere(j) && !u->has_namesake;
     return objs_add(l->a, ret, o);
 }
 
 int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
-                          nsec_t now, struct objs *ret)
+                          nsec_t now, bool claims_room, struct objs *ret)
 {
-    struct look l = {a, snap, n, now, &(struct objs){0}, &(struct drained_volumes){0}};
+    struct look l = {a,
+                     snap,
+                     n,
+                     now,
+                     &(struct objs){0},
+                     &(struct drained_volumes){0},
+                     {a, snap, n, claims_room},
+                     .is_preview = true};
     struct survey s = {.a = a, .snap = snap, .n = n, .is_preview = true};
     int r = survey_node(&s);
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
         r = preview(&l, s.uses.items[i], ret);
     survey_clear(&s);
-    map_free_with_values(&l.budgets);
+    drain_targets_clear(&l.targets);
     return r;
 }

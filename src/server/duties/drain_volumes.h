@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Volumes that a node has made go with the work that a drain moves away. Pure. */
 #pragma once
+#include "server/duties/drain_party.h"
 #include "server/duties/duty.h"
 
 struct drained_volumes {
@@ -22,10 +23,13 @@ struct volume_outlook {
     const struct volume *volume;
     const struct volume *moved; /* This is a copy with its new node, or NULL if the volume stays. */
     const char *why;            /* This says why it stays. */
+    struct party *party;        /* It is NULL if the volume itself cannot move. */
+    bool is_delayed;            /* Its users run until the deadline. See party.delay. */
     bool is_missed;             /* It stays, and a job has no other volume of that name. */
 };
 
 /* Adds a volume_outlook for each volume of `n`, whose `drain` describes a drain that need not have
- * begun. Returns 0 or -ENOMEM. */
+ * begun. With `claims_room`, the room that one volume's users take is not there for the next one's.
+ * Returns 0 or -ENOMEM. */
 int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct node *n,
-                          nsec_t now, struct objs *ret);
+                          nsec_t now, bool claims_room, struct objs *ret);

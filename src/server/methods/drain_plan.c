@@ -51,7 +51,7 @@ static int move_volume(struct planner *p, const struct volume *moved, struct dra
 static int plan_volumes(struct planner *p, const struct node *draining)
 {
     struct objs outlooks = {0};
-    if (drain_volumes_preview(p->a, p->in->snap, draining, p->in->now, &outlooks) < 0)
+    if (drain_volumes_preview(p->a, p->in->snap, draining, p->in->now, true, &outlooks) < 0)
         return -ENOMEM;
     OBJS_FOR (const struct volume_outlook, o, outlooks) {
         struct drain_plan_entry *e = model_new(&drain_plan_entry_schema, p->a);

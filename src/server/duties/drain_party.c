@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/duties/drain_party.h"
+
+#include <errno.h>
+
+#include "model/moving.h"
+#include "model/volume.h"
+#include "sched/availability.h"
+#include "sched/feasible.h"
+#include "server/apply/fsm_volumes.h"
+
+/* --- who belongs to it --- */
+
+struct search {
+    const struct party_search *in;
+    const char *ns;
+    struct strs names; /* The users of these volumes are members. */
+    struct map seen_volumes, seen_allocs;
+    struct party *ret;
+};
+
+/* The snapshots of these plugins are directories. */
+bool volume_has_fixed_snapshots(const struct volume *v)
+{
+    static const char *const plain[] = {"mkdir", "quota", "btrfs"};
+    bool fixed = v->snapshots.n;
+    for (size_t i = 0; i < ARRAY_LEN(plain); i++)
+        fixed &= !streq(v->plugin_id, plain[i]);
+    return fixed;
+}
+
+static bool follows(const struct snap *snap, const struct allocation *x)
+{
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    if (!j || j->stop || j->create_index != x->job_create_index ||
+        !uuid_is_zero(&x->next_allocation) || (j->type != JOB_SERVICE && j->type != JOB_SYSTEM))
+        return false;
+    if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN)
+        return j->type == JOB_SERVICE;
+    return !alloc_terminal(x) || (alloc_is_told_to_migrate(x) &&
+                                  (j->type == JOB_SYSTEM || state_job_awaits_placement(snap, j)));
+}
+
+static int add_movable(struct search *s, const struct volume *v)
+{
+    /* A move that fails may be given up, so the others need not go to that node. */
+    const struct volume *leaving = map_get(s->in->underway, str_of(v->name));
+    if (leaving && !leaving->failing_since)
+        s->ret->target = state_get_node(s->in->snap, &leaving->node_id);
+    if (map_put(&s->seen_volumes, str_of(v->name), s, NULL) < 0 ||
+        objs_add(s->in->a, &s->ret->volumes, (void *)v) < 0)
+        return -ENOMEM;
+    return strs_add(s->in->a, &s->names, v->name);
+}
+
+static int add_volume(struct search *s, const char *name)
+{
+    const struct party_search *in = s->in;
+    if (!name)
+        return -ENOMEM;
+    if (map_get(&s->seen_volumes, str_of(name)))
+        return 0;
+    const struct volume *v =
+        state_volume_on(in->snap, in->from, name) ?: map_get(in->underway, str_of(name));
+    if (v && streq(v->ns, s->ns) && !isempty(v->plugin_id) && !volume_has_fixed_snapshots(v))
+        return add_movable(s, v);
+    if (map_put(&s->seen_volumes, str_of(name), s, NULL) < 0)
+        return -ENOMEM;
+    return strs_add(in->a, &s->ret->required, name);
+}
+
+static int add_volumes_of(struct search *s, const struct task_group *g, const char *alloc_name)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (streq(q->type, "host") && (!q->per_alloc || alloc_name_index(alloc_name) >= 0))
+            r = add_volume(s, volume_source(s->in->a, q, alloc_name));
+    }
+    return r;
+}
+
+static int note_ignored(struct search *s, const struct allocation *x)
+{
+    s->ret->obstacle = arena_printf(
+        s->in->a,
+        "the drain ignores system job \"%s\", which uses it or a volume that goes with it",
+        x->job_id);
+    return s->ret->obstacle ? 0 : -ENOMEM;
+}
+
+static int add_member(struct search *s, const struct allocation *x)
+{
+    const struct party_search *in = s->in;
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    if (!g || map_get(&s->seen_allocs, str_of(x->name)))
+        return 0;
+    struct party_member *m = arena_new_of(in->a, struct party_member);
+    if (!m || map_put(&s->seen_allocs, str_of(x->name), s, NULL) < 0 ||
+        objs_add(in->a, &s->ret->members, m) < 0)
+        return -ENOMEM;
+    *m = (struct party_member){.alloc = x, .group = g};
+    capacity_add_compute(&s->ret->needed, alloc_needs(x));
+    if (job_runs_everywhere(x->job)) {
+        const struct drain_strategy *d = in->from->drain;
+        return d && d->ignore_system_jobs && x->job->type == JOB_SYSTEM && !alloc_terminal(x)
+                   ? note_ignored(s, x)
+                   : 0;
+    }
+    const int r = feasible_new(x->job, g, in->budget, NULL, &m->rules);
+    return r < 0 ? r : add_volumes_of(s, g, x->name);
+}
+
+/* A job without an allocation is represented by one that only names its group. */
+static int add_user(struct search *s, const struct volume *v, const struct allocation *user)
+{
+    if (user->job)
+        return add_member(s, user);
+    const struct job *j = state_get_job(s->in->snap, user->ns, user->job_id);
+    const struct task_group *g = j ? job_find_group(j, user->task_group) : NULL;
+    return g && !job_runs_everywhere(j) ? add_volumes_of(s, g, v->name) : 0;
+}
+
+static bool is_same_group(const struct allocation *a, const struct allocation *b)
+{
+    return streq(a->ns, b->ns) && streq(a->job_id, b->job_id) &&
+           streq(a->task_group, b->task_group);
+}
+
+/* The volumes move only once all members have stopped, which the safety rule may forbid. */
+static int find_delay(const struct party_search *in, struct party *p)
+{
+    OBJS_FOR (const struct party_member, m, p->members) {
+        const struct allocation *x = m->alloc;
+        if (x->job->type != JOB_SERVICE || alloc_standing(x, in->from) < STANDING_UNPROVEN)
+            continue;
+        const struct job *j = state_get_job(in->snap, x->ns, x->job_id);
+        const struct task_group *g = j ? alloc_latest_group(j, x) : NULL;
+        const int64_t limit = g && g->migrate ? g->migrate->max_parallel : 1;
+        int64_t count = 0;
+        OBJS_FOR (const struct party_member, other, p->members)
+            count += is_same_group(x, other->alloc);
+        if (count < 2 || count <= limit)
+            continue;
+        p->delay =
+            arena_printf(in->a,
+                         "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
+                         "but its migrate.max_parallel is %lld; raise that, or they stop at "
+                         "the drain's deadline",
+                         (long long)count, x->task_group, x->job_id, (long long)limit);
+        return p->delay ? 0 : -ENOMEM;
+    }
+    return 0;
+}
+
+int party_find(const struct party_search *in, const struct volume *v, const struct allocation *user,
+               struct party *ret)
+{
+    struct search s = {.in = in, .ns = v->ns, .ret = ret};
+    *ret = (struct party){0};
+    int r = add_movable(&s, v);
+    if (r == 0 && user)
+        r = add_user(&s, v, user);
+    for (size_t i = 0; r == 0 && i < s.names.n; i++) {
+        struct state_iter it;
+        state_allocs_by_node(&it, in->snap, &in->from->id);
+        for (const struct allocation *x; r == 0 && (x = state_next(&it));)
+            if (alloc_mounts(x, s.ns, s.names.items[i]) && follows(in->snap, x))
+                r = add_member(&s, x);
+    }
+    map_free(&s.seen_volumes);
+    map_free(&s.seen_allocs);
+    return r < 0 ? r : find_delay(in, ret);
+}
+
+void party_clear(struct party *p)
+{
+    OBJS_FOR (struct party_member, m, p->members)
+        m->rules = feasible_free(m->rules);
+}
+
+/* --- where it fits --- */
+
+static bool has_port_of(const struct allocation *x, const struct task_group *g)
+{
+    if (!x->resources || !x->resources->shared)
+        return false;
+    OBJS_FOR (const struct network_resource, network, g->networks)
+        OBJS_FOR (const struct port, p, network->reserved_ports)
+            OBJS_FOR (const struct port_mapping, used, x->resources->shared->ports)
+                if (!p->ignore_collision && used->value == p->value)
+                    return true;
+    return false;
+}
+
+static bool must_be_apart(const struct party_member *m, const struct allocation *x)
+{
+    return streq(x->ns, m->alloc->ns) && streq(x->job_id, m->alloc->job_id) &&
+           (m->rules->distinct_hosts_job ||
+            (m->rules->distinct_hosts_group && streq(x->task_group, m->alloc->task_group)));
+}
+
+static bool suits(const struct snap *snap, const struct party_member *m,
+                  const struct allocation *user, const struct node *n)
+{
+    struct state_iter it;
+    if (!m->rules)
+        return true;
+    if (!(user && is_same_group(m->alloc, user)) && !feasible_given_volumes(m->rules, n))
+        return false;
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_client_terminal(x) && (has_port_of(x, m->group) || must_be_apart(m, x)))
+            return false;
+    return true;
+}
+
+bool node_has_room(const struct snap *snap, const struct node *n, struct capacity needed)
+{
+    const struct capacity all = node_capacity(n);
+    const struct node_usage used = state_node_usage(snap, &n->id);
+    return used.cpu + needed.cpu <= all.cpu && used.memory_mb + needed.memory_mb <= all.memory_mb;
+}
+
+bool party_fits(const struct snap *snap, const struct party *p, const struct allocation *user,
+                const struct node *n, struct capacity claimed)
+{
+    capacity_add_compute(&claimed, p->needed);
+    bool fits = !p->members.n || node_has_room(snap, n, claimed);
+    for (size_t i = 0; fits && i < p->required.n; i++)
+        fits = omap_get(&n->host_volumes, p->required.items[i]);
+    for (size_t i = 0; fits && i < p->members.n; i++)
+        fits = suits(snap, p->members.items[i], user, n);
+    return fits;
+}
