@@ -6,7 +6,7 @@ server_lib = static_library(
   'apply/named_rules.c', 'apply/restore.c',
   'cluster.c', 'documents.c', 'duties.c', 'grant.c', 'sent_out.c',
   'duties/blocked.c', 'duties/broker.c', 'duties/collector.c', 'duties/deployments.c', 'duties/drain.c',
-  'duties/drain_party.c', 'duties/drain_room.c', 'duties/drain_targets.c',
+  'duties/drain_marks.c', 'duties/drain_party.c', 'duties/drain_room.c', 'duties/drain_targets.c',
   'duties/drain_volumes.c',
   'duties/duty.c', 'duties/feed.c', 'duties/garbage.c', 'duties/gate.c', 'duties/heartbeat.c', 'duties/locks.c',
   'duties/places.c', 'duties/plan_command.c', 'duties/run.c', 'duties/scheduling.c', 'duties/turns.c',

@@ -381,11 +381,6 @@ int volume_recovery_add_evals(struct arena *a, const struct snap *snap, uint64_t
 
 /* --- a volume without a record --- */
 
-static nsec_t time_of_restore(const struct snap *snap)
-{
-    return (nsec_t)MIN(snap_restored(snap), (uint64_t)(INT64_MAX / 2 / NSEC_MSEC)) * NSEC_MSEC;
-}
-
 /* A node keeps a volume that was forgotten by force. If another one was created for its jobs, they
  * must not find the old data again. Volumes that were adopted themselves do not count. */
 static bool was_replaced(const struct snap *snap, const struct holder *h)
@@ -395,7 +390,7 @@ static bool was_replaced(const struct snap *snap, const struct holder *h)
     for (const struct volume *v; (v = state_next(&it));)
         if (streq(v->name, h->offered->name) && streq(v->ns, h->report->ns) &&
             v->create_time > h->report->since &&
-            (v->create_index < snap_restored(snap) || v->create_time > time_of_restore(snap)))
+            (v->create_index < snap_restored(snap) || v->create_time > state_restore_stamp(snap)))
             return true;
     return false;
 }
@@ -417,7 +412,7 @@ static int review_unknown(const struct survey *s, const struct holder *first, st
             count++;
         }
     if (count != 1 || !h->offered || !h->report->ns || node_is_away(h->node) ||
-        h->report->since > time_of_restore(s->snap) || was_replaced(s->snap, h))
+        h->report->since > state_restore_stamp(s->snap) || was_replaced(s->snap, h))
         return 0;
     struct volume *v = to_adopt(s->a, h->node, h->offered, h->report->ns);
     return v ? objs_add(s->a, ret, v) : -ENOMEM;
@@ -472,7 +467,7 @@ int volume_recovery_complete(struct arena *a, const struct snap *snap, struct vo
 /* The index of a restore is later than the clock if the clock has gone back since the snapshot. */
 static nsec_t end_of_survey(const struct survey *s, nsec_t now)
 {
-    const nsec_t restored = time_of_restore(s->snap);
+    const nsec_t restored = state_restore_stamp(s->snap);
     if (restored > now + WAIT_FOR_KNOWN_NODES)
         return now;
     return restored + (s->awaits_nodes ? WAIT_FOR_KNOWN_NODES : WAIT_FOR_NEW_NODES);

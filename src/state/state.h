@@ -195,12 +195,17 @@ const struct variable *state_get_variable(const struct snap *v, const char *ns, 
 const struct root_key *state_get_root_key(const struct snap *v, const struct uuid *id);
 /* The active one; NULL: there is none yet. */
 const struct root_key *state_active_root_key(const struct snap *v);
+/* Returns what the clock showed when the state was restored from a snapshot, or 0. The indexes
+ * continue from that time in milliseconds. */
+static inline nsec_t state_restore_stamp(const struct snap *v)
+{
+    return (nsec_t)MIN(snap_restored(v), (uint64_t)(INT64_MAX / 2 / NSEC_MSEC)) * NSEC_MSEC;
+}
 /* Returns when the state was restored from a snapshot. It is 0 if that never happened, or if the
  * clock has been set back since. */
 static inline nsec_t state_restore_time(const struct snap *v, nsec_t now)
 {
-    const uint64_t ms = snap_restored(v); /* The indexes continue from the time. */
-    return ms <= (uint64_t)(now / NSEC_MSEC) ? (nsec_t)ms * NSEC_MSEC : 0;
+    return state_restore_stamp(v) <= now ? state_restore_stamp(v) : 0;
 }
 /* Returns the region that all jobs name, or NULL if there is no job or they differ. */
 const char *state_region(const struct snap *v);
