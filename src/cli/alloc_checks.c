@@ -30,20 +30,34 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Their ids, by which the API has them in order, say nothing to people. */
-static int read_checks(struct cli *c, const struct allocation *a, struct val *ret)
+static int read_checks(struct cli *c, const struct uuid *id, struct val *ret)
 {
-    const char *path = arena_printf(c->arena, "/v1/client/allocation/%s/checks", UUID_Z(&a->id));
+    const char *path = arena_printf(c->arena, "/v1/client/allocation/%s/checks", UUID_Z(id));
     int r = api_value(c, path, ret);
     if (!r && !flag_on(c, "json") && ret->type == VAL_MAP)
         qsort(ret->map.entries, ret->map.n, sizeof(*ret->map.entries), by_name);
     return r;
 }
 
+bool alloc_checks_pass(struct cli *c, const struct uuid *id)
+{
+    struct val all;
+    const int r = read_checks(c, id, &all);
+    if (r)
+        return r == 403 || r == 404;
+    for (size_t i = 0; all.type == VAL_MAP && i < all.map.n; i++) {
+        const struct val k = all.map.entries[i].value;
+        if (!streq(text_of(k, "Mode"), "readiness") && !streq(text_of(k, "Status"), "success"))
+            return false;
+    }
+    return true;
+}
+
 void alloc_checks_summary(struct cli *c, const struct allocation *a)
 {
     struct table t = {{0}};
     struct val all;
-    if (read_checks(c, a, &all) || all.type != VAL_MAP || all.map.n == 0)
+    if (read_checks(c, &a->id, &all) || all.type != VAL_MAP || all.map.n == 0)
         return;
     table_head(&t, "Service|Task|Name|Mode|Status");
     for (size_t i = 0; i < all.map.n; i++) {
@@ -78,7 +92,7 @@ static int run_checks(struct cli *c)
     int r = find_alloc(c, c->args[0], &a);
     if (r)
         return r;
-    if (read_checks(c, a, &all))
+    if (read_checks(c, &a->id, &all))
         return fail_api(c, "querying allocation checks");
     if (flag_on(c, "json")) {
         say("%s", print_val(c, all));

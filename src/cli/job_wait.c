@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/job_wait.h"
 
+#include "base/hash.h"
 #include "cli/deployment.h"
+#include "cli/verbs.h"
+#include "model/deployment.h"
+#include "model/job_services.h"
+#include "sched/availability.h"
 
 #define DEFAULT_MIN_HEALTHY_TIME (10 * NSEC_SEC)
 #define DEFAULT_PROGRESS_DEADLINE (10 * NSEC_MIN)
@@ -12,6 +17,7 @@ struct wait {
     uint64_t index;
     int64_t healthy; /* It is the last count that was printed. */
     nsec_t deadline;
+    struct map passed; /* These allocations have passed their checks. */
 };
 
 struct tally {
@@ -25,22 +31,57 @@ static bool is_followed(const struct task_group *g)
     return g && g->count > 0;
 }
 
-/* The clients' verdict counts. A system job gets none without a deployment, so its allocations
- * only have to stay as they are for a while. */
-static int8_t health_of(const struct job *j, const struct task_group *g, const struct alloc_stub *a)
+/* The servers know nothing of the checks of an allocation that has no verdict. */
+static bool passes_checks(struct cli *c, struct wait *w, const struct alloc_stub *a)
 {
-    const int8_t verdict = a->deployment_status ? a->deployment_status->healthy : TRI_UNSET;
-    if (a->client_status != ALLOC_RUNNING)
-        return a->client_status == ALLOC_PENDING ? TRI_UNSET : 0;
-    if (a->checks_failing && verdict != 0)
-        return TRI_UNSET;
-    if (j->stable || verdict != TRI_UNSET || j->type != JOB_SYSTEM)
-        return j->stable ? 1 : verdict;
-    const nsec_t least = g->update ? g->update->min_healthy_time : DEFAULT_MIN_HEALTHY_TIME;
-    return now_wall() >= a->modify_time + least ? 1 : TRI_UNSET;
+    if (map_get(&w->passed, uuid_key(&a->id)))
+        return true;
+    if (!alloc_checks_pass(c, &a->id))
+        return false;
+    map_put(&w->passed, uuid_key(&a->id), w, NULL); /* If this fails, the node is asked again. */
+    return true;
 }
 
-static struct tally count(const struct job *j, struct objs allocs, bool has_next_step)
+/* The servers' time limits the result, because the node's clock may be ahead. */
+static nsec_t last_start(const struct alloc_stub *a, const struct task_group *g)
+{
+    nsec_t last = 0;
+    for (size_t i = 0; i < a->task_states.n; i++) {
+        const struct task_state *s = a->task_states.items[i].value;
+        const struct task *t = group_find_task(g, a->task_states.items[i].key);
+        if (t && !t->lifecycle)
+            last = MAX(last, MAX(s->started_at, s->last_restart));
+    }
+    return last ? MIN(last, a->modify_time) : a->modify_time;
+}
+
+/* The clients' verdict counts until a task restarts. Without a deployment, a system job gets none,
+ * and neither does a service on an older client. Their allocations are judged here. */
+static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
+                        const struct task_group *g, const struct alloc_stub *a)
+{
+    const struct alloc_deployment_status *verdict = a->deployment_status;
+    if (a->client_status != ALLOC_RUNNING)
+        return a->client_status == ALLOC_PENDING ? TRI_UNSET : 0;
+    if (verdict_is_bad(verdict))
+        return 0;
+    if (a->checks_failing || group_awaits_main_task(g, &a->task_states))
+        return TRI_UNSET;
+    const bool is_good = verdict_is_good(verdict);
+    if (is_good && last_start(a, g) <= verdict->timestamp)
+        return 1;
+    if (!is_good && !j->stable && j->type == JOB_SERVICE)
+        return TRI_UNSET;
+    const nsec_t least = g->update ? g->update->min_healthy_time : DEFAULT_MIN_HEALTHY_TIME;
+    const bool by_checks =
+        !is_good && group_has_checks(g) && (!g->update || streq(g->update->health_check, "checks"));
+    return now_wall() >= last_start(a, g) + least && (!by_checks || passes_checks(c, w, a))
+               ? 1
+               : TRI_UNSET;
+}
+
+static struct tally count(struct cli *c, struct wait *w, const struct job *j, struct objs allocs,
+                          bool has_next_step)
 {
     struct tally t = {.is_open = has_next_step};
     OBJS_FOR (const struct task_group, g, j->task_groups) {
@@ -57,7 +98,7 @@ static struct tally count(const struct job *j, struct objs allocs, bool has_next
         const bool is_current = a->job_version == j->version;
         /* An older allocation of a system job may be on a node that is not eligible. */
         t.wanted += j->type == JOB_SYSTEM && (is_current || has_next_step);
-        const int8_t health = is_current ? health_of(j, g, a) : 0;
+        const int8_t health = is_current ? health_of(c, w, j, g, a) : 0;
         t.healthy += health == 1;
         t.is_open |= health == TRI_UNSET;
     }
@@ -99,7 +140,7 @@ static int poll_once(struct cli *c, struct wait *w)
         return fail(c, "==> Cancelled because job is stopped");
     if (now->version != w->job->version || now->create_index != w->job->create_index)
         return fail(c, "==> Cancelled due to newer version of job");
-    const struct tally t = count(now, allocs, has_next_step);
+    const struct tally t = count(c, w, now, allocs, has_next_step);
     if (t.healthy != w->healthy) {
         say("    %lld/%lld healthy", (long long)t.healthy, (long long)t.wanted);
         fflush(stdout);
@@ -149,5 +190,6 @@ int job_wait(struct cli *c, const struct evaluation *e)
     say("==> Monitoring version %llu of job \"%s\"", (unsigned long long)w.job->version, w.job->id);
     while ((code = poll_once(c, &w)) < 0)
         ;
+    map_free(&w.passed);
     return code;
 }

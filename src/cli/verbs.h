@@ -17,6 +17,9 @@ extern const struct cli_command cmd_agent_info, cmd_monitor, cmd_alloc_checks, c
     cmd_node_intro_create, cmd_node_stop_orphans;
 /* alloc_checks.c: as a part of what is said of an allocation; nothing where there are none */
 void alloc_checks_summary(struct cli *c, const struct allocation *a);
+/* Returns whether the checks that count for the allocation's health pass. They are taken to pass if
+ * the agent lacks the route or refuses it. */
+bool alloc_checks_pass(struct cli *c, const struct uuid *id);
 /* acl_policy.c, acl_role.c, acl_token.c; policies are a kind of model/kinds.h too */
 extern const struct cli_command cmd_acl_bootstrap, cmd_acl_policy_apply, cmd_acl_policy_self,
     cmd_acl_role_create, cmd_acl_role_delete, cmd_acl_role_info, cmd_acl_role_list,

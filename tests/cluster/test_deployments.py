@@ -300,3 +300,24 @@ def test_a_system_job_has_a_canary_and_goes_back(agent):
     assert ["Diff" in part for part in history.split("Version  ")[1:]] == [False, True, False, True]
     missing = agent.cli("job", "history", "-p", "-diff-version", "9", "sys", check=False)
     assert "version 9 not found" in missing.stderr
+
+
+@pytest.mark.parametrize("kind", ["service", "system"])
+@pytest.mark.parametrize("fault", ["crash", "check"])
+def test_an_unchanged_job_that_no_longer_works_is_not_reported_healthy(agent, kind, fault):
+    name = f"stable-{kind}-{fault}"
+    broken = "sleep 1; exit 1" if fault == "crash" else "exec sleep 100000"
+    script = f"if [ -e /tmp/{name} ]; then {broken}; fi; " + SERVES % "up"
+    limits = 'healthy_deadline = "5s"\nprogress_deadline = "6s"'
+    group = (SLOW % limits).replace("3s", "2s") + SERVICE.replace("3s", "0s")
+    if kind == "service":
+        group += "reschedule {\n attempts = 0\n unlimited = false\n}"
+    agent.run_job(job(name, script, kind=kind, in_group=group), name)
+    wait_status(agent, name, 0, "successful")
+    assert agent.cli("job", "eval", name, check=False).returncode == 0
+    agent.host.run("touch", f"/tmp/{name}")
+    agent.cli("alloc", "signal", "-s", "SIGKILL", agent.allocs(name)[0]["ID"])
+    wait_until(lambda: agent.allocs(name)[0]["ClientStatus"] == "failed", what="the failure")
+    done = agent.cli("job", "eval", "-force-reschedule", name, check=False)
+    assert done.returncode == 1 and "1/1 healthy" not in done.stdout, done.stdout
+    purge(agent, name)
