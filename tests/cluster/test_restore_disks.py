@@ -253,3 +253,59 @@ def test_garbage_collection_spares_the_disk_of_a_replacement_that_waits(agents, 
     server.cli("system", "gc")
     server.cli("node", "eligibility", "-enable", node)
     assert wait_until(service.starts) == 2
+
+
+@pytest.mark.parametrize(
+    ("disk", "path"), [("migrate", ["h2", "h3", "h2"]), ("sticky", ["h3", "h2"])]
+)
+def test_a_disk_is_found_behind_replacements_that_never_started(agents, disk, path):
+    server = agents[0]
+    service = Service(server, f"behind-{disk}")
+    flag = "/tmp/may-stop-" + disk
+    script = f"trap 'until [ -e {flag} ]; do sleep 0.1; done; exit' INT; " + RUNS.replace(
+        "exec sleep 100000", "while :; do sleep 0.1; done"
+    )
+
+    def place(node):
+        where = (ON_NODES % node).replace("migrate", disk)
+        text = job(service.name, script, in_group=where, in_task='kill_timeout = "30s"')
+        known = {a["ID"] for a in server.allocs(service.name)}
+        server.run_job(text.replace("while :", f": {len(known)}; while :"))
+        new = wait_until(lambda: [a for a in server.allocs(service.name) if a["ID"] not in known])
+        wait_until(lambda: server.get(f"/v1/allocation/{new[0]['ID']}")["TaskStates"])
+
+    place("h2")
+    service.wait_starts(1)
+    first = service.running()[0]["ID"]
+    for node in path:
+        place(node)
+    agents[1].host.run("touch", flag)
+    wait_until(lambda: [a for a in service.running() if a["ID"] != first], what="the replacement")
+    assert wait_until(service.starts) == 2
+    server.cli("job", "stop", "-purge", "-yes", service.name)
+
+
+def test_a_restored_allocation_waits_for_the_port_of_the_one_that_it_displaces(agents):
+    server = agents[0]
+    service = Service(server, "listener")
+    more = 'network {\n port "http" { static = 7410 }\n}\nshutdown_delay = "%s"\n' + NO_RESTART
+    listen = "exec python3 -m http.server 7410"
+
+    def run(version, delay):
+        script = f": {version}; {listen}"
+        server.run_job(job(service.name, script, kind="system", in_group=more % delay))
+        wait_until(lambda: [a["JobVersion"] for a in service.running()] == [version] * 2)
+
+    def listeners():
+        found = (each.host.run("pgrep", "-f", "[m] http.server", check=False) for each in agents[1:])
+        return [set(each.stdout.split()) for each in found]
+
+    run(0, "0s")
+    service.save("first")
+    run(1, "4s")
+    displaced = wait_until(lambda: all(listeners()) and listeners())
+    service.restore("first")
+    wait_until(lambda: not any(a & b for a, b in zip(displaced, listeners())), what="their end")
+    wait_until(lambda: all(listeners()), what="the restored listeners")
+    assert [a["JobVersion"] for a in service.running()] == [0, 0]
+    server.cli("job", "stop", "-purge", "-yes", service.name)

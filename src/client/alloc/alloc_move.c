@@ -202,6 +202,8 @@ static void take_here(struct alloc_move *m, struct alloc_runner *before)
     m->ar->home.user = task_home_shared_user(&before->home);
     if (!before->gone) {
         again(m, "it is being cleared away");
+    } else if (!uuid_is_zero(&m->older) && !alloc_data_is_there(&before->home.dir, &m->ar->home)) {
+        look_back(m, NULL);
     } else if (alloc_data_take(&before->home.dir, &m->ar->home, &err) < 0) {
         failed(m, err.text);
     } else {

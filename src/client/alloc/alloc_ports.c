@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* This step gives an allocation its host ports. It refuses those that must not be mapped, and waits
- * while another allocation of the node still has a mapping for one of them. The servers hand a port
- * on as soon as they consider its holder lost. */
+ * while another allocation of the node still holds one of them. The servers hand a port on as soon
+ * as they consider its holder lost, or when a restore has made them forget it. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -92,7 +92,7 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
     return check_collisions(ar, a, &ports, err);
 }
 
-/* ---- ports that are still mapped ---- */
+/* ---- ports that are still held ---- */
 
 static bool holds_ports(const struct alloc_runner *ar)
 {
@@ -104,8 +104,9 @@ static bool is_ending(const struct alloc_runner *ar)
     return ar->done || alloc_runner_is_stopping(ar);
 }
 
-/* Finds an allocation that may still map one of these ports, or NULL, and sets `ports.awaited`.
- * A mapping whose removal has failed is an error, because it may stay for any time. */
+/* Finds an allocation that may still map one of these ports or is ending with one, or NULL, and
+ * sets `ports.awaited`. A mapping whose removal has failed is an error, because it may stay for any
+ * time. */
 static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret, struct err *err)
 {
     struct objs ours = {0};
@@ -128,7 +129,8 @@ static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret, struc
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         struct objs theirs = {0};
-        if (!holds_ports(other) || (only_done && !other->done) || !may_map_ports(other))
+        if (!holds_ports(other) || (only_done && !other->done) ||
+            (!may_map_ports(other) && (only_done || !is_ending(other))))
             continue;
         if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
             return -ENOMEM;
@@ -159,7 +161,7 @@ static void enforce_deadline(struct alloc_runner *ar, struct alloc_runner *holde
 {
     const nsec_t now = now_wall();
     if (streq(ar->home.alloc->ns, holder->home.alloc->ns) || holder->ports.are_revoked ||
-        !ar->home.env->config.max_kill_timeout)
+        !may_map_ports(holder) || !ar->home.env->config.max_kill_timeout)
         return;
     if (now < ar->ports.deadline || !alloc_runner_is_stopping(holder)) {
         alloc_runner_look_at(ar, &ar->ports.timer, MAX(ar->ports.deadline, now + NSEC_SEC));

@@ -102,18 +102,19 @@ struct alloc_runner {
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
     struct network_ask *network_request; /* step_alloc_network awaits its answer, or it is NULL. */
-    char *setup_error;      /* Why `setup_failed` is set. It is allocated, and may be NULL. */
-    bool setup_unfinished;  /* The steps have begun, perhaps in an earlier agent. */
-    bool setup_failed;      /* `ready` is set too, but no task may start. */
-    nsec_t stopping_since;  /* This agent saw the stop at that monotonic time, or it is 0. */
-    size_t undoing;         /* tasks whose steps are being undone, for step_alloc_tasks */
-    bool found;             /* an earlier agent had it */
-    bool ready;             /* directory and slice are there */
-    bool removed;           /* the servers forgot it: destroy once all is dead */
-    bool data_taken;        /* A replacement on this node has its ephemeral disk. */
-    nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
-    uint64_t listed_in;     /* The servers had this epoch when they last listed it, or it is 0. */
-    bool has_taken_over;    /* step_alloc_data has completed in this agent. */
+    char *setup_error;        /* Why `setup_failed` is set. It is allocated, and may be NULL. */
+    bool setup_unfinished;    /* The steps have begun, perhaps in an earlier agent. */
+    bool setup_failed;        /* `ready` is set too, but no task may start. */
+    nsec_t stopping_since;    /* This agent saw the stop at that monotonic time, or it is 0. */
+    size_t undoing;           /* tasks whose steps are being undone, for step_alloc_tasks */
+    bool found;               /* an earlier agent had it */
+    bool ready;               /* directory and slice are there */
+    bool removed;             /* the servers forgot it: destroy once all is dead */
+    struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
+    bool data_taken;          /* A replacement on this node has its ephemeral disk. */
+    nsec_t disk_kept_until;   /* By the wall clock, or 0; see alloc_kept_disk.c. */
+    uint64_t listed_in;       /* The servers had this epoch when they last listed it, or it is 0. */
+    bool has_taken_over;      /* step_alloc_data has completed in this agent. */
     bool destroying;
     bool freeing;        /* Its record can no longer be encoded. */
     bool held;           /* its host restarted: it waits for what the servers want now */

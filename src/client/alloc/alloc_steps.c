@@ -126,6 +126,8 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
     if (!alloc_runner_takes_data(ar))
         return 0;
     struct alloc_runner *before = alloc_runner_source(ar, &id);
+    if (!before && !alloc_runner_moves_data(ar))
+        before = allocs_find(ar->allocs, &ar->earlier_disk);
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
     /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */

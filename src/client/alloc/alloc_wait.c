@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_watch.h"
 #include "model/moving.h"
 
@@ -68,6 +69,15 @@ static void await_local(struct alloc_wait *w)
         env_timer_start(w->event_timer, report_local_cb, LOCAL_EVENT_DELAY_MS);
 }
 
+/* A sticky disk stays on this node while the replacements in between wait on other nodes. */
+static void note_disk(struct alloc_runner *ar, const struct alloc_runner *before)
+{
+    if (uuid_is_zero(&ar->earlier_disk) && alloc_runner_takes_data(ar) &&
+        streq(before->home.alloc->task_group, ar->home.alloc->task_group) &&
+        alloc_data_is_there(&before->home.dir, &ar->home))
+        ar->earlier_disk = before->home.id;
+}
+
 /* Returns whether the wait is over. */
 static bool advance(struct alloc_wait *w)
 {
@@ -79,6 +89,7 @@ static bool advance(struct alloc_wait *w)
             return true;
         if (local && local->gone) {
             const bool has_begun = alloc_runner_has_begun(local);
+            note_disk(w->watch.ar, local);
             await_next(w, has_begun ? NULL : &local->home.alloc->previous_allocation);
         } else if (local && (w->stops_here || local->done || alloc_runner_is_stopping(local))) {
             await_local(w);
