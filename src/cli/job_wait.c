@@ -56,14 +56,14 @@ static nsec_t last_start(const struct alloc_stub *a, const struct task_group *g)
 }
 
 /* The clients' verdict counts until a task restarts. Without a deployment, a system job gets none,
- * and neither does a service on an older client. Their allocations are judged here. */
+ * and an older client reports no recovery. Such allocations are judged here. */
 static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
                         const struct task_group *g, const struct alloc_stub *a)
 {
     const struct alloc_deployment_status *verdict = a->deployment_status;
     if (a->client_status != ALLOC_RUNNING)
         return a->client_status == ALLOC_PENDING ? TRI_UNSET : 0;
-    if (verdict_is_bad(verdict))
+    if (verdict_is_bad(verdict) && !j->stable)
         return 0;
     if (a->checks_failing || group_awaits_main_task(g, &a->task_states))
         return TRI_UNSET;
@@ -75,9 +75,9 @@ static int8_t health_of(struct cli *c, struct wait *w, const struct job *j,
     const nsec_t least = g->update ? g->update->min_healthy_time : DEFAULT_MIN_HEALTHY_TIME;
     const bool by_checks =
         !is_good && group_has_checks(g) && (!g->update || streq(g->update->health_check, "checks"));
-    return now_wall() >= last_start(a, g) + least && (!by_checks || passes_checks(c, w, a))
-               ? 1
-               : TRI_UNSET;
+    if (now_wall() >= last_start(a, g) + least && (!by_checks || passes_checks(c, w, a)))
+        return 1;
+    return verdict_is_bad(verdict) ? 0 : TRI_UNSET;
 }
 
 static struct tally count(struct cli *c, struct wait *w, const struct job *j, struct objs allocs,
