@@ -50,7 +50,8 @@ static bool returns(struct arena *a, const struct snap *snap, const struct volum
     *ret_vain = false;
     if (!streq(v->unfinished, VOLUME_MOVE) || !from)
         return false;
-    bool anyhow = target_is_lost(snap, v) || node_is_ready(from);
+    bool anyhow =
+        target_is_lost(snap, v) || (node_is_ready(from) && !drain_must_finish_move(a, snap, v));
     *ret_vain = !anyhow && drain_gives_up(a, snap, v, now);
     return anyhow || *ret_vain;
 }

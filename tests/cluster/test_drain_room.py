@@ -22,7 +22,7 @@ class Cluster:
     """Work starts on h2, because h3 is not eligible until open_spare() is called."""
 
     def __init__(self, server, two, three):
-        self.server, self.two = server, two
+        self.server, self.two, self.three = server, two, three
         self.first, self.spare = (node_of(server, agent)["ID"] for agent in (two, three))
         self.memory = server.get(f"/v1/node/{self.spare}")["NodeResources"]["Memory"]["MemoryMB"]
 
@@ -43,6 +43,17 @@ class Cluster:
     def run_unmovable(self, name, volume):
         self.server.run_job(job(name, in_group="migrate { max_parallel = 0 }" + asks_for(volume)))
         self.server.wait_allocs(name)
+
+    def run_lingering(self, name, volume, **more):
+        """Once it is stopped, its task runs on until let_end() is called."""
+        linger = f"until [ -e /tmp/end-{name} ]; do sleep 0.1; done; exit"
+        script = f"trap '{linger}' INT; while :; do sleep 0.1; done"
+        more["in_task"] = 'kill_timeout = "30s"'
+        self.run(name, in_group=asks_for(volume), script=script, **more)
+
+    def let_end(self, name):
+        for agent in (self.two, self.three):
+            agent.host.run("touch", f"/tmp/end-{name}")
 
     def nodes(self, *names):
         allocs = [a for name in names for a in self.server.allocs(name)]
@@ -277,3 +288,58 @@ def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):
     nodes.open_spare()
     said = drain(nodes.server, nodes.two).stdout
     assert "waits for room" not in said and "cannot move" not in said
+
+
+def test_other_services_leave_the_room_to_one_that_has_stopped_for_its_volume(nodes):
+    memory = nodes.memory * 2 // 5
+    nodes.create_volume("slow", mode="multi-writer")
+    nodes.run_lingering("slow", "slow", memory=memory)
+    nodes.run("stateless", count=2, memory=memory // 2 + 8)
+    nodes.open_spare()
+    nodes.run("holder", memory=nodes.memory // 5)
+    drain(nodes.server, nodes.two, "-detach")
+
+    def one_is_healthy():
+        moved = [a for a in nodes.server.allocs("stateless") if a["NodeName"] == "h3"]
+        return any((a.get("DeploymentStatus") or {}).get("Healthy") for a in moved)
+
+    wait_until(one_is_healthy, what="the first move")
+    nodes.let_end("slow")
+    wait_until(lambda: nodes.nodes("slow") == ["h3"], what="the move of the volume's user")
+
+
+def test_volumes_of_one_service_leave_together_or_not_at_all(nodes):
+    for name in ("early", "late"):
+        nodes.create_volume(name, mode="multi-writer")
+    (quick,) = nodes.run("quick", in_group=asks_for("early", "late"))
+    nodes.run_lingering("lingers", "late")
+    nodes.run("plain")
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    path = f"/v1/allocation/{quick['ID']}"
+    wait_until(lambda: nodes.server.get(path)["ClientStatus"] == "complete")
+    wait_until(lambda: nodes.nodes("plain") == ["h3"], what="the move of the other service")
+    volumes = [v for v in nodes.server.get("/v1/volumes?type=host") if v["Name"] == "early"]
+    assert [v["NodeID"] for v in volumes] == [nodes.first]
+    nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
+    nodes.let_end("lingers")
+    wait_until(lambda: nodes.nodes("quick", "lingers") == ["h2", "h2"], what="their return")
+
+
+@pytest.mark.parametrize("how", ["-purge", "-yes"])
+def test_a_volume_is_not_judged_by_an_earlier_run_of_its_job(nodes, how):
+    name = "rerun" + how
+    kept, dropped = name + "-kept", name + "-dropped"
+    for each in (kept, dropped):
+        nodes.create_volume(each, mode="multi-writer")
+    for _ in range(3):  # The order of a node's allocations is random.
+        nodes.run(name, in_group=asks_for(kept, dropped))
+        drain(nodes.server, nodes.two, "-force", check=False)
+        nodes.server.cli("job", "stop", how, "-detach", name)
+        nodes.server.cli("node", "eligibility", "-enable", nodes.first)
+    (old,) = [v for v in nodes.server.get("/v1/volumes?type=host") if v["Name"] == dropped]
+    nodes.server.cli("volume", "delete", "-type", "host", old["ID"])
+    nodes.run(name, in_group=asks_for(kept))
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-deadline", "5s", check=False)
+    assert nodes.nodes(name) == ["h3"]

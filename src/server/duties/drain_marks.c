@@ -53,6 +53,58 @@ static const struct objs *volume_outlooks(struct drain_pass *p, const struct nod
                : NULL;
 }
 
+/* Returns the node that a volume of the allocation is to get, or has got. It may return NULL. */
+static const struct node *destination_of(const struct drain_pass *p, const struct allocation *x,
+                                         struct objs outlooks)
+{
+    OBJS_FOR (const struct volume_outlook, o, outlooks)
+        if (o->moved && alloc_mounts(x, o->volume->ns, o->volume->name))
+            return state_get_node(p->snap, &o->moved->node_id);
+    const struct volume *latest = NULL;
+    struct state_iter it;
+    state_iter_all(&it, p->snap, TABLE_VOLUMES);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (v->modify_index > x->create_index && !uuid_eq(&v->node_id, &x->node_id) &&
+            (!latest || v->modify_index > latest->modify_index) && alloc_mounts(x, v->ns, v->name))
+            latest = v;
+    return latest ? state_get_node(p->snap, &latest->node_id) : NULL;
+}
+
+static int reserve(struct drain_pass *p, const struct node *from, const struct allocation *x)
+{
+    const struct objs *outlooks = volume_outlooks(p, from);
+    if (!outlooks)
+        return -ENOMEM;
+    const struct node *to = destination_of(p, x, *outlooks);
+    if (!to)
+        return 0;
+    OBJS_FOR (struct reservation, r, p->reservations)
+        if (r->node == to) {
+            capacity_add_compute(&r->needed, alloc_needs(x));
+            return 0;
+        }
+    struct reservation *r =
+        arena_memdup(p->a, &(struct reservation){to, alloc_needs(x)}, sizeof(*r));
+    return r ? objs_add(p->a, &p->reservations, r) : -ENOMEM;
+}
+
+/* No drain may give away the room for which the user of a volume has been stopped. */
+static int find_reservations(struct drain_pass *p)
+{
+    struct state_iter nodes, allocs;
+    p->in_transit = drain_room_in_transit(p->snap);
+    state_iter_all(&nodes, p->snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&nodes));) {
+        if (!n->drain)
+            continue;
+        state_allocs_by_node(&allocs, p->snap, &n->id);
+        for (const struct allocation *x; (x = state_next(&allocs));)
+            if (alloc_awaits_volume(p->snap, x) && reserve(p, n, x) < 0)
+                return -ENOMEM;
+    }
+    return 0;
+}
+
 /* This allocation is to stop so that the volumes of its party can move. */
 struct follower {
     const struct allocation *alloc;
@@ -61,13 +113,12 @@ struct follower {
 };
 
 /* A party stops as a whole, and only when what is under way leaves it room. */
-static int mark_party(struct drain_pass *p, const struct follower *first,
-                      struct capacity *in_transit)
+static int mark_party(struct drain_pass *p, const struct follower *first)
 {
     const struct party *party = first->party;
     const struct node *from = state_get_node(p->snap, &first->alloc->node_id);
     const bool is_held = party_is_held_by_service(p->snap, party, from, &p->follower_ids);
-    const bool may_stop = !is_held && drain_room_take(p->snap, party, in_transit);
+    const bool may_stop = !is_held && drain_room_take(p->snap, party, &p->in_transit);
     OBJS_FOR (struct follower, f, p->followers) {
         if (f->party != party)
             continue;
@@ -82,12 +133,8 @@ static int mark_party(struct drain_pass *p, const struct follower *first,
 /* Followers come after all other services. */
 static int mark_followers(struct drain_pass *p)
 {
-    if (!p->followers.n)
-        return 0;
-    struct capacity in_transit = drain_room_in_transit(p->snap);
-    capacity_add_compute(&in_transit, p->in_transit);
     OBJS_FOR (const struct follower, f, p->followers)
-        if (f->party && mark_party(p, f, &in_transit) < 0)
+        if (f->party && mark_party(p, f) < 0)
             return -ENOMEM;
     return 0;
 }
@@ -127,6 +174,9 @@ static int mark(struct drain_pass *p, const struct task_group *g, const struct a
             return -ENOMEM;
         return objs_add(p->a, &p->followers, later);
     }
+    if (!alloc_is_told_to_migrate(x) && !n->drain->until_start &&
+        drain_room_is_reserved(p->snap, p->reservations, x, p->in_transit))
+        return 0;
     capacity_add_compute(&p->in_transit, alloc_needs(x));
     return drain_tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
 }
@@ -210,7 +260,7 @@ int drain_mark_services(struct drain_pass *p)
 {
     size_t i = 0;
     struct map_slot *slot;
-    int r = 0;
+    int r = p->services.n ? find_reservations(p) : 0;
     while (r == 0 && (slot = map_next(&p->services, &i))) {
         const struct job *j = slot->value;
         cleanup_map struct map by_group = {0};

@@ -29,11 +29,27 @@ bool volume_has_fixed_snapshots(const struct volume *v)
     return fixed;
 }
 
+bool alloc_is_superseded(const struct snap *snap, const struct allocation *x)
+{
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    struct state_iter it;
+    if (!j || j->create_index != x->job_create_index)
+        return true;
+    if (!alloc_terminal(x))
+        return false;
+    state_allocs_by_node(&it, snap, &x->node_id);
+    for (const struct allocation *other; (other = state_next(&it));)
+        if (other->create_index > x->create_index && streq(other->name, x->name) &&
+            streq(other->ns, x->ns) && streq(other->job_id, x->job_id))
+            return true;
+    return false;
+}
+
 static bool follows(const struct snap *snap, const struct allocation *x)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    if (!j || j->stop || j->create_index != x->job_create_index ||
-        !uuid_is_zero(&x->next_allocation) || (j->type != JOB_SERVICE && j->type != JOB_SYSTEM))
+    if (!j || j->stop || !uuid_is_zero(&x->next_allocation) ||
+        (j->type != JOB_SERVICE && j->type != JOB_SYSTEM) || alloc_is_superseded(snap, x))
         return false;
     if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN)
         return j->type == JOB_SERVICE;
@@ -41,16 +57,44 @@ static bool follows(const struct snap *snap, const struct allocation *x)
                                   (j->type == JOB_SYSTEM || state_job_awaits_placement(snap, j)));
 }
 
+static bool is_leaving(const struct snap *snap, const struct volume *v)
+{
+    const struct node *n = state_get_node(snap, &v->node_id);
+    return n && n->drain;
+}
+
+/* A move that fails may be given up, and one to a draining node is followed by another. The rest of
+ * the party need not go there. */
 static int add_movable(struct search *s, const struct volume *v)
 {
-    /* A move that fails may be given up, so the others need not go to that node. */
-    const struct volume *leaving = map_get(s->in->underway, str_of(v->name));
-    if (leaving && !leaving->failing_since)
-        s->ret->target = state_get_node(s->in->snap, &leaving->node_id);
+    const struct volume *now = map_get(s->in->underway, str_of(v->name)) ?: v;
+    if (streq(now->unfinished, VOLUME_MOVE) && !now->failing_since && !is_leaving(s->in->snap, now))
+        s->ret->target = state_get_node(s->in->snap, &now->node_id);
     if (map_put(&s->seen_volumes, str_of(v->name), s, NULL) < 0 ||
         objs_add(s->in->a, &s->ret->volumes, (void *)v) < 0)
         return -ENOMEM;
     return strs_add(s->in->a, &s->names, v->name);
+}
+
+/* Returns the volume that a name stands for on the node, or else the only one of that name. */
+static const struct volume *find_volume(const struct search *s, const char *name)
+{
+    const struct party_search *in = s->in;
+    const struct host_volume *listed = omap_get(&in->from->host_volumes, name);
+    const struct volume *found =
+        state_volume_on(in->snap, in->from, name) ?: map_get(in->underway, str_of(name));
+    if (found || (listed && uuid_is_zero(&listed->id)))
+        return found;
+    struct state_iter it;
+    state_iter_all(&it, in->snap, TABLE_VOLUMES);
+    for (const struct volume *v; (v = state_next(&it));) {
+        if (!streq(v->name, name) || !streq(v->ns, s->ns))
+            continue;
+        if (found)
+            return NULL;
+        found = v;
+    }
+    return found;
 }
 
 static int add_volume(struct search *s, const char *name)
@@ -60,10 +104,14 @@ static int add_volume(struct search *s, const char *name)
         return -ENOMEM;
     if (map_get(&s->seen_volumes, str_of(name)))
         return 0;
-    const struct volume *v =
-        state_volume_on(in->snap, in->from, name) ?: map_get(in->underway, str_of(name));
-    if (v && streq(v->ns, s->ns) && !isempty(v->plugin_id) && !volume_has_fixed_snapshots(v))
+    const struct volume *v = find_volume(s, name);
+    const bool can_move =
+        v && streq(v->ns, s->ns) && !isempty(v->plugin_id) && !volume_has_fixed_snapshots(v);
+    if (can_move && (uuid_eq(&v->node_id, &in->from->id) || streq(v->unfinished, VOLUME_MOVE) ||
+                     is_leaving(in->snap, v)))
         return add_movable(s, v);
+    if (can_move)
+        s->ret->arrived = v;
     if (map_put(&s->seen_volumes, str_of(name), s, NULL) < 0)
         return -ENOMEM;
     return strs_add(in->a, &s->ret->required, name);

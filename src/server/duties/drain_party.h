@@ -19,7 +19,8 @@ struct party {
     struct objs members;  /* Each is a struct party_member. */
     struct capacity needed;
     const struct node *target; /* One of the volumes is on its way to this node, or it is NULL. */
-    const char *obstacle;      /* This says why none of the volumes can move, or it is NULL. */
+    const struct volume *arrived; /* This required volume is on another node, or it is NULL. */
+    const char *obstacle;         /* This says why none of the volumes can move, or it is NULL. */
     /* This says why the members cannot all stop before the drain's deadline, or it is NULL. */
     const char *delay;
 };
@@ -45,6 +46,9 @@ bool node_has_room(const struct snap *snap, const struct node *n, struct capacit
  * constraints of the group of `user`, whose replacement may get another version. */
 bool party_fits(const struct snap *snap, const struct party *p, const struct allocation *user,
                 const struct node *n, struct capacity claimed);
+/* Returns whether the allocation belongs to a purged job, or has ended and has a later namesake on
+ * its node. It then says nothing about the volumes that its job needs. */
+bool alloc_is_superseded(const struct snap *snap, const struct allocation *x);
 /* Returns whether the volume has snapshots that another node cannot read. */
 bool volume_has_fixed_snapshots(const struct volume *v);
 

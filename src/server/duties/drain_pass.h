@@ -21,7 +21,8 @@ struct drain_pass {
     struct map outlooks;                           /* It caches volume_outlooks() by node ID. */
     struct objs followers;                         /* Each is a struct follower. */
     struct map follower_ids;
-    struct capacity in_transit; /* This pass has told services of so many resources to leave. */
+    struct objs reservations;   /* Each is a struct reservation. */
+    struct capacity in_transit; /* Services of so many resources have been told to leave. */
     bool marks_conditions;      /* All servers know the modes other than MIGRATE_NOW. */
 };
 

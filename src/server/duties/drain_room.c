@@ -44,6 +44,32 @@ struct capacity drain_room_in_transit(const struct snap *snap)
     return sum;
 }
 
+bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x)
+{
+    const struct task_group *g = alloc_migrate_mode(x) == MIGRATE_WITHIN_LIMIT
+                                     ? job_find_group(x->job, x->task_group)
+                                     : NULL;
+    return g && g->volumes.n && is_in_transit(snap, x);
+}
+
+bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
+                            const struct allocation *x, struct capacity in_transit)
+{
+    OBJS_FOR (const struct reservation, r, reservations) {
+        in_transit.cpu -= r->needed.cpu;
+        in_transit.memory_mb -= r->needed.memory_mb;
+    }
+    OBJS_FOR (const struct reservation, r, reservations) {
+        struct capacity sum = r->needed;
+        capacity_add_compute(&sum, in_transit);
+        capacity_add_compute(&sum, alloc_needs(x));
+        if (node_has_room(snap, r->node, r->needed) &&
+            node_has_room(snap, r->node, alloc_needs(x)) && !node_has_room(snap, r->node, sum))
+            return true;
+    }
+    return false;
+}
+
 bool drain_room_take(const struct snap *snap, const struct party *p, struct capacity *in_transit)
 {
     struct capacity sum = *in_transit;

@@ -7,6 +7,19 @@
 /* Returns the resources of the services that drains have told to leave, and that will soon take
  * room on other nodes. */
 struct capacity drain_room_in_transit(const struct snap *snap);
+/* Returns whether the allocation has been told to stop so that its volume can move, and has no
+ * replacement yet. */
+bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x);
+
+/* This much of the node is meant for allocations that await their volumes. */
+struct reservation {
+    const struct node *node;
+    struct capacity needed;
+};
+/* Returns whether the replacement of `x` might take reserved room if it were placed after all of
+ * `in_transit`, which includes the reservations. */
+bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
+                            const struct allocation *x, struct capacity in_transit);
 /* Returns whether the party's target has the CPU and the memory for it even if all of `in_transit`
  * goes there first. If so, the party is added to `in_transit`. */
 bool drain_room_take(const struct snap *snap, const struct party *p, struct capacity *in_transit);

@@ -184,6 +184,7 @@ int drain_targets_choose(struct drain_targets *t, struct party *p, struct volume
         return r;
     const bool is_first = !p->target;
     p->target = state_get_node(t->snap, &v->node_id);
+    /* The caller completes the move in `v` before it asks for the next party. */
     if (map_put(&t->underway, str_of(v->name), v, NULL) < 0)
         return -ENOMEM;
     return is_first && t->claims_room ? claim(t, p) : 0;

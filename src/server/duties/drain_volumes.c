@@ -59,7 +59,8 @@ static bool is_to_be_replaced(const struct snap *snap, const struct allocation *
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     return j && !j->stop && !alloc_is_replaced(x) &&
-           (is_told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN));
+           (is_told || (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN)) &&
+           !alloc_is_superseded(snap, x);
 }
 
 static int note_allocation(struct survey *s, const struct allocation *x)
@@ -195,6 +196,17 @@ static int survey_node(struct survey *s)
     return find_users(s);
 }
 
+/* Finds the party of a volume that is on its way, and the allocation that waits for it. */
+static bool find_moving_party(struct drain_targets *t, const struct volume *v,
+                              const struct allocation **ret_user, struct party **ret)
+{
+    struct survey s = {.a = t->a, .snap = t->snap, .n = t->from};
+    const bool is_surveyed = add_volume(&s, v) == 0 && find_users(&s) == 0;
+    *ret_user = is_surveyed ? ((struct use *)s.uses.items[0])->waiting : NULL;
+    survey_clear(&s);
+    return is_surveyed && drain_targets_party(t, v, *ret_user, NULL, ret) == 0;
+}
+
 bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now)
 {
     const struct node *from = state_get_node(snap, &v->from_node);
@@ -203,17 +215,25 @@ bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volum
         return false;
     if (move_is_vain(from, v->failing_since, now))
         return true;
-    struct survey s = {.a = a, .snap = snap, .n = from};
     struct drain_targets t = {a, snap, from};
+    const struct allocation *user;
     struct party *party;
-    const bool is_surveyed = add_volume(&s, v) == 0 && find_users(&s) == 0;
-    const struct allocation *user = is_surveyed ? ((struct use *)s.uses.items[0])->waiting : NULL;
     const bool has_other_node =
-        is_surveyed && drain_targets_party(&t, v, user, NULL, &party) == 0 &&
+        find_moving_party(&t, v, &user, &party) &&
         drain_targets_choose(&t, party, &other, user, &v->node_id, NULL) == 0;
     drain_targets_clear(&t);
-    survey_clear(&s);
     return has_other_node;
+}
+
+bool drain_must_finish_move(struct arena *a, const struct snap *snap, const struct volume *v)
+{
+    struct drain_targets t = {a, snap, state_get_node(snap, &v->from_node), .has_read_moves = true};
+    const struct allocation *user;
+    struct party *party;
+    const bool must = t.from && !v->failing_since && find_moving_party(&t, v, &user, &party) &&
+                      party->arrived && uuid_eq(&party->arrived->node_id, &v->node_id);
+    drain_targets_clear(&t);
+    return must;
 }
 
 /* --- one volume --- */
@@ -227,6 +247,7 @@ struct look {
     struct drained_volumes *ret;
     struct drain_targets targets;
     bool is_preview;
+    const struct survey *survey;
 };
 
 static int order(struct look *l, const struct volume *v, struct volume *now)
@@ -246,11 +267,29 @@ static int order(struct look *l, const struct volume *v, struct volume *now)
     return objs_add(l->a, l->commands, c);
 }
 
+/* Its node is at work on it, or brings it back. */
+static bool is_busy(const struct volume *v)
+{
+    return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY);
+}
+
 /* With a volume of the same name on another node, the users can leave one after the other. */
 static bool is_delayed(const struct look *l, const struct use *u, const struct party *p)
 {
     return p && p->delay && !u->has_namesake && !l->n->drain->until_start &&
            drain_has_time(l->n, l->now);
+}
+
+/* The volumes of a party set out together, so that a canceled drain does not part them. */
+static bool waits_for_companion(const struct look *l, const struct party *p)
+{
+    for (size_t i = 0; !p->target && !p->obstacle && i < p->volumes.n; i++) {
+        const struct volume *v = p->volumes.items[i];
+        const struct use *u = map_get(&l->survey->by_name, str_of(v->name));
+        if (u && (u->is_active || is_busy(u->volume)))
+            return true;
+    }
+    return false;
 }
 
 /* *ret_why: NULL: it goes; else why it stays. */
@@ -276,6 +315,10 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why,
         *ret_why = (*ret_party)->delay;
         return 0;
     }
+    if (r == 0 && waits_for_companion(l, *ret_party)) {
+        *ret_why = "a volume that goes with it is in use or not ready";
+        return 0;
+    }
     if (r == 0) {
         r = drain_targets_choose(&l->targets, *ret_party, now, u->waiting,
                                  failed ? &v->failed_node : &none, &err);
@@ -287,18 +330,12 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why,
     return r == 0 ? order(l, v, now) : r == -EINVAL ? 0 : r;
 }
 
-/* Its node is at work on it, or brings it back. */
-static bool is_busy(const struct volume *v)
-{
-    return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY);
-}
-
 /* What stands in its way; NULL: nothing. */
 static const char *obstacle(const struct look *l, const struct volume *v, bool wanted, bool is_used)
 {
     if (isempty(v->plugin_id))
         return "it was registered there";
-    if (!wanted)
+    if (!wanted && !is_used)
         return "no job waits for it";
     if (is_busy(v))
         return "it is not ready";
@@ -341,6 +378,7 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
     const struct volume *v;
     struct survey s = {.a = a, .snap = snap, .n = n};
     int r = survey_node(&s);
+    l.survey = &s;
     *ret = (struct drained_volumes){0};
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
         r = look_at(&l, s.uses.items[i]);
@@ -387,6 +425,7 @@ int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct
                      .is_preview = true};
     struct survey s = {.a = a, .snap = snap, .n = n, .is_preview = true};
     int r = survey_node(&s);
+    l.survey = &s;
     for (size_t i = 0; r == 0 && i < s.uses.n; i++)
         r = preview(&l, s.uses.items[i], ret);
     survey_clear(&s);

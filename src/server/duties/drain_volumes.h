@@ -19,6 +19,10 @@ int drain_volumes(struct arena *a, const struct snap *snap, const struct node *n
  * There it stays if the drain has no time any more; else the next node is tried. */
 bool drain_gives_up(struct arena *a, const struct snap *snap, const struct volume *v, nsec_t now);
 
+/* Returns whether a move continues although its drain was canceled, because another volume of its
+ * party has arrived already. */
+bool drain_must_finish_move(struct arena *a, const struct snap *snap, const struct volume *v);
+
 struct volume_outlook {
     const struct volume *volume;
     const struct volume *moved; /* This is a copy with its new node, or NULL if the volume stays. */

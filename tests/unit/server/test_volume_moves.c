@@ -400,6 +400,70 @@ static void assert_drain_leaves_volume_on(struct srv *x, struct job *j, unsigned
     assert_true(uuid_eq(&found, &expected));
 }
 
+/* The job also mounts the volume "logs", which is ready on that node. */
+static void add_second_volume(struct srv *x, struct job *j, unsigned on)
+{
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored(x));
+    struct volume_request *q =
+        arena_memdup(x->f->a, group_of(j)->volumes.items[0].value, sizeof(*q));
+    q->name = q->source = v->name = "logs";
+    omap_set(x->f->a, &group_of(j)->volumes, "logs", q);
+    v->id = fx_id('v', 99);
+    v->node_id = fx_id('n', on);
+    v->from_node = (struct uuid){0};
+    v->unfinished = NULL;
+    v->state = VOLUME_READY;
+    state_begin(x->f->st, ++x->f->index, 0);
+    state_upsert_volume(x->f->st, v);
+    state_commit(x->f->st);
+    fx_add_job(x->f, j, 1);
+}
+
+static const struct volume *volume_named(struct srv *x, const char *name)
+{
+    struct state_iter it;
+    const struct volume *v;
+    state_iter_all(&it, fx_snap(x->f), TABLE_VOLUMES);
+    while ((v = state_next(&it)) && !streq(v->name, name))
+        ;
+    return v;
+}
+
+static void a_canceled_drain_does_not_part_the_volumes_of_a_job(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid target = fx_id('n', 2);
+    struct job *j = fx_job(x->f, "db", 1);
+    send_to_node_2(x, false);
+    ask_for_data(x->f, j);
+    add_second_volume(x, j, 2);
+    begin(x);
+    lead(x);
+    assert_true(uuid_eq(&volume_named(x, "data")->node_id, &target));
+}
+
+static void volumes_on_two_drained_nodes_do_not_wait_for_each_other(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid first = fx_id('n', 1), third = fx_id('n', 3);
+    struct job *j = job_without_allocations(x);
+    struct objs outlooks = {0};
+    fx_add_node(x->f, maker(x->f, 3));
+    add_second_volume(x, j, 2);
+    for (unsigned i = 1; i <= 2; i++) {
+        struct command *c = fx_command(x->f, CMD_NODE_DRAIN);
+        c->node_drain.id = fx_id('n', i);
+        c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
+        assert_int_equal(fx_apply(x->f, c)->code, 0);
+    }
+    const struct snap *snap = fx_snap(x->f);
+    assert_int_equal(
+        drain_volumes_preview(x->f->a, snap, state_get_node(snap, &first), NOW, false, &outlooks),
+        0);
+    const struct volume *moved = ((struct volume_outlook *)outlooks.items[0])->moved;
+    assert_true(moved && uuid_eq(&moved->node_id, &third));
+}
+
 static void the_volume_of_a_periodic_job_moves(void **state)
 {
     struct srv *x = *state;
@@ -984,6 +1048,8 @@ int main(void)
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
     const struct CMUnitTest tests[] = {
         TEST(work_of_an_earlier_term_is_not_continued),
+        TEST(a_canceled_drain_does_not_part_the_volumes_of_a_job),
+        TEST(volumes_on_two_drained_nodes_do_not_wait_for_each_other),
         TEST(the_volume_of_a_periodic_job_moves),
         TEST(the_volume_of_a_parameterized_job_moves),
         TEST(the_volume_of_a_service_that_is_scaled_to_zero_moves),
