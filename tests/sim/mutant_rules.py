@@ -548,6 +548,8 @@ SURVIVORS = {
     "who was declared lost does not live again",
     "nothing begins before the units are known",
     "before its deadline, a drain waits for a replacement that is not placed yet",
+    "a client sends its services again after requests that may arrive late",
+    "an allocation is torn down only after its end is on disk",
 }
 
 
