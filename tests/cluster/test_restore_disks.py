@@ -297,7 +297,7 @@ def test_a_restored_allocation_waits_for_the_port_of_the_one_that_it_displaces(a
         wait_until(lambda: [a["JobVersion"] for a in service.running()] == [version] * 2)
 
     def listeners():
-        found = (each.host.run("pgrep", "-f", "[m] http.server", check=False) for each in agents[1:])
+        found = (a.host.run("pgrep", "-f", "[m] http.server", check=False) for a in agents[1:])
         return [set(each.stdout.split()) for each in found]
 
     run(0, "0s")
