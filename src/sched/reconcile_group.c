@@ -2,6 +2,7 @@
 /* What one task group needs: how many to stop, update and place, and under which names. */
 #include "model/deployment.h"
 #include "model/moving.h"
+#include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
 static int stop_lost(struct reconciler *r, const struct group_sets *s, struct reconcile_group *out)

@@ -44,12 +44,12 @@ class Cluster:
         self.server.run_job(job(name, in_group="migrate { max_parallel = 0 }" + asks_for(volume)))
         self.server.wait_allocs(name)
 
-    def run_lingering(self, name, volume, **more):
+    def run_lingering(self, name, volume, in_group="", **more):
         """Once it is stopped, its task runs on until let_end() is called."""
         linger = f"until [ -e /tmp/end-{name} ]; do sleep 0.1; done; exit"
         script = f"trap '{linger}' INT; while :; do sleep 0.1; done"
         more["in_task"] = 'kill_timeout = "30s"'
-        self.run(name, in_group=asks_for(volume), script=script, **more)
+        self.run(name, in_group=in_group + asks_for(volume), script=script, **more)
 
     def let_end(self, name):
         for agent in (self.two, self.three):
@@ -60,9 +60,10 @@ class Cluster:
         wanted = [a for a in allocs if a["DesiredStatus"] == "run"]
         return sorted(a["NodeName"] for a in wanted if a["ClientStatus"] == "running")
 
-    def wait_kept(self):
+    def wait_kept(self, node=None):
         def is_kept():
-            return "is kept on this node" in self.server.cli("node", "status", self.first).stdout
+            status = self.server.cli("node", "status", node or self.first)
+            return "is kept on this node" in status.stdout
 
         wait_until(is_kept, what="an instance that is kept")
 
@@ -343,3 +344,13 @@ def test_a_volume_is_not_judged_by_an_earlier_run_of_its_job(nodes, how):
     nodes.open_spare()
     drain(nodes.server, nodes.two, "-deadline", "5s", check=False)
     assert nodes.nodes(name) == ["h3"]
+
+
+def test_a_volume_stays_if_distinct_property_leaves_its_replica_no_node(nodes):
+    nodes.open_spare()
+    nodes.create_volume("spread[0]")
+    nodes.create_volume("spread[1]", nodes.spare)
+    apart = 'constraint { distinct_property = "${node.unique.name}" }\n'
+    asks = ASKS.replace('"db"', '"spread"').replace("type", "per_alloc = true\n type")
+    nodes.run("spread", in_group=apart + asks, count=2)
+    assert "Stays on the node: volume spread[0]" in drain(nodes.server, nodes.two).stdout

@@ -70,9 +70,9 @@ static const struct node *destination_of(const struct drain_pass *p, const struc
     return latest ? state_get_node(p->snap, &latest->node_id) : NULL;
 }
 
-static int reserve(struct drain_pass *p, const struct node *from, const struct allocation *x)
+static int reserve(struct drain_pass *p, const struct allocation *x)
 {
-    const struct objs *outlooks = volume_outlooks(p, from);
+    const struct objs *outlooks = volume_outlooks(p, state_get_node(p->snap, &x->node_id));
     if (!outlooks)
         return -ENOMEM;
     const struct node *to = destination_of(p, x, *outlooks);
@@ -91,18 +91,11 @@ static int reserve(struct drain_pass *p, const struct node *from, const struct a
 /* No drain may give away the room for which the user of a volume has been stopped. */
 static int find_reservations(struct drain_pass *p)
 {
-    struct state_iter nodes, allocs;
-    p->in_transit = drain_room_in_transit(p->snap);
-    state_iter_all(&nodes, p->snap, TABLE_NODES);
-    for (const struct node *n; (n = state_next(&nodes));) {
-        if (!n->drain)
-            continue;
-        state_allocs_by_node(&allocs, p->snap, &n->id);
-        for (const struct allocation *x; (x = state_next(&allocs));)
-            if (alloc_awaits_volume(p->snap, x) && reserve(p, n, x) < 0)
-                return -ENOMEM;
-    }
-    return 0;
+    int r = transit_find(p->a, p->snap, &p->transit);
+    OBJS_FOR (const struct allocation, x, p->transit.allocs)
+        if (r == 0 && alloc_awaits_volume(p->snap, x))
+            r = reserve(p, x);
+    return r;
 }
 
 /* This allocation is to stop so that the volumes of its party can move. */
@@ -118,7 +111,12 @@ static int mark_party(struct drain_pass *p, const struct follower *first)
     const struct party *party = first->party;
     const struct node *from = state_get_node(p->snap, &first->alloc->node_id);
     const bool is_held = party_is_held_by_service(p->snap, party, from, &p->follower_ids);
-    const bool may_stop = !is_held && drain_room_take(p->snap, party, &p->in_transit);
+    const bool may_stop = !is_held && drain_room_suffices(p->snap, party, &p->transit);
+    for (size_t i = 0; may_stop && i < party->members.n; i++) {
+        const struct party_member *m = party->members.items[i];
+        if (!alloc_awaits_volume(p->snap, m->alloc) && transit_add(p->a, &p->transit, m->alloc) < 0)
+            return -ENOMEM;
+    }
     OBJS_FOR (struct follower, f, p->followers) {
         if (f->party != party)
             continue;
@@ -175,9 +173,10 @@ static int mark(struct drain_pass *p, const struct task_group *g, const struct a
         return objs_add(p->a, &p->followers, later);
     }
     if (!alloc_is_told_to_migrate(x) && !n->drain->until_start &&
-        drain_room_is_reserved(p->snap, p->reservations, x, p->in_transit))
+        drain_room_is_reserved(p->snap, p->reservations, x, &p->transit))
         return 0;
-    capacity_add_compute(&p->in_transit, alloc_needs(x));
+    if (transit_add(p->a, &p->transit, x) < 0)
+        return -ENOMEM;
     return drain_tell(p, x, p->marks_conditions ? mode : MIGRATE_NOW);
 }
 

@@ -169,10 +169,14 @@ static int add_user(struct search *s, const struct volume *v, const struct alloc
     return g && !job_runs_everywhere(j) ? add_volumes_of(s, g, v->name) : 0;
 }
 
+static bool is_same_job(const struct allocation *a, const struct allocation *b)
+{
+    return streq(a->ns, b->ns) && streq(a->job_id, b->job_id);
+}
+
 static bool is_same_group(const struct allocation *a, const struct allocation *b)
 {
-    return streq(a->ns, b->ns) && streq(a->job_id, b->job_id) &&
-           streq(a->task_group, b->task_group);
+    return is_same_job(a, b) && streq(a->task_group, b->task_group);
 }
 
 /* The volumes move only once all members have stopped, which the safety rule may forbid. */
@@ -201,6 +205,39 @@ static int find_delay(const struct party_search *in, struct party *p)
     return 0;
 }
 
+static int add_users_on(struct search *s, const struct node *n, const char *name)
+{
+    struct state_iter it;
+    int r = 0;
+    state_allocs_by_node(&it, s->in->snap, &n->id);
+    for (const struct allocation *x; r == 0 && (x = state_next(&it));)
+        if (alloc_mounts(x, s->ns, name) && follows(s->in->snap, x))
+            r = add_member(s, x);
+    return r;
+}
+
+/* A volume may have to leave again before its users have followed it from another node. */
+static int add_earlier_users(struct search *s, const char *name)
+{
+    struct state_iter it;
+    int r = 0;
+    state_iter_all(&it, s->in->snap, TABLE_NODES);
+    for (const struct node *n; r == 0 && (n = state_next(&it));) {
+        const struct host_volume *listed = omap_get(&n->host_volumes, name);
+        const bool has_own =
+            listed && (uuid_is_zero(&listed->id) || state_volume_on(s->in->snap, n, name));
+        if (!has_own && !uuid_eq(&n->id, &s->in->from->id))
+            r = add_users_on(s, n, name);
+    }
+    return r;
+}
+
+static bool awaits_placement(const struct snap *snap, const struct allocation *user)
+{
+    const struct job *j = state_get_job(snap, user->ns, user->job_id);
+    return j && j->type == JOB_SERVICE && state_job_awaits_placement(snap, j);
+}
+
 int party_find(const struct party_search *in, const struct volume *v, const struct allocation *user,
                struct party *ret)
 {
@@ -209,12 +246,11 @@ int party_find(const struct party_search *in, const struct volume *v, const stru
     int r = add_movable(&s, v);
     if (r == 0 && user)
         r = add_user(&s, v, user);
+    const bool is_awaited = user && !user->job && awaits_placement(in->snap, user);
     for (size_t i = 0; r == 0 && i < s.names.n; i++) {
-        struct state_iter it;
-        state_allocs_by_node(&it, in->snap, &in->from->id);
-        for (const struct allocation *x; r == 0 && (x = state_next(&it));)
-            if (alloc_mounts(x, s.ns, s.names.items[i]) && follows(in->snap, x))
-                r = add_member(&s, x);
+        r = add_users_on(&s, in->from, s.names.items[i]);
+        if (r == 0 && is_awaited)
+            r = add_earlier_users(&s, s.names.items[i]);
     }
     map_free(&s.seen_volumes);
     map_free(&s.seen_allocs);
@@ -243,12 +279,54 @@ static bool has_port_of(const struct allocation *x, const struct task_group *g)
 
 static bool must_be_apart(const struct party_member *m, const struct allocation *x)
 {
-    return streq(x->ns, m->alloc->ns) && streq(x->job_id, m->alloc->job_id) &&
+    return is_same_job(x, m->alloc) &&
            (m->rules->distinct_hosts_job ||
             (m->rules->distinct_hosts_group && streq(x->task_group, m->alloc->task_group)));
 }
 
-static bool suits(const struct snap *snap, const struct party_member *m,
+static bool counts_for(const struct distinct_property *d, const struct party_member *m,
+                       const struct allocation *x)
+{
+    return d->whole_job ? is_same_job(x, m->alloc) : is_same_group(x, m->alloc);
+}
+
+static bool is_member(const struct party *p, const struct allocation *x)
+{
+    OBJS_FOR (const struct party_member, m, p->members)
+        if (m->alloc == x)
+            return true;
+    return false;
+}
+
+static bool exceeds(const struct snap *snap, const struct party *p, const struct party_member *m,
+                    const struct distinct_property *d, const struct node *n)
+{
+    struct uuid_text own_text, other_text;
+    struct state_iter it;
+    const char *value = target_value(&d->target, n, &own_text);
+    int64_t count = 0;
+    OBJS_FOR (const struct party_member, other, p->members)
+        count += counts_for(d, m, other->alloc);
+    state_allocs_by_job(&it, snap, m->alloc->ns, m->alloc->job_id);
+    for (const struct allocation *x; value && (x = state_next(&it));) {
+        const struct node *there = alloc_terminal(x) ? NULL : state_get_node(snap, &x->node_id);
+        count += there && counts_for(d, m, x) && !is_member(p, x) &&
+                 streq(value, target_value(&d->target, there, &other_text));
+    }
+    return !value || count > d->allowed;
+}
+
+bool allocs_may_collide(const struct allocation *a, const struct allocation *b)
+{
+    const struct task_group *g = job_find_group(a->job, a->task_group);
+    const struct task_group *other = job_find_group(b->job, b->task_group);
+    if (!g || !other || uuid_eq(&a->node_id, &b->node_id))
+        return false;
+    return has_port_of(b, g) ||
+           (is_same_job(a, b) && (asks_distinct(a->job, g) || asks_distinct(b->job, other)));
+}
+
+static bool suits(const struct snap *snap, const struct party *p, const struct party_member *m,
                   const struct allocation *user, const struct node *n)
 {
     struct state_iter it;
@@ -259,6 +337,9 @@ static bool suits(const struct snap *snap, const struct party_member *m,
     state_allocs_by_node(&it, snap, &n->id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (!alloc_client_terminal(x) && (has_port_of(x, m->group) || must_be_apart(m, x)))
+            return false;
+    for (size_t i = 0; i < m->rules->n_distinct; i++)
+        if (exceeds(snap, p, m, &m->rules->distinct[i], n))
             return false;
     return true;
 }
@@ -278,6 +359,6 @@ bool party_fits(const struct snap *snap, const struct party *p, const struct all
     for (size_t i = 0; fits && i < p->required.n; i++)
         fits = omap_get(&n->host_volumes, p->required.items[i]);
     for (size_t i = 0; fits && i < p->members.n; i++)
-        fits = suits(snap, p->members.items[i], user, n);
+        fits = suits(snap, p, p->members.items[i], user, n);
     return fits;
 }

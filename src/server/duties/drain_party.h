@@ -46,6 +46,9 @@ bool node_has_room(const struct snap *snap, const struct node *n, struct capacit
  * constraints of the group of `user`, whose replacement may get another version. */
 bool party_fits(const struct snap *snap, const struct party *p, const struct allocation *user,
                 const struct node *n, struct capacity claimed);
+/* Returns whether static ports or distinct constraints may keep the replacements of two allocations
+ * from sharing a node. Those that share one now do not collide. */
+bool allocs_may_collide(const struct allocation *a, const struct allocation *b);
 /* Returns whether the allocation belongs to a purged job, or has ended and has a later namesake on
  * its node. It then says nothing about the volumes that its job needs. */
 bool alloc_is_superseded(const struct snap *snap, const struct allocation *x);

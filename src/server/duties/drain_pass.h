@@ -3,6 +3,7 @@
  * services. The functions return 0 or -ENOMEM. */
 #pragma once
 #include "base/hash.h"
+#include "server/duties/drain_room.h"
 #include "server/duties/duty.h"
 
 struct drain_pass {
@@ -21,9 +22,9 @@ struct drain_pass {
     struct map outlooks;                           /* It caches volume_outlooks() by node ID. */
     struct objs followers;                         /* Each is a struct follower. */
     struct map follower_ids;
-    struct objs reservations;   /* Each is a struct reservation. */
-    struct capacity in_transit; /* Services of so many resources have been told to leave. */
-    bool marks_conditions;      /* All servers know the modes other than MIGRATE_NOW. */
+    struct objs reservations; /* Each is a struct reservation. */
+    struct transit transit;
+    bool marks_conditions; /* All servers know the modes other than MIGRATE_NOW. */
 };
 
 static inline bool drain_is_over(const struct drain_strategy *d, nsec_t now)

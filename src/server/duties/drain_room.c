@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/duties/drain_room.h"
 
+#include <errno.h>
+
 #include "model/moving.h"
 #include "server/apply/fsm_volumes.h"
 
@@ -28,9 +30,14 @@ static bool is_in_transit(const struct snap *snap, const struct allocation *x)
     return has_pending_evaluation(snap, j);
 }
 
-struct capacity drain_room_in_transit(const struct snap *snap)
+int transit_add(struct arena *a, struct transit *t, const struct allocation *x)
 {
-    struct capacity sum = {0};
+    capacity_add_compute(&t->needed, alloc_needs(x));
+    return objs_add(a, &t->allocs, (void *)x);
+}
+
+int transit_find(struct arena *a, const struct snap *snap, struct transit *ret)
+{
     struct state_iter nodes, allocs;
     state_iter_all(&nodes, snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&nodes));) {
@@ -38,10 +45,10 @@ struct capacity drain_room_in_transit(const struct snap *snap)
             continue;
         state_allocs_by_node(&allocs, snap, &n->id);
         for (const struct allocation *x; (x = state_next(&allocs));)
-            if (is_in_transit(snap, x))
-                capacity_add_compute(&sum, alloc_needs(x));
+            if (is_in_transit(snap, x) && transit_add(a, ret, x) < 0)
+                return -ENOMEM;
     }
-    return sum;
+    return 0;
 }
 
 bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x)
@@ -53,8 +60,13 @@ bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x)
 }
 
 bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
-                            const struct allocation *x, struct capacity in_transit)
+                            const struct allocation *x, const struct transit *t)
 {
+    struct capacity in_transit = t->needed;
+    for (size_t i = 0; reservations.n && i < t->allocs.n; i++)
+        if (allocs_may_collide(x, t->allocs.items[i]) &&
+            alloc_awaits_volume(snap, t->allocs.items[i]))
+            return true;
     OBJS_FOR (const struct reservation, r, reservations) {
         in_transit.cpu -= r->needed.cpu;
         in_transit.memory_mb -= r->needed.memory_mb;
@@ -70,16 +82,17 @@ bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
     return false;
 }
 
-bool drain_room_take(const struct snap *snap, const struct party *p, struct capacity *in_transit)
+bool drain_room_suffices(const struct snap *snap, const struct party *p, const struct transit *t)
 {
-    struct capacity sum = *in_transit;
-    OBJS_FOR (const struct party_member, m, p->members)
+    struct capacity sum = t->needed;
+    OBJS_FOR (const struct party_member, m, p->members) {
         if (!is_in_transit(snap, m->alloc))
             capacity_add_compute(&sum, alloc_needs(m->alloc));
-    if (!node_has_room(snap, p->target, sum))
-        return false;
-    *in_transit = sum;
-    return true;
+        OBJS_FOR (const struct allocation, x, t->allocs)
+            if (m->alloc->job->type == JOB_SERVICE && allocs_may_collide(m->alloc, x))
+                return false;
+    }
+    return node_has_room(snap, p->target, sum);
 }
 
 static bool uses(const struct allocation *x, const struct volume *v)

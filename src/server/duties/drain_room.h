@@ -4,9 +4,16 @@
 #pragma once
 #include "server/duties/drain_party.h"
 
-/* Returns the resources of the services that drains have told to leave, and that will soon take
- * room on other nodes. */
-struct capacity drain_room_in_transit(const struct snap *snap);
+/* These are the services that drains have told to leave, and that will soon take room on other
+ * nodes. */
+struct transit {
+    struct objs allocs;
+    struct capacity needed;
+};
+/* Both return 0 or -ENOMEM. */
+int transit_find(struct arena *a, const struct snap *snap, struct transit *ret);
+int transit_add(struct arena *a, struct transit *t, const struct allocation *x);
+
 /* Returns whether the allocation has been told to stop so that its volume can move, and has no
  * replacement yet. */
 bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x);
@@ -16,13 +23,12 @@ struct reservation {
     const struct node *node;
     struct capacity needed;
 };
-/* Returns whether the replacement of `x` might take reserved room if it were placed after all of
- * `in_transit`, which includes the reservations. */
+/* Returns whether the replacement of `x` might take the room, a port or the distinct place of an
+ * allocation that awaits its volume. `t` includes the reservations. */
 bool drain_room_is_reserved(const struct snap *snap, struct objs reservations,
-                            const struct allocation *x, struct capacity in_transit);
-/* Returns whether the party's target has the CPU and the memory for it even if all of `in_transit`
- * goes there first. If so, the party is added to `in_transit`. */
-bool drain_room_take(const struct snap *snap, const struct party *p, struct capacity *in_transit);
+                            const struct allocation *x, const struct transit *t);
+/* Returns whether the party's target can take it even if all of `t` goes there first. */
+bool drain_room_suffices(const struct snap *snap, const struct party *p, const struct transit *t);
 /* Returns whether batch work, which has until the drain's deadline, uses a volume of the party. */
 bool party_is_held_by_batch(const struct snap *snap, const struct party *p,
                             const struct node *from);
