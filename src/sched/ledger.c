@@ -74,11 +74,11 @@ struct ledger *ledger_free(struct ledger *l)
     volumes_clear(&l->volumes);
     vec_free(&l->free_slots);
     vec_free(&l->class_list);
-    void *arrays[] = {l->cap_cpu,   l->cap_mem,    l->cap_disk, l->used_cpu,  l->used_mem,
-                      l->used_disk, l->rcpu,       l->rmem,     l->unstarted, l->class_id,
-                      l->ready,     l->refs,       l->ids,      l->nodes,     l->ports,
-                      l->cores,     l->free_cores, l->n_cores,  l->core_mhz,  l->allocs,
-                      l->max_allocs};
+    void *arrays[] = {l->cap_cpu,    l->cap_mem,    l->cap_disk, l->used_cpu,  l->used_mem,
+                      l->used_disk,  l->rcpu,       l->rmem,     l->unstarted, l->class_id,
+                      l->ready,      l->refs,       l->ids,      l->nodes,     l->ports,
+                      l->cores,      l->free_cores, l->n_cores,  l->core_mhz,  l->allocs,
+                      l->max_allocs, l->stopping};
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
         free(arrays[i]);
     free(l);
@@ -132,7 +132,7 @@ static int ledger_grow(struct ledger *l)
         WIDEN(unstarted) < 0 || WIDEN(class_id) < 0 || WIDEN(ready) < 0 || WIDEN(refs) < 0 ||
         WIDEN(ids) < 0 || WIDEN(nodes) < 0 || WIDEN(ports) < 0 || WIDEN(cores) < 0 ||
         WIDEN(free_cores) < 0 || WIDEN(n_cores) < 0 || WIDEN(core_mhz) < 0 || WIDEN(allocs) < 0 ||
-        WIDEN(max_allocs) < 0)
+        WIDEN(max_allocs) < 0 || WIDEN(stopping) < 0)
         return -ENOMEM;
 #undef WIDEN
     l->cap = cap;
@@ -409,6 +409,13 @@ static void use_room(struct ledger *l, uint32_t slot, struct capacity u, int sig
     set_allocs(l, slot, l->allocs[slot] + sign, l->max_allocs[slot]);
 }
 
+static void count_stopping(struct ledger *l, uint32_t slot, struct capacity u, int sign)
+{
+    l->stopping[slot].cpu += sign * u.cpu;
+    l->stopping[slot].memory_mb += sign * u.memory_mb;
+    l->stopping[slot].disk_mb += sign * u.disk_mb;
+}
+
 struct members *ledger_members(const struct ledger *l, const char *ns, const char *job)
 {
     char key[512];
@@ -463,6 +470,8 @@ static int add_alloc(struct ledger *l, const struct allocation *x)
         return -ENOMEM;
     l->refs[slot]++;
     use_room(l, slot, alloc_usage(x->resources), 1);
+    if (!alloc_is_member(x))
+        count_stopping(l, slot, alloc_usage(x->resources), 1);
     if (change_held(l, slot, x->resources, false) < 0)
         return -ENOMEM;
     return alloc_is_member(x) ? join_job(l, x, slot, 1) : 0;
@@ -474,6 +483,8 @@ static int drop_alloc(struct ledger *l, const struct allocation *x)
     if (!alloc_holds_resources(x) || slot == SLOT_NONE)
         return 0;
     use_room(l, slot, alloc_usage(x->resources), -1);
+    if (!alloc_is_member(x))
+        count_stopping(l, slot, alloc_usage(x->resources), -1);
     change_held(l, slot, x->resources, true);
     if (alloc_is_member(x) && join_job(l, x, slot, -1) < 0)
         return -ENOMEM;
@@ -500,7 +511,9 @@ static int change_claimed(struct ledger *l, const struct claim *c, bool drop)
 
 static void claim_undo(struct ledger *l, struct claim *c)
 {
-    if (!c->stop)
+    if (c->stop)
+        count_stopping(l, c->slot, c->use, -1);
+    else
         use_room(l, c->slot, c->use, -1);
     change_claimed(l, c, true);
     quota_unclaim(l, &c->quota);
@@ -597,6 +610,8 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
     if (claim_new(l, stopped, true, &c) < 0)
         return -ENOMEM;
     l->unstarted[c->slot] -= c->unstarted;
+    c->use = alloc_usage(stopped->resources);
+    count_stopping(l, c->slot, c->use, 1);
     int e = members_add(c->job, c->slot, c->group, -1);
     return e < 0 ? e : 1;
 }

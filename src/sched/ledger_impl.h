@@ -38,8 +38,9 @@ struct ledger {
     size_t n, cap; /* slots ever used; room */
     int32_t *cap_cpu, *cap_mem, *cap_disk;
     int32_t *used_cpu, *used_mem, *used_disk;
-    float *rcpu, *rmem; /* 1 / capacity, 0 when there is none */
-    float *unstarted;   /* allocations placed here that do not run yet */
+    struct capacity *stopping; /* This part of what is used is held by allocations that stop. */
+    float *rcpu, *rmem;        /* 1 / capacity, 0 when there is none */
+    float *unstarted;          /* allocations placed here that do not run yet */
     uint32_t *class_id;
     uint8_t *ready;
     uint32_t *refs; /* allocations and claims that point here */

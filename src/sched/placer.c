@@ -2,6 +2,7 @@
 /* The flow of one call: for each request the best slot, its claim, and what the next sees. */
 #include <errno.h>
 
+#include "model/moving.h"
 #include "sched/cost.h"
 #include "sched/run.h"
 
@@ -154,6 +155,23 @@ static int32_t clamp(int64_t v)
     return (int32_t)MIN(v, (int64_t)(INT32_MAX / 4));
 }
 
+/* A replacement that takes over a disk wants its predecessor's node, where it waits for that one's
+ * end. This holds also if the stop does not depend on the placement. */
+static bool makes_way(const struct place_request *q)
+{
+    const struct allocation *prev = q->previous;
+    const bool stops = prev->desired_status != ALLOC_RUN ||
+                       (alloc_is_told_to_migrate(prev) && !alloc_is_handing_over(prev));
+    return q->stop_description || (stops && disk_is_taken_over(q->group->ephemeral_disk));
+}
+
+/* Other allocations that stop count twice, together with their replacements. If a node is over its
+ * capacity only for that reason, an allocation can still be exchanged for one of its size. */
+static int32_t credit_of(int64_t own, int64_t stopping, int32_t used, int32_t capacity)
+{
+    return clamp(own + MAX(MIN((int64_t)used - capacity, stopping - own), (int64_t)0));
+}
+
 static int find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
 {
     const struct allocation *prev = q->previous;
@@ -168,11 +186,16 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
                 c, x,
                 &((struct reschedule_event *)prev->reschedule_tracker->events.items[i])->prev_node);
     uint32_t slot = ledger_slot(c->p->l, &prev->node_id);
-    if (!q->stop_description || slot == SLOT_NONE || !alloc_holds_resources(prev))
+    if (!makes_way(q) || slot == SLOT_NONE || !alloc_holds_resources(prev))
         return 0;
     struct capacity u = alloc_usage(prev->resources);
     x->own = slot;
-    x->credit = (struct score_ask){clamp(u.cpu), clamp(u.memory_mb), clamp(u.disk_mb)};
+    const struct ledger *l = c->p->l;
+    const struct capacity stopping = l->stopping[slot];
+    x->credit = (struct score_ask){
+        credit_of(u.cpu, stopping.cpu, l->used_cpu[slot], l->cap_cpu[slot]),
+        credit_of(u.memory_mb, stopping.memory_mb, l->used_mem[slot], l->cap_mem[slot]),
+        credit_of(u.disk_mb, stopping.disk_mb, l->used_disk[slot], l->cap_disk[slot])};
     /* its ports, its cores and its place as a distinct host are given up, too */
     uint16_t why = c->run.x->out[slot];
     if ((why == OUT_STATIC_PORT || why == OUT_CORES || why == OUT_ALLOCS) &&
