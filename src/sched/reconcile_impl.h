@@ -100,6 +100,7 @@ struct reconciler {
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     const struct deployment *joint; /* of several regions: it has just begun here, or is done */
     bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
+    bool has_steps;    /* A group of the job is updated in steps, so the job has deployments. */
     bool stays_paused; /* The deployment that begins now takes over the pause of the last one. */
     struct group_versions versions;
     bool knows_first_rescaled;

@@ -38,7 +38,17 @@ const struct update_strategy *rollout_strategy(const struct reconciler *r,
 {
     static const struct update_strategy all_at_once = {
         .stagger = UPDATE_STAGGER, .max_parallel = INT64_MAX, .progress_deadline = 10 * NSEC_MIN};
-    return !g->update && r->in->job->type == JOB_SYSTEM ? &all_at_once : g->update;
+    if (!g->update)
+        return r->in->job->type == JOB_SYSTEM ? &all_at_once : NULL;
+    if (g->update->max_parallel > 0 || !r->has_steps)
+        return g->update;
+    /* The group changes all at once, but its job's deployment succeeds only if it serves too. */
+    struct update_strategy *u = arena_memdup(r->a, g->update, sizeof(*u));
+    if (!u)
+        return &all_at_once;
+    u->max_parallel = INT64_MAX;
+    u->canary = 0;
+    return u;
 }
 
 static int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
@@ -76,6 +86,10 @@ int rollout_init(struct reconciler *r)
 {
     const struct deployment *d = r->in->deployment;
     const struct job *j = r->in->job;
+    for (size_t i = 0; j && i < j->task_groups.n; i++) {
+        const struct task_group *g = j->task_groups.items[i];
+        r->has_steps |= g->count > 0 && g->update && g->update->max_parallel > 0;
+    }
     if (!d || !j || j->stop)
         return 0;
     if (!deployment_is_of(d, j)) {
@@ -349,7 +363,8 @@ int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s
                 int64_t total, const struct rollout *ro, const struct reconcile_group *out)
 {
     const struct desired_updates *u = &out->updates;
-    if (ro->on && r->in->job->version && !r->in->job->stable)
+    const bool is_at_once = g->update && g->update->max_parallel <= 0;
+    if (ro->on && !is_at_once && r->in->job->version && !r->in->job->stable)
         note_progress(r, g, s, ro, out);
     r->all_done &= is_done(r, s, out, ro, n_outdated);
     r->places |= u->place || out->queued;

@@ -321,3 +321,22 @@ def test_an_unchanged_job_that_no_longer_works_is_not_reported_healthy(agent, ki
     done = agent.cli("job", "eval", "-force-reschedule", name, check=False)
     assert done.returncode == 1 and "1/1 healthy" not in done.stdout, done.stdout
     purge(agent, name)
+
+
+@pytest.mark.parametrize("kind", ["service", "system"])
+def test_a_group_without_steps_counts_for_the_deployment_of_its_job(agent, kind):
+    name = f"mixed-{kind}"
+    update = FAST % 'progress_deadline = "0"\n auto_revert = true'
+
+    def deploy(script):
+        at_once = update.replace("max_parallel     = 1", "max_parallel = 0")
+        other = job(name, script, kind=kind, in_group=at_once).replace('group "g"', 'group "b"')
+        group = other[other.index('group "b"') : other.rindex("}")]
+        text = job(name, good(len(script)), kind=kind, in_group=update, in_job=group)
+        agent.host.write("/tmp/mixed.hcl", text)
+        return agent.cli("job", "run", "/tmp/mixed.hcl", check=False).returncode
+
+    assert deploy(good("one")) == 0
+    assert deploy("exit 1") == 1
+    wait_status(agent, name, 2, "successful")
+    purge(agent, name)
