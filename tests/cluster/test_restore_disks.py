@@ -309,3 +309,49 @@ def test_a_restored_allocation_waits_for_the_port_of_the_one_that_it_displaces(a
     wait_until(lambda: all(listeners()), what="the restored listeners")
     assert [a["JobVersion"] for a in service.running()] == [0, 0]
     server.cli("job", "stop", "-purge", "-yes", service.name)
+
+
+def test_an_allocation_that_is_still_stopping_after_a_restore_does_not_serve(agents):
+    server = agents[0]
+    service = Service(server, "stopping")
+    more = 'shutdown_delay = "10s"\nupdate { min_healthy_time = "1s" }'
+    service.run(more=more)
+    wait_until(lambda: server.get("/v1/job/stopping")["Stable"], what="the deployment")
+    first = service.running()[0]["ID"]
+    service.save("first")
+    service.run(SLOW_TO_STOP, more=more)
+    wait_until(lambda: "shutdown delay" in server.cli("alloc", "status", first).stdout.lower())
+    service.restore("first")
+    wait_until(lambda: server.get(f"/v1/allocation/{first}").get("ChecksFailing"))
+    server.cli("job", "stop", "-purge", "-detach", service.name)
+
+
+@pytest.mark.parametrize("cause", ["neighbour", "port"])
+def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, cause):
+    server = agents[0]
+    node = node_of(server, agents[1])["ID"]
+    other = node_of(server, agents[2])["ID"]
+    memory = server.get(f"/v1/node/{node}")["NodeResources"]["Memory"]["MemoryMB"]
+    service = Service(server, f"stays-{cause}")
+    sticky = 'ephemeral_disk { sticky = true }\nnetwork {\n port "p" { static = 7411 }\n}'
+
+    def run_neighbour(script):
+        slow = 'shutdown_delay = "8s"\n' + ON_NODES % "h2"
+        server.run_job(job("neighbour", script, in_group=slow, memory=memory * 3 // 5))
+
+    server.cli("node", "eligibility", "-disable", other)
+    server.run_job(job(service.name, RUNS, in_group=sticky))
+    service.wait_starts(1)
+    server.cli("node", "eligibility", "-enable", other)
+    if cause == "port":
+        server.cli("alloc", "stop", "-detach", service.running()[0]["ID"])
+    else:
+        run_neighbour(RUNS)
+        server.wait_allocs("neighbour")
+        run_neighbour(": again; " + RUNS)
+        wait_until(lambda: len(server.allocs("neighbour")) == 2)
+        server.run_job(job(service.name, ": again; " + RUNS, in_group=sticky))
+    both = wait_until(lambda: len(found := server.allocs(service.name)) == 2 and found)
+    for name in {"neighbour" if cause == "neighbour" else service.name, service.name}:
+        server.cli("job", "stop", "-purge", "-detach", name)
+    assert [a["NodeName"] for a in both] == ["h2", "h2"]

@@ -83,12 +83,24 @@ static bool is_ending_a_task(const struct alloc_runner *ar)
     return false;
 }
 
+/* A restore can make the servers forget that they have stopped the allocation. */
+static bool is_killing_a_main_task(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        if (tr->fsm.killed && tr->fsm.state != TFS_DEAD && alloc_task_role(tr->task) == ROLE_MAIN)
+            return true;
+    }
+    return false;
+}
+
 /* The servers must know whether a healthy allocation still serves. */
 static void follow_checks(struct alloc_runner *ar, bool deployment)
 {
-    const bool is_failing = ar->was_healthy && !alloc_runner_is_stopping(ar) &&
-                            ar->allocs->ops->passing_since(ar) == 0 &&
-                            alloc_health_times(ar->home.group, deployment).by_checks;
+    const bool is_failing =
+        ar->was_healthy && !alloc_runner_is_stopping(ar) &&
+        (is_killing_a_main_task(ar) || (ar->allocs->ops->passing_since(ar) == 0 &&
+                                        alloc_health_times(ar->home.group, deployment).by_checks));
     if (is_failing == ar->checks_failing)
         return;
     ar->checks_failing = is_failing;
