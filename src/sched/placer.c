@@ -189,9 +189,11 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     if (!makes_way(q) || slot == SLOT_NONE || !alloc_holds_resources(prev))
         return 0;
     struct capacity u = alloc_usage(prev->resources);
-    x->own = slot;
     const struct ledger *l = c->p->l;
     const struct capacity stopping = l->stopping[slot];
+    if (stopping.cpu < u.cpu || stopping.memory_mb < u.memory_mb || stopping.disk_mb < u.disk_mb)
+        return 0; /* It has ended since the evaluation read it, so its room is free already. */
+    x->own = slot;
     x->credit = (struct score_ask){
         credit_of(u.cpu, stopping.cpu, l->used_cpu[slot], l->cap_cpu[slot]),
         credit_of(u.memory_mb, stopping.memory_mb, l->used_mem[slot], l->cap_mem[slot]),
