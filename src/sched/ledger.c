@@ -610,8 +610,6 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
     if (claim_new(l, stopped, true, &c) < 0)
         return -ENOMEM;
     l->unstarted[c->slot] -= c->unstarted;
-    c->use = alloc_usage(stopped->resources);
-    count_stopping(l, c->slot, c->use, 1);
     int e = members_add(c->job, c->slot, c->group, -1);
     return e < 0 ? e : 1;
 }
@@ -640,6 +638,16 @@ int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
         ledger_release(l, &ids.items[i]);
     vec_free(&ids);
     return e;
+}
+
+void ledger_note_exchange(struct ledger *l, const struct allocation *replaced)
+{
+    struct claim *c = map_get(&l->claims, uuid_key(&replaced->id));
+    if (!c || !c->stop)
+        return;
+    count_stopping(l, c->slot, c->use, -1);
+    c->use = alloc_usage(replaced->resources);
+    count_stopping(l, c->slot, c->use, 1);
 }
 
 size_t ledger_claims(const struct ledger *l)

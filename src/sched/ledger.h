@@ -7,7 +7,8 @@
  * What counts: an allocation holds room on its node until its client says that it ended
  * (alloc_holds_resources); a stopping one too. The one exception is a replacement on the node of
  * the allocation it replaces: it waits there for the old one's end, so the placer gives it the old
- * one's room, and both count until the old one ended (used may exceed capacity meanwhile). An
+ * one's room, and both count until the old one ended (used may exceed capacity meanwhile). If
+ * it takes over an ephemeral disk, it gets the room of all that stop on that node. An
  * allocation is a member of its job (anti-affinity, spread, distinct) while the servers want it to
  * run. */
 #pragma once

@@ -73,6 +73,9 @@ static inline bool ledger_is_crowded(const struct ledger *l, uint32_t slot, int3
     return l->max_allocs[slot] && l->allocs[slot] - own >= l->max_allocs[slot];
 }
 uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id); /* SLOT_NONE */
+/* Counts an allocation whose stop was claimed as stopping, because its replacement is placed. A
+ * plan stops it only with that placement, so earlier placements cannot rely on its room. */
+void ledger_note_exchange(struct ledger *l, const struct allocation *replaced);
 /* The job's members; NULL when it has none. */
 struct members *ledger_members(const struct ledger *l, const char *ns, const char *job);
 /* Wanted by the servers and not ended. */

@@ -42,8 +42,9 @@ struct call {
 
 /* What is special about one request's slots. */
 struct exceptions {
-    uint32_t own;            /* of the previous allocation that makes room; SLOT_NONE */
-    struct score_ask credit; /* its room */
+    uint32_t own;                    /* of the previous allocation that makes room; SLOT_NONE */
+    struct score_ask credit;         /* its room */
+    const struct allocation *yields; /* It gives up its ports and cores there too, or is NULL. */
     uint32_t penalty[PENALTY_MAX];
     float extra[PENALTY_MAX], inv_k[PENALTY_MAX]; /* what the penalty hides */
     size_t n_penalty;
@@ -186,18 +187,33 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
                 c, x,
                 &((struct reschedule_event *)prev->reschedule_tracker->events.items[i])->prev_node);
     uint32_t slot = ledger_slot(c->p->l, &prev->node_id);
-    if (!makes_way(q) || slot == SLOT_NONE || !alloc_holds_resources(prev))
+    if (slot == SLOT_NONE)
         return 0;
-    struct capacity u = alloc_usage(prev->resources);
     const struct ledger *l = c->p->l;
-    const struct capacity stopping = l->stopping[slot];
-    if (stopping.cpu < u.cpu || stopping.memory_mb < u.memory_mb || stopping.disk_mb < u.disk_mb)
-        return 0; /* It has ended since the evaluation read it, so its room is free already. */
+    const struct capacity u = alloc_usage(prev->resources);
+    struct capacity stopping = l->stopping[slot];
+    bool yields = makes_way(q) && alloc_holds_resources(prev);
+    if (yields && alloc_is_member(prev))
+        stopping = (struct capacity){stopping.cpu + u.cpu, stopping.memory_mb + u.memory_mb,
+                                     stopping.disk_mb + u.disk_mb};
+    /* If less is stopping there, it has ended since the evaluation read it. */
+    yields &=
+        stopping.cpu >= u.cpu && stopping.memory_mb >= u.memory_mb && stopping.disk_mb >= u.disk_mb;
+    /* A disk's data matter more than an excess that lasts only until others have stopped. */
+    if (disk_is_taken_over(q->group->ephemeral_disk) && !q->node)
+        x->credit = (struct score_ask){clamp(stopping.cpu), clamp(stopping.memory_mb),
+                                       clamp(stopping.disk_mb)};
+    else if (yields)
+        x->credit = (struct score_ask){
+            credit_of(u.cpu, stopping.cpu, l->used_cpu[slot], l->cap_cpu[slot]),
+            credit_of(u.memory_mb, stopping.memory_mb, l->used_mem[slot], l->cap_mem[slot]),
+            credit_of(u.disk_mb, stopping.disk_mb, l->used_disk[slot], l->cap_disk[slot])};
+    else
+        return 0;
     x->own = slot;
-    x->credit = (struct score_ask){
-        credit_of(u.cpu, stopping.cpu, l->used_cpu[slot], l->cap_cpu[slot]),
-        credit_of(u.memory_mb, stopping.memory_mb, l->used_mem[slot], l->cap_mem[slot]),
-        credit_of(u.disk_mb, stopping.disk_mb, l->used_disk[slot], l->cap_disk[slot])};
+    if (!yields)
+        return 0;
+    x->yields = prev;
     /* its ports, its cores and its place as a distinct host are given up, too */
     uint16_t why = c->run.x->out[slot];
     if ((why == OUT_STATIC_PORT || why == OUT_CORES || why == OUT_ALLOCS) &&
@@ -237,7 +253,7 @@ static int choose(struct call *c, const struct place_request *q, const struct ex
         *ret_slot = has_room(c, slot) ? slot : SLOT_NONE;
         if (*ret_slot == SLOT_NONE)
             return 0;
-        int e = run_offer(&c->run, slot, id, slot == x->own ? q->previous : NULL, ret);
+        int e = run_offer(&c->run, slot, id, slot == x->own ? x->yields : NULL, ret);
         if (e != -EADDRINUSE && e != -EBUSY)
             return e;
         uint16_t why = e == -EBUSY ? OUT_CORES : run_conflict(&c->run, slot, NULL);
@@ -434,6 +450,8 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
     lift_exceptions(&c->run, &x);
     if (vec_push(&c->claims, id) < 0 || ledger_claim(c->p->l, a) < 0)
         return -ENOMEM;
+    if (q->previous)
+        ledger_note_exchange(c->p->l, q->previous);
     record(c, q, a);
     if (c->placed_in_run++ % MEASURE_EVERY == 0)
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);

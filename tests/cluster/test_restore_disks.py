@@ -326,7 +326,7 @@ def test_an_allocation_that_is_still_stopping_after_a_restore_does_not_serve(age
     server.cli("job", "stop", "-purge", "-detach", service.name)
 
 
-@pytest.mark.parametrize("cause", ["neighbour", "port"])
+@pytest.mark.parametrize("cause", ["neighbour", "growth", "port"])
 def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, cause):
     server = agents[0]
     node = node_of(server, agents[1])["ID"]
@@ -339,6 +339,7 @@ def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, ca
         slow = 'shutdown_delay = "8s"\n' + ON_NODES % "h2"
         server.run_job(job("neighbour", script, in_group=slow, memory=memory * 3 // 5))
 
+    wait_until(lambda: all(a["ClientStatus"] != "running" for a in server.get("/v1/allocations")))
     server.cli("node", "eligibility", "-disable", other)
     server.run_job(job(service.name, RUNS, in_group=sticky))
     service.wait_starts(1)
@@ -350,8 +351,9 @@ def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, ca
         server.wait_allocs("neighbour")
         run_neighbour(": again; " + RUNS)
         wait_until(lambda: len(server.allocs("neighbour")) == 2)
-        server.run_job(job(service.name, ": again; " + RUNS, in_group=sticky))
+        size = 32 if cause == "growth" else 16
+        server.run_job(job(service.name, ": again; " + RUNS, in_group=sticky, memory=size))
     both = wait_until(lambda: len(found := server.allocs(service.name)) == 2 and found)
-    for name in {"neighbour" if cause == "neighbour" else service.name, service.name}:
+    for name in [service.name] + ["neighbour"] * (cause != "port"):
         server.cli("job", "stop", "-purge", "-detach", name)
     assert [a["NodeName"] for a in both] == ["h2", "h2"]
