@@ -45,6 +45,7 @@ struct strs drain_left(struct cli *c, const struct node *n, bool *ret_failed);
 struct drained_service {
     const char *ns, *job_id, *group;
     const struct task_group *last_seen; /* It is the group in that instance's version, or NULL. */
+    uint64_t job_create_index;          /* It tells a purged job from a later one of its name. */
 };
 struct drained_services {
     struct arena *arena; /* It holds the texts, and is borrowed. */

@@ -83,7 +83,10 @@ bool drain_add_held_volumes(struct cli *c, const struct uuid *node,
                      arena_printf(c->arena, "Volume \"%s\" (%.8s) cannot move yet: %s",
                                   one_line(c->arena, nonull(e->name)), UUID_Z(&e->id),
                                   one_line(c->arena, nonull(e->reason))));
-    return out->n == before && !plan->hidden;
+    bool all_placed = true;
+    OBJS_FOR (const struct drain_plan_entry, e, plan->allocs)
+        all_placed &= e->action != DRAIN_ACTION_NO_PLACE;
+    return all_placed && out->n == before && !plan->hidden;
 }
 
 int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy)

@@ -32,7 +32,7 @@ static bool is_noted(const struct drained_services *s, const struct allocation *
 {
     for (const struct drained_service *x = s->all.items; x && x < s->all.items + s->all.n; x++)
         if (streq(x->job_id, nonull(a->job_id)) && streq(x->group, nonull(a->task_group)) &&
-            streq(x->ns, nonull(a->ns)))
+            streq(x->ns, nonull(a->ns)) && x->job_create_index == a->job->create_index)
             return true;
     return false;
 }
@@ -46,7 +46,7 @@ void drained_services_note(struct drained_services *s, const struct objs *allocs
         const struct drained_service service = {
             arena_strdup(s->arena, nonull(a->ns)), arena_strdup(s->arena, nonull(a->job_id)),
             arena_strdup(s->arena, nonull(a->task_group)),
-            g ? model_copy(&task_group_schema, s->arena, g) : NULL};
+            g ? model_copy(&task_group_schema, s->arena, g) : NULL, a->job->create_index};
         if (vec_push(&s->all, service) < 0)
             abort();
     }
@@ -165,7 +165,7 @@ bool drain_group_names_volume(const struct task_group *g, const char *name)
 }
 
 static bool volume_is_arriving(struct cli *c, const struct node *drained, const char *ns,
-                               const struct task_group *g)
+                               const struct task_group *g, nsec_t since)
 {
     struct objs volumes;
     const char *path =
@@ -174,7 +174,8 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
         return false;
     OBJS_FOR (const struct volume, v, volumes)
         if (!uuid_eq(&v->node_id, &drained->id) && drain_group_names_volume(g, nonull(v->name)) &&
-            (streq(v->state, VOLUME_PENDING) || now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME))
+            (streq(v->state, VOLUME_PENDING) ||
+             (v->modify_time >= since && now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME)))
             return true;
     return false;
 }
@@ -285,6 +286,8 @@ static int read_group(struct cli *c, const struct drained_service *s, const stru
 {
     struct job *j = NULL;
     const int r = api_get(c, &job_schema, job_path(c, s, ""), (void **)&j);
+    if (r == 0 && j && j->create_index != s->job_create_index)
+        j = NULL;
     const struct task_group *g = r == 0 && j && !j->stop ? job_find_group(j, s->group) : NULL;
     if (r == 0 && j && !j->stop && !j->stable && !g)
         g = s->last_seen;
@@ -314,8 +317,8 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     int r = read_group(c, s, &g);
     if (r || !g)
         return r;
-    const bool gets_volume = volume_is_arriving(c, n, s->ns, g);
     const nsec_t since = n->last_drain ? n->last_drain->started_at : 0;
+    const bool gets_volume = volume_is_arriving(c, n, s->ns, g, since);
     if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, since, &found)))
         return r;
     if (g == s->last_seen && !is_outgoing(c, s->group, &found, &scheduling))

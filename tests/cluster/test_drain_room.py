@@ -354,3 +354,26 @@ def test_a_volume_stays_if_distinct_property_leaves_its_replica_no_node(nodes):
     asks = ASKS.replace('"db"', '"spread"').replace("type", "per_alloc = true\n type")
     nodes.run("spread", in_group=apart + asks, count=2)
     assert "Stays on the node: volume spread[0]" in drain(nodes.server, nodes.two).stdout
+
+
+def test_a_drain_says_why_it_keeps_a_service_whose_volume_has_a_namesake(nodes):
+    nodes.create_volume("namesake")
+    asks = ASKS.replace('"db"', '"namesake"').replace("type", "sticky = true\n type")
+    nodes.run("namesake", in_group=asks)
+    drain(nodes.server, nodes.two, "-force", check=False)
+    nodes.server.cli("job", "stop", "-purge", "-detach", "namesake")
+    nodes.server.cli("node", "eligibility", "-enable", nodes.first)
+    nodes.run("namesake", in_group=asks)
+    nodes.open_spare()
+    nodes.create_volume("namesake", nodes.spare)
+    drain(nodes.server, nodes.two, "-detach")
+    nodes.wait_kept()
+
+
+def test_a_drain_is_not_blamed_for_a_job_that_has_the_name_of_a_purged_one(nodes):
+    nodes.run("reused")
+    drain(nodes.server, nodes.two, "-force", check=False)
+    nodes.server.cli("job", "stop", "-purge", "-detach", "reused")
+    nodes.server.run_job(job("reused"))
+    wait_until(lambda: nodes.server.get("/v1/evaluations?status=blocked"))
+    assert drain(nodes.server, nodes.two, check=False).returncode == 0
