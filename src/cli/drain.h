@@ -30,7 +30,8 @@ struct omap drain_placement_failures(struct cli *c, const struct evaluation *blo
 /* --- drain_waits.c --- */
 
 /* Returns a text for each job of a draining node that has no room elsewhere, with the reason, and
- * one for each service that is kept running. `strategy` is NULL if it is not known. */
+ * one for each service that is kept running, batch job, volume and disk that the drain waits for.
+ * `strategy` is NULL if it is not known. */
 struct strs drain_waits(struct cli *c, const struct objs *allocs,
                         const struct drain_strategy *strategy);
 /* Returns texts about the data that are still on their way from the node. */

@@ -306,6 +306,16 @@ static bool is_outgoing(struct cli *c, const char *group, const struct instances
     return scheduling->blocked || scheduling->is_due || found->starting || found->failed;
 }
 
+/* A blocked evaluation whose failures are not known may be about any group. */
+static bool lacks_a_place(struct cli *c, const struct scheduling *scheduling,
+                          const struct task_group *g)
+{
+    if (!scheduling->blocked)
+        return false;
+    const struct omap failures = drain_placement_failures(c, scheduling->blocked);
+    return !failures.n || omap_get(&failures, g->name);
+}
+
 /* The reads go from cause to effect, so that no step of a placement falls between two of them. */
 int drained_service_check(struct cli *c, const struct node *n, const struct drained_service *s,
                           nsec_t waited, struct service_verdict *ret)
@@ -325,9 +335,10 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
         return 0;
     const char *name = drain_group_text(c, s->ns, s->job_id, s->group);
     const bool is_coming = found.starting || scheduling.is_due || gets_volume;
-    if (found.running && (found.running >= g->count || !scheduling.blocked || is_coming))
+    if (found.running && (found.running >= g->count || !lacks_a_place(c, &scheduling, g)))
         return 0;
-    if (found.running)
+    const bool may_get_place = (scheduling.is_due || gets_volume) && waited < max_start_time(g);
+    if (found.running && !may_get_place)
         *ret = (struct service_verdict){
             SERVICE_SHORT,
             arena_printf(c->arena, "Service is short of instances: %s runs %lld of %lld", name,

@@ -113,14 +113,57 @@ static void add_kept(struct cli *c, const struct objs *allocs, const struct eval
     }
 }
 
+static void add_once(struct cli *c, struct strs *out, const char *text)
+{
+    for (size_t i = 0; i < out->n; i++)
+        if (streq(out->items[i], text))
+            return;
+    strs_add(c->arena, out, text);
+}
+
+static void add_batch_work(struct cli *c, const struct objs *allocs, const struct drain_strategy *d,
+                           struct strs *out)
+{
+    const char *until = d->force_deadline
+                            ? arena_printf(c->arena, "until the deadline at %s at the latest",
+                                           time_text(c, d->force_deadline))
+                            : "until it ends: the drain has no deadline";
+    OBJS_FOR (const struct allocation, a, *allocs) {
+        if (alloc_terminal(a) || !a->job ||
+            (a->job->type != JOB_BATCH && a->job->type != JOB_SYSBATCH))
+            continue;
+        const struct task_group *g = job_find_group(a->job, a->task_group);
+        add_once(
+            c, out,
+            arena_printf(c->arena, "Batch work may finish: %s runs here %s%s",
+                         drain_job_text(c, a->ns, a->job_id), until,
+                         g && g->volumes.n ? "; its volumes and their users wait for it" : ""));
+    }
+}
+
+static void add_waiting_disks(struct cli *c, const struct objs *allocs,
+                              const struct evaluation *blocked, struct strs *out)
+{
+    OBJS_FOR (const struct allocation, a, *allocs)
+        if (wants_away(a, blocked) && alloc_terminal(a) && alloc_wants_data(a) &&
+            alloc_has_begun(a))
+            strs_add(
+                c->arena, out,
+                arena_printf(c->arena,
+                             "Alloc \"%s\" waits for a replacement to take its ephemeral disk%s",
+                             UUID_Z(&a->id), drain_job_suffix(c, a)));
+}
+
 struct strs drain_waits(struct cli *c, const struct objs *allocs,
                         const struct drain_strategy *strategy)
 {
     const bool has_time = strategy && strategy->deadline >= 0;
     struct strs out = {0};
     struct objs evals;
-    if (has_time)
+    if (has_time) {
+        add_batch_work(c, allocs, strategy, &out);
         drained_services_add_blocked(c, allocs, &out);
+    }
     const bool volumes_move = has_time && add_held_volumes(c, allocs, strategy, &out);
     if (!allocs->n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
@@ -132,6 +175,8 @@ struct strs drain_waits(struct cli *c, const struct objs *allocs,
         if (volumes_move && only_awaits_volumes(c, allocs, e, failures))
             continue;
         strs_add(c->arena, &out, reason(c, e, failures));
+        if (has_time)
+            add_waiting_disks(c, allocs, e, &out);
         for (size_t i = 0; has_time && i < failures.n; i++)
             add_kept(c, allocs, e, failures.items[i].key, strategy, &out);
     }

@@ -377,3 +377,11 @@ def test_a_drain_is_not_blamed_for_a_job_that_has_the_name_of_a_purged_one(nodes
     nodes.server.run_job(job("reused"))
     wait_until(lambda: nodes.server.get("/v1/evaluations?status=blocked"))
     assert drain(nodes.server, nodes.two, check=False).returncode == 0
+
+
+def test_a_drain_names_the_batch_work_and_the_disk_that_it_waits_for(nodes):
+    nodes.run("report", kind="batch")
+    nodes.run("cached", count=2, in_group="ephemeral_disk { migrate = true }\n")
+    said = drain(nodes.server, nodes.two, "-deadline", "5s", check=False).stdout
+    assert 'Batch work may finish: job "report" runs here until the deadline' in said
+    assert "waits for a replacement to take its ephemeral disk" in said
