@@ -357,3 +357,26 @@ def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, ca
     for name in [service.name] + ["neighbour"] * (cause != "port"):
         server.cli("job", "stop", "-purge", "-detach", name)
     assert [a["NodeName"] for a in both] == ["h2", "h2"]
+
+
+@pytest.mark.parametrize("disk", ["sticky", "migrate"])
+def test_a_kept_disk_is_taken_if_the_restored_predecessor_has_been_collected(agents, disk):
+    server = agents[0]
+    service = Service(server, f"collected-{disk}")
+    where = (ON_NODE % "h2").replace("migrate", disk)
+    text = job(service.name, RUNS, kind="system", in_group=where)
+    server.run_job(text)
+    service.wait_starts(1)
+    first = service.running()[0]["ID"]
+    server.cli("job", "stop", "-yes", service.name)
+    wait_until(lambda: not service.nodes())
+    service.save("stopped")
+    server.run_job(text)
+    service.wait_starts(2)
+    service.collect()
+    directory = f"/var/lib/nomad/alloc/{first}"
+    wait_until(lambda: agents[1].host.run("test", "-e", directory, check=False).returncode)
+    service.restore("stopped")
+    server.run_job(text)
+    assert wait_until(service.starts) == 3
+    server.cli("job", "stop", "-purge", "-yes", service.name)

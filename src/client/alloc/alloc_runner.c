@@ -54,7 +54,8 @@ struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct u
     struct alloc_runner *before = find_predecessor(ar, ret);
     if (!before && ar->home.alloc->client_status == ALLOC_RUNNING)
         *ret = (struct uuid){0};
-    if (!before && !uuid_is_zero(ret)) /* The other node's data may be newer than a kept disk. */
+    /* The other node's data may be newer than a kept disk. */
+    if (!before && !uuid_is_zero(ret) && !ar->previous_is_gone)
         return NULL;
     struct alloc_runner *kept = alloc_runner_find_kept_disk(ar, before);
     if (kept)

@@ -111,6 +111,7 @@ struct alloc_runner {
     bool ready;               /* directory and slice are there */
     bool removed;             /* the servers forgot it: destroy once all is dead */
     struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
+    bool previous_is_gone;    /* The wait has ended at an allocation whose disk is deleted. */
     bool data_taken;          /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until;   /* By the wall clock, or 0; see alloc_kept_disk.c. */
     uint64_t listed_in;       /* The servers had this epoch when they last listed it, or it is 0. */

@@ -51,6 +51,9 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     } else {
         if (state == WATCHED_UNREADABLE)
             report_unreadable(w);
+        watch->ar->previous_is_gone =
+            watched ? uuid_eq(&watched->node_id, &watch->ar->home.env->node_id)
+                    : state == WATCHED_FORGOTTEN;
         const bool never_started = watched && state != WATCHED_RUNS_ON && !alloc_has_begun(watched);
         await_next(w, never_started ? &watched->previous_allocation : NULL);
     }
