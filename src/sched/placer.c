@@ -166,13 +166,6 @@ static bool makes_way(const struct place_request *q)
     return q->stop_description || (stops && disk_is_taken_over(q->group->ephemeral_disk));
 }
 
-/* Other allocations that stop count twice, together with their replacements. If a node is over its
- * capacity only for that reason, an allocation can still be exchanged for one of its size. */
-static int32_t credit_of(int64_t own, int64_t stopping, int32_t used, int32_t capacity)
-{
-    return clamp(own + MAX(MIN((int64_t)used - capacity, stopping - own), (int64_t)0));
-}
-
 static int find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
 {
     const struct allocation *prev = q->previous;
@@ -189,9 +182,8 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     uint32_t slot = ledger_slot(c->p->l, &prev->node_id);
     if (slot == SLOT_NONE)
         return 0;
-    const struct ledger *l = c->p->l;
     const struct capacity u = alloc_usage(prev->resources);
-    struct capacity stopping = l->stopping[slot];
+    struct capacity stopping = c->p->l->stopping[slot];
     bool yields = makes_way(q) && alloc_holds_resources(prev);
     if (yields && alloc_is_member(prev))
         stopping = (struct capacity){stopping.cpu + u.cpu, stopping.memory_mb + u.memory_mb,
@@ -200,16 +192,12 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     yields &=
         stopping.cpu >= u.cpu && stopping.memory_mb >= u.memory_mb && stopping.disk_mb >= u.disk_mb;
     /* A disk's data matter more than an excess that lasts only until others have stopped. */
-    if (disk_is_taken_over(q->group->ephemeral_disk) && !q->node)
-        x->credit = (struct score_ask){clamp(stopping.cpu), clamp(stopping.memory_mb),
-                                       clamp(stopping.disk_mb)};
-    else if (yields)
-        x->credit = (struct score_ask){
-            credit_of(u.cpu, stopping.cpu, l->used_cpu[slot], l->cap_cpu[slot]),
-            credit_of(u.memory_mb, stopping.memory_mb, l->used_mem[slot], l->cap_mem[slot]),
-            credit_of(u.disk_mb, stopping.disk_mb, l->used_disk[slot], l->cap_disk[slot])};
-    else
+    const bool keeps_disk = disk_is_taken_over(q->group->ephemeral_disk) && !q->node;
+    if (!keeps_disk && !yields)
         return 0;
+    const struct capacity credit = keeps_disk ? stopping : u;
+    x->credit =
+        (struct score_ask){clamp(credit.cpu), clamp(credit.memory_mb), clamp(credit.disk_mb)};
     x->own = slot;
     if (!yields)
         return 0;
