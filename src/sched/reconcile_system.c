@@ -104,9 +104,12 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
                               .node = h->node,
                               .previous = previous,
                               .stop_description = stop};
-    /* A node that has no room for the group at all must not hold up its updates for ever. */
-    e->restarts += previous && (stop || previous->client_status == ALLOC_FAILED) &&
-                   ((stop && is_newest(e, previous)) || has_capacity(e, h));
+    /* A node that has no room for the group at all must not hold up its updates for ever. An
+     * allocation that is still starting there counts as down all the same. */
+    e->restarts +=
+        previous && (stop || previous->client_status == ALLOC_FAILED) &&
+        ((stop && (is_newest(e, previous) || previous->client_status == ALLOC_PENDING)) ||
+         has_capacity(e, h));
     /* The request is copied into further lists, which grow by doubling. */
     if (!budget_hold(&e->r->budget, 8 * sizeof(p)))
         return -E2BIG;
