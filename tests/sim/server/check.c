@@ -116,6 +116,16 @@ static bool promoted_since(const struct snap *snap, const struct command *c,
     return s && s->promoted && s->desired_canaries && e && d->modify_index > e->snapshot_index;
 }
 
+/* The drain's deadline has ended a handover since the plan was made, so the plan is refused. */
+static bool forced_since(const struct command *c, const struct allocation *a,
+                         const struct allocation *placed)
+{
+    const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
+    const struct task_group *g = job_find_group(a->job, a->task_group);
+    return uuid_eq(&a->id, &placed->previous_allocation) && alloc_is_told_to_migrate(a) && g &&
+           g->migrate && g->migrate->start_first == 1 && e && a->modify_index > e->snapshot_index;
+}
+
 static bool name_lives(const struct snap *snap, const struct command *c,
                        const struct allocation *placed)
 {
@@ -128,7 +138,8 @@ static bool name_lives(const struct snap *snap, const struct command *c,
         bool away = a->client_status == ALLOC_UNKNOWN ||
                     (sched_may_return(a) && (uuid_eq(&a->id, &placed->previous_allocation) ||
                                              !uuid_is_zero(&a->next_allocation)));
-        bool stopped = alloc_terminal(a) || away || alloc_is_handing_over(a);
+        bool stopped =
+            alloc_terminal(a) || away || alloc_is_handing_over(a) || forced_since(c, a, placed);
         for (size_t i = 0; i < c->plan.unknown.n; i++)
             stopped |= uuid_eq(&c->plan.unknown.items[i], &a->id);
         OBJS_FOR (const struct stop_record, s, c->plan.stops)
