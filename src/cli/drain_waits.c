@@ -7,7 +7,8 @@
 
 static bool wants_away(const struct allocation *a, const struct evaluation *e)
 {
-    bool told = alloc_is_told_to_leave(a);
+    /* One that still runs hands over to a replacement, which may have lost its place again. */
+    bool told = alloc_is_told_to_leave(a) && alloc_terminal(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
            (told ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
 }

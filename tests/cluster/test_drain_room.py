@@ -385,3 +385,14 @@ def test_a_drain_names_the_batch_work_and_the_disk_that_it_waits_for(nodes):
     said = drain(nodes.server, nodes.two, "-deadline", "5s", check=False).stdout
     assert 'Batch work may finish: job "report" runs here until the deadline' in said
     assert "waits for a replacement to take its ephemeral disk" in said
+
+
+def test_a_drain_says_why_it_keeps_an_instance_whose_replacement_was_drained_too(nodes):
+    slow = 'migrate {\n start_first = true\n min_healthy_time = "2m"\n}\n'
+    nodes.server.run_job(job("handover", in_group=slow + 'update { min_healthy_time = "1s" }'))
+    wait_until(lambda: nodes.server.get("/v1/job/handover")["Stable"], what="the deployment")
+    nodes.open_spare()
+    drain(nodes.server, nodes.two, "-detach")
+    wait_until(lambda: nodes.nodes("handover") == ["h2", "h3"], what="the replacement")
+    drain(nodes.server, nodes.three, check=False)
+    nodes.wait_kept()
