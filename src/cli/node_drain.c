@@ -283,9 +283,11 @@ static int report_last_drain(struct cli *c, const struct node *n)
     if (!n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
         n->eligibility == NODE_ELIGIBLE)
         return 0;
+    bool failed;
+    tell_waits(&f, drain_left(c, n, &failed));
     int r = report_services(&f, n, &down);
     following_clear(&f);
-    return r ? r : down ? DRAIN_EXIT_NO_PLACE : 0;
+    return r ? r : failed ? 1 : down ? DRAIN_EXIT_NO_PLACE : 0;
 }
 
 /* --- the command --- */

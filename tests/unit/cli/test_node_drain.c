@@ -216,8 +216,24 @@ static void a_piped_drain_prints_no_control_characters(void **state)
     "there\"}]"
 #define FAILED                                                                                     \
     "{\"ID\":\"" ID "\",\"LastDrain\":{\"Status\":\"complete\"},\"ModifyIndex\":9,"                \
+    "\"SchedulingEligibility\":\"ineligible\","                                                    \
     "\"Events\":[{\"Subsystem\":\"Drain\",\"Message\":\"Node drain complete\",\"Details\":"        \
     "{\"transfer_failed\":\"true\",\"volume db (bbbbbbbb)\":\"nobody\\nwas there\"}}]}"
+
+static void a_late_monitor_names_the_data_that_stayed(void **state)
+{
+    static const struct canned over[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, FAILED},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        {NULL},
+    };
+    fake_start(over);
+    const struct ran r = run_cli("node drain -monitor " ID);
+    fake_stop();
+    assert_non_null(strstr(r.out, "Stays on the node: volume db"));
+    assert_int_equal(r.code, 1);
+}
 
 /* Who reads only the end, or only the exit code, must not believe that it is empty. */
 static void data_that_stay_on_a_drained_node_are_named(void **state)
@@ -672,6 +688,7 @@ int main(void)
         cmocka_unit_test(an_empty_node_is_drained_at_once),
         cmocka_unit_test(a_drain_that_waits_for_room_says_so_once),
         cmocka_unit_test(a_piped_drain_prints_no_control_characters),
+        cmocka_unit_test(a_late_monitor_names_the_data_that_stayed),
         cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
         cmocka_unit_test(a_service_with_nowhere_to_go_is_said_to_be_kept),
