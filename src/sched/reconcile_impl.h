@@ -351,8 +351,7 @@ bool group_has_capacity(struct reconciler *r, const struct task_group *g, const 
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n);
 /* What says so, as long as no other group is asked for. NULL: no memory. */
 struct feasible *group_checker(struct reconciler *r, const struct task_group *g);
-/* distinct.c. Does the group ask for distinct hosts or properties? */
-/* May one of an older version stay where it is? Then the place is taken. */
+/* distinct.c. May one of an older version stay where it is? Then the place is taken. */
 int keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x,
                   bool *ret_stays);
 /* reschedule.c */

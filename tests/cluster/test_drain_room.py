@@ -116,18 +116,22 @@ def test_two_services_are_not_stopped_for_the_same_room(nodes, other_volume):
     assert nodes.nodes(*names) == ["h2", "h3"]
 
 
-def test_a_volume_stays_if_distinct_hosts_leaves_its_replica_no_node(nodes):
+@pytest.mark.parametrize(
+    ("name", "rule"),
+    [("replica", "distinct_hosts = true"), ("spread", 'distinct_property = "${node.unique.name}"')],
+)
+def test_a_volume_stays_if_a_distinct_constraint_leaves_its_replica_no_node(nodes, name, rule):
     nodes.open_spare()
-    nodes.create_volume("replica[0]")
-    nodes.create_volume("replica[1]", nodes.spare)
-    apart = "constraint { distinct_hosts = true }\n"
-    asks = ASKS.replace('"db"', '"replica"').replace("type", "per_alloc = true\n type")
-    nodes.run("replicas", in_group=apart + asks, count=2)
+    nodes.create_volume(f"{name}[0]")
+    nodes.create_volume(f"{name}[1]", nodes.spare)
+    apart = f"constraint {{ {rule} }}\n"
+    asks = ASKS.replace('"db"', f'"{name}"').replace("type", "per_alloc = true\n type")
+    nodes.run(name, in_group=apart + asks, count=2)
     said = drain(nodes.server, nodes.two).stdout
-    assert "Stays on the node: volume replica[0]" in said
+    assert f"Stays on the node: volume {name}[0]" in said
     assert "Service is short of instances" in said
     nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
-    wait_until(lambda: nodes.nodes("replicas") == ["h2", "h3"], what="the replica's return")
+    wait_until(lambda: nodes.nodes(name) == ["h2", "h3"], what="the replica's return")
 
 
 def test_a_service_runs_while_batch_work_holds_its_volume(nodes):
@@ -344,16 +348,6 @@ def test_a_volume_is_not_judged_by_an_earlier_run_of_its_job(nodes, how):
     nodes.open_spare()
     drain(nodes.server, nodes.two, "-deadline", "5s", check=False)
     assert nodes.nodes(name) == ["h3"]
-
-
-def test_a_volume_stays_if_distinct_property_leaves_its_replica_no_node(nodes):
-    nodes.open_spare()
-    nodes.create_volume("spread[0]")
-    nodes.create_volume("spread[1]", nodes.spare)
-    apart = 'constraint { distinct_property = "${node.unique.name}" }\n'
-    asks = ASKS.replace('"db"', '"spread"').replace("type", "per_alloc = true\n type")
-    nodes.run("spread", in_group=apart + asks, count=2)
-    assert "Stays on the node: volume spread[0]" in drain(nodes.server, nodes.two).stdout
 
 
 def test_a_drain_says_why_it_keeps_a_service_whose_volume_has_a_namesake(nodes):

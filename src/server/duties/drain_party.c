@@ -14,7 +14,6 @@
 struct search {
     const struct party_search *in;
     const char *ns;
-    struct strs names; /* The users of these volumes are members. */
     struct map seen_volumes, seen_allocs;
     struct party *ret;
 };
@@ -29,6 +28,11 @@ bool volume_has_fixed_snapshots(const struct volume *v)
     return fixed;
 }
 
+static bool is_same_job(const struct allocation *a, const struct allocation *b)
+{
+    return streq(a->ns, b->ns) && streq(a->job_id, b->job_id);
+}
+
 bool alloc_is_superseded(const struct snap *snap, const struct allocation *x)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
@@ -40,7 +44,7 @@ bool alloc_is_superseded(const struct snap *snap, const struct allocation *x)
     state_allocs_by_node(&it, snap, &x->node_id);
     for (const struct allocation *other; (other = state_next(&it));)
         if (other->create_index > x->create_index && streq(other->name, x->name) &&
-            streq(other->ns, x->ns) && streq(other->job_id, x->job_id))
+            is_same_job(other, x))
             return true;
     return false;
 }
@@ -70,10 +74,9 @@ static int add_movable(struct search *s, const struct volume *v)
     const struct volume *now = map_get(s->in->underway, str_of(v->name)) ?: v;
     if (streq(now->unfinished, VOLUME_MOVE) && !now->failing_since && !is_leaving(s->in->snap, now))
         s->ret->target = state_get_node(s->in->snap, &now->node_id);
-    if (map_put(&s->seen_volumes, str_of(v->name), s, NULL) < 0 ||
-        objs_add(s->in->a, &s->ret->volumes, (void *)v) < 0)
+    if (map_put(&s->seen_volumes, str_of(v->name), s, NULL) < 0)
         return -ENOMEM;
-    return strs_add(s->in->a, &s->names, v->name);
+    return objs_add(s->in->a, &s->ret->volumes, (void *)v);
 }
 
 /* Returns the volume that a name stands for on the node, or else the only one of that name. */
@@ -169,11 +172,6 @@ static int add_user(struct search *s, const struct volume *v, const struct alloc
     return g && !job_runs_everywhere(j) ? add_volumes_of(s, g, v->name) : 0;
 }
 
-static bool is_same_job(const struct allocation *a, const struct allocation *b)
-{
-    return streq(a->ns, b->ns) && streq(a->job_id, b->job_id);
-}
-
 static bool is_same_group(const struct allocation *a, const struct allocation *b)
 {
     return is_same_job(a, b) && streq(a->task_group, b->task_group);
@@ -247,10 +245,11 @@ int party_find(const struct party_search *in, const struct volume *v, const stru
     if (r == 0 && user)
         r = add_user(&s, v, user);
     const bool is_awaited = user && !user->job && awaits_placement(in->snap, user);
-    for (size_t i = 0; r == 0 && i < s.names.n; i++) {
-        r = add_users_on(&s, in->from, s.names.items[i]);
+    for (size_t i = 0; r == 0 && i < ret->volumes.n; i++) {
+        const struct volume *each = ret->volumes.items[i];
+        r = add_users_on(&s, in->from, each->name);
         if (r == 0 && is_awaited)
-            r = add_earlier_users(&s, s.names.items[i]);
+            r = add_earlier_users(&s, each->name);
     }
     map_free(&s.seen_volumes);
     map_free(&s.seen_allocs);

@@ -246,7 +246,6 @@ struct look {
     struct objs *commands;
     struct drained_volumes *ret;
     struct drain_targets targets;
-    bool is_preview;
     const struct survey *survey;
 };
 
@@ -311,7 +310,7 @@ static int send_away(struct look *l, const struct use *u, const char **ret_why,
         return *ret_why ? smap_set(l->a, &l->ret->left, DRAIN_FAILED, "true") : -ENOMEM;
     }
     int r = drain_targets_party(&l->targets, v, u->waiting, &err, ret_party);
-    if (r == 0 && l->is_preview && is_delayed(l, u, *ret_party)) {
+    if (r == 0 && l->survey->is_preview && is_delayed(l, u, *ret_party)) {
         *ret_why = (*ret_party)->delay;
         return 0;
     }
@@ -421,8 +420,7 @@ int drain_volumes_preview(struct arena *a, const struct snap *snap, const struct
                      now,
                      &(struct objs){0},
                      &(struct drained_volumes){0},
-                     {a, snap, n, claims_room},
-                     .is_preview = true};
+                     {a, snap, n, claims_room}};
     struct survey s = {.a = a, .snap = snap, .n = n, .is_preview = true};
     int r = survey_node(&s);
     l.survey = &s;
