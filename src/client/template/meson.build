@@ -5,6 +5,7 @@ client_sources += files(
   'env_file.c',
   'kept_secret.c',
   'keys.c',
+  'needs.c',
   'nomad_query.c',
   'plugin.c',
   'program.c',

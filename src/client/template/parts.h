@@ -71,6 +71,11 @@ static inline void templates_look_soon(struct task_templates *tt, nsec_t delay)
  * of it. Returns -ENOMEM if it has not begun. */
 typedef void (*round_cb)(struct task_templates *tt, int r, const char *why, bool final);
 int templates_render(struct task_templates *tt, round_cb done);
+
+/* needs.c */
+void one_template_take_result(struct one_template *o, const struct render_file *f);
+/* Returns -E2BIG if a watched value has become too large, and drops its key. */
+int templates_check_refused_keys(struct task_templates *tt, struct err *err);
 void one_template_rest(struct one_template *o); /* its keys are watched no more */
 
 /* act.c: what the task's process knows is in tr->told */

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Applies the result of a rendering to a template: the keys that it watches, and its variables. */
+#include <errno.h>
+
+#include "client/template/env_file.h"
+#include "client/template/parts.h"
+#include "rpc/envelope.h"
+#include "template/template.h"
+
+/* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
+/* The variables count for all tasks of a group, because the checks of each are rebuilt whenever
+ * one of them starts. */
+enum { ENV_BYTES_MAX = 2 << 20, GROUP_VARIABLES_MAX = 200000 };
+
+/* ---- keys ---- */
+
+static const struct template_asker *who_asks(struct key_user *u)
+{
+    struct task_templates *tt = container_of(u, struct need, user)->of->all;
+    const struct task_runner *tr = tt->tr;
+    tt->who = (struct template_asker){.alloc = tr->home->alloc,
+                                      .task = tr->task,
+                                      .region = tr->home->env->config.region,
+                                      .tokens = &tr->tokens.all,
+                                      .tr = tt->tr};
+    return &tt->who;
+}
+
+static void have_news(struct one_template *o)
+{
+    o->last_news = now_mono();
+    if (!o->first_news)
+        o->first_news = o->last_news;
+    templates_look_soon(o->all, 0);
+}
+
+static void on_news(struct key_user *u)
+{
+    struct one_template *o = container_of(u, struct need, user)->of;
+    nsec_t until = template_key_old_until(u);
+    if (until && (!o->told_until || until < o->told_until))
+        o->told_until = until;
+    have_news(o);
+}
+
+static void need_free(struct need *n)
+{
+    if (n->user.of)
+        map_del(&n->of->needs_by_key, str_of(template_key_name(&n->user)));
+    n->of->all->n_needs--;
+    template_key_drop(&n->user);
+    list_del(&n->node);
+    free(n);
+}
+
+void one_template_rest(struct one_template *o)
+{
+    list_for_each_safe (it, &o->needs)
+        need_free(list_item(it, struct need, node));
+    map_free(&o->needs_by_key);
+}
+
+static struct need *find_need(const struct one_template *o, const char *key)
+{
+    return map_get(&o->needs_by_key, str_of(key));
+}
+
+static int want_key(struct one_template *o, const char *key, bool secret, struct err *err)
+{
+    struct need *known = find_need(o, key);
+    if (known) {
+        known->waits = true;
+        return 0;
+    }
+    struct need *n = calloc(1, sizeof(*n));
+    if (!n)
+        return -ENOMEM;
+    *n = (struct need){
+        .user = {.who = who_asks, .news = on_news, .secret = secret}, .of = o, .waits = true};
+    list_add_tail(&o->needs, &n->node);
+    o->all->n_needs++;
+    int r = template_key_use(o->all->tr->home->env->template_keys, key, &n->user, err);
+    if (r == 0)
+        r = map_put(&o->needs_by_key, str_of(template_key_name(&n->user)), n, NULL);
+    if (r < 0)
+        need_free(n);
+    else if (template_key_answer(&n->user).p)
+        have_news(o);
+    return r;
+}
+
+/* Returns how many of the keys are not watched yet. */
+static size_t mark_used(struct one_template *o, const struct strs *keys)
+{
+    size_t unknown = 0;
+    for (size_t i = 0; i < keys->n; i++) {
+        struct need *n = find_need(o, keys->items[i]);
+        if (n)
+            n->used = true;
+        unknown += !n;
+    }
+    return unknown;
+}
+
+/* Marks the keys that a rendering has asked for, and returns how many of them are new. */
+static size_t mark_keys_of(struct one_template *o, const struct render_file *f)
+{
+    list_for_each (it, &o->needs)
+        list_item(it, struct need, node)->used = false;
+    mark_used(o, &f->used);
+    return mark_used(o, &f->missing);
+}
+
+/* After a complete rendering, this ends the repeatable watches that it has not read. They would
+ * otherwise add up to the limits of the task and its namespace. */
+static void drop_unread_keys(struct one_template *o, const struct render_file *f)
+{
+    mark_keys_of(o, f);
+    list_for_each_safe (it, &o->needs) {
+        struct need *n = list_item(it, struct need, node);
+        if (!n->used && template_key_source(&n->user)->is_repeatable)
+            need_free(n);
+    }
+}
+
+/* Any other key that a template no longer reads stays watched, which keeps its lease, until its
+ * place is needed for a new one. */
+static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
+{
+    const size_t added = mark_keys_of(o, f);
+    if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
+        return 0;
+    list_for_each_safe (it, &o->needs)
+        if (!list_item(it, struct need, node)->used)
+            need_free(list_item(it, struct need, node));
+    if (o->all->n_needs + added <= TEMPLATE_KEYS_MAX)
+        return 0;
+    return err_set(err, -E2BIG, "the task's templates read too many keys (the limit is %d)",
+                   TEMPLATE_KEYS_MAX);
+}
+
+static int want_missing_keys(struct one_template *o, const struct render_file *f, struct err *err)
+{
+    int r = make_room_for_keys(o, f, err);
+    for (size_t i = 0, k = 0; r == 0 && i < f->missing.n; i++) {
+        const char *key = f->missing.items[i];
+        const bool secret = k < f->secret_keys.n && streq(f->secret_keys.items[k], key);
+        k += secret;
+        r = want_key(o, key, secret, err);
+    }
+    return r;
+}
+
+static bool has_refused_key(const struct one_template *o)
+{
+    list_for_each (it, &o->needs)
+        if (template_key_is_refused(&list_item(it, struct need, node)->user))
+            return true;
+    return false;
+}
+
+/* Drops the refused keys, so that a later rendering asks for them again. Until then the template
+ * cannot use its other keys, so it also drops the repeatable ones. It keeps its leases. */
+static void drop_refused_keys(struct one_template *o)
+{
+    list_for_each_safe (it, &o->needs) {
+        struct need *n = list_item(it, struct need, node);
+        if (template_key_is_refused(&n->user) || template_key_source(&n->user)->is_repeatable)
+            need_free(n);
+    }
+}
+
+int templates_check_refused_keys(struct task_templates *tt, struct err *err)
+{
+    const size_t before = tt->n_needs;
+    for (size_t i = 0; i < tt->n; i++)
+        if (has_refused_key(&tt->items[i]))
+            drop_refused_keys(&tt->items[i]);
+    return tt->n_needs == before
+               ? 0
+               : err_set(err, -E2BIG,
+                         "the values that the namespace's templates watch on this node are too "
+                         "large (the limit is %d MiB), or one of them exceeds %zu MiB",
+                         TEMPLATE_WATCHED_MIB, RPC_MESSAGE_MAX >> 20);
+}
+
+/* ---- results ---- */
+
+static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
+{
+    const size_t others = o->all->env_bytes - o->env_bytes;
+    if (others + f->output.n > ENV_BYTES_MAX)
+        return err_set(err, -E2BIG, "the task's env templates are too large (the limit is %d MiB)",
+                       ENV_BYTES_MAX >> 20);
+    struct arena *a = arena_new(f->output.n);
+    struct smap m = {0};
+    int r = a ? env_file_parse(a, f->output, &m, err) : -ENOMEM;
+    const size_t share = GROUP_VARIABLES_MAX / o->all->tr->home->n_tasks;
+    const size_t variables = o->all->env_variables - o->env.n + m.n;
+    if (r == 0 && variables > share)
+        r = err_set(err, -E2BIG,
+                    "the task's env templates have too many variables (the limit is %zu)", share);
+    if (r < 0) {
+        arena_free(a);
+        return err_wrap(err, r, "error parsing env template \"%s\"", one_template_job(o)->dest);
+    }
+    arena_free(o->arena);
+    o->arena = a;
+    o->env = m;
+    o->all->env_variables = variables;
+    o->env_bytes = f->output.n;
+    o->all->env_bytes = others + o->env_bytes;
+    return 0;
+}
+
+void one_template_take_result(struct one_template *o, const struct render_file *f)
+{
+    struct err err = {0};
+    int r = 0;
+    list_for_each (it, &o->needs)
+        list_item(it, struct need, node)->waits = false;
+    if (f->error)
+        r = err_set(&err, -EINVAL, "%s", f->error);
+    if (r == 0 && f->missing.n)
+        r = want_missing_keys(o, f, &err);
+    if (r == 0 && f->marks.output && one_template_job(o)->envvars)
+        r = take_env(o, f, &err);
+    free(o->error);
+    o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;
+    if (r == 0 && f->marks.output) {
+        o->marks = f->marks;
+        drop_unread_keys(o, f);
+    }
+    if (r == 0 && f->marks.output && one_template_job(o)->once)
+        one_template_rest(o);
+}
