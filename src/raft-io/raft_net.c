@@ -4,13 +4,12 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/retry.h"
 #include "base/vec.h"
 
 #define VERSION 1
 #define FRAME_MAX (RAFT_ENTRY_MAX + (1u << 20))
-#define UNTAKEN_MAX (16u << 20) /* bytes under way to one server */
-#define PAUSE_MIN (50 * NSEC_MSEC)
-#define PAUSE_MAX (2 * NSEC_SEC)
+#define UNTAKEN_MAX (16u << 20)     /* bytes under way to one server */
 #define SILENCE_MAX (60 * NSEC_SEC) /* then a connection is not needed */
 #define HELLO_FIXED 35u
 
@@ -24,7 +23,8 @@ struct line {
     uint64_t sent, taken; /* bytes */
     struct buf in;        /* a count that is not whole yet */
     nsec_t alive;         /* last progress, or since when there is something to wait for */
-    nsec_t used, next_try, pause;
+    nsec_t used, next_try;
+    unsigned failures;
 };
 
 struct peer {
@@ -127,11 +127,10 @@ static void set_servers(void *ctx, const struct raft_config *c)
 
 static void failed(struct line *l, const char *why)
 {
-    nsec_t now = now_mono();
+    static const struct retry_policy policy = {50 * NSEC_MSEC, 2 * NSEC_SEC};
     log_debug("raft", "connection to server %s at %s: %s", UUID_Z(&l->peer->id), l->peer->address,
               why);
-    l->pause = l->pause ? MIN(2 * l->pause, PAUSE_MAX) : PAUSE_MIN;
-    l->next_try = now + l->pause;
+    l->next_try = now_mono() + retry_delay(&policy, &l->failures);
     hang_up(l);
 }
 
@@ -150,7 +149,7 @@ static void line_data(struct net_stream *s, const void *p, size_t n)
         buf_consume(&l->in, 8);
     }
     l->alive = now_mono();
-    l->pause = 0;
+    l->failures = 0;
     if (l->taken > l->sent)
         failed(l, "it has taken more than was sent");
 }

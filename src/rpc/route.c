@@ -3,11 +3,11 @@
 
 #include <errno.h>
 
-#include "base/uuid.h"
+#include "base/retry.h"
 #include "rpc/envelope.h"
 #include "rpc/table.h"
 
-enum { FIRST_WAIT_MS = 10, LONGEST_WAIT_MS = 320 };
+static const struct retry_policy retry_policy = {10 * NSEC_MSEC, 320 * NSEC_MSEC};
 
 struct routed {
     struct rpc_table *table;
@@ -17,7 +17,7 @@ struct routed {
     char *address;       /* of the server that was asked */
     nsec_t deadline;
     const char *auth_token; /* The caller's own, which a client agent does not get. */
-    unsigned wait_ms;
+    unsigned failures;
     bool forwarded;     /* the call as it came, while it is with another server */
     bool is_redirected; /* An error then says where the call went. */
     bool at_ours;       /* it is one of this region */
@@ -73,7 +73,6 @@ static void on_timer(uv_timer_t *t)
 /* Many callers wait for the same server: none of them comes back at the same moment. */
 static void look_later(struct routed *x)
 {
-    struct uuid dice;
     if (now_mono() > x->deadline) {
         if (x->call->code) /* as the last one who was asked said */
             rpc_finish(release(x));
@@ -81,9 +80,7 @@ static void look_later(struct routed *x)
             rpc_fail(release(x), 500, "No cluster leader");
         return;
     }
-    uuid_random(&dice);
-    x->wait_ms = MIN(MAX(x->wait_ms * 2, (unsigned)FIRST_WAIT_MS), (unsigned)LONGEST_WAIT_MS);
-    uv_timer_start(x->timer, on_timer, x->wait_ms / 2 + dice.b[0] * x->wait_ms / 512, 0);
+    uv_timer_start(x->timer, on_timer, retry_delay_ms(&retry_policy, &x->failures), 0);
 }
 
 static bool has_no_leader(const struct rpc_call *call)

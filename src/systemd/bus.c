@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "base/retry.h"
 #include "base/str.h"
 #include "systemd/bus_loop.h"
 
-#define RETRY_FIRST_MS 100
-#define RETRY_MAX_MS 5000
+static const struct retry_policy reconnect_policy = {100 * NSEC_MSEC, 5 * NSEC_SEC};
 #define SYSTEMD "org.freedesktop.systemd1"
 #define MANAGER "org.freedesktop.systemd1.Manager"
 
@@ -37,7 +37,7 @@ struct bus {
     struct bus_loop *bridge;
     struct list queue, flight;
     unsigned in_flight;
-    uint64_t retry_ms;
+    unsigned failures;
     bool up, reloading, freed;
     int setup_error; /* of a match or Subscribe: the connection is given up from outside */
 };
@@ -97,8 +97,7 @@ static void lost_cb(void *user, int r)
         b->ops.down_cb(b->user, &err);
     if (b->freed)
         return;
-    uv_timer_start(&b->retry, retry_cb, b->retry_ms, 0);
-    b->retry_ms = MIN(b->retry_ms * 2, (uint64_t)RETRY_MAX_MS);
+    uv_timer_start(&b->retry, retry_cb, retry_delay_ms(&reconnect_policy, &b->failures), 0);
 }
 
 static int setup_failed(struct bus *b, int r)
@@ -116,7 +115,7 @@ static int subscribed_cb(sd_bus_message *m, void *user, sd_bus_error *unused)
         return setup_failed(b, bus_error_to_errno(e->name));
     b->up = true;
     b->reloading = false;
-    b->retry_ms = RETRY_FIRST_MS;
+    b->failures = 0;
     b->ops.up_cb(b->user);
     return 0;
 }
@@ -222,7 +221,6 @@ int bus_create(uv_loop_t *loop, const char *address, const struct bus_ops *ops, 
     b->loop = loop;
     b->ops = *ops;
     b->user = user;
-    b->retry_ms = RETRY_FIRST_MS;
     list_init(&b->queue);
     list_init(&b->flight);
     uv_timer_init(loop, &b->retry);

@@ -4,11 +4,11 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "base/retry.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_node.h"
 
-#define RETRY_MS 1000
-#define RETRY_MAX_MS 15000
+static const struct retry_policy retry_policy = {NSEC_SEC, 15 * NSEC_SEC};
 
 static void send_heartbeat(struct client *c);
 
@@ -18,23 +18,15 @@ static void retry(struct client *c, struct client_timer *t, client_timer_cb cb, 
         env_timer_start(t, cb, ms);
 }
 
-static uint64_t back_off(unsigned *failures)
-{
-    struct uuid dice;
-    uint64_t ms = MIN((uint64_t)RETRY_MS << MIN(*failures, 8u), (uint64_t)RETRY_MAX_MS);
-    ++*failures;
-    uuid_random(&dice);
-    return ms / 2 + ms * dice.b[0] / 256;
-}
-
 uint64_t client_retry_ms(struct client *c)
 {
-    return back_off(&c->failures);
+    return retry_delay_ms(&retry_policy, &c->failures);
 }
 
 static void try_later(struct client *c)
 {
-    retry(c, c->heartbeat, client_on_heartbeat_timer, back_off(&c->heartbeat_failures));
+    retry(c, c->heartbeat, client_on_heartbeat_timer,
+          retry_delay_ms(&retry_policy, &c->heartbeat_failures));
 }
 
 static void call_servers(struct client *c, struct rpc_call *call, client_call_cb cb)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/retry.h"
 #include "client/check/script.h"
 #include "client/template/parts.h"
 
@@ -55,11 +56,9 @@ bool templates_have_changed(const struct task_templates *tt)
 
 nsec_t templates_splay(const struct task_templates *tt)
 {
-    struct uuid dice;
     const struct change_plan p = plan(tt);
-    uuid_random(&dice);
     bool waits = changes_say(&p) && !changes_take_turns(&p);
-    return waits ? p.splay / 65536 * (dice.b[0] << 8 | dice.b[1]) : 0;
+    return waits ? jitter(p.splay) : 0;
 }
 
 /* The end of the first thing that the process knows and that has changed. */

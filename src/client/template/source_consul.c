@@ -4,6 +4,7 @@
  * client.template.max_consul_watches are polled instead. */
 #include <errno.h>
 
+#include "base/retry.h"
 #include "client/consul/task_consul.h"
 #include "client/env/slot.h"
 #include "client/template/source.h"
@@ -14,8 +15,6 @@
 #define WAIT_MORE (WAIT / 16 + 5 * NSEC_SEC) /* it adds up to that itself */
 #define PAUSE_MS 100                         /* changes in quick succession are one */
 #define POLL_MS 15000                        /* of what cannot be waited for */
-#define RETRY_MS 500
-#define RETRY_MAX_SHIFT 4
 
 struct consul_watch {
     struct template_watch *of;
@@ -48,13 +47,10 @@ static void scope(const struct template_asker *who, const char *key unused_arg, 
 
 static void try_again(struct consul_watch *c, const char *why)
 {
-    struct uuid dice;
-    uint64_t ms = (uint64_t)RETRY_MS << MIN(c->failures, (unsigned)RETRY_MAX_SHIFT);
+    static const struct retry_policy policy = {500 * NSEC_MSEC, 8 * NSEC_SEC};
     c->slot = slot_release(c->slot);
-    c->failures++;
     c->index = 0; /* it may be another Consul then */
-    uuid_random(&dice);
-    env_timer_start(c->timer, ask, ms / 2 + ms * dice.b[0] / 256);
+    env_timer_start(c->timer, ask, retry_delay_ms(&policy, &c->failures));
     template_watch_trouble(c->of, why);
 }
 

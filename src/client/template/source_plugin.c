@@ -3,14 +3,12 @@
  * The key is "provider NAME secret BLOCK"; no template can ask for one. */
 #include <errno.h>
 
+#include "base/retry.h"
 #include "client/env/slot.h"
 #include "client/task/task_runner.h"
 #include "client/template/plugin.h"
 #include "client/template/program.h"
 #include "client/template/source.h"
-
-#define RETRY_MS 1000
-#define RETRY_MAX_SHIFT 6
 
 struct plugin_watch {
     struct template_watch *of;
@@ -24,10 +22,9 @@ static void ask(void *user);
 
 static void try_again(struct plugin_watch *p, const char *why)
 {
-    env_timer_start(p->timer, ask,
-                    (uint64_t)RETRY_MS << MIN(p->failures, (unsigned)RETRY_MAX_SHIFT));
+    static const struct retry_policy policy = {NSEC_SEC, NSEC_MIN};
+    env_timer_start(p->timer, ask, retry_delay_ms(&policy, &p->failures));
     p->slot = slot_release(p->slot);
-    p->failures++;
     template_watch_trouble(p->of, why);
 }
 

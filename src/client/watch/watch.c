@@ -5,12 +5,11 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "base/retry.h"
 #include "client/env/slot.h"
 
 #define POLL_MAX_TIME (5 * NSEC_MIN)
 #define PAUSE_MS 200 /* changes in quick succession are one */
-#define RETRY_MS 500
-#define RETRY_MAX_SHIFT 5
 /* One change can end all queries of a node at once, so they accept only small answers. A larger one
  * is fetched by a second request, which does not block and holds a slot. */
 #define SMALL_ANSWER_BYTES (8 << 10)
@@ -117,11 +116,8 @@ static bool take(struct watch *w, struct rpc_call *call)
 
 static uint64_t retry_ms(struct watch *w)
 {
-    struct uuid dice;
-    uint64_t ms = (uint64_t)RETRY_MS << MIN(w->failures, (unsigned)RETRY_MAX_SHIFT);
-    w->failures++;
-    uuid_random(&dice);
-    return ms / 2 + ms * dice.b[0] / 256;
+    static const struct retry_policy policy = {500 * NSEC_MSEC, 16 * NSEC_SEC};
+    return retry_delay_ms(&policy, &w->failures);
 }
 
 static void on_slot(void *user, const struct err *timeout unused_arg)

@@ -4,3 +4,4 @@ test('trie', executable('test-trie', 'test_trie.c', dependencies: [base, cmocka,
 test('budget', executable('test-budget', 'test_budget.c', dependencies: [base, cmocka]), suite: 'unit')
 test('fair-queue', executable('test-fair-queue', 'test_fair_queue.c', dependencies: [base, cmocka]), suite: 'unit')
 test('log', executable('test-log', 'test_log.c', dependencies: [base, cmocka]), suite: 'unit')
+test('retry', executable('test-retry', 'test_retry.c', dependencies: [base, cmocka]), suite: 'unit')
