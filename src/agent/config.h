@@ -22,6 +22,7 @@ struct vault_settings {
     const char *name, *address, *namespace, *create_from_role, *jwt_auth_backend_path, *token,
         *ca_file, *ca_path, *cert_file, *key_file, *tls_server_name;
     bool enabled, tls_skip_verify;
+    nsec_t timeout;
     struct {
         struct strs aud;
         bool env, file;

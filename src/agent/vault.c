@@ -41,6 +41,8 @@ int agent_vaults(struct arena *a, const struct agent_config *c, struct objs *ret
                       .key_file = v->key_file,
                       .server_name = v->tls_server_name,
                       .ssl = true,
+                      .timeout = v->timeout,
+                      .redirects = REDIRECT_ONCE,
                       .trusts_all = v->tls_skip_verify},
         };
     }

@@ -183,7 +183,7 @@ const char *oidc_basic(struct arena *a, const struct oidc_provider *p, const str
     percent_encode(&plain, str_of(nonull(c->client_id)));
     buf_addc(&plain, ':');
     percent_encode(&plain, str_of(c->client_secret));
-    buf_addz(&b, "Authorization: Basic ");
+    buf_addz(&b, "Basic ");
     base64_encode(&b, buf_str(&plain));
     return taken(a, &b);
 }

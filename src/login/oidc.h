@@ -32,7 +32,7 @@ bool oidc_may_redirect(const struct auth_config *c, const char *uri);
 const char *oidc_auth_url(struct arena *a, const struct oidc_provider *p,
                           const struct auth_config *c, const struct oidc_request *r);
 /* The form that turns the browser's code into tokens, with the client's secret only if it belongs
- * there; else it is in the header oidc_basic(), which is NULL without a secret. `assertion`:
+ * there; else oidc_basic() is the Authorization header, NULL without a secret. `assertion`:
  * instead of the secret; or NULL. */
 const char *oidc_code_form(struct arena *a, const struct oidc_provider *p,
                            const struct auth_config *c, const struct oidc_request *r,

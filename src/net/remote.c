@@ -2,6 +2,7 @@
 #include "net/remote.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -10,62 +11,31 @@
 
 #define UNIX_SCHEME "unix://"
 #define DEFAULT_TIMEOUT (5 * NSEC_SEC)
-#define ANSWER_MAX ((size_t)16 << 20)
+#define CONNECT_TIMEOUT_MS 10000L
+#define DEFAULT_MAX_RESPONSE ((size_t)16 << 20)
 
 struct remote {
     struct curl_loop *curl;
-    struct arena *arena; /* cf */
+    struct arena *arena; /* It owns the strings. */
     struct remote_config cf;
-    const char *base, *socket;     /* "http://127.0.0.1:8500"; NULL: no Unix socket */
-    struct curl_slist *connect_to; /* where the name in `base` is; NULL: there */
+    const char *base;   /* "http://127.0.0.1:8500" */
+    const char *socket; /* The path of a Unix socket, or NULL. */
     struct list calls;
 };
 
 struct remote_call {
     struct list node;
+    struct remote *remote;
     CURL *h;
     struct curl_transfer *transfer;
-    struct curl_slist *headers;
-    struct buf request, answer;
+    struct curl_slist *headers, *connect_to;
+    struct buf request, response;
     remote_answer_cb cb;
     void *user;
+    unsigned redirects_left;
+    CURLcode result;
     char error[CURL_ERROR_SIZE];
 };
-
-/* ---- who is asked ---- */
-
-/* The name stands in the URL, so certificate and SNI go by it; the connection goes where it went
- * without. */
-static int set_server_name(struct remote *c)
-{
-    const char *host = strstr(c->base, "://") + 3;
-    const char *port = strchr(host[0] == '[' ? host + strcspn(host, "]") : host, ':');
-    size_t scheme = (size_t)(host - c->base), n = port ? (size_t)(port - host) : strcspn(host, "/");
-    const char *rest = host + n;
-    const char *to = arena_printf(c->arena, "::%.*s:", (int)n, host);
-    const char *base =
-        arena_printf(c->arena, "%.*s%s%s", (int)scheme, c->base, c->cf.server_name, rest);
-    if (!to || !base || !(c->connect_to = curl_slist_append(NULL, to)))
-        return -ENOMEM;
-    c->base = base;
-    return 0;
-}
-
-static int set_address(struct remote *c)
-{
-    const char *address = c->cf.address;
-    if (has_prefix(address, UNIX_SCHEME)) {
-        c->socket = address + strlen(UNIX_SCHEME);
-        c->base = "http://localhost";
-    } else if (strstr(address, "://")) {
-        c->base = arena_strndup(c->arena, address, strlen(address) - has_suffix(address, "/"));
-    } else {
-        c->base = arena_printf(c->arena, "%s://%s", c->cf.ssl ? "https" : "http", address);
-    }
-    if (!c->base)
-        return -ENOMEM;
-    return isempty(c->cf.server_name) || c->socket ? 0 : set_server_name(c);
-}
 
 static int copy_config(struct remote *c, const struct remote_config *cf)
 {
@@ -75,7 +45,18 @@ static int copy_config(struct remote *c, const struct remote_config *cf)
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         if (*texts[i] && !(*texts[i] = arena_strdup(c->arena, *texts[i])))
             return -ENOMEM;
-    return set_address(c);
+    c->cf.timeout = cf->timeout > 0 ? cf->timeout : DEFAULT_TIMEOUT;
+    c->cf.max_response = cf->max_response ? cf->max_response : DEFAULT_MAX_RESPONSE;
+    const char *address = nonull(c->cf.address);
+    if (has_prefix(address, UNIX_SCHEME)) {
+        c->socket = address + strlen(UNIX_SCHEME);
+        c->base = "http://localhost";
+    } else if (!*address || strstr(address, "://")) {
+        c->base = arena_strndup(c->arena, address, strlen(address) - has_suffix(address, "/"));
+    } else {
+        c->base = arena_printf(c->arena, "%s://%s", c->cf.ssl ? "https" : "http", address);
+    }
+    return c->base ? 0 : -ENOMEM;
 }
 
 struct remote *remote_new(uv_loop_t *loop, const struct remote_config *cf)
@@ -91,22 +72,18 @@ struct remote *remote_new(uv_loop_t *loop, const struct remote_config *cf)
     return c;
 }
 
-static void call_free(struct remote_call *k)
+struct remote_call *remote_cancel(struct remote_call *k)
 {
+    if (!k)
+        return NULL;
+    curl_transfer_cancel(k->transfer);
     list_del(&k->node);
     curl_easy_cleanup(k->h);
     curl_slist_free_all(k->headers);
+    curl_slist_free_all(k->connect_to);
     buf_free(&k->request);
-    buf_free(&k->answer);
+    buf_free(&k->response);
     free(k);
-}
-
-struct remote_call *remote_cancel(struct remote_call *k)
-{
-    if (k) {
-        curl_transfer_cancel(k->transfer);
-        call_free(k);
-    }
     return NULL;
 }
 
@@ -117,114 +94,198 @@ struct remote *remote_free(struct remote *c)
     while (!list_empty(&c->calls))
         remote_cancel(list_item(c->calls.next, struct remote_call, node));
     curl_loop_free(c->curl);
-    curl_slist_free_all(c->connect_to);
     arena_free(c->arena);
     free(c);
     return NULL;
 }
 
-/* ---- calls ---- */
-
-static size_t on_data(char *p, size_t size, size_t n, void *user)
+/* Returns the "scheme://authority" at the beginning of a URL. */
+static struct str origin_of(const char *url)
 {
-    struct remote_call *k = user;
-    if (k->answer.n + size * n > ANSWER_MAX)
-        return 0;
-    buf_add(&k->answer, p, size * n);
-    return k->answer.failed ? 0 : size * n;
+    const char *authority = strstr(url, "://");
+    authority = authority ? authority + 3 : url;
+    return str_n(url, (size_t)(authority - url) + strcspn(authority, "/?#"));
 }
 
-static void on_done(void *user, CURL *h, CURLcode r)
+/* A configured server name replaces the host in the URL, so that SNI and the certificate check use
+ * it. The connection still goes to the host. */
+static int set_url(struct remote_call *k, const char *url)
+{
+    cleanup_buf struct buf named = {0}, route = {0};
+    const char *name = k->remote->cf.server_name, *host = strstr(url, "://");
+    if (isempty(name) || k->remote->socket || !host)
+        return curl_easy_setopt(k->h, CURLOPT_URL, url) == CURLE_OK ? 0 : -ENOMEM;
+    host += 3;
+    const size_t length =
+        *host == '[' ? strcspn(host, "]") + !!strchr(host, ']') : strcspn(host, ":/");
+    buf_printf(&named, "%.*s%s%s", (int)(host - url), url, name, host + length);
+    buf_printf(&route, "::%.*s:", (int)length, host);
+    curl_slist_free_all(k->connect_to);
+    k->connect_to = route.failed ? NULL : curl_slist_append(NULL, route.p);
+    curl_easy_setopt(k->h, CURLOPT_CONNECT_TO, k->connect_to);
+    return k->connect_to && !named.failed &&
+                   curl_easy_setopt(k->h, CURLOPT_URL, named.p) == CURLE_OK
+               ? 0
+               : -ENOMEM;
+}
+
+static size_t data_cb(char *p, size_t size, size_t n, void *user)
+{
+    struct remote_call *k = user;
+    if (k->response.n + size * n > k->remote->cf.max_response)
+        return 0;
+    buf_add(&k->response, p, size * n);
+    return k->response.failed ? 0 : size * n;
+}
+
+static void done_cb(void *user, CURL *h, CURLcode result);
+
+/* Returns whether the request has been sent again. */
+static bool follow_redirect(struct remote_call *k, long status)
+{
+    const struct remote_config *cf = &k->remote->cf;
+    char *from = NULL, *to = NULL;
+    curl_easy_getinfo(k->h, CURLINFO_EFFECTIVE_URL, &from);
+    curl_easy_getinfo(k->h, CURLINFO_REDIRECT_URL, &to);
+    if (!from || !to || !k->redirects_left || (status == 303 && cf->redirects == REDIRECT_ONCE))
+        return false;
+    if (strncasecmp(from, "https:", 6) == 0 && strncasecmp(to, "https:", 6) != 0)
+        return false;
+    if (cf->redirects == REDIRECT_SAME_SERVER && !str_eq(origin_of(from), origin_of(to)))
+        return false;
+    k->redirects_left--;
+    buf_reset(&k->response);
+    return set_url(k, to) == 0 &&
+           curl_loop_start(k->remote->curl, k->h, done_cb, k, &k->transfer) == 0;
+}
+
+/* The text must be the same for each failure with one cause, because a change of it is reported.
+ * libcurl's texts for these errors have the time that has passed. */
+static const char *describe_failure(struct remote_call *k)
+{
+    char *url = NULL;
+    long system_error = 0;
+    curl_easy_getinfo(k->h, CURLINFO_EFFECTIVE_URL, &url);
+    curl_easy_getinfo(k->h, CURLINFO_OS_ERRNO, &system_error);
+    const struct str origin =
+        k->remote->socket ? str_of(k->remote->socket) : origin_of(nonull(url));
+    const char *at = memrchr(origin.p, '@', origin.n); /* A password may stand before it. */
+    const struct str peer = at ? str_n(at + 1, origin.n - (size_t)(at + 1 - origin.p)) : origin;
+    if (k->result == CURLE_COULDNT_CONNECT)
+        snprintf(k->error, sizeof(k->error), "cannot connect to " STR_FMT ": %s", STR_ARG(peer),
+                 strerror(system_error ? (int)system_error : ECONNREFUSED));
+    else if (k->result == CURLE_OPERATION_TIMEDOUT)
+        snprintf(k->error, sizeof(k->error), "the request to " STR_FMT " timed out", STR_ARG(peer));
+    else if (k->result == CURLE_WRITE_ERROR)
+        snprintf(k->error, sizeof(k->error), "the answer is longer than %zu MiB",
+                 k->remote->cf.max_response >> 20);
+    return *k->error ? k->error : curl_easy_strerror(k->result);
+}
+
+static void done_cb(void *user, CURL *h, CURLcode result)
 {
     struct remote_call *k = user;
     long status = 0;
+    k->transfer = NULL;
+    k->result = result;
     curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &status);
-    if (r != CURLE_OK)
-        k->cb(k->user, 0, str_of(k->error[0] ? k->error : curl_easy_strerror(r)));
+    if (result != CURLE_OK)
+        k->cb(k->user, 0, str_of(describe_failure(k)));
+    else if (follow_redirect(k, status))
+        return;
     else
-        k->cb(k->user, (int)status, k->answer.n ? buf_str(&k->answer) : str_of(""));
-    call_free(k);
+        k->cb(k->user, (int)status, k->response.n ? buf_str(&k->response) : str_of(""));
+    remote_cancel(k);
 }
 
-static void set_tls(const struct remote *c, CURL *h)
+static void set_tls(const struct remote *c, CURL *h, const char *ca)
 {
-    if (!c->cf.trusts_all && isempty(c->cf.ca_file) && isempty(c->cf.ca_path))
+    struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(nonull(ca)), CURL_BLOB_COPY};
+    curl_easy_setopt(h, CURLOPT_CAPATH, NULL); /* Its default is the machine's directory. */
+    curl_easy_setopt(h, CURLOPT_CAINFO, isempty(c->cf.ca_file) ? NULL : c->cf.ca_file);
+    if (blob.len)
+        curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &blob);
+    else if (!isempty(c->cf.ca_path))
+        ca_directory_use(c->cf.ca_path, h);
+    else if (isempty(c->cf.ca_file) && !c->cf.trusts_all)
         system_ca_use(curl_loop_system_ca(c->curl), h);
-    if (!isempty(c->cf.ca_file))
-        curl_easy_setopt(h, CURLOPT_CAINFO, c->cf.ca_file);
-    if (!isempty(c->cf.ca_path))
-        curl_easy_setopt(h, CURLOPT_CAPATH, c->cf.ca_path);
     curl_easy_setopt(h, CURLOPT_SSLCERT, c->cf.cert_file);
     curl_easy_setopt(h, CURLOPT_SSLKEY, c->cf.key_file);
     curl_easy_setopt(h, CURLOPT_SSL_VERIFYPEER, c->cf.trusts_all ? 0L : 1L);
     curl_easy_setopt(h, CURLOPT_SSL_VERIFYHOST, c->cf.trusts_all ? 0L : 2L);
-    curl_easy_setopt(h, CURLOPT_CONNECT_TO, c->connect_to);
 }
 
 static void set_options(const struct remote *c, struct remote_call *k,
-                        const struct remote_request *q, const char *url)
+                        const struct remote_request *q)
 {
-    nsec_t timeout = q->wait + (c->cf.timeout > 0 ? c->cf.timeout : DEFAULT_TIMEOUT);
-    curl_easy_setopt(k->h, CURLOPT_URL, url);
+    const bool is_get = streq(q->method, "GET");
+    if (c->cf.redirects == REDIRECT_ONCE)
+        k->redirects_left = 1;
+    else if (is_get && (c->cf.redirects == REDIRECT_SAME_SERVER || !k->headers))
+        k->redirects_left = 3;
     curl_easy_setopt(k->h, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(k->h, CURLOPT_PROXY, "");
-    curl_easy_setopt(k->h, CURLOPT_HTTPHEADER, k->headers);
-    curl_easy_setopt(k->h, CURLOPT_TIMEOUT_MS, (long)(timeout / NSEC_MSEC));
+    curl_easy_setopt(k->h, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(k->h, CURLOPT_PROXY, *c->base ? "" : NULL);
+    curl_easy_setopt(k->h, CURLOPT_ACCEPT_ENCODING, *c->base ? NULL : "");
+    curl_easy_setopt(k->h, CURLOPT_TIMEOUT_MS, (long)((q->wait + c->cf.timeout) / NSEC_MSEC));
+    curl_easy_setopt(k->h, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     curl_easy_setopt(k->h, CURLOPT_UNIX_SOCKET_PATH, c->socket);
     curl_easy_setopt(k->h, CURLOPT_USERPWD, c->cf.auth);
-    set_tls(c, k->h);
-    curl_easy_setopt(k->h, CURLOPT_WRITEFUNCTION, on_data);
+    set_tls(c, k->h, q->ca);
+    curl_easy_setopt(k->h, CURLOPT_WRITEFUNCTION, data_cb);
     curl_easy_setopt(k->h, CURLOPT_WRITEDATA, k);
     curl_easy_setopt(k->h, CURLOPT_ERRORBUFFER, k->error);
-    if (!streq(q->method, "GET")) {
+    if (!is_get) {
         curl_easy_setopt(k->h, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)k->request.n);
         curl_easy_setopt(k->h, CURLOPT_POSTFIELDS, nonull(k->request.p));
         curl_easy_setopt(k->h, CURLOPT_CUSTOMREQUEST, q->method);
     }
 }
 
-static int add_headers(struct remote_call *k, const struct remote_request *q)
+static int add_header(struct remote_call *k, const struct remote_header *header)
 {
-    for (size_t i = 0; i < ARRAY_LEN(q->headers); i++) {
-        cleanup_buf struct buf b = {0};
-        if (isempty(q->headers[i].value) || strpbrk(q->headers[i].value, "\r\n"))
-            continue;
-        buf_printf(&b, "%s: %s", q->headers[i].name, q->headers[i].value);
-        struct curl_slist *more = b.failed ? NULL : curl_slist_append(k->headers, b.p);
-        if (!more)
+    cleanup_buf struct buf b = {0};
+    if (isempty(header->value) || strpbrk(header->value, "\r\n"))
+        return 0;
+    buf_printf(&b, "%s: %s", header->name, header->value);
+    struct curl_slist *more = b.failed ? NULL : curl_slist_append(k->headers, b.p);
+    if (!more)
+        return -ENOMEM;
+    k->headers = more;
+    return curl_easy_setopt(k->h, CURLOPT_HTTPHEADER, more) == CURLE_OK ? 0 : -ENOMEM;
+}
+
+static int prepare(struct remote_call *k, const struct remote_request *q)
+{
+    cleanup_buf struct buf url = {0};
+    buf_add_str(&k->request, q->body);
+    buf_printf(&url, "%s%s", k->remote->base, q->path);
+    if (!k->h || k->request.failed || url.failed)
+        return -ENOMEM;
+    for (size_t i = 0; i < ARRAY_LEN(q->headers); i++)
+        if (add_header(k, &q->headers[i]) < 0)
             return -ENOMEM;
-        k->headers = more;
-    }
-    return 0;
+    set_options(k->remote, k, q);
+    int r = add_header(k, &(struct remote_header){"Accept", "application/json"});
+    return r < 0 ? r : set_url(k, url.p);
 }
 
 int remote_ask(struct remote *c, const struct remote_request *q, remote_answer_cb answer,
                void *user, struct remote_call **ret)
 {
-    cleanup_buf struct buf url = {0};
-    struct remote_call *k = calloc(1, sizeof(*k));
+    struct remote_call *k = malloc(sizeof(*k));
     if (!k)
         return -ENOMEM;
-    list_init(&k->node);
-    k->cb = answer;
-    k->user = user;
-    k->h = curl_easy_init();
-    buf_add_str(&k->request, q->body);
-    buf_printf(&url, "%s%s", c->base, q->path);
-    if (!k->h || k->request.failed || url.failed || add_headers(k, q) < 0) {
-        call_free(k);
-        return -ENOMEM;
-    }
-    set_options(c, k, q, url.p);
-    int r = curl_loop_start(c->curl, k->h, on_done, k, &k->transfer);
-    if (r < 0) {
-        call_free(k);
-        return r;
-    }
+    *k = (struct remote_call){.remote = c, .h = curl_easy_init(), .cb = answer, .user = user};
     list_add_tail(&c->calls, &k->node);
-    if (ret)
+    int r = prepare(k, q);
+    if (r == 0)
+        r = curl_loop_start(c->curl, k->h, done_cb, k, &k->transfer);
+    if (r < 0)
+        remote_cancel(k);
+    else if (ret)
         *ret = k;
-    return 0;
+    return r;
 }
 
 uint64_t remote_number(const struct remote_call *k, const char *header)
@@ -235,4 +296,9 @@ uint64_t remote_number(const struct remote_call *k, const char *header)
                    parse_u64(str_of(h->value), &n) == 0
                ? n
                : 0;
+}
+
+bool remote_is_absent(const struct remote_call *k)
+{
+    return k->result == CURLE_COULDNT_CONNECT || k->result == CURLE_COULDNT_RESOLVE_HOST;
 }

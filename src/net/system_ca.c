@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/system_ca.h"
 
+#include <fts.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <string.h>
@@ -57,4 +58,26 @@ void system_ca_use(struct system_ca *ca, CURL *h)
     curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, ca);
     curl_easy_setopt(h, CURLOPT_CAINFO, NULL);
     curl_easy_setopt(h, CURLOPT_CAPATH, NULL);
+}
+
+static CURLcode directory_context_cb(CURL *h unused_arg, void *ctx, void *path)
+{
+    char *const roots[] = {path, NULL};
+    FTS *tree = fts_open(roots, FTS_LOGICAL | FTS_NOCHDIR, NULL);
+    bool has_any = false;
+    for (const FTSENT *entry; tree && (entry = fts_read(tree));)
+        if (entry->fts_info == FTS_F)
+            has_any |= X509_STORE_load_file(SSL_CTX_get_cert_store(ctx), entry->fts_path);
+    if (tree)
+        fts_close(tree);
+    ERR_clear_error();
+    return has_any ? CURLE_OK : CURLE_SSL_CACERT_BADFILE;
+}
+
+void ca_directory_use(const char *path, CURL *h)
+{
+    if (curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, directory_context_cb) == CURLE_OK)
+        curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, path);
+    else
+        curl_easy_setopt(h, CURLOPT_CAPATH, path);
 }

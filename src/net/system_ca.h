@@ -19,4 +19,7 @@ void system_ca_use(struct system_ca *ca, CURL *h);
 /* This is the CURLOPT_SSL_CTX_FUNCTION that system_ca_use() sets, with a system_ca as `user`. A
  * function that replaces it must call it. */
 CURLcode system_ca_context_cb(CURL *h, void *ctx, void *user);
+/* Makes the handle trust the PEM files below the directory, whatever their names. They are read for
+ * each new connection. `path` must outlive the handle's transfers. */
+void ca_directory_use(const char *path, CURL *h);
 void system_ca_clear(struct system_ca *ca);

@@ -5,7 +5,7 @@
 #include <jansson.h>
 
 #include "login/oidc.h"
-#include "net/web.h"
+#include "net/remote.h"
 #include "rpc/messages_login.h"
 #include "server/documents.h"
 #include "server/grant.h"
@@ -16,7 +16,7 @@
 enum { AT_ONCE = 64, SENT_OUT = 1000 };
 
 struct logins {
-    struct curl_loop *web;
+    struct remote *web;
     struct documents known;
     struct sent_list sent;
     struct list running;
@@ -33,7 +33,8 @@ struct login {
     struct oidc_request request; /* of a browser: it has a nonce */
     const char *token, *access;
     json_t *claims;
-    struct web *web;
+    struct remote_call *web;
+    const char *requested; /* The URL of that request. */
     login_next next;
     const char *url, *ca; /* of the document that is asked for; NULL: it is none to keep */
 };
@@ -42,7 +43,7 @@ struct login {
 
 static void forget(struct login *l)
 {
-    l->web = web_cancel(l->web);
+    l->web = remote_cancel(l->web);
     json_decref(l->claims);
     l->claims = NULL;
     list_del(&l->link);
@@ -73,7 +74,7 @@ void login_end_all(struct server *s)
         give_up(list_item(all->running.next, struct login, link)->call);
     sent_free(&all->sent);
     documents_free(&all->known);
-    curl_loop_free(all->web);
+    remote_free(all->web);
     free(all);
     s->logins = NULL;
 }
@@ -103,24 +104,30 @@ static void make_token(struct login *l)
 
 /* --- what providers are asked --- */
 
-static void on_answer(void *ctx, int r, struct str body, const struct err *err)
+static void on_answer(void *ctx, int status, struct str body)
 {
     struct login *l = ctx;
+    struct err err = {{0}};
+    int r = 0;
     l->web = NULL; /* frees itself */
+    if (status == 0)
+        r = err_set(&err, -EIO, "%s: " STR_FMT, l->requested, STR_ARG(body));
+    else if (status != 200)
+        r = err_set(&err, -EPROTO, "%s: HTTP status %d", l->requested, status);
     if (r == 0 && l->url)
         documents_keep(&l->s->logins->known, l->url, l->ca, body, l->s->env->mono(l->s->env));
-    l->next(l, r, body, err);
+    l->next(l, r, status ? body : str_of(""), &err);
 }
 
-static void start(struct login *l, const struct web_request *q, login_next next)
+static void start(struct login *l, const struct remote_request *q, login_next next)
 {
     l->next = next;
-    l->web = q->url ? web_start(l->s->logins->web, q, on_answer, l) : NULL;
-    if (!l->web)
+    l->requested = q->path;
+    if (!q->path || remote_ask(l->s->logins->web, q, on_answer, l, &l->web) < 0)
         refuse(l, 503, "the provider cannot be asked", "out of memory");
 }
 
-static void ask(struct login *l, const struct web_request *q, login_next next)
+static void ask(struct login *l, const struct remote_request *q, login_next next)
 {
     l->url = NULL;
     start(l, q, next);
@@ -137,7 +144,7 @@ static void read_document(struct login *l, const char *url, const char *ca, logi
     if (known)
         next(l, 0, *known, &(struct err){{0}});
     else
-        start(l, &(struct web_request){.url = url, .ca = ca}, next);
+        start(l, &(struct remote_request){.method = "GET", .path = url, .ca = ca}, next);
 }
 
 static const char *provider_ca(const struct login *l)
@@ -180,10 +187,11 @@ static void verify(struct login *l, const struct jwt_keys *keys)
         make_token(l);
         return;
     }
-    struct web_request q = {
-        .url = l->provider.user_info,
+    struct remote_request q = {
+        .method = "GET",
+        .path = l->provider.user_info,
         .ca = provider_ca(l),
-        .header = arena_printf(l->call->arena, "Authorization: Bearer %s", l->access)};
+        .headers = {{"Authorization", arena_printf(l->call->arena, "Bearer %s", l->access)}}};
     ask(l, &q, on_user);
 }
 
@@ -278,10 +286,11 @@ static void ask_tokens(struct login *l)
         return;
     }
     const char *form = oidc_code_form(a, &l->provider, c, &l->request, args->code, assertion);
-    struct web_request q = {.url = l->provider.token,
-                            .ca = provider_ca(l),
-                            .form = nonull(form),
-                            .header = oidc_basic(a, &l->provider, c)};
+    struct remote_request q = {.method = "POST",
+                               .path = l->provider.token,
+                               .ca = provider_ca(l),
+                               .body = str_of(nonull(form)),
+                               .headers = {{"Authorization", oidc_basic(a, &l->provider, c)}}};
     ask(l, &q, on_tokens);
 }
 
@@ -324,13 +333,15 @@ static void ask_provider(struct login *l)
 
 static struct logins *logins_of(struct server *s)
 {
+    static const struct remote_config providers = {
+        .timeout = 10 * NSEC_SEC, .max_response = 1 << 20, .redirects = REDIRECT_PUBLIC};
     struct logins *all = s->logins ? s->logins : calloc(1, sizeof(*all));
     if (s->logins || !all)
         return all;
     list_init(&all->running);
     sent_init(&all->sent);
     documents_init(&all->known);
-    if (!(all->web = curl_loop_new(s->loop))) {
+    if (!(all->web = remote_new(s->loop, &providers))) {
         free(all);
         return NULL;
     }

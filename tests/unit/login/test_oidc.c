@@ -91,7 +91,7 @@ static void requests_carry_what_the_standard_wants(void **state)
                         "grant_type=authorization_code&code=c%26&redirect_uri=http%3A%2F%2F"
                         "localhost%3A1%2Fcb&code_verifier="
                         "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk");
-    assert_string_equal(oidc_basic(a, &p, &c), "Authorization: Basic bm8lMjBtYWQ6cyUzQTE=");
+    assert_string_equal(oidc_basic(a, &p, &c), "Basic bm8lMjBtYWQ6cyUzQTE=");
     p.secret_in_body = true;
     assert_null(oidc_basic(a, &p, &c));
     assert_non_null(strstr(oidc_code_form(a, &p, &c, &r, "c", NULL),
