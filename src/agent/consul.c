@@ -51,6 +51,8 @@ struct consul_config agent_consul_config(const struct agent_config *c)
         .trusts_all =
             !or_env_bool(c, "consul.verify_ssl", c->consul.verify_ssl, "CONSUL_HTTP_SSL_VERIFY"),
         .timeout = c->consul.timeout,
+        .is_named =
+            agent_config_names(c, "consul.address") || agent_config_names(c, "consul.token"),
     };
 }
 
@@ -252,7 +254,8 @@ int agent_consul_start(struct agent *a)
         k->keys = agent_keys_new(a, k->consul);
     if (!a->config->consul.auto_advertise)
         return 0;
-    k->keeper = consul_keeper_new(a->loop, &(struct consul_keeper_options){.consul = k->consul});
+    k->keeper = consul_keeper_new(
+        a->loop, &(struct consul_keeper_options){.consul = k->consul, .is_quiet = a->client});
     if (!k->keeper)
         return -ENOMEM;
     advertise_all(a);

@@ -76,6 +76,18 @@ static inline double val_as_double(struct val v)
 const char *val_type_name(struct val v);
 /* NULL when v is not a map or has no such key. */
 const struct val *val_get(struct val v, struct str key);
+/* Returns the value of the key, or null if there is none or `v` is not a map. */
+static inline struct val val_at(struct val v, const char *key)
+{
+    const struct val *found = val_get(v, str_of(key));
+    return found ? *found : val_null();
+}
+/* Returns the string value of the key, or "" if it has none. */
+static inline const char *val_text_at(struct val v, const char *key)
+{
+    const struct val found = val_at(v, key);
+    return found.type == VAL_STR ? nonull(found.s.p) : "";
+}
 /* Sorts entries in place by key and drops earlier duplicates; returns the map. */
 struct val val_map_of(struct val_entry *entries, size_t n);
 /* Deep structural equality; 1 and 1.0 are equal. */

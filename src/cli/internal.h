@@ -269,7 +269,7 @@ int job_list(struct cli *c);
 int job_list_of(struct cli *c, const char *path, const char *none); /* the jobs a path answers */
 int job_detail(struct cli *c, const char *prefix);
 /* Nothing where there are none. */
-void say_job_services(struct cli *c, const struct job *j);
+void say_job_services(struct cli *c, const struct job *j, const struct objs *allocs);
 void say_alloc_services(struct cli *c, const struct allocation *a);
 const char *service_address_text(struct cli *c, const struct service_registration *r);
 int alloc_detail(struct cli *c, const char *prefix);

@@ -251,7 +251,7 @@ int job_detail(struct cli *c, const char *prefix)
     print_reschedules(c, &evals, &allocs);
     if ((r = print_deployment(c, path)))
         return r;
-    say_job_services(c, j);
+    say_job_services(c, j, &allocs);
     print_allocs(c, j, &allocs);
     return 0;
 }

@@ -1,14 +1,78 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What `job status` and `alloc status` say of services. */
+/* What `job status` and `alloc status` say of services, and of failures outside of tasks. */
 #include "cli/verbs.h"
 #include "model/job_services.h"
 
-/* Consul's tell their own agent; where there is none, nobody. */
-static const char *consul_text(struct cli *c)
+static bool alloc_stub_is_live(const struct alloc_stub *a)
+{
+    return a->client_status == ALLOC_PENDING || a->client_status == ALLOC_RUNNING;
+}
+
+struct outage_row {
+    const char *task, *text;
+    const struct alloc_stub *first;
+    size_t count;
+};
+
+static void add_outage(struct cli *c, struct objs *rows, struct outage_row row)
+{
+    enum { ROWS_MAX = 20 };
+    OBJS_FOR (struct outage_row, other, *rows)
+        if (streq(other->task, row.task) && streq(other->text, row.text)) {
+            other->count++;
+            return;
+        }
+    struct outage_row *copy = rows->n < ROWS_MAX ? arena_memdup(c->arena, &row, sizeof(row)) : NULL;
+    if (copy)
+        (void)objs_add(c->arena, rows, copy);
+}
+
+/* Allocations with the same outage share a row. */
+static void say_outages(struct cli *c, const struct objs *allocs)
+{
+    struct objs rows = {0};
+    struct table t = {{0}};
+    OBJS_FOR (const struct alloc_stub, a, *allocs)
+        for (size_t i = 0; alloc_stub_is_live(a) && i < a->task_states.n; i++) {
+            const struct task_state *s = a->task_states.items[i].value;
+            for (size_t k = 0; s && k < s->outages.n; k++)
+                add_outage(c, &rows,
+                           (struct outage_row){a->task_states.items[i].key,
+                                               s->outages.items[k].value, a, 1});
+        }
+    table_head(&t, "Allocation|Task|Cause");
+    OBJS_FOR (const struct outage_row, row, rows)
+        table_row(&t,
+                  row->count == 1 ? id_short(c, &row->first->id)
+                                  : arena_printf(c->arena, "%s and %zu more",
+                                                 id_short(c, &row->first->id), row->count - 1),
+                  row->task, row->text);
+    if (rows.n)
+        say("%s\n%s", colorize(c, "\n[bold]Outages[reset]"), table_format(c->arena, &t));
+}
+
+static bool has_service_outage(const struct omap *task_states, const char *quoted_name)
+{
+    for (size_t i = 0; i < task_states->n; i++) {
+        const struct task_state *s = task_states->items[i].value;
+        const char *text = s ? nonull(smap_get(&s->outages, "services")) : "";
+        if (strstr(text, quoted_name) || has_suffix(text, "are affected)"))
+            return true;
+    }
+    return false;
+}
+
+/* The servers know nothing of services in Consul but what goes wrong with them. */
+static const char *consul_text(struct cli *c, const char *name, const struct objs *allocs)
 {
     struct objs l;
     const char *path = "/v1/nodes?per_page=1&filter=";
-    const char *filter = url_escape(c, "\"consul.version\" in Attributes");
+    const char *filter =
+        url_escape(c, "\"consul.version\" in Attributes or \"" CONSUL_DETECTED "\" in Attributes");
+    OBJS_FOR (const struct alloc_stub, a, *allocs)
+        if (alloc_stub_is_live(a) &&
+            has_service_outage(&a->task_states, arena_printf(c->arena, "\"%s\"", name)))
+            return "see Outages";
     if (api_get_list(c, &node_stub_schema, arena_printf(c->arena, "%s%s", path, filter), &l))
         return "in Consul";
     return l.n ? "in Consul" : "not registered: no node has Consul";
@@ -24,22 +88,22 @@ static bool is_known(const struct objs *found, const char *name)
 
 /* Those of the job that no registration speaks of. */
 static void add_others(struct cli *c, struct table *t, const struct objs *services,
-                       const struct objs *found)
+                       const struct objs *found, const struct objs *allocs)
 {
     OBJS_FOR (const struct service, s, *services) {
         bool ours = streq(s->provider, "nomad");
         if (is_known(found, s->name) || strstr(nonull(s->name), "${"))
             continue;
-        table_row(t, s->name, ours ? "not registered" : consul_text(c));
+        table_row(t, s->name, ours ? "not registered" : consul_text(c, s->name, allocs));
     }
 }
 
 static void add_others_of(struct cli *c, struct table *t, const struct task_group *g,
-                          const struct objs *found)
+                          const struct objs *found, const struct objs *allocs)
 {
-    add_others(c, t, &g->services, found);
+    add_others(c, t, &g->services, found, allocs);
     OBJS_FOR (const struct task, one, g->tasks)
-        add_others(c, t, &one->services, found);
+        add_others(c, t, &one->services, found, allocs);
 }
 
 void say_alloc_services(struct cli *c, const struct allocation *a)
@@ -48,6 +112,10 @@ void say_alloc_services(struct cli *c, const struct allocation *a)
     struct objs found = {0};
     struct table t = {{0}};
     const char *path = arena_printf(c->arena, "/v1/allocation/%s/services", UUID_Z(&a->id));
+    struct alloc_stub stub = {
+        .id = a->id, .client_status = a->client_status, .task_states = a->task_states};
+    const struct objs allocs = {(void *[]){&stub}, 1};
+    say_outages(c, &allocs);
     if (!g || !group_has_services(g) || alloc_client_terminal(a) ||
         api_get_list(c, &service_registration_schema, path, &found))
         return;
@@ -55,7 +123,7 @@ void say_alloc_services(struct cli *c, const struct allocation *a)
     OBJS_FOR (const struct service_registration, r, found)
         table_row(&t, r->name, service_address_text(c, r),
                   isempty(r->status) ? "registered" : r->status);
-    add_others_of(c, &t, g, &found);
+    add_others_of(c, &t, g, &found, &allocs);
     say("%s\n%s", colorize(c, "\n[bold]Services[reset]"), table_format(c->arena, &t));
 }
 
@@ -80,7 +148,7 @@ static const char *count_text(struct cli *c, const struct objs *found, size_t *i
                    : number(c, all);
 }
 
-void say_job_services(struct cli *c, const struct job *j)
+void say_job_services(struct cli *c, const struct job *j, const struct objs *allocs)
 {
     struct objs found = {0};
     struct table t = {{0}};
@@ -88,6 +156,7 @@ void say_job_services(struct cli *c, const struct job *j)
     const char *path = arena_printf(c->arena, "/v1/job/%s/services", url_escape(c, j->id));
     OBJS_FOR (const struct task_group, g, j->task_groups)
         any |= group_has_services(g);
+    say_outages(c, allocs);
     if (!any || j->stop || api_get_list(c, &service_registration_schema, path, &found))
         return;
     if (found.n)
@@ -98,6 +167,6 @@ void say_job_services(struct cli *c, const struct job *j)
         table_row(&t, r->name, count_text(c, &found, &i));
     }
     OBJS_FOR (const struct task_group, g, j->task_groups)
-        add_others_of(c, &t, g, &found);
+        add_others_of(c, &t, g, &found, allocs);
     say("%s\n%s", colorize(c, "\n[bold]Services[reset]"), table_format(c->arena, &t));
 }

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "net/remote.h"
+#include "net/outbox.h"
 
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
 
@@ -11,6 +11,8 @@ struct consul {
     struct remote *remote; /* whose calls are consul_call */
     struct arena *arena;   /* both: */
     const char *token, *ns;
+    struct outbox *outbox;
+    enum consul_edition edition;
 };
 
 struct consul *consul_new(uv_loop_t *loop, const struct consul_config *cf)
@@ -27,6 +29,7 @@ struct consul *consul_new(uv_loop_t *loop, const struct consul_config *cf)
     };
     struct consul *c = calloc(1, sizeof(*c));
     if (!c || !(c->arena = arena_new(0)) || !(c->remote = remote_new(loop, &there)) ||
+        !(c->outbox = outbox_new(loop, c->remote)) ||
         !(c->token = arena_strdup(c->arena, nonull(cf->token))) ||
         !(c->ns = arena_strdup(c->arena, nonull(cf->ns))))
         return consul_free(c);
@@ -37,24 +40,67 @@ struct consul *consul_free(struct consul *c)
 {
     if (!c)
         return NULL;
+    outbox_free(c->outbox);
     remote_free(c->remote);
     arena_free(c->arena);
     free(c);
     return NULL;
 }
 
-int consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
-                 void *user, struct consul_call **ret)
+void consul_set_edition(struct consul *c, enum consul_edition edition)
 {
-    const struct remote_request q = {
+    c->edition = edition;
+}
+
+enum consul_edition consul_edition(const struct consul *c)
+{
+    return c->edition;
+}
+
+/* Only Consul Enterprise has namespaces and partitions. The other edition refuses a request that
+ * names one. */
+const char *consul_tenancy(const struct consul *c, const char *name)
+{
+    return c->edition == CONSUL_COMMUNITY ||
+                   (c->edition == CONSUL_EDITION_UNKNOWN && streq(name, "default"))
+               ? NULL
+               : name;
+}
+
+static struct remote_request request_of(const struct consul *c, const struct consul_request *r)
+{
+    return (struct remote_request){
         .method = r->method,
         .path = r->path,
         .body = r->body,
         .headers = {{"X-Consul-Token", r->token ? r->token : c->token},
-                    {"X-Consul-Namespace", r->ns ? r->ns : c->ns}},
+                    {"X-Consul-Namespace", consul_tenancy(c, r->ns ? r->ns : c->ns)},
+                    {"X-Consul-Partition", consul_tenancy(c, r->partition)}},
         .wait = r->wait,
     };
+}
+
+int consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
+                 void *user, struct consul_call **ret)
+{
+    const struct remote_request q = request_of(c, r);
     return remote_ask(c->remote, &q, answer, user, (struct remote_call **)ret);
+}
+
+int consul_post(struct consul *c, const char *key, const struct consul_request *r, const char *what,
+                nsec_t until)
+{
+    const struct remote_request q = request_of(c, r);
+    return outbox_put(c->outbox, key, &q, what, until);
+}
+
+int consul_failure(int status, struct str body, struct err *err)
+{
+    const bool is_refusal = status >= 400 && status < 500 && status != 429;
+    while (body.n && (unsigned char)body.p[body.n - 1] <= ' ')
+        body.n--;
+    return err_set(err, is_refusal ? -EACCES : -EAGAIN, status ? "%d " STR_FMT : "%.0d" STR_FMT,
+                   status, STR_ARG(body));
 }
 
 int consul_ask(struct consul *c, const char *method, const char *path, struct str body,
@@ -85,4 +131,9 @@ void consul_cancel(struct consul_call *k)
 uint64_t consul_index(const struct consul_call *k)
 {
     return remote_number((const struct remote_call *)k, "X-Consul-Index");
+}
+
+bool consul_is_absent(const struct consul_call *k)
+{
+    return remote_is_absent((const struct remote_call *)k);
 }

@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "model/schema.h"
 
 /* Copied by consul_new(). NULL: none. */
@@ -13,6 +14,7 @@ struct consul_config {
     const char *token, *ns;
     const char *auth; /* "user:password" */
     const char *ca_file, *cert_file, *key_file;
+    bool is_named;   /* The agent's configuration has an address or a token for it. */
     bool ssl;        /* for an address without a scheme */
     bool trusts_all; /* no certificate is verified */
     nsec_t timeout;  /* of a call; 0: 5 s */
@@ -26,6 +28,12 @@ struct consul *consul_new(uv_loop_t *loop, const struct consul_config *cf);
  * NULL. */
 struct consul *consul_free(struct consul *c);
 
+enum consul_edition { CONSUL_EDITION_UNKNOWN, CONSUL_COMMUNITY, CONSUL_ENTERPRISE };
+void consul_set_edition(struct consul *c, enum consul_edition edition);
+enum consul_edition consul_edition(const struct consul *c);
+/* Returns the name of a namespace or partition, or NULL if this Consul must not be sent one. */
+const char *consul_tenancy(const struct consul *c, const char *name);
+
 /* status: HTTP's; 0: there was no answer, and `body` says why. Borrowed. */
 typedef void (*consul_answer_cb)(void *user, int status, struct str body);
 /* path: "/v1/agent/self"; body: JSON, or {0}. The answer comes later, once. -ENOMEM. */
@@ -37,7 +45,8 @@ struct consul_request {
     const char *method, *path;
     struct str body;
     const char *token, *ns; /* NULL: the configuration's; "": none */
-    nsec_t wait;            /* the answer may come so much later */
+    const char *partition;
+    nsec_t wait; /* the answer may come so much later */
 };
 struct consul_call;
 /* ret: valid until the end of `answer`. */
@@ -47,6 +56,14 @@ int consul_begin(struct consul *c, const struct consul_request *r, consul_answer
 void consul_cancel(struct consul_call *k);
 /* From inside `answer`: up to where it knows; 0: it does not say. */
 uint64_t consul_index(const struct consul_call *k);
+
+/* Returns whether nothing listens at Consul's address. It may only be called from `answer`. */
+bool consul_is_absent(const struct consul_call *k);
+/* Sends a request whose response nobody waits for, as outbox_put() does. */
+int consul_post(struct consul *c, const char *key, const struct consul_request *r, const char *what,
+                nsec_t until);
+/* Describes a failed request in Consul's words. Returns -EACCES for a refusal, or else -EAGAIN. */
+int consul_failure(int status, struct str body, struct err *err);
 
 /* Returns whether a key, name or ID has "." or ".." between slashes. As part of a URL it would lead
  * to another endpoint, and the request would carry the agent's token and certificate there. Pure.

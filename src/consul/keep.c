@@ -3,391 +3,382 @@
 
 #include <errno.h>
 
-#include "base/hash.h"
-#include "base/list.h"
 #include "base/log.h"
+#include "base/percent.h"
+#include "base/uuid.h"
 #include "consul/service.h"
 #include "model/json.h"
-#include "net/curl_loop.h"
+#include "net/sync_set.h"
 
-#define LOOK_MS 30000
-#define RETRY_MS 5000
-#define SOON_MS 20
+#define COMPARE_INTERVAL (30 * NSEC_SEC)
+#define POLL_PAUSE (500 * NSEC_MSEC)
 #define LEAVE_MS 1000
-#define FRESH NSEC_SEC /* checks that were read so lately are not read again */
-#define CALLS_MAX 8
 
 struct kept {
-    struct list node, queue_node;
-    struct consul_keeper *of;
-    char *id;
+    struct sync_item item;
+    struct list node;
+    struct consul_keeper *keeper;
     struct buf body;
-    bool going, wrong, busy; /* to be deregistered; not as it should be; being told */
-    bool changed;            /* while it was being told */
+    bool is_dropped;
+    bool is_registered; /* Consul has accepted or listed it with this body. */
+    char id[];
 };
 
 struct consul_keeper {
     struct consul_keeper_options o;
-    uv_timer_t timer;
+    struct sync_set set;
     struct list all;
-    struct list
-        queue; /* kept.queue_node: every service that is wrong and not busy, and maybe more */
     struct map by_id;
-    size_t calls;
-    bool there, settled, asking, failed;
-    void (*gone)(void *user); /* NULL: its owner stays */
+    bool is_settled, is_gone;
+    void (*gone)(void *user); /* consul_drop_all() sets it. */
     void *gone_user;
-    nsec_t looked_at;    /* monotonic; 0: never */
-    struct arena *arena; /* what it answered last */
-    struct val services, checks;
+
+    struct loop_timer *timer;
+    nsec_t poll_at, polled_at, compare_at, compared_at; /* Monotonic. */
+    bool is_polling;
+    unsigned failures;
+    char *error;         /* Why the last poll has failed, or NULL. */
+    struct arena *arena; /* It owns `checks`, and is NULL unless the last poll has succeeded. */
+    struct val checks;
+    struct buf services; /* The listing of a poll that waits for the checks. */
 };
 
-static void on_timer(uv_timer_t *t);
+/* ---- registrations ---- */
 
-static void look_within(struct consul_keeper *k, uint64_t ms)
+static void kept_free(struct kept *s)
 {
-    if (k->gone)
-        return;
-    if (!uv_is_active((uv_handle_t *)&k->timer) || uv_timer_get_due_in(&k->timer) > ms)
-        uv_timer_start(&k->timer, on_timer, ms, 0);
-}
-
-static struct kept *kept_free(struct kept *s)
-{
-    if (!s)
-        return NULL;
-    if (s->id && map_get(&s->of->by_id, str_of(s->id)) == s)
-        map_del(&s->of->by_id, str_of(s->id));
+    map_del(&s->keeper->by_id, str_of(s->id));
     list_del(&s->node);
-    list_del(&s->queue_node);
-    free(s->id);
     buf_free(&s->body);
+    free(s->item.error);
     free(s);
-    return NULL;
 }
 
-/* ---- telling ---- */
-
-static void push(struct consul_keeper *k);
-
-static void set_wrong(struct kept *s, bool wrong)
+static struct kept *find_or_add(struct consul_keeper *k, const char *id)
 {
-    s->wrong = wrong;
-    if (wrong && list_empty(&s->queue_node))
-        list_add_tail(&s->of->queue, &s->queue_node);
-}
-
-static void on_gone(uv_timer_t *t)
-{
-    const struct consul_keeper *k = container_of(t, struct consul_keeper, timer);
-    k->gone(k->gone_user);
-}
-
-/* With ACLs, Consul 1.7 reports an unknown service with status 500 instead of 404. */
-static bool is_unknown_service(int status, struct str body)
-{
-    return status == 404 || (status == 500 && str_has_prefix(body, "Unknown service"));
-}
-
-static void on_told(void *user, int status, struct str body)
-{
-    struct kept *s = user;
-    struct consul_keeper *k = s->of;
-    bool well = status == 200 || (s->going && is_unknown_service(status, body));
-    k->calls--;
-    s->busy = false;
-    if (!well) {
-        if (!k->failed)
-            log_warn("consul", "service %s cannot be %s: %d " STR_FMT, s->id,
-                     s->going ? "deregistered" : "registered", status, STR_ARG(body));
-        k->failed = true;
-        set_wrong(s, s->wrong);
-        look_within(k, RETRY_MS);
-        return;
+    struct kept *s = map_get_or_create(&k->by_id, id, offsetof(struct kept, id));
+    if (s && !s->keeper) {
+        s->keeper = k;
+        /* The IDs of one allocation begin alike, so allocations take turns. */
+        s->item.flow = hash_bytes(id, strnlen(id, strlen(CONSUL_TASK_PREFIX) + UUID_TEXT_LEN), 0);
+        list_add_tail(&k->all, &s->node);
     }
-    set_wrong(s, s->changed);
-    s->changed = false;
-    if (s->going && !s->wrong)
-        kept_free(s);
-    push(k);
-    if (k->gone && list_empty(&k->all)) /* not from inside of a call, which it may cancel */
-        uv_timer_start(&k->timer, on_gone, 0, 0);
-}
-
-static int tell(struct consul_keeper *k, struct kept *s)
-{
-    cleanup_buf struct buf path = {0};
-    if (!s->going)
-        return consul_ask(k->o.consul, "PUT",
-                          "/v1/agent/service/register?replace-existing-checks=true",
-                          buf_str(&s->body), on_told, s);
-    char *id = curl_easy_escape(NULL, s->id, 0);
-    buf_printf(&path, "/v1/agent/service/deregister/%s", nonull(id));
-    curl_free(id);
-    return path.failed ? -ENOMEM
-                       : consul_ask(k->o.consul, "PUT", path.p, (struct str){0}, on_told, s);
-}
-
-static void push(struct consul_keeper *k)
-{
-    while (!list_empty(&k->queue) && k->calls < CALLS_MAX && !k->failed) {
-        struct kept *s = list_item(k->queue.next, struct kept, queue_node);
-        list_del(&s->queue_node);
-        if (!s->wrong || s->busy)
-            continue;
-        if (tell(k, s) < 0) {
-            set_wrong(s, true);
-            look_within(k, RETRY_MS);
-            return;
-        }
-        s->busy = true;
-        k->calls++;
-    }
-}
-
-/* ---- looking ---- */
-
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
-    return found ? *found : val_null();
-}
-
-static bool is_there(const struct consul_keeper *k, const struct kept *s)
-{
-    cleanup_arena struct arena *a = arena_new(0);
-    struct val body;
-    struct err err;
-    return a && val_from_json(a, buf_str(&s->body), &body, &err) == 0 &&
-           consul_service_is_there(body, at(k->services, s->id), k->checks);
-}
-
-static struct kept *add(struct consul_keeper *k, const char *id)
-{
-    struct kept *s = calloc(1, sizeof(*s));
-    if (!s)
-        return NULL;
-    s->of = k;
-    list_init(&s->node);
-    list_init(&s->queue_node);
-    s->id = strdup(id);
-    if (!s->id || map_put(&k->by_id, str_of(s->id), s, NULL) < 0)
-        return kept_free(s);
-    list_add_tail(&k->all, &s->node);
     return s;
 }
 
-/* Of an agent that died before it could say so. */
-static void find_leftovers(struct consul_keeper *k)
+static void gone_cb(void *user)
 {
-    for (size_t i = 0; k->services.type == VAL_MAP && i < k->services.map.n; i++) {
-        const char *id = k->services.map.entries[i].key.p;
-        /* Such an ID cannot be deregistered, and the attempt would hold up all other requests. */
-        if (consul_name_leaves_path(str_of(id)))
+    struct consul_keeper *k = user;
+    sync_set_pause(&k->set, true);
+    k->is_gone = true;
+    k->gone(k->gone_user);
+}
+
+static void response_cb(void *user, int status, struct str body)
+{
+    struct kept *s = user;
+    struct consul_keeper *k = s->keeper;
+    struct err err;
+    /* With ACLs, Consul 1.7 reports an unknown service with status 500 instead of 404. */
+    const bool is_unknown =
+        status == 404 || (status == 500 && str_has_prefix(body, "Unknown service"));
+    const bool is_accepted = status == 200 || (s->is_dropped && is_unknown);
+    (void)consul_failure(status, body, &err);
+    const bool differs = sync_item_finish(&k->set, &s->item, is_accepted ? NULL : err.text);
+    s->is_registered = s->item.state == SYNC_DONE && !s->is_dropped;
+    if (!status)
+        consul_poll_checks(k); /* If that fails too, it pauses all requests. */
+    else if (differs && !is_accepted)
+        log_warn("consul", "service %s cannot be %s: %s", s->id,
+                 s->is_dropped ? "deregistered" : "registered", err.text);
+    if (s->is_dropped && s->item.state == SYNC_DONE)
+        kept_free(s);
+    else if (k->o.responded && (differs || s->is_registered))
+        k->o.responded(k->o.user, s->id);
+    if (k->gone && !k->is_gone && list_empty(&k->all))
+        loop_timer_start(k->timer, gone_cb, 0);
+}
+
+static void send_service(struct sync_set *set unused_arg, struct sync_item *item)
+{
+    struct kept *s = container_of(item, struct kept, item);
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf path = {0};
+    struct consul_request r = {.method = "PUT"};
+    struct val body;
+    if (s->is_dropped) {
+        buf_addz(&path, "/v1/agent/service/deregister/");
+        percent_encode(&path, str_of(s->id));
+    } else {
+        buf_addz(&path, "/v1/agent/service/register?replace-existing-checks=true");
+        r.body = buf_str(&s->body);
+    }
+    if (a && val_from_json(a, buf_str(&s->body), &body, NULL) == 0)
+        r.ns = val_at(body, "Namespace").type == VAL_STR ? val_text_at(body, "Namespace") : NULL;
+    r.path = path.p;
+    if (path.failed || consul_begin(s->keeper->o.consul, &r, response_cb, s, NULL) < 0)
+        response_cb(s, 0, str_of(strerror(ENOMEM)));
+}
+
+static void change(struct kept *s)
+{
+    s->is_registered = false;
+    sync_item_change(&s->keeper->set, &s->item);
+}
+
+static void drop(struct kept *s)
+{
+    if (!s || s->is_dropped)
+        return;
+    s->is_dropped = true;
+    change(s);
+}
+
+/* ---- polls ---- */
+
+static void poll_cb(void *user);
+
+static void poll_within(struct consul_keeper *k, nsec_t delay)
+{
+    const nsec_t at = now_mono() + delay;
+    if (k->gone || (loop_timer_is_set(k->timer) && k->poll_at <= at))
+        return;
+    k->poll_at = at;
+    loop_timer_start(k->timer, poll_cb, (uint64_t)((delay + NSEC_MSEC - 1) / NSEC_MSEC));
+}
+
+/* An earlier agent may have ended before it could deregister a service. */
+static void drop_leftovers(struct consul_keeper *k, struct val services)
+{
+    for (size_t i = 0; !isempty(k->o.prefix) && i < services.map.n; i++) {
+        const char *id = services.map.entries[i].key.p;
+        if (!has_prefix(id, k->o.prefix) || map_get(&k->by_id, str_of(id)) ||
+            consul_name_leaves_path(str_of(id)) || (k->o.is_held && k->o.is_held(k->o.user, id)))
             continue;
-        struct kept *s =
-            isempty(k->o.prefix) || !has_prefix(id, k->o.prefix) || map_get(&k->by_id, str_of(id))
-                ? NULL
-                : add(k, id);
-        if (!s)
-            continue;
-        s->going = true;
-        set_wrong(s, true);
+        struct kept *s = find_or_add(k, id);
+        if (s)
+            val_to_json(services.map.entries[i].value, &s->body, 0); /* It has the namespace. */
+        drop(s);
     }
 }
 
 static void compare(struct consul_keeper *k)
 {
-    if (!k->settled)
+    cleanup_arena struct arena *a = arena_new(0);
+    struct val services, body;
+    if (!a || val_from_json(a, buf_str(&k->services), &services, NULL) < 0 ||
+        services.type != VAL_MAP)
         return;
-    find_leftovers(k);
+    drop_leftovers(k, services);
     list_for_each (it, &k->all) {
         struct kept *s = list_item(it, struct kept, node);
-        if (!s->wrong && !s->busy && !s->going)
-            set_wrong(s, !is_there(k, s));
+        cleanup_arena struct arena *own = s->item.state == SYNC_DONE ? arena_new(0) : NULL;
+        if (!own || val_from_json(own, buf_str(&s->body), &body, NULL) < 0)
+            continue;
+        const bool was_registered = s->is_registered;
+        s->is_registered = consul_service_is_there(body, val_at(services, s->id), k->checks);
+        if (!s->is_registered)
+            change(s);
+        else if (!was_registered && k->o.responded)
+            k->o.responded(k->o.user, s->id);
     }
-    k->failed = false;
-    push(k);
 }
 
-static void looked(struct consul_keeper *k, bool there)
+static void end_poll(struct consul_keeper *k, const char *error, bool is_absent)
 {
-    k->asking = false;
-    if (k->there != there)
-        log_info("consul", there ? "Consul's agent answers" : "Consul's agent does not answer");
-    k->there = there;
-    k->looked_at = now_mono();
-    look_within(k, there ? LOOK_MS : RETRY_MS);
-    if (there)
+    static const struct retry_policy policy = {NSEC_SEC, 5 * NSEC_SEC};
+    if (!k->o.is_quiet && error && !streq(error, k->error))
+        log_at(is_absent && !k->arena ? LOGL_DEBUG : LOGL_WARN, "consul",
+               "Consul's agent is unavailable: %s", error);
+    if (!k->o.is_quiet && !error && (k->error || !k->polled_at))
+        log_info("consul", "Consul's agent answers");
+    free(k->error);
+    k->error = error ? strdup(error) : NULL;
+    k->is_polling = false;
+    k->polled_at = now_mono();
+    if (error) {
+        k->arena = arena_free(k->arena);
+        k->checks = val_null();
+        k->compare_at = 0; /* It may come back without its state. */
+    } else {
+        k->failures = 0;
+    }
+    if (!error && k->services.n)
         compare(k);
-    if (k->o.looked)
-        k->o.looked(k->o.user);
+    buf_free(&k->services);
+    sync_set_pause(&k->set, error);
+    poll_within(k, error ? retry_delay(&policy, &k->failures) : MAX(k->compare_at - now_mono(), 0));
+    if (k->o.polled)
+        k->o.polled(k->o.user);
 }
 
-static void on_checks(void *user, int status, struct str body)
+static void fail_poll(struct consul_keeper *k, int status, struct str body)
+{
+    struct err err;
+    (void)consul_failure(status, status == 200 ? str_of("the answer is not Consul's") : body, &err);
+    end_poll(k, err.text, !status && str_has_prefix(body, "cannot connect"));
+}
+
+static void request_list(struct consul_keeper *k, const char *path, consul_answer_cb cb)
+{
+    const bool has_namespaces = consul_edition(k->o.consul) == CONSUL_ENTERPRISE;
+    const struct consul_request r = {
+        .method = "GET", .path = path, .ns = has_namespaces ? "*" : NULL};
+    if (consul_begin(k->o.consul, &r, cb, k, NULL) < 0)
+        end_poll(k, strerror(ENOMEM), false);
+}
+
+static void checks_cb(void *user, int status, struct str body)
 {
     struct consul_keeper *k = user;
-    struct err err;
-    looked(k, status == 200 && val_from_json(k->arena, body, &k->checks, &err) == 0);
-}
-
-static void on_services(void *user, int status, struct str body)
-{
-    struct consul_keeper *k = user;
-    struct err err;
-    arena_free(k->arena);
-    k->arena = arena_new(0);
-    k->services = k->checks = val_null();
-    if (status != 200 || !k->arena || val_from_json(k->arena, body, &k->services, &err) < 0 ||
-        consul_ask(k->o.consul, "GET", "/v1/agent/checks", (struct str){0}, on_checks, k) < 0)
-        looked(k, false);
-}
-
-static void on_timer(uv_timer_t *t)
-{
-    struct consul_keeper *k = container_of(t, struct consul_keeper, timer);
-    if (k->asking)
-        return;
-    k->asking =
-        consul_ask(k->o.consul, "GET", "/v1/agent/services", (struct str){0}, on_services, k) == 0;
-    if (!k->asking)
-        look_within(k, RETRY_MS);
-}
-
-void consul_look(struct consul_keeper *k)
-{
-    if (k->asking)
-        return;
-    if (k->looked_at && now_mono() - k->looked_at < FRESH) {
-        if (k->o.looked)
-            k->o.looked(k->o.user);
+    cleanup_arena struct arena *a = arena_new(0);
+    struct val checks;
+    if (status != 200 || !a || val_from_json(a, body, &checks, NULL) < 0 ||
+        checks.type != VAL_MAP) {
+        fail_poll(k, status, body);
         return;
     }
-    look_within(k, 0);
+    arena_free(k->arena);
+    k->arena = take_ptr(a);
+    k->checks = checks;
+    end_poll(k, NULL, false);
 }
 
-/* ---- for the owner ---- */
+static void services_cb(void *user, int status, struct str body)
+{
+    struct consul_keeper *k = user;
+    if (status != 200) {
+        fail_poll(k, status, body);
+        return;
+    }
+    buf_add_str(&k->services, body);
+    request_list(k, "/v1/agent/checks", checks_cb);
+}
+
+static void poll_cb(void *user)
+{
+    struct consul_keeper *k = user;
+    const bool compares = k->compare_at <= now_mono();
+    if (k->is_polling)
+        return;
+    k->is_polling = true;
+    if (compares) {
+        k->compared_at = now_mono();
+        k->compare_at = k->compared_at + COMPARE_INTERVAL;
+    }
+    if (compares && k->is_settled)
+        request_list(k, "/v1/agent/services", services_cb);
+    else
+        request_list(k, "/v1/agent/checks", checks_cb);
+}
+
+void consul_poll_checks(struct consul_keeper *k)
+{
+    if (!k->is_polling && !k->error)
+        poll_within(k, MAX(k->polled_at + POLL_PAUSE - now_mono(), 0));
+}
+
+void consul_compare_soon(struct consul_keeper *k)
+{
+    k->compare_at = MIN(k->compare_at, k->compared_at + 5 * NSEC_SEC);
+    poll_within(k, MAX(k->compare_at - now_mono(), 0));
+}
+
+/* ---- the owner's functions ---- */
 
 struct consul_keeper *consul_keeper_new(uv_loop_t *loop, const struct consul_keeper_options *o)
 {
+    static const struct sync_ops ops = {
+        .send = send_service, .retry = {NSEC_SEC, 30 * NSEC_SEC}, .max_sending = 8};
     struct consul_keeper *k = calloc(1, sizeof(*k));
     if (!k)
         return NULL;
     k->o = *o;
     list_init(&k->all);
-    list_init(&k->queue);
-    uv_timer_init(loop, &k->timer);
-    look_within(k, SOON_MS);
+    if (sync_set_init(&k->set, loop, &ops) < 0 || !(k->timer = loop_timer_new(loop, k)))
+        return consul_keeper_free(k);
+    sync_set_pause(&k->set, true);
+    poll_within(k, 0);
     return k;
-}
-
-static void on_closed(uv_handle_t *h)
-{
-    free(container_of((uv_timer_t *)h, struct consul_keeper, timer));
 }
 
 struct consul_keeper *consul_keeper_free(struct consul_keeper *k)
 {
     if (!k)
         return NULL;
-    while (!list_empty(&k->all))
-        kept_free(list_item(k->all.next, struct kept, node));
+    sync_set_clear(&k->set);
+    list_for_each_safe (it, &k->all)
+        kept_free(list_item(it, struct kept, node));
     map_free(&k->by_id);
+    loop_timer_free(k->timer);
     arena_free(k->arena);
-    uv_close((uv_handle_t *)&k->timer, on_closed);
+    buf_free(&k->services);
+    free(k->error);
+    free(k);
     return NULL;
 }
 
 int consul_keep(struct consul_keeper *k, const char *id, struct str body)
 {
-    struct kept *s = map_get(&k->by_id, str_of(id));
-    if (s && !s->going && str_eq(buf_str(&s->body), body))
-        return 0;
-    if (!s && !(s = add(k, id)))
+    struct kept *s = find_or_add(k, id);
+    if (!s)
         return -ENOMEM;
+    if (!s->is_dropped && str_eq(buf_str(&s->body), body))
+        return 0;
     buf_reset(&s->body);
     buf_add_str(&s->body, body);
-    s->going = false;
-    set_wrong(s, k->settled); /* before, the first look tells what is there already */
-    s->changed = s->busy;
-    if (k->there)
-        push(k);
+    s->is_dropped = false;
+    if (k->is_settled) /* Otherwise the first comparison decides. */
+        change(s);
     return s->body.failed ? -ENOMEM : 0;
 }
 
 void consul_drop(struct consul_keeper *k, const char *id)
 {
-    struct kept *s = map_get(&k->by_id, str_of(id));
-    if (!s || s->going)
-        return;
-    s->going = true;
-    set_wrong(s, true);
-    s->changed = s->busy;
-    if (k->there)
-        push(k);
+    drop(map_get(&k->by_id, str_of(id)));
 }
 
 void consul_drop_all(struct consul_keeper *k, void (*gone)(void *user), void *user)
 {
-    bool told = k->there && !list_empty(&k->all);
-    list_for_each (it, &k->all) {
-        struct kept *s = list_item(it, struct kept, node);
-        s->going = true;
-        set_wrong(s, true);
-        s->changed = s->busy;
-    }
+    list_for_each (it, &k->all)
+        drop(list_item(it, struct kept, node));
     k->gone = gone;
     k->gone_user = user;
-    uv_timer_start(&k->timer, on_gone, told ? LEAVE_MS : 0, 0);
-    if (told)
-        push(k);
+    loop_timer_start(k->timer, gone_cb, k->arena && !list_empty(&k->all) ? LEAVE_MS : 0);
 }
 
 void consul_settle(struct consul_keeper *k)
 {
-    if (k->settled)
+    if (k->is_settled)
         return;
-    k->settled = true;
-    look_within(k, SOON_MS);
+    k->is_settled = true;
+    k->compare_at = 0;
+    poll_within(k, 0);
 }
 
 bool consul_is_there(const struct consul_keeper *k)
 {
-    return k->there;
+    return k->arena;
 }
 
-static const char *of_check(const struct consul_keeper *k, const char *id, const char *field)
+const char *consul_poll_error(const struct consul_keeper *k)
 {
-    struct val v = at(at(k->checks, id), field);
-    return v.type == VAL_STR ? v.s.p : NULL;
+    return k->error;
 }
 
-const char *consul_check_status(const struct consul_keeper *k, const char *id)
+bool consul_has_service(const struct consul_keeper *k, const char *id)
 {
-    return of_check(k, id, "Status");
+    const struct kept *s = map_get(&k->by_id, str_of(id));
+    return s && s->is_registered && consul_is_there(k);
 }
 
-const char *consul_check_output(const struct consul_keeper *k, const char *id)
+const char *consul_service_error(const struct consul_keeper *k, const char *id)
 {
-    return of_check(k, id, "Output");
+    const struct kept *s = map_get(&k->by_id, str_of(id));
+    return s ? s->item.error : NULL;
 }
 
-static void on_check_told(void *user unused_arg, int status unused_arg, struct str body unused_arg)
+struct val consul_find_check(const struct consul_keeper *k, const char *id)
 {
-}
-
-void consul_tell_check(struct consul_keeper *k, const char *id, const char *status,
-                       const char *output)
-{
-    cleanup_buf struct buf path = {0}, body = {0};
-    struct json_writer w = json_writer(&body, 0);
-    jw_obj_begin(&w);
-    jw_key(&w, "Status");
-    jw_str(&w, status);
-    jw_key(&w, "Output");
-    jw_str(&w, output);
-    jw_obj_end(&w);
-    buf_printf(&path, "/v1/agent/check/update/%s", id);
-    if (!path.failed && !body.failed) /* else its TTL tells */
-        (void)consul_ask(k->o.consul, "PUT", path.p, buf_str(&body), on_check_told, k);
+    return val_at(k->checks, id);
 }

@@ -1,42 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Services that Consul's agent is to have: told at once, looked after every half minute, told again
- * if it has lost or changed one, and taken away when nobody wants them any more. Consul may be
- * absent as long as it likes. */
+/* Keeps services registered with the local Consul agent. A change is sent at once. Every 30 seconds
+ * the keeper lists Consul's services, and repairs what Consul has lost or others have changed.
+ * Consul may be unreachable for any time. */
 #pragma once
 #include "consul/consul.h"
 
 struct consul_keeper;
 
+/* The callbacks may be NULL. */
 struct consul_keeper_options {
-    struct consul *consul;      /* borrowed; freed before the keeper is */
-    const char *prefix;         /* whatever else has such an id goes, see consul_settle() */
-    void (*looked)(void *user); /* the agent was asked for its checks; NULL is fine */
+    struct consul *consul; /* It is borrowed, and must be freed before the keeper. */
+    /* After consul_settle(), other services whose ID has this prefix are deregistered, unless
+     * `is_held` returns true for them. */
+    const char *prefix;
+    bool (*is_held)(void *user, const char *id);
+    /* A poll of Consul's checks has succeeded or failed. */
+    void (*polled)(void *user);
+    /* Consul has accepted the service, or the reason for its refusal has changed. */
+    void (*responded)(void *user, const char *id);
     void *user;
+    bool is_quiet; /* Somebody else logs whether Consul is reachable. */
 };
 
-/* NULL: memory. */
+/* Returns NULL when memory is short. */
 struct consul_keeper *consul_keeper_new(uv_loop_t *loop, const struct consul_keeper_options *o);
-/* What is registered stays. Then run the loop. Accepts NULL; returns NULL. */
+/* The services stay registered. Accepts NULL and returns NULL. */
 struct consul_keeper *consul_keeper_free(struct consul_keeper *k);
 
-/* From now on, with this body (consul/service.h). Cheap if nothing is new. Nothing is told before
- * consul_settle(). -ENOMEM. */
+/* Registers a service with a body from consul/service.h. An unchanged body causes no request.
+ * Returns 0 or -ENOMEM. */
 int consul_keep(struct consul_keeper *k, const char *id, struct str body);
-/* Not any more. */
 void consul_drop(struct consul_keeper *k, const char *id);
-/* The owner goes: none is to stay. Calls back once none does, and after a second in any case. */
+/* Deregisters all services. Calls back when that is done, or after a second. */
 void consul_drop_all(struct consul_keeper *k, void (*gone)(void *user), void *user);
-/* All that an earlier agent may have registered was said: what Consul has of it stays untouched,
- * and the rest of it may go. */
+/* Declares that the services which an earlier agent may have registered have all been passed to
+ * consul_keep(). Those that Consul still has are not registered again. */
 void consul_settle(struct consul_keeper *k);
 
-/* Does it answer? False before it did for the first time. */
+/* Returns whether the last poll has succeeded. */
 bool consul_is_there(const struct consul_keeper *k);
-/* "passing", ..., when it was last asked; NULL: it knows none of that id. */
-const char *consul_check_status(const struct consul_keeper *k, const char *id);
-const char *consul_check_output(const struct consul_keeper *k, const char *id);
-/* Asks for all checks, unless it did so within the last second; `looked` follows in any case. */
-void consul_look(struct consul_keeper *k);
-/* What this agent found itself, of a check with a TTL. */
-void consul_tell_check(struct consul_keeper *k, const char *id, const char *status,
-                       const char *output);
+/* Returns why the last poll has failed, or NULL. */
+const char *consul_poll_error(const struct consul_keeper *k);
+/* Returns whether Consul is known to have the service as it was passed to consul_keep(). */
+bool consul_has_service(const struct consul_keeper *k, const char *id);
+/* Returns why Consul has not accepted the service, or NULL. */
+const char *consul_service_error(const struct consul_keeper *k, const char *id);
+/* Returns the check as the last poll has listed it, or null. */
+struct val consul_find_check(const struct consul_keeper *k, const char *id);
+/* Polls the checks soon, but at most twice a second. */
+void consul_poll_checks(struct consul_keeper *k);
+/* A check is missing, so Consul may have lost its state. The next poll lists the services too,
+ * unless that was done within the last five seconds. */
+void consul_compare_soon(struct consul_keeper *k);

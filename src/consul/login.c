@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "consul/consul.h"
 #include "model/json.h"
 
 void consul_login_write(const struct consul_login *l, struct buf *ret)
@@ -38,8 +39,7 @@ int consul_login_read(struct arena *a, int status, struct str body, const char *
     struct val v;
     nsec_t until = 0;
     if (status != 200)
-        return err_set(err, status >= 400 && status < 500 && status != 429 ? -EACCES : -EAGAIN,
-                       status ? "%d " STR_FMT : "%.0d" STR_FMT, status, STR_ARG(body));
+        return consul_failure(status, body, err);
     int r = val_from_json(a, body, &v, err);
     if (r == -ENOMEM)
         return r;

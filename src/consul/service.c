@@ -163,13 +163,16 @@ void consul_service_write(const struct consul_service *s, struct buf *out)
     jw_obj_end(&w);
 }
 
-/* ---- comparing ---- */
-
-static struct val at(struct val v, const char *key)
+void consul_check_result_write(const char *status, const char *output, struct buf *out)
 {
-    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
-    return found ? *found : val_null();
+    struct json_writer w = json_writer(out, 0);
+    jw_obj_begin(&w);
+    put_text(&w, "Status", status);
+    put_text(&w, "Output", output);
+    jw_obj_end(&w);
 }
+
+/* ---- comparing ---- */
 
 static bool is_nothing(struct val v)
 {
@@ -199,28 +202,28 @@ static bool has_all(struct val wanted, struct val there)
  * of Consul do not report the type. */
 static bool check_is_there(struct val wanted, struct val there)
 {
-    struct val type = at(there, "Type");
+    struct val type = val_at(there, "Type");
     if (type.type != VAL_STR || !type.s.n)
         return there.type == VAL_MAP;
-    return str_eqz(type.s, "ttl") == !is_nothing(at(wanted, "TTL"));
+    return str_eqz(type.s, "ttl") == !is_nothing(val_at(wanted, "TTL"));
 }
 
 bool consul_service_is_there(struct val body, struct val there, struct val checks)
 {
-    struct val own = at(body, "Checks"), override = at(body, "EnableTagOverride");
-    if (there.type != VAL_MAP || !is_same(at(body, "Name"), at(there, "Service")) ||
-        !is_same(at(body, "Address"), at(there, "Address")) ||
-        !is_same(at(body, "Port"), at(there, "Port")) ||
-        !is_same(at(body, "Meta"), at(there, "Meta")) ||
-        !is_same(override, at(there, "EnableTagOverride")) ||
-        !has_all(at(body, "TaggedAddresses"), at(there, "TaggedAddresses")) ||
-        !has_all(at(body, "Weights"), at(there, "Weights")))
+    struct val own = val_at(body, "Checks"), override = val_at(body, "EnableTagOverride");
+    if (there.type != VAL_MAP || !is_same(val_at(body, "Name"), val_at(there, "Service")) ||
+        !is_same(val_at(body, "Address"), val_at(there, "Address")) ||
+        !is_same(val_at(body, "Port"), val_at(there, "Port")) ||
+        !is_same(val_at(body, "Meta"), val_at(there, "Meta")) ||
+        !is_same(override, val_at(there, "EnableTagOverride")) ||
+        !has_all(val_at(body, "TaggedAddresses"), val_at(there, "TaggedAddresses")) ||
+        !has_all(val_at(body, "Weights"), val_at(there, "Weights")))
         return false;
-    if (is_nothing(override) && !is_same(at(body, "Tags"), at(there, "Tags")))
+    if (is_nothing(override) && !is_same(val_at(body, "Tags"), val_at(there, "Tags")))
         return false;
     for (size_t i = 0; own.type == VAL_LIST && i < own.list.n; i++)
         if (!check_is_there(own.list.items[i],
-                            at(checks, nonull(at(own.list.items[i], "CheckID").s.p))))
+                            val_at(checks, nonull(val_at(own.list.items[i], "CheckID").s.p))))
             return false;
     return true;
 }

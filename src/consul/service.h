@@ -35,5 +35,7 @@ struct consul_service {
 
 /* The body of /v1/agent/service/register. */
 void consul_service_write(const struct consul_service *s, struct buf *out);
+/* The body of /v1/agent/check/update. */
+void consul_check_result_write(const char *status, const char *output, struct buf *out);
 /* body: such a text, read; there: of /v1/agent/services; checks: all of /v1/agent/checks. */
 bool consul_service_is_there(struct val body, struct val there, struct val checks);

@@ -22,6 +22,7 @@ static const struct field registration_fields[] = {
     F(13, tagged_addresses, "TaggedAddresses", NULL, FT_SMAP, B, .flags = FF_OMIT),
     F(14, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(15, modify_index, "ModifyIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
+    F(16, phase, "Phase", NULL, FT_STR, B, .flags = FF_OMIT),
 };
 SCHEMA(service_registration_schema, "ServiceRegistration", registration_fields);
 #undef S

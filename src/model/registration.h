@@ -12,6 +12,7 @@ struct service_registration {
     const char *address;
     int64_t port;       /* 0: none */
     const char *status; /* of its checks, REGISTRATION_...; "": it has none */
+    const char *phase;  /* Why a critical instance is expected to pass soon, or "". */
     struct smap meta, tagged_addresses;
     uint64_t create_index, modify_index;
 };
@@ -19,5 +20,9 @@ struct service_registration {
 enum { REGISTRATION_KEY_MAX = 480 };
 #define REGISTRATION_PASSING "passing"
 #define REGISTRATION_CRITICAL "critical"
+/* No check of the instance has failed since its task first started. */
+#define REGISTRATION_STARTING "starting"
+/* The instance was passing, and its task is being restarted on purpose. */
+#define REGISTRATION_RESTARTING "restarting"
 
 extern const struct schema service_registration_schema;

@@ -4,22 +4,10 @@
 #include "model/json.h"
 #include "vault/ask.h"
 
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = val_get(v, str_of(key));
-    return found ? *found : val_null();
-}
-
-static const char *text_at(struct val v, const char *key)
-{
-    struct val x = at(v, key);
-    return x.type == VAL_STR ? x.s.p : "";
-}
-
 /* A number of seconds; some engines write numbers as text. */
 static nsec_t seconds_at(struct val v, const char *key)
 {
-    struct val x = at(v, key);
+    struct val x = val_at(v, key);
     int64_t n = 0;
     if (x.type == VAL_INT)
         n = x.i;
@@ -31,7 +19,7 @@ static nsec_t seconds_at(struct val v, const char *key)
 /* {"errors": ["1 error occurred:\n\t* permission denied\n\n"]} */
 static void add_errors(struct buf *b, struct val answer)
 {
-    struct val errors = at(answer, "errors");
+    struct val errors = val_at(answer, "errors");
     for (size_t i = 0; errors.type == VAL_LIST && i < errors.list.n; i++) {
         if (errors.list.items[i].type != VAL_STR)
             continue;
@@ -51,10 +39,10 @@ static void add_errors(struct buf *b, struct val answer)
 static int refuse(int status, struct val answer, struct err *err)
 {
     cleanup_buf struct buf b = {0};
-    int r = status == 404                                     ? -ENOENT
-            : status == 403 || status == 401                  ? -EACCES
-            : status == 429 || status >= 472 || status == 412 ? -EAGAIN
-                                                              : -EINVAL;
+    int r = status == 404                                                     ? -ENOENT
+            : status == 403 || status == 401                                  ? -EACCES
+            : status < 400 || status == 412 || status == 429 || status >= 472 ? -EAGAIN
+                                                                              : -EINVAL;
     add_errors(&b, answer);
     return err_set(err, r, "HTTP status %d%s%s", status, b.n ? ": " : "", nonull(b.p));
 }
@@ -72,43 +60,55 @@ int vault_read(struct arena *a, int status, struct str body, struct vault_answer
         return refuse(status, all, err);
     if (r < 0 || (body.n && all.type != VAL_MAP))
         return err_set(err, -EAGAIN, "the answer is not Vault's");
-    struct val auth = at(all, "auth"), from = auth.type == VAL_MAP ? auth : all,
-               renewable = at(from, "renewable");
+    struct val auth = val_at(all, "auth"), from = auth.type == VAL_MAP ? auth : all,
+               renewable = val_at(from, "renewable");
     *ret = (struct vault_answer){
         .all = all,
-        .data = at(all, "data"),
-        .lease_id = text_at(all, "lease_id"),
+        .data = val_at(all, "data"),
+        .lease_id = val_text_at(all, "lease_id"),
         .lease = seconds_at(from, "lease_duration"),
         .renewable = renewable.type == VAL_BOOL && renewable.b,
-        .token = text_at(auth, "client_token"),
+        .token = val_text_at(auth, "client_token"),
     };
     return 0;
 }
 
+bool vault_says_revoked(int r, const struct err *err)
+{
+    static const char *const texts[] = {"invalid token", "bad token", "invalid lease",
+                                        "lease not found", "lease expired"};
+    for (size_t i = 0; r != -EAGAIN && i < ARRAY_LEN(texts); i++)
+        if (strstr(err->text, texts[i]))
+            return true;
+    return false;
+}
+
 static bool is_rotated(const struct vault_answer *s)
 {
-    return isempty(s->lease_id) && at(s->data, "rotation_period").type != VAL_NULL;
+    return isempty(s->lease_id) && (val_at(s->data, "rotation_period").type != VAL_NULL ||
+                                    val_at(s->data, "rotation_schedule").type != VAL_NULL);
 }
 
 nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now)
 {
     nsec_t end = seconds_at(s->data, "expiration"), id_ttl = seconds_at(s->data, "secret_id_ttl");
-    if (!isempty(s->lease_id))
+    if (!isempty(s->lease_id) || !isempty(s->token))
         return s->lease;
-    if (at(s->data, "certificate").type == VAL_STR && end > now)
+    if (val_at(s->data, "certificate").type == VAL_STR && end > now)
         return end - now;
-    if (at(s->data, "secret_id").type == VAL_STR && id_ttl > 0)
+    if (val_at(s->data, "secret_id").type == VAL_STR && id_ttl > 0)
         return id_ttl;
-    return is_rotated(s) ? seconds_at(s->data, "ttl") : 0;
+    return is_rotated(s) ? seconds_at(s->data, "ttl")
+                         : seconds_at(val_at(s->all, "wrap_info"), "ttl");
 }
 
 nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise)
 {
     nsec_t life = vault_secret_life(s, now);
-    if (is_rotated(s)) /* there is no other one before */
-        return life + NSEC_SEC;
+    if (is_rotated(s)) /* there is no other one before, unless an operator rotates it */
+        return MIN(life + NSEC_SEC, otherwise);
     if (life > 0)
-        return vault_due(life);
+        return life - life / 3;
     /* What a store says of its lease is how long its readers may keep it. */
     return isempty(s->lease_id) && s->lease > 0 ? MIN(s->lease, otherwise) : otherwise;
 }
@@ -116,6 +116,6 @@ nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherw
 bool vault_is_deleted(const struct vault_answer *s, nsec_t now)
 {
     nsec_t when;
-    const char *text = text_at(at(s->data, "metadata"), "deletion_time");
+    const char *text = val_text_at(val_at(s->data, "metadata"), "deletion_time");
     return *text && time_parse_rfc3339(str_of(text), &when) == 0 && when <= now;
 }

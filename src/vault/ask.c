@@ -7,7 +7,9 @@
 #include "base/name.h"
 #include "model/json.h"
 
-const struct vault_ask vault_ask_renew_token = {"POST", "/v1/auth/token/renew-self", {"{}", 2}},
+const struct vault_ask vault_ask_lookup_token = {.method = "GET",
+                                                 .path = "/v1/auth/token/lookup-self"},
+                       vault_ask_renew_token = {"POST", "/v1/auth/token/renew-self", {"{}", 2}},
                        vault_ask_revoke_token = {"POST", "/v1/auth/token/revoke-self", {"{}", 2}};
 
 static int finish(struct arena *a, const char *method, const char *path, const struct buf *body,
@@ -58,7 +60,7 @@ int vault_ask_token(struct arena *a, const char *role, const struct strs *polici
         ret);
 }
 
-int vault_ask_renew_lease(struct arena *a, const char *lease_id, struct vault_ask *ret)
+int vault_ask_lease(struct arena *a, const char *lease_id, bool renews, struct vault_ask *ret)
 {
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
@@ -66,7 +68,7 @@ int vault_ask_renew_lease(struct arena *a, const char *lease_id, struct vault_as
     jw_key(&w, "lease_id");
     jw_str(&w, lease_id);
     jw_obj_end(&w);
-    return finish(a, "POST", "/v1/sys/leases/renew", &b, ret);
+    return finish(a, "POST", renews ? "/v1/sys/leases/renew" : "/v1/sys/leases/lookup", &b, ret);
 }
 
 /* ---- paths ---- */

@@ -21,7 +21,8 @@ int vault_ask_login(struct arena *a, const char *method_path, const char *role, 
  * path, so one that is not a name is refused with -EINVAL. */
 int vault_ask_token(struct arena *a, const char *role, const struct strs *policies,
                     struct vault_ask *ret);
-extern const struct vault_ask vault_ask_renew_token, vault_ask_revoke_token; /* the asker's own */
+extern const struct vault_ask vault_ask_lookup_token, vault_ask_renew_token,
+    vault_ask_revoke_token; /* the asker's own */
 
 /* Returns whether the text can be sent as a namespace, which Vault puts in front of the path. NULL
  * and "" are valid. */
@@ -47,7 +48,8 @@ int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
 /* Returns whether a write to this path of a template logs in at an auth method. `ns` may be NULL.
  */
 bool vault_path_is_login(const char *ns, const char *path);
-int vault_ask_renew_lease(struct arena *a, const char *lease_id, struct vault_ask *ret);
+/* Renews the lease, or only looks it up. */
+int vault_ask_lease(struct arena *a, const char *lease_id, bool renews, struct vault_ask *ret);
 
 /* ---- answers ---- */
 
@@ -64,18 +66,15 @@ struct vault_answer {
  * texts are Vault's own. */
 int vault_read(struct arena *a, int status, struct str body, struct vault_answer *ret,
                struct err *err);
+/* Returns whether that failure of vault_read() says that the token or lease no longer exists. */
+bool vault_says_revoked(int r, const struct err *err);
 
 /* ---- time ---- */
 
-/* Two thirds of it: when something that ends is renewed or asked for anew. */
-static inline nsec_t vault_due(nsec_t length)
-{
-    return length - length / 3;
-}
 /* How long it is good from `now` on (wall clock); 0: it says of no end. */
 nsec_t vault_secret_life(const struct vault_answer *s, nsec_t now);
-/* After which time a secret is asked for anew, by its lease, certificate or rotation; `otherwise`
- * where it says nothing. now: wall clock. */
+/* Returns after which time a secret is renewed or read again: two thirds of its life, or its next
+ * rotation. A secret that can change at any time is read again after `otherwise` at the latest. */
 nsec_t vault_secret_next(const struct vault_answer *s, nsec_t now, nsec_t otherwise);
 /* Its KV store says that this version was deleted. */
 bool vault_is_deleted(const struct vault_answer *s, nsec_t now);

@@ -3,7 +3,14 @@
 
 #include <errno.h>
 
-#include "vault/revoke.h"
+#include "base/err.h"
+#include "net/outbox.h"
+
+struct vault {
+    struct vault_config cf;
+    struct remote *remote;
+    struct outbox *revocations;
+};
 
 struct vaults {
     struct arena *arena; /* all */
@@ -31,9 +38,9 @@ struct vaults *vaults_new(uv_loop_t *loop, const struct objs *configs)
         return vaults_free(all);
     OBJS_FOR (const struct vault_config, cf, *configs) {
         struct vault *v = &all->items[all->n++];
-        v->revocations.loop = loop;
-        list_init(&v->revocations.all);
-        if (copy_config(all->arena, cf, &v->cf) < 0 || !(v->remote = remote_new(loop, &cf->there)))
+        if (copy_config(all->arena, cf, &v->cf) < 0 ||
+            !(v->remote = remote_new(loop, &cf->there)) ||
+            !(v->revocations = outbox_new(loop, v->remote)))
             return vaults_free(all);
     }
     return all;
@@ -44,7 +51,7 @@ struct vaults *vaults_free(struct vaults *all)
     if (!all)
         return NULL;
     for (size_t i = 0; i < all->n; i++) {
-        revocations_end(&all->items[i].revocations);
+        outbox_free(all->items[i].revocations);
         remote_free(all->items[i].remote);
     }
     arena_free(all->arena);
@@ -66,7 +73,36 @@ struct vault *vaults_find(const struct vaults *all, const char *cluster)
     return NULL;
 }
 
+const struct vault_config *vault_config_of(const struct vault *v)
+{
+    return &v->cf;
+}
+
+static struct remote_request request_of(const struct vault *v, const struct vault_ask *q,
+                                        const char *token, const char *ns)
+{
+    return (struct remote_request){
+        .method = q->method,
+        .path = q->path,
+        .body = q->body,
+        .headers = {{"X-Vault-Token", token},
+                    {"X-Vault-Namespace", isempty(ns) ? v->cf.ns : ns},
+                    {"X-Vault-Request", "true"}}, /* A listener of Vault Agent may require it. */
+    };
+}
+
+int vault_send(struct vault *v, const struct vault_ask *q, const char *token, const char *ns,
+               remote_answer_cb answer, void *user, struct remote_call **ret)
+{
+    const struct remote_request r = request_of(v, q, token, ns);
+    return remote_ask(v->remote, &r, answer, user, ret);
+}
+
 int vault_revoke(struct vault *v, const char *token, const char *ns, nsec_t until)
 {
-    return revocations_add(&v->revocations, v, token, ns, until);
+    const struct remote_request r = request_of(v, &vault_ask_revoke_token, token, ns);
+    struct err what;
+    err_set(&what, 0, "revoke a task's token in Vault \"%s\"", v->cf.name);
+    return outbox_put(v->revocations, token, &r, what.text,
+                      until ? until : now_wall() + 24 * NSEC_HOUR);
 }

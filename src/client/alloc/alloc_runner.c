@@ -144,7 +144,7 @@ static void encode_record(void *runner, struct buf *out)
     struct alloc_deployment_status health = alloc_runner_verdict(ar);
     rec.health = &health;
     rec.network = ar->home.network ? &ar->home.network->status : NULL;
-    out->failed = !a;
+    out->failed = !a || (ar->allocs->ops->record && ar->allocs->ops->record(ar, a, &rec) < 0);
     for (size_t i = 0; !out->failed && i < ar->home.n_tasks; i++) {
         struct task_record *t = model_new(&task_record_schema, a);
         out->failed = !t || task_runner_record(&ar->home.tasks[i], a, t) < 0 ||
@@ -700,8 +700,10 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         if (!ar->ready)
             return;
     }
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
         steps_retry(&ar->home.tasks[i].steps);
+        task_announce_tokens(&ar->home.tasks[i]);
+    }
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         if (t[i].begin && (ar->ready || ar->home.tasks[i].fsm.killed))
             task_runner_event(&ar->home.tasks[i], &(struct task_fsm_event){.type = TFE_BEGIN});

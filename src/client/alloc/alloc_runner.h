@@ -21,8 +21,10 @@ struct allocs_ops {
     /* It has a slice, or nothing of it runs any more: the others may use less, or more. */
     void (*share)(struct alloc_runner *ar);
     void (*looked)(struct alloc_runner *ar); /* the deferred pass has decided about it */
-    /* Since when all checks of its services let a deployment go on; 0: not now; 1: it has none. */
+    /* Returns since when its services let a deployment continue, as checks_passing_since() does. */
     nsec_t (*passing_since)(const struct alloc_runner *ar);
+    /* Adds what the modules above keep in its record. It may be NULL. Returns 0 or -ENOMEM. */
+    int (*record)(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec);
     void (*forget)(struct alloc_runner *ar); /* it and its tasks are about to be freed */
 };
 
@@ -152,6 +154,12 @@ struct alloc_runner {
 static inline bool alloc_runner_is_stopping(const struct alloc_runner *ar)
 {
     return ar->removed || ar->timed_out || ar->home.alloc->desired_status != ALLOC_RUN;
+}
+
+/* Returns whether its directory, slice and network are there. */
+static inline bool alloc_runner_is_set_up(const struct alloc_runner *ar)
+{
+    return ar->ready && !ar->setup_failed && ar->home.group;
 }
 
 int alloc_runner_new(struct allocs *all, const struct allocation *alloc, struct alloc_runner **ret);

@@ -6,9 +6,10 @@
 #include "base/name.h"
 #include "client/check/checks_impl.h"
 
-void checks_use_consul(struct checks *cs, struct consul_keeper *k)
+void checks_use_consul(struct checks *cs, struct consul_keeper *k, bool is_present)
 {
     cs->consul = k;
+    cs->has_consul = is_present;
 }
 
 /* Consul connects from the host's network as its own user and follows every redirect. */
@@ -30,36 +31,83 @@ bool check_consul_may_run(const struct check *c)
            !network_agent_port_setting(&h->env->config, to->port);
 }
 
-/* One that Consul does not know yet is asked for again. */
-static void hear(struct check *c)
+void check_distrust_consul(struct check *c)
+{
+    c->distrust_until = now_mono() + c->check->interval + c->check->timeout;
+}
+
+/* Consul gives a check no output before it has run it. */
+static bool read_result(const struct check *c, struct check_finding *ret)
 {
     cleanup_buf struct buf id = {0};
     const struct consul_keeper *k = c->of->all->consul;
-    const char *status = consul_check_status(k, check_consul_id(c, &id));
-    const char *text = status ? consul_check_output(k, id.p) : NULL;
-    const struct check_finding f = {.status = check_status_of(str_of(status)),
-                                    .text = isempty(text) ? "nomad: Consul runs it" : text};
+    const struct val listed = consul_find_check(k, check_consul_id(c, &id));
+    ret->status = check_status_of(str_of(val_text_at(listed, "Status")));
+    ret->text = val_text_at(listed, "Output");
+    if (listed.type != VAL_MAP && consul_has_service(k, c->instance->id))
+        consul_compare_soon(c->of->all->consul);
+    return consul_has_service(k, c->instance->id) && ret->status != CHECK_PENDING && *ret->text &&
+           now_mono() >= c->distrust_until;
+}
+
+static void take_poll(struct check *c)
+{
+    const nsec_t now = now_mono();
+    struct check_finding f = {0};
+    const bool has_result = read_result(c, &f);
     list_del(&c->asking_node);
-    if (f.status != CHECK_PENDING) {
+    if (has_result && c->due <= now) {
         check_found(c, &f);
         return;
     }
-    nsec_t now = now_mono();
-    c->due = check_next_due(c->due, c->check->interval, now);
+    if (has_result)
+        check_take_result(c, &f);
+    else
+        c->lets_since = 0;
+    if (c->due <= now)
+        c->due = check_next_due(c->due, c->check->interval, now);
     check_wait(c, now);
 }
 
-void checks_consul_looked(struct checks *cs, struct allocs *all)
+void checks_consul_polled(struct checks *cs)
 {
-    bool news = cs->had_consul != consul_is_there(cs->consul);
-    cs->had_consul = consul_is_there(cs->consul);
-    for (struct list *it = all->all.next; news && it != &all->all; it = it->next) {
-        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->checks) /* they count, or do not count any more */
-            allocs_soon(all, ar);
-    }
     while (!list_empty(&cs->asking))
-        hear(list_item(cs->asking.next, struct check, asking_node));
+        take_poll(list_item(cs->asking.next, struct check, asking_node));
+}
+
+static const char *namespace_of(const struct alloc_runner *ar, const struct service_instance *is)
+{
+    const struct task_runner *tr = is->task ? task_home_find(&ar->home, is->task) : NULL;
+    const struct consul_access *access =
+        tr ? task_consul(ar->home.group, tr->task) : ar->home.group->consul;
+    struct consul *consul = ar->home.env->consul;
+    return access && !isempty(access->ns) && consul_edition(consul) == CONSUL_ENTERPRISE
+               ? access->ns
+               : NULL;
+}
+
+/* A result that Consul does not get is outdated by the next one, or by the check's TTL. */
+void check_report_to_consul(const struct check *c)
+{
+    cleanup_buf struct buf path = {0}, body = {0};
+    if (!c->in_consul || c->run_by_consul || !c->has_result || c->state.status == CHECK_PENDING ||
+        !consul_has_service(c->of->all->consul, c->instance->id))
+        return;
+    consul_check_result_write(check_status_name(c->state.status), nonull(c->text), &body);
+    buf_printf(&path, "/v1/agent/check/update/" CONSUL_CHECK_PREFIX "%s", c->id);
+    const struct consul_request r = {.method = "PUT",
+                                     .path = path.p,
+                                     .body = buf_str(&body),
+                                     .ns = namespace_of(c->of->ar, c->instance)};
+    if (!path.failed && !body.failed)
+        (void)consul_post(c->of->all->env->consul, c->id, &r, NULL,
+                          now_wall() + c->check->interval);
+}
+
+void checks_consul_registered(const struct alloc_runner *ar, const char *id)
+{
+    for (const struct check *c = check_first_of_service(ar, id); c; c = c->next_of_service)
+        check_report_to_consul(c);
 }
 
 int checks_consul_body(const struct alloc_runner *ar, const struct service_instance *is,
@@ -71,6 +119,7 @@ int checks_consul_body(const struct alloc_runner *ar, const struct service_insta
     struct consul_service to = {.id = is->id,
                                 .name = is->name,
                                 .address = is->address,
+                                .ns = namespace_of(ar, is),
                                 .port = is->port,
                                 .tags = is->tags,
                                 .meta = is->meta,

@@ -3,6 +3,7 @@
  * that works, nor the other way round, before it has looked. */
 #include "base/log.h"
 #include "client/check/checks_impl.h"
+#include "model/registration.h"
 
 int checks_index_record(const char *record, struct map *ret)
 {
@@ -22,6 +23,11 @@ enum check_status checks_recall(const struct map *index, const char *id)
     return status ? check_status_of(str_n(status, strcspn(status, "\n"))) : CHECK_PENDING;
 }
 
+bool checks_recall_restarting(const struct map *index, const char *id)
+{
+    return has_prefix(nonull(map_get(index, str_of(id))), REGISTRATION_RESTARTING);
+}
+
 void checks_remember(struct alloc_checks *ac)
 {
     struct alloc_runner *ar = ac->ar;
@@ -29,7 +35,9 @@ void checks_remember(struct alloc_checks *ac)
     ac->unrecorded = false;
     list_for_each (it, &ac->list) {
         const struct check *c = list_item(it, struct check, node);
-        if (c->state.status != CHECK_PENDING)
+        if (c->restarting_until && c->state.status <= CHECK_CRITICAL)
+            buf_printf(&b, "%s " REGISTRATION_RESTARTING "\n", c->id);
+        else if (c->has_result && c->state.status != CHECK_PENDING)
             buf_printf(&b, "%s %s\n", c->id, check_status_name(c->state.status));
     }
     char *text = b.n ? buf_steal(&b) : NULL;

@@ -106,9 +106,3 @@ bool check_lets_pass(const struct service_check *c, enum check_status s)
         return ignores || streq(c->on_update, "ignore_warnings");
     return s == CHECK_PASSING || (s == CHECK_CRITICAL && ignores);
 }
-
-enum check_status check_worse(enum check_status a, enum check_status b)
-{
-    enum check_status worst = MIN(a, b);
-    return worst == CHECK_PENDING ? CHECK_CRITICAL : worst;
-}

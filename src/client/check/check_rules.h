@@ -45,6 +45,3 @@ bool check_restarts_due(struct check_restarts *r, const struct service_check *c,
 
 /* Does a deployment go on with this one? `on_update` says what it overlooks. */
 bool check_lets_pass(const struct service_check *c, enum check_status s);
-/* Of a service with these checks: the worst; CHECK_PASSING without any. Where one is pending, it
- * counts as critical: nobody has seen the service work. */
-enum check_status check_worse(enum check_status a, enum check_status b);

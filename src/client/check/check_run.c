@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/log.h"
+#include "client/alloc/alloc_health.h"
 #include "client/check/checks_impl.h"
 
 static void on_due(void *user);
@@ -14,15 +15,28 @@ static void on_due(void *user);
 #define TURN (100 * NSEC_MSEC)
 #define BEHIND_MAX_MS 100
 
+/* A deployment or a drain waits for the allocation's health. */
+static bool is_awaited(const struct alloc_runner *ar)
+{
+    const bool has_deployment = !uuid_is_zero(&ar->home.alloc->deployment_id);
+    return ar->health == TRI_UNSET && (has_deployment || ar->job->job->type == JOB_SERVICE) &&
+           now_wall() - MAX(ar->received_at, ar->resumed_at) <
+               alloc_health_times(ar->home.group, has_deployment).healthy_deadline;
+}
+
+/* Consul runs its checks on a beat of its own, so an awaited result is polled for. */
 void check_wait(struct check *c, nsec_t now)
 {
-    nsec_t at = (MAX(c->due, now) / TURN + 1) * TURN;
+    const bool polls = c->run_by_consul && !c->problem && check_counts(c) && c->subject.may_run &&
+                       is_awaited(c->of->ar);
+    nsec_t at = ((polls ? now : MAX(c->due, now)) / TURN + 1) * TURN;
     env_timer_start(c->timer, on_due, (uint64_t)((at - now) / NSEC_MSEC));
 }
 
 /* ---- restarts ---- */
 
-/* Like a failure of the task: its restart policy decides. Of a group's service all tasks do. */
+/* Like a failure of the task: its restart policy decides. A group's check that names no task
+ * restarts all that run. */
 static void restart_tasks(struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
@@ -32,7 +46,7 @@ static void restart_tasks(struct check *c)
     const struct task_fsm_event e = {.type = TFE_RESTART, .by_policy = true, .note = &n};
     for (size_t i = 0; i < h->n_tasks; i++) {
         struct task_fsm_event copy = e;
-        if (h->tasks[i].fsm.state == TFS_RUNNING && (!c->tr || c->tr == &h->tasks[i]))
+        if (h->tasks[i].fsm.state == TFS_RUNNING && (!c->about || c->about == &h->tasks[i]))
             task_runner_event(&h->tasks[i], &copy);
     }
 }
@@ -51,10 +65,8 @@ static void note_state(struct check *c, bool changed)
 {
     struct alloc_runner *ar = c->of->ar;
     bool lets = check_lets_pass(c->check, c->state.status);
-    if (lets && !c->lets_since)
-        c->lets_since = c->at;
-    else if (!lets)
-        c->lets_since = 0;
+    changed |= lets != (c->lets_since != 0);
+    c->lets_since = !lets ? 0 : c->lets_since ?: c->at;
     if (!changed)
         return;
     log_debug("client", "alloc_id=%s service=%s: check \"%s\" is %s: %s", UUID_Z(&ar->home.id),
@@ -70,6 +82,46 @@ static enum check_status status_of_finding(const struct check *c, const struct c
     return c->in_consul && f->http_status == 429 ? CHECK_WARNING : f->status;
 }
 
+static bool update_status(struct check *c, const struct check_finding *f)
+{
+    if (!c->run_by_consul)
+        return check_state_add(&c->state, c->check, status_of_finding(c, f));
+    const bool changed = c->state.status != f->status; /* Consul has applied the thresholds. */
+    c->state.status = f->status;
+    return changed;
+}
+
+/* Returns whether the phase of the check's service may have changed. */
+static bool update_phase(struct check *c)
+{
+    const bool works = c->state.status > CHECK_CRITICAL, was_starting = c->is_starting;
+    const nsec_t was_restarting = c->restarting_until;
+    const bool is_first_pass = works && c->subject.started && c->awaits_pass;
+    if (is_first_pass)
+        c->time_to_pass = MIN(MAX(c->at - c->subject.started, 0), 10 * NSEC_MIN);
+    c->awaits_pass &= !is_first_pass;
+    c->is_starting &= !c->subject.started || c->state.status == CHECK_PENDING;
+    if (!c->subject.is_restarting && (is_first_pass || c->at > c->restarting_until))
+        c->restarting_until = 0;
+    return was_starting != c->is_starting || was_restarting != c->restarting_until;
+}
+
+/* Before its task first starts, a check that fails is still pending. */
+void check_take_result(struct check *c, const struct check_finding *f)
+{
+    c->at = now_wall();
+    c->http_status = f->http_status;
+    set_text(c, f->text);
+    if (c->is_starting && !c->subject.started && f->status == CHECK_CRITICAL &&
+        c->state.status == CHECK_PENDING)
+        return;
+    bool changed = update_status(c, f) || !c->has_result;
+    changed |= update_phase(c);
+    c->has_result = true;
+    note_state(c, changed);
+    check_report_to_consul(c);
+}
+
 void check_found(void *user, const struct check_finding *f)
 {
     struct check *c = user;
@@ -77,25 +129,10 @@ void check_found(void *user, const struct check_finding *f)
     c->slot = slot_release(c->slot);
     c->probe = NULL;
     c->script = NULL;
-    c->at = now_wall();
-    c->http_status = f->http_status;
-    set_text(c, f->text);
-    if (c->run_by_consul) { /* which has counted already */
-        bool changed = c->state.status != f->status;
-        c->state.status = f->status;
-        note_state(c, changed);
-    } else {
-        note_state(c, check_state_add(&c->state, c->check, status_of_finding(c, f)));
-    }
-    if (c->in_consul && !c->run_by_consul && c->of->all->consul &&
-        c->state.status != CHECK_PENDING) {
-        cleanup_buf struct buf id = {0};
-        consul_tell_check(c->of->all->consul, check_consul_id(c, &id),
-                          check_status_name(c->state.status), f->text);
-    }
+    check_take_result(c, f);
     c->due = check_next_due(c->due, c->check->interval, now);
     check_wait(c, now);
-    if (check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
+    if (c->subject.started && check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
         c->restarts = check_restarts_begin(c->check, c->at);
         restart_tasks(c);
     }
@@ -107,10 +144,7 @@ void check_found(void *user, const struct check_finding *f)
 static struct task_runner *script_task(const struct check *c)
 {
     struct task_home *h = &c->of->ar->home;
-    if (c->tr)
-        return c->tr;
-    return isempty(c->check->task_name) ? (h->n_tasks == 1 ? h->tasks : NULL)
-                                        : task_home_find(h, c->check->task_name);
+    return c->about ?: h->n_tasks == 1 ? h->tasks : NULL;
 }
 
 static int run_script(struct check *c)
@@ -150,15 +184,16 @@ static void on_due(void *user)
         env_timer_start(c->timer, on_due, 1 + (uint64_t)now_mono() % BEHIND_MAX_MS);
         return;
     }
-    if (!check_counts(c)) {
+    if (!check_counts(c) || !c->subject.may_run) {
         c->slot = slot_release(c->slot);
-        c->due = check_next_due(c->due, c->check->interval, now_mono());
+        if (c->due <= now_mono())
+            c->due = check_next_due(c->due, c->check->interval, now_mono());
         check_wait(c, now_mono());
         return;
     }
     if (c->run_by_consul && !c->problem) {
-        list_add_tail(&c->of->all->asking, &c->asking_node); /* for checks_consul_looked() */
-        consul_look(c->of->all->consul);
+        list_add_tail(&c->of->all->asking, &c->asking_node); /* for checks_consul_polled() */
+        consul_poll_checks(c->of->all->consul);
         return;
     }
     int r = c->problem ? -EINVAL : streq(c->check->type, "script") ? run_script(c) : run_probe(c);
@@ -171,7 +206,7 @@ static void on_due(void *user)
 
 void check_begin(struct check *c)
 {
-    nsec_t now = now_mono(), ago = MAX(now_wall() - c->started, (nsec_t)0);
+    nsec_t now = now_mono(), ago = MAX(now_wall() - (c->subject.started ?: now_wall()), (nsec_t)0);
     nsec_t interval = MAX(c->check->interval, NSEC_SEC);
     uint64_t seed = hash_bytes(c->id, sizeof(c->id), 0);
     if (!c->due)
@@ -181,15 +216,27 @@ void check_begin(struct check *c)
     check_wait(c, now);
 }
 
+static void cancel_run(struct check *c)
+{
+    list_del(&c->asking_node);
+    probe_request_cancel(take_ptr(c->probe));
+    c->slot = slot_release(c->slot);
+    check_script_cancel(take_ptr(c->script));
+}
+
+void check_restart_runs(struct check *c)
+{
+    cancel_run(c);
+    c->due = 0;
+    check_begin(c);
+}
+
 struct check *check_free(struct check *c)
 {
     if (!c)
         return NULL;
     list_del(&c->node);
-    list_del(&c->asking_node);
-    probe_request_cancel(c->probe);
-    slot_release(c->slot);
-    check_script_cancel(c->script);
+    cancel_run(c);
     env_timer_free(c->timer);
     free(c->text);
     free(c);

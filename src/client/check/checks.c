@@ -7,7 +7,6 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "client/check/checks_impl.h"
-#include "client/service/alloc_services.h"
 #include "client/task/attempt.h"
 #include "model/job_services.h"
 #include "rpc/messages.h"
@@ -36,30 +35,21 @@ struct checks *checks_free(struct checks *cs)
 
 /* ---- whose services are checked now ---- */
 
-static bool is_checked(const struct task_runner *tr)
+static bool is_checked(const struct alloc_runner *ar, const struct task_runner *tr)
 {
-    return tr->fsm.state == TFS_RUNNING;
-}
-
-/* When the last of the tasks that run was started; 0: none runs. */
-static nsec_t group_started(const struct alloc_runner *ar)
-{
-    nsec_t last = 0;
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (is_checked(&ar->home.tasks[i]))
-            last = MAX(last, ar->home.tasks[i].status.head.started_at);
-    return last;
+    return services_have_checks(tr ? &tr->task->services : &ar->home.group->services) &&
+           services_are_up(ar, tr) && (!tr || task_values_are_known(tr));
 }
 
 /* Of all that the list of checks follows from. */
 static uint64_t fingerprint(const struct alloc_runner *ar)
 {
-    const struct allocation *alloc = ar->home.alloc;
-    uint64_t h = hash_bytes(&alloc->alloc_modify_index, sizeof(alloc->alloc_modify_index), 1);
+    uint64_t h = is_checked(ar, NULL) ? services_inputs(ar, NULL) : 1;
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
-        nsec_t started = is_checked(tr) ? tr->status.head.started_at : 0;
-        h = hash_bytes(&started, sizeof(started), h);
+        if (is_checked(ar, tr))
+            h = hash_bytes(&tr->status.head.started_at, sizeof(nsec_t),
+                           h + i + services_inputs(ar, tr));
     }
     return h;
 }
@@ -71,7 +61,7 @@ struct making {
     struct alloc_checks *of;
     struct service_home home;
     struct task_runner *tr;
-    nsec_t started;
+    struct check_subject group;
     const struct check_reach *reach;
     struct list list;
     struct map by_id, old_by_id; /* the checks of `list`, and those that they replace */
@@ -135,29 +125,46 @@ static bool asks_the_same(const struct check *a, const struct check *b)
            model_equal(&service_check_schema, a->check, b->check, false);
 }
 
+/* The check stays in the same place in its service's life, even if it asks something else now. */
 static void take_over(struct check *c, struct check *old)
 {
-    if (old->tr != c->tr || (c->tr && old->started != c->started) || !asks_the_same(c, old))
+    c->is_starting = old->is_starting;
+    c->awaits_pass = old->awaits_pass;
+    c->restarting_until = old->restarting_until;
+    c->time_to_pass = old->time_to_pass;
+    if (old->tr != c->tr || old->about != c->about || !asks_the_same(c, old) ||
+        (c->tr && old->subject.started != c->subject.started)) {
+        check_distrust_consul(c);
         return;
+    }
+    c->subject = old->subject;
     c->state = old->state;
+    c->has_result = old->has_result;
     c->lets_since = old->lets_since;
+    c->distrust_until = old->distrust_until;
     c->at = old->at;
     c->http_status = old->http_status;
     c->due = old->due;
     c->text = take_ptr(old->text);
-    if (old->started == c->started)
-        c->restarts = old->restarts;
+    c->restarts = old->restarts;
 }
 
-/* old: the same before something has changed; NULL: this agent knows none. */
-static void begin_state(struct check *c, struct check *old, enum check_status recorded)
+/* Consul may have another result by now than the one that an earlier agent has recorded. */
+static void begin_state(struct check *c, const struct making *m)
 {
+    const enum check_status recorded = checks_recall(&m->recorded, c->id);
+    struct check *old = map_get(&m->old_by_id, str_of(c->id));
     c->state = check_state_begin(c->check);
-    if (recorded != CHECK_PENDING)
+    c->has_result = recorded != CHECK_PENDING;
+    c->is_starting = c->awaits_pass = !c->has_result;
+    if (c->has_result)
         c->state.status = recorded;
-    c->restarts = check_restarts_begin(c->check, c->started);
+    if (checks_recall_restarting(&m->recorded, c->id))
+        check_extend_restart(c);
+    c->restarts = check_restarts_begin(c->check, c->subject.started);
     c->at = now_wall();
-    c->lets_since = check_lets_pass(c->check, c->state.status) ? c->at : 0;
+    if (c->has_result && !c->run_by_consul && check_lets_pass(c->check, recorded))
+        c->lets_since = c->at;
     if (old)
         take_over(c, old);
 }
@@ -172,7 +179,7 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
                         .tr = m->tr,
                         .instance = i,
                         .check = k,
-                        .started = m->started,
+                        .about = m->tr ?: task_home_find(&m->of->ar->home, k->task_name),
                         .target = {.reach = m->reach},
                         .in_consul = streq(i->provider, "consul")};
     list_init(&c->node);
@@ -191,7 +198,8 @@ static int add_check(struct making *m, const struct service_instance *i, struct 
         return r;
     }
     c->run_by_consul = c->in_consul && check_consul_may_run(c);
-    begin_state(c, map_get(&m->old_by_id, str_of(c->id)), checks_recall(&m->recorded, c->id));
+    c->subject = c->about ? check_subject_of_task(c->about) : m->group;
+    begin_state(c, m);
     list_add_tail(&m->list, &c->node);
     return 0;
 }
@@ -212,15 +220,13 @@ static int add_services(struct making *m)
     return r;
 }
 
-static int add_owner(struct making *m, struct task_runner *tr, nsec_t started)
+static int add_owner(struct making *m, struct task_runner *tr)
 {
     struct task_env env = {0};
     struct alloc_runner *ar = m->of->ar;
-    const struct objs *services = tr ? &tr->task->services : &ar->home.group->services;
-    if (!started || !services_have_checks(services))
+    if (!is_checked(ar, tr))
         return 0;
     m->tr = tr;
-    m->started = started;
     m->home = service_home_of(ar, tr ? tr->task : NULL, &env);
     m->reach = check_reach_of(m->of->arena, &ar->home, tr ? tr->task : NULL);
     int r = m->reach ? task_home_env(&ar->home, tr, m->of->arena, &env) : -ENOMEM;
@@ -237,14 +243,12 @@ static int add_owners(struct making *m)
 {
     struct alloc_runner *ar = m->of->ar;
     int r = index_by_id(&m->of->list, &m->old_by_id);
-    if (r == 0 && !m->of->seen)
+    if (r == 0 && (!m->of->seen || services_are_unknown(ar)))
         r = checks_index_record(ar->checks_record, &m->recorded);
     if (r == 0)
-        r = add_owner(m, NULL, group_started(ar));
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
-        r = add_owner(m, tr, is_checked(tr) ? tr->status.head.started_at : 0);
-    }
+        r = add_owner(m, NULL);
+    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
+        r = add_owner(m, &ar->home.tasks[i]);
     map_free(&m->by_id);
     map_free(&m->old_by_id);
     map_free(&m->recorded);
@@ -255,7 +259,7 @@ static int make_anew(struct alloc_checks *ac)
 {
     struct arena *before = ac->arena;
     struct map by_service = {0};
-    struct making m = {.of = ac};
+    struct making m = {.of = ac, .group = check_subject_of_group(ac->ar)};
     list_init(&m.list);
     ac->arena = arena_new(0);
     int r = ac->arena ? add_owners(&m) : -ENOMEM;
@@ -301,12 +305,20 @@ void checks_look(struct checks *cs, struct alloc_runner *ar)
     struct alloc_checks *ac = checks_of(cs, ar);
     uint64_t seen = fingerprint(ar);
     int r = !ac ? -ENOMEM : seen == ac->seen ? 0 : make_anew(ac);
-    if (r < 0)
+    if (r < 0) {
         log_error("client", "checks of allocation %s: %s", UUID_Z(&ar->home.id), strerror(-r));
-    else if (ac->seen != seen || ac->unrecorded) {
-        ac->seen = seen;
-        checks_remember(ac);
+        return;
     }
+    const struct check_subject group = check_subject_of_group(ar);
+    list_for_each (it, &ac->list) {
+        struct check *c = list_item(it, struct check, node);
+        const struct check_subject own = c->about ? check_subject_of_task(c->about) : group;
+        check_follow(c, &own);
+    }
+    /* The record keeps what it has for checks whose task's values are not known yet. */
+    if ((ac->seen != seen || ac->unrecorded) && !services_are_unknown(ar))
+        checks_remember(ac);
+    ac->seen = seen;
 }
 
 void checks_drop(struct alloc_runner *ar)
@@ -325,25 +337,19 @@ void checks_drop(struct alloc_runner *ar)
 nsec_t checks_passing_since(const struct alloc_runner *ar)
 {
     nsec_t since = 1;
-    if (!ar->checks)
-        return since;
-    list_for_each (it, &ar->checks->list) {
+    bool is_unknown = services_delay_health(ar);
+    for (const struct list *it = ar->checks ? ar->checks->list.next : NULL;
+         it && it != &ar->checks->list; it = it->next) {
         const struct check *c = list_item(it, struct check, node);
-        if (!check_counts(c))
+        if (!check_counts(c) || c->subject.is_paused)
             continue;
-        if (!c->lets_since)
+        if (!check_lets_pass(c->check, c->state.status))
             return 0;
+        is_unknown |= !c->lets_since ||
+                      (c->in_consul && !consul_has_service(c->of->all->consul, c->instance->id));
         since = MAX(since, c->lets_since);
     }
-    return since;
-}
-
-enum check_status checks_of_service(const struct alloc_runner *ar, const char *id)
-{
-    enum check_status all = CHECK_PASSING;
-    for (const struct check *c = check_first_of_service(ar, id); c; c = c->next_of_service)
-        all = check_worse(all, c->state.status);
-    return all;
+    return is_unknown ? CHECKS_UNKNOWN : since;
 }
 
 static struct check_result *result_of(struct arena *a, const struct check *c)
@@ -353,9 +359,11 @@ static struct check_result *result_of(struct arena *a, const struct check *c)
         return NULL;
     r->id = arena_strdup(a, c->id);
     r->mode = check_mode_name(c->check);
-    r->status = check_result_name(c->state.status);
+    const char *outage = c->run_by_consul ? consul_poll_error(c->of->all->consul) : NULL;
+    r->status = check_result_name(outage ? CHECK_PENDING : c->state.status);
     r->status_code = c->http_status;
-    r->output = arena_strdup(a, c->text ? c->text : "nomad: waiting to run");
+    r->output = outage ? arena_printf(a, "nomad: Consul is unavailable: %s", outage)
+                       : arena_strdup(a, c->text ? c->text : "nomad: waiting to run");
     r->timestamp = c->at / NSEC_SEC;
     r->group = arena_strdup(a, nonull(c->of->ar->home.alloc->name));
     r->task = c->tr ? arena_strdup(a, c->tr->task->name) : NULL;

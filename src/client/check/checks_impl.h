@@ -5,7 +5,6 @@
 #include "client/check/probe_thread.h"
 #include "client/check/script.h"
 #include "client/env/slot.h"
-#include "client/service/instance.h"
 #include "consul/keep.h"
 #include "consul/service.h"
 
@@ -19,7 +18,7 @@ struct checks {
     struct client_env *env;
     struct map namespaces; /* name -> check_namespace */
     struct consul_keeper *consul;
-    bool had_consul;    /* when it was asked last */
+    bool has_consul;    /* It is false on a node that has never had one. */
     struct list asking; /* check.asking_node: they wait for their status from Consul */
 };
 
@@ -35,15 +34,24 @@ struct alloc_checks {
     bool unrecorded;       /* A status has changed since checks_remember(). */
 };
 
+/* The state of the tasks that a check is about. */
+struct check_subject {
+    nsec_t started; /* They run, and the last one has started then (wall clock). Otherwise 0. */
+    bool may_run;   /* The check runs: something has started, and is not being stopped. */
+    bool is_paused;
+    bool is_restarting; /* A template, a new token or a user has asked for a restart. */
+};
+
 struct check {
     struct list node, asking_node;
     struct check *next_of_service; /* NULL: this is the last check of its service. */
     struct alloc_checks *of;
-    struct task_runner *tr; /* NULL: the group's */
+    struct task_runner *tr;    /* NULL: the group's */
+    struct task_runner *about; /* The task that owns it or that it names, or NULL. */
     const struct service_instance *instance;
     const struct service_check *check; /* its texts interpolated */
     char id[CHECK_ID_SIZE];
-    nsec_t started; /* the task, or the group's last (wall clock) */
+    struct check_subject subject;
     struct check_target target;
     const char *problem; /* why there is nothing to ask; NULL: there is */
 
@@ -56,6 +64,14 @@ struct check {
     bool run_by_consul;          /* Otherwise this agent runs it. */
 
     struct check_state state;
+    bool has_result;  /* The status is more than the job's initial_status, or what Consul last said.
+                       */
+    bool awaits_pass; /* It has not passed since its task has started. */
+    bool is_starting; /* REGISTRATION_STARTING */
+    nsec_t restarting_until; /* REGISTRATION_RESTARTING ends then (wall clock), or it is 0. */
+    nsec_t time_to_pass;     /* How long after its task's start it has first passed. */
+    nsec_t distrust_until;   /* Until then Consul's result may be that of an earlier process
+                                (monotonic). */
     struct check_restarts restarts;
     nsec_t lets_since; /* it lets a deployment go on; 0: it does not (wall clock) */
     nsec_t at;         /* of the last result, or of its begin (wall clock) */
@@ -72,19 +88,33 @@ static inline const struct check *check_first_of_service(const struct alloc_runn
 
 /* check_run.c: from now on it runs by itself. */
 void check_begin(struct check *c);
+/* Cancels the run in progress, and begins again as after a start. */
+void check_restart_runs(struct check *c);
 struct check *check_free(struct check *c); /* accepts NULL, returns NULL */
 
 /* For its next run, which is due at c->due. */
 void check_wait(struct check *c, nsec_t now);
 /* A result of its run. */
 void check_found(void *check, const struct check_finding *f);
+/* Takes a result into the status, without counting it for check_restart. */
+void check_take_result(struct check *c, const struct check_finding *f);
+
+/* check_subject.c */
+struct check_subject check_subject_of_task(const struct task_runner *tr);
+struct check_subject check_subject_of_group(const struct alloc_runner *ar);
+void check_follow(struct check *c, const struct check_subject *now);
+void check_extend_restart(struct check *c);
+
 /* check_consul.c: returns whether Consul can run the check without lending the job anything. */
 bool check_consul_may_run(const struct check *c);
+/* Ignores Consul's result until Consul has run the check again. */
+void check_distrust_consul(struct check *c);
+/* Sends the status of a check that this agent runs to Consul, if that has it. */
+void check_report_to_consul(const struct check *c);
 
-/* Without a Consul that answers, its services are nowhere, and nothing waits for them. */
 static inline bool check_counts(const struct check *c)
 {
-    return !c->in_consul || (c->of->all->consul && consul_is_there(c->of->all->consul));
+    return !c->in_consul || c->of->all->has_consul;
 }
 
 /* Its id in Consul; the buffer's. */
@@ -96,6 +126,7 @@ void checks_remember(struct alloc_checks *ac);
 int checks_index_record(const char *record, struct map *ret);
 /* CHECK_PENDING: an earlier agent had not run it. Pure. */
 enum check_status checks_recall(const struct map *index, const char *id);
+bool checks_recall_restarting(const struct map *index, const char *id);
 
 /* check_id.c: Nomad's. `salt`: what tells two apart that are alike to Nomad; NULL: nothing. */
 int check_make_id(const struct allocation *alloc, const struct service_check *c, const char *salt,

@@ -5,6 +5,7 @@ client_sources += files(
   'check_record.c',
   'check_rules.c',
   'check_run.c',
+  'check_subject.c',
   'checks.c',
   'grpc_health.c',
   'lookup_quota.c',

@@ -2,28 +2,11 @@
 #include "client/consul/task_consul.h"
 
 #include <errno.h>
-#include <stdio.h>
 
-#include "base/log.h"
-#include "client/task/task_runner.h"
+#include "client/alloc/alloc_runner.h"
+#include "client/task/credential.h"
 #include "consul/consul.h"
 #include "consul/login.h"
-
-#define RETRY_MS 1000
-#define RETRY_MAX_SHIFT 6
-#define MANY_HOURS_MS (24 * 3600 * 1000)
-
-struct task_consul {
-    struct task_runner *tr;
-    struct consul_call *call;
-    struct client_timer *timer;
-    unsigned failures;
-    bool begins; /* the step waits */
-};
-
-static void ask(void *user);
-
-/* ---- what the job says ---- */
 
 const struct consul_access *task_consul_access(const struct allocation *al, const struct task *t)
 {
@@ -47,195 +30,136 @@ static const struct identity *identity_of(const struct task_runner *tr)
     return task_consul_identity(tr->home->alloc, tr->task);
 }
 
-/* ---- the token ---- */
-
-static const struct token_record *token_of(const struct task_runner *tr)
-{
-    const struct token_record *token = token_find(&tr->tokens.all, TOKEN_CONSUL);
-    return token && !isempty(token->jwt) ? token : NULL;
-}
-
 const char *task_consul_token(const struct task_runner *tr)
 {
-    const struct token_record *token = tr ? token_of(tr) : NULL;
-    return token ? token->jwt : NULL;
+    const struct token_record *t = tr ? token_held(&tr->tokens.all, TOKEN_CONSUL) : NULL;
+    return t ? t->jwt : NULL;
 }
 
-static int write_file(struct task_runner *tr, struct err *err)
+/* Consul does not renew tokens, and most of them do not expire. */
+static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
 {
-    return token_write_secret(tr, "consul", "secrets/consul_token", token_of(tr)->jwt, err);
+    const struct token_record *t = token_held(&tr->tokens.all, TOKEN_CONSUL);
+    if (t)
+        *ret = (struct lease_term){.until = t->until,
+                                   .due = t->until ? token_half(t) : 0,
+                                   .life = MAX(t->until - t->since, 0),
+                                   .is_verifiable = true};
+    return t;
 }
 
-/* ---- time ---- */
-
-static void wait_ms(struct task_consul *t, uint64_t ms)
+static int write_files(struct task_runner *tr, struct err *err)
 {
-    if (!t->timer && !(t->timer = env_timer_new(t->tr->home->env, t)))
-        return;
-    env_timer_start(t->timer, ask, MIN(ms, (uint64_t)MANY_HOURS_MS));
+    return token_write_secret(tr, "consul", "secrets/consul_token", task_consul_token(tr), err);
 }
 
-/* Most tokens of Consul's do not end. */
-static void wait_for_due(struct task_consul *t)
+static void login_cb(void *user, int status, struct str body)
 {
-    const struct token_record *token = token_of(t->tr);
-    if (!token || !token->until)
-        return;
-    nsec_t left = token_half(token) - now_wall();
-    wait_ms(t, (uint64_t)(MAX(left, 0) / NSEC_MSEC));
-}
-
-/* ---- logging in ---- */
-
-static void begun(struct task_consul *t, int r, struct step_failure *f)
-{
-    t->begins = false;
-    if (r == 0)
-        r = write_file(t->tr, &f->err);
-    steps_went(&t->tr->steps, r, f);
-}
-
-static void failed(struct task_consul *t, int r, const char *why)
-{
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-    char text[ERR_TEXT_MAX + 100];
-    if (t->begins && r == -EACCES) {
-        begun(t, err_set(&f.err, r, "Consul gives it no token: %s", why), &f);
-        return;
-    }
-    snprintf(text, sizeof(text), "waiting for Consul: %s", why);
-    if (t->failures == 0)
-        task_runner_log(t->tr, LOGL_WARN, "%s", text);
-    if (t->failures == 0 && t->begins) {
-        task_runner_note(t->tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
-        task_changed(t->tr);
-    }
-    wait_ms(t, (uint64_t)RETRY_MS << MIN(t->failures, RETRY_MAX_SHIFT));
-    t->failures++;
-}
-
-static void on_answer(void *user, int status, struct str body)
-{
-    struct task_consul *t = user;
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct credential *c = user;
     cleanup_arena struct arena *a = arena_new(0);
     struct token_record token = {.name = TOKEN_CONSUL, .since = now_wall()};
     void *items[] = {&token};
-    t->call = NULL;
-    int r = a ? consul_login_read(a, status, body, &token.jwt, &token.until, &f.err) : -ENOMEM;
-    if (r == 0)
-        r = tokens_take(&t->tr->tokens, &(struct objs){items, 1});
-    if (r < 0) {
-        failed(t, r, r == -ENOMEM ? "out of memory" : f.err.text);
-        return;
-    }
-    t->failures = 0;
-    wait_for_due(t);
-    if (t->begins) {
-        begun(t, 0, &f);
-        return;
-    }
-    (void)task_save(t->tr, NULL);
-    if (write_file(t->tr, &f.err) < 0)
-        task_runner_log(t->tr, LOGL_ERROR, "%s", f.err.text);
+    struct err err = {"out of memory"};
+    int r = a ? consul_login_read(a, status, body, &token.jwt, &token.until, &err) : -ENOMEM;
+    if (r < 0)
+        lease_failed(&c->lease, r, err.text);
+    else
+        credential_acquired(c, &(struct objs){items, 1});
 }
 
-static void ask(void *user)
+static void verify_cb(void *user, int status, struct str body)
 {
-    struct task_consul *t = user;
-    const struct client_env *env = t->tr->home->env;
-    const struct identity *i = identity_of(t->tr);
-    const struct token_record *shown = i ? token_find(&t->tr->tokens.all, i->name) : NULL;
+    struct credential *c = user;
+    struct err err;
+    if (status == 200) {
+        lease_verified(&c->lease);
+        return;
+    }
+    int r = consul_failure(status, body, &err);
+    lease_failed(&c->lease, r == -EACCES && strstr(err.text, "not found") ? -ENOENT : r, err.text);
+}
+
+static int request(struct credential *c, enum lease_action action, struct err *err)
+{
+    const struct task_runner *tr = c->tr;
+    const struct client_env *env = tr->home->env;
+    const struct identity *i = identity_of(tr);
+    const struct token_record *identity = i ? token_held(&tr->tokens.all, i->name) : NULL;
+    const struct consul_access *access = task_consul_access(tr->home->alloc, tr->task);
+    struct consul_request q = {.method = "GET",
+                               .path = "/v1/acl/token/self",
+                               .token = task_consul_token(tr),
+                               .ns = access && !isempty(access->ns) ? access->ns : NULL,
+                               .partition = access ? access->partition : NULL};
     cleanup_buf struct buf body = {0};
-    if (!env->consul || !shown) {
-        failed(t, -EACCES, shown ? "this node's configuration names none" : "it has no identity");
-        return;
+    struct consul_call *call = NULL;
+    if (!env->consul || !identity)
+        return err_set(err, -EACCES,
+                       identity ? "this node's configuration names none" : "it has no identity");
+    if (action == LEASE_ACQUIRE) {
+        consul_login_write(&(struct consul_login){env->config.consul_auth_method, identity->jwt,
+                                                  tr->task->name, UUID_Z(&env->node_id)},
+                           &body);
+        q.method = "POST";
+        q.path = "/v1/acl/login";
+        q.body = buf_str(&body);
+        q.token = "";
     }
-    const struct consul_login l = {env->config.consul_auth_method, shown->jwt, t->tr->task->name,
-                                   UUID_Z(&env->node_id)};
-    consul_login_write(&l, &body);
-    const struct consul_access *access = task_consul_access(t->tr->home->alloc, t->tr->task);
-    const struct consul_request r = {.method = "POST",
-                                     .path = "/v1/acl/login",
-                                     .body = buf_str(&body),
-                                     .token = "",
-                                     .ns = access && !isempty(access->ns) ? access->ns : NULL};
-    if (body.failed || consul_begin(env->consul, &r, on_answer, t, &t->call) < 0)
-        failed(t, -ENOMEM, "out of memory");
+    int r = body.failed ? -ENOMEM
+                        : consul_begin(env->consul, &q,
+                                       action == LEASE_ACQUIRE ? login_cb : verify_cb, c, &call);
+    c->call = call;
+    return r;
 }
 
-/* ---- the step ---- */
-
-static struct task_consul *consul_of(struct task_runner *tr)
+static void cancel(struct credential *c)
 {
-    if (!tr->consul && (tr->consul = calloc(1, sizeof(*tr->consul))))
-        tr->consul->tr = tr;
-    return tr->consul;
+    consul_cancel(c->call);
 }
 
-static int begin_consul(void *of, struct step_failure *f)
+static const struct credential_kind kind = {.outage = OUTAGE_CONSUL,
+                                            .token = TOKEN_CONSUL,
+                                            .issuer = "Consul",
+                                            .stored_term = stored_term,
+                                            .request = request,
+                                            .cancel = cancel,
+                                            .write_files = write_files};
+
+void task_consul_doubt(struct task_runner *tr)
 {
-    struct task_runner *tr = of;
-    if (!identity_of(tr))
-        return 0;
-    struct task_consul *t = consul_of(tr);
-    const struct token_record *token = token_of(tr);
-    if (!t)
-        return -ENOMEM;
-    if (token && (!token->until || token->until > now_wall())) {
-        wait_for_due(t);
-        return write_file(tr, &f->err);
-    }
-    t->begins = true;
-    t->failures = 0;
-    wait_ms(t, 0);
-    return t->timer ? STEP_WAITS : -ENOMEM;
+    credential_doubt(tr, &kind);
 }
 
-static void rest(struct task_consul *t)
+static int begin(void *of, struct step_failure *f)
 {
-    if (t->call)
-        consul_cancel(take_ptr(t->call));
-    if (t->timer)
-        env_timer_stop(t->timer);
-    t->begins = false;
-}
-
-static void cancel_consul(void *of)
-{
-    rest(((struct task_runner *)of)->consul);
+    return identity_of(of) ? credential_begin(of, &kind, f) : 0;
 }
 
 static void started(void *of)
 {
-    struct task_runner *tr = of;
-    if (identity_of(tr) && consul_of(tr))
-        wait_for_due(tr->consul);
+    if (identity_of(of))
+        credential_started(of, &kind);
 }
 
-static int undo_consul(void *of, struct err *err unused_arg)
+CREDENTIAL_STEP(step_consul, "consul");
+
+static int log_out(void *of, struct err *err unused_arg)
 {
-    struct task_runner *tr = of;
-    if (tr->consul)
-        rest(tr->consul);
-    return 0;
+    struct alloc_runner *ar = of;
+    int r = 0;
+    for (size_t i = 0; ar->home.env->consul && i < ar->home.n_tasks; i++) {
+        struct token_record *t = token_held(&ar->home.tasks[i].tokens.all, TOKEN_CONSUL);
+        credential_leave(&ar->home.tasks[i], &kind);
+        if (!t)
+            continue;
+        const struct consul_request q = {
+            .method = "POST", .path = "/v1/acl/logout", .token = t->jwt};
+        if (consul_post(ar->home.env->consul, t->jwt, &q, "delete a task's token in Consul",
+                        t->until ?: now_wall() + 24 * NSEC_HOUR) < 0)
+            r = -ENOMEM;
+        t->jwt = "";
+    }
+    return r;
 }
 
-static void leave(void *of)
-{
-    struct task_runner *tr = of;
-    struct task_consul *t = take_ptr(tr->consul);
-    if (!t)
-        return;
-    rest(t);
-    env_timer_free(t->timer);
-    free(t);
-}
-
-const struct step step_consul = {.name = "consul",
-                                 .each = true,
-                                 .begin = begin_consul,
-                                 .cancel = cancel_consul,
-                                 .started = started,
-                                 .undo = undo_consul,
-                                 .leave = leave};
+const struct step step_alloc_consul = {.name = "consul", .each = true, .undo = log_out};

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tasks with an identity for Consul have a token of Consul's: from before their first attempt until
- * all tasks of the allocation have ended. The record keeps it, so neither a new agent nor a new
- * attempt needs another one. */
+/* A task with an identity for Consul has a Consul token (client/task/credential.h). The token is
+ * deleted once all tasks of the allocation have ended. */
 #pragma once
 #include "client/task/steps.h"
 #include "model/job.h"
@@ -11,9 +10,11 @@ struct task_runner;
 
 extern const struct step step_consul, step_alloc_consul;
 
-/* What the job says of Consul for this task; NULL: nothing. */
+/* Returns the `consul` block that applies to the task, or NULL. */
 const struct consul_access *task_consul_access(const struct allocation *al, const struct task *t);
-/* That it shows to Consul; NULL: it has none. */
+/* Returns the workload identity that the task uses to log in to Consul, or NULL. */
 const struct identity *task_consul_identity(const struct allocation *al, const struct task *t);
-/* NULL: it has none. Until the loop goes on. */
+/* Returns the task's token, or NULL. It is valid until control returns to the event loop. */
 const char *task_consul_token(const struct task_runner *tr);
+/* Consul has refused a request with the task's token, which may have been deleted. */
+void task_consul_doubt(struct task_runner *tr);

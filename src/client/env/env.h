@@ -25,6 +25,9 @@ struct env_ops {
 
 typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *user);
 
+/* After this time, no request that was given up is still on its way to the servers. */
+#define CLIENT_RESYNC_MS 30000
+
 /* The way to the servers: client/node/client_internal.h. */
 struct client_calls {
     struct rpc_call *(*begin)(struct client *c, const char *method);

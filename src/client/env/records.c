@@ -9,9 +9,13 @@
 
 #define S struct token_record
 static const struct field token_record_fields[] = {
-    F(1, name, "Name", NULL, FT_STR, N),     F(2, jwt, "JWT", NULL, FT_STR, N, .flags = FF_SECRET),
-    F(3, since, "Since", NULL, FT_TIME, N),  F(4, until, "Until", NULL, FT_TIME, N),
+    F(1, name, "Name", NULL, FT_STR, N),
+    F(2, jwt, "JWT", NULL, FT_STR, N, .flags = FF_SECRET),
+    F(3, since, "Since", NULL, FT_TIME, N),
+    F(4, until, "Until", NULL, FT_TIME, N),
     F(5, is_due, "IsDue", NULL, FT_BOOL, N),
+    F(6, is_final, "IsFinal", NULL, FT_BOOL, N),
+    F(7, is_unannounced, "IsUnannounced", NULL, FT_BOOL, N),
 };
 SCHEMA(token_record_schema, "TokenRecord", token_record_fields);
 #undef S
@@ -53,6 +57,7 @@ static const struct field alloc_record_fields[] = {
     F(11, namespace_user, "NamespaceUser", NULL, FT_BOOL, N),
     F(12, setup_unfinished, "SetupUnfinished", NULL, FT_BOOL, N),
     F(13, disk_kept_until, "DiskKeptUntil", NULL, FT_TIME, N),
+    F(14, dropped_services, "DroppedServices", NULL, FT_STRS, N),
 };
 SCHEMA(alloc_record_schema, "AllocRecord", alloc_record_fields);
 #undef S

@@ -25,6 +25,8 @@ struct token_record {
     const char *name, *jwt;
     nsec_t since, until; /* until 0: it does not end */
     bool is_due;         /* It is renewed at once, whatever its age. */
+    bool is_final;       /* Its issuer does not extend it any more. */
+    bool is_unannounced; /* It is newer than the task's process, which has yet to be notified. */
 };
 
 struct task_record {
@@ -56,6 +58,7 @@ struct alloc_record {
     bool setup_unfinished;
     bool namespace_user; /* task_home.namespace_user */
     const char *checks;  /* how they stand, in the words of client/check; NULL: there are none */
+    struct strs dropped_services; /* The IDs that the servers may still have, but should not. */
 };
 
 extern const struct schema token_record_schema, task_record_schema, alloc_record_schema;

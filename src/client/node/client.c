@@ -283,7 +283,7 @@ static const struct env_ops env_ops = {
 static void on_looked(struct alloc_runner *ar)
 {
     checks_look(client_of(ar)->checks, ar);
-    service_books_look(&client_of(ar)->services, ar);
+    services_update(&client_of(ar)->providers, ar);
     turn_look(ar);
     client_volumes_note_end(ar);
 }
@@ -291,9 +291,15 @@ static void on_looked(struct alloc_runner *ar)
 static void on_forget(struct alloc_runner *ar)
 {
     checks_drop(ar);
-    service_books_forget(ar);
+    services_forget(ar);
+    registry_forget(client_of(ar)->registry, ar);
     client_forget_cores(ar);
     turn_forget(ar);
+}
+
+static int add_to_record(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec)
+{
+    return registry_list_dropped(client_of(ar)->registry, ar, a, &rec->dropped_services);
 }
 
 static const struct allocs_ops allocs_ops = {.passed = on_passed,
@@ -302,6 +308,7 @@ static const struct allocs_ops allocs_ops = {.passed = on_passed,
                                              .share = client_share_cores,
                                              .looked = on_looked,
                                              .passing_since = checks_passing_since,
+                                             .record = add_to_record,
                                              .forget = on_forget};
 
 static int make_timers(struct client *c)
@@ -314,17 +321,14 @@ static int make_timers(struct client *c)
     c->silence = env_timer_new(&c->env, c);
     c->leave = env_timer_new(&c->env, c);
     c->drivers_timer = env_timer_new(&c->env, c);
-    c->services_timer = env_timer_new(&c->env, c);
     c->update_resync_timer = env_timer_new(&c->env, c);
-    c->services_resync_timer = env_timer_new(&c->env, c);
     c->networks.timer = env_timer_new(&c->env, c);
     c->networks.sweep = env_timer_new(&c->env, c);
     c->stall.timer = env_timer_new(&c->env, c);
     c->volumes_timer = env_timer_new(&c->env, c);
     return c->stall.timer && c->volumes_timer && c->heartbeat && c->poll && c->update && c->look &&
-                   c->gc && c->silence && c->leave && c->drivers_timer && c->services_timer &&
-                   c->services_resync_timer && c->update_resync_timer && c->networks.timer &&
-                   c->networks.sweep
+                   c->gc && c->silence && c->leave && c->drivers_timer && c->update_resync_timer &&
+                   c->networks.timer && c->networks.sweep
                ? 0
                : -ENOMEM;
 }
@@ -336,7 +340,7 @@ static int build(struct client *c, const struct client_config *config, struct er
     static const struct client_calls calls = {client_call_new, client_call_send, client_call_drop};
     int r = copy_config(c, config, err);
     if (r == 0)
-        r = client_vault_create(c, &config->vaults, client_look);
+        r = client_peers_create(c, &config->vaults);
     if (r == 0)
         r = client_load_identity(c, err);
     if (r == 0 && !(c->env.config.host.node_id = arena_strdup(c->arena, UUID_Z(&c->env.node_id))))
@@ -383,7 +387,6 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
     c->env.alloc_steps = client_alloc_steps;
     c->rpc = rpc;
     list_init(&c->unconfined);
-    service_books_init(&c->services, client_on_services, client_service_status);
     list_init(&c->calls);
     list_init(&c->env.works);
     list_init(&c->env.ending_slots);
@@ -394,6 +397,11 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
     int r = allocs_init(&c->allocs, &c->env, &allocs_ops);
     if (r == 0)
         r = (c->checks = checks_new(&c->env)) ? 0 : -ENOMEM;
+    if (r == 0)
+        r = (c->registry = registry_new(&c->allocs)) ? 0 : -ENOMEM;
+    if (r == 0)
+        c->providers =
+            (struct service_providers){{registry_provider(c->registry)}, checks_of_service};
     if (r == 0)
         r = c->arena ? build(c, config, err) : -ENOMEM;
     if (r < 0) {
@@ -410,9 +418,7 @@ int client_start(struct client *c, struct err *err)
     client_on_gc_timer(c);
     client_look_at_drivers(c);
     client_names_start(c);
-    client_consul_start(c);
-    template_keys_set_consul(c->env.template_keys, c->consul);
-    client_vault_start(c);
+    client_peers_start(c);
     client_plugins_start(c, client_look);
     return client_restore(c, err);
 }
@@ -455,8 +461,8 @@ struct client *client_free(struct client *c)
     c->watches = watches_free(c->watches);
     client_calls_drop(c); /* after those who drop their own */
     c->checks = checks_free(c->checks);
-    client_consul_end(c);
-    client_vault_end(c);
+    c->registry = registry_free(c->registry);
+    client_peers_free(c);
     volume_fills_drop(&c->env);
     c->env.volumes = volume_keeper_free(c->env.volumes);
     client_plugins_end(c);
@@ -471,18 +477,9 @@ struct client *client_free(struct client *c)
     if (c->env.units)
         units_cancel(c->env.units, c);
     c->env.units = units_free(c->env.units);
-    struct client_timer *timers[] = {c->heartbeat,
-                                     c->poll,
-                                     c->update,
-                                     c->look,
-                                     c->gc,
-                                     c->silence,
-                                     c->leave,
-                                     c->stall.timer,
-                                     c->volumes_timer,
-                                     c->services_timer,
-                                     c->update_resync_timer,
-                                     c->services_resync_timer};
+    struct client_timer *timers[] = {
+        c->heartbeat, c->poll,  c->update,      c->look,          c->gc,
+        c->silence,   c->leave, c->stall.timer, c->volumes_timer, c->update_resync_timer};
     for (size_t i = 0; i < ARRAY_LEN(timers); i++)
         env_timer_free(timers[i]);
     client_gone_keep(c, NULL);

@@ -1,95 +1,141 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The Consul agent of this machine: what the node says of it. */
+/* The provider "consul": it keeps this node's services registered with the local Consul agent. */
+#include <errno.h>
+
 #include "base/log.h"
 #include "client/node/client_internal.h"
 #include "consul/keep.h"
 #include "consul/service.h"
-#include "model/json.h"
 
-#define LOOK_MS 15000
+struct client_consul {
+    struct service_provider provider;
+    struct client *c;
+    struct consul_keeper *keeper;
+    bool is_present;   /* It is false on a node that has never had a Consul. */
+    struct err outage; /* What the allocations have last been told of Consul's agent. */
+};
 
-/* ---- attributes ---- */
-
-static void on_look(void *user);
-
-/* Their texts stay until the next ones: the node has copies. */
-static void set_attributes(struct client *c, struct arena *a, const struct smap *m)
+static struct client_consul *consul_of(const struct service_provider *p)
 {
-    bool same = m->n == c->consul_attributes.n;
-    for (size_t i = 0; same && i < m->n; i++)
-        same = streq(m->items[i].value, smap_get(&c->consul_attributes, m->items[i].key));
-    if (same) {
-        arena_free(a);
-        return;
+    return container_of(p, struct client_consul, provider);
+}
+
+static void put(struct service_provider *p, struct alloc_runner *ar, const struct service_entry *e)
+{
+    cleanup_buf struct buf body = {0};
+    if (checks_consul_body(ar, e->is, &body) < 0 ||
+        consul_keep(consul_of(p)->keeper, e->is->id, buf_str(&body)) < 0)
+        log_error("client", "service %s is not updated: %s", e->is->id, strerror(ENOMEM));
+}
+
+static void drop(struct service_provider *p, struct alloc_runner *ar unused_arg, const char *id)
+{
+    consul_drop(consul_of(p)->keeper, id);
+}
+
+static enum service_state state_of(const struct service_provider *p, const char *id,
+                                   const char **ret_error)
+{
+    const struct client_consul *k = consul_of(p);
+    const char *error = consul_service_error(k->keeper, id);
+    if (!k->is_present || consul_has_service(k->keeper, id))
+        return SERVICE_REGISTERED;
+    if (consul_poll_error(k->keeper)) {
+        *ret_error = k->outage.text;
+        return SERVICE_UNREACHABLE;
     }
-    arena_free(c->consul_arena);
-    c->consul_arena = a;
-    c->consul_attributes = *m;
-    client_look(c);
+    *ret_error = error;
+    return error ? SERVICE_REFUSED : SERVICE_PENDING;
 }
 
-static void on_self(void *user, int status, struct str body)
+static struct alloc_runner *owner_of(const struct client_consul *k, const char *id)
 {
-    struct client *c = user;
-    struct arena *a = arena_new(0);
-    struct smap found = {0};
-    struct val self;
-    struct err err;
-    env_timer_start(c->consul_timer, on_look, LOOK_MS);
-    if (a && status == 200 && val_from_json(a, body, &self, &err) == 0 &&
-        consul_attributes(a, self, &found) < 0)
-        found = (struct smap){0};
-    set_attributes(c, a, &found);
+    struct uuid alloc;
+    const char *text = id + strlen(CONSUL_TASK_PREFIX);
+    return uuid_parse(str_n(text, strnlen(text, UUID_TEXT_LEN)), &alloc) == 0
+               ? client_find(k->c, &alloc)
+               : NULL;
 }
 
-static void on_look(void *user)
+static bool is_held(void *user, const char *id)
 {
-    struct client *c = user;
-    if (consul_ask(c->consul, "GET", "/v1/agent/self", (struct str){0}, on_self, c) < 0)
-        env_timer_start(c->consul_timer, on_look, LOOK_MS);
+    const struct alloc_runner *ar = owner_of(user, id);
+    return ar && services_are_unknown(ar);
 }
 
-static void on_looked(void *user)
+static void responded_cb(void *user, const char *id)
 {
-    struct client *c = user;
-    if (consul_is_there(c->keeper) != (c->consul_attributes.n > 0))
-        env_timer_start(c->consul_timer, on_look, 0);
-    checks_consul_looked(c->checks, &c->allocs);
-}
-
-/* ---- life ---- */
-
-void client_consul_start(struct client *c)
-{
-    const struct client_config *cf = &c->env.config;
-    if (isempty(cf->consul.address))
+    struct client_consul *k = user;
+    struct alloc_runner *ar = owner_of(k, id);
+    if (!ar)
         return;
-    c->consul = consul_new(c->env.loop, &cf->consul);
-    c->consul_timer = env_timer_new(&c->env, c);
-    c->keeper =
-        !c->consul ? NULL
-                   : consul_keeper_new(c->env.loop,
-                                       &(struct consul_keeper_options){.consul = c->consul,
+    if (consul_has_service(k->keeper, id))
+        checks_consul_registered(ar, id);
+    client_soon(k->c, ar);
+}
+
+static void wake_allocs(struct client *c)
+{
+    list_for_each (it, &c->allocs.all) {
+        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (ar->services && !ar->done)
+            client_soon(c, ar);
+    }
+}
+
+static void polled_cb(void *user)
+{
+    struct client_consul *k = user;
+    const char *error = consul_poll_error(k->keeper);
+    struct err outage;
+    err_set(&outage, 0, "%s%s", error ? "Consul is unavailable: " : "", nonull(error));
+    if (!streq(outage.text, k->outage.text)) {
+        k->outage = outage;
+        client_peers_probe_consul(k->c);
+        wake_allocs(k->c);
+    }
+    checks_consul_polled(k->c->checks);
+}
+
+int client_consul_create(struct client *c)
+{
+    if (isempty(c->env.config.consul.address))
+        return 0;
+    struct client_consul *k = c->consul = calloc(1, sizeof(*k));
+    if (!k || !(c->env.consul = consul_new(c->env.loop, &c->env.config.consul)))
+        return -ENOMEM;
+    k->c = c;
+    k->provider = (struct service_provider){"consul", put, drop, state_of, .delays_health = true};
+    k->keeper =
+        consul_keeper_new(c->env.loop, &(struct consul_keeper_options){.consul = c->env.consul,
                                                                        .prefix = CONSUL_TASK_PREFIX,
-                                                                       .looked = on_looked,
-                                                                       .user = c});
-    if (!c->consul || !c->consul_timer || !c->keeper) {
-        log_warn("client", "services are not registered with Consul: out of memory");
-        client_consul_end(c);
-        return;
-    }
-    c->env.consul = c->consul;
-    checks_use_consul(c->checks, c->keeper);
-    env_timer_start(c->consul_timer, on_look, 0);
+                                                                       .is_held = is_held,
+                                                                       .polled = polled_cb,
+                                                                       .responded = responded_cb,
+                                                                       .user = k,
+                                                                       .is_quiet = true});
+    c->providers.all[1] = &k->provider;
+    return k->keeper ? 0 : -ENOMEM;
 }
 
-void client_consul_end(struct client *c)
+void client_consul_set_present(struct client *c, bool is_present)
 {
-    c->env.consul = NULL;
-    c->consul = consul_free(c->consul); /* first: its calls are the keeper's */
-    c->keeper = consul_keeper_free(c->keeper);
-    c->consul_timer = env_timer_free(c->consul_timer);
-    arena_free(c->consul_arena);
-    c->consul_arena = NULL;
-    c->consul_attributes = (struct smap){0};
+    if (c->consul->is_present != is_present)
+        wake_allocs(c);
+    c->consul->is_present = is_present;
+    checks_use_consul(c->checks, c->consul->keeper, is_present);
+}
+
+void client_consul_passed(struct client *c)
+{
+    if (c->consul && c->allocs.units_known)
+        consul_settle(c->consul->keeper);
+}
+
+void client_consul_free(struct client *c)
+{
+    c->env.consul = consul_free(c->env.consul); /* Its requests refer to the keeper. */
+    if (c->consul)
+        consul_keeper_free(c->consul->keeper);
+    free(take_ptr(c->consul));
 }

@@ -9,26 +9,19 @@
 #include "client/node/client_gc.h"
 #include "client/node/credentials.h"
 #include "client/node/server_list.h"
-#include "client/service/alloc_services.h"
+#include "client/service/registry.h"
 #include "client/watch/watch.h"
 #include "rpc/messages.h"
 #include "rpc/route.h"
 #include "systemd/relay_unit.h"
 
-/* After this time, no request that was given up is still on its way to the servers. */
-#define CLIENT_RESYNC_MS 30000
-
 struct client {
     struct client_env env;
     struct allocs allocs;
     struct checks *checks;
-    struct consul *consul; /* NULL: this machine has none */
-    struct consul_keeper *keeper;
-    struct client_timer *consul_timer;
-    struct arena *consul_arena;
-    struct smap consul_attributes;
+    struct client_consul *consul;   /* It is NULL if the configuration has no address for it. */
     struct client_plugins *plugins; /* client_plugins.c; NULL: not begun */
-    struct client_vaults *vaults;   /* client_vault.c; NULL: this machine knows no Vault */
+    struct client_peers *peers;
     struct rpc_table *rpc;
     struct arena *arena; /* config */
     char *record_dir;
@@ -59,16 +52,15 @@ struct client {
     bool io_asked;                /* a task has, or had, an io_weight of its own */
     uint64_t memory_low;          /* of nomad.slice; UINT64_MAX: not known */
     struct client_timer *heartbeat, *poll, *update, *look, *gc, *silence, *leave, *drivers_timer,
-        *services_timer, *services_resync_timer, *update_resync_timer, *volumes_timer;
+        *update_resync_timer, *volumes_timer;
     struct {
         struct client_timer *timer;
         const struct rpc_call *call; /* The heartbeat or registration that awaits its answer. */
         char server[128];            /* It was sent there. */
         unsigned count;              /* So many in a row have got no answer. */
     } stall;
-    struct service_books services;
-    unsigned services_calls; /* that tell the servers of them, under way */
-    bool services_late;      /* its timer is that of a retry */
+    struct service_providers providers;
+    struct registry *registry;
     struct {
         struct client_timer *timer, *sweep;
         uint64_t sweep_ms, looks;
@@ -152,24 +144,24 @@ void client_keep_networks(struct client *c);
 /* steps.c */
 extern const struct step *const client_alloc_steps[], *const client_task_steps[];
 
+/* client_peers.c. The functions that return an int return 0 or -ENOMEM. */
+int client_peers_create(struct client *c, const struct objs *vaults);
+void client_peers_start(struct client *c);
+void client_peers_free(struct client *c);
+int client_peers_add(const struct client *c, struct arena *a, struct smap *attributes);
+void client_peers_probe_consul(struct client *c);
+void client_peers_metrics(const struct client *c, metric_cb cb, void *ctx);
 /* client_consul.c */
-void client_consul_start(struct client *c);
-void client_consul_end(struct client *c);
-/* client_vault.c. news: there are other attributes. -ENOMEM. */
-int client_vault_create(struct client *c, const struct objs *configs,
-                        void (*news)(struct client *c));
-void client_vault_start(struct client *c);
-void client_vault_end(struct client *c);
-int client_vault_add(const struct client *c, struct arena *a, struct smap *attributes);
+int client_consul_create(struct client *c);
+void client_consul_free(struct client *c);
+/* A node without a Consul passes over the checks that Consul would have. */
+void client_consul_set_present(struct client *c, bool is_present);
+/* The deferred pass is over. */
+void client_consul_passed(struct client *c);
 /* client_plugins.c: providers of secrets. news: there are other attributes. -ENOMEM. */
 void client_plugins_start(struct client *c, void (*news)(struct client *c));
 void client_plugins_end(struct client *c);
 int client_plugins_add(const struct client *c, struct arena *a, struct smap *attributes);
-/* client_consul_tell.c */
-/* Of services whose provider it is, and that are news. */
-void client_consul_tell(struct client *c);
-/* The deferred pass is over. */
-void client_consul_passed(struct client *c);
 
 /* client_volumes.c */
 int client_volumes_create(struct client *c, struct err *err);
@@ -243,13 +235,6 @@ void client_on_update_timer(void *user);
 void client_update_all(struct client *c);
 /* Reports once that a lost allocation of which this node has nothing has ended. */
 void client_update_absent(struct client *c, const struct allocation *lost);
-
-/* client_services.c: some are to be told. Again: of all, the servers may have lost what they knew.
- */
-void client_on_services(struct service_books *all);
-const char *client_service_status(const struct alloc_runner *ar,
-                                  const struct service_instance *is); /* service_books.status */
-void client_services_again(struct client *c);
 
 /* client_restore.c: records against units; then client_servers_start() */
 int client_restore(struct client *c, struct err *err);

@@ -74,15 +74,19 @@ static void count_figures(const struct client *c, const struct out *out, size_t 
     static const char *const tasks[] = {[TASK_PENDING] = "nomad.client.tasks.pending",
                                         [TASK_RUNNING] = "nomad.client.tasks.running",
                                         [TASK_DEAD] = "nomad.client.tasks.dead"};
-    double allocs[ALLOC_CLIENT_MAX] = {0}, of_tasks[ARRAY_LEN(tasks)] = {0}, blocked = 0;
+    double allocs[ALLOC_CLIENT_MAX] = {0}, of_tasks[ARRAY_LEN(tasks)] = {0}, blocked = 0,
+           affected = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         bool waits = ar->client_status == ALLOC_PENDING && ar->held;
         allocs[ar->client_status] += !waits;
         blocked += waits;
-        for (size_t i = 0; i < ar->home.n_tasks; i++)
+        for (size_t i = 0; i < ar->home.n_tasks; i++) {
             of_tasks[ar->home.tasks[i].status.head.state]++;
+            affected += ar->home.tasks[i].status.outages != 0;
+        }
     }
+    tell(out, "nomad.client.tasks.with_outage", affected, labels);
     tell(out, "nomad.client.allocations.blocked", blocked, labels);
     tell(out, "nomad.client.allocations.migrating", 0, labels);
     tell(out, "nomad.client.allocations.pending", allocs[ALLOC_PENDING], labels);
@@ -152,6 +156,7 @@ void client_metrics(struct client *c, const struct client_metrics_options *o)
     size_t labels = o->label_all ? out.n : 0;
     room_figures(c, &out, labels);
     count_figures(c, &out, labels);
+    client_peers_metrics(c, o->cb, o->ctx);
     if (o->host)
         host_figures(c, &out);
     if (!o->tasks)

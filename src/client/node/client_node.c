@@ -173,14 +173,11 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
     if (r == 0)
         r = volumes_add_configured(&c->env, a, n);
     if (r == 0)
-        r = client_vault_add(c, a, &n->attributes);
+        r = client_peers_add(c, a, &n->attributes);
     if (r == 0)
         r = volume_keeper_add(c->env.volumes, a, n);
     if (r == 0)
         r = client_plugins_add(c, a, &n->attributes);
-    for (size_t i = 0; r == 0 && i < c->consul_attributes.n; i++)
-        r = smap_set(a, &n->attributes, c->consul_attributes.items[i].key,
-                     c->consul_attributes.items[i].value);
     if (r < 0)
         return r;
     n->computed_class = node_computed_class(a, n);

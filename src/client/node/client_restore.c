@@ -17,6 +17,9 @@ static void on_record(void *user, struct arena *arena, struct alloc_record *rec)
     if (r < 0)
         log_error("client", "cannot restore allocation %s: %s", UUID_Z(&rec->alloc->id),
                   strerror(-r));
+    for (size_t i = 0; ar && i < rec->dropped_services.n; i++)
+        registry_provider(c->registry)
+            ->drop(registry_provider(c->registry), ar, rec->dropped_services.items[i]);
     arena_free(arena);
 }
 

@@ -58,6 +58,7 @@ static void learn_identity(struct client *c, const struct node_update_reply *rep
 static void on_unknown(struct client *c)
 {
     c->registered = c->ready = false;
+    registry_pause(c->registry);
     c->env.servers_in_doubt = true;
 }
 
@@ -85,11 +86,18 @@ static void follow_ttl(struct client *c, const struct node_update_reply *reply)
     retry(c, c->heartbeat, client_on_heartbeat_timer, has_news(c) ? 0 : ms);
 }
 
+static void resend_services(struct client *c)
+{
+    list_for_each (it, &c->allocs.all) /* The node may have another address now. */
+        client_soon(c, list_item(it, struct alloc_runner, node));
+    registry_resume(c->registry);
+}
+
 /* The servers thought that this node was gone. */
 static void tell_again(struct client *c)
 {
     client_update_all(c);
-    client_services_again(c);
+    resend_services(c);
 }
 
 static void on_status(struct client *c, struct rpc_call *call, void *user unused_arg)
@@ -150,7 +158,7 @@ static void on_registered(struct client *c, struct rpc_call *call, void *user un
         client_keep_identity(c);
     log_info("client", "node registration complete: node_id=%s", UUID_Z(&c->env.node_id));
     c->last_heartbeat = now_mono();
-    client_services_again(c);
+    resend_services(c);
     send_status(c);
     client_follow_anew(c);
 }

@@ -4,40 +4,61 @@
 #include <errno.h>
 
 #include "base/hash.h"
-#include "base/log.h"
 #include "client/task/attempt.h"
 #include "model/job_services.h"
 
-/* ---- who runs ---- */
+/* The registered services of a task or of the group. */
+struct service_set {
+    struct arena *arena; /* It is NULL while the owner is down. */
+    struct objs entries;
+    uint64_t inputs;
+    bool is_found;   /* An earlier agent may have registered them. */
+    uint64_t warned; /* A hash of the last warning. */
+};
 
-static bool answers(const struct task_runner *tr)
-{
-    return tr && tr->fsm.state == TFS_RUNNING && !tr->fsm.killed && !tr->fsm.triggered;
-}
+struct service_book {
+    struct map by_id; /* service_instance.id -> service_entry */
+    bool is_unknown, delays_health;
+    struct service_set sets[]; /* One for each task, and then the group's. */
+};
 
-/* A group's service begins once all its main tasks have, and ends with the last of them: a helper
- * that restarts takes nobody away. */
-static bool group_answers(const struct alloc_runner *ar)
+/* ---- lifetime ---- */
+
+static bool group_is_up(const struct alloc_runner *ar)
 {
-    bool any = false;
+    bool has_main_task = false;
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         const struct task_runner *tr = &ar->home.tasks[i];
-        if (alloc_task_role(tr->task) != ROLE_MAIN)
-            continue;
-        if (!tr->status.head.started_at)
+        if (tr->withdraws_group_services && task_fsm_has_unit(&tr->fsm))
             return false;
-        any |= answers(tr);
+        has_main_task |= alloc_task_role(tr->task) == ROLE_MAIN && tr->fsm.state != TFS_DEAD &&
+                         !tr->fsm.killed && !task_is_paused(&tr->status.head);
     }
-    return any;
+    return has_main_task && alloc_runner_is_set_up(ar);
 }
 
-/* `task` is NULL for the services of the group. */
-static bool owner_answers(const struct alloc_runner *ar, const char *task)
+bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr)
 {
-    return !ar->removed && (task ? answers(task_home_find(&ar->home, task)) : group_answers(ar));
+    if (ar->removed)
+        return false;
+    return tr ? tr->fsm.state == TFS_RUNNING && !tr->fsm.killed && !tr->fsm.triggered
+              : group_is_up(ar);
 }
 
-/* ---- the book of an allocation ---- */
+uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner *tr)
+{
+    const struct alloc_network_status *n = ar->home.network ? &ar->home.network->status : NULL;
+    const char *const addresses[] = {
+        smap_get(&ar->home.env->node->attributes, "unique.network.ip-address"),
+        n ? n->address : NULL, n ? n->address_ipv6 : NULL};
+    const uint64_t versions[] = {ar->home.alloc->alloc_modify_index, tr ? tr->values_version : 0};
+    uint64_t h = hash_bytes(versions, sizeof(versions), 0);
+    for (size_t i = 0; i < ARRAY_LEN(addresses); i++)
+        h = hash_bytes(nonull(addresses[i]), strlen(nonull(addresses[i])) + 1, h);
+    return h;
+}
+
+/* ---- instances ---- */
 
 struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
                                     const struct task_env *env)
@@ -51,272 +72,233 @@ struct service_home service_home_of(const struct alloc_runner *ar, const struct 
     };
 }
 
-/* An update in place can make the references of a running task exceed their limit. */
-static int add_as_problems(struct arena *a, const struct service_home *h, struct objs *ret)
+/* The environment fails if an update in place has made its references exceed their limit. */
+static int find_instances(struct arena *a, struct alloc_runner *ar, struct task_runner *tr,
+                          struct objs *ret)
 {
-    struct err err;
-    const size_t first = ret->n;
-    (void)task_env_explain(-E2BIG, &err);
-    const char *problem = arena_strdup(a, err.text);
-    const int r = problem ? service_instances(a, h, ret) : -ENOMEM;
-    for (size_t i = first; i < ret->n; i++)
+    struct task_env env = {0};
+    struct err err = {0};
+    const struct service_home h = service_home_of(ar, tr ? tr->task : NULL, &env);
+    const int failure = task_home_env(&ar->home, tr, a, &env);
+    if (failure < 0)
+        (void)task_env_explain(err_errno(&err, failure, "cannot build the environment"), &err);
+    const char *problem = failure < 0 ? arena_strdup(a, err.text) : NULL;
+    const int r =
+        failure == -ENOMEM || (failure < 0 && !problem) ? -ENOMEM : service_instances(a, &h, ret);
+    for (size_t i = 0; problem && i < ret->n; i++)
         ((struct service_instance *)ret->items[i])->problem = problem;
     return r;
 }
 
-/* Of the group with NULL. */
-static int add_of(struct arena *a, struct alloc_runner *ar, struct task_runner *tr,
-                  struct objs *ret)
+static bool reports_to(const struct task_runner *task, const struct task_runner *owner)
 {
-    struct task_env env = {0};
-    if (!(tr ? tr->task->services.n : ar->home.group->services.n))
-        return 0;
-    struct service_home h = service_home_of(ar, tr ? tr->task : NULL, &env);
-    int r = task_home_env(&ar->home, tr, a, &env);
-    if (r == -E2BIG)
-        return add_as_problems(a, &h, ret);
-    if (r < 0 && r != -ENOMEM) /* nor can the task start */
-        return 0;
-    return r < 0 ? r : service_instances(a, &h, ret);
+    return owner ? task == owner : alloc_task_role(task->task) == ROLE_MAIN;
 }
 
-static int find_instances(struct arena *a, struct alloc_runner *ar, struct objs *ret)
+/* The event is repeated neither by a new attempt nor by a new agent. */
+static void warn_of_references(struct alloc_runner *ar, struct task_runner *tr,
+                               struct service_set *set)
 {
-    int r = add_of(a, ar, NULL, ret);
-    for (size_t i = 0; r == 0 && i < ar->home.n_tasks; i++)
-        r = add_of(a, ar, &ar->home.tasks[i], ret);
+    struct err text = {0};
+    OBJS_FOR (const struct service_entry, e, set->entries)
+        if (!*text.text && e->is->unresolved && !e->is->problem)
+            err_set(&text, 0,
+                    "service \"%.200s\" is registered with the text %s, which names no variable of "
+                    "its %s",
+                    e->is->name, e->is->unresolved, tr ? "task" : "group");
+    const uint64_t hash = hash_bytes(text.text, strlen(text.text), 0);
+    const bool is_new = *text.text && hash != set->warned;
+    set->warned = hash;
+    for (size_t i = 0; is_new && i < ar->home.n_tasks; i++) {
+        struct task_runner *to = &ar->home.tasks[i];
+        if (!reports_to(to, tr))
+            continue;
+        task_runner_log(to, LOGL_WARN, "%s", text.text);
+        if (!set->is_found) {
+            task_runner_note(to, &(struct task_note){.type = NOTE_HOOK_MESSAGE, .text = text.text});
+            task_changed(to);
+        }
+    }
+}
+
+/* ---- providers ---- */
+
+static struct service_provider *provider_of(const struct service_providers *p,
+                                            const struct service_entry *e)
+{
+    for (size_t i = 0; i < ARRAY_LEN(p->all); i++)
+        if (p->all[i] && streq(p->all[i]->name, e->is->provider))
+            return p->all[i];
+    return NULL;
+}
+
+const struct service_entry *service_entry_find(const struct alloc_runner *ar, const char *id,
+                                               const char *provider)
+{
+    const struct service_entry *e =
+        ar && ar->services ? map_get(&ar->services->by_id, str_of(id)) : NULL;
+    return e && !e->is->problem && streq(e->is->provider, provider) ? e : NULL;
+}
+
+static void unlist(struct service_book *b, const struct service_set *set)
+{
+    OBJS_FOR (const struct service_entry, e, set->entries)
+        map_del(&b->by_id, str_of(e->is->id));
+}
+
+static int fill(struct alloc_runner *ar, struct task_runner *tr, struct service_set *set)
+{
+    struct objs instances = {0};
+    set->arena = arena_new(0);
+    int r = set->arena ? find_instances(set->arena, ar, tr, &instances) : -ENOMEM;
+    OBJS_FOR (const struct service_instance, is, instances) {
+        if (r < 0 || map_get(&ar->services->by_id, str_of(is->id))) /* Equal services are one. */
+            continue;
+        struct service_entry *e = arena_new_of(set->arena, struct service_entry);
+        if (!e)
+            return -ENOMEM;
+        e->is = is;
+        r = objs_add(set->arena, &set->entries, e);
+        if (r == 0)
+            r = map_put(&ar->services->by_id, str_of(is->id), e, NULL);
+    }
     return r;
 }
 
-static struct service_entry *find(const struct service_book *b, const char *id)
+/* Replaces the owner's services with its present ones, or with none. */
+static void rebuild(const struct service_providers *p, struct alloc_runner *ar,
+                    struct task_runner *tr, struct service_set *set, bool is_up)
 {
-    return b ? map_get(&b->by_id, str_of(id)) : NULL;
+    const struct service_set old = *set;
+    unlist(ar->services, &old);
+    set->arena = NULL;
+    set->entries = (struct objs){0};
+    set->inputs = is_up && fill(ar, tr, set) == 0 ? services_inputs(ar, tr) : 0;
+    OBJS_FOR (const struct service_entry, e, old.entries)
+        if (provider_of(p, e) && !e->is->problem &&
+            !service_entry_find(ar, e->is->id, e->is->provider))
+            provider_of(p, e)->drop(provider_of(p, e), ar, e->is->id);
+    arena_free(old.arena);
+    if (is_up)
+        warn_of_references(ar, tr, set);
 }
 
-static int add_entry(struct service_book *b, struct service_entry entry)
+static void put_changes(const struct service_providers *p, struct alloc_runner *ar,
+                        const struct service_set *set, bool is_new)
 {
-    struct service_entry *e = &b->entries[b->n++];
-    *e = entry;
-    return map_put(&b->by_id, str_of(e->is->id), e, NULL);
-}
-
-static void say_problem(struct alloc_runner *ar, const struct service_instance *is, size_t others)
-{
-    cleanup_buf struct buf text = {0};
-    buf_printf(&text, "service \"%.200s\" is not registered: %s", is->name, is->problem);
-    if (others)
-        buf_printf(&text, " (%zu more services are not registered either)", others);
-    log_warn("client", "allocation %s: %s", UUID_Z(&ar->home.id), nonull(text.p));
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (!is->task || streq(is->task, ar->home.tasks[i].task->name))
-            task_runner_note(&ar->home.tasks[i],
-                             &(struct task_note){.type = NOTE_HOOK_FAILED, .text = nonull(text.p)});
-}
-
-/* Only the first few are named, because each can add an event to every task. */
-static void say_problems(struct alloc_runner *ar, const struct objs *instances)
-{
-    enum { NAMED_MAX = 3 };
-    const size_t named = MIN(instances->n, (size_t)NAMED_MAX);
-    for (size_t i = 0; i < named; i++)
-        say_problem(ar, instances->items[i], i + 1 == named ? instances->n - named : 0);
-    if (named)
-        alloc_runner_changed(ar);
-}
-
-/* What a provider knows of, and the allocation has no more: it is to be told. */
-static int keep_lost(struct service_book *to, const struct service_book *old)
-{
-    for (size_t i = 0; old && i < old->n; i++) {
-        const struct service_entry *e = &old->entries[i];
-        struct service_instance *is;
-        if ((!e->known && !e->busy) || find(to, e->is->id))
-            continue;
-        if (!(is = arena_new_of(to->arena, struct service_instance)))
-            return -ENOMEM;
-        *is = (struct service_instance){.id = arena_strdup(to->arena, e->is->id),
-                                        .name = arena_strdup(to->arena, e->is->name),
-                                        .provider = arena_strdup(to->arena, e->is->provider),
-                                        .problem = "the job has it no more"};
-        const struct service_entry lost = {.is = is, .wrong = true, .known = true, .busy = e->busy};
-        if (!is->id || !is->name || !is->provider || add_entry(to, lost) < 0)
-            return -ENOMEM;
+    OBJS_FOR (struct service_entry, e, set->entries) {
+        struct service_provider *provider = e->is->problem ? NULL : provider_of(p, e);
+        const struct service_health before = e->health;
+        if (provider && provider->wants_health)
+            e->health = p->health(ar, e->is);
+        if (provider && (is_new || !streq(before.status, e->health.status) ||
+                         !streq(before.phase, e->health.phase)))
+            provider->put(provider, ar, e);
     }
-    return 0;
 }
 
-static int fill(struct service_book *b, const struct service_book *old)
+static void update_set(const struct service_providers *p, struct alloc_runner *ar,
+                       struct task_runner *tr, struct service_set *set)
 {
-    struct objs found = {0}, new_problems = {0};
-    int r = find_instances(b->arena, b->ar, &found);
-    b->entries = arena_array(b->arena, struct service_entry, found.n + (old ? old->n : 0) + 1);
-    if (r < 0 || !b->entries)
-        return r < 0 ? r : -ENOMEM;
-    OBJS_FOR (struct service_instance, is, found) {
-        const struct service_entry *before = find(old, is->id);
-        if (find(b, is->id)) /* twice the same: one instance */
-            continue;
-        const struct service_entry entry = {
-            .is = is,
-            .status = before ? before->status : NULL,
-            .wrong = true,
-            .known = before ? before->known : b->ar->found,
-            .busy = before && before->busy,
-        };
-        if (add_entry(b, entry) < 0)
-            return -ENOMEM;
-        if (is->problem && !(before && before->is->problem) &&
-            objs_add(b->arena, &new_problems, is) < 0)
-            return -ENOMEM;
-    }
-    say_problems(b->ar, &new_problems);
-    return keep_lost(b, old);
-}
-
-static void book_free(struct service_book *b)
-{
-    if (!b)
+    const bool is_up = services_are_up(ar, tr);
+    if (!(tr ? tr->task->services.n : ar->home.group->services.n) && !set->arena)
         return;
-    list_del(&b->node);
-    map_free(&b->by_id);
-    arena_free(b->arena);
+    if (is_up && tr && !task_values_are_known(tr)) {
+        ar->services->is_unknown = true;
+        return;
+    }
+    if (set->is_found && !is_up) /* The earlier agent may have left them registered. */
+        (void)fill(ar, tr, set);
+    const bool has_changed = is_up ? set->inputs != services_inputs(ar, tr) : set->arena != NULL;
+    if (has_changed)
+        rebuild(p, ar, tr, set, is_up);
+    set->is_found = false;
+    put_changes(p, ar, set, has_changed);
+}
+
+/* ---- failures ---- */
+
+struct set_report {
+    size_t failures;
+    bool is_pending;
+    struct err text;
+};
+
+static void examine(const struct service_providers *p, struct service_book *b,
+                    const struct service_set *set, struct set_report *report)
+{
+    OBJS_FOR (const struct service_entry, e, set->entries) {
+        const struct service_provider *provider = e->is->problem ? NULL : provider_of(p, e);
+        const char *error = e->is->problem;
+        const enum service_state state =
+            provider ? provider->state(provider, e->is->id, &error) : SERVICE_REGISTERED;
+        report->is_pending |= state == SERVICE_PENDING;
+        b->delays_health |= provider && provider->delays_health &&
+                            (state == SERVICE_PENDING || state == SERVICE_REFUSED);
+        if (error && !report->failures++)
+            err_set(&report->text, 0, "service \"%.200s\" is not %s: %s", e->is->name,
+                    state == SERVICE_UNREACHABLE ? "kept up to date" : "registered", error);
+    }
+}
+
+static void report_failures(const struct service_providers *p, struct alloc_runner *ar)
+{
+    struct service_book *b = ar->services;
+    const struct service_set *group = &b->sets[ar->home.n_tasks];
+    struct set_report of_group = {0};
+    b->delays_health = b->is_unknown;
+    examine(p, b, group, &of_group);
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        struct set_report report = reports_to(tr, NULL) ? of_group : (struct set_report){0};
+        struct err text;
+        examine(p, b, &b->sets[i], &report);
+        err_set(&text, 0, report.failures > 1 ? "%s (%zu more services are affected)" : "%s%.0zu",
+                report.text.text, MAX(report.failures, (size_t)1) - 1);
+        if (report.failures)
+            task_outage_set(tr, OUTAGE_SERVICES, text.text);
+        else if (!b->sets[i].entries.n && !(reports_to(tr, NULL) && group->entries.n))
+            (void)task_outage_set_quietly(tr, OUTAGE_SERVICES, NULL);
+        else if (!report.is_pending)
+            task_outage_set(tr, OUTAGE_SERVICES, NULL);
+    }
+}
+
+void services_update(const struct service_providers *p, struct alloc_runner *ar)
+{
+    const size_t n = ar->home.n_tasks;
+    if (!ar->services && ar->home.group && group_has_services(ar->home.group)) {
+        ar->services = calloc(1, sizeof(*ar->services) + (n + 1) * sizeof(struct service_set));
+        for (size_t i = 0; ar->services && i <= n; i++)
+            ar->services->sets[i].is_found =
+                ar->found &&
+                (i < n ? ar->home.tasks[i].status.head.started_at : alloc_runner_has_begun(ar));
+    }
+    if (!ar->services)
+        return;
+    ar->services->is_unknown = false;
+    for (size_t i = 0; i <= n; i++)
+        update_set(p, ar, i < n ? &ar->home.tasks[i] : NULL, &ar->services->sets[i]);
+    report_failures(p, ar);
+}
+
+void services_forget(struct alloc_runner *ar)
+{
+    struct service_book *b = take_ptr(ar->services);
+    for (size_t i = 0; b && i <= ar->home.n_tasks; i++)
+        arena_free(b->sets[i].arena);
+    if (b)
+        map_free(&b->by_id);
     free(b);
 }
 
-/* Before a task runs, its user may not be there to tell its environment. */
-static bool has_begun(const struct alloc_runner *ar)
+bool services_are_unknown(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (ar->home.tasks[i].status.head.started_at)
-            return true;
-    return false;
+    return ar->services ? ar->services->is_unknown
+                        : alloc_runner_is_set_up(ar) && group_has_services(ar->home.group);
 }
 
-/* ---- the books of a node ---- */
-
-static uint64_t made_from(const struct alloc_runner *ar)
+bool services_delay_health(const struct alloc_runner *ar)
 {
-    const struct alloc_network_status *n = ar->home.network ? &ar->home.network->status : NULL;
-    const char *const addresses[] = {
-        smap_get(&ar->home.env->node->attributes, "unique.network.ip-address"),
-        n ? n->address : NULL, n ? n->address_ipv6 : NULL};
-    uint64_t h = ar->home.alloc->alloc_modify_index;
-    for (size_t i = 0; i < ARRAY_LEN(addresses); i++)
-        h = hash_bytes(nonull(addresses[i]), strlen(nonull(addresses[i])) + 1, h);
-    return h;
-}
-
-static int write_book(struct service_books *all, struct alloc_runner *ar)
-{
-    struct service_book *b = calloc(1, sizeof(*b));
-    if (!b)
-        return -ENOMEM;
-    list_init(&b->node);
-    b->ar = ar;
-    b->made_from = made_from(ar);
-    b->arena = arena_new(0);
-    int r = b->arena ? fill(b, ar->services) : -ENOMEM;
-    if (r < 0) {
-        book_free(b);
-        return r;
-    }
-    book_free(ar->services);
-    ar->services = b;
-    list_add_tail(&all->all, &b->node);
-    return 0;
-}
-
-static void look_at(struct service_books *all, const struct alloc_runner *ar,
-                    struct service_entry *e, bool up)
-{
-    const char *status = all->status(ar, e->is);
-    if (up != e->up || !streq(e->status, status)) {
-        e->wrong = true;
-        e->refused = false;
-    }
-    e->up = up;
-    e->status = status;
-}
-
-void service_books_look(struct service_books *all, struct alloc_runner *ar)
-{
-    struct service_book *b = ar->services;
-    bool wrong = false, owner_is_up = false;
-    if (!b && (!ar->home.group || !group_has_services(ar->home.group) || !has_begun(ar)))
-        return;
-    if (!b || b->made_from != made_from(ar)) {
-        int r = write_book(all, ar);
-        if (r < 0)
-            log_error("client", "services of allocation %s: %s", UUID_Z(&ar->home.id),
-                      strerror(-r));
-    }
-    b = ar->services;
-    for (size_t i = 0; b && i < b->n; i++) {
-        const struct service_instance *is = b->entries[i].is;
-        if (i == 0 || is->task != b->entries[i - 1].is->task) /* They are ordered by owner. */
-            owner_is_up = owner_answers(ar, is->task);
-        look_at(all, ar, &b->entries[i], owner_is_up && !is->problem);
-        wrong |= b->entries[i].wrong;
-    }
-    if (wrong)
-        all->news(all);
-}
-
-void service_books_init(struct service_books *all, void (*news)(struct service_books *b),
-                        service_status_cb status)
-{
-    list_init(&all->all);
-    all->news = news;
-    all->status = status;
-}
-
-void service_books_forget(struct alloc_runner *ar)
-{
-    book_free(ar->services);
-    ar->services = NULL;
-}
-
-void service_entry_doubt(struct service_entry *e)
-{
-    e->wrong = e->known = true;
-    e->refused = false;
-}
-
-void service_books_doubt(struct service_books *all)
-{
-    list_for_each (it, &all->all) {
-        struct service_book *b = list_item(it, struct service_book, node);
-        for (size_t i = 0; i < b->n; i++)
-            service_entry_doubt(&b->entries[i]);
-    }
-    if (!list_empty(&all->all))
-        all->news(all);
-}
-
-struct service_entry *service_entry_find(const struct alloc_runner *ar, const char *id)
-{
-    return ar ? find(ar->services, id) : NULL;
-}
-
-struct service_registration *service_registration_of(struct arena *a, const struct service_book *b,
-                                                     const struct service_entry *e)
-{
-    const struct allocation *al = b->ar->home.alloc;
-    const struct client_env *env = b->ar->home.env;
-    const struct service_registration r = {
-        .id = e->is->id,
-        .name = e->is->name,
-        .ns = al->ns,
-        .node_id = env->node_id,
-        .alloc_id = al->id,
-        .datacenter = env->node->datacenter,
-        .job_id = al->job_id,
-        .tags = e->is->tags,
-        .address = e->is->address,
-        .port = e->is->port,
-        .status = e->status,
-        .meta = e->is->meta,
-        .tagged_addresses = e->is->tagged_addresses,
-    };
-    return model_copy(&service_registration_schema, a, &r);
+    return ar->services && ar->services->delays_health;
 }

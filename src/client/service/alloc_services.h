@@ -1,57 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The services of the allocations on this node: what they are, whether they run, and what their
- * provider knows of that. Loop thread. */
+/* Decides which services of an allocation are registered, and passes each change to the service's
+ * provider. As in Nomad, a task's services are registered while it runs, and the group's from the
+ * allocation's setup until its main tasks are stopped. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
 #include "client/service/instance.h"
-#include "model/registration.h"
+
+/* The result of a service's checks, as constants of model/registration.h or NULL. */
+struct service_health {
+    const char *status, *phase;
+};
 
 struct service_entry {
-    const struct service_instance *is; /* of the book's arena */
-    bool up;                           /* who answers for it runs */
-    const char *status;                /* REGISTRATION_..., lasting text; NULL: it has no checks */
-    bool wrong;                        /* its provider may know something else */
-    bool known;                        /* its provider may know of it */
-    bool busy;                         /* it is being told */
-    bool refused;                      /* It is not sent again until it changes or is doubted. */
+    const struct service_instance *is;
+    struct service_health health;
 };
 
-/* Of one allocation that has services, from the start of its first task. */
-struct service_book {
-    struct list node; /* service_books.all */
-    struct alloc_runner *ar;
-    struct arena *arena;
-    uint64_t made_from; /* a hash: the allocation may be another now, or elsewhere */
-    struct service_entry *entries;
-    size_t n;
-    struct map by_id; /* service_instance.id -> service_entry */
+enum service_state {
+    SERVICE_REGISTERED, /* It also applies if the provider has nothing to report. */
+    SERVICE_PENDING,
+    SERVICE_UNREACHABLE, /* The provider is away. */
+    SERVICE_REFUSED,
 };
 
-struct service_books;
-/* What its checks say: REGISTRATION_PASSING, _CRITICAL; NULL: it has none. */
-typedef const char *(*service_status_cb)(const struct alloc_runner *ar,
-                                         const struct service_instance *is);
-
-struct service_books {
-    struct list all;
-    void (*news)(struct service_books *b); /* an entry is wrong */
-    service_status_cb status;
+struct service_provider {
+    const char *name;
+    /* Registers a new or changed service. */
+    void (*put)(struct service_provider *p, struct alloc_runner *ar, const struct service_entry *e);
+    void (*drop)(struct service_provider *p, struct alloc_runner *ar, const char *id);
+    /* Sets `*ret_error` for the last two states. */
+    enum service_state (*state)(const struct service_provider *p, const char *id,
+                                const char **ret_error);
+    bool wants_health;  /* put() is called again when the result of the checks changes. */
+    bool delays_health; /* An allocation is not healthy while it has not accepted a service. */
 };
 
-void service_books_init(struct service_books *b, void (*news)(struct service_books *b),
-                        service_status_cb status);
-/* Something about the allocation has changed. */
-void service_books_look(struct service_books *b, struct alloc_runner *ar);
-/* It is about to be freed. */
-void service_books_forget(struct alloc_runner *ar);
-/* Providers may have lost what they knew, or know what was long ago. */
-void service_books_doubt(struct service_books *b);
-void service_entry_doubt(struct service_entry *e);
-/* Whose services these are, for instance.h; task and env: NULL and the group's. */
+struct service_providers {
+    struct service_provider *all[2]; /* Either may be NULL. */
+    struct service_health (*health)(const struct alloc_runner *ar,
+                                    const struct service_instance *is);
+};
+
+/* Brings the providers up to date after any change of the allocation. */
+void services_update(const struct service_providers *p, struct alloc_runner *ar);
+/* The allocation is about to be freed. Its services stay registered. */
+void services_forget(struct alloc_runner *ar);
+
+/* In the following, `tr` is NULL for the group. */
+/* Returns whether the owner's services are to be registered. */
+bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr);
+/* Returns a hash of everything that the owner's services are interpolated from. */
+uint64_t services_inputs(const struct alloc_runner *ar, const struct task_runner *tr);
 struct service_home service_home_of(const struct alloc_runner *ar, const struct task *task,
                                     const struct task_env *env);
-/* By service_instance.id. NULL: there is none. */
-struct service_entry *service_entry_find(const struct alloc_runner *ar, const char *id);
-/* For its servers, in `a`. NULL: memory. */
-struct service_registration *service_registration_of(struct arena *a, const struct service_book *b,
-                                                     const struct service_entry *e);
+
+/* Returns whether the allocation may have registered services that this agent cannot name yet. */
+bool services_are_unknown(const struct alloc_runner *ar);
+/* Returns whether a registration keeps the allocation from becoming healthy. */
+bool services_delay_health(const struct alloc_runner *ar);
+/* Returns the registered service with that ID and provider, or NULL. */
+const struct service_entry *service_entry_find(const struct alloc_runner *ar, const char *id,
+                                               const char *provider);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/service/instance.h"
 
+#include <ctype.h>
 #include <errno.h>
 
+#include "base/name.h"
 #include "consul/consul.h"
 #include "model/registration.h"
 
@@ -77,6 +79,34 @@ static int check_id(const struct service_home *h, const struct service_instance 
     return 0;
 }
 
+/* "${1}" and the like belong to the program that reads a tag, and are no references. */
+static const char *find_reference(struct arena *a, const struct schema *schema, const void *obj)
+{
+    cleanup_buf struct buf b = {0};
+    model_encode(schema, obj, &b);
+    for (const char *p = b.p;
+         !b.failed && p && (p = memmem(p, b.n - (size_t)(p - b.p), "${", 2));) {
+        p += 2;
+        const char *end = memchr(p, '}', MIN(b.n - (size_t)(p - b.p), (size_t)200));
+        if (end && (isalpha((unsigned char)*p) || *p == '_') &&
+            name_is_valid(str_n(p, (size_t)(end - p)), "._-"))
+            return arena_strndup(a, p - 2, (size_t)(end - p) + 3);
+    }
+    return NULL;
+}
+
+/* The arguments of a script may have variables of its shell. */
+static const char *find_unresolved(struct arena *a, struct service s)
+{
+    const struct objs checks = s.checks;
+    s.checks = (struct objs){0};
+    const char *found = find_reference(a, &service_schema, &s);
+    OBJS_FOR (const struct service_check, c, checks)
+        if (!found && !streq(c->type, "script"))
+            found = find_reference(a, &service_check_schema, c);
+    return found;
+}
+
 static struct service_instance *make_instance(struct arena *a, const struct service_home *h,
                                               const struct service *from, size_t growth)
 {
@@ -100,6 +130,7 @@ static struct service_instance *make_instance(struct arena *a, const struct serv
         .tags = canary && s->canary_tags.n ? s->canary_tags : s->tags,
         .meta = canary && s->canary_meta.n ? s->canary_meta : s->meta,
         .tagged_addresses = s->tagged_addresses,
+        .unresolved = find_unresolved(a, *s),
     };
     int r = replaced < 0 ? -EINVAL
                          : service_address(a, h, s->address, s->address_mode, s->port_label,

@@ -33,8 +33,9 @@ struct service_instance {
     struct smap meta;              /* likewise */
     struct smap tagged_addresses;
     const char *address;
-    int64_t port;        /* 0: none */
-    const char *problem; /* why it cannot be reached, and has no address; NULL: it can */
+    int64_t port;           /* 0: none */
+    const char *unresolved; /* The first reference that names no variable, or NULL. */
+    const char *problem;    /* why it cannot be reached, and has no address; NULL: it can */
 };
 
 /* Adds the service_instance of each service. -ENOMEM. */

@@ -3,4 +3,5 @@ client_sources += files(
   'address.c',
   'alloc_services.c',
   'instance.c',
+  'registry.c',
 )

@@ -75,8 +75,8 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .home = at->user.home,
         .network = h->network ? &h->network->status : NULL,
         .tokens = &tr->tokens.all,
-        .secrets = &tr->secrets,
-        .templates = &tr->template_env,
+        .secrets = &tr->secrets.map,
+        .templates = &tr->template_env.map,
         .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
     };
     int r = task_env_build(at->a, &s, &at->env);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 client_sources += files(
   'attempt.c',
+  'credential.c',
   'interpolate.c',
   'restart.c',
   'stats.c',
@@ -17,6 +18,7 @@ client_sources += files(
   'task_identity.c',
   'task_logs.c',
   'task_metrics.c',
+  'task_notify.c',
   'task_path.c',
   'task_prepare.c',
   'task_redact.c',
@@ -25,6 +27,7 @@ client_sources += files(
   'task_start.c',
   'task_unit.c',
   'task_user.c',
+  'task_values.c',
   'task_volumes.c',
   'token_files.c',
   'tokens.c',

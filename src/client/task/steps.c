@@ -5,6 +5,43 @@
 
 #include "base/log.h"
 
+struct step_state {
+    struct step_state *next;
+    const void *key;
+    max_align_t data[];
+};
+
+void *steps_state(const struct steps *s, const void *key)
+{
+    struct step_state *state = s->states;
+    while (state && state->key != key)
+        state = state->next;
+    return state ? state->data : NULL;
+}
+
+void *steps_make_state(struct steps *s, const void *key, size_t size)
+{
+    void *data = steps_state(s, key);
+    struct step_state *state = data ? NULL : calloc(1, sizeof(*state) + size);
+    if (!state)
+        return data;
+    state->key = key;
+    state->next = s->states;
+    s->states = state;
+    return state->data;
+}
+
+void steps_drop_state(struct steps *s, const void *key)
+{
+    struct step_state **link = &s->states;
+    while (*link && (*link)->key != key)
+        link = &(*link)->next;
+    struct step_state *state = *link;
+    if (state)
+        *link = state->next;
+    free(state);
+}
+
 void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
                 void *of, bool done)
 {
@@ -223,6 +260,28 @@ void steps_found(struct steps *s)
     s->begun = ~UINT64_C(0) >> (64 - count(s));
 }
 
+void steps_starting(struct steps *s)
+{
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->starting)
+            s->rows[i]->starting(s->of);
+}
+
+void steps_tokens_changed(struct steps *s)
+{
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->tokens_changed)
+            s->rows[i]->tokens_changed(s->of);
+}
+
+bool steps_are_refreshing(const struct steps *s)
+{
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i]->is_refreshing && s->rows[i]->is_refreshing(s->of))
+            return true;
+    return false;
+}
+
 void steps_started(struct steps *s)
 {
     steps_found(s);
@@ -240,4 +299,6 @@ void steps_leave(struct steps *s)
     for (size_t i = 0; s->rows[i]; i++)
         if (s->rows[i]->leave)
             s->rows[i]->leave(s->of);
+    while (s->states)
+        steps_drop_state(s, s->states->key);
 }

@@ -30,6 +30,13 @@ struct step {
     void (*cancel)(void *of);
     /* Without `cancel`, this tells begin that only its end is still awaited. */
     void (*hurry)(void *of);
+    /* The task's process is about to be started, and will read everything as it is now. */
+    void (*starting)(void *of);
+    /* One of the task's tokens has been replaced. */
+    void (*tokens_changed)(void *of);
+    /* Returns whether it is replacing what was leased under an old token. The task is notified of
+     * the new token only afterwards, so that one restart or signal covers both. */
+    bool (*is_refreshing)(void *of);
     /* The task's process runs. A new agent finds it so, too. */
     void (*started)(void *of);
     /* 0, STEP_WAITS, or a negative errno, which is logged. Comes after a begin that failed or was
@@ -51,6 +58,7 @@ struct steps {
     const struct step *const *rows; /* up to NULL; 64 at most */
     const struct steps_ops *ops;
     void *of;
+    struct step_state *states;
     uint64_t begun; /* bits by row: to be undone */
     uint64_t done;  /* of those that are done once: not to be begun again */
     size_t at;      /* the row whose turn it is */
@@ -74,10 +82,21 @@ void steps_retry(struct steps *s);
 void steps_went(struct steps *s, int r, const struct step_failure *f);
 /* A part of the current undo has failed, and the row continues with the rest. */
 void steps_undo_failed(struct steps *s, const struct err *err);
+void steps_starting(struct steps *s);
 void steps_started(struct steps *s);
+void steps_tokens_changed(struct steps *s);
+bool steps_are_refreshing(const struct steps *s);
 /* An earlier agent may have begun all of them: each is to be undone. */
 void steps_found(struct steps *s);
 /* What is under way is cancelled; then what each attempt does is undone, or all. */
 void steps_undo(struct steps *s, bool all);
 /* The agent ends. */
 void steps_leave(struct steps *s);
+
+/* A hook keeps its private state here, under the address of a constant of its own, such as its row.
+ * A hook that has nothing to do therefore takes no memory. steps_leave() frees all of it. */
+/* Returns the state, or NULL. */
+void *steps_state(const struct steps *s, const void *key);
+/* Returns the state, which is zeroed if it is new, or NULL when memory is short. */
+void *steps_make_state(struct steps *s, const void *key, size_t size);
+void steps_drop_state(struct steps *s, const void *key);

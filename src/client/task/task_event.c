@@ -209,11 +209,20 @@ struct task_event *task_event_new(struct arena *a, const struct task_note *note,
     return e->display_message ? e : NULL;
 }
 
+const char *task_outage_name(enum task_outage kind)
+{
+    static const char *const names[OUTAGE_MAX] = {
+        [OUTAGE_IDENTITY] = "identity",   [OUTAGE_VAULT] = "vault",
+        [OUTAGE_CONSUL] = "consul",       [OUTAGE_SECRETS] = "secrets",
+        [OUTAGE_TEMPLATES] = "templates", [OUTAGE_SERVICES] = "services"};
+    return names[kind];
+}
+
 /* Takes the place of what was there, in memory of just that size. */
 static int pack(struct task_status *s, struct task_state *st)
 {
     struct buf b = {0};
-    const struct task_state events = {.events = st->events};
+    const struct task_state events = {.events = st->events, .outages = st->outages};
     model_encode(&task_state_schema, &events, &b);
     char *p = b.failed ? NULL : realloc(b.p, b.n + 1);
     if (!p) {
@@ -224,6 +233,11 @@ static int pack(struct task_status *s, struct task_state *st)
     s->events = (struct buf){.p = p, .n = b.n, .cap = b.n + 1};
     s->head = *st;
     s->head.events = (struct objs){0};
+    s->head.outages = (struct smap){0};
+    s->outages = 0;
+    for (int kind = 0; st->outages.n && kind < OUTAGE_MAX; kind++)
+        if (smap_get(&st->outages, task_outage_name((enum task_outage)kind)))
+            s->outages |= 1U << kind;
     return 0;
 }
 
@@ -246,14 +260,38 @@ struct task_state *task_status_copy(const struct task_status *s, struct arena *a
     if (model_decode(&task_state_schema, a, &r, &obj) < 0)
         return NULL;
     struct task_state *st = obj;
-    struct objs events = st->events;
+    const struct task_state packed = *st;
     *st = s->head;
-    st->events = events;
+    st->events = packed.events;
+    st->outages = packed.outages;
     return st;
+}
+
+bool task_status_set_outage(struct task_status *s, enum task_outage kind, const char *text)
+{
+    if (!text && !(s->outages >> kind & 1))
+        return false;
+    cleanup_arena struct arena *a = arena_new(0);
+    struct task_state *st = a ? task_status_copy(s, a) : NULL;
+    const char *name = task_outage_name(kind);
+    if (!st || streq(smap_get(&st->outages, name), text))
+        return false;
+    const struct smap old = st->outages;
+    int r = 0;
+    st->outages = (struct smap){0};
+    for (size_t i = 0; r == 0 && i < old.n; i++)
+        if (!streq(old.items[i].key, name))
+            r = smap_set(a, &st->outages, old.items[i].key, old.items[i].value);
+    if (r == 0 && text)
+        r = smap_set(a, &st->outages, name, text);
+    return r == 0 && pack(s, st) == 0;
 }
 
 int task_state_shrink(struct arena *a, struct task_state *st, size_t max_bytes)
 {
+    for (size_t i = 0; i < st->outages.n; i++)
+        st->outages.items[i].value =
+            nonull(text_shorten(a, st->outages.items[i].value, max_bytes / 16));
     for (; st->events.n > 1 && model_encoded_size(&task_state_schema, st) > max_bytes;
          st->events.n--)
         st->events.items++;

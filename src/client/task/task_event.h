@@ -58,10 +58,23 @@ const char *task_note_type_name(enum task_note_type type);
 /* A complete event with display message and details. NULL when memory is short. */
 struct task_event *task_event_new(struct arena *a, const struct task_note *n, nsec_t now);
 
+/* What can fail outside of a task. Their names are the keys of task_state.outages. */
+enum task_outage {
+    OUTAGE_IDENTITY,
+    OUTAGE_VAULT,
+    OUTAGE_CONSUL,
+    OUTAGE_SECRETS,
+    OUTAGE_TEMPLATES,
+    OUTAGE_SERVICES,
+    OUTAGE_MAX
+};
+const char *task_outage_name(enum task_outage kind);
+
 /* A task's state as it is kept while nobody asks: the events packed. */
 struct task_status {
-    struct task_state head; /* without the events */
+    struct task_state head; /* without the events and outages */
     struct buf events;
+    unsigned outages; /* Bits by enum task_outage. Their texts are packed with the events. */
 };
 
 int task_status_init(struct task_status *s, const struct task_state *from); /* from may be NULL */
@@ -69,6 +82,8 @@ void task_status_free(struct task_status *s);
 /* All of it, in `a`. NULL when memory is short. */
 struct task_state *task_status_copy(const struct task_status *s, struct arena *a);
 int task_status_note(struct task_status *s, const struct task_note *n, nsec_t now);
+/* Sets the text of an outage, or with NULL removes it. Returns whether anything has changed. */
+bool task_status_set_outage(struct task_status *s, enum task_outage kind, const char *text);
 /* What the last events say of its end: "Exit Code: 1; Exceeded allowed attempts …". */
 void task_status_explain(const struct task_status *s, struct buf *b);
 /* As before its first start; the events stay. */

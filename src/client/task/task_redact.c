@@ -63,7 +63,7 @@ static void find_secret(struct search *s, const char *secret)
 
 static void find_secrets(struct search *s, const struct task_runner *tr, size_t length)
 {
-    const struct smap *const maps[] = {&tr->secrets, &tr->template_env};
+    const struct smap *const maps[] = {&tr->secrets.map, &tr->template_env.map};
     for (size_t i = 0; i + SECRET_MIN <= length; i++) {
         size_t *first = &s->first[bucket_of(s->text + i)];
         s->positions[i].next = *first;

@@ -105,7 +105,8 @@ void task_runner_free(struct task_runner *tr)
     task_status_free(&tr->status);
     tokens_free(&tr->tokens);
     free(tr->told.items);
-    tr->template_arena = arena_free(tr->template_arena);
+    arena_free(tr->template_env.arena);
+    arena_free(tr->secrets.arena);
     tr->home = NULL;
 }
 
@@ -147,6 +148,15 @@ static void start_timer(struct task_runner *tr, nsec_t delay)
         env_timer_start(tr->timer, on_timer, (uint64_t)(delay / NSEC_MSEC));
 }
 
+static void start(struct task_runner *tr)
+{
+    OBJS_FOR (struct token_record, t, tr->tokens.all)
+        t->is_unannounced = false;
+    tr->withdraws_group_services = false;
+    steps_starting(&tr->steps);
+    task_runner_start(tr);
+}
+
 static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nsec_t now)
 {
     for (size_t i = 0; i < fx->n_notes; i++)
@@ -155,6 +165,8 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         task_status_forget(&tr->status);
     if (fx->what & TFX_RUN_STATE)
         task_status_set(&tr->status, fx->run_state, now);
+    for (int kind = 0; (fx->what & TFX_DEAD) && kind < OUTAGE_MAX; kind++)
+        (void)task_status_set_outage(&tr->status, (enum task_outage)kind, NULL);
     task_count(tr, fx);
     if (fx->what & TFX_CANCEL_SETUP)
         steps_undo(&tr->steps, false);
@@ -166,7 +178,7 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
     if (fx->what & TFX_SETUP)
         steps_begin(&tr->steps);
     if (fx->what & TFX_START)
-        task_runner_start(tr);
+        start(tr);
     if (fx->what & TFX_STOP)
         task_runner_stop_unit(tr);
 }
@@ -213,6 +225,7 @@ void task_runner_restart(struct task_runner *tr, bool from_hook, nsec_t delay)
     struct task_note n = {.type = NOTE_RESTART_SIGNAL,
                           .text = from_hook ? "User requested all tasks to restart"
                                             : "User requested task to restart"};
+    tr->withdraws_group_services = delay > 0 && tr->fsm.state == TFS_RUNNING;
     task_runner_event(tr, &(struct task_fsm_event){.type = from_hook ? TFE_RERUN : TFE_RESTART,
                                                    .note = &n,
                                                    .delay = delay});

@@ -19,17 +19,15 @@
 #include "systemd/cgstat.h"
 
 struct task_api;
-struct task_consul;
 struct task_fetch;
 struct task_home;
 struct task_prepare;
-struct task_templates;
-struct secret_values;
-struct task_vault;
-struct token_renewal;
 
-/* To hear of changed templates: client/template/turn.h. */
-enum task_turn { TASK_NEEDS_NO_TURN, TASK_WANTS_TURN, TASK_HAS_TURN };
+/* Values that a hook has fetched for the interpolation of the task. */
+struct task_values {
+    struct arena *arena; /* It owns the map, and is NULL while the values are not known. */
+    struct smap map;
+};
 
 struct task_runner {
     struct task_home *home;
@@ -54,28 +52,22 @@ struct task_runner {
     int streams[2];               /* of step_logs: output, until the unit has them; -1: none */
     struct client_timer *stream_timer;
     unsigned stream_tries;
-    struct token_list tokens;         /* of its identities */
-    struct token_renewal *renewal;    /* of step_identity; NULL: it is shown no identity */
-    struct task_api *api;             /* of step_api; NULL: none */
-    struct task_consul *consul;       /* of step_consul; NULL: it gets no token of Consul's */
-    struct task_vault *vault;         /* of step_vault; NULL: it gets no token of Vault's */
-    struct secret_values *values;     /* of step_secret_values; NULL: it has no secret blocks */
-    struct arena *secret_arena;       /* ... has: */
-    struct smap secrets;              /* "NAME.KEY" */
-    struct task_templates *templates; /* of step_templates; NULL: there are none */
-    enum task_turn turn;              /* ... */
-    struct ints told;                 /* ... render_marks that its process knows, as numbers */
-    struct arena *template_arena;     /* ... has: */
-    struct smap template_env;         /* variables of templates with `env = true` */
-    struct list secrets_node;         /* of step_secrets: env.secrets.tasks */
-    struct stats_seen seen, metered;  /* by who asks for it, and by the agent's metrics */
+    struct token_list tokens;        /* of its identities */
+    struct task_api *api;            /* of step_api; NULL: none */
+    struct task_values secrets;      /* Those of its `secret` blocks, as "NAME.KEY". */
+    struct task_values template_env; /* The variables of its templates with `env = true`. */
+    uint64_t values_version;         /* It changes with those two and with `tokens`. */
+    struct ints told;                /* The render_marks that its process knows, as numbers. */
+    bool withdraws_group_services;   /* It is restarted with the group's shutdown_delay. */
+    struct list secrets_node;        /* of step_secrets: env.secrets.tasks */
+    struct stats_seen seen, metered; /* by who asks for it, and by the agent's metrics */
 };
 
 struct task_home_ops {
     /* Something that the record, the servers or the other tasks should know. */
     void (*changed)(struct task_home *h);
     int (*save)(struct task_home *h, record_saved_cb cb, void *user);
-    void (*placed)(struct task_home *h);              /* `placements` is lower */
+    void (*placed)(struct task_home *h);              /* Schedules the deferred pass. */
     void (*undone)(struct task_home *h, bool broken); /* all steps of a task */
 };
 
@@ -99,6 +91,11 @@ static inline void task_changed(struct task_runner *tr)
 {
     tr->home->ops->changed(tr->home);
 }
+/* Schedules the deferred pass, without a report to the servers. */
+static inline void task_poll_soon(struct task_runner *tr)
+{
+    tr->home->ops->placed(tr->home);
+}
 static inline int task_save(struct task_runner *tr, record_saved_cb cb)
 {
     return tr->home->ops->save(tr->home, cb, tr);
@@ -119,6 +116,33 @@ nsec_t task_runner_kill_timeout(const struct task_runner *tr);
 int task_runner_kill_signal(const struct task_runner *tr);
 /* Trying again cannot help: the job itself must change. */
 bool task_error_is_final(int r);
+
+/* task_values.c */
+/* Replaces `tr->secrets` or `tr->template_env`, and takes over the arena. */
+void task_values_set(struct task_runner *tr, struct task_values *to, struct task_values from);
+/* Returns false while an agent that has found the task lacks the values that it was started with.
+ */
+bool task_values_are_known(const struct task_runner *tr);
+/* Keep an object for the next agent (client/env/memory_file.h). `kind` is part of the file's name.
+ */
+void task_values_store(const struct task_runner *tr, const char *kind, const struct schema *s,
+                       const void *obj);
+void *task_values_load(const struct task_runner *tr, const char *kind, const struct schema *s,
+                       struct arena *a);
+
+/* task_notify.c */
+/* Restarts the task or sends it the signals (bits by number), together with what new tokens call
+ * for. Returns whether the task is restarted. */
+bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, const char *reason);
+/* Returns whether a new token calls for a restart or a signal. */
+bool task_has_token_notice(const struct task_runner *tr);
+/* The deferred pass calls this. It notifies a running task of new tokens. */
+void task_announce_tokens(struct task_runner *tr);
+/* Records that something outside fails for the task, or with NULL that it works. The beginning and
+ * the end are each reported once, as an event and in the log. */
+void task_outage_set(struct task_runner *tr, enum task_outage kind, const char *text);
+/* The same for a caller that adds its own events. Returns whether the text has changed. */
+bool task_outage_set_quietly(struct task_runner *tr, enum task_outage kind, const char *text);
 
 /* task_runner.c */
 int task_runner_init(struct task_runner *tr, struct task_home *h, const struct task *task,

@@ -35,13 +35,19 @@ int token_write(const struct task_home *h, const char *task, const struct identi
     return r < 0 ? err_wrap(err, r, "cannot write the token of identity \"%s\"", i->name) : 0;
 }
 
+int token_write_identity(struct task_runner *tr, const struct identity *i, const char *jwt,
+                         struct err *err)
+{
+    struct user_ids user = {0};
+    int r = user_find(task_runner_user(tr), &user, err);
+    return r < 0 ? r
+                 : token_write(tr->home, tr->task->name, i, jwt, &user,
+                               driver_find(tr->task->driver)->own_image, err);
+}
+
 int token_write_secret(struct task_runner *tr, const char *whose, const char *path,
                        const char *token, struct err *err)
 {
     const struct identity where = {.name = whose, .file = true, .filepath = path};
-    struct user_ids user = {0};
-    int r = user_find(task_runner_user(tr), &user, err);
-    return r < 0 ? r
-                 : token_write(tr->home, tr->task->name, &where, token, &user,
-                               driver_find(tr->task->driver)->own_image, err);
+    return token_write_identity(tr, &where, token, err);
 }

@@ -52,6 +52,14 @@ const struct token_record *token_find(const struct objs *tokens, const char *nam
     return NULL;
 }
 
+struct token_record *token_held(const struct objs *tokens, const char *name)
+{
+    OBJS_FOR (struct token_record, t, *tokens)
+        if (streq(t->name, name))
+            return isempty(t->jwt) ? NULL : t;
+    return NULL;
+}
+
 nsec_t token_half(const struct token_record *t)
 {
     if (t->is_due)
@@ -92,17 +100,6 @@ nsec_t tokens_next(const struct task *t, const struct objs *tokens)
         next = MIN(next, token ? token_half(token) : 0);
     }
     return next;
-}
-
-bool tokens_last(const struct task *t, const struct objs *tokens, nsec_t now)
-{
-    const struct identity *i;
-    for (size_t n = 0; (i = task_identity(t, &n));) {
-        const struct token_record *token = token_find(tokens, i->name);
-        if (!token || (token->until && token->until <= now))
-            return false;
-    }
-    return true;
 }
 
 int tokens_take(struct token_list *l, const struct objs *news)

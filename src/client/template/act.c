@@ -5,6 +5,7 @@
 
 #include "base/retry.h"
 #include "client/check/script.h"
+#include "client/task/attempt.h"
 #include "client/template/parts.h"
 
 struct script_run {
@@ -46,7 +47,7 @@ static struct change_plan plan(const struct task_templates *tt)
     return p;
 }
 
-bool templates_have_changed(const struct task_templates *tt)
+static bool have_changed(const struct task_templates *tt)
 {
     for (size_t i = 0; i < tt->n; i++)
         if (has_changed(&tt->items[i]))
@@ -54,42 +55,65 @@ bool templates_have_changed(const struct task_templates *tt)
     return false;
 }
 
-nsec_t templates_splay(const struct task_templates *tt)
+/* Returns how long the process can continue with the credentials that it knows. */
+static nsec_t time_left(const struct task_templates *tt)
 {
-    const struct change_plan p = plan(tt);
-    bool waits = changes_say(&p) && !changes_take_turns(&p);
-    return waits ? jitter(p.splay) : 0;
-}
-
-/* The end of the first thing that the process knows and that has changed. */
-static nsec_t patience(const struct task_templates *tt)
-{
-    nsec_t until = INT64_MAX;
+    nsec_t left = 24 * NSEC_HOUR * 365;
     for (size_t i = 0; i < tt->n; i++)
         if (has_changed(&tt->items[i]) && tt->items[i].told_until)
-            until = MIN(until, tt->items[i].told_until);
-    return until;
+            left = MIN(left, tt->items[i].told_until - now_wall());
+    return left;
 }
 
-bool templates_have_their_turn(struct task_templates *tt, nsec_t now, nsec_t *ret_at)
+void templates_set_state(struct task_templates *tt, enum templates_state state)
+{
+    /* The allocation's turn and the announcement of tokens depend on these states. */
+    if (tt->state != state && (tt->state >= TEMPLATES_REFRESHING || state >= TEMPLATES_WANT_TURN))
+        task_poll_soon(tt->tr);
+    tt->state = state;
+}
+
+static void schedule_notice(struct task_templates *tt, nsec_t now)
 {
     const struct change_plan p = plan(tt);
-    struct task_runner *tr = tt->tr;
-    *ret_at = patience(tt);
-    if (!changes_take_turns(&p) || tr->turn == TASK_HAS_TURN || *ret_at <= now) {
-        tr->turn = TASK_NEEDS_NO_TURN;
-        return true;
+    const bool has_splay = changes_say(&p) && !changes_take_turns(&p);
+    tt->act_at = now + jitter(has_splay ? MIN(p.splay, time_left(tt)) : 0);
+    templates_set_state(tt, TEMPLATES_SPLAY);
+}
+
+static void request_turn(struct task_templates *tt, const struct change_plan *p)
+{
+    const char *text = p->restart ? "waiting for its turn to restart"
+                                  : "waiting for its turn to hear of the change";
+    templates_set_state(tt, TEMPLATES_WANT_TURN);
+    task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = text});
+    task_changed(tt->tr);
+}
+
+nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now)
+{
+    if (!have_changed(tt)) {
+        for (size_t i = 0; !tt->round && i < tt->n; i++)
+            if (!tt->items[i].first_news)
+                tt->items[i].told_until = 0;
+        templates_set_state(tt, TEMPLATES_WATCHING);
+        return INT64_MAX;
     }
-    if (tr->turn == TASK_NEEDS_NO_TURN) {
-        tr->turn = TASK_WANTS_TURN;
-        task_runner_note(tr,
-                         &(struct task_note){.type = NOTE_TEMPLATE,
-                                             .text = p.restart ? "waiting for its turn to restart"
-                                                               : "waiting for its turn to hear "
-                                                                 "of the change"});
-        task_changed(tr);
+    if (tt->state == TEMPLATES_WATCHING)
+        schedule_notice(tt, now);
+    const struct change_plan p = plan(tt);
+    const nsec_t left = time_left(tt);
+    if (tt->state == TEMPLATES_SPLAY && tt->act_at > now && left > 0)
+        return MIN(tt->act_at, now + left);
+    if (tt->round)
+        return INT64_MAX;
+    if (!changes_take_turns(&p) || tt->state == TEMPLATES_HAVE_TURN || left <= 0) {
+        templates_act(tt);
+        return INT64_MAX;
     }
-    return false;
+    if (tt->state != TEMPLATES_WANT_TURN)
+        request_turn(tt, &p);
+    return now + left;
 }
 
 /* ---- scripts ---- */
@@ -146,7 +170,10 @@ static int start_script(struct one_template *o, const struct change_script *c)
 {
     struct script_run *s = calloc(1, sizeof(*s));
     struct arena *a = arena_new(0);
-    const struct change_script *own = a ? model_copy(&change_script_schema, a, c) : NULL;
+    struct task_env env;
+    const struct change_script *own = a && task_home_env(o->all->tr->home, o->all->tr, a, &env) == 0
+                                          ? task_env_replace_obj(&env, a, &change_script_schema, c)
+                                          : NULL;
     if (!s || !own) {
         arena_free(a);
         free(s);
@@ -176,7 +203,7 @@ static void run_script(struct one_template *o)
         task_runner_note(o->all->tr,
                          &(struct task_note){.type = NOTE_HOOK_FAILED,
                                              .text = "Template failed to run a script on "
-                                                     "change: out of memory"});
+                                                     "change: its command cannot be interpolated"});
 }
 
 void templates_run_first_scripts(struct task_templates *tt)
@@ -196,24 +223,21 @@ void templates_end_scripts(struct task_templates *tt)
 
 /* ---- all of it ---- */
 
+/* A restarted task gets the new variables only with its new process. Until then its services and
+ * checks keep those of the old one. */
 void templates_act(struct task_templates *tt)
 {
-    static const char why[] = "Template with change_mode restart re-rendered";
     const struct change_plan p = plan(tt);
+    templates_set_state(tt, TEMPLATES_WATCHING);
+    const bool restarts = task_notify(tt->tr, p.restart, p.signals,
+                                      p.restart ? "Template with change_mode restart re-rendered"
+                                                : "Template re-rendered");
+    if (!restarts)
+        (void)templates_publish_env(tt);
     for (size_t i = 0; i < tt->n; i++) {
-        if (!p.restart && has_changed(&tt->items[i]))
+        if (!restarts && has_changed(&tt->items[i]))
             run_script(&tt->items[i]);
         one_template_tell(&tt->items[i]);
     }
-    if (p.restart) { /* which is recorded with what the next process knows */
-        task_runner_event(
-            tt->tr, &(struct task_fsm_event){
-                        .type = TFE_RESTART,
-                        .note = &(struct task_note){.type = NOTE_RESTART_SIGNAL, .text = why}});
-        return;
-    }
-    for (int sig = 1; sig < 64; sig++)
-        if (p.signals >> sig & 1)
-            task_runner_signal(tt->tr, sig, "Template re-rendered");
     (void)task_save(tt->tr, NULL);
 }

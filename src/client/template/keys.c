@@ -38,8 +38,15 @@ static struct template_key *key_of(const struct template_watch *w)
 
 static void set_trouble(struct template_key *k, const char *text)
 {
+    if (streq(k->trouble, text))
+        return;
     free(k->trouble);
     k->trouble = text && *text ? strdup(text) : NULL;
+    list_for_each (it, &k->users) {
+        struct key_user *u = list_item(it, struct key_user, node);
+        if (u->trouble)
+            u->trouble(u);
+    }
 }
 
 /* ---- words ---- */
@@ -274,11 +281,6 @@ const char *template_key_name(const struct key_user *u)
     return u->of->name;
 }
 
-const struct template_source *template_key_source(const struct key_user *u)
-{
-    return u->of->watch.source;
-}
-
 struct str template_key_answer(const struct key_user *u)
 {
     return str_n(u->of->answer.p, u->of->answer.n);
@@ -292,6 +294,22 @@ bool template_key_is_refused(const struct key_user *u)
 nsec_t template_key_old_until(const struct key_user *u)
 {
     return u->of->watch.old_until;
+}
+
+bool template_key_is_leased(const struct key_user *u)
+{
+    return u->of->watch.valid_until;
+}
+
+bool template_key_is_stale(const struct key_user *u)
+{
+    return template_key_is_leased(u) && u->of->watch.valid_until <= now_wall();
+}
+
+void template_key_tokens_changed(const struct key_user *u)
+{
+    if (u->of->begun && u->of->watch.source->tokens_changed)
+        u->of->watch.source->tokens_changed(&u->of->watch);
 }
 
 const char *template_key_trouble(const struct key_user *u)
@@ -321,11 +339,6 @@ struct template_keys *template_keys_new(const struct template_place *place,
     if (all)
         *all = (struct template_keys){.place = *place, .sources = sources};
     return all;
-}
-
-void template_keys_set_consul(struct template_keys *all, struct consul *consul)
-{
-    all->place.consul = consul;
 }
 
 struct template_keys *template_keys_free(struct template_keys *all)

@@ -17,12 +17,7 @@ enum { ENV_BYTES_MAX = 2 << 20, GROUP_VARIABLES_MAX = 200000 };
 static const struct template_asker *who_asks(struct key_user *u)
 {
     struct task_templates *tt = container_of(u, struct need, user)->of->all;
-    const struct task_runner *tr = tt->tr;
-    tt->who = (struct template_asker){.alloc = tr->home->alloc,
-                                      .task = tr->task,
-                                      .region = tr->home->env->config.region,
-                                      .tokens = &tr->tokens.all,
-                                      .tr = tt->tr};
+    tt->who = template_asker_of(tt->tr);
     return &tt->who;
 }
 
@@ -32,6 +27,11 @@ static void have_news(struct one_template *o)
     if (!o->first_news)
         o->first_news = o->last_news;
     templates_look_soon(o->all, 0);
+}
+
+static void on_trouble(struct key_user *u)
+{
+    templates_look_soon(container_of(u, struct need, user)->of->all, 0);
 }
 
 static void on_news(struct key_user *u)
@@ -76,7 +76,9 @@ static int want_key(struct one_template *o, const char *key, bool secret, struct
     if (!n)
         return -ENOMEM;
     *n = (struct need){
-        .user = {.who = who_asks, .news = on_news, .secret = secret}, .of = o, .waits = true};
+        .user = {.who = who_asks, .news = on_news, .trouble = on_trouble, .secret = secret},
+        .of = o,
+        .waits = true};
     list_add_tail(&o->needs, &n->node);
     o->all->n_needs++;
     int r = template_key_use(o->all->tr->home->env->template_keys, key, &n->user, err);
@@ -111,20 +113,19 @@ static size_t mark_keys_of(struct one_template *o, const struct render_file *f)
     return mark_used(o, &f->missing);
 }
 
-/* After a complete rendering, this ends the repeatable watches that it has not read. They would
- * otherwise add up to the limits of the task and its namespace. */
+/* After a complete rendering, this ends the watches that it has not read. */
 static void drop_unread_keys(struct one_template *o, const struct render_file *f)
 {
     mark_keys_of(o, f);
     list_for_each_safe (it, &o->needs) {
         struct need *n = list_item(it, struct need, node);
-        if (!n->used && template_key_source(&n->user)->is_repeatable)
+        if (!n->used)
             need_free(n);
     }
 }
 
-/* Any other key that a template no longer reads stays watched, which keeps its lease, until its
- * place is needed for a new one. */
+/* An incomplete rendering may not have reached all keys that the template reads. Those stay
+ * watched, which keeps their leases, unless their places are needed. */
 static int make_room_for_keys(struct one_template *o, const struct render_file *f, struct err *err)
 {
     const size_t added = mark_keys_of(o, f);
@@ -160,12 +161,12 @@ static bool has_refused_key(const struct one_template *o)
 }
 
 /* Drops the refused keys, so that a later rendering asks for them again. Until then the template
- * cannot use its other keys, so it also drops the repeatable ones. It keeps its leases. */
+ * cannot use its other keys, so it also drops those that have no lease. */
 static void drop_refused_keys(struct one_template *o)
 {
     list_for_each_safe (it, &o->needs) {
         struct need *n = list_item(it, struct need, node);
-        if (template_key_is_refused(&n->user) || template_key_source(&n->user)->is_repeatable)
+        if (template_key_is_refused(&n->user) || !template_key_is_leased(&n->user))
             need_free(n);
     }
 }
@@ -208,6 +209,7 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     o->arena = a;
     o->env = m;
     o->all->env_variables = variables;
+    o->all->has_new_env = true;
     o->env_bytes = f->output.n;
     o->all->env_bytes = others + o->env_bytes;
     return 0;
@@ -223,7 +225,8 @@ void one_template_take_result(struct one_template *o, const struct render_file *
         r = err_set(&err, -EINVAL, "%s", f->error);
     if (r == 0 && f->missing.n)
         r = want_missing_keys(o, f, &err);
-    if (r == 0 && f->marks.output && one_template_job(o)->envvars)
+    if (r == 0 && f->marks.output && one_template_job(o)->envvars &&
+        (!o->arena || f->marks.output != o->marks.output))
         r = take_env(o, f, &err);
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;

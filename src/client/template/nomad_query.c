@@ -113,13 +113,16 @@ static int read_region(struct arena *a unused_arg, const char *text, struct noma
     return !*text || (*text == '@' && is_name(text + 1, ".-_")) ? 0 : -EINVAL;
 }
 
-/* "2 key web": so many, others for each key. */
+/* "2 key web": so many, others for each key. The servers are asked for the next ones in their order
+ * too, which stand in for instances whose checks fail. */
 static int read_choice(struct arena *a, const struct strs *words, struct nomad_query *q)
 {
     int64_t n;
     if (words->n != 4 || !streq(words->items[0], "nomadService") ||
         parse_i64(str_of(words->items[1]), &n) < 0)
         return -EINVAL;
+    q->count = n;
+    n = n > 0 && n < INT32_MAX ? 2 * n + 16 : n;
     q->key.choose = arena_printf(a, "%lld|%s", (long long)n, words->items[2]);
     return q->key.choose ? 0 : -ENOMEM;
 }
@@ -138,8 +141,10 @@ int nomad_query_read(struct arena *a, const struct strs *words, const char *ns,
     const struct form *f = words->n ? find_form(words->items[0]) : NULL;
     if (!f)
         return err_set(err, -EINVAL, "not a function of the servers'");
-    struct nomad_query q = {
-        .key = {f->method, f->field, ns, ""}, .variables = f->variables, .list = f->list};
+    struct nomad_query q = {.key = {f->method, f->field, ns, ""},
+                            .count = -1,
+                            .variables = f->variables,
+                            .list = f->list};
     const char *text = words->n > 1 ? words->items[words->n - 1] : "";
     int r = words->n > 2 ? read_choice(a, words, &q) : 0;
     if (r == 0)
@@ -167,12 +172,22 @@ static int write_variables(const struct nomad_query *q unused_arg, const void *r
     return 0;
 }
 
+/* An instance that a template has caused to restart must stay in the list, or tasks that read their
+ * own service, or each other's, would restart for ever. */
+static bool is_listed(const struct nomad_query *q, const struct service_registration *s)
+{
+    return !streq(s->status, REGISTRATION_CRITICAL) || streq(s->phase, REGISTRATION_RESTARTING) ||
+           (streq(s->phase, REGISTRATION_STARTING) && streq(s->job_id, q->job));
+}
+
 static int write_instances(const struct nomad_query *q, const void *reply, struct json_writer *w)
 {
+    int64_t n = 0;
     jw_arr_begin(w);
     OBJS_FOR (const struct service_registration, s,
               ((const struct services_reply *)reply)->services)
-        if (!q->tag || strs_has(&s->tags, q->tag))
+        if (is_listed(q, s) && (q->count < 0 || n++ < q->count) &&
+            (!q->tag || strs_has(&s->tags, q->tag)))
             jw_obj(w, &service_registration_schema, s);
     jw_arr_end(w);
     return 0;

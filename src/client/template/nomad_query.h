@@ -10,8 +10,11 @@
 struct nomad_query {
     struct watch_key key;
     const char *tag; /* of a service's instances; NULL: any */
-    bool variables;  /* with the rights of the task that asks; `as` is its caller's to set */
-    bool list;       /* who may not read it finds it empty */
+    int64_t count;   /* The most instances that are wanted, or -1. */
+    const char
+        *job; /* The job that asks, which the caller sets. It sees its own starting instances. */
+    bool variables; /* with the rights of the task that asks; `as` is its caller's to set */
+    bool list;      /* who may not read it finds it empty */
 };
 
 extern const char *const nomad_query_functions[]; /* up to NULL */

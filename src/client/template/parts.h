@@ -10,6 +10,7 @@
 #include "client/template/changes.h"
 #include "client/template/keys.h"
 #include "client/template/renderer.h"
+#include "client/template/step.h"
 
 struct round;
 struct script_run;
@@ -31,14 +32,25 @@ struct one_template {
     bool due;
     struct script_run *last_script; /* The newest run of its change_script, until that ends. */
     struct render_marks marks;      /* of what is in place */
-    nsec_t told_until;   /* what the process knows is good (monotonic); 0: nothing ends it */
+    nsec_t told_until;   /* what the process knows is good (wall clock); 0: nothing ends it */
     struct arena *arena; /* has: */
     struct smap env;     /* with `env = true` */
     size_t env_bytes;    /* The size of the file that `env` was read from. */
     char *error;         /* why the last rendering came to nothing; NULL: it did not */
 };
 
+enum templates_state {
+    TEMPLATES_IDLE,       /* The task has no process, and no start waits for them. */
+    TEMPLATES_AWAITED,    /* A start waits until they are complete. */
+    TEMPLATES_WATCHING,   /* The process knows the files as they are. */
+    TEMPLATES_REFRESHING, /* Secrets that ended with a replaced token are fetched again. */
+    TEMPLATES_SPLAY,      /* Files have changed, and the task is notified at `act_at`. */
+    TEMPLATES_WANT_TURN,  /* The notification waits for the allocation's turn (turn.h). */
+    TEMPLATES_HAVE_TURN,
+};
+
 struct task_templates {
+    enum templates_state state;
     struct task_runner *tr;
     struct one_template *items;
     size_t n;
@@ -48,13 +60,22 @@ struct task_templates {
     struct client_timer *timer;
     client_timer_cb look; /* at all of it */
     struct list scripts;
-    nsec_t begun;           /* monotonic: a start waits since then; 0: none does */
-    nsec_t tell_at;         /* what it waits for */
-    char *waits_for;        /* as was told last; NULL: nothing */
+    /* These times are monotonic. */
+    nsec_t act_at;
+    nsec_t retry_at; /* A rendering that has failed is not repeated before. */
+    unsigned failures;
+    nsec_t report_at;       /* A wait or a failing key is reported then; 0 while there is none. */
     nsec_t tell_failure_at; /* Until then a failed rendering causes no further event. */
-    nsec_t act_at;          /* monotonic: when the task hears of changes; 0: there are none */
-    bool first;             /* its first process has not begun yet */
+    bool has_new_env;       /* A template's `env` differs from what the task has been given. */
+    bool has_reported_wait; /* The outage ends with the wait, and needs no event for that. */
+    bool first;             /* The scripts with run_on_first_render have yet to run. */
 };
+
+/* Returns NULL unless the hook has begun for a task that has templates. */
+static inline struct task_templates *templates_of(const struct task_runner *tr)
+{
+    return steps_state(&tr->steps, &step_templates);
+}
 
 static inline const struct template *one_template_job(const struct one_template *o)
 {
@@ -78,13 +99,29 @@ void one_template_take_result(struct one_template *o, const struct render_file *
 int templates_check_refused_keys(struct task_templates *tt, struct err *err);
 void one_template_rest(struct one_template *o); /* its keys are watched no more */
 
-/* act.c: what the task's process knows is in tr->told */
+/* env_values.c */
+/* Gives the task the variables of its templates, and keeps them for the next agent. -ENOMEM. */
+int templates_publish_env(struct task_templates *tt);
+/* Takes over the variables that an earlier agent has given to the running task. */
+void templates_restore_env(struct task_templates *tt);
+
+/* report.c */
+/* Reports what a start waits for, or why a running task's files are not up to date. Returns the
+ * monotonic time at which it wants to be called again, or INT64_MAX. */
+nsec_t templates_report_keys(struct task_templates *tt, nsec_t now);
+/* Reports the templates whose last rendering has failed, and clears their errors. */
+void templates_report_errors(struct task_templates *tt);
+/* Reports that a whole rendering has failed. */
+void templates_report_failure(struct task_templates *tt, const char *text);
+
+/* act.c. The marks of the files that the task's process knows are in tr->told. */
 struct render_marks one_template_told(const struct one_template *o);
-void one_template_tell(struct one_template *o); /* it knows what is in place */
-bool templates_have_changed(const struct task_templates *tt);
-nsec_t templates_splay(const struct task_templates *tt); /* a random time within it */
-/* False: it is asked for, and a look follows when it comes. ret_at: when they wait no longer. */
-bool templates_have_their_turn(struct task_templates *tt, nsec_t now, nsec_t *ret_at);
+void one_template_tell(struct one_template *o); /* The process knows the file that is in place. */
+/* Moves a running task towards the notification of changed files. Returns the monotonic time at
+ * which it wants to be called again, or INT64_MAX. */
+nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now);
+/* Notifies the task at once. */
 void templates_act(struct task_templates *tt);
+void templates_set_state(struct task_templates *tt, enum templates_state state);
 void templates_run_first_scripts(struct task_templates *tt);
 void templates_end_scripts(struct task_templates *tt);

@@ -145,7 +145,7 @@ static void on_rendered(struct env_work *w, struct client_env *env)
 {
     struct round *r = container_of(w, struct round, work);
     struct task_runner *tr = env ? r->tr : NULL;
-    struct task_templates *tt = tr ? tr->templates : NULL;
+    struct task_templates *tt = tr ? templates_of(tr) : NULL;
     if (tr) {
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
@@ -170,7 +170,7 @@ static void run(struct env_work *w)
 static void on_turn(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
-    struct task_templates *tt = r->tr->templates;
+    struct task_templates *tt = templates_of(r->tr);
     r->error = tt && tt->round == r ? fill(tt, r, &r->err) : -ECANCELED;
     r->is_final = r->error < 0 && r->error != -ENOMEM;
 }

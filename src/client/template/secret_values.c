@@ -1,20 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: what ${secret.NAME.KEY} is, of the task's `secret` blocks. Asked for once: a task that is
- * to hear of changes has a template. Providers that are programs have their turn after the others,
- * whose values their `env` may have. */
+/* A hook: the values of ${secret.NAME.KEY}, from the task's `secret` blocks. They are read once,
+ * before the first start. Only a secret with a lease stays watched, and its replacement restarts
+ * the task. Providers that are programs come after the others, whose values their `env` may use. */
 #include "client/template/secret_values.h"
 
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/number.h"
 #include "client/task/task_runner.h"
 #include "client/template/keys.h"
 #include "model/json.h"
 #include "model/provider.h"
+#include "model/table.h"
 
-#define TELL_AFTER NSEC_SEC /* what a start waits for */
-#define TELL_AGAIN (3 * NSEC_SEC)
+#define REPORT_AFTER NSEC_SEC
+
+/* What the task's process was started with, for the next agent. */
+struct stored_secrets {
+    struct smap values;
+    struct strs leased; /* The names of the blocks that stay watched. */
+};
+
+#define S struct stored_secrets
+static const struct field stored_fields[] = {F(1, values, "Values", NULL, FT_SMAP, CHG_NONE),
+                                             F(2, leased, "Leased", NULL, FT_STRS, CHG_NONE)};
+static SCHEMA(stored_schema, "StoredSecrets", stored_fields);
+#undef S
 
 struct secret_need {
     struct key_user user;
@@ -22,21 +33,19 @@ struct secret_need {
 };
 
 struct secret_values {
+    enum { READING_STORES, READING_PROGRAMS, ALL_READ } state;
     struct task_runner *tr;
     struct template_asker who;
-    struct secret_need *needs; /* as many as the task has blocks */
     struct client_timer *timer;
-    nsec_t begun;    /* monotonic */
-    char *waits_for; /* as was told last; NULL: nothing */
-    bool programs;   /* their turn has come */
+    nsec_t report_at; /* Monotonic. It is 0 while nothing is missing. */
+    bool is_awaited;
+    size_t n;
+    struct secret_need needs[]; /* One for each block. */
 };
 
-/* ---- answers ---- */
-
-static struct val at(struct val v, const char *key)
+static struct secret_values *values_of(const struct task_runner *tr)
 {
-    const struct val *found = val_get(v, str_of(key));
-    return found ? *found : val_null();
+    return steps_state(&tr->steps, &step_secret_values);
 }
 
 static const char *text_of(struct arena *a, struct val v)
@@ -56,9 +65,9 @@ static int add_values(struct arena *a, const struct secret_source *s, struct str
     int r = val_from_json(a, json, &answer, NULL);
     if (r < 0)
         return r;
-    items = at(answer, streq(s->provider, "vault") ? "Data" : "Items");
-    if (at(items, "metadata").type == VAL_MAP && at(items, "data").type == VAL_MAP)
-        items = at(items, "data"); /* of a KV store with versions */
+    items = val_at(answer, streq(s->provider, "vault") ? "Data" : "Items");
+    if (val_at(items, "metadata").type == VAL_MAP && val_at(items, "data").type == VAL_MAP)
+        items = val_at(items, "data"); /* of a KV store with versions */
     if (items.type != VAL_MAP)
         return -ENOENT;
     for (size_t i = 0; i < items.map.n; i++) {
@@ -70,134 +79,10 @@ static int add_values(struct arena *a, const struct secret_source *s, struct str
     return 0;
 }
 
-static void rest(struct secret_values *v)
+static int watch_block(struct secret_values *v, const struct secret_source *s, struct key_user *u,
+                       struct err *err)
 {
-    for (size_t i = 0; i < v->tr->task->secrets.n; i++)
-        template_key_drop(&v->needs[i].user);
-    env_timer_stop(v->timer);
-    v->programs = false;
-}
-
-/* Takes over the arena. */
-static void keep(struct task_runner *tr, struct arena *a, struct smap known)
-{
-    arena_free(tr->secret_arena);
-    tr->secret_arena = a;
-    tr->secrets = known;
-}
-
-static void end_begin(struct secret_values *v, int r, struct step_failure *f)
-{
-    rest(v);
-    if (r < 0)
-        keep(v->tr, NULL, (struct smap){0});
-    steps_went(&v->tr->steps, r, f);
-}
-
-static void look(void *user);
-
-/* Why it waits may be known later, or change. */
-static void tell_waits(struct secret_values *v, const struct key_user *u)
-{
-    cleanup_buf struct buf b = {0};
-    nsec_t left = v->begun + TELL_AFTER - now_mono();
-    env_timer_start(v->timer, look, (uint64_t)((left > 0 ? left : TELL_AGAIN) / NSEC_MSEC) + 1);
-    buf_addz(&b, "waiting for ");
-    template_key_show(u, &b);
-    if (left > 0 || streq(b.p, v->waits_for))
-        return;
-    free(v->waits_for);
-    v->waits_for = buf_steal(&b);
-    task_runner_note(v->tr, &(struct task_note){.type = NOTE_SETUP, .text = nonull(v->waits_for)});
-    task_changed(v->tr);
-}
-
-static int ask_next(struct secret_values *v, struct err *err);
-
-/* -ENOENT: something is missing yet, which is told. */
-static int collect(struct secret_values *v, struct arena *a, struct smap *ret)
-{
-    const struct objs *blocks = &v->tr->task->secrets;
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < blocks->n; i++) {
-        const struct key_user *u = &v->needs[i].user;
-        struct str json = u->of ? template_key_answer(u) : str_n(NULL, 0);
-        if (u->of)
-            r = json.p ? add_values(a, blocks->items[i], json, ret) : -ENOENT;
-        if (r == -ENOENT)
-            tell_waits(v, u);
-    }
-    return r < 0 ? r : map_sort(a, ret);
-}
-
-static void look(void *user)
-{
-    struct secret_values *v = user;
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-    struct arena *a = arena_new(0);
-    struct smap known = {0};
-    int r = a ? collect(v, a, &known) : -ENOMEM;
-    if (r == 0)
-        keep(v->tr, a, known);
-    else
-        arena_free(a);
-    if (r == 0 && !v->programs && (r = ask_next(v, &f.err)) == 1)
-        return;
-    if (r != -ENOENT)
-        end_begin(v, r, &f);
-}
-
-static void on_news(struct key_user *u)
-{
-    env_timer_start(container_of(u, struct secret_need, user)->all->timer, look, 0);
-}
-
-static const struct template_asker *who(struct key_user *u)
-{
-    struct secret_values *v = container_of(u, struct secret_need, user)->all;
-    const struct task_home *h = v->tr->home;
-    v->who = (struct template_asker){.alloc = h->alloc,
-                                     .task = v->tr->task,
-                                     .region = h->env->config.region,
-                                     .tokens = &v->tr->tokens.all,
-                                     .tr = v->tr};
-    return &v->who;
-}
-
-/* ---- the step ---- */
-
-static struct secret_values *values_free(struct secret_values *v)
-{
-    if (!v)
-        return NULL;
-    if (v->needs && v->timer)
-        rest(v);
-    env_timer_free(v->timer);
-    free(v->waits_for);
-    free(v->needs);
-    free(v);
-    return NULL;
-}
-
-static struct secret_values *values_of(struct task_runner *tr)
-{
-    struct secret_values *v = tr->values;
-    if (v || !(v = calloc(1, sizeof(*v))))
-        return v;
-    v->tr = tr;
-    v->needs = calloc(tr->task->secrets.n, sizeof(*v->needs));
-    v->timer = env_timer_new(tr->home->env, v);
-    if (!v->needs || !v->timer)
-        return values_free(v);
-    for (size_t i = 0; i < tr->task->secrets.n; i++)
-        v->needs[i] = (struct secret_need){.user = {.who = who, .news = on_news}, .all = v};
-    return tr->values = v;
-}
-
-static int ask(struct secret_values *v, const struct secret_source *s, struct key_user *u,
-               struct err *err)
-{
-    const struct val ns = at(s->config, "namespace");
+    const struct val ns = val_at(s->config, "namespace");
     char key[4096];
     if (provider_is_program(s->provider))
         snprintf(key, sizeof(key), "provider %s secret %s", s->provider, s->name);
@@ -209,65 +94,263 @@ static int ask(struct secret_values *v, const struct secret_source *s, struct ke
     return template_key_use(v->tr->home->env->template_keys, key, u, err);
 }
 
-/* 1: some were asked; 0: there are none. */
-static int ask_those(struct secret_values *v, struct err *err)
+/* Watches the blocks of the present state, or with ALL_READ those that are named. */
+static int watch_blocks(struct secret_values *v, const struct strs *names, struct err *err)
 {
-    const struct objs *blocks = &v->tr->task->secrets;
-    int r = 0, any = 0;
-    for (size_t i = 0; r == 0 && i < blocks->n; i++) {
-        const struct secret_source *s = blocks->items[i];
-        if (provider_is_program(s->provider) != v->programs)
-            continue;
-        r = ask(v, s, &v->needs[i].user, err);
-        any = 1;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < v->n; i++) {
+        const struct secret_source *s = v->tr->task->secrets.items[i];
+        if (v->state == ALL_READ
+                ? strs_has(names, s->name)
+                : provider_is_program(s->provider) == (v->state == READING_PROGRAMS))
+            r = watch_block(v, s, &v->needs[i].user, err);
     }
-    v->begun = now_mono();
-    if (r == 0 && any)
-        env_timer_start(v->timer, look, TELL_AFTER / NSEC_MSEC);
-    return r < 0 ? r : any;
+    return r;
 }
 
-static int ask_next(struct secret_values *v, struct err *err)
+static bool is_watching(const struct secret_values *v)
 {
-    v->programs = true;
-    return ask_those(v, err);
+    for (size_t i = 0; i < v->n; i++)
+        if (v->needs[i].user.of)
+            return true;
+    return false;
 }
 
-static int begin_values(void *of, struct step_failure *f)
+static void stop_watching(struct secret_values *v, bool keeps_leases)
+{
+    for (size_t i = 0; i < v->n; i++)
+        if (v->needs[i].user.of && !(keeps_leases && template_key_is_leased(&v->needs[i].user)))
+            template_key_drop(&v->needs[i].user);
+}
+
+/* Adds the values of the watched blocks to those that the task has. After -ENOENT, `*ret_missing`
+ * is a key without a usable value. */
+static int collect(struct secret_values *v, struct arena *a, struct smap *ret,
+                   const struct key_user **ret_missing)
+{
+    const struct stored_secrets old = {.values = v->tr->secrets.map};
+    const struct stored_secrets *copy = a ? model_copy(&stored_schema, a, &old) : NULL;
+    int r = copy ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < copy->values.n; i++)
+        r = smap_push(a, ret, copy->values.items[i].key, copy->values.items[i].value);
+    for (size_t i = 0; r == 0 && i < v->n; i++) {
+        const struct key_user *u = *ret_missing = &v->needs[i].user;
+        if (u->of)
+            r = !template_key_answer(u).p || template_key_is_stale(u)
+                    ? -ENOENT
+                    : add_values(a, v->tr->task->secrets.items[i], template_key_answer(u), ret);
+    }
+    return r < 0 ? r : map_sort(a, ret);
+}
+
+static void look(void *user);
+
+static void report_missing(struct secret_values *v, const struct key_user *u)
+{
+    cleanup_buf struct buf b = {0};
+    v->report_at = v->report_at ?: now_mono() + REPORT_AFTER;
+    if (now_mono() < v->report_at) {
+        env_timer_start(v->timer, look, (uint64_t)((v->report_at - now_mono()) / NSEC_MSEC) + 1);
+        return;
+    }
+    buf_addz(&b, "waiting for ");
+    template_key_show(u, &b);
+    if (!b.failed && !v->is_awaited && *template_key_trouble(u))
+        task_outage_set(v->tr, OUTAGE_SECRETS, b.p);
+    if (!b.failed && v->is_awaited && task_outage_set_quietly(v->tr, OUTAGE_SECRETS, b.p))
+        task_runner_note(v->tr, &(struct task_note){.type = NOTE_SETUP, .text = b.p});
+}
+
+static bool differ(const struct smap *a, const struct smap *b)
+{
+    return !model_equal(&stored_schema, &(struct stored_secrets){.values = *a},
+                        &(struct stored_secrets){.values = *b}, true);
+}
+
+/* Returns 0 once the task has all values, or else STEP_WAITS or a negative errno. */
+static int update(struct secret_values *v, struct err *err)
+{
+    struct task_runner *tr = v->tr;
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct key_user *missing = NULL;
+    struct smap values = {0};
+    int r = collect(v, a, &values, &missing);
+    if (r == -ENOENT)
+        report_missing(v, missing);
+    if (r < 0)
+        return r == -ENOENT ? STEP_WAITS : r;
+    v->report_at = 0;
+    if (v->state == ALL_READ && task_fsm_has_unit(&tr->fsm)) { /* The next process gets them. */
+        if (differ(&values, &tr->secrets.map))
+            (void)task_notify(tr, true, 0, "A secret with a lease has been replaced");
+        return 0;
+    }
+    task_values_set(tr, &tr->secrets, (struct task_values){take_ptr(a), values});
+    if (v->state == ALL_READ)
+        return 0;
+    stop_watching(v, true);
+    v->state++;
+    r = v->state == READING_PROGRAMS ? watch_blocks(v, NULL, err) : 0;
+    return r < 0 ? r : update(v, err);
+}
+
+static void forget(struct secret_values *v)
+{
+    stop_watching(v, false);
+    v->state = READING_STORES;
+    task_values_set(v->tr, &v->tr->secrets, (struct task_values){0});
+}
+
+static void look(void *user)
+{
+    struct secret_values *v = user;
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    if (v->tr->fsm.state == TFS_DEAD && is_watching(v))
+        forget(v);
+    if (!v->is_awaited && !is_watching(v))
+        return;
+    int r = update(v, &f.err);
+    if (r == STEP_WAITS)
+        return;
+    if (r < 0 && v->state != ALL_READ)
+        forget(v);
+    if (!v->is_awaited) {
+        task_outage_set(v->tr, OUTAGE_SECRETS, NULL);
+        return;
+    }
+    v->is_awaited = false;
+    (void)task_outage_set_quietly(v->tr, OUTAGE_SECRETS, NULL);
+    steps_went(&v->tr->steps, r, &f);
+}
+
+static void key_changed_cb(struct key_user *u)
+{
+    env_timer_start(container_of(u, struct secret_need, user)->all->timer, look, 0);
+}
+
+static const struct template_asker *who(struct key_user *u)
+{
+    struct secret_values *v = container_of(u, struct secret_need, user)->all;
+    v->who = template_asker_of(v->tr);
+    return &v->who;
+}
+
+/* ---- the hook ---- */
+
+static struct secret_values *find_or_create(struct task_runner *tr)
+{
+    const size_t n = tr->task->secrets.n;
+    struct secret_values *v = steps_make_state(&tr->steps, &step_secret_values,
+                                               sizeof(*v) + n * sizeof(struct secret_need));
+    if (!v || v->timer)
+        return v;
+    v->tr = tr;
+    v->n = n;
+    for (size_t i = 0; i < n; i++)
+        v->needs[i] = (struct secret_need){
+            .user = {.who = who, .news = key_changed_cb, .trouble = key_changed_cb}, .all = v};
+    v->timer = env_timer_new(tr->home->env, v);
+    return v->timer ? v : NULL;
+}
+
+static int begin(void *of, struct step_failure *f)
 {
     struct task_runner *tr = of;
     if (!tr->task->secrets.n)
         return 0;
-    struct secret_values *v = values_of(tr);
-    int r = v ? 0 : -ENOMEM;
-    if (r < 0 || tr->secret_arena)
-        return r;
-    r = ask_those(v, &f->err);
-    if (r == 0)
-        r = ask_next(v, &f->err);
+    struct secret_values *v = find_or_create(tr);
+    if (!v)
+        return -ENOMEM;
+    int r = v->state == READING_STORES && !is_watching(v) ? watch_blocks(v, NULL, &f->err) : 0;
     if (r < 0) {
-        rest(v);
+        forget(v);
         return r;
     }
+    v->is_awaited = true;
+    env_timer_start(v->timer, look, 0);
     return STEP_WAITS;
 }
 
-static void cancel_values(void *of)
+static void starting(void *of)
+{
+    const struct secret_values *v = values_of(of);
+    cleanup_arena struct arena *a = v ? arena_new(0) : NULL;
+    if (!a)
+        return;
+    struct stored_secrets stored = {.values = v->tr->secrets.map};
+    for (size_t i = 0; i < v->n; i++) {
+        const struct secret_source *s = v->tr->task->secrets.items[i];
+        if (v->needs[i].user.of && strs_add(a, &stored.leased, s->name) < 0)
+            return;
+    }
+    task_values_store(v->tr, "secrets", &stored_schema, &stored);
+}
+
+/* An agent that finds the task reads all blocks again only if no values were kept for it. */
+static void adopt(struct secret_values *v)
+{
+    struct arena *a = arena_new(0);
+    struct err err;
+    const struct stored_secrets *stored = task_values_load(v->tr, "secrets", &stored_schema, a);
+    if (stored) {
+        v->state = ALL_READ;
+        task_values_set(v->tr, &v->tr->secrets, (struct task_values){a, stored->values});
+    } else {
+        arena_free(a);
+    }
+    int r = watch_blocks(v, stored ? &stored->leased : NULL, &err);
+    if (r < 0 || (!stored && update(v, &err) < 0))
+        forget(v);
+}
+
+static void started(void *of)
 {
     struct task_runner *tr = of;
-    rest(tr->values);
-    keep(tr, NULL, (struct smap){0}); /* those of the first turn, perhaps */
+    const bool is_found = !values_of(tr);
+    struct secret_values *v = tr->task->secrets.n ? find_or_create(tr) : NULL;
+    if (v && is_found)
+        adopt(v);
+    if (v)
+        env_timer_start(v->timer, look, 0);
+}
+
+static void tokens_changed(void *of)
+{
+    struct secret_values *v = values_of(of);
+    for (size_t i = 0; v && i < v->n; i++)
+        if (v->needs[i].user.of)
+            template_key_tokens_changed(&v->needs[i].user);
+}
+
+static void cancel(void *of)
+{
+    values_of(of)->is_awaited = false;
+}
+
+/* The task may be dead when the timer fires. */
+static int undo(void *of, struct err *err unused_arg)
+{
+    struct secret_values *v = values_of(of);
+    if (v && v->timer)
+        env_timer_start(v->timer, look, 0);
+    return 0;
 }
 
 static void leave(void *of)
 {
-    struct task_runner *tr = of;
-    tr->values = values_free(tr->values);
-    keep(tr, NULL, (struct smap){0});
+    struct secret_values *v = values_of(of);
+    if (!v)
+        return;
+    stop_watching(v, false);
+    env_timer_free(v->timer);
 }
 
 const struct step step_secret_values = {.name = "secret values",
                                         .each = true,
-                                        .begin = begin_values,
-                                        .cancel = cancel_values,
+                                        .begin = begin,
+                                        .cancel = cancel,
+                                        .starting = starting,
+                                        .tokens_changed = tokens_changed,
+                                        .started = started,
+                                        .undo = undo,
                                         .leave = leave};

@@ -8,7 +8,6 @@
 #include "client/env/env.h"
 #include "model/alloc.h"
 
-struct consul;
 struct task_runner;
 struct watches;
 
@@ -16,7 +15,6 @@ struct watches;
 struct template_place {
     struct client_env *env;
     struct watches *watches; /* client/watch/watch.h */
-    struct consul *consul;   /* NULL: this machine has none */
 };
 
 /* A task that asks. */
@@ -28,15 +26,18 @@ struct template_asker {
     struct task_runner *tr;    /* for what a source keeps by task; NULL in unit tests */
 };
 
+struct template_asker template_asker_of(struct task_runner *tr);
+
 struct template_source;
 struct template_watch {
     const struct template_source *source;
     const struct template_place *place;
     const char *key; /* with its arguments: template_key_args() */
     void *own;       /* the source's, from begin() to end() */
-    /* The source's, before it answers anew: until when the answer before is good (monotonic). 0:
-     * nothing ends it. */
-    nsec_t old_until;
+    /* A source of credentials sets these two, as times of the wall clock. No task starts with an
+     * answer after `valid_until`. When the answer changes, `old_until` is the time by which tasks
+     * must have the new one. 0 means that there is no such time. */
+    nsec_t valid_until, old_until;
 };
 
 struct template_source {
@@ -48,8 +49,8 @@ struct template_source {
      * errno with text fails the task: only for what no other try would make right. */
     int (*begin)(struct template_watch *w, struct err *err);
     void (*end)(struct template_watch *w); /* nobody asks any more. Frees `own` */
-    /* A new watch would give the same answer and no lease is lost, so an unread key is dropped. */
-    bool is_repeatable;
+    /* One of the tokens of the task that asks has been replaced. It may be NULL. */
+    void (*tokens_changed)(struct template_watch *w);
 };
 /* All of them, up to NULL. */
 extern const struct template_source *const template_sources[];

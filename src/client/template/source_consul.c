@@ -74,6 +74,8 @@ static void on_answer(void *user, int status, struct str body)
     uint64_t index = consul_index(take_ptr(c->call));
     bool same = index && index == c->index && status == 200; /* nothing, for all that time */
     int r = same ? 0 : consul_query_answer(&c->query, status, body, &b, &err);
+    if (status == 403 && template_watch_asker(c->of)->tr)
+        task_consul_doubt(template_watch_asker(c->of)->tr);
     if (r < 0) {
         try_again(c, r == -ENOMEM ? "out of memory" : err.text);
         return;
@@ -102,6 +104,7 @@ static int send_question(struct consul_watch *c, const char *path)
         .ns = c->query.ns                      ? c->query.ns
               : access && !isempty(access->ns) ? access->ns
                                                : NULL,
+        .partition = access ? access->partition : NULL,
         .wait = c->index && c->blocks ? WAIT + WAIT_MORE : 0,
     };
     return consul_begin(c->of->place->env->consul, &r, on_answer, c, &c->call);
@@ -171,5 +174,5 @@ static void end(struct template_watch *w)
     consul_watch_free(w->own);
 }
 
-const struct template_source template_source_consul = {consul_query_functions, scope, begin, end,
-                                                       .is_repeatable = true};
+const struct template_source template_source_consul = {
+    .functions = consul_query_functions, .scope = scope, .begin = begin, .end = end};

@@ -36,7 +36,7 @@ static void scope(const struct template_asker *who, const char *key, struct buf 
     if (has_prefix(key, "nomadVar"))
         write_rights(who, b);
     else
-        buf_addz(b, nonull(who->alloc->ns));
+        buf_printf(b, "%s %s", nonull(who->alloc->ns), nonull(who->alloc->job_id));
 }
 
 static const char *find_token(struct watcher *w)
@@ -110,6 +110,7 @@ static int begin_query(struct nomad_watch *n, struct err *err)
         r = nomad_query_read(n->arena, &words, who->alloc->ns, &n->query, err);
     if (r < 0)
         return r;
+    n->query.job = arena_strdup(n->arena, who->alloc->job_id);
     if (n->query.variables) {
         write_rights(who, &rights);
         n->query.key.as = rights.p;
@@ -144,5 +145,5 @@ static void end(struct template_watch *w)
     nomad_watch_free(w->own);
 }
 
-const struct template_source template_source_nomad = {nomad_query_functions, scope, begin, end,
-                                                      .is_repeatable = true};
+const struct template_source template_source_nomad = {
+    .functions = nomad_query_functions, .scope = scope, .begin = begin, .end = end};

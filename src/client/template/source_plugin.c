@@ -154,5 +154,5 @@ static int begin(struct template_watch *w, struct err *err)
 }
 
 static const char *const functions[] = {"provider", NULL};
-const struct template_source template_source_plugin = {functions, scope, begin, end,
-                                                       .is_repeatable = false};
+const struct template_source template_source_plugin = {
+    .functions = functions, .scope = scope, .begin = begin, .end = end};

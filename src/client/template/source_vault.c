@@ -1,110 +1,142 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Secrets of Vault, with the token that the task has for its `vault` block. Each task has its own:
- * what one may read says nothing of another, and what was made for one ends with it. */
+/* Secrets of Vault, read with the task's token. Tasks share none, because each has its own rights
+ * and its leases end with its token. A secret that Vault has made for the task is kept for the next
+ * agent, which would otherwise have another one made and restart the task. */
 #include <errno.h>
-#include <stdio.h>
 
 #include "base/hash.h"
+#include "client/env/lease.h"
+#include "client/env/memory_file.h"
 #include "client/env/slot.h"
-#include "client/task/tokens.h"
-#include "client/template/kept_secret.h"
+#include "client/task/task_runner.h"
+#include "client/template/source.h"
+#include "client/vault/task_vault.h"
+#include "model/table.h"
 #include "vault/vault.h"
 
-#define READ_AGAIN (5 * NSEC_MIN) /* where nothing says how long it is good */
-#define LEFT 12                   /* such a part of its time, a task has another one */
-#define RETRY_MS 1000
-#define RETRY_MAX_SHIFT 6
-#define MANY_HOURS_MS (24 * 3600 * 1000)
+#define READ_AGAIN (5 * NSEC_MIN) /* For a secret that does not expire. */
+#define STALE ((nsec_t)1)         /* A time that has long passed. */
 
-struct secret_watch {
-    struct template_watch *of;
-    struct vault *vault;
-    struct arena *arena; /* the texts */
-    enum { A_SECRET, NAMES, A_CERTIFICATE } what;
-    const char *path;
-    struct strs pairs;
-    const struct kept_secret *kept; /* by an earlier agent, until it is told; NULL: none */
-    struct vault_mount mount;
-    bool mount_known;
-    struct arena *lease_arena;
-    const char *lease_id; /* to be renewed; NULL: it is asked for anew */
-    nsec_t lease;
-    nsec_t until;  /* what was answered is good (monotonic); 0: nothing ends it */
-    uint64_t last; /* hash of the last answer */
-    struct remote_call *call;
-    struct slot *slot; /* It is held or awaited for `call`. */
-    struct client_timer *timer;
-    unsigned failures;
+/* The secret that templates have. This is also the record for the next agent. */
+struct held_secret {
+    const char *lease_id;    /* At most one of these two is set. */
+    const char *child_token; /* The secret is a token, which renews itself. */
+    nsec_t life, until, due;
+    bool is_final; /* It is not renewable. */
+    int64_t token; /* A hash of the task's token, if the secret ends with it, or 0. */
+    struct str answer;
 };
 
-static void ask(void *user);
+#define N CHG_NONE
+#define S struct held_secret
+static const struct field held_fields[] = {
+    F(1, lease_id, "LeaseID", NULL, FT_STR, N),  F(2, life, "Lease", NULL, FT_DUR, N),
+    F(3, until, "Until", NULL, FT_TIME, N),      F(4, token, "Token", NULL, FT_INT, N),
+    F(5, answer, "Answer", NULL, FT_BYTES, N),   F(6, due, "Due", NULL, FT_TIME, N),
+    F(7, is_final, "IsFinal", NULL, FT_BOOL, N), F(8, child_token, "ChildToken", NULL, FT_STR, N),
+};
+static SCHEMA(held_schema, "KeptSecret", held_fields);
+#undef S
 
-static void wait_for(struct secret_watch *s, nsec_t time)
+struct secret_watch {
+    struct lease lease;
+    struct template_watch *of;
+    struct task_runner *tr;
+    struct vault *vault;
+    struct arena *arena; /* It owns the strings but for those of `held`. */
+    enum { A_SECRET, NAMES, A_CERTIFICATE } what;
+    const char *path, *file_name;
+    struct strs pairs;
+    struct vault_mount mount;
+    bool is_mount_known;
+    int64_t token_seen; /* A hash of the task's token. */
+    struct arena *held_arena;
+    struct held_secret *held; /* NULL unless a new read would give another secret. */
+    struct remote_call *call;
+    struct slot *slot; /* It is held or awaited for `call`. */
+    struct client_timer *restore_timer;
+};
+
+static const char *task_token(const struct secret_watch *s)
 {
-    struct uuid dice;
-    uint64_t ms = MIN((uint64_t)(time / NSEC_MSEC), (uint64_t)MANY_HOURS_MS);
-    uuid_random(&dice);
-    env_timer_start(s->timer, ask, ms - ms * dice.b[0] / 4096); /* not all of a node at once */
+    const struct token_record *t = token_held(&s->tr->tokens.all, TOKEN_VAULT);
+    return t ? t->jwt : "";
 }
 
-static void try_again(struct secret_watch *s, const char *why)
+static int64_t hash_of_token(const struct secret_watch *s)
 {
-    wait_for(s, (RETRY_MS * NSEC_MSEC) << MIN(s->failures, (unsigned)RETRY_MAX_SHIFT));
+    return (int64_t)hash_bytes(task_token(s), strlen(task_token(s)), 1);
+}
+
+static bool has_lease(const struct held_secret *h)
+{
+    return !isempty(h->lease_id) || !isempty(h->child_token);
+}
+
+/* Tasks must have the successor of a credential before the last twelfth of its life. */
+static void set_deadline(struct secret_watch *s, nsec_t until, nsec_t life)
+{
+    s->of->old_until = until ? MAX(until - life / 12, 1) : 0;
+}
+
+/* ---- responses ---- */
+
+static void end_request(struct lease *l)
+{
+    struct secret_watch *s = container_of(l, struct secret_watch, lease);
+    s->call = remote_cancel(s->call);
     s->slot = slot_release(s->slot);
-    s->failures++;
-    template_watch_trouble(s->of, why);
 }
 
-/* ---- answers ---- */
-
-static int take_lease(struct secret_watch *s, const struct vault_answer *x)
+static void report(struct lease *l, int r, const char *error)
 {
-    bool renews = !isempty(x->lease_id) && x->renewable && x->lease > 0;
-    arena_free(s->lease_arena);
-    s->lease_arena = renews ? arena_new(0) : NULL;
-    s->lease_id = renews && s->lease_arena ? arena_strdup(s->lease_arena, x->lease_id) : NULL;
-    s->lease = x->lease;
-    return renews && !s->lease_id ? -ENOMEM : 0;
+    struct secret_watch *s = container_of(l, struct secret_watch, lease);
+    end_request(l);
+    if (r == -EACCES)
+        task_vault_doubt(s->tr);
+    if (!error && l->has_credential)
+        s->of->valid_until = l->term.until;
+    else if (!error) /* It has been revoked. */
+        s->of->valid_until = s->of->old_until = STALE;
+    if (!error && s->held && (l->action != LEASE_VERIFY || !l->has_credential)) {
+        s->held->life = l->term.life;
+        s->held->until = s->of->valid_until;
+        s->held->due = l->term.due;
+        s->held->is_final = !l->term.is_renewable;
+        memory_file_write(&s->tr->home->dir, s->file_name, &held_schema, s->held);
+    }
+    if (error || l->has_credential)
+        template_watch_trouble(s->of, nonull(error));
 }
 
-static const char *token_of(const struct secret_watch *s)
+static struct lease_term term_of(const struct secret_watch *s, const struct vault_answer *x)
 {
-    const struct token_record *t = token_find(template_watch_asker(s->of)->tokens, TOKEN_VAULT);
-    return t && !isempty(t->jwt) ? t->jwt : NULL;
+    const nsec_t now = s->lease.requested_at;
+    const nsec_t life = MIN(vault_secret_life(x, now), INT64_MAX / 2);
+    const nsec_t next = MIN(vault_secret_next(x, now, READ_AGAIN), INT64_MAX / 2);
+    const bool is_leased = !isempty(x->lease_id) || !isempty(x->token);
+    return (struct lease_term){.until = life ? now + life : 0,
+                               .due = is_leased && !life ? 0 : now + next,
+                               .life = life && next < life ? MIN(life, 2 * next) : next,
+                               .is_renewable = is_leased && x->renewable && life,
+                               .is_verifiable = is_leased};
 }
 
-static int64_t mark_of(const char *token)
+static int hold(struct secret_watch *s, const struct held_secret *h)
 {
-    return (int64_t)hash_bytes(nonull(token), strlen(nonull(token)), 1);
+    struct arena *a = h ? arena_new(0) : NULL;
+    struct held_secret *copy = a ? model_copy(&held_schema, a, h) : NULL;
+    if (h && !copy) {
+        arena_free(a);
+        return -ENOMEM;
+    }
+    arena_free(s->held_arena);
+    s->held_arena = a;
+    s->held = copy;
+    return 0;
 }
 
-/* What would be another one if it was read again. */
-static void keep(struct secret_watch *s, struct str answer, nsec_t good_for)
-{
-    const struct kept_secret k = {.lease_id = s->lease_id,
-                                  .lease = s->lease,
-                                  .until = now_wall() + good_for,
-                                  .token = mark_of(token_of(s)),
-                                  .answer = answer};
-    if (good_for > 0)
-        kept_secret_put(s->of, &k);
-}
-
-/* When a task must have another one, of what is good for so long; 0: never. */
-static nsec_t last_moment(nsec_t life)
-{
-    return life > 0 ? now_mono() + life - life / LEFT : 0;
-}
-
-/* Of what an earlier agent had and did not keep, nobody knows how much is left. */
-static void take_end(struct secret_watch *s, nsec_t life, bool same)
-{
-    if (!same)
-        s->of->old_until = s->last ? s->until : life > 0 ? now_mono() : 0;
-    s->until = last_moment(life);
-}
-
-static void tell(struct secret_watch *s, const struct vault_answer *x)
+static void take_secret(struct secret_watch *s, const struct vault_answer *x)
 {
     static void (*const show[])(const struct vault_answer *,
                                 struct buf *) = {[A_SECRET] = vault_show_secret,
@@ -112,171 +144,186 @@ static void tell(struct secret_watch *s, const struct vault_answer *x)
                                                  [A_CERTIFICATE] = vault_show_certificate};
     cleanup_buf struct buf b = {0};
     show[s->what](x, &b);
-    if (b.failed || take_lease(s, x) < 0) {
-        try_again(s, "out of memory");
+    const struct lease_term term = term_of(s, x);
+    struct held_secret h = {
+        .lease_id = x->lease_id, .child_token = x->token, .answer = buf_str(&b)};
+    h.token = has_lease(&h) ? hash_of_token(s) : 0;
+    const bool is_made = has_lease(&h) || s->what == A_CERTIFICATE || s->pairs.n;
+    if (b.failed || hold(s, is_made ? &h : NULL) < 0) {
+        lease_failed(&s->lease, -ENOMEM, "out of memory");
         return;
     }
-    uint64_t hash = hash_bytes(b.p, b.n, 1);
-    bool same = hash == s->last;
-    take_end(s, vault_secret_life(x, now_wall()), same);
-    s->last = hash;
-    if (s->failures)
-        template_watch_trouble(s->of, "");
-    s->failures = 0;
-    const nsec_t next = vault_secret_next(x, now_wall(), READ_AGAIN);
-    wait_for(s, next);
-    if (!isempty(x->lease_id))
-        keep(s, buf_str(&b), x->lease);
-    else if (s->what == A_CERTIFICATE || s->pairs.n)
-        keep(s, buf_str(&b), next);
-    if (!same)
-        template_watch_answer(s->of, buf_str(&b)); /* which may end this */
+    if (s->of->valid_until != STALE)
+        set_deadline(s, s->of->valid_until, s->lease.term.life);
+    lease_acquired(&s->lease, &term);
+    template_watch_answer(s->of, buf_str(&b));
 }
 
-static void on_secret(void *user, int status, struct str body)
+static int send_request(struct secret_watch *s, struct err *err);
+
+static void take_mount(struct secret_watch *s, int r, const struct vault_answer *x)
+{
+    struct err err = {"out of memory"};
+    /* A token that may not look up the mount must name whole paths. */
+    s->mount = r == 0 ? vault_mount_of(x->all) : (struct vault_mount){0};
+    s->mount.path = arena_strdup(s->arena, s->mount.path);
+    s->is_mount_known = true;
+    r = send_request(s, &err);
+    if (r < 0)
+        lease_failed(&s->lease, r, err.text);
+}
+
+static void response_cb(void *user, int status, struct str body)
 {
     struct secret_watch *s = user;
     cleanup_arena struct arena *a = arena_new(0);
     struct vault_answer x = {0};
-    struct err err = {0};
+    struct err err = {"out of memory"};
     s->call = NULL;
-    s->slot = slot_release(s->slot);
     int r = a ? vault_read(a, status, body, &x, &err) : -ENOMEM;
-    if (r == -ENOENT && s->what == NAMES) /* Vault says so of an empty list */
+    if (s->lease.action != LEASE_ACQUIRE) {
+        vault_confirm_lease(&s->lease, r, &x, &err);
+        return;
+    }
+    if (!s->is_mount_known && r != -EAGAIN && r != -ENOMEM) {
+        take_mount(s, r, &x);
+        return;
+    }
+    if (r == -ENOENT && s->what == NAMES) /* That is Vault's response for an empty list. */
         r = 0;
     if (r == -ENOENT || (r == 0 && s->what == A_SECRET && vault_is_deleted(&x, now_wall())))
         r = err_set(&err, -ENOENT, "there is none");
     if (r == 0 && s->what == A_CERTIFICATE && x.data.type != VAL_MAP)
         r = err_set(&err, -EINVAL, "the answer has no certificate");
+    /* The mount may not exist yet, or a policy may have hidden it. */
+    if (r == -ENOENT || r == -EACCES)
+        s->is_mount_known = s->mount.path || s->what == A_CERTIFICATE;
     if (r < 0)
-        try_again(s, r == -ENOMEM ? "out of memory" : err.text);
+        lease_failed(&s->lease, r, err.text);
     else
-        tell(s, &x);
+        take_secret(s, &x);
 }
 
-/* -EAGAIN: it says nothing yet, and is asked for again. */
-static int read_or_retry(struct secret_watch *s, struct arena *a, int status, struct str body,
-                         struct vault_answer *ret)
-{
-    struct err err = {0};
-    s->call = NULL;
-    s->slot = slot_release(s->slot);
-    int r = a ? vault_read(a, status, body, ret, &err) : -ENOMEM;
-    if (r != -EAGAIN && r != -ENOMEM)
-        return r;
-    try_again(s, err.text);
-    return -EAGAIN;
-}
+/* ---- requests ---- */
 
-/* Near the end of what its role allows, renewing adds less and less. */
-static void on_renewed(void *user, int status, struct str body)
-{
-    struct secret_watch *s = user;
-    cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer x = {0};
-    int r = read_or_retry(s, a, status, body, &x);
-    if (r == -EAGAIN)
-        return;
-    if (r == 0) {
-        kept_secret_renew(s->of, mark_of(token_of(s)), x.lease);
-        s->until = last_moment(x.lease);
-    }
-    if (r < 0 || !x.renewable || x.lease < s->lease / 2)
-        s->lease_id = NULL;
-    s->failures = 0;
-    wait_for(s, r < 0 ? 0 : vault_due(x.lease));
-}
-
-static void on_mount(void *user, int status, struct str body)
-{
-    struct secret_watch *s = user;
-    cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer x = {0};
-    int r = read_or_retry(s, a, status, body, &x);
-    if (r == -EAGAIN)
-        return;
-    /* Who may not ask that writes whole paths. */
-    s->mount = r == 0 ? vault_mount_of(x.all) : (struct vault_mount){0};
-    s->mount.path = arena_strdup(s->arena, s->mount.path);
-    s->mount_known = true;
-    ask(s);
-}
-
-/* ---- asking ---- */
-
-static int send_next(struct secret_watch *s, const struct template_asker *who, const char *token,
-                     struct err *err)
+static int send_request(struct secret_watch *s, struct err *err)
 {
     static const enum vault_verb verbs[] = {
         [A_SECRET] = VAULT_READ, [NAMES] = VAULT_LIST, [A_CERTIFICATE] = VAULT_WRITE};
     cleanup_arena struct arena *a = arena_new(0);
-    remote_answer_cb then = on_secret;
-    struct vault_ask q;
-    int r = -ENOMEM;
-    if (a && s->lease_id) {
-        r = vault_ask_renew_lease(a, s->lease_id, &q);
-        then = on_renewed;
-    } else if (a && !s->mount_known && s->what != A_CERTIFICATE) {
+    const bool renews = s->lease.action == LEASE_RENEW;
+    const char *token = task_token(s);
+    struct vault_ask q = renews ? vault_ask_renew_token : vault_ask_lookup_token;
+    int r = 0;
+    if (!a)
+        r = -ENOMEM;
+    else if (s->lease.action != LEASE_ACQUIRE && !isempty(s->held->child_token))
+        token = s->held->child_token;
+    else if (s->lease.action != LEASE_ACQUIRE)
+        r = vault_ask_lease(a, s->held->lease_id, renews, &q);
+    else if (!s->is_mount_known)
         r = vault_ask_mount(a, s->path, &q);
-        then = on_mount;
-    } else if (a) {
+    else
         r = vault_ask_secret(a, s->pairs.n ? VAULT_WRITE : verbs[s->what], s->path, &s->mount,
                              &s->pairs, &q, err);
-    }
-    return r < 0 ? r : vault_send(s->vault, &q, token, who->task->vault->ns, then, s, &s->call);
+    return r < 0
+               ? r
+               : vault_send(s->vault, &q, token, s->tr->task->vault->ns, response_cb, s, &s->call);
 }
 
-static void on_slot(void *user, const struct err *timeout unused_arg)
+static void slot_granted_cb(void *user, const struct err *timeout unused_arg)
 {
-    ask(user);
+    struct secret_watch *s = user;
+    struct err err = {"out of memory"};
+    s->lease.requested_at = now_wall();
+    int r = send_request(s, &err);
+    if (r < 0)
+        lease_failed(&s->lease, r, err.text);
 }
 
-static void ask(void *user)
+static int request(struct lease *l, enum lease_action action unused_arg, struct err *err)
 {
     static const struct slot_limits limits = {"requests to Vault", .per_alloc = 16, .per_job = 64};
-    struct secret_watch *s = user;
-    const struct template_asker *who = template_watch_asker(s->of);
-    const char *token = token_of(s);
-    struct err err = {0};
-    if (!token) {
-        try_again(s, "the task has no token of Vault's yet");
-        return;
-    }
-    const struct slot_request request = {.limits = &limits, .alloc = who->alloc};
-    int r = s->slot ? 0 : slot_acquire(s->of->place->env, &request, on_slot, s, &s->slot);
-    if (r == 0)
-        r = send_next(s, who, token, &err);
-    if (r < 0)
-        try_again(s, r == -ENOMEM ? "out of memory" : err.text);
-}
-
-/* Vault is asked at once whether it still knows the lease: it may have been revoked. */
-static void on_kept(void *user)
-{
-    struct secret_watch *s = user;
-    const struct kept_secret *k = take_ptr(s->kept);
-    s->last = hash_bytes(k->answer.p, k->answer.n, 1);
-    s->lease = k->lease;
-    s->lease_id = k->lease_id;
-    s->until = last_moment(k->until - now_wall());
-    s->of->old_until = now_mono(); /* a task that knows another one has waited for its turn */
-    wait_for(s, s->lease_id ? 0 : MAX(k->until - k->lease / 3 - now_wall(), 0));
-    template_watch_answer(s->of, k->answer); /* which may end this */
+    struct secret_watch *s = container_of(l, struct secret_watch, lease);
+    const struct slot_request slot = {.limits = &limits, .alloc = s->tr->home->alloc};
+    if (!*task_token(s))
+        return err_set(err, -EAGAIN, "the task has no token of Vault's yet");
+    int r = slot_acquire(s->of->place->env, &slot, slot_granted_cb, s, &s->slot);
+    return r == 0 ? send_request(s, err) : MIN(r, 0);
 }
 
 /* ---- life ---- */
+
+static bool ends_with_old_token(const struct secret_watch *s)
+{
+    return s->held && s->held->token && s->held->token != hash_of_token(s);
+}
+
+/* A request in flight is repeated too, because its lease would belong to the old token. */
+static void tokens_changed(struct template_watch *w)
+{
+    struct secret_watch *s = w->own;
+    const struct token_record *old = token_held(&s->tr->tokens.all, TOKEN_VAULT_PREVIOUS);
+    if (s->token_seen == hash_of_token(s))
+        return;
+    s->token_seen = hash_of_token(s);
+    if (ends_with_old_token(s)) {
+        const nsec_t left = old && old->until ? MAX(old->until - now_wall(), 0) : 0;
+        set_deadline(s, now_wall() + left, 3 * left);
+        w->valid_until = STALE;
+        template_watch_trouble(w, "");
+    } else if (s->lease.state == LEASE_HELD || s->lease.action != LEASE_ACQUIRE) {
+        return;
+    }
+    lease_start(&s->lease, NULL);
+}
+
+static void restored_cb(void *user)
+{
+    struct secret_watch *s = user;
+    s->restore_timer = env_timer_free(s->restore_timer);
+    if (s->held && s->lease.has_credential)
+        template_watch_answer(s->of, s->held->answer);
+}
+
+/* Earlier releases have recorded no due time, and no ID for a lease that is not renewable. */
+static int restore(struct secret_watch *s)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    int r =
+        a ? hold(s, memory_file_read(&s->tr->home->dir, s->file_name, &held_schema, a)) : -ENOMEM;
+    const struct held_secret *h = s->held;
+    s->of->old_until =
+        h ? STALE : 0; /* A process that knows another secret has waited long enough. */
+    s->of->valid_until = !h ? 0 : ends_with_old_token(s) ? STALE : h->until;
+    if (r < 0 || !h || (s->of->valid_until && s->of->valid_until <= now_wall())) {
+        lease_start(&s->lease, NULL);
+        return r;
+    }
+    struct lease_term term = lease_term_ending(h->until, h->life);
+    term.due = h->due ?: term.due;
+    term.is_verifiable = has_lease(h);
+    term.is_renewable = has_lease(h) && !h->is_final;
+    if (!(s->restore_timer = env_timer_new(s->of->place->env, s)))
+        return -ENOMEM;
+    env_timer_start(s->restore_timer, restored_cb, 0);
+    lease_start(&s->lease, &term);
+    return 0;
+}
 
 static void scope(const struct template_asker *who, const char *key unused_arg, struct buf *b)
 {
     buf_printf(b, "%s %s", UUID_Z(&who->alloc->id), who->task->name);
 }
 
-static void secret_watch_free(struct secret_watch *s)
+static void end(struct template_watch *w)
 {
-    remote_cancel(s->call);
-    slot_release(s->slot);
-    env_timer_free(s->timer);
-    arena_free(s->lease_arena);
+    struct secret_watch *s = w->own;
+    if (s->held && !w->place->env->stopping)
+        memory_file_remove(&s->tr->home->dir, s->file_name);
+    lease_clear(&s->lease);
+    env_timer_free(s->restore_timer);
+    arena_free(s->held_arena);
     arena_free(s->arena);
     free(s);
 }
@@ -285,7 +332,9 @@ static int read_key(struct secret_watch *s, const char *key, struct err *err)
 {
     struct strs words = {0};
     struct vault_ask q;
-    int r = template_key_args(s->arena, key, &words);
+    s->file_name = arena_printf(s->arena, "%s/kept-%016llx", s->tr->task->name,
+                                (unsigned long long)hash_bytes(key, strlen(key), 1));
+    int r = s->file_name ? template_key_args(s->arena, key, &words) : -ENOMEM;
     if (r < 0)
         return r;
     if (words.n < 2)
@@ -293,6 +342,7 @@ static int read_key(struct secret_watch *s, const char *key, struct err *err)
     s->what = streq(words.items[0], "secrets")   ? NAMES
               : streq(words.items[0], "pkiCert") ? A_CERTIFICATE
                                                  : A_SECRET;
+    s->is_mount_known = s->what == A_CERTIFICATE;
     s->path = words.items[1];
     s->pairs = (struct strs){words.items + 2, words.n - 2};
     /* What no Vault would take is known at once. */
@@ -315,36 +365,31 @@ static int check_login(const struct secret_watch *s, const char *ns, struct err 
 
 static int begin(struct template_watch *w, struct err *err)
 {
-    const struct vault_access *access = template_watch_asker(w)->task->vault;
+    static const struct lease_ops ops = {request, end_request, report};
+    const struct template_asker *who = template_watch_asker(w);
+    const struct vault_access *access = who->task->vault;
     struct vault *vault = access ? vaults_find(w->place->env->vaults, access->cluster) : NULL;
     if (!vault)
         return err_set(err, -EOPNOTSUPP,
                        access ? "this node's configuration has no Vault \"%s\""
                               : "the task has no vault block%s",
                        access ? access->cluster : "");
-    struct secret_watch *s = calloc(1, sizeof(*s));
+    struct secret_watch *s = w->own = calloc(1, sizeof(*s));
     if (!s)
         return -ENOMEM;
-    *s = (struct secret_watch){
-        .of = w, .vault = vault, .arena = arena_new(0), .timer = env_timer_new(w->place->env, s)};
-    int r = s->arena && s->timer ? read_key(s, w->key, err) : -ENOMEM;
+    *s = (struct secret_watch){.of = w, .tr = who->tr, .vault = vault, .arena = arena_new(0)};
+    s->token_seen = hash_of_token(s);
+    int r = s->arena ? lease_init(&s->lease, w->place->env, &ops) : -ENOMEM;
+    if (r == 0)
+        r = read_key(s, w->key, err);
     if (r == 0)
         r = check_login(s, access->ns, err);
-    if (r < 0) {
-        secret_watch_free(s);
-        return r;
-    }
-    w->own = s;
-    s->kept = kept_secret_find(s->arena, w, mark_of(token_of(s)));
-    env_timer_start(s->timer, s->kept ? on_kept : ask, 0);
-    return 0;
-}
-
-static void end(struct template_watch *w)
-{
-    secret_watch_free(w->own);
+    if (r == 0)
+        r = restore(s);
+    if (r < 0)
+        end(w);
+    return r;
 }
 
 static const char *const functions[] = {"secret", "secrets", "pkiCert", NULL};
-const struct template_source template_source_vault = {functions, scope, begin, end,
-                                                      .is_repeatable = false};
+const struct template_source template_source_vault = {functions, scope, begin, end, tokens_changed};

@@ -2,25 +2,18 @@
 #include "client/template/step.h"
 
 #include <errno.h>
-#include <stdio.h>
 
-#include "base/log.h"
+#include "base/retry.h"
 #include "client/template/parts.h"
-
-#define TELL_AFTER NSEC_SEC /* what a start waits for */
-#define TELL_AGAIN (3 * NSEC_SEC)
-#define TELL_FAILURE_AGAIN (10 * NSEC_MIN)
-#define RETRY_AFTER (5 * NSEC_SEC)
-#define NAMES_MAX 3
 
 static void look(void *user);
 
-/* ---- coming and going ---- */
-
-static struct task_templates *templates_free(struct task_templates *tt)
+static void leave(void *of)
 {
+    struct task_runner *tr = of;
+    struct task_templates *tt = templates_of(tr);
     if (!tt)
-        return NULL;
+        return;
     templates_end_scripts(tt);
     for (size_t i = 0; i < tt->n; i++) {
         one_template_rest(&tt->items[i]);
@@ -28,10 +21,8 @@ static struct task_templates *templates_free(struct task_templates *tt)
         free(tt->items[i].error);
     }
     env_timer_free(tt->timer);
-    free(tt->waits_for);
     free(tt->items);
-    free(tt);
-    return NULL;
+    steps_drop_state(&tr->steps, &step_templates);
 }
 
 static int make_told(struct task_runner *tr, size_t n)
@@ -44,92 +35,98 @@ static int make_told(struct task_runner *tr, size_t n)
     return tr->told.items ? 0 : -ENOMEM;
 }
 
-static struct task_templates *templates_of(struct task_runner *tr)
+static struct task_templates *find_or_create(struct task_runner *tr)
 {
-    size_t n = tr->task->templates.n;
-    struct task_templates *tt = tr->templates ? tr->templates : calloc(1, sizeof(*tt));
-    if (!tt || tr->templates)
+    const size_t n = tr->task->templates.n;
+    struct task_templates *tt = steps_make_state(&tr->steps, &step_templates, sizeof(*tt));
+    if (!tt || tt->tr)
         return tt;
     tt->tr = tr;
     tt->look = look;
     tt->items = calloc(n, sizeof(*tt->items));
     tt->timer = env_timer_new(tr->home->env, tt);
     list_init(&tt->scripts);
-    if (!tt->items || !tt->timer || make_told(tr, n) < 0)
-        return templates_free(tt);
+    if (!tt->items || !tt->timer || make_told(tr, n) < 0) {
+        leave(tr);
+        return NULL;
+    }
     tt->n = n;
     for (size_t i = 0; i < n; i++) {
         tt->items[i].all = tt;
         list_init(&tt->items[i].needs);
     }
-    tr->templates = tt;
     return tt;
 }
 
-/* ---- a start that waits ---- */
+/* ---- rendering ---- */
 
-/* "waiting for nomadVar nomad/jobs/api (permission denied), service web and 2 more" */
-static void write_waits(const struct task_templates *tt, struct buf *b)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < tt->n; i++)
-        list_for_each (it, &tt->items[i].needs) {
-            const struct need *need = list_item(it, struct need, node);
-            if (!need->waits || n++ >= NAMES_MAX)
-                continue;
-            buf_addz(b, n > 1 ? ", " : "waiting for ");
-            template_key_show(&need->user, b);
-        }
-    if (n > NAMES_MAX)
-        buf_printf(b, " and %zu more", n - NAMES_MAX);
-}
-
-static void tell_waits(struct task_templates *tt, nsec_t now)
-{
-    cleanup_buf struct buf b = {0};
-    if (now < tt->tell_at)
-        return;
-    tt->tell_at = now + TELL_AGAIN;
-    write_waits(tt, &b);
-    if (!b.n || streq(b.p, tt->waits_for))
-        return;
-    free(tt->waits_for);
-    tt->waits_for = buf_steal(&b);
-    task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = tt->waits_for});
-    task_changed(tt->tr);
-}
-
-/* The event is not repeated for each retry. */
-static void tell_failure(struct task_templates *tt, const char *text)
-{
-    cleanup_buf struct buf b = {0};
-    if (now_mono() < tt->tell_failure_at)
-        return;
-    tt->tell_failure_at = now_mono() + TELL_FAILURE_AGAIN;
-    buf_printf(&b, "The files stay as they were: %s", text);
-    task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = nonull(b.p)});
-    task_changed(tt->tr);
-}
-
-/* A start that waits ends here. */
 static void fail(struct task_templates *tt, const char *text, bool final)
 {
+    static const struct retry_policy policy = {5 * NSEC_SEC, 30 * NSEC_SEC};
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .final = final};
-    const nsec_t later = now_mono() + RETRY_AFTER;
-    if (tt->begun) {
-        tt->begun = 0;
+    if (tt->state == TEMPLATES_AWAITED) {
+        tt->state = TEMPLATES_IDLE;
         steps_went(&tt->tr->steps, err_set(&f.err, -EINVAL, "Template failed: %s", text), &f);
         return;
     }
-    task_runner_log(tt->tr, LOGL_ERROR, "templates: %s", text);
-    tell_failure(tt, text);
+    templates_report_failure(tt, text);
+    tt->retry_at = now_mono() + retry_delay(&policy, &tt->failures);
     for (size_t i = 0; i < tt->n; i++)
         if (!one_template_job(&tt->items[i])->once || !tt->items[i].marks.output)
-            tt->items[i].first_news = tt->items[i].last_news = later;
-    templates_look_soon(tt, RETRY_AFTER);
+            tt->items[i].first_news = tt->items[i].last_news = now_mono();
+    if (tt->state == TEMPLATES_REFRESHING)
+        templates_set_state(tt, TEMPLATES_WATCHING);
+    templates_look_soon(tt, 0);
 }
 
-static bool is_complete(const struct task_templates *tt)
+/* A running task keeps a file that cannot be rendered, because the next change may fix it. */
+static void rendered_cb(struct task_templates *tt, int r, const char *why, bool final)
+{
+    if (r < 0) {
+        fail(tt, isempty(why) ? strerror(-r) : why, final);
+        return;
+    }
+    tt->failures = 0;
+    for (size_t i = 0; tt->state == TEMPLATES_AWAITED && i < tt->n; i++) {
+        cleanup_free char *error = take_ptr(tt->items[i].error);
+        if (error) {
+            fail(tt, error, true);
+            return;
+        }
+    }
+    templates_report_errors(tt);
+    /* An earlier agent may have kept no variables for the process. */
+    if (!task_values_are_known(tt->tr))
+        (void)templates_publish_env(tt);
+    look(tt);
+}
+
+/* Starts a rendering of the templates that are due. Returns when the next one is, or -ENOMEM. */
+static nsec_t render_due(struct task_templates *tt, nsec_t now)
+{
+    const struct template_config *c = &tt->tr->home->env->config.templates;
+    const struct wait_limits l = {{c->wait_min, c->wait_max}, {c->bounds_min, c->bounds_max}};
+    const bool is_urgent = tt->state == TEMPLATES_AWAITED || tt->state == TEMPLATES_REFRESHING;
+    nsec_t next = INT64_MAX;
+    bool any = false;
+    for (size_t i = 0; i < tt->n; i++) {
+        struct one_template *o = &tt->items[i];
+        const struct wait_config w = changes_wait(one_template_job(o), &l);
+        nsec_t due = MAX(changes_due(&w, o->first_news, o->last_news), tt->retry_at);
+        if (o->told_until) /* The old credential does not wait for the template's quiet time. */
+            due = MIN(due, MAX(o->first_news + (o->told_until - now_wall()) / 2, tt->retry_at));
+        o->due = o->first_news && (is_urgent || due <= now);
+        any |= o->due;
+        if (o->first_news && !o->due)
+            next = MIN(next, due);
+    }
+    int r = any && !tt->round ? templates_render(tt, rendered_cb) : 0;
+    return r < 0 ? r : next;
+}
+
+/* ---- states ---- */
+
+static bool is_rendered(const struct task_templates *tt)
 {
     for (size_t i = 0; i < tt->n; i++)
         if (!tt->items[i].marks.output || tt->items[i].first_news)
@@ -137,138 +134,65 @@ static bool is_complete(const struct task_templates *tt)
     return !tt->round;
 }
 
-/* What it was to hear of has changed back, or its next process knows it. */
-static void need_no_turn(struct task_templates *tt)
-{
-    tt->act_at = 0;
-    for (size_t i = 0; !tt->round && i < tt->n; i++)
-        if (!tt->items[i].first_news)
-            tt->items[i].told_until = 0;
-    if (tt->tr->turn == TASK_NEEDS_NO_TURN)
-        return;
-    tt->tr->turn = TASK_NEEDS_NO_TURN;
-    task_changed(tt->tr);
-}
+enum key_condition { KEY_STALE, KEY_BEING_FETCHED };
 
-/* The next process knows all as it is now. */
-static void complete(struct task_templates *tt)
+/* A key counts as being fetched while it is stale or unanswered, until a request for it fails. */
+static bool has_key(const struct task_templates *tt, enum key_condition condition)
 {
-    tt->begun = 0;
-    need_no_turn(tt);
-    free(take_ptr(tt->waits_for));
-    for (size_t i = 0; i < tt->n; i++) {
-        tt->first |= !one_template_told(&tt->items[i]).output;
-        one_template_tell(&tt->items[i]);
-    }
-}
-
-/* ---- after a rendering ---- */
-
-/* Of two templates with one name the last counts. */
-static int collect_env(struct task_templates *tt)
-{
-    struct arena *a = arena_new(0);
-    struct smap all = {0};
-    int r = a ? 0 : -ENOMEM;
     for (size_t i = 0; i < tt->n; i++)
-        for (size_t k = 0; r == 0 && k < tt->items[i].env.n; k++) {
-            const struct skv *v = &tt->items[i].env.items[k];
-            const char *key = arena_strdup(a, v->key), *value = arena_strdup(a, v->value);
-            r = key && value ? smap_push(a, &all, key, value) : -ENOMEM;
+        list_for_each (it, &tt->items[i].needs) {
+            const struct key_user *u = &list_item(it, struct need, node)->user;
+            const bool is_stale = template_key_is_stale(u);
+            if (condition == KEY_STALE
+                    ? is_stale
+                    : (is_stale || !template_key_answer(u).p) && !*template_key_trouble(u))
+                return true;
         }
-    if (r == 0)
-        r = map_sort(a, &all);
-    if (r < 0) {
-        arena_free(a);
-        return r;
-    }
-    arena_free(tt->tr->template_arena);
-    tt->tr->template_arena = a;
-    tt->tr->template_env = all;
-    return 0;
-}
-
-/* A task that runs goes on with what it has: the next change may mend it. */
-static bool tell_errors(struct task_templates *tt)
-{
-    enum { TOLD_MAX = 3 }; /* Each event is searched for secrets. */
-    size_t errors = 0;
-    for (size_t i = 0; i < tt->n; i++) {
-        cleanup_free char *error = take_ptr(tt->items[i].error);
-        if (!error)
-            continue;
-        if (tt->begun) {
-            fail(tt, error, true);
-            return true;
-        }
-        if (++errors > TOLD_MAX)
-            continue;
-        cleanup_buf struct buf b = {0};
-        buf_printf(&b, "\"%s\" stays as it was: %s", one_template_job(&tt->items[i])->dest, error);
-        task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = nonull(b.p)});
-    }
-    if (errors > TOLD_MAX) {
-        char text[80];
-        snprintf(text, sizeof(text), "%zu more files stay as they were because of errors",
-                 errors - TOLD_MAX);
-        task_runner_note(tt->tr, &(struct task_note){.type = NOTE_TEMPLATE, .text = text});
-    }
-    if (errors)
-        task_changed(tt->tr);
     return false;
 }
 
-static void on_rendered(struct task_templates *tt, int r, const char *why, bool final)
+/* Returns 0 once a start may continue, or else STEP_WAITS or -ENOMEM. */
+static int finish_waiting(struct task_templates *tt)
 {
-    if (r == 0)
-        r = collect_env(tt);
-    if (r < 0)
-        fail(tt, isempty(why) ? strerror(-r) : why, final);
-    else if (!tell_errors(tt))
-        look(tt);
+    if (!is_rendered(tt) || has_key(tt, KEY_STALE))
+        return STEP_WAITS;
+    tt->state = TEMPLATES_IDLE;
+    tt->report_at = 0;
+    if (tt->has_reported_wait)
+        (void)task_outage_set_quietly(tt->tr, OUTAGE_TEMPLATES, NULL);
+    tt->has_reported_wait = false;
+    return templates_publish_env(tt);
 }
 
-/* ---- whatever has happened ---- */
-
-/* When the next one is due; marks those that are. */
-static nsec_t find_due(struct task_templates *tt, nsec_t now, bool *ret_any)
+/* The process can use its old secrets until the old token expires, so a secret that Vault refuses
+ * holds the notification back until shortly before that. Returns when to look again. */
+static nsec_t finish_refreshing(struct task_templates *tt, nsec_t now)
 {
-    const struct template_config *c = &tt->tr->home->env->config.templates;
-    const struct wait_limits l = {{c->wait_min, c->wait_max}, {c->bounds_min, c->bounds_max}};
-    nsec_t next = INT64_MAX;
-    for (size_t i = 0; i < tt->n; i++) {
-        struct one_template *o = &tt->items[i];
-        const struct wait_config w = changes_wait(one_template_job(o), &l);
-        nsec_t due = tt->begun ? o->first_news : changes_due(&w, o->first_news, o->last_news);
-        o->due = o->first_news && due <= now;
-        *ret_any |= o->due;
-        if (o->first_news && !o->due)
-            next = MIN(next, due);
-    }
-    return next;
+    const struct token_record *old = token_held(&tt->tr->tokens.all, TOKEN_VAULT_PREVIOUS);
+    const nsec_t left = old && old->until ? old->until - NSEC_SEC - now_wall() : 0;
+    if (!is_rendered(tt) || has_key(tt, KEY_BEING_FETCHED))
+        return INT64_MAX;
+    if (has_key(tt, KEY_STALE) && left > 0)
+        return now + left;
+    if (task_has_token_notice(tt->tr))
+        templates_act(tt);
+    else
+        templates_set_state(tt, TEMPLATES_WATCHING);
+    return now;
 }
 
-/* A task that runs hears of changes. Returns when it will. */
-static nsec_t tell_task(struct task_templates *tt, nsec_t now)
+static nsec_t follow_process(struct task_templates *tt, nsec_t now)
 {
-    nsec_t until;
+    if (tt->tr->fsm.state != TFS_RUNNING)
+        return INT64_MAX;
     if (tt->first)
         templates_run_first_scripts(tt);
     tt->first = false;
-    if (!templates_have_changed(tt))
-        need_no_turn(tt);
-    else if (!tt->act_at)
-        tt->act_at = now + templates_splay(tt);
-    if (!tt->act_at || tt->act_at > now || tt->round)
-        return tt->act_at > now ? tt->act_at : INT64_MAX;
-    if (!templates_have_their_turn(tt, now, &until))
-        return until;
-    tt->act_at = 0;
-    templates_act(tt);
-    return INT64_MAX;
+    return tt->state == TEMPLATES_REFRESHING ? finish_refreshing(tt, now)
+                                             : templates_follow_changes(tt, now);
 }
 
-static void rest(struct task_templates *tt)
+static void stop_watching(struct task_templates *tt)
 {
     for (size_t i = 0; i < tt->n; i++) {
         one_template_rest(&tt->items[i]);
@@ -276,40 +200,34 @@ static void rest(struct task_templates *tt)
         tt->items[i].first_news = 0;
         tt->items[i].due = false;
     }
-    need_no_turn(tt);
 }
 
 static void look(void *user)
 {
     struct task_templates *tt = user;
     const nsec_t now = now_mono();
-    bool any = false;
     if (tt->tr->fsm.state == TFS_DEAD) {
-        rest(tt);
+        stop_watching(tt);
         return;
     }
-    if (tt->begun && is_complete(tt)) {
-        complete(tt);
-        steps_went(&tt->tr->steps, 0, NULL);
+    int r = tt->state == TEMPLATES_AWAITED ? finish_waiting(tt) : STEP_WAITS;
+    if (r != STEP_WAITS) {
+        steps_went(&tt->tr->steps, r, NULL);
         return;
     }
-    nsec_t next = find_due(tt, now, &any);
-    int r = any && !tt->round ? templates_render(tt, on_rendered) : 0;
-    if (r < 0) {
-        fail(tt, strerror(-r), false);
+    nsec_t next = render_due(tt, now);
+    if (next < 0) {
+        fail(tt, strerror((int)-next), false);
         return;
     }
-    if (tt->begun) {
-        tell_waits(tt, now);
-        next = MIN(next, tt->tell_at);
-    } else if (tt->tr->fsm.state == TFS_RUNNING) {
-        next = MIN(next, tell_task(tt, now));
-    }
+    const nsec_t report_at = templates_report_keys(tt, now);
+    const nsec_t act_at = tt->state > TEMPLATES_AWAITED ? follow_process(tt, now) : INT64_MAX;
+    next = MIN(next, MIN(report_at, act_at));
     if (next < INT64_MAX)
         templates_look_soon(tt, MAX(next - now, 0));
 }
 
-/* ---- the step ---- */
+/* ---- the hook ---- */
 
 static bool renders_each_time(const struct task_runner *tr)
 {
@@ -318,83 +236,121 @@ static bool renders_each_time(const struct task_runner *tr)
     return p && p->render_templates == 1;
 }
 
-static int begin_templates(void *of, struct step_failure *f)
+static int begin(void *of, struct step_failure *f)
 {
     struct task_runner *tr = of;
     if (!tr->task->templates.n)
         return 0;
     if (isempty(tr->home->env->config.renderer))
         return err_set(&f->err, -ENOENT, "the agent has not found nomad-render");
-    struct task_templates *tt = templates_of(tr);
+    struct task_templates *tt = find_or_create(tr);
     if (!tt)
         return -ENOMEM;
-    const nsec_t now = now_mono();
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         bool lost = one_template_job(o)->envvars && !o->arena; /* with an earlier agent */
         if (lost || renders_each_time(tr))
             o->marks = (struct render_marks){0};
         if (!o->marks.output || o->first_news)
-            o->first_news = o->last_news = now;
+            o->first_news = o->last_news = now_mono();
     }
-    if (is_complete(tt)) {
-        complete(tt);
-        return 0;
-    }
-    tt->begun = now;
-    tt->tell_at = now + TELL_AFTER;
+    tt->state = TEMPLATES_AWAITED;
+    tt->report_at = 0;
     templates_look_soon(tt, 0);
-    return STEP_WAITS;
+    return finish_waiting(tt);
 }
 
-static void cancel_templates(void *of)
+static void starting(void *of)
 {
-    ((struct task_runner *)of)->templates->begun = 0;
+    struct task_templates *tt = templates_of(of);
+    if (!tt)
+        return;
+    (void)templates_publish_env(tt);
+    for (size_t i = 0; i < tt->n; i++) {
+        tt->first |= !one_template_told(&tt->items[i]).output;
+        one_template_tell(&tt->items[i]);
+    }
+}
+
+static bool has_unannounced_vault_token(const struct task_runner *tr)
+{
+    const struct token_record *t = token_held(&tr->tokens.all, TOKEN_VAULT);
+    return t && t->is_unannounced;
+}
+
+static void tokens_changed(void *of)
+{
+    struct task_templates *tt = templates_of(of);
+    if (!tt)
+        return;
+    for (size_t i = 0; i < tt->n; i++)
+        list_for_each (it, &tt->items[i].needs)
+            template_key_tokens_changed(&list_item(it, struct need, node)->user);
+    if (tt->state > TEMPLATES_AWAITED && has_unannounced_vault_token(tt->tr) &&
+        has_key(tt, KEY_STALE))
+        templates_set_state(tt, TEMPLATES_REFRESHING);
+    templates_look_soon(tt, 0);
+}
+
+static bool is_refreshing(void *of)
+{
+    const struct task_templates *tt = templates_of(of);
+    return tt && tt->state == TEMPLATES_REFRESHING;
 }
 
 /* An agent that finds the task compares what it would render with what the process knows. */
+static void adopt(struct task_templates *tt)
+{
+    templates_restore_env(tt);
+    for (size_t i = 0; i < tt->n; i++) {
+        struct one_template *o = &tt->items[i];
+        const struct template *t = one_template_job(o);
+        o->marks = one_template_told(o);
+        if (!t->once || (t->envvars && !o->arena))
+            o->first_news = o->last_news = now_mono();
+    }
+}
+
 static void started(void *of)
 {
     struct task_runner *tr = of;
-    const bool found = !tr->templates;
-    struct task_templates *tt = tr->task->templates.n ? templates_of(tr) : NULL;
-    const nsec_t now = now_mono();
-    for (size_t i = 0; tt && found && i < tt->n; i++) {
-        struct one_template *o = &tt->items[i];
-        o->marks = one_template_told(o);
-        if (!one_template_job(o)->once)
-            o->first_news = o->last_news = now;
-    }
-    if (tt)
-        templates_look_soon(tt, 0);
+    const bool is_found = !templates_of(tr);
+    struct task_templates *tt = tr->task->templates.n ? find_or_create(tr) : NULL;
+    if (!tt)
+        return;
+    if (is_found)
+        adopt(tt);
+    if (tt->state == TEMPLATES_IDLE)
+        tt->state = has_unannounced_vault_token(tr) ? TEMPLATES_REFRESHING : TEMPLATES_WATCHING;
+    templates_look_soon(tt, 0);
 }
 
-static void leave(void *of)
+static void cancel(void *of)
 {
-    struct task_runner *tr = of;
-    tr->templates = templates_free(tr->templates);
-    tr->turn = TASK_NEEDS_NO_TURN;
+    templates_of(of)->state = TEMPLATES_IDLE;
 }
 
-static int undo_templates(void *of, struct err *err unused_arg)
+static int undo(void *of, struct err *err unused_arg)
 {
     struct task_runner *tr = of;
-    if (!tr->templates)
-        return 0;
-    if (tr->steps.all) {
-        leave(of);
-        return 0;
+    struct task_templates *tt = templates_of(tr);
+    if (tt && tr->steps.all) {
+        leave(tr);
+    } else if (tt) {
+        templates_end_scripts(tt);
+        templates_set_state(tt, TEMPLATES_IDLE);
+        templates_look_soon(tt, 0); /* The task may be dead by then. */
     }
-    templates_end_scripts(tr->templates);
-    tr->templates->begun = 0;
-    templates_look_soon(tr->templates, 0); /* it may be the end */
     return 0;
 }
 
 const struct step step_templates = {.name = "templates",
                                     .each = true,
-                                    .begin = begin_templates,
-                                    .cancel = cancel_templates,
+                                    .begin = begin,
+                                    .cancel = cancel,
+                                    .starting = starting,
+                                    .tokens_changed = tokens_changed,
+                                    .is_refreshing = is_refreshing,
                                     .started = started,
-                                    .undo = undo_templates,
+                                    .undo = undo,
                                     .leave = leave};

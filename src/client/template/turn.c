@@ -81,11 +81,11 @@ static void begin(struct alloc_runner *ar)
     ar->turn.used = true;
     ar->turn.used_at = now_wall();
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
-        if (tr->turn != TASK_WANTS_TURN)
+        struct task_templates *tt = templates_of(&ar->home.tasks[i]);
+        if (!tt || tt->state != TEMPLATES_WANT_TURN)
             continue;
-        tr->turn = TASK_HAS_TURN;
-        templates_look_soon(tr->templates, 0);
+        tt->state = TEMPLATES_HAVE_TURN;
+        templates_look_soon(tt, 0);
     }
 }
 
@@ -94,8 +94,9 @@ void turn_look(struct alloc_runner *ar)
     struct turn_facts f = {.given = ar->home.alloc->turn ? ar->home.alloc->turn->given : 0};
     find_earlier(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        f.wanted |= ar->home.tasks[i].turn == TASK_WANTS_TURN;
-        f.begins |= ar->home.tasks[i].turn == TASK_HAS_TURN;
+        const struct task_templates *tt = templates_of(&ar->home.tasks[i]);
+        f.wanted |= tt && tt->state == TEMPLATES_WANT_TURN;
+        f.begins |= tt && tt->state == TEMPLATES_HAVE_TURN;
     }
     if (!f.wanted && !ar->turn.asked)
         return;

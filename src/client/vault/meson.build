@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 client_sources += files(
-  'alloc_vault.c',
+  'confirm.c',
   'task_vault.c',
 )

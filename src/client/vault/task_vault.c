@@ -2,298 +2,163 @@
 #include "client/vault/task_vault.h"
 
 #include <errno.h>
-#include <stdio.h>
 
-#include "base/log.h"
-#include "base/signals.h"
-#include "client/task/task_runner.h"
+#include "client/alloc/alloc_runner.h"
+#include "client/task/credential.h"
 #include "vault/vault.h"
 
-#define RETRY_MS 1000
-#define RETRY_MAX_SHIFT 6
-#define MANY_HOURS_MS (24 * 3600 * 1000)
-
-struct task_vault {
-    struct task_runner *tr;
-    struct vault *vault;
-    struct remote_call *call;
-    struct client_timer *timer;
-    unsigned failures;
-    bool begins; /* the step waits */
-    bool last;   /* it cannot be renewed any more, or is refused: another one is needed */
-};
-
-static void ask(void *user);
-
-/* ---- the token ---- */
-
-static const struct token_record *token_of(const struct task_vault *t)
+static struct vault *vault_of(const struct task_runner *tr)
 {
-    const struct token_record *token = token_find(&t->tr->tokens.all, TOKEN_VAULT);
-    return token && !isempty(token->jwt) ? token : NULL;
+    return tr->task->vault ? vaults_find(tr->home->env->vaults, tr->task->vault->cluster) : NULL;
 }
 
-static bool is_valid(const struct token_record *token)
+/* Earlier releases have recorded a token that is not renewable without its beginning. */
+static bool stored_term(const struct task_runner *tr, struct lease_term *ret)
 {
-    return token && (!token->until || token->until > now_wall());
+    const struct token_record *t = token_held(&tr->tokens.all, TOKEN_VAULT);
+    if (!t)
+        return false;
+    *ret = lease_term_ending(t->until, t->until ? MAX(t->until - (t->since ?: now_wall()), 0) : 0);
+    ret->is_renewable = t->until && t->since && !t->is_final;
+    ret->is_verifiable = true;
+    if (tr->task->vault->allow_token_expiration)
+        *ret = (struct lease_term){.until = t->until};
+    return true;
 }
 
-/* since 0: it is left to end, as the job or Vault says. */
-static int keep(struct task_vault *t, const char *jwt, nsec_t lease, bool renewed)
+static int write_files(struct task_runner *tr, struct err *err)
 {
-    nsec_t now = now_wall();
-    struct token_record token = {.name = TOKEN_VAULT,
-                                 .jwt = jwt,
-                                 .since = renewed ? now : 0,
-                                 .until = lease ? now + MIN(lease, INT64_MAX - now) : 0};
-    void *items[] = {&token};
-    return tokens_take(&t->tr->tokens, &(struct objs){items, 1});
-}
-
-static int write_file(const struct task_vault *t, struct err *err)
-{
-    return t->tr->task->vault->disable_file
+    return tr->task->vault->disable_file
                ? 0
-               : token_write_secret(t->tr, "vault", "secrets/vault_token", token_of(t)->jwt, err);
+               : token_write_secret(tr, "vault", "secrets/vault_token",
+                                    token_held(&tr->tokens.all, TOKEN_VAULT)->jwt, err);
 }
 
-/* ---- time ---- */
-
-static void wait_ms(struct task_vault *t, uint64_t ms)
+/* The previous token is not revoked yet, because the task may still use what is leased under it. */
+static void take_token(struct credential *c, const struct vault_answer *answer)
 {
-    struct uuid dice;
-    if (!t->timer && !(t->timer = env_timer_new(t->tr->home->env, t)))
-        return;
-    uuid_random(&dice);
-    ms = MIN(ms, (uint64_t)MANY_HOURS_MS);
-    env_timer_start(t->timer, ask, ms - ms * dice.b[0] / 4096); /* not all of a node at once */
+    const struct token_record *old = token_held(&c->tr->tokens.all, TOKEN_VAULT);
+    const nsec_t since = c->lease.requested_at;
+    struct token_record token = {
+        .name = TOKEN_VAULT,
+        .jwt = answer->token,
+        .since = since,
+        .until = answer->lease ? since + MIN(answer->lease, INT64_MAX - since) : 0,
+        .is_final = !answer->renewable};
+    struct token_record previous = {
+        .name = TOKEN_VAULT_PREVIOUS, .jwt = old ? old->jwt : NULL, .until = old ? old->until : 0};
+    void *items[] = {&token, &previous};
+    credential_acquired(c, &(struct objs){items, old ? 2 : 1});
 }
 
-static void wait_for_due(struct task_vault *t)
+static void response_cb(void *user, int status, struct str body)
 {
-    const struct token_record *token = token_of(t);
-    if (!token || !token->since || !token->until)
-        return;
-    nsec_t left = token->since + vault_due(token->until - token->since) - now_wall();
-    wait_ms(t, (uint64_t)(MAX(left, 0) / NSEC_MSEC));
-}
-
-/* ---- answers ---- */
-
-static void begun(struct task_vault *t, int r, struct step_failure *f)
-{
-    t->begins = false;
-    if (r == 0)
-        r = write_file(t, &f->err);
-    steps_went(&t->tr->steps, r, f);
-}
-
-static void failed(struct task_vault *t, int r, const struct err *err)
-{
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-    const char *cluster = t->tr->task->vault->cluster;
-    char text[ERR_TEXT_MAX + 200];
-    if (t->begins && r != -EAGAIN) {
-        begun(t, err_set(&f.err, r, "Vault \"%s\" gives it no token: %s", cluster, err->text), &f);
-        return;
-    }
-    if (t->failures == 0) {
-        snprintf(text, sizeof(text), "waiting for Vault \"%s\": %s", cluster, err->text);
-        task_runner_log(t->tr, LOGL_WARN, "%s", text);
-        if (t->begins) {
-            task_runner_note(t->tr, &(struct task_note){.type = NOTE_SETUP, .text = text});
-            task_changed(t->tr);
-        }
-    }
-    wait_ms(t, (uint64_t)RETRY_MS << MIN(t->failures, RETRY_MAX_SHIFT));
-    t->failures++;
-}
-
-/* May end the attempt. */
-static void tell_task(struct task_vault *t)
-{
-    static const char text[] = "Vault: new Vault token acquired";
-    const struct vault_access *v = t->tr->task->vault;
-    const struct task_note note = {.type = NOTE_RESTART_SIGNAL, .text = text};
-    int sig;
-    if (streq(v->change_mode, "restart"))
-        task_runner_event(t->tr, &(struct task_fsm_event){.type = TFE_RESTART, .note = &note});
-    else if (streq(v->change_mode, "signal") && signal_parse(v->change_signal, &sig) == 0 && sig)
-        task_runner_signal(t->tr, sig, text);
-}
-
-static void on_token(void *user, int status, struct str body)
-{
-    struct task_vault *t = user;
-    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct credential *c = user;
     cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer x;
-    t->call = NULL;
-    int r = a ? vault_read(a, status, body, &x, &f.err) : -ENOMEM;
-    if (r == 0 && isempty(x.token))
-        r = err_set(&f.err, -EINVAL, "the answer has no token");
-    if (r == 0)
-        r = keep(t, x.token, x.lease, x.renewable && !t->tr->task->vault->allow_token_expiration);
-    if (r < 0) {
-        failed(t, r, &f.err);
-        return;
-    }
-    t->failures = 0;
-    t->last = false;
-    if (t->begins) {
-        begun(t, 0, &f);
-        return;
-    }
-    if (write_file(t, &f.err) < 0)
-        task_runner_log(t->tr, LOGL_ERROR, "%s", f.err.text);
-    (void)task_save(t->tr, NULL);
-    wait_for_due(t);
-    tell_task(t);
+    struct vault_answer answer = {0};
+    struct err err = {"out of memory"};
+    int r = a ? vault_read(a, status, body, &answer, &err) : -ENOMEM;
+    if (c->lease.action != LEASE_ACQUIRE)
+        vault_confirm_lease(&c->lease, r, &answer, &err);
+    else if (r < 0)
+        lease_failed(&c->lease, r, err.text);
+    else if (isempty(answer.token))
+        lease_failed(&c->lease, -EINVAL, "the answer has no token");
+    else
+        take_token(c, &answer);
 }
 
-/* Near the end of what its role allows, renewing adds less and less. */
-static void on_renewed(void *user, int status, struct str body)
+/* Sets `*ret_token` to the token that authorizes the request, or to NULL for a login. */
+static int make_login(const struct task_runner *tr, struct arena *a, struct vault_ask *ret,
+                      const char **ret_token, struct err *err)
 {
-    struct task_vault *t = user;
-    const struct token_record *token = token_of(t);
-    cleanup_arena struct arena *a = arena_new(0);
-    struct vault_answer x;
-    struct err err = {0};
-    t->call = NULL;
-    int r = a ? vault_read(a, status, body, &x, &err) : -ENOMEM;
-    if (r < 0 && r != -EAGAIN && r != -ENOMEM) {
-        task_runner_log(t->tr, LOGL_INFO, "its token of Vault's is not renewed: %s", err.text);
-        t->last = true;
-        ask(t);
-        return;
-    }
-    if (r == 0) {
-        t->last = !x.renewable || (x.lease && x.lease < (token->until - token->since) / 2);
-        r = keep(t, token->jwt, x.lease, true);
-    }
-    if (r < 0) {
-        failed(t, r, &err);
-        return;
-    }
-    t->failures = 0;
-    (void)task_save(t->tr, NULL);
-    wait_for_due(t);
-}
-
-/* ---- asking ---- */
-
-static int ask_for_new(struct task_vault *t, struct arena *a, struct err *err)
-{
-    const struct vault_config *cf = vault_config_of(t->vault);
-    const struct vault_access *v = t->tr->task->vault;
+    const struct vault_config *cf = vault_config_of(vault_of(tr));
+    const struct vault_access *v = tr->task->vault;
     const char *role = isempty(v->role) ? cf->role : v->role;
-    char name[200];
-    struct vault_ask q;
-    int r;
+    const char *name = arena_printf(a, IDENTITY_VAULT "%s", v->cluster);
+    const struct token_record *identity = token_held(&tr->tokens.all, name);
+    *ret_token = cf->token;
     if (!vault_namespace_is_valid(v->ns))
         return err_set(err, -EINVAL, "\"%s\" is not the name of a namespace", v->ns);
-    if (!isempty(cf->token)) {
-        r = vault_ask_token(a, role, &v->policies, &q);
-        if (r == -EINVAL)
-            return err_set(err, r, "\"%s\" is not the name of a role", role);
-        return r < 0 ? r : vault_send(t->vault, &q, cf->token, v->ns, on_token, t, &t->call);
-    }
-    snprintf(name, sizeof(name), IDENTITY_VAULT "%s", v->cluster);
-    const struct token_record *identity = token_find(&t->tr->tokens.all, name);
-    if (!identity)
-        return err_set(err, -EINVAL, "the task has no identity \"%s\"", name);
-    r = vault_ask_login(a, cf->method_path, role, identity->jwt, &q);
-    return r < 0 ? r : vault_send(t->vault, &q, NULL, v->ns, on_token, t, &t->call);
+    if (isempty(cf->token))
+        return identity ? vault_ask_login(a, cf->method_path, role, identity->jwt, ret)
+                        : err_set(err, -EINVAL, "the task has no identity \"%s\"", nonull(name));
+    int r = vault_ask_token(a, role, &v->policies, ret);
+    return r == -EINVAL ? err_set(err, r, "\"%s\" is not the name of a role", role) : r;
 }
 
-static void ask(void *user)
+static int request(struct credential *c, enum lease_action action, struct err *err)
 {
-    struct task_vault *t = user;
     cleanup_arena struct arena *a = arena_new(0);
-    const struct token_record *token = token_of(t);
-    struct err err = {0};
-    int r = !a ? -ENOMEM
-            : t->last || !is_valid(token)
-                ? ask_for_new(t, a, &err)
-                : vault_send(t->vault, &vault_ask_renew_token, token->jwt, t->tr->task->vault->ns,
-                             on_renewed, t, &t->call);
-    if (r < 0)
-        failed(t, r, &err);
+    const struct token_record *held = token_held(&c->tr->tokens.all, TOKEN_VAULT);
+    const char *token = held ? held->jwt : NULL;
+    struct vault_ask q = action == LEASE_RENEW ? vault_ask_renew_token : vault_ask_lookup_token;
+    struct remote_call *call = NULL;
+    int r = !a ? -ENOMEM : action == LEASE_ACQUIRE ? make_login(c->tr, a, &q, &token, err) : 0;
+    c->cluster = vault_config_of(vault_of(c->tr))->name;
+    if (r == 0)
+        r = vault_send(vault_of(c->tr), &q, token, c->tr->task->vault->ns, response_cb, c, &call);
+    c->call = call;
+    return r;
 }
 
-/* ---- the step ---- */
-
-/* NULL: memory, or there is no such Vault here. */
-static struct task_vault *vault_of(struct task_runner *tr)
+static void cancel(struct credential *c)
 {
-    struct vault *v = vaults_find(tr->home->env->vaults, tr->task->vault->cluster);
-    if (v && !tr->vault && (tr->vault = calloc(1, sizeof(*tr->vault)))) {
-        tr->vault->tr = tr;
-        tr->vault->vault = v;
-    }
-    return tr->vault;
+    remote_cancel(c->call);
 }
 
-static int begin_vault(void *of, struct step_failure *f)
+static const struct credential_kind kind = {.outage = OUTAGE_VAULT,
+                                            .token = TOKEN_VAULT,
+                                            .issuer = "Vault",
+                                            .stored_term = stored_term,
+                                            .request = request,
+                                            .cancel = cancel,
+                                            .write_files = write_files};
+
+void task_vault_doubt(struct task_runner *tr)
+{
+    credential_doubt(tr, &kind);
+}
+
+static int begin(void *of, struct step_failure *f)
 {
     struct task_runner *tr = of;
     if (!tr->task->vault)
         return 0;
-    struct task_vault *t = vault_of(tr);
-    if (!t)
-        return err_set(&f->err, -ENOENT, "this node's configuration has no Vault \"%s\"",
-                       tr->task->vault->cluster);
-    if (!t->last && is_valid(token_of(t)))
-        return write_file(t, &f->err);
-    t->begins = true;
-    t->failures = 0;
-    wait_ms(t, 0);
-    return t->timer ? STEP_WAITS : -ENOMEM;
-}
-
-static void rest(struct task_vault *t)
-{
-    t->call = remote_cancel(t->call);
-    if (t->timer)
-        env_timer_stop(t->timer);
-    t->begins = false;
-}
-
-static void cancel_vault(void *of)
-{
-    rest(((struct task_runner *)of)->vault);
+    return vault_of(tr) ? credential_begin(tr, &kind, f)
+                        : err_set(&f->err, -ENOENT, "this node's configuration has no Vault \"%s\"",
+                                  tr->task->vault->cluster);
 }
 
 static void started(void *of)
 {
-    struct task_runner *tr = of;
-    if (tr->task->vault && vault_of(tr))
-        wait_for_due(tr->vault);
+    if (vault_of(of))
+        credential_started(of, &kind);
 }
 
-static int undo_vault(void *of, struct err *err unused_arg)
+CREDENTIAL_STEP(step_vault, "vault");
+
+static int revoke_token(struct task_runner *tr, const char *name)
 {
-    struct task_runner *tr = of;
-    if (tr->vault)
-        rest(tr->vault);
-    return 0;
+    struct token_record *t = token_held(&tr->tokens.all, name);
+    if (!t || !vault_of(tr))
+        return 0;
+    int r = vault_revoke(vault_of(tr), t->jwt, tr->task->vault->ns, t->until);
+    t->jwt = "";
+    return r;
 }
 
-static void leave(void *of)
+static int revoke_tokens(void *of, struct err *err unused_arg)
 {
-    struct task_runner *tr = of;
-    struct task_vault *t = take_ptr(tr->vault);
-    if (!t)
-        return;
-    rest(t);
-    env_timer_free(t->timer);
-    free(t);
+    struct alloc_runner *ar = of;
+    int r = 0;
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        credential_leave(&ar->home.tasks[i], &kind);
+        if (revoke_token(&ar->home.tasks[i], TOKEN_VAULT) < 0 ||
+            revoke_token(&ar->home.tasks[i], TOKEN_VAULT_PREVIOUS) < 0)
+            r = -ENOMEM;
+    }
+    return r;
 }
 
-const struct step step_vault = {.name = "vault",
-                                .each = true,
-                                .begin = begin_vault,
-                                .cancel = cancel_vault,
-                                .started = started,
-                                .undo = undo_vault,
-                                .leave = leave};
+const struct step step_alloc_vault = {.name = "vault", .each = true, .undo = revoke_tokens};

@@ -49,6 +49,9 @@ static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
     a->client_status = update->client_status;
     a->client_description = update->client_description;
     a->task_states = update->task_states;
+    for (size_t i = 0; f->cmd->version < 6 && i < a->task_states.n; i++)
+        if (a->task_states.items[i].value)
+            ((struct task_state *)a->task_states.items[i].value)->outages = (struct smap){0};
     a->checks_failing = f->cmd->version >= 6 && update->checks_failing;
     if (update->network_status)
         a->network_status = update->network_status;

@@ -29,6 +29,8 @@ static void put(struct fsm_apply *f, struct service_registration *r)
     if (!n || (node_is_away(n) && !n->held) || alloc_client_terminal(a) || isempty(r->id) ||
         isempty(r->name))
         return;
+    if (f->cmd->version < 6)
+        r->phase = NULL;
     r->ns = a->ns;
     r->job_id = a->job_id;
     r->node_id = a->node_id;

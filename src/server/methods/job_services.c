@@ -2,6 +2,8 @@
 /* Who keeps a job's services. Most job files mean Consul, by not saying otherwise. */
 #include <errno.h>
 
+#include "model/job_services.h"
+#include "sched/feasible.h"
 #include "server/server_parts.h"
 
 static bool means_consul(const struct service *s)
@@ -17,10 +19,12 @@ static void keep_here(const struct objs *services)
 }
 
 /* "a", "b"; a long list ends with an ellipsis. */
-static int name_them(struct arena *a, const struct objs *services, const char **names)
+static int name_them(struct arena *a, const struct objs *services, const char **names,
+                     bool *has_checks)
 {
     enum { SHOWN_BYTES = 1024 };
     OBJS_FOR (const struct service, s, *services) {
+        *has_checks |= means_consul(s) && s->checks.n;
         if (!means_consul(s) || has_suffix(*names, "…"))
             continue;
         *names = strlen(*names) > SHOWN_BYTES
@@ -32,39 +36,75 @@ static int name_them(struct arena *a, const struct objs *services, const char **
     return 0;
 }
 
-static bool is_there(const struct server *s)
+struct consul_count {
+    size_t with, without; /* The second counts only nodes on which the job may run. */
+};
+
+static bool requires_consul(const struct objs *constraints)
 {
+    OBJS_FOR (const struct constraint, c, *constraints)
+        if (has_prefix(nonull(c->ltarget), "${attr.consul.") && !streq(c->operand, "is_not_set") &&
+            !streq(c->operand, "!=") && !streq(c->operand, "not"))
+            return true;
+    return false;
+}
+
+static struct consul_count count_nodes(const struct server *s, const struct job *j)
+{
+    enum { STEPS_MAX = 1000 };
     cleanup_snap struct snap *snap = state_pin(s->state);
+    const bool is_cheap = job_targets_steps(j) <= STEPS_MAX;
+    struct consul_count count = {0};
     struct state_iter it;
     const struct node *n;
     state_iter_all(&it, snap, TABLE_NODES);
     while ((n = state_next(&it)))
-        if (smap_get(&n->attributes, "consul.version"))
-            return true;
-    return false;
+        if (smap_get(&n->attributes, "consul.version") || smap_get(&n->attributes, CONSUL_DETECTED))
+            count.with++;
+        else
+            count.without += node_is_ready(n) && (!is_cheap || job_targets(j, n));
+    return count;
+}
+
+static const char *describe_gap(struct arena *a, struct consul_count nodes, const char *names,
+                                bool has_checks)
+{
+    if (!nodes.with)
+        return arena_printf(a,
+                            "no node has Consul, so nobody is told of service %s%s: provider = "
+                            "\"nomad\" in the service "
+                            "block, or services_without_consul = true in the servers' "
+                            "configuration, registers it here",
+                            names, has_checks ? " and its checks are not run" : "");
+    return arena_printf(a,
+                        "%zu of the job's nodes %s never had Consul, so service %s is not "
+                        "registered there%s: a constraint on "
+                        "${attr.consul.version} keeps the job away from them",
+                        nodes.without, nodes.without == 1 ? "has" : "have", names,
+                        has_checks ? " and its checks are not run" : "");
 }
 
 int server_settle_services(struct server *s, struct arena *a, struct job *j, struct strs *warnings)
 {
     const char *names = "";
+    bool has_checks = false, is_constrained = true;
     OBJS_FOR (struct task_group, g, j->task_groups) {
+        is_constrained &= !group_has_services(g) || requires_consul(&g->constraints) ||
+                          requires_consul(&j->constraints);
         if (s->o.services_without_consul)
             keep_here(&g->services);
-        int r = name_them(a, &g->services, &names);
+        int r = name_them(a, &g->services, &names, &has_checks);
         OBJS_FOR (struct task, t, g->tasks) {
             if (s->o.services_without_consul)
                 keep_here(&t->services);
-            r = r < 0 ? r : name_them(a, &t->services, &names);
+            r = r < 0 ? r : name_them(a, &t->services, &names, &has_checks);
         }
         if (r < 0)
             return r;
     }
-    if (!*names || is_there(s))
+    const struct consul_count nodes = *names ? count_nodes(s, j) : (struct consul_count){1, 0};
+    if (nodes.with && (!nodes.without || is_constrained))
         return 0;
-    const char *text = arena_printf(
-        a,
-        "no node has Consul, so nobody is told of service %s: provider = \"nomad\" in the service "
-        "block, or services_without_consul = true in the servers' configuration, registers it here",
-        names);
+    const char *text = describe_gap(a, nodes, names, has_checks);
     return text ? strs_add(a, warnings, text) : -ENOMEM;
 }

@@ -4,6 +4,8 @@
 
 #include <time.h>
 
+#include "net/timer.h"
+
 static struct box *here;
 static struct server_env *outside;
 
@@ -106,53 +108,53 @@ void uuid_random(struct uuid *ret)
     uuid_from_seed(seed, ret);
 }
 
-/* ---- client/env/timer.c ---- */
+/* ---- net/timer.c ---- */
 
-struct client_timer {
+struct loop_timer {
     struct box *b;
     struct env_timer *timer;
-    client_timer_cb cb;
+    loop_timer_cb cb;
     void *user;
 };
 
-struct client_timer *env_timer_new(const struct client_env *env, void *user)
+struct loop_timer *loop_timer_new(uv_loop_t *loop, void *user)
 {
-    struct client_timer *t = calloc(1, sizeof(*t));
-    *t = (struct client_timer){.b = here, .user = user};
+    struct loop_timer *t = calloc(1, sizeof(*t));
+    *t = (struct loop_timer){.b = here, .user = user};
     return t;
 }
 
-void env_timer_stop(struct client_timer *t)
+void loop_timer_stop(struct loop_timer *t)
 {
     if (t->timer)
         t->b->world->cancel(t->b->world, t->timer);
     t->timer = NULL;
 }
 
-struct client_timer *env_timer_free(struct client_timer *t)
+struct loop_timer *loop_timer_free(struct loop_timer *t)
 {
     if (t)
-        env_timer_stop(t);
+        loop_timer_stop(t);
     free(t);
     return NULL;
 }
 
 static void on_time(void *ctx)
 {
-    struct client_timer *t = ctx;
+    struct loop_timer *t = ctx;
     t->timer = NULL;
     here = t->b;
     t->cb(t->user);
 }
 
-void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
+void loop_timer_start(struct loop_timer *t, loop_timer_cb cb, uint64_t ms)
 {
-    env_timer_stop(t);
+    loop_timer_stop(t);
     t->cb = cb;
     t->timer = box_later(t->b, (nsec_t)ms * NSEC_MSEC, on_time, t);
 }
 
-bool env_timer_is_set(const struct client_timer *t)
+bool loop_timer_is_set(const struct loop_timer *t)
 {
     return t->timer;
 }

@@ -12,9 +12,8 @@ foreach name : [
   'orphans',
   'pass', 'plugin',
   'record_store', 'redact',
-  'servers', 'service_books', 'service_resync', 'services',
+  'servers', 'service_books', 'services',
   'slot',
-  'source_vault',
   'steps',
   'sources',
   'stream',
@@ -30,7 +29,7 @@ foreach name : [
     suite: 'unit',
   )
 endforeach
-foreach name : ['alloc_removal', 'previous']
+foreach name : ['alloc_removal', 'previous', 'service_resync']
   test(
     'client-' + name,
     executable(
@@ -42,6 +41,15 @@ foreach name : ['alloc_removal', 'previous']
     suite: 'unit',
   )
 endforeach
+test(
+  'client-source_vault',
+  executable(
+    'test-client-source_vault',
+    'test_source_vault.c', '../../sim/host/box.c',
+    dependencies: [client, server_test, cmocka],
+  ),
+  suite: 'unit',
+)
 test(
   'client-tree_clone',
   executable('test-client-tree_clone', 'test_tree_clone.c', dependencies: [client, cmocka], link_args: '-Wl,--wrap=ioctl'),

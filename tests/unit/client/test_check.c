@@ -110,8 +110,6 @@ static void on_update_says_what_a_deployment_overlooks(void **state)
     for (int s = 0; s < CHECK_STATUS_MAX; s++)
         for (size_t i = 0; i < ARRAY_LEN(all); i++)
             assert_int_equal(check_lets_pass(all[i], (enum check_status)s), want[s][i] == '1');
-    assert_int_equal(check_worse(CHECK_PASSING, CHECK_PENDING), CHECK_CRITICAL);
-    assert_int_equal(check_worse(CHECK_PASSING, CHECK_WARNING), CHECK_WARNING);
 }
 
 static enum check_status recall(const char *record, const char *id)

@@ -19,8 +19,8 @@ static void secrets_are_removed_however_a_text_quotes_them(void **state)
         {"more-or-less stays", "more-or-less stays"},
     };
     const struct task_runner tr = {.home = &(struct task_home){.n_tasks = 1},
-                                   .secrets = {secrets, ARRAY_LEN(secrets)},
-                                   .template_env = {variables, ARRAY_LEN(variables)}};
+                                   .secrets.map = {secrets, ARRAY_LEN(secrets)},
+                                   .template_env.map = {variables, ARRAY_LEN(variables)}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         cleanup_free char *text = strdup(rows[i][0]);
         task_runner_redact(&tr, text);
@@ -33,7 +33,7 @@ static void a_text_that_takes_too_long_to_search_is_not_shown(void **state)
     char secret[4000] = "", text[4000] = "x ";
     struct skv secrets[] = {{"s", memset(secret, 'a', sizeof(secret) - 1)}};
     const struct task_runner tr = {.home = &(struct task_home){.n_tasks = 1},
-                                   .secrets = {secrets, 1}};
+                                   .secrets.map = {secrets, 1}};
     memset(text + 2, 'a', 100);
     task_runner_redact(&tr, text);
     assert_string_equal(text, "x *");

@@ -62,7 +62,15 @@ void client_update_all(struct client *c)
 {
 }
 
-void client_services_again(struct client *c)
+void allocs_soon(struct allocs *all, struct alloc_runner *ar)
+{
+}
+
+void registry_pause(struct registry *r)
+{
+}
+
+void registry_resume(struct registry *r)
 {
 }
 
@@ -75,6 +83,7 @@ static int set_up(void **state)
     w = (struct world){.arena = arena_new(0), .due_ms = NEVER};
     w.c.env.node = w.node = model_new(&node_schema, w.arena);
     w.node->name = "first";
+    list_init(&w.c.allocs.all);
     client_servers_start(&w.c);
     return 0;
 }

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The client repairs service registrations that a delayed request has overwritten. This file
- * replaces the timers and the servers of client_services.c. */
-#include "client/node/client_internal.h"
+ * replaces the servers of registry.c, and time is simulated. */
+#include "client/service/registry.h"
+#include "rpc/messages.h"
+#include "tests/sim/host/box.h"
+#include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
 
 enum { MINUTE_MS = 60000 };
 
-struct client_timer {
-    client_timer_cb cb; /* It is NULL while the timer is stopped. */
-    uint64_t due_ms;
-};
-
 /* One client with one allocation, whose group has one service. */
 static struct world {
     struct arena *arena;
-    struct client client;
-    struct client_timer timers[2];
+    struct venv clock;
+    struct box box;
+    struct client_env env;
+    struct allocs allocs;
+    struct registry *registry;
+    struct service_providers providers;
     struct node node;
     struct job job;
     struct task_group group;
@@ -24,40 +26,17 @@ static struct world {
     struct allocation alloc;
     struct task_runner task_runner;
     struct alloc_runner runner;
-    uint64_t now_ms;
-    struct rpc_call *call; /* The request that has no response yet. */
-    client_call_cb response_cb;
-    void *response_user;
+    struct request {
+        struct rpc_call *call;
+        client_call_cb cb;
+        void *user;
+    } pending[100]; /* The requests that have no response yet, oldest first. */
+    size_t n_pending;
     unsigned requests;
     bool registered; /* Whether the servers have the service. */
 } w;
 
-void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
-{
-    *t = (struct client_timer){cb, w.now_ms + ms};
-}
-
-struct client_timer *env_timer_new(const struct client_env *env, void *user)
-{
-    abort();
-}
-
-struct client_timer *env_timer_free(struct client_timer *t)
-{
-    abort();
-}
-
-void env_timer_stop(struct client_timer *t)
-{
-    t->cb = NULL;
-}
-
-bool env_timer_is_set(const struct client_timer *t)
-{
-    return t->cb;
-}
-
-struct rpc_call *client_call_new(struct client *c, const char *method)
+static struct rpc_call *begin_call(struct client *c, const char *method)
 {
     static const struct rpc_method upsert = {.name = "ServiceRegistration.Upsert",
                                              .args = &services_upsert_args_schema};
@@ -72,53 +51,43 @@ struct rpc_call *client_call_new(struct client *c, const char *method)
     return call;
 }
 
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+static bool send_call(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
-    assert_null(w.call);
-    w.call = call;
-    w.response_cb = cb;
-    w.response_user = user;
+    assert_true(w.n_pending < ARRAY_LEN(w.pending));
+    w.pending[w.n_pending++] = (struct request){call, cb, user};
     w.requests++;
     return true;
 }
 
-/* The servers apply the pending request only if the code is 0. */
+/* The servers apply the oldest request only if the code is 0. */
 static void respond(int code)
 {
-    struct rpc_call *call = take_ptr(w.call);
+    const struct request r = w.pending[0];
+    memmove(w.pending, w.pending + 1, --w.n_pending * sizeof(r));
     if (code == 0)
-        w.registered = streq(call->method->name, "ServiceRegistration.Upsert");
-    call->code = code;
-    w.response_cb(&w.client, call, w.response_user);
-    rpc_call_free(call);
+        w.registered = streq(r.call->method->name, "ServiceRegistration.Upsert");
+    r.call->code = code;
+    err_set(&r.call->err, 0, "%s", code ? "no" : "");
+    r.cb(NULL, r.call, r.user);
+    rpc_call_free(r.call);
 }
 
-static void tick(void)
+static void run_for(nsec_t ms)
 {
-    w.now_ms++;
-    for (size_t i = 0; i < ARRAY_LEN(w.timers); i++) {
-        client_timer_cb cb = w.timers[i].cb;
-        if (!cb || w.timers[i].due_ms > w.now_ms)
-            continue;
-        w.timers[i].cb = NULL;
-        cb(&w.client);
-    }
-}
-
-static void run_for(uint64_t ms)
-{
-    for (uint64_t i = 0; i < ms; i++) {
-        tick();
-        if (w.call)
+    for (const nsec_t end = w.clock.now + ms * NSEC_MSEC;
+         w.n_pending || venv_next(&w.clock) <= end;) {
+        if (w.n_pending)
             respond(0);
+        else
+            venv_step(&w.clock);
     }
 }
 
-static void wait_for_request(void)
+static const struct services_upsert_args *wait_for_request(void)
 {
-    for (int i = 0; i < MINUTE_MS && !w.call; i++)
-        tick();
-    assert_non_null(w.call);
+    while (!w.n_pending)
+        assert_true(venv_step(&w.clock));
+    return w.pending[0].call->args;
 }
 
 static void time_out_next_request(void)
@@ -129,18 +98,27 @@ static void time_out_next_request(void)
 
 static void set_task_running(bool running)
 {
-    w.task_runner.fsm.state = running ? TFS_RUNNING : TFS_BACKOFF;
-    w.task_runner.status.head.started_at = 1;
-    service_books_look(&w.client.services, &w.runner);
+    w.task_runner.fsm.state = running ? TFS_RUNNING : TFS_DEAD;
+    services_update(&w.providers, &w.runner);
+}
+
+static struct service_health no_checks(const struct alloc_runner *ar,
+                                       const struct service_instance *is)
+{
+    return (struct service_health){0};
+}
+
+void allocs_soon(struct allocs *all, struct alloc_runner *ar)
+{
 }
 
 static int set_up(void **state)
 {
-    w = (struct world){.arena = arena_new(0)};
-    w.client.env.node = &w.node;
-    w.client.registered = true;
-    w.client.services_timer = &w.timers[0];
-    w.client.services_resync_timer = &w.timers[1];
+    static const struct client_calls calls = {.begin = begin_call, .send = send_call};
+    w = (struct world){.arena = arena_new(0), .env = {.node = &w.node, .calls = &calls}};
+    venv_init(&w.clock, 1, NSEC_HOUR, NULL, 0);
+    box_init(&w.box, &w.clock.env, NULL, 1, 0);
+    box_enter(&w.box);
     w.job = (struct job){.id = "j", .name = "j"};
     w.group.name = "g";
     w.task.name = "t";
@@ -152,26 +130,35 @@ static int set_up(void **state)
         .id = {{1}}, .name = "j.g[0]", .ns = "default", .task_group = "g", .job = &w.job};
     w.task_runner = (struct task_runner){.home = &w.runner.home, .task = &w.task};
     w.runner.home = (struct task_home){.id = w.alloc.id,
-                                       .env = &w.client.env,
+                                       .env = &w.env,
                                        .alloc = &w.alloc,
                                        .group = &w.group,
                                        .tasks = &w.task_runner,
                                        .n_tasks = 1};
-    service_books_init(&w.client.services, client_on_services, client_service_status);
-    return map_put(&w.client.allocs.by_id, uuid_key(&w.alloc.id), &w.runner, NULL);
+    w.runner.ready = true;
+    w.allocs.env = &w.env;
+    list_init(&w.allocs.all);
+    list_add_tail(&w.allocs.all, &w.runner.node);
+    w.registry = registry_new(&w.allocs);
+    w.providers = (struct service_providers){{registry_provider(w.registry)}, no_checks};
+    registry_resume(w.registry);
+    run_for(MINUTE_MS);
+    return 0;
 }
 
 static int tear_down(void **state)
 {
-    service_books_forget(&w.runner);
-    map_free(&w.client.allocs.by_id);
+    run_for(0);
+    services_forget(&w.runner);
+    registry_free(w.registry);
+    venv_free(&w.clock);
     arena_free(w.arena);
     return 0;
 }
 
 static void a_late_deletion_by_the_previous_agent_process_is_repaired(void **state)
 {
-    client_services_again(&w.client); /* The new process has registered its node. */
+    registry_resume(w.registry); /* The new process has registered its node. */
     set_task_running(true);
     run_for(1000);
     assert_true(w.registered);
@@ -208,47 +195,68 @@ static void a_registration_that_timed_out_and_arrives_late_is_repaired(void **st
 
 static void the_client_sends_its_services_again_only_once(void **state)
 {
-    client_services_again(&w.client);
+    registry_resume(w.registry);
     set_task_running(true);
     run_for(MINUTE_MS);
     assert_int_equal(w.requests, 2);
-    run_for(UINT64_C(10) * MINUTE_MS);
+    run_for(INT64_C(10) * MINUTE_MS);
     assert_int_equal(w.requests, 2);
 }
 
-/* Answers the next request, which must register services of that namespace only. */
-static void answer_registration(const char *ns, int code)
+static bool has_service(const struct services_upsert_args *args, const char *name)
 {
-    wait_for_request();
-    const struct services_upsert_args *args = w.call->args;
     OBJS_FOR (const struct service_registration, r, args->services)
-        assert_string_equal(r->ns, ns);
-    respond(code);
+        if (streq(r->name, name))
+            return true;
+    return false;
 }
 
-static void refused_services_delay_no_other_namespace(void **state)
+static void a_refused_service_delays_no_other(void **state)
 {
-    for (int i = 0; i < 1500; i++) { /* They need two requests. */
+    enum { COUNT = 1500 };
+    struct map accepted = {0};
+    for (int i = 0; i < COUNT; i++) {
         struct service *s = model_copy(&service_schema, w.arena, &w.service);
         s->name = arena_printf(w.arena, "s%d", i);
         objs_add(w.arena, &w.group.services, s);
     }
     set_task_running(true);
     struct allocation alloc = w.alloc;
-    struct alloc_runner other = {.home = w.runner.home};
+    struct alloc_runner other = {.home = w.runner.home, .ready = true};
     alloc.ns = "other";
     alloc.id = other.home.id = (struct uuid){{2}};
     other.home.alloc = &alloc;
-    assert_int_equal(map_put(&w.client.allocs.by_id, uuid_key(&alloc.id), &other, NULL), 0);
-    service_books_look(&w.client.services, &other);
-    for (int i = 0; i < 2; i++) {
-        answer_registration("default", 400);
-        answer_registration("other", 0);
+    services_update(&w.providers, &other);
+    const nsec_t begin = w.clock.now;
+    while (accepted.n < 2 * COUNT + 1) {
+        const struct services_upsert_args *args = wait_for_request();
+        const char *ns = ((const struct service_registration *)args->services.items[0])->ns;
+        const bool is_refused = streq(ns, "default") && has_service(args, "web");
+        OBJS_FOR (const struct service_registration, r, args->services) {
+            assert_string_equal(r->ns, ns);
+            if (!is_refused)
+                map_put(&accepted, str_of(arena_strdup(w.arena, r->id)), &w, NULL);
+        }
+        respond(is_refused ? 400 : 0);
+        assert_true(w.clock.now - begin < 2 * NSEC_SEC);
     }
-    assert_true(w.now_ms < 1000);
-    service_books_forget(&other);
-    answer_registration("default", 0);
-    assert_true(w.now_ms >= 30000);
+    map_free(&accepted);
+    services_forget(&other);
+    registry_forget(w.registry, &other);
+}
+
+static void a_deletion_is_recorded_until_the_servers_confirm_it(void **state)
+{
+    struct strs before = {0}, after = {0};
+    set_task_running(true);
+    run_for(1000);
+    set_task_running(false);
+    time_out_next_request();
+    assert_int_equal(registry_list_dropped(w.registry, &w.runner, w.arena, &before), 0);
+    assert_int_equal(before.n, 1);
+    run_for(2000);
+    assert_int_equal(registry_list_dropped(w.registry, &w.runner, w.arena, &after), 0);
+    assert_int_equal(after.n, 0);
 }
 
 static void nothing_is_deleted_after_the_servers_know_of_the_end(void **state)
@@ -267,10 +275,9 @@ static void an_update_during_a_registration_is_sent_afterwards(void **state)
     wait_for_request();
     strs_add(w.arena, &w.service.tags, "new");
     w.alloc.alloc_modify_index++;
-    service_books_look(&w.client.services, &w.runner);
+    services_update(&w.providers, &w.runner);
     respond(0);
-    wait_for_request();
-    const struct services_upsert_args *args = w.call->args;
+    const struct services_upsert_args *args = wait_for_request();
     const struct service_registration *sent = args->services.items[0];
     assert_true(strs_has(&sent->tags, "new"));
     respond(0);
@@ -285,7 +292,8 @@ int main(void)
         TEST(a_registration_that_timed_out_and_arrives_late_is_repaired),
         TEST(the_client_sends_its_services_again_only_once),
         TEST(an_update_during_a_registration_is_sent_afterwards),
-        TEST(refused_services_delay_no_other_namespace),
+        TEST(a_refused_service_delays_no_other),
+        TEST(a_deletion_is_recorded_until_the_servers_confirm_it),
         TEST(nothing_is_deleted_after_the_servers_know_of_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

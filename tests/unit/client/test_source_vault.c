@@ -7,11 +7,12 @@
 #include <sys/stat.h>
 
 #include "client/env/slot.h"
-#include "client/task/tokens.h"
+#include "client/task/task_runner.h"
 #include "client/template/source.h"
+#include "client/vault/task_vault.h"
+#include "tests/sim/host/box.h"
+#include "tests/support/server/venv.h"
 #include "vault/vault.h"
-
-#define ALLOC "01000000-0000-0000-0000-000000000000"
 
 /* ---- what is around it ---- */
 
@@ -19,15 +20,28 @@ static struct {
     char asked[300], body[300], token[50]; /* the last request */
     remote_answer_cb then;
     void *user;
-    client_timer_cb timer;
-    void *timer_user;
-    uint64_t ms;
     char answer[2000], trouble[300];
-    unsigned answers, slots;
+    unsigned answers, slots, doubts;
     bool slots_are_taken;
     slot_cb grant;
 } seen;
 static struct template_asker who;
+static struct venv clock_env;
+static struct box box;
+
+/* Only the clock and the timers of the simulated machine are used. */
+void box_forget_units(struct box *b unused_arg)
+{
+}
+
+void box_forget_records(struct box *b unused_arg, bool all unused_arg)
+{
+}
+
+void task_vault_doubt(struct task_runner *tr unused_arg)
+{
+    seen.doubts++;
+}
 
 struct vault *vaults_find(const struct vaults *all unused_arg, const char *cluster)
 {
@@ -73,23 +87,6 @@ struct slot *slot_release(struct slot *s)
     return NULL;
 }
 
-struct client_timer *env_timer_new(const struct client_env *env unused_arg, void *user)
-{
-    seen.timer_user = user;
-    return (struct client_timer *)&seen;
-}
-
-struct client_timer *env_timer_free(struct client_timer *t unused_arg)
-{
-    return NULL;
-}
-
-void env_timer_start(struct client_timer *t unused_arg, client_timer_cb cb, uint64_t ms)
-{
-    seen.timer = cb;
-    seen.ms = ms;
-}
-
 const struct template_asker *template_watch_asker(const struct template_watch *w unused_arg)
 {
     return &who;
@@ -97,8 +94,8 @@ const struct template_asker *template_watch_asker(const struct template_watch *w
 
 void template_watch_answer(struct template_watch *w unused_arg, struct str json)
 {
+    seen.answers += !str_eqz(json, seen.answer); /* The same text is no change. */
     snprintf(seen.answer, sizeof(seen.answer), "%.*s", STR_ARG(json));
-    seen.answers++;
 }
 
 void template_watch_trouble(struct template_watch *w unused_arg, const char *text)
@@ -122,29 +119,33 @@ int template_key_args(struct arena *a, const char *key, struct strs *ret)
 
 static struct token_record token = {.name = TOKEN_VAULT, .jwt = "hvs.own"};
 static void *tokens[] = {&token};
-static const struct objs all_tokens = {tokens, 1};
 static struct vault_access access_block = {.cluster = "default"};
 static const struct task task = {.name = "t", .vault = &access_block};
 static struct client_env env;
+static struct allocation alloc = {.id = {{1}}, .ns = "default"};
+static struct task_home home = {.env = &env, .alloc = &alloc};
+static struct task_runner runner = {.home = &home, .task = &task, .tokens.all = {tokens, 1}};
 static const struct template_place place = {.env = &env};
 
 static struct template_watch *begin(const char *key)
 {
     static struct template_watch w;
-    static const struct allocation alloc = {.id = {{1}}};
     struct err err = {0};
     w = (struct template_watch){.source = &template_source_vault, .place = &place, .key = key};
     memset(&seen, 0, sizeof(seen));
-    who = (struct template_asker){.alloc = &alloc, .task = &task, .tokens = &all_tokens};
+    who = (struct template_asker){.alloc = &alloc, .task = &task, .tr = &runner};
     assert_int_equal(template_source_vault.begin(&w, &err), 0);
     return &w;
 }
 
-static void time_comes(void)
+/* Runs until Vault gets a request or a slot is awaited, and returns the time that has passed. */
+static nsec_t time_comes(void)
 {
-    client_timer_cb cb = take_ptr(seen.timer);
+    const nsec_t begin = clock_env.now;
     seen.asked[0] = '\0';
-    cb(seen.timer_user);
+    while (!*seen.asked && !seen.slots)
+        assert_true(venv_step(&clock_env));
+    return clock_env.now - begin;
 }
 
 static void vault_says(int status, const char *body)
@@ -152,9 +153,14 @@ static void vault_says(int status, const char *body)
     seen.then(seen.user, status, str_of(body));
 }
 
-static void assert_minutes(unsigned most)
+/* Confirms the secret whenever it is looked up. Any other request must come after about that many
+ * minutes. */
+static void assert_minutes(nsec_t most)
 {
-    assert_in_range(seen.ms, most * 60000 * 15 / 16, most * 60000);
+    nsec_t passed = time_comes();
+    for (; strstr(seen.asked, "/lookup"); passed += time_comes())
+        vault_says(200, "{}");
+    assert_in_range(passed, most * NSEC_MIN * 7 / 8, most * NSEC_MIN + NSEC_SEC);
 }
 
 static void a_secret_is_found_whatever_its_store(void **state)
@@ -172,7 +178,6 @@ static void a_secret_is_found_whatever_its_store(void **state)
                         "\"Data\":{\"data\":{\"a\":\"b\"}},\"Warnings\":null,\"Auth\":null,"
                         "\"WrapInfo\":null}");
     assert_minutes(5);
-    time_comes();
     assert_string_equal(seen.asked, "GET /v1/kv/data/app/db");
     vault_says(200, "{\"request_id\":\"2\",\"data\":{\"data\":{\"a\":\"b\"}}}");
     assert_int_equal(seen.answers, 1);
@@ -206,66 +211,126 @@ static void a_lease_is_renewed_until_that_adds_little(void **state)
     vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true,"
                     "\"data\":{\"username\":\"u\"}}");
     assert_minutes(40);
-    time_comes();
     assert_string_equal(seen.asked, "POST /v1/sys/leases/renew");
     assert_string_equal(seen.body, "{\"lease_id\":\"l/1\"}");
     vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true}");
     assert_minutes(40);
-    time_comes();
     vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":900,\"renewable\":true}");
-    assert_minutes(10);
-    time_comes();
+    assert_minutes(0); /* Less than a third of a full term is left. */
     assert_string_equal(seen.asked, "GET /v1/database/creds/app");
     assert_int_equal(seen.answers, 1);
     vault_says(200, "{\"lease_id\":\"l/2\",\"lease_duration\":3600,\"renewable\":true,"
                     "\"data\":{\"username\":\"v\"}}");
     assert_int_equal(seen.answers, 2); /* and the task has a part of the 15 minutes to take it */
-    assert_in_range((w->old_until - now_mono()) / NSEC_SEC, 13 * 60, 14 * 60);
+    assert_int_equal(w->old_until - now_wall(), 10 * NSEC_MIN);
     template_source_vault.end(w);
+}
+
+#define USER(n)                                                                                    \
+    "{\"lease_id\":\"l/" #n                                                                        \
+    "\",\"lease_duration\":3600,\"renewable\":true,\"data\":{\"username\":\"u" #n "\"}}"
+
+static struct template_watch *begin_user(void)
+{
+    struct template_watch *w = begin("secret database/creds/app");
+    time_comes();
+    vault_says(403, "");
+    vault_says(200, USER(1));
+    return w;
 }
 
 static void what_was_made_for_a_task_outlives_the_agent(void **state)
 {
     char dir[] = "/tmp/nomad-kept-XXXXXX", path[200];
-    const char *parts[] = {"", "/secrets", "/secrets/" ALLOC, "/secrets/" ALLOC "/t"};
-    assert_non_null(mkdtemp(dir));
-    for (size_t i = 1; i < ARRAY_LEN(parts); i++) {
-        snprintf(path, sizeof(path), "%s%s", dir, parts[i]);
-        assert_int_equal(mkdir(path, 0700), 0);
-    }
-    env.config.run_dir = env.config.alloc_dir = dir;
+    home.dir.secrets = mkdtemp(dir);
+    snprintf(path, sizeof(path), "%s/t", dir);
+    assert_int_equal(mkdir(path, 0700), 0);
+    env.stopping = true;
+    template_source_vault.end(begin_user());
     struct template_watch *w = begin("secret database/creds/app");
     time_comes();
-    vault_says(403, "");
-    vault_says(200, "{\"lease_id\":\"l/1\",\"lease_duration\":3600,\"renewable\":true,"
-                    "\"data\":{\"username\":\"u\"}}");
-    template_source_vault.end(w);
-    w = begin("secret database/creds/app");
-    time_comes();
-    assert_non_null(strstr(seen.answer, "\"username\":\"u\""));
-    assert_in_range(w->old_until, 1, now_mono()); /* whoever knows another one is late */
-    time_comes();
+    assert_non_null(strstr(seen.answer, "\"username\":\"u1\""));
+    assert_in_range(w->old_until, 1, now_wall()); /* whoever knows another one is late */
     assert_string_equal(seen.asked, "POST /v1/sys/leases/renew");
     vault_says(400, "{\"errors\":[\"lease not found\"]}"); /* revoked meanwhile */
+    assert_in_range(w->valid_until, 1, now_wall());
     time_comes();
-    assert_string_equal(seen.asked, "GET /v1/sys/internal/ui/mounts/database/creds/app");
+    vault_says(403, "");
+    vault_says(200, USER(2));
     template_source_vault.end(w);
     token.jwt = "hvs.other"; /* what was made for one ends with it */
     w = begin("secret database/creds/app");
     time_comes();
     assert_int_equal(seen.answers, 0);
+    assert_in_range(w->valid_until, 1, now_wall());
+    env.stopping = false; /* A secret that no template reads any more is not kept. */
     template_source_vault.end(w);
     token.jwt = "hvs.own";
-    env.config.run_dir = env.config.alloc_dir = NULL;
-    snprintf(path, sizeof(path), "rm -r %s", dir);
-    assert_int_equal(system(path), 0);
+    home.dir.secrets = NULL;
+    assert_int_equal(rmdir(path), 0);
+    assert_int_equal(rmdir(dir), 0);
+}
+
+static void a_new_token_replaces_leases_but_not_certificates(void **state)
+{
+    struct template_watch *w = begin_user();
+    token.jwt = "hvs.new";
+    template_source_vault.tokens_changed(w);
+    assert_in_range(w->valid_until, 1, now_wall());
+    assert_int_equal(time_comes(), 0);
+    assert_string_equal(seen.token, "hvs.new");
+    vault_says(200, USER(2));
+    assert_non_null(strstr(seen.answer, "u2"));
+    template_source_vault.end(w);
+
+    char body[200];
+    w = begin("pkiCert pki/issue/web common_name=x");
+    time_comes();
+    snprintf(body, sizeof(body), "{\"data\":{\"certificate\":\"C\",\"expiration\":%lld}}",
+             (long long)((now_wall() + 720 * NSEC_HOUR) / NSEC_SEC));
+    vault_says(200, body);
+    token.jwt = "hvs.own";
+    template_source_vault.tokens_changed(w);
+    assert_minutes(INT64_C(480) * 60);
+    template_source_vault.end(w);
+}
+
+static void a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one(void **state)
+{
+    static const char denied[] = "{\"errors\":[\"permission denied\"]}";
+    struct template_watch *w = begin_user();
+    assert_in_range(time_comes(), 4 * NSEC_MIN, 5 * NSEC_MIN);
+    vault_says(403, denied);
+    time_comes();
+    assert_string_equal(seen.asked, "POST /v1/sys/leases/lookup");
+    vault_says(400, "{\"errors\":[\"invalid lease\"]}");
+    assert_int_equal(time_comes(), 0);
+    assert_string_equal(seen.asked, "GET /v1/database/creds/app");
+    vault_says(403, denied);
+    assert_string_equal(seen.trouble, "HTTP status 403: permission denied");
+    assert_int_equal(seen.doubts, 1);
+    template_source_vault.end(w);
+}
+
+static void a_token_in_a_secret_renews_itself(void **state)
+{
+    struct template_watch *w = begin("secret auth/token/create ttl=1h");
+    time_comes();
+    vault_says(403, "");
+    vault_says(
+        200,
+        "{\"auth\":{\"client_token\":\"hvs.child\",\"lease_duration\":3600,\"renewable\":true}}");
+    assert_minutes(40);
+    assert_string_equal(seen.asked, "POST /v1/auth/token/renew-self");
+    assert_string_equal(seen.token, "hvs.child");
+    template_source_vault.end(w);
 }
 
 static void what_is_missing_is_said_and_looked_for(void **state)
 {
     struct template_watch *w = begin("secret kv/x");
     token.jwt = "";
-    time_comes();
+    venv_settle(&clock_env);
     assert_string_equal(seen.trouble, "the task has no token of Vault's yet");
     token.jwt = "hvs.own";
     time_comes();
@@ -312,7 +377,7 @@ static void what_no_try_would_mend_fails_at_once(void **state)
     static const struct task plain = {.name = "t"};
     struct template_watch w = {.place = &place, .key = "secret kv/x"};
     struct err err = {0};
-    who = (struct template_asker){.task = &plain};
+    who = (struct template_asker){.task = &plain, .tr = &runner};
     assert_int_equal(template_source_vault.begin(&w, &err), -EOPNOTSUPP);
     assert_string_equal(err.text, "the task has no vault block");
     who.task = &task;
@@ -328,8 +393,7 @@ static void what_no_try_would_mend_fails_at_once(void **state)
 static int try_key(const char *key, const char *ns, struct err *err)
 {
     struct template_watch w = {.place = &place, .key = key};
-    who = (struct template_asker){
-        .alloc = &(struct allocation){.ns = "default"}, .task = &task, .tokens = &all_tokens};
+    who = (struct template_asker){.alloc = &alloc, .task = &task, .tr = &runner};
     access_block.ns = ns;
     int r = template_source_vault.begin(&w, err);
     if (r == 0)
@@ -360,10 +424,18 @@ int main(void)
         cmocka_unit_test(a_request_waits_for_a_slot_and_holds_it_until_the_answer),
         cmocka_unit_test(a_lease_is_renewed_until_that_adds_little),
         cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
+        cmocka_unit_test(a_new_token_replaces_leases_but_not_certificates),
+        cmocka_unit_test(a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one),
+        cmocka_unit_test(a_token_in_a_secret_renews_itself),
         cmocka_unit_test(what_is_missing_is_said_and_looked_for),
         cmocka_unit_test(names_and_certificates_are_answers_too),
         cmocka_unit_test(a_template_does_not_log_in_with_the_agents_certificate),
         cmocka_unit_test(what_no_try_would_mend_fails_at_once),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    venv_init(&clock_env, 1, 1000 * NSEC_HOUR, NULL, 0);
+    box_init(&box, &clock_env.env, NULL, 1, 0);
+    box_enter(&box);
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    venv_free(&clock_env);
+    return failures;
 }

@@ -4,6 +4,7 @@
 
 #include "client/template/nomad_query.h"
 #include "client/template/source.h"
+#include "model/json.h"
 #include "rpc/messages.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -29,7 +30,7 @@ static void a_key_is_a_question(void **state)
         {{"nomadVarList", "/a/@*.eu"}, "Prefix", "a/", "*", "eu"},
         {{"nomadService", "web"}, "ServiceName", "web", "own"},
         {{"nomadService", "v=1.2.web@eu"}, "ServiceName", "web", "own", "eu", "v=1.2"},
-        {{"nomadService", "2", "a key", "web"}, "ServiceName", "web", "own", NULL, "2|a key"},
+        {{"nomadService", "2", "a key", "web"}, "ServiceName", "web", "own", NULL, "20|a key"},
         {{"nomadServices"}, "Prefix", "", "own"},
         {{"nomadServices", "@eu"}, "Prefix", "", "own", "eu"},
     };
@@ -101,6 +102,42 @@ static void answers_are_those_of_the_http_api(void **state)
     check_answer("nomadServices", NULL, &(struct services_reply){0}, "[]");
 }
 
+/* Returns the IDs of the instances that a template of the job "own" sees. */
+static const char *listed(struct arena *a, const char *const words[4], const struct objs *services)
+{
+    cleanup_buf struct buf json = {0}, ids = {0};
+    struct nomad_query q;
+    struct val list;
+    assert_int_equal(read_query(a, words, &q, NULL), 0);
+    q.job = "own";
+    assert_int_equal(nomad_query_answer(&q, &(struct services_reply){.services = *services}, &json),
+                     0);
+    assert_int_equal(val_from_json(a, buf_str(&json), &list, NULL), 0);
+    for (size_t i = 0; i < list.list.n; i++)
+        buf_addz(&ids, val_text_at(list.list.items[i], "ID"));
+    return arena_strdup(a, nonull(ids.p));
+}
+
+static void instances_whose_checks_fail_are_left_out(void **state)
+{
+    static struct service_registration all[] = {
+        {.id = "a", .job_id = "own", .status = "critical"},
+        {.id = "b", .job_id = "other", .status = "critical", .phase = "starting"},
+        {.id = "c", .job_id = "own", .status = "critical", .phase = "starting"},
+        {.id = "d", .job_id = "other", .status = "critical", .phase = "restarting"},
+        {.id = "e", .job_id = "other", .status = "passing"},
+        {.id = "f", .job_id = "other"},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs services = {0};
+    for (size_t i = 0; i < ARRAY_LEN(all); i++)
+        objs_add(a, &services, &all[i]);
+    assert_string_equal(listed(a, (const char *const[4]){"nomadService", "web"}, &services),
+                        "cdef");
+    assert_string_equal(
+        listed(a, (const char *const[4]){"nomadService", "2", "k", "web"}, &services), "cd");
+}
+
 static const char *consul_scope(struct arena *a, const char *consul_ns, const char *partition,
                                 bool has_identity)
 {
@@ -138,6 +175,7 @@ int main(void)
         cmocka_unit_test(what_is_no_question_is_named),
         cmocka_unit_test(no_consul_block_spells_the_scope_of_another_tasks_token),
         cmocka_unit_test(answers_are_those_of_the_http_api),
+        cmocka_unit_test(instances_whose_checks_fail_are_left_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,10 +75,6 @@ static void a_token_is_renewed_when_half_of_its_life_is_over(void **state)
     assert_int_equal(tokens_due(a, &task, &tokens, half, &due), 0);
     assert_int_equal(due.n, 1);
     assert_string_equal(due.items[0], "va-ult");
-    /* Without servers, a task starts with what it had. */
-    assert_true(tokens_last(&task, &tokens, 2 * NSEC_HOUR - 1));
-    assert_false(tokens_last(&task, &tokens, 2 * NSEC_HOUR));
-    assert_false(tokens_last(&task, &two, half));
 }
 
 static void tokens_are_in_the_environment(void **state)

@@ -10,3 +10,8 @@ foreach name : ['net', 'owner', 'yamux']
     suite: 'unit',
   )
 endforeach
+test(
+  'remote',
+  executable('test-remote', 'test_remote.c', include_directories: root_inc, dependencies: [net_test, microhttpd, cmocka]),
+  suite: 'unit',
+)

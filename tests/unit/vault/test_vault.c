@@ -194,7 +194,7 @@ static void a_login_gives_a_token_with_a_lease(void **state)
     assert_string_equal(x.token, "hvs.x");
     assert_int_equal(x.lease, NSEC_HOUR);
     assert_true(x.renewable);
-    assert_int_equal(vault_due(x.lease), 40 * NSEC_MIN);
+    assert_int_equal(vault_secret_next(&x, 0, NSEC_MIN), 40 * NSEC_MIN);
 }
 
 static void secrets_are_read_anew_before_they_end(void **state)
@@ -210,6 +210,8 @@ static void secrets_are_read_anew_before_they_end(void **state)
         {"{\"data\":{\"certificate\":\"x\",\"expiration\":4000}}", 2000 * NSEC_SEC},
         {"{\"data\":{\"certificate\":\"x\",\"expiration\":\"4000\"}}", 2000 * NSEC_SEC},
         {"{\"data\":{\"rotation_period\":86400,\"ttl\":100}}", 101 * NSEC_SEC},
+        {"{\"data\":{\"rotation_schedule\":\"0 0 * * *\",\"ttl\":9000}}", 5 * NSEC_MIN},
+        {"{\"wrap_info\":{\"token\":\"x\",\"ttl\":90}}", NSEC_MIN},
         {"{\"data\":{\"secret_id\":\"x\",\"secret_id_ttl\":30}}", 20 * NSEC_SEC},
         {"{\"data\":null}", 5 * NSEC_MIN},
     };

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/env/memory_file.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "base/write.h"
+#include "client/env/alloc_file.h"
+#include "model/msgpack.h"
+
+#define FILE_MAX ((size_t)64 << 20)
+
+static bool find_path(const struct alloc_dir *d, const char *name, const char *suffix,
+                      char ret[PATH_MAX])
+{
+    return d->secrets && snprintf(ret, PATH_MAX, "%s/%s%s", d->secrets, name, suffix) < PATH_MAX;
+}
+
+/* An outdated file would be worse than none. */
+void memory_file_write(const struct alloc_dir *d, const char *name, const struct schema *s,
+                       const void *obj)
+{
+    char path[PATH_MAX], temporary[PATH_MAX];
+    cleanup_buf struct buf b = {0};
+    if (!find_path(d, name, "", path) || !find_path(d, name, ".new", temporary))
+        return;
+    model_encode(s, obj, &b);
+    cleanup_fd int fd =
+        open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd >= 0 && !b.failed && write_all(fd, buf_str(&b)) == 0 && rename(temporary, path) == 0)
+        return;
+    (void)unlink(temporary);
+    (void)unlink(path);
+}
+
+void *memory_file_read(const struct alloc_dir *d, const char *name, const struct schema *s,
+                       struct arena *a)
+{
+    char path[PATH_MAX];
+    cleanup_buf struct buf b = {0};
+    void *obj = NULL;
+    if (!find_path(d, name, "", path) || plain_file_read(path, FILE_MAX, &b, NULL) < 0)
+        return NULL;
+    struct reader r = reader_of(b.p, b.n);
+    return model_decode(s, a, &r, &obj) < 0 ? NULL : obj;
+}
+
+void memory_file_remove(const struct alloc_dir *d, const char *name)
+{
+    char path[PATH_MAX];
+    if (find_path(d, name, "", path))
+        (void)unlink(path);
+}

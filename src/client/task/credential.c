@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/task/credential.h"
+
+#include <errno.h>
+
+static struct credential *credential_of(struct lease *l)
+{
+    return container_of(l, struct credential, lease);
+}
+
+static int send_request(struct lease *l, enum lease_action action, struct err *err)
+{
+    struct credential *c = credential_of(l);
+    if (c->tr->fsm.state != TFS_DEAD)
+        return c->kind->request(c, action, err);
+    l->state = LEASE_STOPPED;
+    return 0;
+}
+
+static void cancel_request(struct lease *l)
+{
+    struct credential *c = credential_of(l);
+    if (c->call)
+        c->kind->cancel(c);
+    c->call = NULL;
+}
+
+static void end_wait(struct credential *c, int r, struct step_failure *f)
+{
+    c->awaited_since = 0;
+    if (r < 0)
+        lease_stop(&c->lease);
+    else
+        r = c->kind->write_files(c->tr, &f->err);
+    steps_went(&c->tr->steps, r, f);
+}
+
+static void report_failure(struct credential *c, int r, const char *error)
+{
+    const nsec_t limit = c->kind->start_timeout;
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    struct err issuer, text;
+    err_set(&issuer, 0, c->cluster ? "%s \"%s\"" : "%s%.0s", c->kind->issuer, nonull(c->cluster));
+    const bool blocks_start = c->awaited_since && !lease_is_valid(&c->lease);
+    const bool is_refused = r != -EAGAIN && r != -ENOMEM;
+    if (blocks_start && (is_refused || (limit && now_mono() - c->awaited_since > limit))) {
+        end_wait(c, err_set(&f.err, r, "%s gives it no token: %s", issuer.text, error), &f);
+        return;
+    }
+    err_set(&text, 0,
+            blocks_start ? "waiting for %s: %s" : "%s does not renew the task's token: %s",
+            issuer.text, error);
+    task_outage_set(c->tr, c->kind->outage, text.text);
+    if (c->awaited_since && !blocks_start)
+        end_wait(c, 0, &f);
+}
+
+/* A revoked token is recorded as one that has expired long ago. */
+static void store_term(const struct credential *c)
+{
+    const struct lease *l = &c->lease;
+    struct token_record *t = token_held(&c->tr->tokens.all, c->kind->token);
+    if (!t)
+        return;
+    t->until = l->has_credential ? l->term.until : 1;
+    t->since = l->has_credential ? l->term.until - l->term.life : 1;
+    t->is_final = !l->term.is_renewable;
+}
+
+static void report(struct lease *l, int r, const char *error)
+{
+    struct credential *c = credential_of(l);
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE};
+    c->call = NULL;
+    if (error) {
+        report_failure(c, r, error);
+        return;
+    }
+    if (l->action == LEASE_RENEW || !l->has_credential)
+        store_term(c);
+    if (l->action != LEASE_VERIFY || !l->has_credential)
+        (void)task_save(c->tr, NULL);
+    if (!lease_is_valid(l))
+        return;
+    task_outage_set(c->tr, c->kind->outage, NULL);
+    if (c->awaited_since)
+        end_wait(c, 0, &f);
+}
+
+void credential_acquired(struct credential *c, const struct objs *tokens)
+{
+    struct task_runner *tr = c->tr;
+    struct lease_term term;
+    struct err err;
+    OBJS_FOR (struct token_record, t, *tokens)
+        t->is_unannounced = true;
+    if (tokens_take(&tr->tokens, tokens) < 0 || !c->kind->stored_term(tr, &term)) {
+        lease_failed(&c->lease, -EAGAIN, "the response lacks a token");
+        return;
+    }
+    if (!c->awaited_since && c->kind->write_files(tr, &err) < 0)
+        task_runner_log(tr, LOGL_ERROR, "%s", err.text);
+    tr->values_version++;
+    steps_tokens_changed(&tr->steps);
+    task_poll_soon(tr);
+    lease_acquired(&c->lease, &term);
+}
+
+static void start_lease(struct credential *c)
+{
+    struct lease_term term;
+    lease_start(&c->lease, c->kind->stored_term(c->tr, &term) ? &term : NULL);
+}
+
+static struct credential *find_or_start(struct task_runner *tr, const struct credential_kind *kind)
+{
+    static const struct lease_ops ops = {send_request, cancel_request, report};
+    struct credential *c = steps_make_state(&tr->steps, kind, sizeof(*c));
+    if (!c || (!c->lease.timer && lease_init(&c->lease, tr->home->env, &ops) < 0))
+        return NULL;
+    c->kind = kind;
+    c->tr = tr;
+    if (c->lease.state == LEASE_STOPPED)
+        start_lease(c);
+    return c;
+}
+
+int credential_begin(struct task_runner *tr, const struct credential_kind *kind,
+                     struct step_failure *f)
+{
+    struct credential *c = find_or_start(tr, kind);
+    if (!c)
+        return -ENOMEM;
+    if (!lease_needs_replacement(&c->lease) || (lease_is_valid(&c->lease) && c->lease.failures))
+        return kind->write_files(tr, &f->err);
+    if (c->lease.state == LEASE_HELD && !lease_is_valid(&c->lease))
+        lease_start(&c->lease, NULL); /* A token that is left to expire has no timer. */
+    c->awaited_since = now_mono();
+    return STEP_WAITS;
+}
+
+void credential_started(struct task_runner *tr, const struct credential_kind *kind)
+{
+    if (!find_or_start(tr, kind))
+        task_runner_log(tr, LOGL_ERROR, "a token is not renewed: %s", strerror(ENOMEM));
+}
+
+void credential_cancel(struct task_runner *tr, const struct credential_kind *kind)
+{
+    struct credential *c = steps_state(&tr->steps, kind);
+    c->awaited_since = 0;
+    lease_stop(&c->lease);
+}
+
+void credential_leave(struct task_runner *tr, const struct credential_kind *kind)
+{
+    struct credential *c = steps_state(&tr->steps, kind);
+    if (c)
+        lease_clear(&c->lease);
+    steps_drop_state(&tr->steps, kind);
+}
+
+void credential_reload(struct task_runner *tr, const struct credential_kind *kind)
+{
+    struct credential *c = steps_state(&tr->steps, kind);
+    if (c && c->lease.state == LEASE_HELD)
+        start_lease(c);
+}
+
+void credential_doubt(struct task_runner *tr, const struct credential_kind *kind)
+{
+    struct credential *c = steps_state(&tr->steps, kind);
+    if (c)
+        lease_doubt(&c->lease);
+}

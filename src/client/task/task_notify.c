@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Notifies a task of new tokens and files, and its users of failures outside of it. */
+#include "base/metric.h"
+#include "base/signals.h"
+#include "client/task/task_runner.h"
+
+struct notice {
+    bool restarts;
+    uint64_t signals; /* Bits by number. */
+    struct err reason;
+};
+
+static bool is_unannounced(const struct task_runner *tr, const char *name)
+{
+    const struct token_record *t = token_held(&tr->tokens.all, name);
+    return t && t->is_unannounced;
+}
+
+/* Returns whether the change now determines the notice's reason. A restart replaces signals. */
+static bool add_change(struct notice *n, const char *mode, const char *signal)
+{
+    int number;
+    if (n->restarts)
+        return false;
+    n->restarts = streq(mode, "restart");
+    if (!streq(mode, "signal") || signal_parse(signal, &number) < 0 || number <= 0 || number > 63)
+        return n->restarts;
+    n->signals |= UINT64_C(1) << number;
+    return true;
+}
+
+static void add_tokens(const struct task_runner *tr, struct notice *n)
+{
+    const struct vault_access *v = tr->task->vault;
+    const struct identity *i;
+    if (v && is_unannounced(tr, TOKEN_VAULT) && add_change(n, v->change_mode, v->change_signal))
+        err_set(&n->reason, 0, "Vault: new Vault token acquired");
+    for (size_t at = 0; (i = task_identity(tr->task, &at));)
+        if (is_unannounced(tr, i->name) && add_change(n, i->change_mode, i->change_signal))
+            err_set(&n->reason, 0, "Identity[%s]: new %stoken acquired", i->name,
+                    n->restarts ? "" : "Identity ");
+}
+
+bool task_has_token_notice(const struct task_runner *tr)
+{
+    struct notice n = {0};
+    add_tokens(tr, &n);
+    return n.restarts || n.signals;
+}
+
+bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, const char *reason)
+{
+    struct notice n = {0};
+    add_tokens(tr, &n);
+    OBJS_FOR (struct token_record, t, tr->tokens.all)
+        t->is_unannounced = false;
+    if (restart || n.restarts) {
+        const struct task_note note = {.type = NOTE_RESTART_SIGNAL,
+                                       .text = n.restarts ? n.reason.text : reason};
+        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_RESTART, .note = &note});
+        return true;
+    }
+    for (int number = 1; number < 64; number++)
+        if ((signals | n.signals) >> number & 1)
+            task_runner_signal(tr, number, n.signals >> number & 1 ? n.reason.text : reason);
+    (void)task_save(tr, NULL);
+    return false;
+}
+
+void task_announce_tokens(struct task_runner *tr)
+{
+    bool has_new = false;
+    OBJS_FOR (const struct token_record, t, tr->tokens.all)
+        has_new |= t->is_unannounced;
+    if (has_new && tr->fsm.state == TFS_RUNNING && !steps_are_refreshing(&tr->steps))
+        (void)task_notify(tr, false, 0, NULL);
+}
+
+/* Returns whether the text has changed. */
+static bool record_outage(struct task_runner *tr, enum task_outage kind, const char *text)
+{
+    const unsigned before = tr->status.outages;
+    struct err redacted;
+    if (tr->fsm.state == TFS_DEAD || (!text && !(before >> kind & 1)))
+        return false;
+    err_set(&redacted, 0, "%s", nonull(text));
+    task_runner_redact(tr, redacted.text);
+    if (!task_status_set_outage(&tr->status, kind, text ? redacted.text : NULL))
+        return false;
+    task_changed(tr);
+    if (text && tr->status.outages != before)
+        metric_record(
+            &(struct metric){.name = "nomad.client.outages",
+                             .kind = METRIC_COUNTER,
+                             .value = 1,
+                             .labels = &(struct metric_label){"subject", task_outage_name(kind)},
+                             .n_labels = 1});
+    return true;
+}
+
+bool task_outage_set_quietly(struct task_runner *tr, enum task_outage kind, const char *text)
+{
+    const bool has_changed = record_outage(tr, kind, text);
+    if (has_changed && text)
+        task_runner_log(tr, LOGL_INFO, "%s", text);
+    return has_changed;
+}
+
+void task_outage_set(struct task_runner *tr, enum task_outage kind, const char *text)
+{
+    static const char *const recoveries[OUTAGE_MAX] = {
+        [OUTAGE_IDENTITY] = "Recovered: the task's identities are signed",
+        [OUTAGE_VAULT] = "Recovered: the task has a valid Vault token",
+        [OUTAGE_CONSUL] = "Recovered: the task has a valid Consul token",
+        [OUTAGE_SECRETS] = "Recovered: the task's secrets are up to date",
+        [OUTAGE_TEMPLATES] = "Recovered: the templates are up to date",
+        [OUTAGE_SERVICES] = "Recovered: the services are registered"};
+    const unsigned before = tr->status.outages;
+    if (!record_outage(tr, kind, text) || tr->status.outages == before)
+        return;
+    struct task_note note = {.type = text ? NOTE_HOOK_FAILED : NOTE_HOOK_MESSAGE,
+                             .text = text ? text : recoveries[kind]};
+    if (kind == OUTAGE_TEMPLATES)
+        note.type = NOTE_TEMPLATE;
+    else if (tr->fsm.state == TFS_SETUP && kind != OUTAGE_SERVICES)
+        note.type = NOTE_SETUP;
+    task_runner_log(tr, text ? LOGL_WARN : LOGL_INFO, "%s", note.text);
+    task_runner_note(tr, &note);
+    task_changed(tr);
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The variables that templates with `env = true` give to their task. */
+#include <errno.h>
+
+#include "client/template/parts.h"
+#include "model/table.h"
+
+struct stored_template {
+    struct smap env;
+};
+struct stored_templates {
+    struct objs templates;
+};
+
+#define S struct stored_template
+static const struct field template_fields[] = {F(1, env, "Env", NULL, FT_SMAP, CHG_NONE)};
+static SCHEMA(stored_template_schema, "StoredTemplate", template_fields);
+#undef S
+#define S struct stored_templates
+static const struct field templates_fields[] = {
+    F(1, templates, "Templates", NULL, FT_OBJS, CHG_NONE, .sub = &stored_template_schema)};
+static SCHEMA(stored_templates_schema, "StoredTemplates", templates_fields);
+#undef S
+
+static int append_copy(struct arena *a, const struct smap *from, struct smap *to)
+{
+    for (size_t i = 0; i < from->n; i++) {
+        const char *key = arena_strdup(a, from->items[i].key);
+        const char *value = arena_strdup(a, nonull(from->items[i].value));
+        if (!key || !value || smap_push(a, to, key, value) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* If two templates set one variable, the later one counts. */
+static int merge(struct task_templates *tt)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct smap all = {0};
+    int r = a ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < tt->n; i++)
+        r = append_copy(a, &tt->items[i].env, &all);
+    if (r == 0)
+        r = map_sort(a, &all);
+    if (r == 0)
+        task_values_set(tt->tr, &tt->tr->template_env, (struct task_values){take_ptr(a), all});
+    return r;
+}
+
+int templates_publish_env(struct task_templates *tt)
+{
+    if (!tt->has_new_env)
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    struct stored_template *items = a ? arena_array(a, struct stored_template, tt->n) : NULL;
+    struct stored_templates stored = {0};
+    for (size_t i = 0; i < tt->n; i++) {
+        if (one_template_job(&tt->items[i])->envvars && !tt->items[i].arena)
+            return 0;
+        if (!items || objs_add(a, &stored.templates, &items[i]) < 0)
+            return -ENOMEM;
+        items[i].env = tt->items[i].env;
+    }
+    task_values_store(tt->tr, "env", &stored_templates_schema, &stored);
+    int r = merge(tt);
+    tt->has_new_env = r < 0;
+    return r;
+}
+
+void templates_restore_env(struct task_templates *tt)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct stored_templates *stored =
+        task_values_load(tt->tr, "env", &stored_templates_schema, a);
+    if (!stored || stored->templates.n != tt->n)
+        return;
+    for (size_t i = 0; i < tt->n; i++) {
+        struct one_template *o = &tt->items[i];
+        const struct stored_template *from = stored->templates.items[i];
+        if (one_template_job(o)->envvars &&
+            (!(o->arena = arena_new(0)) || append_copy(o->arena, &from->env, &o->env) < 0))
+            return;
+        tt->env_variables += o->env.n;
+    }
+    tt->has_new_env = merge(tt) < 0;
+}
