@@ -20,6 +20,7 @@ enum json_flags {
     JSONF_LOCAL = 1 << 2,   /* in and out: FF_LOCAL fields too */
     JSONF_AGENT = 1 << 3,   /* out: as Nomad's agents answer: null for no time, and an object of
                                defaults instead of null for FF_THERE */
+    JSONF_EXACT = 1 << 4,   /* out: numbers of val_from_json_exact() as they were written */
 };
 
 /* What the log can hold, where objects nest a level deeper than in a request. */
@@ -48,6 +49,10 @@ const char *json_unknown_text(struct arena *a, const struct strs *unknown);
 int model_from_json_tree(const struct schema *s, struct arena *a, const struct json_t *tree,
                          const char *root, unsigned flags, void **ret, struct err *err);
 int val_from_json(struct arena *a, struct str text, struct val *ret, struct err *err);
+/* Reads JSON that carries other people's data, such as a secret, where no value may spoil the
+ * others. Strings may contain NUL bytes. A number other than a 64-bit integer is a VAL_NUM whose
+ * `exact` is its text. See base/json_repair.h for what is replaced. */
+int val_from_json_exact(struct arena *a, struct str text, struct val *ret, struct err *err);
 int val_from_json_tree(struct arena *a, const struct json_t *tree, struct val *ret,
                        struct err *err);
 void val_to_json(struct val v, struct buf *out, unsigned flags);

@@ -7,6 +7,7 @@
 
 #include "base/base64.h"
 #include "base/budget.h"
+#include "base/json_repair.h"
 #include "model/entry.h"
 #include "model/json.h"
 
@@ -26,6 +27,7 @@ struct in {
     struct err *err;
     struct strs *unknown;  /* may be NULL */
     struct budget *budget; /* NULL for a tree that the caller has parsed */
+    struct str original;   /* If it is set, the tree's real numbers are offsets into it. */
 };
 
 static void add_path(struct buf *b, const struct at *at)
@@ -249,6 +251,17 @@ static int read_val_map(const struct in *in, const struct at *at, const json_t *
     return 0;
 }
 
+static int read_exact_number(const struct in *in, size_t offset, struct val *ret)
+{
+    assert(offset < in->original.n);
+    const struct str rest = str_n(in->original.p + offset, in->original.n - offset);
+    const char *text = arena_strndup(in->a, rest.p, json_number_length(rest));
+    if (!text)
+        return no_memory(in);
+    *ret = (struct val){.type = VAL_NUM, .d = strtod(text, NULL), .exact = text};
+    return 0;
+}
+
 static int read_val(const struct in *in, const struct at *at, const json_t *j, int depth,
                     struct val *ret)
 {
@@ -269,6 +282,8 @@ static int read_val(const struct in *in, const struct at *at, const json_t *j, i
         *ret = val_int(json_integer_value(j));
         return 0;
     case JSON_REAL:
+        if (in->original.n)
+            return read_exact_number(in, (size_t)json_real_value(j), ret);
         *ret = val_num(json_real_value(j));
         return 0;
     case JSON_NULL:
@@ -584,7 +599,7 @@ static int parse(const struct in *in, struct str text, size_t flags, json_t **re
 int model_from_json_tree(const struct schema *s, struct arena *a, const struct json_t *tree,
                          const char *root, unsigned flags, void **ret, struct err *err)
 {
-    struct in in = {a, root, flags, err, NULL, NULL};
+    struct in in = {a, root, flags, err, NULL, NULL, {0}};
     return read_obj(&in, NULL, s, tree, 0, ret);
 }
 
@@ -600,14 +615,14 @@ int model_from_json_noting(const struct schema *s, struct arena *a, struct str t
 {
     __attribute__((cleanup(tree_free))) json_t *tree = NULL;
     struct budget budget;
-    struct in in = {a, root, flags, err, unknown, &budget};
+    struct in in = {a, root, flags, err, unknown, &budget, {0}};
     int r = parse(&in, text, 0, &tree);
     return r < 0 ? r : read_obj(&in, NULL, s, tree, 0, ret);
 }
 
 int val_from_json_tree(struct arena *a, const struct json_t *tree, struct val *ret, struct err *err)
 {
-    struct in in = {a, NULL, 0, err, NULL, NULL};
+    struct in in = {.a = a, .err = err};
     return read_val(&in, NULL, tree, 0, ret);
 }
 
@@ -615,7 +630,21 @@ int val_from_json(struct arena *a, struct str text, struct val *ret, struct err 
 {
     __attribute__((cleanup(tree_free))) json_t *tree = NULL;
     struct budget budget;
-    struct in in = {a, NULL, 0, err, NULL, &budget};
+    struct in in = {.a = a, .err = err, .budget = &budget};
     int r = parse(&in, text, JSON_DECODE_ANY, &tree);
+    return r < 0 ? r : read_val(&in, NULL, tree, 0, ret);
+}
+
+int val_from_json_exact(struct arena *a, struct str text, struct val *ret, struct err *err)
+{
+    __attribute__((cleanup(tree_free))) json_t *tree = NULL;
+    cleanup_buf struct buf scratch = {0};
+    struct budget budget;
+    struct in in = {.a = a, .err = err, .budget = &budget, .original = text};
+    const struct str repaired =
+        json_repair(text, JSON_REPAIR_KEEP_NUL | JSON_REPAIR_NUMBER_OFFSETS, &scratch);
+    if (scratch.failed)
+        return no_memory(&in);
+    int r = parse(&in, repaired, JSON_DECODE_ANY | JSON_ALLOW_NUL, &tree);
     return r < 0 ? r : read_val(&in, NULL, tree, 0, ret);
 }

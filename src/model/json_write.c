@@ -281,7 +281,12 @@ void jw_val(struct json_writer *w, struct val v)
         jw_int(w, v.i);
         break;
     case VAL_NUM:
-        jw_num(w, v.d);
+        if (v.exact && w->flags & JSONF_EXACT) {
+            separate(w);
+            buf_addz(w->out, v.exact);
+        } else {
+            jw_num(w, v.d);
+        }
         break;
     case VAL_STR:
         jw_strn(w, v.s);

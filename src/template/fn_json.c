@@ -5,34 +5,10 @@
 #include <errno.h>
 #include <jansson.h>
 
+#include "base/json_repair.h"
 #include "template/fn_text.h"
 
 /* ---- in ---- */
-
-/* Ill-formed bytes, and halves of pairs of escapes, are U+FFFD to Go and errors to jansson. */
-static unsigned escape_at(struct str s, size_t i)
-{
-    char z[5] = {0};
-    if (i + 6 > s.n || s.p[i] != '\\' || s.p[i + 1] != 'u')
-        return 0;
-    memcpy(z, s.p + i + 2, 4);
-    return (unsigned)strtoul(z, NULL, 16);
-}
-
-static void clean(struct str s, struct buf *b)
-{
-    for (size_t i = 0; i < s.n;) {
-        unsigned u = escape_at(s, i), next = escape_at(s, i + 6);
-        size_t n =
-            s.p[i] == '\\' ? MIN(u ? (size_t)6 : (size_t)2, s.n - i) : utf8_len(s.p + i, s.n - i);
-        bool pair = u >= 0xd800 && u < 0xdc00 && next >= 0xdc00 && next < 0xe000;
-        if (n == 0 || (u >= 0xd800 && u < 0xe000 && !pair))
-            buf_addz(b, "\xef\xbf\xbd");
-        else
-            buf_add(b, s.p + i, n = pair ? 12 : n);
-        i += MAX(n, (size_t)1);
-    }
-}
 
 static int from_tree(struct arena *a, const json_t *j, struct any *ret);
 
@@ -91,12 +67,9 @@ int json_read(struct arena *a, struct str s, struct any *ret)
 {
     cleanup_buf struct buf b = {0};
     json_error_t error;
-    if (utf8_bad(s) != s.n || memmem(s.p, s.n, "\\ud", 3) || memmem(s.p, s.n, "\\uD", 3)) {
-        clean(s, &b);
-        if (b.failed)
-            return -ENOMEM;
-        s = buf_str(&b);
-    }
+    s = json_repair(s, JSON_REPAIR_KEEP_NUL, &b);
+    if (b.failed)
+        return -ENOMEM;
     json_t *tree = json_loadb(nonull(s.p), s.n,
                               JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, &error);
     int r = !tree ? 1 : from_tree(a, tree, ret);

@@ -390,9 +390,31 @@ static void a_buffer_may_reach_its_limit_at_any_byte(void **state)
     }
 }
 
+static void exact_values_keep_their_numbers_and_nul_bytes(void **state)
+{
+    static const char *const cases[][2] = {
+        {"[123456789012345678901234567890,1.50,1.0,1e3,-0,1E+999,-9223372036854775808]", NULL},
+        {"{\"a\":\"1.5\\u0000\\\"2.5\\\\\",\"b\":-2.50}", NULL},
+        {"{\"k\\u0000\" :[\"\\ud83d\\ude00\\ud83d\xff\",0.10]}",
+         "{\"k\xef\xbf\xbd\":[\"\xf0\x9f\x98\x80\xef\xbf\xbd\xef\xbf\xbd\",0.10]}"},
+    };
+    static const char *const wrong[] = {"01.5", "1.", "1.5.5", "1e", "-", "1.5-2", "\"\\", "1.5x"};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct val v;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_buf struct buf b = {0};
+        assert_int_equal(val_from_json_exact(a, str_of(cases[i][0]), &v, NULL), 0);
+        val_to_json(v, &b, JSONF_EXACT);
+        assert_string_equal(b.p, cases[i][1] ? cases[i][1] : cases[i][0]);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(wrong); i++)
+        assert_int_equal(val_from_json_exact(a, str_of(wrong[i]), &v, NULL), -EINVAL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(exact_values_keep_their_numbers_and_nul_bytes),
         cmocka_unit_test(only_the_first_unknown_fields_are_explained),
         cmocka_unit_test(fields_that_are_not_known_are_noted_unless_they_say_nothing),
         cmocka_unit_test(every_field_survives_json),
