@@ -3,7 +3,8 @@
 
 #include "jwt/parts.h"
 
-/* Seconds since 1970, perhaps with a fraction. 0: it has none; -EACCES: it is no time. */
+/* Reads seconds since 1970, perhaps with a fraction. *ret is 0 only if the claim is absent: a time
+ * up to 1970 becomes 1 ns. Returns -EACCES if the claim is not a number. */
 static int time_of(const json_t *claims, const char *name, nsec_t *ret, struct err *err)
 {
     const json_t *v = json_object_get(claims, name);
@@ -11,9 +12,9 @@ static int time_of(const json_t *claims, const char *name, nsec_t *ret, struct e
     *ret = 0;
     if (!v || json_is_null(v))
         return 0;
-    if (!json_is_number(v) || !(s >= 1))
+    if (!json_is_number(v))
         return err_set(err, -EACCES, "the token's \"%s\" is no time", name);
-    *ret = s >= (double)(INT64_MAX / NSEC_SEC / 2) ? INT64_MAX / 2 : (nsec_t)(s * 1e9);
+    *ret = s >= (double)(INT64_MAX / NSEC_SEC / 2) ? INT64_MAX / 2 : (nsec_t)MAX(s * 1e9, 1.0);
     return 0;
 }
 

@@ -6,6 +6,7 @@
 #include <openssl/rsa.h>
 
 #include "base/base64.h"
+#include "base/json_repair.h"
 #include "jwt/parts.h"
 
 enum { SIGNATURE_MAX = 1024, NUMBER_MAX = 66 };
@@ -33,11 +34,13 @@ static bool split(struct str t, struct token *ret)
 /* A new object; NULL: it is none. */
 static json_t *read_object(struct arena *a, struct str text)
 {
+    cleanup_buf struct buf scratch = {0};
     struct str json;
     json_error_t e;
     if (base64url_decode(a, text, &json) < 0)
         return NULL;
-    json_t *j = json_loadb(json.p, json.n, JSON_REJECT_DUPLICATES, &e);
+    json = json_repair(json, 0, &scratch);
+    json_t *j = scratch.failed ? NULL : json_loadb(json.p, json.n, JSON_REJECT_DUPLICATES, &e);
     if (!json_is_object(j)) {
         json_decref(j);
         return NULL;

@@ -6,6 +6,7 @@
 #include <openssl/sha.h>
 
 #include "base/base64.h"
+#include "base/json_repair.h"
 #include "base/percent.h"
 
 #define FIRST_LIFE (150 * NSEC_SEC) /* of tokens that say no end, or no beginning */
@@ -54,7 +55,10 @@ static bool has(const json_t *list, const char *text)
 static json_t *read_object(struct str text, const char *what, struct err *err)
 {
     json_error_t e;
-    json_t *o = json_loadb(nonull(text.p), text.n, JSON_REJECT_DUPLICATES, &e);
+    cleanup_buf struct buf scratch = {0};
+    text = json_repair(text, 0, &scratch);
+    json_t *o =
+        scratch.failed ? NULL : json_loadb(nonull(text.p), text.n, JSON_REJECT_DUPLICATES, &e);
     if (json_is_object(o))
         return o;
     json_decref(o);

@@ -7,7 +7,7 @@
 #include <openssl/evp.h>
 
 #include "base/base64.h"
-#include "jwt/jwt.h"
+#include "jwt/parts.h"
 
 static const char rfc_keys[] =
     "{\"keys\":["
@@ -236,9 +236,12 @@ static void times_are_checked(void **state)
     assert_int_equal(check("{\"nbf\":1001}", about), 0);
     assert_int_equal(check("{\"iat\":1011}", about), -EACCES);
     assert_int_equal(check("{\"exp\":\"2000\"}", at), -EACCES);
-    assert_int_equal(check("{\"exp\":0}", at), -EACCES);
-    assert_int_equal(check("{\"exp\":-5}", at), -EACCES);
+    assert_int_equal(check("{\"exp\":0}", at), -EKEYEXPIRED);
+    assert_int_equal(check("{\"exp\":-5}", at), -EKEYEXPIRED);
     assert_int_equal(check("{\"exp\":1e300}", at), 0);
+    assert_int_equal(check("{\"nbf\":0,\"iat\":0.5,\"exp\":1001}", at), 0);
+    assert_int_equal(check("{\"nbf\":-1e300,\"iat\":-5}", at), 0);
+    assert_int_equal(check("{\"nbf\":0}", lasting), -EKEYEXPIRED);
     assert_int_equal(check("{}", lasting), -EACCES);
     assert_int_equal(check("{\"iat\":941}", lasting), 0);
     assert_int_equal(check("{\"iat\":940}", lasting), -EKEYEXPIRED);
@@ -292,9 +295,38 @@ static void url_text_has_one_form(void **state)
         assert_int_equal(base64url_decode(a, str_of(wrong[i]), &s), -EINVAL);
 }
 
+static void an_unusual_claim_does_not_spoil_the_token(void **state)
+{
+    static const char text[] = "{\"id\":123456789012345678901234567890,\"iss\":\"a\\u0000b\","
+                               "\"k\\u0000\":\"\\ud800\",\"exact\":9007199254740993}";
+    cleanup_jwt_keys struct jwt_keys keys = {0};
+    cleanup_buf struct buf token = {0};
+    struct jwt_key *k = make("EdDSA", NULL);
+    unsigned char signature[64];
+    size_t n = sizeof(signature);
+    assert_int_equal(vec_push(&keys, k), 0);
+    base64url_encode(&token, str_of("{\"alg\":\"EdDSA\"}"));
+    buf_addc(&token, '.');
+    base64url_encode(&token, str_of(text));
+    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+    assert_int_equal(EVP_DigestSignInit(ctx, NULL, NULL, NULL, k->pkey), 1);
+    assert_int_equal(EVP_DigestSign(ctx, signature, &n, (unsigned char *)token.p, token.n), 1);
+    EVP_MD_CTX_free(ctx);
+    buf_addc(&token, '.');
+    base64url_encode(&token, str_n((const char *)signature, n));
+
+    json_t *claims = NULL;
+    assert_int_equal(jwt_verify(&keys, buf_str(&token), &rfc_time, &claims, NULL), 0);
+    assert_int_equal(json_integer_value(json_object_get(claims, "exact")), 9007199254740993);
+    json_decref(claims);
+    /* The NUL must not end the string. */
+    assert_int_equal(verify(&keys, token.p, &(struct jwt_rules){.issuer = "a"}), -EACCES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_unusual_claim_does_not_spoil_the_token),
         cmocka_unit_test(tokens_of_the_rfcs_are_verified),
         cmocka_unit_test(each_algorithm_signs_and_its_keys_survive_as_bytes),
         cmocka_unit_test(public_halves_travel_as_nomads),
