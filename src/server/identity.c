@@ -21,40 +21,49 @@ static const struct identity *named(const struct objs *l, const char *name)
     return found;
 }
 
-static const struct service *service_of(const struct task_group *g,
-                                        const struct identity_handle *of)
+static const struct identity *service_identity(const struct objs *services,
+                                               const struct identity_handle *of)
 {
-    OBJS_FOR (const struct service, s, g->services)
+    OBJS_FOR (const struct service, s, *services)
         if (s->identity && streq(s->name, of->workload) && streq(s->identity->name, of->identity))
-            return s;
-    OBJS_FOR (const struct task, t, g->tasks)
-        OBJS_FOR (const struct service, s, t->services)
-            if (s->identity && streq(s->name, of->workload) &&
-                streq(s->identity->name, of->identity))
-                return s;
+            return s->identity;
     return NULL;
 }
 
-/* What the job says of it. */
+/* An identity and the blocks of the job that it is in. */
+struct identity_block {
+    const struct task_group *group;
+    const struct task *task; /* NULL for a service of the group. */
+    const struct identity *identity;
+};
+
 static int find_identity(const struct allocation *al, const struct identity_handle *of,
-                         const struct identity **ret, struct err *err)
+                         struct identity_block *ret, struct err *err)
 {
     static const char *const audience[] = {IDENTITY_AUDIENCE};
     static const struct identity plain = {.name = IDENTITY_DEFAULT,
                                           .audience = {(const char **)audience, 1}};
     const struct task_group *g = al->job ? job_find_group(al->job, al->task_group) : NULL;
+    const struct task *t = NULL;
+    const struct identity *i;
     if (g && of->type == WORKLOAD_SERVICE) {
-        const struct service *s = service_of(g, of);
-        *ret = s ? s->identity : NULL;
+        i = service_identity(&g->services, of);
+        for (size_t k = 0; !i && k < g->tasks.n; k++) {
+            t = g->tasks.items[k];
+            i = service_identity(&t->services, of);
+        }
     } else {
-        const struct task *t = g ? group_find_task(g, of->workload) : NULL;
+        t = g ? group_find_task(g, of->workload) : NULL;
         if (!t)
             return err_set(err, -ENOENT, "task not found");
-        *ret = !streq(of->identity, IDENTITY_DEFAULT) ? named(&t->identities, of->identity)
-               : t->identity                          ? t->identity
-                                                      : &plain;
+        i = !streq(of->identity, IDENTITY_DEFAULT) ? named(&t->identities, of->identity)
+            : t->identity                          ? t->identity
+                                                   : &plain;
     }
-    return *ret ? 0 : err_set(err, -ENOENT, "identity not found");
+    if (!i)
+        return err_set(err, -ENOENT, "identity not found");
+    *ret = (struct identity_block){g, t, i};
+    return 0;
 }
 
 static bool set_text(json_t *j, const char *key, const char *value)
@@ -101,24 +110,38 @@ static bool set_workload(json_t *j, const struct allocation *al, const struct id
            set_text(j, service ? "nomad_service" : "nomad_task", name);
 }
 
+/* Nomad recognizes identities for Vault and Consul by the prefixes of their names. */
+static bool set_peer_claims(json_t *j, const struct identity_block *b)
+{
+    const struct vault_access *vault = b->task ? b->task->vault : NULL;
+    const struct consul_access *consul =
+        b->task ? task_consul(b->group, b->task) : b->group->consul;
+    if (vault && has_prefix(b->identity->name, IDENTITY_VAULT))
+        return set_text(j, "vault_role", vault->role) && set_text(j, "vault_namespace", vault->ns);
+    if (consul && has_prefix(b->identity->name, "consul"))
+        return set_text(j, "consul_namespace", consul->ns);
+    return true;
+}
+
 int identity_claims(const struct allocation *al, const struct identity_handle *of,
                     const struct identity_place *at, nsec_t now, json_t **ret, nsec_t *ret_end,
                     struct err *err)
 {
-    const struct identity *i;
+    struct identity_block block = {0};
     struct uuid id;
     if (alloc_client_terminal(al))
         return err_set(err, -EOWNERDEAD, "allocation has ended");
-    int r = find_identity(al, of, &i, err);
+    int r = find_identity(al, of, &block, err);
     if (r < 0)
         return r;
+    const struct identity *i = block.identity;
     uuid_random(&id);
     nsec_t end = i->ttl ? now + i->ttl : 0;
     json_t *j = json_object();
     if (!j || !set_text(j, "iss", at->issuer) || !set_subject(j, al, of, i) ||
         !set_audience(j, &i->audience) || !set_time(j, "iat", now) || !set_time(j, "nbf", now) ||
         !set_time(j, "exp", end) || !set_text(j, "jti", UUID_Z(&id)) || !set_workload(j, al, of) ||
-        (r = identity_add_extra(j, al, of, i, at)) < 0) {
+        !set_peer_claims(j, &block) || (r = identity_add_extra(j, al, of, i, at)) < 0) {
         json_decref(j);
         return r < 0 ? r : -ENOMEM;
     }

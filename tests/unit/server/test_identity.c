@@ -206,9 +206,53 @@ static void a_node_is_let_in_by_what_introduces_it(void **state)
     json_decref(j);
 }
 
+static void check_claim(const struct allocation *al, struct identity_handle of, const char *name,
+                        const char *want)
+{
+    json_t *claims;
+    nsec_t at;
+    assert_int_equal(claims_of(al, of, NULL, &claims, &at, NULL), 0);
+    assert_string_equal(nonull(json_string_value(json_object_get(claims, name))), want);
+    json_decref(claims);
+}
+
+static void identities_for_vault_and_consul_name_their_blocks(void **state)
+{
+    struct fx *f = *state;
+    struct identity for_vault = {.name = "vault_default"}, for_consul = {.name = "consul_default"},
+                    for_service = {.name = "consul-service_api"};
+    struct service service = {.name = "api", .identity = &for_service};
+    struct allocation *al = fx_alloc(f, 1, "web", 1, 0);
+    struct job *j = fx_job(f, "web", 1);
+    struct task_group *g = j->task_groups.items[0];
+    struct task *t = g->tasks.items[0];
+    al->job = j;
+    objs_add(f->a, &t->identities, &for_vault);
+    objs_add(f->a, &t->identities, &for_consul);
+    objs_add(f->a, &t->services, &service);
+    t->vault = &(struct vault_access){.role = "reader", .ns = "eu"};
+    g->consul = &(struct consul_access){.ns = "group"};
+
+    struct identity_handle of = {.identity = "vault_default", .workload = "main"};
+    check_claim(al, of, "vault_role", "reader");
+    check_claim(al, of, "vault_namespace", "eu");
+    check_claim(al, of, "consul_namespace", "");
+    of.identity = "default";
+    check_claim(al, of, "vault_role", "");
+    of.identity = "consul_default";
+    check_claim(al, of, "consul_namespace", "group");
+    t->consul = &(struct consul_access){.ns = "task"};
+    check_claim(al, of, "consul_namespace", "task");
+    of = (struct identity_handle){
+        .identity = "consul-service_api", .workload = "api", .type = WORKLOAD_SERVICE};
+    check_claim(al, of, "consul_namespace", "task");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(identities_for_vault_and_consul_name_their_blocks, fx_setup,
+                                        fx_teardown),
         cmocka_unit_test_setup_teardown(claims_are_nomads, fx_setup, fx_teardown),
         cmocka_unit_test_setup_teardown(a_namespace_adds_claims, fx_setup, fx_teardown),
         cmocka_unit_test_setup_teardown(what_is_not_there_is_not_signed, fx_setup, fx_teardown),
