@@ -84,18 +84,27 @@ static int check_roles(const struct agent_config *c, struct err *err)
     if (!c->server.enabled && c->server.bootstrap_expect)
         return config_refuse(c, &c->server.bootstrap_expect, err,
                              "requires server mode to be enabled");
-    bool asks_consul = c->consul.client_auto_join && agent_config_names(c, "consul");
-    if (!c->server.enabled && !c->client.servers.n && !c->client.server_join.retry_join.n &&
-        !c->client.server_join.start_join.n && !asks_consul)
-        return config_refuse(
-            c, &c->client.servers, err,
-            "is empty: a client without a server in the same agent needs one, or a "
-            "consul block to find it by");
     if (c->server.bootstrap_expect > 1 && c->dev)
         return config_refuse(c, &c->server.bootstrap_expect, err,
                              "= %lld does not go with -dev, whose server is always alone",
                              (long long)c->server.bootstrap_expect);
     return 0;
+}
+
+/* A client that is given no servers depends on Consul to find them. */
+static int check_servers(struct arena *a, struct agent_config *c, struct err *err)
+{
+    if (c->server.enabled || c->client.servers.n || c->client.server_join.retry_join.n ||
+        c->client.server_join.start_join.n)
+        return 0;
+    if (!c->consul.client_auto_join || isempty(c->consul.address))
+        return config_refuse(c, &c->client.servers, err,
+                             "is empty, and the consul block turns off the search for servers");
+    if (agent_config_names(c, "consul"))
+        return 0;
+    return strs_add(a, &c->warnings,
+                    "client.servers is empty: the client looks for servers in the Consul agent "
+                    "of this machine");
 }
 
 static int check_scheduling(const struct agent_config *c, struct err *err)
@@ -329,14 +338,14 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
         c->name = gethostname(host, sizeof(host)) == 0 ? arena_strdup(a, host) : "localhost";
     if ((r = check_log(c, err)) < 0 || (r = config_find_addresses(a, c, err)) < 0 ||
         (r = check_paths(c, err)) < 0 || (r = check_telemetry(c, err)) < 0 ||
-        (r = check_roles(c, err)) < 0 || (r = check_scheduling(c, err)) < 0 ||
-        (r = check_introduction(c, err)) < 0 || (r = check_ports(c, err)) < 0 ||
-        (r = config_check_net(c, err)) < 0 || (r = check_headers(c, err)) < 0 ||
-        (r = check_tls(c, err)) < 0 || (r = check_drivers(c, err)) < 0 ||
-        (r = check_options(a, c)) < 0 || (r = check_sizes(c, err)) < 0 ||
-        (r = check_audit(c, err)) < 0 || (r = check_volumes(c, err)) < 0 ||
-        (r = check_artifact_paths(a, c, err)) < 0 || (r = check_users(a, c, err)) < 0 ||
-        (r = config_check_host(a, c, err)) < 0)
+        (r = check_roles(c, err)) < 0 || (r = check_servers(a, c, err)) < 0 ||
+        (r = check_scheduling(c, err)) < 0 || (r = check_introduction(c, err)) < 0 ||
+        (r = check_ports(c, err)) < 0 || (r = config_check_net(c, err)) < 0 ||
+        (r = check_headers(c, err)) < 0 || (r = check_tls(c, err)) < 0 ||
+        (r = check_drivers(c, err)) < 0 || (r = check_options(a, c)) < 0 ||
+        (r = check_sizes(c, err)) < 0 || (r = check_audit(c, err)) < 0 ||
+        (r = check_volumes(c, err)) < 0 || (r = check_artifact_paths(a, c, err)) < 0 ||
+        (r = check_users(a, c, err)) < 0 || (r = config_check_host(a, c, err)) < 0)
         return r;
     r = check_addresses(a, c, err);
     if (r == 0)

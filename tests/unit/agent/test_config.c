@@ -310,6 +310,7 @@ static void a_missing_file_says_so(void **state)
     assert_string_equal(err.text, "/nonexistent.hcl: No such file or directory");
 }
 
+#define CLIENT_ALONE "data_dir = \"/d\"\nclient {\n enabled = true\n}\n"
 #define SERVER "data_dir = \"/d\"\nserver {\n enabled = true\n}\n"
 
 static void settings_that_contradict_are_refused(void **state)
@@ -328,7 +329,8 @@ static void settings_that_contradict_are_refused(void **state)
         {SERVER "client {\n users {\n per_namespace = true\n dynamic_user_max = 9\n }\n}\n",
          "client.users.dynamic_user_max must be between"},
         {"data_dir = \"/d\"\n", "Must specify either server, client or dev mode"},
-        {"data_dir = \"/d\"\nclient {\n enabled = true\n}\n", "client.servers is empty"},
+        {CLIENT_ALONE "consul {\n client_auto_join = false\n}\n", "client.servers is empty"},
+        {CLIENT_ALONE "consul {\n address = \"\"\n}\n", "client.servers is empty"},
         {"data_dir = \"/d\"\nclient {\n enabled = true\n}\nserver {\n bootstrap_expect = 1\n}\n",
          "server.bootstrap_expect requires server mode"},
         {"data_dir = \"/d\"\nserver {\n enabled = true\n retry_join = [\"provider=aws\"]\n}\n",
@@ -701,9 +703,20 @@ static void the_manual_holds_the_table(void **state)
     assert_true(str_has_suffix(buf_str(&manual), table.p));
 }
 
+static void a_client_without_servers_relies_on_the_local_consul(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct agent_config *c = agent_config_new(a);
+    assert_null(read_text(a, c, CLIENT_ALONE));
+    assert_int_equal(agent_config_finish(a, c, NULL), 0);
+    assert_int_equal(c->warnings.n, 1);
+    assert_non_null(strstr(c->warnings.items[0], "looks for servers in the Consul"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_client_without_servers_relies_on_the_local_consul),
         cmocka_unit_test(a_partial_file_changes_what_it_names_and_nothing_else),
         cmocka_unit_test(a_directory_is_read_in_lexical_order),
         cmocka_unit_test(what_is_wrong_is_refused_with_its_place),
