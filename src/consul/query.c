@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "base/base64.h"
+#include "base/percent.h"
+#include "base/text.h"
 #include "consul/consul.h"
 #include "model/json.h"
 
@@ -78,19 +80,20 @@ static size_t word_length(const char *s, const char *more)
     return n;
 }
 
-static void add_escaped(struct buf *b, struct str s)
+/* Consul redirects a path with empty parts to the one without them, so they are left out. */
+static void add_path(struct buf *b, struct str s)
 {
     for (size_t i = 0; i < s.n; i++)
-        if (is_word(s.p[i], "/_-.~"))
-            buf_addc(b, s.p[i]);
-        else
-            buf_printf(b, "%%%02X", (unsigned char)s.p[i]);
+        if (s.p[i] != '/')
+            percent_encode(b, str_n(s.p + i, 1));
+        else if (!str_has_suffix(buf_str(b), "/"))
+            buf_addc(b, '/');
 }
 
 static void add_param(struct reading *r, const char *name, struct str value)
 {
     buf_printf(&r->params, "&%s=", name);
-    add_escaped(&r->params, value);
+    percent_encode(&r->params, value);
 }
 
 /* "ns=team&partition=x" */
@@ -192,8 +195,6 @@ static int read_text(struct reading *r)
     const struct consul_form *f = r->form;
     const char *s = r->text;
     bool named = has_suffix(f->path, "/");
-    if (!f->name && s[0] == '/' && s[1])
-        s++;
     struct str name = str_n(s, !named    ? 0
                                : f->name ? word_length(s, f->name)
                                          : strcspn(s, f->parts));
@@ -212,7 +213,7 @@ static int read_text(struct reading *r)
     r->q->itself = named && !name.n;
     cleanup_buf struct buf path = {0};
     buf_addz(&path, f->path);
-    add_escaped(&path, name);
+    add_path(&path, name);
     buf_printf(&path, "?stale=%s%s", f->more, nonull(r->params.p));
     r->q->path = path.failed || r->params.failed ? NULL : arena_strdup(r->arena, path.p);
     return r->q->path ? 0 : -ENOMEM;
@@ -255,7 +256,7 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
         return -ENOENT;
     buf_add(ret, q->path, n);
     if (q->itself)
-        add_escaped(ret, str_of(self));
+        add_path(ret, str_of(self));
     buf_addz(ret, q->path + n);
     if (index && !q->polled)
         buf_printf(ret, "&index=%llu&wait=%llds", (unsigned long long)index,
@@ -277,15 +278,25 @@ static const char *text_at(struct val v, const char *key)
     return t.type == VAL_STR ? nonull(t.s.p) : "";
 }
 
+/* Bytes that are not UTF-8 cannot be a JSON string, and become {"Base64": "…"}. */
 static int decode(struct arena *a, struct val *value)
 {
     struct str bytes = str_of("");
     int r = value->type == VAL_NULL  ? 0
             : value->type == VAL_STR ? base64_decode(a, value->s, &bytes)
                                      : -EINVAL;
-    if (r == 0)
+    if (r < 0)
+        return r;
+    if (utf8_bad(bytes) == bytes.n) {
         *value = val_str(bytes.n ? bytes : str_of(""));
-    return r;
+        return 0;
+    }
+    struct val_entry *encoded = arena_new_of(a, struct val_entry);
+    if (!encoded)
+        return -ENOMEM;
+    *encoded = (struct val_entry){str_of("Base64"), *value};
+    *value = val_map_of(encoded, 1);
+    return 0;
 }
 
 static int key_values(const struct consul_query *q unused_arg, struct arena *a, struct val *v)
@@ -391,13 +402,13 @@ int consul_query_answer(const struct consul_query *q, int status, struct str bod
                        status, STR_ARG(body));
     cleanup_arena struct arena *a = arena_new(0);
     struct val v = val_null();
-    int r = !a ? -ENOMEM : none ? 0 : val_from_json(a, body, &v, err);
+    int r = !a ? -ENOMEM : none ? 0 : val_from_json_exact(a, body, &v, err);
     if (r == 0 && q->form->shape)
         r = q->form->shape(q, a, &v);
     if (r == -ENOMEM)
         return r;
     if (r < 0)
         return err_set(err, -EIO, "what Consul answers is not of \"%s\"", q->form->function);
-    val_to_json(v, ret, 0);
+    val_to_json(v, ret, JSONF_EXACT);
     return ret->failed ? -ENOMEM : 0;
 }

@@ -30,7 +30,8 @@ int consul_query_read(struct arena *a, const struct strs *words, struct consul_q
 int consul_query_path(const struct consul_query *q, const char *self, uint64_t index, nsec_t wait,
                       struct buf *ret);
 /* Consul's answer as JSON: a key's text, else lists and objects as Consul has them, with the values
- * of keys decoded, services and nodes sorted. "null": there is none of that name. -EIO: it refuses,
- * or makes no sense. -ENOMEM. */
+ * of keys decoded, services and nodes sorted. A value that is not UTF-8 is {"Base64": "…"}.
+ * "null": there is none of that name. Read it with val_from_json_exact(). -EIO: it refuses, or
+ * makes no sense. -ENOMEM. */
 int consul_query_answer(const struct consul_query *q, int status, struct str body, struct buf *ret,
                         struct err *err);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/base64.h"
 #include "base/number.h"
 #include "template/fn_time.h"
 
@@ -37,6 +38,28 @@ static int fn_time(const struct call *c, struct any *ret)
     return ret->type ? 0 : -ENOMEM;
 }
 
+static int fn_number_int(const struct call *c, struct any *ret)
+{
+    *ret = any_int64(0);
+    return parse_i64(c->args[0].s, &ret->i) < 0 ? call_fail(c, "not a 64-bit integer") : 0;
+}
+
+static int fn_number_float(const struct call *c, struct any *ret)
+{
+    *ret = any_float(0);
+    return parse_double(c->args[0].s, &ret->d) < 0 ? call_fail(c, "value out of range") : 0;
+}
+
+static int fn_number_text(const struct call *c, struct any *ret)
+{
+    *ret = any_str(c->args[0].s);
+    return 0;
+}
+
+static const struct function number_methods[] = {{"Float64", "", fn_number_float},
+                                                 {"Int64", "", fn_number_int},
+                                                 {"String", "", fn_number_text},
+                                                 {0}};
 static const struct function tags_methods[] = {{"Contains", "s", fn_contains}, {0}};
 static const struct function nano_methods[] = {{"Time", "", fn_time}, {0}};
 
@@ -46,7 +69,8 @@ const struct any_type answer_type_tags = {.name = "dependency.ServiceTags",
                                           .methods = tags_methods};
 const struct any_type answer_type_nano = {
     .name = "dependency.nanoTime", .kind = ANY_INT64, .methods = nano_methods, .text = nano_text};
-const struct any_type answer_type_number = {.name = "json.Number", .kind = ANY_STRING};
+const struct any_type answer_type_number = {
+    .name = "json.Number", .kind = ANY_STRING, .methods = number_methods};
 
 /* ---- lists and maps ---- */
 
@@ -54,6 +78,13 @@ static int by_text(const void *x, const void *y)
 {
     const struct any *a = x, *b = y;
     return str_cmp(a->s, b->s);
+}
+
+int answer_text(struct arena *a, struct val v, struct any *ret)
+{
+    const struct val encoded = answer_at(v, "Base64");
+    *ret = any_str(v.type == VAL_STR ? v.s : str_of(""));
+    return encoded.type == VAL_STR ? base64_decode(a, encoded.s, &ret->s) : 0;
 }
 
 int answer_texts(struct arena *a, struct val v, const struct any_type *type, struct any *ret)
@@ -129,11 +160,6 @@ static int data(struct arena *a, struct val v, int depth, struct any *ret)
     return z ? 0 : -ENOMEM;
 }
 
-int answer_data(struct arena *a, struct val v, struct any *ret)
-{
-    return data(a, v, 0, ret);
-}
-
 /* ---- structs ---- */
 
 static const struct val *one_path(struct val v, struct str path, struct val *scratch)
@@ -166,19 +192,35 @@ static struct val at_path(struct val v, struct str path)
     return val_null();
 }
 
+struct val answer_at(struct val v, const char *path)
+{
+    return at_path(v, str_of(path));
+}
+
+static int time_field(struct arena *a, struct val v, struct any *ret)
+{
+    struct any_time t;
+    (void)time_read(a, str_of(TIME_RFC3339), v.type == VAL_STR ? v.s : str_of(""), "UTC", &t);
+    *ret = time_value(a, t);
+    return ret->type ? 0 : -ENOMEM;
+}
+
 static int field(struct arena *a, char letter, struct val v, struct any *ret)
 {
     int64_t i = v.type == VAL_INT ? v.i : 0;
     switch (letter) {
     case 's':
-        *ret = any_str(v.type == VAL_STR ? v.s : str_of(""));
-        return 0;
+        return answer_text(a, v, ret);
     case 'i':
         *ret = any_int(i);
         return 0;
     case 'u':
         *ret = any_uint64((uint64_t)i);
+        if (v.type == VAL_NUM && v.exact)
+            (void)parse_u64(str_of(v.exact), &ret->u);
         return 0;
+    case 'D':
+        return time_field(a, v, ret);
     case 't':
         *ret = (struct any){.type = &answer_type_nano, .i = i};
         return 0;
@@ -188,11 +230,16 @@ static int field(struct arena *a, char letter, struct val v, struct any *ret)
     case 'T':
         return answer_tags(a, v, ret);
     case 'S':
-        return answer_texts(a, v, &any_type_strings, ret);
+        *ret = any_zero(&any_type_strings);
+        return v.type == VAL_LIST ? answer_texts(a, v, &any_type_strings, ret) : 0;
     case 'm':
         return text_map(a, v, ret);
     case 'n':
-        return answer_data(a, v, ret);
+        *ret = any_zero(&any_type_map);
+        return v.type == VAL_MAP && v.map.n ? data(a, v, 0, ret) : 0;
+    case '-':
+        *ret = any_nil();
+        return 0;
     default:
         return any_from_val(a, v, ANY_WHOLE_INTS, ret);
     }
@@ -202,7 +249,7 @@ int answer_struct(struct arena *a, const struct answer_shape *s, struct val v, s
 {
     struct any fields[FIELDS_MAX];
     size_t n = 0;
-    *ret = any_nil();
+    *ret = any_zero(s->type);
     if (v.type != VAL_MAP)
         return 0;
     for (; s->type->fields[n]; n++) {

@@ -6,13 +6,13 @@
 struct answer_shape {
     const struct any_type *type;
     /* A field of the type each, in order: a letter, a blank and where it is in the JSON: "s
-     * Service.Address". s text   i int   u uint64   b bool   t nanoseconds   T tags, in order S
-     * list of texts   m map of texts   j anything   n anything, numbers as Vault's client has them
-     * "a|b": b where there is no a. */
+     * Service.Address". s text   i int   u uint64   b bool   t nanoseconds   D time in RFC 3339
+     * T tags, in order   S list of texts   m map of texts   j anything   n Vault's data
+     * - nil, for the caller to replace   "a|b": b where there is no a. */
     const char *const *from;
 };
 
-/* nil where v is no object. -ENOMEM. */
+/* The type's zero value or a nil pointer where v is no object. -ENOMEM. */
 int answer_struct(struct arena *a, const struct answer_shape *s, struct val v, struct any *ret);
 /* A list of them, in the order of the texts of the first `n_order` fields named. `list` is its
  * type. */
@@ -22,8 +22,11 @@ int answer_list(struct arena *a, const struct answer_shape *s, const struct any_
 void answer_sort(struct any list, const char *by, const char *then);
 int answer_tags(struct arena *a, struct val v, struct any *ret);
 int answer_texts(struct arena *a, struct val v, const struct any_type *type, struct any *ret);
-/* Any JSON below Vault's "data": numbers are json.Number, a text. */
-int answer_data(struct arena *a, struct val v, struct any *ret);
+/* Reads a string, or bytes that are not UTF-8 and therefore come as {"Base64": "…"}. Anything else
+ * is "". Returns -ENOMEM or -EINVAL. */
+int answer_text(struct arena *a, struct val v, struct any *ret);
+/* Returns the value at a path such as "Service.Weights", or null. */
+struct val answer_at(struct val v, const char *path);
 
 struct str answer_trim(struct str s, char c); /* at both ends */
 /* "a|b|c" behind the last `mark`, which is cut from *s; empty: there is none. */

@@ -6,12 +6,14 @@
 #include "template/fn_number.h"
 #include "template/fn_text.h"
 
-static const struct any_type pairs_of_top = {.name = "map[string]map[string]*dependency.KeyPair",
+static const struct any_type pairs_of_key = {.name = "map[string]*dependency.KeyPair",
                                              .kind = ANY_MAP,
-                                             .key = &any_type_string},
-                             pairs_of_key = {.name = "map[string]*dependency.KeyPair",
+                                             .key = &any_type_string,
+                                             .elem = &any_type_pointer},
+                             pairs_of_top = {.name = "map[string]map[string]*dependency.KeyPair",
                                              .kind = ANY_MAP,
-                                             .key = &any_type_string},
+                                             .key = &any_type_string,
+                                             .elem = &pairs_of_key},
                              by_text = {.name = "map[string][]interface {}",
                                         .kind = ANY_MAP,
                                         .key = &any_type_string,

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "template/answer.h"
+#include "template/fn_text.h"
 
 /* ---- types ---- */
 
@@ -19,15 +20,21 @@ static const char *const service_from[] = {"s Node.Node",
                                            "m Node.Meta",
                                            "m Service.Meta",
                                            "s Service.Address|Node.Address",
-                                           "j Service.TaggedAddresses",
+                                           "- Service.TaggedAddresses",
                                            "s Service.ID",
                                            "s Service.Service",
                                            "T Service.Tags",
-                                           "j Checks",
+                                           "- Checks",
                                            "s Status",
                                            "i Service.Port",
-                                           "j Service.Weights"};
-enum { SERVICE_TAGS = 10, SERVICE_STATUS = 12 };
+                                           "- Service.Weights"};
+enum {
+    SERVICE_ADDRESSES = 7,
+    SERVICE_TAGS = 10,
+    SERVICE_CHECKS,
+    SERVICE_STATUS,
+    SERVICE_WEIGHTS = 14,
+};
 static const struct any_type service_type = {.name = "*dependency.HealthService",
                                              .kind = ANY_STRUCT,
                                              .pointer = true,
@@ -35,6 +42,45 @@ static const struct any_type service_type = {.name = "*dependency.HealthService"
 static const struct any_type services_type = {
     .name = "[]*dependency.HealthService", .kind = ANY_LIST, .elem = &service_type};
 static const struct answer_shape service_shape = {&service_type, service_from};
+
+static const char *const address_fields[] = {"Address", "Port", NULL};
+static const char *const address_from[] = {"s Address", "i Port"};
+static const struct any address_zero[] = {{.type = &any_type_string, .s = {"", 0}},
+                                          {.type = &any_type_int}};
+static const struct any_type address_type = {.name = "api.ServiceAddress",
+                                             .kind = ANY_STRUCT,
+                                             .fields = address_fields,
+                                             .zero = address_zero};
+static const struct any_type addresses_type = {.name = "map[string]api.ServiceAddress",
+                                               .kind = ANY_MAP,
+                                               .key = &any_type_string,
+                                               .elem = &address_type};
+static const struct answer_shape address_shape = {&address_type, address_from};
+
+static const char *const weights_fields[] = {"Passing", "Warning", NULL};
+static const char *const weights_from[] = {"i Passing", "i Warning"};
+static const struct any weights_zero[] = {{.type = &any_type_int}, {.type = &any_type_int}};
+static const struct any_type weights_type = {
+    .name = "api.AgentWeights", .kind = ANY_STRUCT, .fields = weights_fields, .zero = weights_zero};
+static const struct answer_shape weights_shape = {&weights_type, weights_from};
+
+static const char *const check_fields[] = {
+    "Node",        "CheckID",     "Name",        "Status",      "Notes",       "Output",
+    "ServiceID",   "ServiceName", "ServiceTags", "Type",        "Namespace",   "Partition",
+    "ExposedPort", "PeerName",    "Definition",  "CreateIndex", "ModifyIndex", NULL};
+static const char *const check_from[] = {
+    "s Node",        "s CheckID",    "s Name",        "s Status",      "s Notes",
+    "s Output",      "s ServiceID",  "s ServiceName", "S ServiceTags", "s Type",
+    "s Namespace",   "s Partition",  "i ExposedPort", "s PeerName",    "j Definition",
+    "u CreateIndex", "u ModifyIndex"};
+static const struct any_type check_type = {
+    .name = "*api.HealthCheck", .kind = ANY_STRUCT, .pointer = true, .fields = check_fields};
+static function_cb fn_aggregated_status;
+static const struct function checks_methods[] = {{"AggregatedStatus", "", fn_aggregated_status},
+                                                 {0}};
+static const struct any_type checks_type = {
+    .name = "api.HealthChecks", .kind = ANY_LIST, .elem = &check_type, .methods = checks_methods};
+static const struct answer_shape check_shape = {&check_type, check_from};
 
 static const char *const snippet_fields[] = {"Name", "Tags", NULL};
 static const struct any_type snippet_type = {.name = "*dependency.CatalogSnippet",
@@ -75,21 +121,59 @@ static const struct any_type detail_type = {.name = "*dependency.CatalogNode",
 /* ---- service ---- */
 
 /* The worst of the checks. */
-static const char *status_of(struct val checks)
+static struct any status_of(struct any checks)
 {
     static const char *const states[] = {"passing", "warning", "critical", "maintenance"};
     size_t worst = 0;
-    for (size_t i = 0; checks.type == VAL_LIST && i < checks.list.n; i++) {
-        const struct val *id = val_get(checks.list.items[i], str_of("CheckID"));
-        const struct val *status = val_get(checks.list.items[i], str_of("Status"));
-        bool maintenance =
-            id && id->type == VAL_STR &&
-            (str_eqz(id->s, "_node_maintenance") || str_has_prefix(id->s, "_service_maintenance:"));
+    for (size_t i = 0; i < checks.list.n; i++) {
+        const struct any *id = any_field(checks.list.items[i], "CheckID");
+        const struct any *status = any_field(checks.list.items[i], "Status");
+        bool maintenance = id && (str_eqz(id->s, "_node_maintenance") ||
+                                  str_has_prefix(id->s, "_service_maintenance:"));
         for (size_t k = 1; k < ARRAY_LEN(states); k++)
-            if (maintenance || (status && status->type == VAL_STR && str_eqz(status->s, states[k])))
-                worst = MAX(worst, maintenance ? ARRAY_LEN(states) - 1 : k);
+            if (maintenance || (status && str_eqz(status->s, states[k])))
+                worst = MAX(worst, k);
     }
-    return states[worst];
+    return any_strz(states[worst]);
+}
+
+static int fn_aggregated_status(const struct call *c, struct any *ret)
+{
+    *ret = status_of(c->args[0]);
+    return 0;
+}
+
+static int tagged_addresses(struct arena *a, struct val v, struct any *ret)
+{
+    *ret = v.type == VAL_MAP ? any_map_new(a, &addresses_type) : any_zero(&addresses_type);
+    int r = ret->type ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && v.type == VAL_MAP && i < v.map.n; i++) {
+        struct any address;
+        r = answer_struct(a, &address_shape, v.map.entries[i].value, &address);
+        if (r == 0)
+            r = any_set(a, *ret, any_str(v.map.entries[i].key), address);
+    }
+    return r;
+}
+
+/* Sets the fields of a service that have types of their own, and its status. */
+static int complete_service(struct arena *a, struct val entry, struct any *fields)
+{
+    int r = answer_list(a, &check_shape, &checks_type, answer_at(entry, "Checks"),
+                        &fields[SERVICE_CHECKS]);
+    if (r < 0)
+        return r;
+    fields[SERVICE_STATUS] = status_of(fields[SERVICE_CHECKS]);
+    r = tagged_addresses(a, answer_at(entry, "Service.TaggedAddresses"),
+                         &fields[SERVICE_ADDRESSES]);
+    return r < 0 ? r
+                 : answer_struct(a, &weights_shape, answer_at(entry, "Service.Weights"),
+                                 &fields[SERVICE_WEIGHTS]);
+}
+
+static int join_arguments(const struct call *c, const char *separator, struct any *ret)
+{
+    return text_join(c, any_list_of(&any_type_strings, c->args, c->n), str_of(separator), ret);
 }
 
 struct query {
@@ -100,10 +184,11 @@ struct query {
 /* "tag.name?ns=x@dc~near|passing,warning"; what is behind the "|" may be an argument of its own. */
 static int parse_query(const struct call *c, struct query *ret)
 {
-    struct str s = c->args[0].s;
-    const char *ask =
-        c->n > 1 ? arena_printf(c->arena, STR_FMT "|" STR_FMT, STR_ARG(s), STR_ARG(c->args[1].s))
-                 : call_strz(c, s);
+    struct any joined;
+    int r = join_arguments(c, "|", &joined);
+    if (r < 0)
+        return r;
+    const char *ask = call_strz(c, joined.s);
     if (!ask)
         return -ENOMEM;
     struct str rest = str_of(ask);
@@ -112,7 +197,7 @@ static int parse_query(const struct call *c, struct query *ret)
     struct str name = str_n(ask, strcspn(ask, "?@~|")), tag = name;
     struct str bare = answer_cut(&tag, '.');
     bool tagged = tag.n < name.n;
-    if (!name.n || (tagged && !bare.n))
+    if (!name.n || (tagged && !bare.n) || c->n > 2)
         return call_fail(c, "health.service: invalid format: \"%s\"", ask);
     ret->tag = tagged ? tag : str_of("");
     ret->near = strchr(ask, '~') != NULL;
@@ -159,13 +244,13 @@ static int fn_service(const struct call *c, struct any *ret)
     struct any *items = (struct any *)ret->list.items;
     size_t n = 0;
     for (size_t i = 0; r == 0 && i < ret->list.n; i++) {
-        const struct val *checks = val_get(v.list.items[i], str_of("Checks"));
-        const char *status = status_of(checks ? *checks : val_null());
         struct any *fields = (struct any *)items[i].fields;
-        if (!fields || !accepts(q.filter, status) || !has_tag(fields[SERVICE_TAGS], q.tag))
+        if (!fields)
             continue;
-        fields[SERVICE_STATUS] = any_strz(status);
-        items[n++] = items[i];
+        r = complete_service(c->arena, v.list.items[i], fields);
+        if (r == 0 && accepts(q.filter, fields[SERVICE_STATUS].s.p) &&
+            has_tag(fields[SERVICE_TAGS], q.tag))
+            items[n++] = items[i];
     }
     ret->list.n = n;
     if (r == 0 && !q.near)
@@ -175,10 +260,12 @@ static int fn_service(const struct call *c, struct any *ret)
 
 /* ---- the catalog ---- */
 
+/* The arguments together form the query. */
 static int ask(const struct call *c, struct val *ret)
 {
-    struct str words[2] = {c->n ? c->args[0].s : str_of("")};
-    return call_answer(c, c->name, words, words[0].n > 0, ret);
+    struct any query;
+    int r = join_arguments(c, "", &query);
+    return r < 0 ? r : call_answer(c, c->name, &query.s, query.s.n > 0, ret);
 }
 
 /* The answer is a map of names to tags. */
@@ -187,8 +274,11 @@ static int fn_services(const struct call *c, struct any *ret)
     struct val v;
     *ret = any_list_of(&snippets_type, NULL, 0);
     int r = ask(c, &v);
-    if (r <= 0 || v.type != VAL_MAP)
-        return MIN(r, 0);
+    if (r <= 0)
+        return r;
+    *ret = any_zero(&snippets_type);
+    if (v.type != VAL_MAP || !v.map.n)
+        return 0;
     struct any *items = arena_array(c->arena, struct any, v.map.n + 1);
     r = items ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < v.map.n; i++) {
@@ -211,7 +301,10 @@ static int fn_nodes(const struct call *c, struct any *ret)
     if (r <= 0)
         return r;
     r = answer_list(c->arena, &node_shape, &nodes_type, v, ret);
-    if (r == 0 && !(c->n && memchr(c->args[0].s.p, '~', c->args[0].s.n)))
+    bool near = false;
+    for (size_t i = 0; i < c->n; i++)
+        near |= text_find(c->args[i].s, str_of("~"), 0) != SIZE_MAX;
+    if (r == 0 && !near)
         answer_sort(*ret, "Node", "Address");
     return r;
 }
@@ -237,28 +330,25 @@ static int fn_node(const struct call *c, struct any *ret)
     if (r <= 0)
         return r;
     struct any *fields = arena_array(c->arena, struct any, 2);
-    const struct val *node = val_get(v, str_of("Node"));
-    const struct val *services = val_get(v, str_of("Services"));
-    r = fields ? answer_struct(c->arena, &node_shape, node ? *node : val_null(), &fields[0])
-               : -ENOMEM;
-    if (r == 0)
-        r = own_services(c->arena, services ? *services : val_null(), &fields[1]);
-    if (r == 0 && !fields[0].type)
-        fields[0].type = &any_type_pointer;
+    if (!fields)
+        return -ENOMEM;
+    fields[1] = any_zero(&owns_type);
+    r = answer_struct(c->arena, &node_shape, answer_at(v, "Node"), &fields[0]);
+    if (r == 0 && v.type == VAL_MAP)
+        r = own_services(c->arena, answer_at(v, "Services"), &fields[1]);
     *ret = (struct any){.type = &detail_type, .fields = fields};
     return r;
 }
 
-/* "datacenters true" leaves out those that do not answer. */
+/* The argument is ignored: datacenters that do not answer are always listed. */
 static int fn_datacenters(const struct call *c, struct any *ret)
 {
-    struct str word = str_of("true");
     struct val v;
     *ret = any_list_of(&any_type_strings, NULL, 0);
     if (c->n > 1)
         return call_fail(c, "datacenters: wrong number of arguments, expected 0 or 1, but got %zu",
                          c->n);
-    int r = call_answer(c, "datacenters", &word, c->n && c->args[0].b, &v);
+    int r = call_answer(c, "datacenters", NULL, 0, &v);
     if (r <= 0)
         return r;
     r = answer_tags(c->arena, v, ret);

@@ -15,9 +15,11 @@ static const struct any_type pairs_type = {
     .name = "[]*dependency.KeyPair", .kind = ANY_LIST, .elem = &pair_type};
 static const struct answer_shape pair_shape = {&pair_type, pair_from};
 
+/* A slash without a name behind it stays, because it names the root. */
 static struct str without_slash(struct str s)
 {
-    return s.n && *s.p == '/' ? str_n(s.p + 1, s.n - 1) : s;
+    const bool has_name = s.n > 1 && s.p[1] != '?' && s.p[1] != '@';
+    return has_name && *s.p == '/' ? str_n(s.p + 1, s.n - 1) : s;
 }
 
 static int fn_key(const struct call *c, struct any *ret)
@@ -31,10 +33,10 @@ static int fn_key(const struct call *c, struct any *ret)
         return r;
     if (exists)
         *ret = any_bool(v.type != VAL_NULL);
-    else if (v.type == VAL_STR && (v.s.n || c->n == 1))
-        *ret = any_str(v.s);
-    else if (c->n == 1)
-        return call_wait(c, "key", &key, 1); /* for a key that is not there */
+    else if (v.type == VAL_NULL)
+        return c->n == 1 ? call_wait(c, "key", &key, 1) : 0;
+    else if (v.type != VAL_STR || v.s.n)
+        return answer_text(c->arena, v, ret);
     return 0;
 }
 

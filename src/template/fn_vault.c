@@ -3,22 +3,20 @@
 #include <errno.h>
 
 #include "template/answer.h"
-
-enum { WORDS_MAX = 64 };
+#include "template/fn_text.h"
 
 /* ---- types ---- */
 
 static const char *const auth_fields[] = {"ClientToken",   "Accessor",  "Policies", "Metadata",
                                           "LeaseDuration", "Renewable", NULL};
-static const char *const auth_from[] = {"s client_token", "s accessor",       "S policies",
-                                        "m metadata",     "i lease_duration", "b renewable"};
+static const char *const auth_from[] = {"s ClientToken", "s Accessor",      "S Policies",
+                                        "m Metadata",    "i LeaseDuration", "b Renewable"};
 static const struct any_type auth_type = {
     .name = "*dependency.SecretAuth", .kind = ANY_STRUCT, .pointer = true, .fields = auth_fields};
 static const struct answer_shape auth_shape = {&auth_type, auth_from};
 
 static const char *const wrap_fields[] = {"Token", "TTL", "CreationTime", "WrappedAccessor", NULL};
-static const char *const wrap_from[] = {"s token", "i ttl", "s creation_time",
-                                        "s wrapped_accessor"};
+static const char *const wrap_from[] = {"s Token", "i TTL", "D CreationTime", "s WrappedAccessor"};
 static const struct any_type wrap_type = {.name = "*dependency.SecretWrapInfo",
                                           .kind = ANY_STRUCT,
                                           .pointer = true,
@@ -29,22 +27,15 @@ enum { SECRET_AUTH = 6, SECRET_WRAP };
 static const char *const secret_fields[] = {"RequestID", "LeaseID",  "LeaseDuration",
                                             "Renewable", "Data",     "Warnings",
                                             "Auth",      "WrapInfo", NULL};
-static const char *const secret_from[] = {"s request_id|RequestID",
-                                          "s lease_id|LeaseID",
-                                          "i lease_duration|LeaseDuration",
-                                          "b renewable|Renewable",
-                                          "n data|Data",
-                                          "S warnings|Warnings",
-                                          "j auth",
-                                          "j wrap_info"};
+static const char *const secret_from[] = {"s RequestID", "s LeaseID", "i LeaseDuration",
+                                          "b Renewable", "n Data",    "S Warnings",
+                                          "- Auth",      "- WrapInfo"};
 static const struct any_type secret_type = {
     .name = "*dependency.Secret", .kind = ANY_STRUCT, .pointer = true, .fields = secret_fields};
 static const struct answer_shape secret_shape = {&secret_type, secret_from};
 
 static const char *const cert_fields[] = {"Cert", "Key", "CA", "CAChain", NULL};
-static const char *const cert_from[] = {
-    "s data.certificate|Data.certificate|Cert", "s data.private_key|Data.private_key|Key",
-    "s data.issuing_ca|Data.issuing_ca|CA", "S data.ca_chain|Data.ca_chain|CAChain"};
+static const char *const cert_from[] = {"s Cert", "s Key", "s CA", "S CAChain"};
 
 static int fn_self(const struct call *c, struct any *ret)
 {
@@ -52,45 +43,79 @@ static int fn_self(const struct call *c, struct any *ret)
     return 0;
 }
 
-static const struct function cert_methods[] = {{"Data", "", fn_self}, {0}};
+static int fn_chain_contains(const struct call *c, struct any *ret)
+{
+    const struct any args[] = {*any_field(c->args[0], "CAChain"), c->args[1]};
+    return call_function(c, "in", args, ARRAY_LEN(args), ret);
+}
+
+static const struct function cert_methods[] = {
+    {"CaChainContains", "s", fn_chain_contains}, {"Data", "", fn_self}, {0}};
 static const struct any_type cert_type = {.name = "dependency.PemEncoded",
                                           .kind = ANY_STRUCT,
                                           .fields = cert_fields,
                                           .methods = cert_methods};
 static const struct answer_shape cert_shape = {&cert_type, cert_from};
 
-/* ---- functions ---- */
+/* ---- arguments ---- */
 
-/* A path, then k=v to write. 1: *ret is the answer. */
+static struct str secret_path(const struct call *c)
+{
+    return answer_trim(text_trim(c->args[0].s), '/');
+}
+
+/* Reads the "key=value" arguments into a map, which sorts them and keeps the last value of a key.
+ * Calls that write the same values thus share one request, however they spell them. */
+static int read_pairs(const struct call *c, struct any *ret)
+{
+    *ret = any_map_new(c->arena, &any_type_texts);
+    int r = ret->type ? 0 : -ENOMEM;
+    for (size_t i = 1; r == 0 && i < c->n; i++) {
+        const struct str s = c->args[i].s;
+        if (!s.n)
+            continue;
+        const size_t n = text_find(s, str_of("="), 0);
+        if (n == SIZE_MAX)
+            return call_fail(c, "not k=v pair \"" STR_FMT "\"", STR_ARG(s));
+        r = any_set(c->arena, *ret, any_str(text_trim(str_n(s.p, n))),
+                    any_str(text_trim(str_n(s.p + n + 1, s.n - n - 1))));
+    }
+    return r;
+}
+
+/* Returns 1 if *ret is the answer for the call's path and pairs. */
 static int ask(const struct call *c, struct val *ret)
 {
-    struct str words[WORDS_MAX];
-    size_t n = 1;
-    words[0] = answer_trim(answer_trim(c->args[0].s, ' '), '/');
-    if (!words[0].n)
+    struct any pairs;
+    if (!secret_path(c).n)
         return call_fail(c, "vault.read: invalid format: \"\"");
-    for (size_t i = 1; i < c->n; i++) {
-        struct str s = c->args[i].s;
-        if (s.n && !memchr(s.p, '=', s.n))
-            return call_fail(c, "not k=v pair \"" STR_FMT "\"", STR_ARG(s));
-        if (n == WORDS_MAX)
-            return call_fail(c, "more than %d values", WORDS_MAX - 1);
-        if (s.n)
-            words[n++] = s;
+    int r = read_pairs(c, &pairs);
+    if (r < 0)
+        return r;
+    struct str *words = arena_array(c->arena, struct str, c->n);
+    size_t n = 0;
+    if (!words)
+        return -ENOMEM;
+    words[n++] = secret_path(c);
+    for (size_t i = 0; i < any_len(pairs); i++) {
+        const struct any_entry *e = &pairs.map->entries[i];
+        cleanup_buf struct buf b = {0};
+        struct any word;
+        buf_add_str(&b, e->key.s);
+        buf_addc(&b, '=');
+        buf_add_str(&b, e->value.s);
+        r = call_text(c, &b, &word);
+        if (r < 0)
+            return r;
+        words[n++] = word.s;
     }
-    int r = call_answer(c, c->name, words, n, ret);
+    if (n == 1 && c->n > 1 && streq(c->name, "secret")) /* This writes without values. */
+        words[n++] = str_of("");
+    r = call_answer(c, c->name, words, n, ret);
     return r == 1 && ret->type == VAL_NULL ? call_wait(c, c->name, words, n) : r;
 }
 
-static int add_part(struct arena *a, const struct answer_shape *s, struct val v, const char *name,
-                    struct any *field)
-{
-    const struct val *from = val_get(v, str_of(name));
-    int r = answer_struct(a, s, from ? *from : val_null(), field);
-    if (r == 0 && !field->type)
-        field->type = &any_type_pointer;
-    return r;
-}
+/* ---- functions ---- */
 
 static int fn_secret(const struct call *c, struct any *ret)
 {
@@ -98,53 +123,38 @@ static int fn_secret(const struct call *c, struct any *ret)
     int r = c->n ? ask(c, &v) : 0;
     if (r <= 0)
         return r;
+    *ret = any_zero(&secret_type);
+    if (v.type != VAL_MAP || !v.map.n)
+        return 0;
     r = answer_struct(c->arena, &secret_shape, v, ret);
-    if (r < 0 || !ret->type)
-        return r;
     struct any *fields = (struct any *)ret->fields;
-    r = add_part(c->arena, &auth_shape, v, "auth", &fields[SECRET_AUTH]);
-    return r < 0 ? r : add_part(c->arena, &wrap_shape, v, "wrap_info", &fields[SECRET_WRAP]);
-}
-
-/* A list, or Vault's answer with one. */
-static int fn_secrets(const struct call *c, struct any *ret)
-{
-    struct str path = answer_trim(answer_trim(c->args[0].s, ' '), '/');
-    struct val v;
-    *ret = (struct any){.type = &any_type_strings};
-    int r = path.n ? call_answer(c, "secrets", &path, 1, &v) : 0;
-    if (r <= 0)
-        return r;
-    const struct val *data = val_get(v, str_of("data"));
-    const struct val *keys = data ? val_get(*data, str_of("keys")) : NULL;
-    r = answer_tags(c->arena, keys ? *keys : v, ret);
-    ret->type = &any_type_strings;
+    if (r == 0)
+        r = answer_struct(c->arena, &auth_shape, answer_at(v, "Auth"), &fields[SECRET_AUTH]);
+    if (r == 0)
+        r = answer_struct(c->arena, &wrap_shape, answer_at(v, "WrapInfo"), &fields[SECRET_WRAP]);
     return r;
 }
 
-/* A PEM block ends with its line. */
-static int end_line(const struct call *c, struct any *text)
+static int fn_secrets(const struct call *c, struct any *ret)
 {
-    if (!any_is_text(*text) || !text->s.n || text->s.p[text->s.n - 1] == '\n')
+    const struct str path = secret_path(c);
+    struct val v;
+    *ret = any_zero(&any_type_strings);
+    if (!c->args[0].s.n)
         return 0;
-    const char *z = arena_printf(c->arena, STR_FMT "\n", STR_ARG(text->s));
-    *text = any_strz(z);
-    return z ? 0 : -ENOMEM;
+    if (!path.n)
+        return call_fail(c, "vault.list: invalid format: \"\"");
+    int r = call_answer(c, "secrets", &path, 1, &v);
+    if (r <= 0 || v.type != VAL_LIST || !v.list.n)
+        return MIN(r, 0);
+    return answer_texts(c->arena, v, &any_type_strings, ret);
 }
 
 static int fn_pki_cert(const struct call *c, struct any *ret)
 {
     struct val v;
     int r = c->n ? ask(c, &v) : 0;
-    if (r <= 0)
-        return r;
-    r = answer_struct(c->arena, &cert_shape, v, ret);
-    struct any *fields = (struct any *)ret->fields;
-    for (size_t i = 0; r == 0 && ret->type && i < 3; i++)
-        r = end_line(c, &fields[i]);
-    for (size_t i = 0; r == 0 && ret->type && i < fields[3].list.n; i++)
-        r = end_line(c, (struct any *)&fields[3].list.items[i]);
-    return r;
+    return r <= 0 ? r : answer_struct(c->arena, &cert_shape, v, ret);
 }
 
 const struct function fn_vault[] = {

@@ -2,6 +2,7 @@
 /* Errors without secrets. */
 #include <errno.h>
 
+#include "template/answer.h"
 #include "template/format.h"
 #include "template/run.h"
 
@@ -36,12 +37,15 @@ static void redact_answers(const struct template_world *w, struct err *err)
 {
     for (size_t i = 0; w->answers.type == VAL_MAP && i < w->answers.map.n; i++) {
         const struct val_entry *e = &w->answers.map.entries[i];
-        const struct val *items = val_get(e->value, str_of("Items"));
-        const struct val *data = val_get(e->value, str_of("Data"));
         if (str_has_prefix(e->key, "nomadVar "))
-            redact_value(err, items ? *items : val_null());
-        else if (str_has_prefix(e->key, "secret ") || str_has_prefix(e->key, "pkiCert "))
-            redact_value(err, data ? *data : e->value);
+            redact_value(err, answer_at(e->value, "Items"));
+        if (str_has_prefix(e->key, "pkiCert "))
+            redact_value(err, e->value);
+        if (!str_has_prefix(e->key, "secret "))
+            continue;
+        redact_value(err, answer_at(e->value, "Data"));
+        redact_value(err, answer_at(e->value, "Auth.ClientToken"));
+        redact_value(err, answer_at(e->value, "WrapInfo.Token"));
     }
 }
 

@@ -17,10 +17,10 @@
  *   key K                           a text (also keyExists, keyOrDefault)
  *   ls PREFIX, tree PREFIX          /v1/kv/PREFIX?recurse, values decoded (also safeLs, safeTree)
  *   service [TAG.]NAME…[|STATES]    /v1/health/service/NAME
- *   services, nodes, node [NAME], datacenters [true]    /v1/catalog/…
- *   secret PATH [K=V …]             Vault's answer (`data`, `lease_id` …)
- *   secrets PATH                    a list of names, or Vault's answer with them
- *   pkiCert PATH [K=V …]            Cert, Key, CA, CAChain; or Vault's answer
+ *   services, nodes, node [NAME], datacenters    /v1/catalog/…
+ *   secret PATH [K=V …]             see vault_show_secret(); the pair "" writes without values
+ *   secrets PATH                    a sorted list of names
+ *   pkiCert PATH [K=V …]            Cert, Key, CA, CAChain
  *   file PATH                       its bytes
  *   sockaddr EXPRESSION             a text, as go-sockaddr gives it */
 #pragma once

@@ -1,14 +1,120 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vault/ask.h"
 
-#include <curl/curl.h>
+#include <ctype.h>
 #include <errno.h>
 
 #include "base/name.h"
+#include "base/percent.h"
 #include "model/json.h"
 
-const struct vault_ask vault_ask_renew_token = {"POST", "/v1/auth/token/renew-self", {"{}", 2}},
-                       vault_ask_revoke_token = {"POST", "/v1/auth/token/revoke-self", {"{}", 2}};
+const struct vault_ask vault_ask_renew_token = {
+    .method = "POST", .path = "/v1/auth/token/renew-self", .body = {"{}", 2}};
+const struct vault_ask vault_ask_revoke_token = {
+    .method = "POST", .path = "/v1/auth/token/revoke-self", .body = {"{}", 2}};
+
+/* ---- paths ---- */
+
+#define SURROUNDING " \t\r\n/"
+
+/* Appends `text` for a URL. The characters of `plain` stay, as do those that need no escape. */
+static void add_escaped(struct buf *b, struct str text, const char *plain)
+{
+    for (size_t i = 0; i < text.n; i++)
+        if (text.p[i] && strchr(plain, text.p[i]))
+            buf_addc(b, text.p[i]);
+        else
+            percent_encode(b, str_n(text.p + i, 1));
+}
+
+static void add_path(struct buf *b, struct str path)
+{
+    add_escaped(b, path, "/!$&'()*+,;=:@");
+}
+
+static void add_slash(struct buf *b)
+{
+    if (!str_has_suffix(buf_str(b), "/"))
+        buf_addc(b, '/');
+}
+
+/* Appends the path as Vault's router sees it, with one slash before and after each part. Vault
+ * refuses empty parts. If the path is a URL, its query is left out and its escapes are decoded. */
+static void add_clean_path(struct buf *b, const char *path, bool is_url)
+{
+    path += strspn(path, SURROUNDING);
+    size_t n = strcspn(path, is_url ? "?" : "");
+    while (n && strchr(SURROUNDING, path[n - 1]))
+        n--;
+    add_slash(b);
+    for (size_t i = 0; i < n; i++) {
+        char c = path[i];
+        if (is_url && c == '%' && isxdigit((unsigned char)path[i + 1]) &&
+            isxdigit((unsigned char)path[i + 2])) {
+            c = (char)strtol((char[]){path[i + 1], path[i + 2], '\0'}, NULL, 16);
+            i += 2;
+        }
+        if (c == '/')
+            add_slash(b);
+        else
+            buf_addc(b, c);
+    }
+    add_slash(b);
+}
+
+/* Returns a clean path without its first and last slash. */
+static struct str inner_path(const struct buf *clean)
+{
+    return clean->n > 2 ? str_n(clean->p + 1, clean->n - 2) : str_of("");
+}
+
+static bool contains(const struct buf *clean, const char *text)
+{
+    return clean->failed || memmem(clean->p, clean->n, text, strlen(text));
+}
+
+/* libcurl, a proxy or Vault would resolve these parts and arrive at another endpoint. */
+static bool has_dot_part(const struct buf *clean)
+{
+    return contains(clean, "/./") || contains(clean, "/../");
+}
+
+bool vault_namespace_is_valid(const char *ns)
+{
+    cleanup_buf struct buf clean = {0};
+    for (const char *p = nonull(ns); *p; p++)
+        if ((unsigned char)*p <= ' ' || strchr("?#%", *p))
+            return false;
+    add_clean_path(&clean, nonull(ns), false);
+    return !has_dot_part(&clean);
+}
+
+bool vault_path_is_login(const char *ns, const char *path)
+{
+    for (int is_url = 0; is_url < 2; is_url++) {
+        cleanup_buf struct buf clean = {0};
+        add_clean_path(&clean, nonull(ns), is_url);
+        add_clean_path(&clean, path, is_url);
+        if (clean.failed ||
+            (contains(&clean, "/auth/") && str_has_suffix(buf_str(&clean), "/login/")))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the clean, escaped path between a prefix and a suffix, or NULL if memory is short. */
+static const char *enclose_path(struct arena *a, const char *prefix, const char *path, bool is_url,
+                                const char *suffix)
+{
+    cleanup_buf struct buf clean = {0}, b = {0};
+    add_clean_path(&clean, path, is_url);
+    buf_addz(&b, prefix);
+    add_path(&b, inner_path(&clean));
+    buf_addz(&b, suffix);
+    return clean.failed || b.failed ? NULL : arena_strdup(a, b.p);
+}
+
+/* ---- tokens ---- */
 
 static int finish(struct arena *a, const char *method, const char *path, const struct buf *body,
                   struct vault_ask *ret)
@@ -16,7 +122,7 @@ static int finish(struct arena *a, const char *method, const char *path, const s
     const char *text = arena_strndup(a, nonull(body->p), body->n);
     if (!path || !text || body->failed)
         return -ENOMEM;
-    *ret = (struct vault_ask){method, path, {text, body->n}};
+    *ret = (struct vault_ask){.method = method, .path = path, .body = {text, body->n}};
     return 0;
 }
 
@@ -31,7 +137,7 @@ int vault_ask_login(struct arena *a, const char *method_path, const char *role, 
     jw_key(&w, "role");
     jw_str(&w, nonull(role));
     jw_obj_end(&w);
-    return finish(a, "POST", arena_printf(a, "/v1/auth/%s/login", method_path), &b, ret);
+    return finish(a, "POST", enclose_path(a, "/v1/auth/", method_path, false, "/login"), &b, ret);
 }
 
 int vault_ask_token(struct arena *a, const char *role, const struct strs *policies,
@@ -69,75 +175,12 @@ int vault_ask_renew_lease(struct arena *a, const char *lease_id, struct vault_as
     return finish(a, "POST", "/v1/sys/leases/renew", &b, ret);
 }
 
-/* ---- paths ---- */
-
-/* What may stand in a path as it is; a '%' may come from who has written it so already. */
-static void add_path(struct buf *b, struct str path)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-                                "-._~/!$&'()*+,;=:@%";
-    for (size_t i = 0; i < path.n; i++)
-        if (memchr(plain, path.p[i], sizeof(plain) - 1))
-            buf_addc(b, path.p[i]);
-        else
-            buf_printf(b, "%%%02X", (unsigned char)path.p[i]);
-}
-
-/* Without blanks and slashes around it, and without its query. */
-static struct str bare(const char *path, const char **ret_query)
-{
-    path += strspn(path, " \t\r\n/");
-    size_t n = strcspn(path, "?");
-    *ret_query = path + n;
-    while (n && strchr(" \t\r\n/", path[n - 1]))
-        n--;
-    return str_n(path, n);
-}
-
-/* Appends the path as Vault's router sees it, with a slash before and after each part. */
-static void add_decoded(struct buf *b, struct str path)
-{
-    char *decoded = path.n ? curl_easy_unescape(NULL, path.p, (int)path.n, NULL) : NULL;
-    b->failed |= path.n && !decoded;
-    buf_printf(b, "/%s", nonull(decoded));
-    while (!b->failed && b->n && b->p[b->n - 1] == '/')
-        b->n--;
-    buf_addz(b, "/");
-    curl_free(decoded);
-}
-
-/* libcurl, a proxy or Vault would resolve these parts and arrive at another endpoint. */
-static bool has_dot_part(struct str path)
-{
-    cleanup_buf struct buf b = {0};
-    add_decoded(&b, path);
-    return b.failed || strstr(b.p, "/./") || strstr(b.p, "/../");
-}
-
-bool vault_namespace_is_valid(const char *ns)
-{
-    for (const char *p = nonull(ns); *p; p++)
-        if ((unsigned char)*p <= ' ' || strchr("?#%", *p))
-            return false;
-    return !has_dot_part(str_of(nonull(ns)));
-}
-
-bool vault_path_is_login(const char *ns, const char *path)
-{
-    cleanup_buf struct buf b = {0};
-    const char *query;
-    add_decoded(&b, str_of(nonull(ns)));
-    add_decoded(&b, bare(path, &query));
-    return b.failed || (strstr(b.p, "/auth/") && has_suffix(b.p, "/login/"));
-}
+/* ---- secrets ---- */
 
 int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret)
 {
-    cleanup_buf struct buf b = {0}, none = {0};
-    const char *query;
-    buf_addz(&b, "/v1/sys/internal/ui/mounts/");
-    add_path(&b, bare(path, &query));
-    return b.failed ? -ENOMEM : finish(a, "GET", arena_strdup(a, b.p), &none, ret);
+    return finish(a, "GET", enclose_path(a, "/v1/sys/internal/ui/mounts/", path, true, ""),
+                  &(struct buf){0}, ret);
 }
 
 static struct val at(struct val v, const char *key)
@@ -170,25 +213,28 @@ static size_t mount_length(struct str path, const char *mount)
     return 0;
 }
 
+/* Returns whether the path below a KV store of version 2 already names one of its endpoints. */
+static bool names_endpoint(struct str rest, enum vault_verb verb)
+{
+    if (verb == VAULT_LIST)
+        return str_eqz(rest, "/metadata") || str_has_prefix(rest, "/metadata/");
+    return str_has_prefix(rest, "/data/") || str_has_prefix(rest, "/metadata/") ||
+           str_has_prefix(rest, "/subkeys/");
+}
+
 static void add_secret_path(struct buf *b, struct str path, enum vault_verb verb,
                             const struct vault_mount *m)
 {
-    static const char *const kinds[] = {"data", "metadata", "subkeys"};
-    size_t n = m->versions ? mount_length(path, m->path) : 0;
-    struct str rest = str_n(path.p + n, path.n - n);
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        size_t k = strlen(kinds[i]);
-        bool whole = rest.n == k + 1 && verb == VAULT_LIST;
-        if (rest.n > k && memcmp(rest.p + 1, kinds[i], k) == 0 && (whole || rest.p[k + 1] == '/'))
-            n = 0; /* the author has written it */
-    }
+    const size_t n = m->versions ? mount_length(path, m->path) : 0;
+    const struct str rest = str_n(path.p + n, path.n - n);
     add_path(b, str_n(path.p, n));
-    if (n)
+    if (n && !names_endpoint(rest, verb))
         buf_addz(b, verb == VAULT_LIST ? "/metadata" : "/data");
-    add_path(b, str_n(path.p + n, path.n - n));
+    add_path(b, rest);
 }
 
-static int write_pairs(struct buf *b, const struct strs *pairs, bool versions, struct err *err)
+static int write_pairs(struct arena *a, struct buf *b, const struct strs *pairs, bool versions,
+                       struct err *err)
 {
     struct json_writer w = json_writer(b, 0);
     jw_obj_begin(&w);
@@ -197,23 +243,16 @@ static int write_pairs(struct buf *b, const struct strs *pairs, bool versions, s
         jw_obj_begin(&w);
     }
     for (size_t i = 0; i < pairs->n; i++) {
-        const char *p = pairs->items[i] + strspn(pairs->items[i], " \t"), *eq = strchr(p, '=');
-        char key[256];
-        if (!*p)
+        const char *pair = pairs->items[i], *equals = strchr(pair, '=');
+        if (!*pair)
             continue;
-        size_t n = eq ? (size_t)(eq - p) : 0;
-        while (n && strchr(" \t", p[n - 1]))
-            n--;
-        if (!n || n >= sizeof(key)) /* not the text itself: it may be a secret */
+        if (!equals) /* not the text itself: it may be a secret */
             return err_set(err, -EINVAL, "word %zu is not written as key=value", i + 1);
-        memcpy(key, p, n);
-        key[n] = '\0';
-        eq += 1 + strspn(eq + 1, " \t");
-        n = strlen(eq);
-        while (n && strchr(" \t", eq[n - 1]))
-            n--;
+        const char *key = arena_strndup(a, pair, (size_t)(equals - pair));
+        if (!key)
+            return -ENOMEM;
         jw_key(&w, key);
-        jw_strn(&w, str_n(eq, n));
+        jw_str(&w, equals + 1);
     }
     if (versions)
         jw_obj_end(&w);
@@ -227,22 +266,25 @@ int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
 {
     static const char *const methods[] = {
         [VAULT_READ] = "GET", [VAULT_LIST] = "LIST", [VAULT_WRITE] = "POST"};
-    cleanup_buf struct buf b = {0}, body = {0};
-    const char *query;
-    struct str name = bare(path, &query);
+    cleanup_buf struct buf clean = {0}, b = {0}, body = {0};
+    add_clean_path(&clean, path, verb == VAULT_READ);
+    if (clean.failed)
+        return -ENOMEM;
+    const struct str name = inner_path(&clean);
     if (!name.n)
         return err_set(err, -EINVAL, "the path of a secret is empty");
-    if (has_dot_part(name))
+    if (has_dot_part(&clean))
         return err_set(err, -EINVAL,
                        "the path of a secret may not have the parts \".\" and \"..\"");
     buf_addz(&b, "/v1/");
     add_secret_path(&b, name, verb, m);
-    if (verb == VAULT_READ && *query) {
-        buf_addc(&b, '?');
-        add_path(&b, str_of(query + 1));
-    }
-    int r = verb == VAULT_WRITE ? write_pairs(&body, pairs, m->versions, err) : 0;
-    if (r < 0)
-        return r;
-    return b.failed ? -ENOMEM : finish(a, methods[verb], arena_strdup(a, b.p), &body, ret);
+    if (verb == VAULT_READ)
+        add_escaped(&b, str_of(strchr(path, '?')), "?%/&=+,:");
+    int r = verb == VAULT_WRITE ? write_pairs(a, &body, pairs, m->versions, err) : 0;
+    if (r == 0)
+        r = b.failed ? -ENOMEM : finish(a, methods[verb], arena_strdup(a, b.p), &body, ret);
+    if (r == 0 && verb == VAULT_WRITE && str_eqz(name, "sys/wrapping/wrap"))
+        ret->wrap_ttl =
+            "5m"; /* The endpoint requires one. This is the default of Vault's client. */
+    return r;
 }

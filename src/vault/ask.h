@@ -10,6 +10,7 @@
 struct vault_ask {
     const char *method, *path; /* path: "/v1/secret/data/x" */
     struct str body;           /* JSON, or {0} */
+    const char *wrap_ttl;      /* The value of the header X-Vault-Wrap-TTL, or NULL. */
 };
 
 /* ---- tokens ---- */
@@ -38,9 +39,10 @@ enum vault_verb { VAULT_READ, VAULT_LIST, VAULT_WRITE };
 /* Which engine a path belongs to; its answer is for vault_mount_of(). */
 int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret);
 struct vault_mount vault_mount_of(struct val answer);
-/* path: as templates have it, with a query (`kv/x?version=2`) for VAULT_READ; `data/` and
- * `metadata/` of a KV store with versions are added where they are missing. pairs: "key=value" to
- * write. -EINVAL with text: one is no such pair, or the path has a part "." or "..". */
+/* The path is that of a template. For VAULT_READ it is a URL, with escapes and a query
+ * (`kv/x?version=2`); otherwise it is literal. `data/` and `metadata/` of a KV store with versions
+ * are added where they are missing. `pairs` are the "key=value" to write; empty ones are skipped.
+ * Returns -EINVAL with text if one is not a pair, or if the path has a part "." or "..". */
 int vault_ask_secret(struct arena *a, enum vault_verb verb, const char *path,
                      const struct vault_mount *m, const struct strs *pairs, struct vault_ask *ret,
                      struct err *err);
@@ -83,8 +85,14 @@ bool vault_is_deleted(const struct vault_answer *s, nsec_t now);
 /* ---- what templates see ---- */
 
 /* As JSON, under the names that consul-template gives the parts. The request's own ID is left out:
- * it would make each answer another one. Failure is out->failed. */
+ * it would make each answer another one. A response without a body gives "{}". Failure is
+ * out->failed. */
 void vault_show_secret(const struct vault_answer *s, struct buf *out);
+/* Adds RequestID to the output of vault_show_secret(). */
+void vault_show_request_id(const struct vault_answer *s, struct buf *shown);
+/* Returns the output of a vault_show_*() function without the part that differs between two
+ * requests for the same secret. The result is for comparing, and is not valid JSON. */
+struct str vault_shown_without_request_id(struct str shown);
 /* The names that VAULT_LIST has found, in order. */
 void vault_show_names(const struct vault_answer *s, struct buf *out);
 /* Cert, Key, CA, CAChain: in PEM, each with a line's end. */

@@ -43,7 +43,11 @@ void vault_show_secret(const struct vault_answer *s, struct buf *out)
         size_t n;
     } objects[] = {{"auth", "Auth", auth, ARRAY_LEN(auth)},
                    {"wrap_info", "WrapInfo", wrapped, ARRAY_LEN(wrapped)}};
-    struct json_writer w = json_writer(out, 0);
+    struct json_writer w = json_writer(out, JSONF_EXACT);
+    if (s->all.type != VAL_MAP) {
+        buf_addz(out, "{}");
+        return;
+    }
     jw_obj_begin(&w);
     show_parts(&w, s->all, own, ARRAY_LEN(own));
     for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
@@ -58,6 +62,27 @@ void vault_show_secret(const struct vault_answer *s, struct buf *out)
         jw_obj_end(&w);
     }
     jw_obj_end(&w);
+}
+
+void vault_show_request_id(const struct vault_answer *s, struct buf *shown)
+{
+    const struct val id = at(s->all, "request_id");
+    struct json_writer w = json_writer(shown, 0);
+    if (id.type != VAL_STR)
+        return;
+    jw_obj_reopen(&w);
+    jw_key(&w, "RequestID");
+    jw_val(&w, id);
+    jw_obj_end(&w);
+}
+
+struct str vault_shown_without_request_id(struct str shown)
+{
+    static const char key[] = ",\"RequestID\":\"";
+    /* Only the ID ends the object with a string. A secret's own item of that name is further in. */
+    const char *comma = str_has_suffix(shown, "\"}") ? memrchr(shown.p, ',', shown.n) : NULL;
+    const size_t n = comma ? (size_t)(comma - shown.p) : 0;
+    return comma && str_has_prefix(str_n(comma, shown.n - n), key) ? str_n(shown.p, n) : shown;
 }
 
 static int by_text(const void *x, const void *y)
@@ -81,6 +106,17 @@ void vault_show_names(const struct vault_answer *s, struct buf *out)
     jw_arr_end(&w);
 }
 
+/* With format=pem_bundle, the field "certificate" holds the key, the certificate and its chain. */
+static struct val first_certificate(struct val v)
+{
+    static const char end_line[] = "-----END CERTIFICATE-----";
+    const char *begin = v.type == VAL_STR ? strstr(v.s.p, "-----BEGIN CERTIFICATE-----") : NULL;
+    const char *end = begin ? strstr(begin, end_line) : NULL;
+    if (end)
+        v.s = str_n(begin, (size_t)(end - begin) + strlen(end_line));
+    return v;
+}
+
 static void add_pem(struct json_writer *w, struct val v)
 {
     cleanup_buf struct buf b = {0};
@@ -101,7 +137,7 @@ void vault_show_certificate(const struct vault_answer *s, struct buf *out)
     struct json_writer w = json_writer(out, 0);
     jw_obj_begin(&w);
     jw_key(&w, "Cert");
-    add_pem(&w, at(s->data, "certificate"));
+    add_pem(&w, first_certificate(at(s->data, "certificate")));
     jw_key(&w, "Key");
     add_pem(&w, at(s->data, "private_key"));
     jw_key(&w, "CA");

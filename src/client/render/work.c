@@ -25,7 +25,7 @@ static int fill_answers(struct arena *a, const struct objs *from, struct val *re
         const char *bytes = arena_strndup(a, nonull(x->text.p), x->text.n);
         e[i].key = str_of(x->key);
         e[i].value = val_str(str_n(bytes, x->text.n));
-        r = !bytes ? -ENOMEM : x->bytes ? 0 : val_from_json(a, x->text, &e[i].value, err);
+        r = !bytes ? -ENOMEM : x->bytes ? 0 : val_from_json_exact(a, x->text, &e[i].value, err);
     }
     *ret = r == 0 ? val_map_of(e, from->n) : val_null();
     return r;

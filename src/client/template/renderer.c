@@ -7,6 +7,7 @@
 #include "client/env/secrets.h"
 #include "client/template/source.h"
 #include "client/template/spawn.h"
+#include "vault/ask.h"
 
 enum { FILE_MAX = 32 << 20, INPUTS_MAX = 64 << 20, ROUNDS_MAX = 32 };
 /* A file costs this much beside its bytes, so that the budget also limits how many are opened. */
@@ -100,8 +101,11 @@ static uint64_t mark(uint64_t hash)
 static void finish(struct render_file *f, struct str output)
 {
     uint64_t inputs = 0;
-    OBJS_FOR (const struct render_answer, x, f->t.answers)
-        inputs += hash_bytes(x->text.p, x->text.n, hash_bytes(x->key, strlen(x->key), 1));
+    OBJS_FOR (const struct render_answer, x, f->t.answers) {
+        const struct str text =
+            has_prefix(x->key, "secret ") ? vault_shown_without_request_id(x->text) : x->text;
+        inputs += hash_bytes(text.p, text.n, hash_bytes(x->key, strlen(x->key), 1));
+    }
     f->output = output;
     f->marks = (struct render_marks){mark(inputs), mark(hash_bytes(output.p, output.n, 1))};
 }

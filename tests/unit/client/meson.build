@@ -73,3 +73,8 @@ test(
   depends: nomad_render,
   suite: 'unit',
 )
+test(
+  'client-template-peers',
+  executable('test-client-template-peers', 'test_template_peers.c', dependencies: [client, cmocka]),
+  suite: 'unit',
+)

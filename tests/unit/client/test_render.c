@@ -9,6 +9,7 @@
 
 #include "client/template/renderer.h"
 #include "client/template/spawn.h"
+#include "vault/ask.h"
 
 static struct alloc_dir dir;
 static const struct uuid id = {{1}};
@@ -206,9 +207,36 @@ static void neither_a_fifo_nor_another_task_is_reached(void **state)
     check_file("web/local/fifo", "x", 0640); /* It is replaced, not opened. */
 }
 
+static void a_new_request_id_alone_changes_no_file(void **state)
+{
+    static const char *const steps[][2] = {
+        {"{\"request_id\":\"1\",\"data\":{\"A\":0,\"RequestID\":\"a\"}}", "1 a"},
+        {"{\"request_id\":\"2\",\"data\":{\"A\":0,\"RequestID\":\"a\"}}", "1 a"},
+        {"{\"request_id\":\"3\",\"data\":{\"A\":0,\"RequestID\":\"b\"}}", "3 b"},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    struct render_marks known = {0};
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        cleanup_buf struct buf shown = {0};
+        struct vault_answer response;
+        assert_int_equal(vault_read(a, 200, str_of(steps[i][0]), &response, NULL), 0);
+        vault_show_secret(&response, &shown);
+        vault_show_request_id(&response, &shown);
+        struct render_answer answer = {"secret x", buf_str(&shown), false};
+        struct render_file f =
+            file("{{with secret `x`}}{{.RequestID}} {{.Data.RequestID}}{{end}}", "web/local/id");
+        f.known = known;
+        assert_int_equal(objs_add(a, &f.t.answers, &answer), 0);
+        run(a, &f, 1);
+        check_file("web/local/id", steps[i][1], 0640);
+        known = f.marks;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_request_id_alone_changes_no_file),
         cmocka_unit_test(templates_become_files),
         cmocka_unit_test(a_source_is_read_below_the_task_only),
         cmocka_unit_test(a_renderer_that_fails_says_why),

@@ -25,7 +25,7 @@ static void a_key_is_a_request(void **state)
         {{"key", "app/version"}, "/v1/kv/app/version?stale=", NULL},
         {{"key", "/app/a b|c~d"}, "/v1/kv/app/a%20b%7Cc~d?stale=", NULL},
         {{"key", ".a/b../%2e%2e"}, "/v1/kv/.a/b../%252e%252e?stale=", NULL},
-        {{"key", "/"}, "/v1/kv//?stale=", NULL},
+        {{"key", "/"}, "/v1/kv/?stale=", NULL},
         {{"key", "k?ns=team@dc-2"}, "/v1/kv/k?stale=&dc=dc-2", "team"},
         {{"ls", "app@dc2"}, "/v1/kv/app?stale=&recurse=&dc=dc2", NULL},
         {{"service", "web"}, "/v1/health/service/web?stale=&passing=1", NULL},

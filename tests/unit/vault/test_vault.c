@@ -65,8 +65,8 @@ static void a_namespace_is_a_plain_path(void **state)
 
 static void the_path_of_a_secret_stays_below_the_api(void **state)
 {
-    static const char *const paths[] = {"../x",        "kv/../../x", "kv/..",
-                                        "kv/%2e%2E/x", "kv%2f../x",  "kv/./x"};
+    static const char *const paths[] = {"../x",      "kv/../../x", "kv/..",    "kv/%2e%2E/x",
+                                        "kv%2f../x", "kv/./x",     "a%00/../x"};
     cleanup_arena struct arena *a = arena_new(0);
     const struct vault_mount m = {0};
     const struct strs none = {0};
@@ -114,7 +114,7 @@ static void paths_of_a_store_with_versions_get_their_part(void **state)
 static void what_is_written_is_in_pairs(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    const char *pairs[] = {"common_name = a.example=b ", "", "ttl=1h"}, *bad[] = {"hidden"};
+    const char *pairs[] = {"common_name=a.example=b", "", "ttl=1h"}, *bad[] = {"hidden"};
     const struct vault_mount pki = {0}, kv = {"kv/", true};
     struct vault_ask q;
     struct err err = {0};
@@ -128,6 +128,11 @@ static void what_is_written_is_in_pairs(void **state)
     assert_int_equal(
         vault_ask_secret(a, VAULT_WRITE, "kv/x", &kv, &(struct strs){bad, 1}, &q, &err), -EINVAL);
     assert_null(strstr(err.text, "hidden"));
+    assert_null(q.wrap_ttl);
+    assert_int_equal(
+        vault_ask_secret(a, VAULT_WRITE, "sys/wrapping/wrap", &pki, &(struct strs){0}, &q, &err),
+        0);
+    assert_string_equal(q.wrap_ttl, "5m");
     assert_int_equal(vault_ask_secret(a, VAULT_READ, " / ", &kv, &(struct strs){0}, &q, &err),
                      -EINVAL);
 }
@@ -250,9 +255,25 @@ static void a_node_says_which_vault_it_reaches(void **state)
     assert_int_equal(m.n, 0);
 }
 
+static void the_path_of_the_auth_method_is_cleaned_and_escaped(void **state)
+{
+    static const char *const cases[][2] = {
+        {"jwt-nomad/", "/v1/auth/jwt-nomad/login"},
+        {"/team//jwt//", "/v1/auth/team/jwt/login"},
+        {"a b?c#d%41", "/v1/auth/a%20b%3Fc%23d%2541/login"},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct vault_ask q;
+        assert_int_equal(vault_ask_login(a, cases[i][0], "web", "a.b.c", &q), 0);
+        assert_string_equal(q.path, cases[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_path_of_the_auth_method_is_cleaned_and_escaped),
         cmocka_unit_test(a_task_signs_in_with_its_identity),
         cmocka_unit_test(a_token_of_the_node_makes_those_of_tasks),
         cmocka_unit_test(a_role_is_a_name),
