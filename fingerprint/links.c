@@ -8,8 +8,9 @@
 #include <netlink/route/addr.h>
 #include <netlink/route/link.h>
 #include <netlink/route/route.h>
+#include <stdio.h>
 
-#include "model/schema.h"
+#include "model/json.h"
 
 /* libnl's codes are its own. */
 static int failed(struct err *err, int code, const char *what)
@@ -20,7 +21,8 @@ static int failed(struct err *err, int code, const char *what)
 static int take_address(struct arena *a, struct rtnl_addr *from, struct link_address *ret)
 {
     struct nl_addr *local = rtnl_addr_get_local(from);
-    struct link_address x = {.family = rtnl_addr_get_family(from)};
+    struct link_address x = {.family = rtnl_addr_get_family(from),
+                             .prefix_length = (size_t)rtnl_addr_get_prefixlen(from)};
     char text[INET6_ADDRSTRLEN];
     if (!local || nl_addr_get_len(local) > sizeof(x.bytes) ||
         rtnl_addr_get_flags(from) &
@@ -118,4 +120,36 @@ int links_read(struct arena *a, struct links *ret, struct err *err)
     nl_cache_free(addresses);
     nl_socket_free(sock);
     return r;
+}
+
+static bool is_link_local_only(const struct link *l)
+{
+    for (size_t i = 0; i < l->n_addresses; i++)
+        if (!network_has("fe80::/10", &l->addresses[i]))
+            return false;
+    return true;
+}
+
+void links_write_addresses(const struct links *links, struct buf *out)
+{
+    struct json_writer w = json_writer(out, 0);
+    jw_arr_begin(&w);
+    for (size_t i = 0; i < links->n; i++) {
+        const struct link *l = &links->items[i];
+        const size_t n = is_link_local_only(l) ? 0 : l->n_addresses;
+        for (size_t k = 0; k < n; k++) {
+            char cidr[INET6_ADDRSTRLEN + 8];
+            snprintf(cidr, sizeof(cidr), "%s/%zu", l->addresses[k].text,
+                     l->addresses[k].prefix_length);
+            jw_obj_begin(&w);
+            jw_key(&w, "Interface");
+            jw_str(&w, l->name);
+            jw_key(&w, "CIDR");
+            jw_str(&w, cidr);
+            jw_key(&w, "Default");
+            jw_bool(&w, streq(l->name, links->default_name));
+            jw_obj_end(&w);
+        }
+    }
+    jw_arr_end(&w);
 }

@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The host's network interfaces as the kernel lists them. */
 #pragma once
-#include <sys/socket.h>
-
 #include "base/arena.h"
-#include "base/err.h"
+#include "base/buf.h"
+#include "base/cidr.h"
 
-struct link_address {
-    int family; /* AF_INET, AF_INET6 */
-    uint8_t bytes[16];
-    const char *text;
-};
 struct link {
     const char *name, *mac; /* mac NULL: none */
     bool loopback;
@@ -24,3 +18,6 @@ struct links {
 };
 
 int links_read(struct arena *a, struct links *ret, struct err *err);
+/* Writes the addresses as JSON, in the form of template/address_template.h. Interfaces that have
+ * only link-local IPv6 addresses are left out, because each bridged allocation adds one. */
+void links_write_addresses(const struct links *links, struct buf *out);

@@ -8,7 +8,3 @@
  * given out on them. Every interface with an address is listed, with the host networks it is in. */
 int network_describe(const struct fingerprint_input *in, struct arena *a, const struct links *links,
                      struct node *n, struct err *err);
-/* "10.0.0.0/8,fd00::/8". -EINVAL names the wrong part. */
-int network_check_cidrs(const char *cidrs, struct err *err);
-/* Is the address in one of these? */
-bool network_has(const char *cidrs, const struct link_address *x);

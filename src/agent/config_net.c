@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Names, addresses and ports in the configuration: what others are to know this agent by, and it
  * them. */
+#include <errno.h>
 #include <ctype.h>
 
-#include "agent/address_template.h"
 #include "agent/config_parts.h"
 #include "agent/listen.h"
+#include "fingerprint/links.h"
 #include "helper/address.h"
+#include "model/json.h"
 #include "model/node.h"
+#include "template/address_template.h"
 
 /* Region and datacenter stand in job files, certificates and URLs; there `*` is a pattern. */
 static int check_names(const struct agent_config *c, struct err *err)
@@ -96,20 +99,31 @@ static int check_reserved_ports(const struct agent_config *c, struct err *err)
     return r;
 }
 
+static int read_addresses(struct arena *a, struct val *ret, struct err *err)
+{
+    cleanup_buf struct buf json = {0};
+    struct links links;
+    int r = links_read(a, &links, err);
+    if (r < 0)
+        return r;
+    links_write_addresses(&links, &json);
+    return json.failed ? -ENOMEM : val_from_json(a, buf_str(&json), ret, err);
+}
+
 int config_find_addresses(struct arena *a, struct agent_config *c, struct err *err)
 {
     const char **members[] = {&c->bind_addr,      &c->addresses.http,          &c->addresses.rpc,
                               &c->addresses.serf, &c->advertise.http,          &c->advertise.rpc,
                               &c->advertise.serf, &c->client.network_interface};
-    struct links links = {0};
+    struct val addresses = val_null();
     struct err why = {{0}};
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         if (!is_address_template(*members[i]))
             continue;
-        int r = links.items ? 0 : links_read(a, &links, err);
+        int r = addresses.type == VAL_LIST ? 0 : read_addresses(a, &addresses, err);
         if (r < 0)
             return r;
-        if (address_template(a, &links, *members[i], members[i], &why) < 0)
+        if (address_template(a, addresses, *members[i], members[i], &why) < 0)
             return config_refuse(c, members[i], err, "= \"%s\": %s", *members[i], why.text);
     }
     return 0;

@@ -17,7 +17,7 @@ int config_refuse(const struct agent_config *c, const void *member, struct err *
                   const char *fmt, ...) printf_like(4, 5);
 /* A number's or duration's limits by the table. */
 int config_check_range(const struct agent_config *c, const struct setting *s, struct err *err);
-/* Puts this machine's addresses where the configuration describes them (address_template.h). */
+/* Puts this machine's addresses where the configuration describes them (go-sockaddr). */
 int config_find_addresses(struct arena *a, struct agent_config *c, struct err *err);
 /* Names, addresses and ports that nobody could use; and what this machine does not have. */
 int config_check_net(const struct agent_config *c, struct err *err);

@@ -1,27 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sockaddr: an address of the machine that renders, which is asked for as keys are. The key is
- * `sockaddr GetPrivateIP` or `sockaddr "GetInterfaceIP \"eth0\""`; the answer is a text, null where
- * no address is like that. */
+/* sockaddr: selects among the addresses of the machine, which are the answer to the key of the
+ * same name. */
 #include <errno.h>
 
+#include "template/address_template.h"
 #include "template/fn_text.h"
 
 static int fn_sockaddr(const struct call *c, struct any *ret)
 {
-    struct any words = any_list_of(&any_type_strings, c->args, c->n), joined;
-    struct val answer;
-    int r = text_join(c, words, str_of(" "), &joined);
-    *ret = any_strz("");
-    if (r < 0)
-        return r;
-    struct str question = text_trim(joined.s);
-    r = call_answer(c, "sockaddr", &question, 1, &answer);
+    struct any expression;
+    struct val addresses;
+    struct err err = {0};
+    const char *text = "";
+    *ret = any_strz(text);
+    int r = text_join(c, any_list_of(&any_type_strings, c->args, c->n), str_of(" "), &expression);
+    if (r == 0)
+        r = call_answer(c, "sockaddr", NULL, 0, &addresses);
     if (r <= 0)
         return r;
-    if (answer.type != VAL_STR)
-        return call_fail(c, "no address of this machine is like \"" STR_FMT "\"",
-                         STR_ARG(question));
-    return call_str(c, answer.s, ret);
+    r = address_expression(c->arena, addresses, expression.s, &text, &err);
+    *ret = any_strz(text);
+    return r == -EINVAL ? call_fail(c, "%s", err.text) : r;
 }
 
 const struct function fn_addresses[] = {{"sockaddr", "s*", fn_sockaddr}, {0}};

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 template_lib = static_library(
   'template',
-  'answer.c', 'call.c', 'call_result.c', 'convert.c', 'eval.c', 'fn_builtin.c', 'fn_catalog.c', 'fn_compare.c',
+  'address_template.c', 'answer.c', 'call.c', 'call_result.c', 'convert.c', 'eval.c', 'fn_builtin.c', 'fn_catalog.c', 'fn_compare.c',
   'fn_consul.c', 'fn_consul_kv.c', 'fn_digest.c', 'fn_env.c', 'fn_escape.c', 'fn_json.c',
   'fn_json_write.c', 'fn_loop.c', 'fn_map.c', 'fn_maths.c', 'fn_nomad_service.c',
   'fn_nomad_var.c', 'fn_number.c', 'fn_parse.c', 'fn_regex.c', 'fn_regex_syntax.c', 'fn_rune.c',

@@ -22,7 +22,7 @@
  *   secrets PATH                    a sorted list of names
  *   pkiCert PATH [K=V …]            Cert, Key, CA, CAChain
  *   file PATH                       its bytes
- *   sockaddr EXPRESSION             a text, as go-sockaddr gives it */
+ *   sockaddr                        the addresses of template/address_template.h */
 #pragma once
 #include "base/clock.h"
 #include "base/err.h"

@@ -15,6 +15,7 @@ client_sources += files(
   'source_consul.c',
   'source_nomad.c',
   'source_plugin.c',
+  'source_sockaddr.c',
   'source_vault.c',
   'sources.c',
   'spawn.c',

@@ -54,7 +54,7 @@ struct template_source {
 /* All of them, up to NULL. */
 extern const struct template_source *const template_sources[];
 extern const struct template_source template_source_nomad, template_source_consul,
-    template_source_vault, template_source_plugin;
+    template_source_vault, template_source_plugin, template_source_sockaddr;
 
 /* One of those who ask, for its rights: another one once that task has gone, so to be called for
  * each request. Valid until the loop goes on. */

@@ -2,9 +2,6 @@
 #include "client/template/source.h"
 
 const struct template_source *const template_sources[] = {
-    &template_source_nomad,
-    &template_source_consul,
-    &template_source_vault,
-    &template_source_plugin,
-    NULL,
+    &template_source_nomad,  &template_source_consul,   &template_source_vault,
+    &template_source_plugin, &template_source_sockaddr, NULL,
 };

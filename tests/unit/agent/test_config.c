@@ -7,8 +7,10 @@
 
 #include <sys/socket.h>
 
-#include "agent/address_template.h"
 #include "agent/settings.h"
+#include "fingerprint/links.h"
+#include "model/json.h"
+#include "template/address_template.h"
 #include "tests/unit/cmocka_all.h"
 
 static char dir[64];
@@ -407,21 +409,25 @@ static const char *finish(struct arena *a, const char *text)
 /* One configuration for many machines, as go-sockaddr describes their addresses. */
 static void addresses_are_found_by_what_they_are_like(void **state)
 {
-    static struct link_address lo[] = {{AF_INET, {127, 0, 0, 1}, "127.0.0.1"}},
-                               eth[] = {{AF_INET6, {0xfe, 0x80}, "fe80::"},
-                                        {AF_INET6, {0x2a, 1}, "2a01::"},
-                                        {AF_INET, {10, 0, 3, 4}, "10.0.3.4"}},
-                               wan[] = {{AF_INET, {8, 8, 4, 4}, "8.8.4.4"}},
-                               bridge[] = {{AF_INET, {172, 17, 0, 1}, "172.17.0.1"}};
+    static struct link_address lo[] = {{AF_INET, {127, 0, 0, 1}, "127.0.0.1", 8}},
+                               eth[] = {{AF_INET6, {0xfe, 0x80}, "fe80::", 64},
+                                        {AF_INET6, {0x2a, 1}, "2a01::", 64},
+                                        {AF_INET, {10, 0, 3, 4}, "10.0.3.4", 24}},
+                               wan[] = {{AF_INET, {8, 8, 4, 4}, "8.8.4.4", 24}},
+                               bridge[] = {{AF_INET, {172, 17, 0, 1}, "172.17.0.1", 16}};
     static struct link items[] = {{"lo", NULL, true, lo, 1},
                                   {"docker0", NULL, false, bridge, 1},
                                   {"eth0", NULL, false, eth, 3},
-                                  {"eth1", NULL, false, wan, 1}};
-    const struct links links = {items, 4, "eth0"};
+                                  {"eth1", NULL, false, wan, 1},
+                                  {"veth1", NULL, false, eth, 1}};
+    const struct links links = {items, ARRAY_LEN(items), "eth0"};
+    cleanup_buf struct buf json = {0};
+    links_write_addresses(&links, &json);
     static const char *const cases[][2] = {
         {"{{ GetPrivateIP }}", "10.0.3.4"},
-        {"{{GetPublicIP}}:4646", "8.8.4.4:4646"},
-        {"{{ GetPrivateIPs }}", "10.0.3.4 172.17.0.1"},
+        {"[{{GetPublicIP}}]:4646", "[2a01::]:4646"},
+        {"{{ GetPublicIPs }}", "8.8.4.4 2a01::"},
+        {"{{ GetPrivateIPs }}", "172.17.0.1 10.0.3.4"},
         {"{{ GetInterfaceIP `eth1` }}", "8.8.4.4"},
         {"127.0.0.1 {{ GetInterfaceIP \"^docker\" }}", "127.0.0.1 172.17.0.1"},
         {"{{ GetAllInterfaces | include \"flags\" \"loopback\" | limit 1 | attr \"address\" }}",
@@ -435,10 +441,18 @@ static void addresses_are_found_by_what_they_are_like(void **state)
          "}}",
          "10.0.3.4"},
         {"{{ GetInterfaceIP \"wlan0\" }}", "!no address of this machine is like that"},
-        {"{{ GetPrivateInterfaces }}", "!no address of this machine is like that"},
+        {"{{ GetPrivateInterfaces }}", "!must end in attr or join"},
         {"{{ GetPrivateIP", "!\"}}\" is missing"},
         {"{{ GetMoney }}", "!\"GetMoney\" is not known here"},
-        {"{{ GetAllInterfaces | sort \"size\" }}", "!\"sort\" is not known here"},
+        {"{{ GetAllInterfaces | math `mask` `8` }}", "!\"math\" is not known here"},
+        {"{{ GetAllInterfaces | sort `port` }}", "!cannot sort by \"port\""},
+        {"{{ GetAllInterfaces | include `type` `IPv4` | join `name` ` ` }}",
+         "lo docker0 eth0 eth1"},
+        {"{{ GetAllInterfaces | sort `default,-type,+address` | join `address` ` ` }}",
+         "2a01:: fe80:: 10.0.3.4 8.8.4.4 127.0.0.1 172.17.0.1"},
+        {"{{ GetAllInterfaces | include `RFC` `6598|1918` | sort `-size` | attr `string` }}",
+         "10.0.3.4/24"},
+        {"{{ GetInterfaceIP \"eth\\\\.?1\" }}", "8.8.4.4"},
         {"{{ GetAllInterfaces | include \"rfc\" \"1\" }}", "!\"rfc\" \"1\" is not supported here"},
         {"{{ GetAllInterfaces | include \"name\" \"(\" }}", "!\"(\" is no regular expression"},
         {"{{ GetPrivateIP | limit 1 }}", "!nothing can follow"},
@@ -449,7 +463,9 @@ static void addresses_are_found_by_what_they_are_like(void **state)
         const char *got = "", *want = cases[i][1];
         struct err err = {{0}};
         bool bad = *want == '!';
-        int r = address_template(a, &links, cases[i][0], &got, &err);
+        struct val addresses;
+        assert_int_equal(val_from_json(a, buf_str(&json), &addresses, NULL), 0);
+        int r = address_template(a, addresses, cases[i][0], &got, &err);
         if ((r < 0) != bad || !streq(bad ? err.text : got, want + bad))
             if (!bad || !strstr(err.text, want + 1))
                 fail_msg("%s: %s%s", cases[i][0], got, err.text);

@@ -100,15 +100,14 @@ static void functions_give_what_consul_template_gives(void **state)
 static void an_address_of_the_machine_is_asked_for(void **state)
 {
     static const char answers[] =
-        "{\"sockaddr \\\"GetInterfaceIP \\\\\\\"eth0\\\\\\\"\\\"\":\"10.0.0.7\","
-        "\"sockaddr GetPublicIP\":null}";
+        "{\"sockaddr\":[{\"Interface\":\"eth0\",\"CIDR\":\"10.0.0.7/8\",\"Default\":true}]}";
     static const struct {
         const char *text, *want, *error;
     } rows[] = {
         {"{{ sockaddr \"GetInterfaceIP \\\"eth0\\\"\" }}", "10.0.0.7", ""},
         {"{{ sockaddr \"GetInterfaceIP\" \"\\\"eth0\\\"\" }}", "10.0.0.7", ""},
-        {"{{ sockaddr \"GetPublicIP\" }}", NULL, "no address of this machine is like"},
-        {"{{ sockaddr \"GetPrivateIP\" }}", NULL, "asks for sockaddr GetPrivateIP"},
+        {"{{ sockaddr \"GetPublicIP\" }}", "", ""},
+        {"{{ sockaddr \"GetMoney\" }}", NULL, "\"GetMoney\" is not known here"},
     };
     cleanup_arena struct arena *a = arena_new(0);
     const struct template_world w = {.env = val_map_of(NULL, 0),
