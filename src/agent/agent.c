@@ -487,10 +487,11 @@ static int find_addresses(struct agent *a)
         if (!bound || (address_is_loopback(bound) && !address_is_loopback(one)))
             bound = one;
     }
-    a->http_addr =
-        listen_advertised(a->arena, c->advertise.http, bound ? bound : "127.0.0.1", c->ports.http);
+    bound = bound ? bound : "127.0.0.1";
+    a->http_addr = listen_advertised(a->arena, c->advertise.http, bound, c->ports.http);
+    a->http_local_addr = listen_advertised(a->arena, NULL, bound, c->ports.http);
     a->rpc_addr = listen_advertised(a->arena, c->advertise.rpc, rpc, c->ports.rpc);
-    return a->http_addr && a->rpc_addr ? 0 : -ENOMEM;
+    return a->http_addr && a->http_local_addr && a->rpc_addr ? 0 : -ENOMEM;
 }
 
 int agent_start(uv_loop_t *loop, const struct agent_config *c, struct agent **ret, struct err *err)

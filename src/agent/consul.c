@@ -7,6 +7,7 @@
 #include "base/address.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/percent.h"
 #include "consul/service.h"
 #include "model/json.h"
 
@@ -17,7 +18,8 @@ struct agent_consul {
     struct consul_keeper *keeper;
     struct agent_keys *keys; /* NULL: none are followed */
     nsec_t asked;            /* for servers; monotonic */
-    bool asking;
+    struct arena *search;    /* It exists while a search for servers is under way. */
+    struct val datacenters;  /* Those that the search has still to query, once they are listed. */
 };
 
 /* ---- settings ---- */
@@ -72,7 +74,9 @@ const struct identity *agent_consul_identity(struct arena *a, const struct agent
 
 /* One of its ports. */
 struct port_service {
-    const char *role, *tag, *name, *place, *check;
+    const char *role, *tag, *name;
+    const char *place, *local; /* The advertised address, and the one that the agent listens on. */
+    const char *check;
     const char *path; /* of an HTTP check; NULL: a connection is enough */
     int64_t failures_before_critical, failures_before_warning;
 };
@@ -98,13 +102,13 @@ static void advertise(struct agent *a, const struct port_service *p)
                                     .timeout = 2 * NSEC_SEC,
                                     .failures_before_critical = p->failures_before_critical,
                                     .failures_before_warning = p->failures_before_warning};
-    const char *bound = c->consul.checks_use_advertise ? s.address : c->bind_addr;
-    const struct consul_check check = {
-        .id =
-            arena_printf(m, "%s%s-%016llx", CONSUL_CHECK_PREFIX, p->role, (unsigned long long)hash),
-        .check = &k,
-        .address = streq(bound, "0.0.0.0") || streq(bound, "::") ? s.address : bound,
-        .port = s.port};
+    const struct address checked = c->consul.checks_use_advertise ? place : address_of(p->local);
+    struct consul_check check = {.id = arena_printf(m, "%s%s-%016llx", CONSUL_CHECK_PREFIX, p->role,
+                                                    (unsigned long long)hash),
+                                 .check = &k,
+                                 .address = arena_str(m, checked.host)};
+    if (!check.address || parse_i64(checked.port, &check.port) < 0)
+        return;
     s.checks = &check;
     s.n_checks = 1;
     if (!s.id || !check.id || strs_add(m, &s.tags, p->tag) < 0)
@@ -119,24 +123,28 @@ static void advertise(struct agent *a, const struct port_service *p)
 static void advertise_all(struct agent *a)
 {
     const struct agent_config *c = a->config;
+    const char *rpc = isempty(c->addresses.rpc) ? c->bind_addr : c->addresses.rpc;
     const char *serf = isempty(c->addresses.serf) ? c->bind_addr : c->addresses.serf;
     const bool asks_who = c->tls.http && c->tls.verify_https_client;
     const int64_t critical = c->consul.server_failures_before_critical,
                   warning = c->consul.server_failures_before_warning;
     const struct port_service of_server[] = {
-        {"server", "http", c->consul.server_service_name, a->http_addr,
+        {"server", "http", c->consul.server_service_name, a->http_addr, a->http_local_addr,
          c->consul.server_http_check_name, asks_who ? NULL : "/v1/agent/health?type=server",
          critical, warning},
         {"server", "rpc", c->consul.server_service_name, a->rpc_addr,
-         c->consul.server_rpc_check_name, NULL, critical, warning},
+         listen_advertised(a->arena, NULL, rpc, c->ports.rpc), c->consul.server_rpc_check_name,
+         NULL, critical, warning},
         {"server", "serf", c->consul.server_service_name,
          listen_advertised(a->arena, c->advertise.serf, serf, c->ports.serf),
-         c->consul.server_serf_check_name, NULL, critical, warning},
+         listen_advertised(a->arena, NULL, serf, c->ports.serf), c->consul.server_serf_check_name,
+         NULL, critical, warning},
     };
     const struct port_service of_client = {"client",
                                            "http",
                                            c->consul.client_service_name,
                                            a->http_addr,
+                                           a->http_local_addr,
                                            c->consul.client_http_check_name,
                                            asks_who ? NULL : "/v1/agent/health?type=client",
                                            c->consul.client_failures_before_critical,
@@ -161,7 +169,7 @@ static int read_places(struct arena *m, struct str body, struct strs *ret)
 {
     struct val all;
     struct err err;
-    int r = val_from_json(m, body, &all, &err);
+    int r = val_from_json_exact(m, body, &all, &err);
     for (size_t i = 0; r == 0 && all.type == VAL_LIST && i < all.list.n; i++) {
         struct val one = all.list.items[i];
         const char *host = text_at(one, "ServiceAddress");
@@ -194,19 +202,71 @@ static void join_servers(struct agent *a, const struct strs *places)
     rpc_invoke(a->rpc, call);
 }
 
+static void on_servers(void *user, int status, struct str body);
+
+static void end_search(struct agent_consul *k)
+{
+    arena_free(take_ptr(k->search));
+    k->datacenters = val_null();
+}
+
+/* An empty datacenter is that of the local Consul agent. */
+static void query_servers(struct agent *a, struct str datacenter)
+{
+    cleanup_buf struct buf path = {0};
+    buf_addz(&path, "/v1/catalog/service/");
+    percent_encode(&path, str_of(a->config->consul.server_service_name));
+    buf_printf(&path, "?tag=%s&near=_agent&stale=&dc=", a->server ? "serf" : "rpc");
+    percent_encode(&path, datacenter);
+    if (path.failed ||
+        consul_ask(a->consul->consul, "GET", path.p, (struct str){0}, on_servers, a) < 0)
+        end_search(a->consul);
+}
+
+static void query_next_datacenter(struct agent *a)
+{
+    struct val *left = &a->consul->datacenters;
+    if (left->type != VAL_LIST || !left->list.n || left->list.items->type != VAL_STR) {
+        end_search(a->consul);
+        return;
+    }
+    left->list.n--;
+    query_servers(a, left->list.items++->s);
+}
+
+/* Consul lists the nearest datacenters first. A single one has been queried already. */
+static void on_datacenters(void *user, int status, struct str body)
+{
+    struct agent *a = user;
+    struct agent_consul *k = a->consul;
+    if (status == 200 && val_from_json(k->search, body, &k->datacenters, NULL) == 0 &&
+        k->datacenters.type == VAL_LIST && k->datacenters.list.n > 1)
+        query_next_datacenter(a);
+    else
+        end_search(k);
+}
+
+/* A client takes the servers of the first datacenter that has any. A server joins those of all. */
 static void on_servers(void *user, int status, struct str body)
 {
     struct agent *a = user;
+    struct agent_consul *k = a->consul;
     struct strs places = {0};
-    cleanup_arena struct arena *m = arena_new(0);
-    a->consul->asking = false;
-    if (status != 200 || !m || read_places(m, body, &places) < 0 || !places.n)
-        return;
-    log_info("consul", "Consul knows %zu server%s", places.n, places.n > 1 ? "s" : "");
-    if (a->server)
+    const bool found = status == 200 && read_places(k->search, body, &places) == 0 && places.n;
+    if (found)
+        log_info("consul", "Consul knows %zu server%s", places.n, places.n > 1 ? "s" : "");
+    if (found && a->server)
         join_servers(a, &places);
-    else if (client_set_servers(a->client, &places) < 0)
-        log_warn("consul", "they are not asked: out of memory");
+    if (found && !a->server) {
+        if (client_set_servers(a->client, &places) < 0)
+            log_warn("consul", "they are not asked: out of memory");
+        end_search(k);
+    } else if (k->datacenters.type == VAL_LIST) {
+        query_next_datacenter(a);
+    } else if (consul_ask(k->consul, "GET", "/v1/catalog/datacenters", (struct str){0},
+                          on_datacenters, a) < 0) {
+        end_search(k);
+    }
 }
 
 static bool needs_servers(const struct agent *a)
@@ -227,15 +287,13 @@ static bool needs_servers(const struct agent *a)
 void agent_consul_look(struct agent *a, nsec_t now)
 {
     struct agent_consul *k = a->consul;
-    cleanup_buf struct buf path = {0};
     agent_keys_look(k ? k->keys : NULL, now);
-    if (!k || k->asking || (k->asked && now - k->asked < JOIN_EVERY) || !needs_servers(a))
+    if (!k || k->search || (k->asked && now - k->asked < JOIN_EVERY) || !needs_servers(a))
         return;
     k->asked = now;
-    buf_printf(&path, "/v1/catalog/service/%s?tag=%s&near=_agent",
-               a->config->consul.server_service_name, a->server ? "serf" : "rpc");
-    k->asking =
-        !path.failed && consul_ask(k->consul, "GET", path.p, (struct str){0}, on_servers, a) == 0;
+    k->search = arena_new(0);
+    if (k->search)
+        query_servers(a, str_of(""));
 }
 
 /* ---- life ---- */
@@ -273,7 +331,8 @@ void agent_consul_stop(struct agent *a)
     struct agent_consul *k = a->consul;
     if (!k)
         return;
-    k->keys = agent_keys_free(k->keys);
+    agent_keys_stop(k->keys);
+    end_search(k);
     k->consul = consul_free(k->consul);
     k->keeper = consul_keeper_free(k->keeper);
     free(k);

@@ -2,27 +2,33 @@
 /* Keys of Consul that jobs follow: the leading server copies each key below `consul.follow_keys` to
  * a variable of the same path when it changes. The variable says which change it has, so another
  * leader goes on where this one was. */
+#include <stdio.h>
+
 #include "agent/parts.h"
 #include "base/log.h"
+#include "base/retry.h"
 #include "consul/consul.h"
 #include "consul/query.h"
 #include "model/json.h"
-#include "model/variable.h"
+#include "server/variable_rules.h"
 
 #define WAIT (5 * NSEC_MIN)
-#define RETRY (5 * NSEC_SEC)
+#define WAIT_MORE (WAIT / 16 + 5 * NSEC_SEC) /* Consul adds up to a sixteenth. */
 #define INDEX_ITEM "consul_index"
 
+/* This lives in the agent's arena, because calls to the server may end after it has stopped. */
 struct agent_keys {
     struct agent *a;
     struct consul *consul;
-    struct arena *arena; /* query */
     struct consul_query query;
     struct consul_call *call; /* under way; NULL: none */
     bool waits;               /* that call does, for news */
     uint64_t index;           /* of the keys that were taken; 0: none */
-    nsec_t again;             /* monotonic */
-    bool failing;             /* and that was said */
+    uint64_t reported;        /* Unfit keys up to this index have been logged. */
+    nsec_t query_at;          /* No query is sent before this monotonic time. */
+    nsec_t copy_at;           /* All keys are copied again at this time, unless it is 0. */
+    unsigned query_failures, copy_failures;
+    size_t copies; /* The number of calls to the server that are under way. */
 };
 
 /* One key on its way. */
@@ -31,27 +37,34 @@ struct copy {
     const char *path, *value, *index;
 };
 
-static void complain(struct agent_keys *k, const char *what, const char *why)
+/* ---- a variable ---- */
+
+/* The blocking query goes on, so the other keys are still followed. */
+static void fail_copy(struct agent_keys *k, const char *path, const char *why)
 {
-    if (!k->failing)
-        log_warn("consul", "%s is not followed: %s", what, why);
-    if (k->call)
-        consul_cancel(take_ptr(k->call));
-    k->failing = true;
-    k->index = 0;
-    k->again = now_mono() + RETRY;
+    static const struct retry_policy policy = {2 * NSEC_SEC, NSEC_MIN};
+    if (!k->copy_failures)
+        log_warn("consul", "%s is not followed: %s", path, why);
+    if (!k->copy_at)
+        k->copy_at = now_mono() + retry_delay(&policy, &k->copy_failures);
 }
 
-/* ---- a variable ---- */
+static void end_call(struct rpc_call *call)
+{
+    const struct copy *c = call->ctx;
+    if (call->code)
+        fail_copy(c->k, c->path, call->err.text);
+    if (--c->k->copies == 0 && !c->k->copy_at)
+        c->k->copy_failures = 0;
+    rpc_call_free(call);
+}
 
 static void on_written(struct rpc_call *call)
 {
-    struct copy *c = call->ctx;
-    if (call->code)
-        complain(c->k, c->path, call->err.text);
-    else
+    const struct copy *c = call->ctx;
+    if (!call->code)
         log_info("consul", "variable %s has the new value of its key", c->path);
-    rpc_call_free(call);
+    end_call(call);
 }
 
 static struct rpc_call *call_for(const struct copy *from, const char *method,
@@ -64,9 +77,10 @@ static struct rpc_call *call_for(const struct copy *from, const char *method,
         !(c->index = arena_strdup(call->arena, from->index))) {
         if (call)
             rpc_call_free(call);
-        complain(from->k, from->path, "out of memory");
+        fail_copy(from->k, from->path, "out of memory");
         return NULL;
     }
+    c->k->copies++;
     call->own = true;
     call->done = done;
     call->ctx = c;
@@ -74,21 +88,28 @@ static struct rpc_call *call_for(const struct copy *from, const char *method,
     return call;
 }
 
+/* Returns NULL if memory is short. */
+static struct variable *variable_of(struct arena *a, const struct copy *c)
+{
+    struct variable *v = arena_new_of(a, struct variable);
+    if (!v)
+        return NULL;
+    *v = (struct variable){.path = c->path, .ns = "default"};
+    return smap_set(a, &v->items, "value", c->value) == 0 &&
+                   smap_set(a, &v->items, INDEX_ITEM, c->index) == 0
+               ? v
+               : NULL;
+}
+
 static void write_variable(const struct copy *from)
 {
     struct rpc_call *call = call_for(from, "Variables.Apply", on_written);
     if (!call)
         return;
-    const struct copy *c = call->ctx;
     struct variable_apply_args *args = call->args;
     args->op = "set";
-    args->var = arena_new_of(call->arena, struct variable);
-    if (args->var) {
-        *args->var = (struct variable){.path = c->path, .ns = "default"};
-        (void)smap_set(call->arena, &args->var->items, "value", c->value);
-        (void)smap_set(call->arena, &args->var->items, INDEX_ITEM, c->index);
-    }
-    rpc_invoke(c->k->a->rpc, call);
+    args->var = variable_of(call->arena, call->ctx);
+    rpc_invoke(from->k->a->rpc, call);
 }
 
 /* The index alone does not decide: a Consul that was rebuilt or restored uses its indexes again. */
@@ -102,24 +123,40 @@ static void on_read(struct rpc_call *call)
 {
     const struct copy *c = call->ctx;
     const struct variable_reply *reply = call->reply;
-    if (call->code)
-        complain(c->k, c->path, call->err.text);
-    else if (!is_up_to_date(reply->data, c))
+    if (!call->code && !is_up_to_date(reply->data, c))
         write_variable(c);
-    rpc_call_free(call);
+    end_call(call);
 }
 
 /* ---- Consul ---- */
 
+/* Returns -EINVAL with text if no retry could turn the key into a variable. */
+static int check_key(struct arena *m, const struct copy *c, struct val key, struct err *err)
+{
+    struct variable *v = c->value ? variable_of(m, c) : NULL;
+    if (!c->value || val_has_nul(key))
+        return err_set(err, -EINVAL, "it is not UTF-8 text without NUL bytes");
+    return v ? variable_check(m, VARIABLE_SET, v, NULL, err) : -ENOMEM;
+}
+
+/* A key that cannot be a variable is logged once for each of its values. */
 static void take(struct agent_keys *k, struct arena *m, struct val one)
 {
     const struct val *key = val_get(one, str_of("Key")), *value = val_get(one, str_of("Value")),
                      *index = val_get(one, str_of("ModifyIndex"));
-    if (!key || !value || !index || key->type != VAL_STR || value->type != VAL_STR ||
+    struct err err = {0};
+    if (!key || !value || !index || key->type != VAL_STR || index->type != VAL_INT ||
         str_has_suffix(key->s, "/")) /* a folder */
         return;
-    const struct copy c = {k, key->s.p, value->s.p, arena_printf(m, "%.0f", val_as_double(*index))};
-    struct rpc_call *call = c.index ? call_for(&c, "Variables.Read", on_read) : NULL;
+    char index_text[24];
+    snprintf(index_text, sizeof(index_text), "%lld", (long long)index->i);
+    const struct copy c = {k, key->s.p, value->type == VAL_STR ? value->s.p : NULL, index_text};
+    if (check_key(m, &c, one, &err) == -EINVAL) {
+        if ((uint64_t)index->i > k->reported)
+            log_warn("consul", "%s is not followed: %s", c.path, err.text);
+        return;
+    }
+    struct rpc_call *call = call_for(&c, "Variables.Read", on_read);
     if (!call)
         return;
     ((struct variable_args *)call->args)->path = ((const struct copy *)call->ctx)->path;
@@ -135,20 +172,29 @@ static void on_keys(void *user, int status, struct str body)
     cleanup_buf struct buf b = {0};
     struct err err = {0};
     struct val all;
+    const char *prefix = k->a->config->consul.follow_keys;
     const uint64_t index = consul_index(take_ptr(k->call));
     int r = m ? consul_query_answer(&k->query, status, body, &b, &err) : -ENOMEM;
     if (r == 0)
-        r = val_from_json(m, buf_str(&b), &all, &err);
+        r = val_from_json_exact(m, buf_str(&b), &all, &err);
     if (r < 0) {
-        complain(k, k->a->config->consul.follow_keys, err.text);
+        static const struct retry_policy policy = {NSEC_SEC, 8 * NSEC_SEC};
+        if (!k->query_failures)
+            log_warn("consul", "%s is not followed: %s", prefix, err.text);
+        k->index = 0;
+        k->query_at = now_mono() + retry_delay(&policy, &k->query_failures);
         return;
     }
+    if (k->query_failures)
+        log_info("consul", "%s is followed again", prefix);
     const bool leads = server_is_leader(k->a->server);
     const bool news = leads && (index != k->index || !index);
     k->index = leads ? index : 0;
-    k->failing = false;
+    k->query_failures = 0;
     for (size_t i = 0; news && all.type == VAL_LIST && i < all.list.n; i++)
         take(k, m, all.list.items[i]);
+    if (news)
+        k->reported = index;
     if (!k->waits && k->index)
         ask(k, true);
 }
@@ -161,7 +207,7 @@ static void ask(struct agent_keys *k, bool waits)
     if (consul_query_path(&k->query, NULL, waits ? k->index : 0, WAIT, &path) < 0)
         return;
     const struct consul_request r = {
-        .method = "GET", .path = path.p, .wait = waits ? WAIT + WAIT / 16 + RETRY : 0};
+        .method = "GET", .path = path.p, .wait = waits ? WAIT + WAIT_MORE : 0};
     k->waits = waits;
     (void)consul_begin(k->consul, &r, on_keys, k, &k->call);
 }
@@ -170,7 +216,12 @@ static void ask(struct agent_keys *k, bool waits)
 
 void agent_keys_look(struct agent_keys *k, nsec_t now)
 {
-    if (!k || k->call || now < k->again)
+    if (k && k->copy_at && now >= k->copy_at) {
+        agent_keys_stop(k);
+        k->copy_at = 0;
+        k->index = 0;
+    }
+    if (!k || k->call || now < k->query_at)
         return;
     if (server_is_leader(k->a->server))
         ask(k, false);
@@ -181,25 +232,20 @@ void agent_keys_look(struct agent_keys *k, nsec_t now)
 struct agent_keys *agent_keys_new(struct agent *a, struct consul *consul)
 {
     const char *words[] = {"tree", a->config->consul.follow_keys};
-    struct agent_keys *k = calloc(1, sizeof(*k));
+    struct agent_keys *k = arena_new_of(a->arena, struct agent_keys);
     struct err err = {0};
     if (!k)
         return NULL;
-    *k = (struct agent_keys){.a = a, .consul = consul, .arena = arena_new(0)};
-    if (!k->arena || consul_query_read(k->arena, &(struct strs){words, 2}, &k->query, &err) < 0) {
+    *k = (struct agent_keys){.a = a, .consul = consul};
+    if (consul_query_read(a->arena, &(struct strs){words, 2}, &k->query, &err) < 0) {
         log_warn("consul", "no keys are followed: %s", err.text);
-        return agent_keys_free(k);
+        return NULL;
     }
     return k;
 }
 
-struct agent_keys *agent_keys_free(struct agent_keys *k)
+void agent_keys_stop(struct agent_keys *k)
 {
-    if (!k)
-        return NULL;
-    if (k->call)
-        consul_cancel(k->call);
-    arena_free(k->arena);
-    free(k);
-    return NULL;
+    if (k && k->call)
+        consul_cancel(take_ptr(k->call));
 }

@@ -43,6 +43,7 @@ struct agent {
     struct shutdown_lock *shutdown_lock; /* NULL: a reboot does not concern us */
     struct strs http_addresses;          /* where the API listens */
     const char *http_addr, *rpc_addr;    /* what others are told */
+    const char *http_local_addr;         /* The HTTP address without the `advertise` block. */
     const char *open_address; /* of the API, open to everybody on other machines; or NULL */
     char status[1024];        /* for `systemctl status`, warnings included */
     struct net_tick tick;     /* keeps it true */
@@ -80,8 +81,8 @@ int agent_vault_identities(struct arena *a, const struct agent_config *c, struct
 struct agent_keys; /* consul_keys.c */
 struct agent_keys *agent_keys_new(struct agent *a,
                                   struct consul *consul); /* NULL: memory, or bad */
-struct agent_keys *agent_keys_free(struct agent_keys *k); /* accepts NULL, returns NULL */
-void agent_keys_look(struct agent_keys *k, nsec_t now);   /* every second; accepts NULL */
+void agent_keys_stop(struct agent_keys *k); /* accepts NULL; the agent's arena owns it */
+void agent_keys_look(struct agent_keys *k, nsec_t now); /* every second; accepts NULL */
 int agent_consul_start(struct agent *a);
 void agent_consul_stop(struct agent *a);
 /* It is not there any more for who asks Consul. */
