@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where values of templates come from, with access control here and in a real Consul."""
 
+import json
 import signal
 
 import peers
 import pytest
-from cluster import Agent, wait_until
+from cluster import NOMAD, Agent, wait_until
 from conftest import need_binary
 from jobs import CONFIG, alloc_path, job, purge, ready, restart_hard
 from peer_servers import Consul
@@ -104,8 +105,12 @@ def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
         "tree": '{{ range tree "app" }}{{ .Key }}={{ .Value }} {{ end }}',
         "service": '{{ range service "nomad|any" }}{{ .Name }} {{ end }}',
         "node": '{{ with node }}{{ .Node.Node }}{{ end }} {{ datacenters | join "," }}',
+        "root": '{{ key "app//a" }} {{ range ls "/" }}{{ .Key }} {{ end }}',
+        "address": '{{ sockaddr "GetAllInterfaces | include `network` `127.0.0.0/8`"'
+        ' "| attr `name`" }}',
     }
     consul.put_key("app/a", "1")
+    consul.put_key("top", "1")
     blocks = "consul {}" + "".join(template(name, text) for name, text in texts.items())
     agent.run_job(job("asks", "test $CONSUL_HTTP_TOKEN && exec sleep 100000", in_task=blocks))
     (alloc,) = agent.wait_allocs("asks")
@@ -113,6 +118,8 @@ def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
     wait_text(agent, alloc, "tree", "a=1")
     wait_text(agent, alloc, "service", "nomad nomad nomad")
     wait_text(agent, alloc, "node", f"{Consul.NODE} dc1")
+    wait_text(agent, alloc, "root", "1 top")
+    wait_text(agent, alloc, "address", "lo")
     token = agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token"))
     restart_hard(agent)
     consul.put_key("app/a", "2")
@@ -203,6 +210,23 @@ def test_a_job_follows_a_key_of_consul(agent, consul):
     purge(agent, "web")
 
 
+def test_a_key_that_cannot_be_a_variable_disturbs_no_other(agent, consul):
+    unfit = {"a.b": "1", "nul": "a\0b", "large": "x" * 70000}
+    for name, value in unfit.items():
+        consul.put_key(f"deployments/{name}", value)
+    for value in ("1", "2"):
+        consul.put_key("deployments/fit", value)
+        wait_until(
+            lambda v=value: agent.get("/v1/var/deployments/fit")["Items"]["value"] == v,
+            what="the other key",
+        )
+    journal = agent.host.journal()
+    for name in unfit:
+        assert journal.count(f"deployments/{name} is not followed") == 1
+        assert agent.http("GET", f"/v1/var/deployments/{name}")[0] != 200
+        consul.call("DELETE", f"kv/deployments/{name}")
+
+
 def test_a_key_is_copied_although_its_variable_has_the_same_index(agent, consul):
     """A Consul that was rebuilt or restored can give another value the index of an earlier one."""
 
@@ -241,3 +265,63 @@ def test_keys_are_followed_in_a_consul_whose_index_went_back(agent, consul):
         agent.send(signal.SIGCONT)
     copied("after")
     assert index() < before
+
+
+SERVER_IN_DC2 = """
+data_dir  = "/var/lib/nomad"
+bind_addr = "127.0.0.1"
+
+addresses {
+  rpc  = "127.0.0.2"
+  serf = "127.0.0.3"
+}
+
+advertise {
+  http = "127.0.0.1:5646"
+}
+
+server {
+  enabled          = true
+  bootstrap_expect = 1
+}
+
+consul {
+  address = "127.0.0.1:9500"
+}
+"""
+CLIENT_WITHOUT_SERVERS = """
+data_dir  = "/var/lib/nomad-client"
+bind_addr = "127.0.0.1"
+
+ports {
+  http = 4656
+}
+
+client {
+  enabled = true
+}
+"""
+
+
+def test_a_client_finds_a_server_in_another_datacenter_of_consul(fresh_host):
+    """The server listens on several addresses, and Consul must check each port where it listens."""
+    need_binary()
+    host = fresh_host
+    consul = Consul(host).start()
+    ports = {"http": 9500, "server": 9300, "serf_lan": 9301, "serf_wan": 9302, "dns": -1}
+    dc2 = {"datacenter": "dc2", "ports": ports | {"grpc": -1}, "disable_update_check": True}
+    host.write("/etc/peers/dc2.json", json.dumps(dc2 | {"retry_join_wan": ["127.0.0.1:8302"]}))
+    host.start_unit("dc2", consul.program, "agent", "-dev", "-config-file=/etc/peers/dc2.json")
+    wait_until(lambda: consul.call("GET", "catalog/nodes?dc=dc2"), what="the second datacenter")
+    server = Agent(host, args=[], config=SERVER_IN_DC2).start()
+    wait_until(
+        lambda: consul.call("GET", "catalog/service/nomad?dc=dc2&tag=rpc"), what="the server"
+    )
+    host.write("/etc/client.hcl", CLIENT_WITHOUT_SERVERS)
+    host.start_unit("client", NOMAD, "agent", "-config=/etc/client.hcl")
+
+    def states():
+        return [check["Status"] for check in consul.call("GET", "health/checks/nomad?dc=dc2")]
+
+    wait_until(lambda: server.get("/v1/nodes"), what="the client")
+    wait_until(lambda: states() == ["passing"] * 3, what="the checks of the server")

@@ -316,3 +316,51 @@ def test_a_job_for_a_vault_that_nobody_knows_is_refused(agent):
     agent.host.write("/tmp/x.hcl", job("x", in_task='vault {\n cluster = "infra"\n}'))
     done = agent.cli("job", "run", "-detach", "/tmp/x.hcl", check=False)
     assert done.returncode and 'Vault "infra" not enabled' in done.stderr
+
+
+# ---- the functions of templates ----
+
+FUNCTIONS = """
+vault {
+  role = "functions"
+}
+template {
+  destination = "local/key"
+  data        = <<EOT
+{{ (pkiCert "pki/issue/web" "common_name=a.example" "format=pem_bundle").Key }}
+EOT
+}
+template {
+  destination = "local/cert"
+  data        = <<EOT
+{{ (pkiCert "pki/issue/web" "format=pem_bundle" " common_name = a.example").Cert }}
+EOT
+}
+template {
+  destination = "local/values"
+  data        = <<EOT
+{{ (secret "auth/token/create" "").Auth.ClientToken }}
+{{ (secret "kv//data//functions").Data.data.word }}
+{{ secrets "kv/100%" }}
+EOT
+}
+"""
+
+
+def test_the_functions_of_templates_follow_consul_template(agent, vault):
+    rules = 'path "auth/token/create" { capabilities = ["update"] }\n'
+    rules += 'path "kv/metadata/*" { capabilities = ["list"] }\n'
+    vault.call("PUT", "sys/policies/acl/functions", {"policy": rules})
+    role(vault, "functions", token_ttl="1h", token_policies=["app", "functions"])
+    for path in ("functions", "100%25/x"):
+        vault.call("POST", f"kv/data/{path}", {"data": {"word": "one"}})
+    agent.run_job(job("functions", in_task=FUNCTIONS))
+    (alloc,) = agent.wait_allocs("functions")
+    host, local = agent.host, alloc_path(agent, alloc, "t/local")
+    token, *values = host.read(f"{local}/values").split()
+    assert values == ["one", "[x]"]
+    assert token != token_of(agent, alloc) and vault.lookup_token(token)
+    assert host.read(f"{local}/cert").count("-----BEGIN") == 1
+    of_key = host.run("openssl", "pkey", "-pubout", "-in", f"{local}/key").stdout
+    assert host.run("openssl", "x509", "-pubkey", "-noout", "-in", f"{local}/cert").stdout == of_key
+    purge(agent, "functions")
