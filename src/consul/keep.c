@@ -113,7 +113,7 @@ static void send_service(struct sync_set *set unused_arg, struct sync_item *item
         buf_addz(&path, "/v1/agent/service/register?replace-existing-checks=true");
         r.body = buf_str(&s->body);
     }
-    if (a && val_from_json(a, buf_str(&s->body), &body, NULL) == 0)
+    if (a && val_from_json_exact(a, buf_str(&s->body), &body, NULL) == 0)
         r.ns = val_at(body, "Namespace").type == VAL_STR ? val_text_at(body, "Namespace") : NULL;
     r.path = path.p;
     if (path.failed || consul_begin(s->keeper->o.consul, &r, response_cb, s, NULL) < 0)
@@ -166,14 +166,14 @@ static void compare(struct consul_keeper *k)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct val services, body;
-    if (!a || val_from_json(a, buf_str(&k->services), &services, NULL) < 0 ||
+    if (!a || val_from_json_exact(a, buf_str(&k->services), &services, NULL) < 0 ||
         services.type != VAL_MAP)
         return;
     drop_leftovers(k, services);
     list_for_each (it, &k->all) {
         struct kept *s = list_item(it, struct kept, node);
         cleanup_arena struct arena *own = s->item.state == SYNC_DONE ? arena_new(0) : NULL;
-        if (!own || val_from_json(own, buf_str(&s->body), &body, NULL) < 0)
+        if (!own || val_from_json_exact(own, buf_str(&s->body), &body, NULL) < 0)
             continue;
         const bool was_registered = s->is_registered;
         s->is_registered = consul_service_is_there(body, val_at(services, s->id), k->checks);
@@ -233,7 +233,7 @@ static void checks_cb(void *user, int status, struct str body)
     struct consul_keeper *k = user;
     cleanup_arena struct arena *a = arena_new(0);
     struct val checks;
-    if (status != 200 || !a || val_from_json(a, body, &checks, NULL) < 0 ||
+    if (status != 200 || !a || val_from_json_exact(a, body, &checks, NULL) < 0 ||
         checks.type != VAL_MAP) {
         fail_poll(k, status, body);
         return;

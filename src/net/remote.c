@@ -52,7 +52,10 @@ static int copy_config(struct remote *c, const struct remote_config *cf)
         c->socket = address + strlen(UNIX_SCHEME);
         c->base = "http://localhost";
     } else if (!*address || strstr(address, "://")) {
-        c->base = arena_strndup(c->arena, address, strlen(address) - has_suffix(address, "/"));
+        size_t n = strlen(address);
+        while (n && address[n - 1] == '/')
+            n--;
+        c->base = arena_strndup(c->arena, address, n);
     } else {
         c->base = arena_printf(c->arena, "%s://%s", c->cf.ssl ? "https" : "http", address);
     }

@@ -32,16 +32,25 @@ static void redact_value(struct err *err, struct val v)
         redact_value(err, v.map.entries[i].value);
 }
 
+static struct val member(struct val v, const char *name)
+{
+    const struct val *found = val_get(v, str_of(name));
+    return found ? *found : val_null();
+}
+
 static void redact_answers(const struct template_world *w, struct err *err)
 {
     for (size_t i = 0; w->answers.type == VAL_MAP && i < w->answers.map.n; i++) {
         const struct val_entry *e = &w->answers.map.entries[i];
-        const struct val *items = val_get(e->value, str_of("Items"));
-        const struct val *data = val_get(e->value, str_of("Data"));
         if (str_has_prefix(e->key, "nomadVar "))
-            redact_value(err, items ? *items : val_null());
-        else if (str_has_prefix(e->key, "secret ") || str_has_prefix(e->key, "pkiCert "))
-            redact_value(err, data ? *data : e->value);
+            redact_value(err, member(e->value, "Items"));
+        if (str_has_prefix(e->key, "pkiCert "))
+            redact_value(err, e->value);
+        if (!str_has_prefix(e->key, "secret "))
+            continue;
+        redact_value(err, member(e->value, "Data"));
+        redact_value(err, member(member(e->value, "Auth"), "ClientToken"));
+        redact_value(err, member(member(e->value, "WrapInfo"), "Token"));
     }
 }
 

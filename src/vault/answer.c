@@ -53,7 +53,7 @@ int vault_read(struct arena *a, int status, struct str body, struct vault_answer
     struct val all = val_null();
     if (status == 0)
         return err_set(err, -EAGAIN, "%.*s", STR_ARG(body));
-    int r = body.n ? val_from_json(a, body, &all, NULL) : 0;
+    int r = body.n ? val_from_json_exact(a, body, &all, NULL) : 0;
     if (r == -ENOMEM)
         return r;
     if (status < 200 || status > 299)

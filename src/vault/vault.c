@@ -87,6 +87,7 @@ static struct remote_request request_of(const struct vault *v, const struct vaul
         .body = q->body,
         .headers = {{"X-Vault-Token", token},
                     {"X-Vault-Namespace", isempty(ns) ? v->cf.ns : ns},
+                    {"X-Vault-Wrap-TTL", q->wrap_ttl},
                     {"X-Vault-Request", "true"}}, /* A listener of Vault Agent may require it. */
     };
 }

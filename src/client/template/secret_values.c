@@ -53,7 +53,7 @@ static const char *text_of(struct arena *a, struct val v)
     cleanup_buf struct buf b = {0};
     if (v.type == VAL_STR)
         return v.s.p;
-    val_to_json(v, &b, 0);
+    val_to_json(v, &b, JSONF_EXACT);
     return b.failed ? NULL : arena_strdup(a, b.p);
 }
 
@@ -62,7 +62,7 @@ static int add_values(struct arena *a, const struct secret_source *s, struct str
                       struct smap *ret)
 {
     struct val answer, items;
-    int r = val_from_json(a, json, &answer, NULL);
+    int r = val_from_json_exact(a, json, &answer, NULL);
     if (r < 0)
         return r;
     items = val_at(answer, streq(s->provider, "vault") ? "Data" : "Items");
@@ -71,6 +71,8 @@ static int add_values(struct arena *a, const struct secret_source *s, struct str
     if (items.type != VAL_MAP)
         return -ENOENT;
     for (size_t i = 0; i < items.map.n; i++) {
+        if (items.map.entries[i].value.type == VAL_STR && val_has_nul(items.map.entries[i].value))
+            continue; /* It would be cut at the NUL. */
         const char *key = arena_printf(a, "%s.%s", s->name, items.map.entries[i].key.p),
                    *text = text_of(a, items.map.entries[i].value);
         if (!key || !text || smap_push(a, ret, key, text) < 0)
@@ -87,7 +89,7 @@ static int watch_block(struct secret_values *v, const struct secret_source *s, s
     if (provider_is_program(s->provider))
         snprintf(key, sizeof(key), "provider %s secret %s", s->provider, s->name);
     else if (streq(s->provider, "vault"))
-        snprintf(key, sizeof(key), "secret %s", s->path);
+        snprintf(key, sizeof(key), strchr(s->path, ' ') ? "secret `%s`" : "secret %s", s->path);
     else
         snprintf(key, sizeof(key), "nomadVar %s%s%s", s->path, ns.type == VAL_STR ? "@" : "",
                  ns.type == VAL_STR ? ns.s.p : "");

@@ -49,6 +49,7 @@ struct secret_watch {
     struct strs pairs;
     struct vault_mount mount;
     bool is_mount_known;
+    uint64_t last_hash; /* Of the last answer. */
     int64_t token_seen; /* A hash of the task's token. */
     struct arena *held_arena;
     struct held_secret *held; /* NULL unless a new read would give another secret. */
@@ -144,6 +145,9 @@ static void take_secret(struct secret_watch *s, const struct vault_answer *x)
                                                  [A_CERTIFICATE] = vault_show_certificate};
     cleanup_buf struct buf b = {0};
     show[s->what](x, &b);
+    const uint64_t hash = hash_bytes(b.p, b.n, 1); /* A new request ID is no change. */
+    if (s->what == A_SECRET)
+        vault_show_request_id(x, &b);
     const struct lease_term term = term_of(s, x);
     struct held_secret h = {
         .lease_id = x->lease_id, .child_token = x->token, .answer = buf_str(&b)};
@@ -156,6 +160,9 @@ static void take_secret(struct secret_watch *s, const struct vault_answer *x)
     if (s->of->valid_until != STALE)
         set_deadline(s, s->of->valid_until, s->lease.term.life);
     lease_acquired(&s->lease, &term);
+    if (hash == s->last_hash)
+        return;
+    s->last_hash = hash;
     template_watch_answer(s->of, buf_str(&b));
 }
 

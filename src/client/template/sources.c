@@ -12,9 +12,6 @@ struct template_asker template_asker_of(struct task_runner *tr)
 }
 
 const struct template_source *const template_sources[] = {
-    &template_source_nomad,
-    &template_source_consul,
-    &template_source_vault,
-    &template_source_plugin,
-    NULL,
+    &template_source_nomad,  &template_source_consul,   &template_source_vault,
+    &template_source_plugin, &template_source_sockaddr, NULL,
 };

@@ -94,7 +94,7 @@ const struct template_asker *template_watch_asker(const struct template_watch *w
 
 void template_watch_answer(struct template_watch *w unused_arg, struct str json)
 {
-    seen.answers += !str_eqz(json, seen.answer); /* The same text is no change. */
+    seen.answers++;
     snprintf(seen.answer, sizeof(seen.answer), "%.*s", STR_ARG(json));
 }
 
