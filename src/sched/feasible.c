@@ -95,6 +95,19 @@ static int check_supported(const struct task_group *g, struct err *err)
     return 0;
 }
 
+static int add_host_networks(struct feasible *f, const struct objs *ports)
+{
+    OBJS_FOR (const struct port, p, *ports) {
+        if (!has_prefix(p->host_network, "${"))
+            continue;
+        struct target *t = arena_new_of(f->arena, struct target);
+        if (!t || target_parse(f->arena, p->host_network, t) < 0 ||
+            omap_push(f->arena, &f->host_networks, p->host_network, t) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 static int collect_networks(struct feasible *f)
 {
     const struct task_group *g = f->group;
@@ -104,7 +117,11 @@ static int collect_networks(struct feasible *f)
     OBJS_FOR (const struct task, t, g->tasks)
         for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++)
             e = objs_add(f->arena, &f->networks, t->resources->networks.items[i]);
-    return e;
+    OBJS_FOR (const struct network_resource, w, f->networks) {
+        e = e ? e : add_host_networks(f, &w->reserved_ports);
+        e = e ? e : add_host_networks(f, &w->dynamic_ports);
+    }
+    return e ? e : map_sort(f->arena, &f->host_networks);
 }
 
 static int compile_all(struct feasible *f)
@@ -334,13 +351,25 @@ const struct node_address *feasible_find_alias(const struct feasible *f, const s
     return NULL;
 }
 
+const char *feasible_host_network(const struct feasible *f, const struct node *n, const char *text,
+                                  struct uuid_text *scratch)
+{
+    if (isempty(text))
+        return "default";
+    const struct target *t = omap_get(&f->host_networks, text);
+    const char *name = t ? target_value(t, n, scratch) : text;
+    return isempty(name) ? NULL : name;
+}
+
 static bool ports_have_alias(const struct feasible *f, const struct node *n,
                              const struct objs *ports)
 {
-    OBJS_FOR (const struct port, p, *ports)
-        if (!isempty(p->host_network) && !streq(p->host_network, "default") &&
-            !feasible_find_alias(f, n, p->host_network))
+    struct uuid_text scratch;
+    OBJS_FOR (const struct port, p, *ports) {
+        const char *name = feasible_host_network(f, n, p->host_network, &scratch);
+        if (!name || (!streq(name, "default") && !feasible_find_alias(f, n, name)))
             return false;
+    }
     return true;
 }
 

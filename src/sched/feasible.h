@@ -40,10 +40,11 @@ struct feasible {
     struct distinct_property *distinct;
     size_t n_distinct;
     bool distinct_hosts_job, distinct_hosts_group;
-    struct objs networks; /* network_resource: the group's, then its tasks' */
-    bool escaped;         /* a constraint names something unique */
-    bool needs_node;      /* feasible_node() can say no */
-    const char **reasons; /* texts of metrics.constraint_filtered; index = result */
+    struct objs networks;      /* network_resource: the group's, then its tasks' */
+    struct omap host_networks; /* The target of each `host_network` that is a reference. */
+    bool escaped;              /* a constraint names something unique */
+    bool needs_node;           /* feasible_node() can say no */
+    const char **reasons;      /* texts of metrics.constraint_filtered; index = result */
     size_t n_reasons;
 };
 
@@ -72,6 +73,10 @@ bool feasible_given_volumes(const struct feasible *f, const struct node *n);
 int feasible_signature(const struct feasible *f, uint64_t ret[2]);
 /* sum(weight of what matches) / sum(|weight|); 0 without affinities. */
 double feasible_affinity(const struct feasible *f, const struct node *n);
+/* Returns the host network that a port's `host_network` names on this node, or NULL if it refers to
+ * a value that the node does not have. */
+const char *feasible_host_network(const struct feasible *f, const struct node *n, const char *text,
+                                  struct uuid_text *scratch);
 /* Returns the node's address in that host network. Returns NULL also if the budget is exhausted. */
 const struct node_address *feasible_find_alias(const struct feasible *f, const struct node *n,
                                                const char *alias);

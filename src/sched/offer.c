@@ -107,8 +107,9 @@ static const struct allocation *previous_here(const struct run *r, uint32_t slot
 static const char *address_of(const struct run *r, uint32_t slot, const char *network)
 {
     const struct node *n = r->l->nodes[slot];
-    const struct node_address *x =
-        feasible_find_alias(r->f, n, isempty(network) ? "default" : network);
+    struct uuid_text scratch;
+    const char *name = feasible_host_network(r->f, n, network, &scratch);
+    const struct node_address *x = name ? feasible_find_alias(r->f, n, name) : NULL;
     if (x || !n->resources || r->x->budget.state)
         return x ? x->address : NULL;
     OBJS_FOR (const struct network_resource, w, n->resources->networks)
@@ -186,6 +187,10 @@ static int add_mapping(struct run *r, uint32_t slot, struct allocated_shared *s,
 {
     struct port_mapping *m = arena_new_of(r->a, struct port_mapping);
     const char *address = address_of(r, slot, p->host_network);
+    struct uuid_text scratch;
+    if (has_prefix(p->host_network, "${"))
+        p->host_network = arena_strdup(
+            r->a, feasible_host_network(r->f, r->l->nodes[slot], p->host_network, &scratch));
     if (!m)
         return -ENOMEM;
     if (id) {

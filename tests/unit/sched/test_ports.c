@@ -89,6 +89,39 @@ static void a_static_port_is_taken_on_its_own_address_only(void **state)
     assert_int_equal(place_port(w, p, "public", 8080), 1);
 }
 
+static void a_host_network_can_be_named_by_the_node(void **state)
+{
+    static const struct {
+        const char *network, *address;
+    } rows[] = {
+        {"${meta.net}", "10.0.0.1"}, {"${attr.unique.net}", "192.0.2.1"},
+        {"${meta.missing}", NULL},   {"${meta.other}", NULL},
+        {"${meta.empty}", NULL},     {"${NOMAD_META_net}", NULL},
+    };
+    WORLD(w, 1, 1);
+    port(w, &network(w)->reserved_ports, "http", 8080, 0);
+    struct port *p =
+        ((struct network_resource *)fx_group(w->job)->networks.items[0])->reserved_ports.items[0];
+    three_networks(w, w->nodes[0]);
+    smap_set(w->a, &w->nodes[0]->meta, "net", "private");
+    smap_set(w->a, &w->nodes[0]->meta, "other", "elsewhere");
+    smap_set(w->a, &w->nodes[0]->meta, "empty", "");
+    smap_set(w->a, &w->nodes[0]->attributes, "unique.net", "public");
+    feed(w);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        assert_int_equal(place_port(w, p, rows[i].network, 8080 + (int64_t)i), !!rows[i].address);
+        if (!rows[i].address)
+            continue;
+        const struct port_mapping *m = placed(w, 0)->resources->shared->ports.items[0];
+        assert_string_equal(m->host_ip, rows[i].address);
+        const struct network_resource *n = placed(w, 0)->resources->shared->networks.items[0];
+        assert_string_equal(((struct port *)n->reserved_ports.items[0])->host_network,
+                            i == 0 ? "private" : "public");
+    }
+    assert_int_equal(place_port(w, p, "private", 9000), 1);
+    assert_int_equal(place_port(w, p, "${meta.net}", 9000), 0);
+}
+
 static void dynamic_ports_are_used_twice_only_where_addresses_differ(void **state)
 {
     WORLD(w, 1, 1);
@@ -207,6 +240,7 @@ int main(void)
         cmocka_unit_test(a_node_forgets_the_addresses_that_it_no_longer_has),
         cmocka_unit_test(static_ports_collide),
         cmocka_unit_test(a_static_port_is_taken_on_its_own_address_only),
+        cmocka_unit_test(a_host_network_can_be_named_by_the_node),
         cmocka_unit_test(dynamic_ports_are_used_twice_only_where_addresses_differ),
         cmocka_unit_test(dynamic_ports_are_distinct_and_run_out),
         cmocka_unit_test(an_update_does_not_inherit_a_port_that_was_only_shared),
