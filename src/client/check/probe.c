@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/name.h"
 #include "client/check/grpc_health.h"
 #include "client/check/probe_limits.h"
 #include "net/owner.h"
@@ -326,6 +327,18 @@ static void put_host(struct buf *b, const char *host, int64_t port)
     buf_printf(b, strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host, (long long)port);
 }
 
+/* A path may be encoded already, so only the bytes that a URL cannot have are encoded. */
+static void put_path(struct buf *b, const char *path)
+{
+    if (*path != '/')
+        buf_addc(b, '/');
+    for (const unsigned char *c = (const unsigned char *)path; *c; c++)
+        if (*c <= ' ' || *c > '~')
+            buf_printf(b, "%%%02X", *c);
+        else
+            buf_addc(b, (char)*c);
+}
+
 /* A certificate's name may be another than the address: the URL has it, and the connection goes to
  * the address all the same. */
 static int set_url(struct check_probe *p, const char *scheme, const char *path, const char *address,
@@ -337,7 +350,7 @@ static int set_url(struct check_probe *p, const char *scheme, const char *path, 
     struct buf host = {0}, to = {0};
     buf_printf(&p->url, "%s://", scheme);
     put_host(&p->url, name ? name : address, port);
-    buf_printf(&p->url, "%s%s", *path == '/' ? "" : "/", path);
+    put_path(&p->url, path);
     if (!name)
         return p->url.failed ? -ENOMEM : 0;
     buf_addz(&host, "Host: ");
@@ -363,11 +376,17 @@ static int ask_http(struct check_probe *p, const char *address, int64_t port)
 {
     const struct service_check *c = p->check;
     const char *method = isempty(c->method) ? "GET" : c->method;
+    const char *protocol = isempty(c->protocol) ? "http" : c->protocol;
+    const bool is_https = strcasecmp(protocol, "https") == 0;
+    if (!name_has_only(str_of(method), "-_"))
+        return -EINVAL;
+    if (!is_https && strcasecmp(protocol, "http") != 0)
+        return -EPROTONOSUPPORT;
     int r = add_headers(p, c->headers);
     if (r == 0 && !has_header(p, "user-agent"))
         r = add_header(p, "User-Agent", "nomad-health-check");
     if (r == 0)
-        r = set_url(p, isempty(c->protocol) ? "http" : c->protocol, nonull(c->path), address, port);
+        r = set_url(p, is_https ? "https" : "http", nonull(c->path), address, port);
     if (!isempty(c->body) || streq(method, "POST")) {
         set_body(p, nonull(c->body), strlen(nonull(c->body)));
         struct buf none = {0};

@@ -289,6 +289,7 @@ static void an_answer_below_400_is_a_success(void **state)
     c.path = "none"; /* without its slash */
     assert_int_equal(run(w, &c), CHECK_PASSING);
     assert_int_equal(w->http_status, 204);
+    assert_string_equal(w->text, "");
     c.path = "/moved";
     assert_int_equal(run(w, &c), CHECK_CRITICAL);
     assert_int_equal(w->http_status, 503);
@@ -318,6 +319,22 @@ static void a_request_is_as_the_job_says(void **state)
     assert_int_equal(run(w, &c), CHECK_PASSING);
     snprintf(want, sizeof(want), "HEAD /fine Host=127.0.0.1:%lld", (long long)w->port);
     assert_string_equal(w->heard, want);
+    c = http_check("/a b/\xc3\xa4%21?c=d e");
+    assert_int_equal(run(w, &c), CHECK_PASSING);
+    assert_true(has_prefix(w->heard, "GET /a b/\xc3\xa4! "));
+}
+
+/* Validation does not know their values if they are references. */
+static void an_invalid_method_or_protocol_is_refused(void **state)
+{
+    struct world *w = *state;
+    struct check_probe *p;
+    struct service_check c = http_check("/fine");
+    c.method = "GET /other HTTP/1.1\r\nX:";
+    assert_int_equal(check_probe_start(w->curl, &c, &w->target, on_found, w, &p), -EINVAL);
+    c.method = "GET";
+    c.protocol = "${meta.scheme}";
+    assert_int_equal(check_probe_start(w->curl, &c, &w->target, on_found, w, &p), -EPROTONOSUPPORT);
 }
 
 static void a_connection_is_enough_for_tcp(void **state)
@@ -506,6 +523,15 @@ static void only_a_final_response_counts(void **state)
     const struct service_check loop = http_check("/loop");
     assert_int_equal(run(w, &loop), CHECK_CRITICAL);
     assert_non_null(strstr(w->text, "redirects"));
+    /* The server does not listen on the other address, and it does not speak TLS. */
+    static const char *const dead_ends[] = {"http://127.0.0.2", "https://127.0.0.1"};
+    for (size_t i = 0; i < ARRAY_LEN(dead_ends); i++) {
+        char path[64];
+        snprintf(path, sizeof(path), "/?to=%s:%lld/", dead_ends[i], (long long)w->port);
+        struct service_check c = http_check(path);
+        c.timeout = NSEC_SEC / 4;
+        assert_int_equal(run(w, &c), CHECK_CRITICAL);
+    }
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         assert_int_equal(run_with_response(w, "http", str_of(rows[i].response)), rows[i].status);
         assert_string_not_equal(w->text, "No error");
@@ -632,6 +658,7 @@ int main(void)
         RUN(only_a_final_response_counts),
         RUN(a_tls_connection_reads_a_limited_number_of_bytes),
         RUN(a_plain_connection_reads_a_limited_number_of_bytes),
+        RUN(an_invalid_method_or_protocol_is_refused),
         RUN(a_post_becomes_a_get_after_a_redirect),
         RUN(probes_run_on_their_own_thread_and_can_be_cancelled_at_any_time),
         RUN(the_headers_of_a_response_are_limited),
