@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "jobspec/validate.h"
+#include "model/job_services.h"
 #include "model/multiregion.h"
 
 #define FILL(field, value)                                                                         \
@@ -94,7 +95,7 @@ static int canonical_service(struct arena *a, struct service *s, const struct jo
     FILL_TEXT(s->ns, j->ns);
     if (t && isempty(s->task_name))
         s->task_name = t->name;
-    return s->name ? job_fill_checks(a, s) : -ENOMEM;
+    return s->name && service_expand_name(a, j, g, t, s) == 0 ? job_fill_checks(a, s) : -ENOMEM;
 }
 
 /* In mode "file" the destination is the file itself. */

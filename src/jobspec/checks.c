@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "jobspec/validate.h"
+#include "model/job_services.h"
 
 #define TIME_MIN NSEC_SEC
 #define GRACE_DEFAULT NSEC_SEC /* of the schema */
@@ -35,7 +36,7 @@ int job_fill_checks(struct arena *a, struct service *s)
 {
     int r = 0;
     OBJS_FOR (struct service_check, c, s->checks) {
-        if (isempty(c->name) && !(c->name = arena_printf(a, "service: \"%s\" check", s->name)))
+        if (isempty(c->name) && !(c->name = service_default_check_name(a, s->name)))
             return -ENOMEM;
         if (isempty(c->task_name))
             c->task_name = s->task_name;
@@ -101,7 +102,7 @@ static void check_http(const struct checked *k)
     const struct service_check *c = k->c;
     static const char *const methods[] = {"GET",    "HEAD",    "POST",    "PUT",  "PATCH",
                                           "DELETE", "CONNECT", "OPTIONS", "TRACE"};
-    bool known = isempty(c->method);
+    bool known = isempty(c->method) || strstr(c->method, "${");
     for (size_t i = 0; i < ARRAY_LEN(methods); i++)
         known |= strcasecmp(nonull(c->method), methods[i]) == 0;
     if (isempty(c->path))
@@ -110,6 +111,9 @@ static void check_http(const struct checked *k)
         wrong(k, "http type must have relative http path");
     if (!known)
         wrong(k, "method type \"%s\" not supported in Nomad http check", c->method);
+    /* The node checks the value of a reference, but only in the checks that it runs itself. */
+    if (strstr(nonull(c->protocol), "${") && streq(k->service->provider, "nomad"))
+        return;
     if (!isempty(c->protocol) && strcasecmp(c->protocol, "http") != 0 &&
         strcasecmp(c->protocol, "https") != 0)
         wrong(k, "protocol \"%s\" is neither http nor https", c->protocol);

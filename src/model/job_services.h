@@ -1,8 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whether a group has services, or checks of them: its own and its tasks'. */
+/* The services of a job: whether a group or its tasks have any, and what they are named. */
 #pragma once
 #include "model/job.h"
 
 bool services_have_checks(const struct objs *services);
 bool group_has_services(const struct task_group *g);
 bool group_has_checks(const struct task_group *g);
+
+/* Replaces ${JOB}, ${TASKGROUP}, ${TASK} and ${BASE} in the name of a service, and in the default
+ * names of its checks. `t` is NULL for a service of the group. A name that would grow by more than
+ * 1 KiB is left as it is. Returns 0 or -ENOMEM. */
+int service_expand_name(struct arena *a, const struct job *j, const struct task_group *g,
+                        const struct task *t, struct service *s);
+/* Returns the name of a check that the job does not name, or NULL if memory is short. */
+const char *service_default_check_name(struct arena *a, const char *service);

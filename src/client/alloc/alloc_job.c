@@ -3,6 +3,7 @@
  * thousand allocations, not a thousand jobs. */
 #include "base/str.h"
 #include "client/alloc/alloc_runner.h"
+#include "model/job_services.h"
 
 static const char *first_group(const struct job *j)
 {
@@ -16,7 +17,28 @@ static bool is_same(const struct job *a, const struct job *b)
            streq(first_group(a), first_group(b)) && model_equal(&job_schema, a, b, true);
 }
 
-struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job)
+/* The services of such a task were registered with these values, and must keep their names. */
+static bool sets_name_variables(const struct task *t)
+{
+    return smap_get(&t->env, "JOB") || smap_get(&t->env, "TASKGROUP") ||
+           smap_get(&t->env, "TASK") || smap_get(&t->env, "BASE");
+}
+
+/* Servers do this when a job is submitted, but those of version 0.2.0 did not. */
+static bool expand_service_names(struct arena *a, struct job *j)
+{
+    bool ok = true;
+    OBJS_FOR (struct task_group, g, j->task_groups) {
+        OBJS_FOR (struct service, s, g->services)
+            ok &= service_expand_name(a, j, g, NULL, s) == 0;
+        OBJS_FOR (struct task, t, g->tasks)
+            OBJS_FOR (struct service, s, t->services)
+                ok &= sets_name_variables(t) || service_expand_name(a, j, g, t, s) == 0;
+    }
+    return ok;
+}
+
+static struct alloc_job *share(struct allocs *all, const struct job *job)
 {
     list_for_each (it, &all->jobs) {
         struct alloc_job *j = list_item(it, struct alloc_job, node);
@@ -25,15 +47,24 @@ struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job)
             return j;
         }
     }
-    struct alloc_job *j = calloc(1, sizeof(*j));
+    return NULL;
+}
+
+struct alloc_job *alloc_job_get(struct allocs *all, const struct job *job)
+{
+    struct alloc_job *same = share(all, job), *j = same ? NULL : calloc(1, sizeof(*j));
     if (!j)
-        return NULL;
+        return same;
     list_init(&j->node);
     j->refs = 1;
     j->arena = arena_new(0);
     j->job = j->arena ? model_copy(&job_schema, j->arena, job) : NULL;
-    if (!j->job)
+    if (!j->job || !expand_service_names(j->arena, j->job))
         return alloc_job_put(j);
+    if ((same = share(all, j->job))) { /* The expansion has made them equal. */
+        alloc_job_put(j);
+        return same;
+    }
     list_add_tail(&all->jobs, &j->node);
     return j;
 }
