@@ -67,6 +67,8 @@ struct driver_task {
     const char *const *env;  /* NULL-terminated "NAME=value" */
     bool own_network;        /* its allocation has one: struct driver's `network` */
     const char *etc_dir;     /* of its group: `hosts` and `resolv.conf`; NULL: the host's hold */
+    const char *hostname;    /* From the group's `network` block, interpolated; or NULL. */
+    const struct dns_config *dns; /* From the same block, interpolated; or NULL. */
     const struct driver_mount *mounts;
     size_t n_mounts;
     const struct strs *command; /* of a session; NULL: the task's own */

@@ -45,7 +45,6 @@ int docker_request(const struct driver_host *h, const struct driver_task *t,
 /* Members of the request's object or of its HostConfig. */
 int request_put_files(const struct request_env *e); /* request_files.c */
 bool request_joins(const struct request_env *e);    /* the network of another container */
-const struct network_resource *request_group_network(const struct driver_task *t); /* NULL: none */
 /* Name servers and further hosts, in HostConfig. */
 void request_put_names(struct json_writer *w, const struct driver_task *t,
                        const struct docker_config *c);

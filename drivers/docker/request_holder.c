@@ -24,7 +24,6 @@ const char *docker_holder_request(const struct driver_host *h, const struct driv
                                   const struct docker_config *c, struct arena *a)
 {
     static const char *paths[] = {"/pause"}, *all[] = {"ALL"};
-    const struct network_resource *n = request_group_network(t);
     const struct strs entry = {paths, 1}, caps = {all, 1};
     struct unit_name slice = unit_name_slice(&t->alloc->id);
     cleanup_buf struct buf b = {0};
@@ -32,7 +31,7 @@ const char *docker_holder_request(const struct driver_host *h, const struct driv
     jw_obj_begin(&w);
     request_put_str(&w, "Image", DOCKER_PAUSE_IMAGE);
     request_put_strs(&w, "Entrypoint", &entry);
-    request_put_str(&w, "Hostname", n && !isempty(n->hostname) ? n->hostname : c->hostname);
+    request_put_str(&w, "Hostname", isempty(t->hostname) ? c->hostname : t->hostname);
     int r = put_labels(&w, h, t, a);
     jw_key(&w, "HostConfig");
     jw_obj_begin(&w);

@@ -15,21 +15,12 @@ const char *docker_holder_name(struct arena *a, const struct driver_task *t)
     return arena_printf(a, "nomad_init_%s", UUID_Z(&t->alloc->id));
 }
 
-const struct network_resource *request_group_network(const struct driver_task *t)
-{
-    const struct job *j = t->alloc->job;
-    const struct task_group *g = j ? job_find_group(j, t->alloc->task_group) : NULL;
-    return g && g->networks.n ? g->networks.items[0] : NULL;
-}
-
 /* What the task says itself comes first. */
 void request_put_names(struct json_writer *w, const struct driver_task *t,
                        const struct docker_config *c)
 {
-    const struct network_resource *n = request_group_network(t);
-    const struct dns_config *dns = n ? n->dns : NULL;
     static const struct dns_config none;
-    const struct dns_config *d = dns ? dns : &none;
+    const struct dns_config *d = t->dns ? t->dns : &none;
     request_put_strs(w, "Dns", c->dns_servers.n ? &c->dns_servers : &d->servers);
     request_put_strs(w, "DnsSearch",
                      c->dns_search_domains.n ? &c->dns_search_domains : &d->searches);

@@ -79,7 +79,8 @@ def healthy(agent, alloc):
 
 
 def test_each_kind_of_check_finds_what_is_there(agent):
-    text = "cd $NOMAD_TASK_DIR; ls fine; exit $(cat code)"
+    # The service is the group's, and the quotes keep the shell from replacing the reference.
+    text = "cd '${NOMAD_TASK_DIR}'; ls fine; exit $(cat code)"
     script = check("script", command="/bin/sh", args=["-c", text])
     alloc = run(agent, "kinds", 8101, check("http", path="/fine") + check("tcp") + script)
     directory = alloc_path(agent, alloc, "t/local")

@@ -190,7 +190,11 @@ job "mixed" {
   group "g" {
     network {
       mode     = "bridge"
-      hostname = "box"
+      hostname = "box${NOMAD_ALLOC_INDEX}"
+      dns {
+        servers  = ["10.0.0.1${NOMAD_ALLOC_INDEX}"]
+        searches = ["${meta.rack}.test", "${ZONE}"]
+      }
       port "http" { to = 80 }
     }
     task "web" {
@@ -204,6 +208,11 @@ job "mixed" {
     }
     task "beside" {
       driver = "exec"
+      template {
+        data        = "ZONE=own.test"
+        destination = "local/env"
+        env         = true
+      }
       config {
         command = "/bin/sleep"
         args    = ["100000"]
@@ -238,14 +247,20 @@ def test_containers_and_processes_share_a_network(docked):
     agent.run_job(CONTAINERS)
     (alloc,) = agent.wait_allocs("mixed")
     alloc = agent.get(f"/v1/allocation/{alloc['ID']}")
-    wait_until(lambda: fetch(host, "127.0.0.1", port_of(alloc)) == ["box\n"], what="the container")
+    wait_until(lambda: fetch(host, "127.0.0.1", port_of(alloc)) == ["box0\n"], what="the container")
     words = ["curl", "-s", "localhost:80"]
     inside = agent.cli("alloc", "exec", "-task", "beside", alloc["ID"], *words)
-    assert inside.stdout == "box\n"
+    assert inside.stdout == "box0\n"
+    for name, search in ("web", "r1.test"), ("beside", "r1.test own.test"):
+        words = ["cat", "/etc/resolv.conf", "/etc/hosts"]
+        files = agent.cli("alloc", "exec", "-task", name, alloc["ID"], *words).stdout
+        assert f"nameserver 10.0.0.10\nsearch {search}\n" in files and " box0\n" in files
+    assert '"${ZONE}" is left out' in str(agent.allocs("mixed")[0]["TaskStates"]["web"])
     restart_hard(agent)
-    assert fetch(host, "127.0.0.1", port_of(alloc)) == ["box\n"]
+    assert fetch(host, "127.0.0.1", port_of(alloc)) == ["box0\n"]
     agent.cli("job", "stop", "-purge", "mixed")
     wait_until(lambda: not left(host) and not containers(host), what="nothing of them")
+    assert host.run("test", "-e", f"/run/nomad/etc/{alloc['ID']}", check=False).returncode
 
 
 def answers_of_plugged(agent, count):
@@ -263,10 +278,10 @@ def test_plugins_make_a_network(docked):
     remove at first it is asked for again."""
     agent, host = docked, docked.host
     wait_until(lambda: has_network(agent, "cni/own"), what="the network on the node")
-    text = JOB.replace('"bridge"', '"cni/own"\n cni { args = { COLOUR = "red" } }')
+    text = JOB.replace('"bridge"', '"cni/own"\n cni { args = { COLOUR = "${meta.rack}" } }')
     agent.run_job(text % {"name": "plugged", "count": 2, "driver": "exec"})
     answers_of_plugged(agent, 2)
-    assert "IgnoreUnknown=true;COLOUR=red;NOMAD_REGION=global;" in host.read("/run/args")
+    assert "IgnoreUnknown=true;COLOUR=r1;NOMAD_REGION=global;" in host.read("/run/args")
     restart_hard(agent)
     answers_of_plugged(agent, 2)
     host.write("/run/moody", "")

@@ -6,22 +6,54 @@
 #include "base/log.h"
 #include "client/alloc/alloc_runner.h"
 #include "client/alloc/stale_networks.h"
+#include "client/task/network_block.h"
 
 static bool has_own(const struct alloc_runner *ar)
 {
     return !streq(network_mode_of(ar->home.group), "host");
 }
 
+/* network_request() finds the plugins' arguments in the allocation's job, so it gets a shallow copy
+ * in which their references are replaced. */
+static int fill_request(struct alloc_runner *ar, enum helper_verb verb, struct network_ask *ask,
+                        struct err *err)
+{
+    struct network_block block;
+    struct allocation alloc = *ar->home.alloc;
+    struct job job = *alloc.job;
+    struct task_group group = *ar->home.group;
+    void *networks[] = {&block.network}, *groups[] = {&group};
+    if (verb == HELPER_ADD) {
+        int r = task_home_network(&ar->home, NULL, ask->a, &block, err);
+        if (r < 0)
+            return r;
+        group.networks = (struct objs){networks, 1};
+        job.task_groups = (struct objs){groups, 1};
+        alloc.job = &job;
+    }
+    return network_request(ar->home.env, ask->a, &alloc, verb, &ask->q);
+}
+
+static int make_files(struct alloc_runner *ar, const struct task_network *n, struct err *err)
+{
+    struct network_block block;
+    cleanup_arena struct arena *a = arena_new(0);
+    int r = a ? task_home_network(&ar->home, NULL, a, &block, err) : -ENOMEM;
+    return r < 0 ? r : network_files_make(ar->home.env, &ar->home.id, NULL, &block.network, n, err);
+}
+
 static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
-               void (*done)(struct client_env *env, struct network_ask *ask))
+               void (*done)(struct client_env *env, struct network_ask *ask), struct err *err)
 {
     struct client_env *env = ar->home.env;
     struct network_ask *ask = network_ask_new(env, ar, done);
-    if (!ask || network_request(env, ask->a, ar->home.alloc, verb, &ask->q) < 0 ||
-        (ar->found && network_add_outdated_addresses(&env->config, ask->a, ar->home.alloc,
-                                                     ask->q.networks.items[0]) < 0)) {
+    int r = ask ? fill_request(ar, verb, ask, err) : -ENOMEM;
+    if (r == 0 && ar->found)
+        r = network_add_outdated_addresses(&env->config, ask->a, ar->home.alloc,
+                                           ask->q.networks.items[0]);
+    if (r < 0) {
         network_ask_free(ask);
-        return -ENOMEM;
+        return r;
     }
     ((struct helper_network *)ask->q.networks.items[0])->process = process;
     if (ask->q.plugins)
@@ -53,7 +85,7 @@ static int take(struct alloc_runner *ar, const struct helper_answer *x, struct e
     ar->allocs->networks += !ar->home.network;
     task_network_free(ar->home.network);
     ar->home.network = n;
-    int r = network_files_make(ar->home.env, &ar->home.id, ar->home.group, n, err);
+    int r = make_files(ar, n, err);
     if (r < 0)
         return r;
     tell_obstacles(ar, &x->obstacles);
@@ -79,7 +111,7 @@ static void on_held(struct alloc_runner *ar, int process, const struct err *err)
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
     int r = process < 0      ? process
             : ar->steps.ends ? -ECANCELED
-                             : ask(ar, HELPER_ADD, process, on_made);
+                             : ask(ar, HELPER_ADD, process, on_made, &f.err);
     if (r < 0)
         steps_went(&ar->steps, r, &f);
 }
@@ -88,9 +120,9 @@ static int make_network(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
     if (!has_own(ar) && network_has_files(ar->home.group))
-        return network_files_make(ar->home.env, &ar->home.id, ar->home.group, NULL, &f->err);
+        return make_files(ar, NULL, &f->err);
     int r = has_own(ar) ? alloc_holder_start(ar, on_held, &f->err) : 0;
-    return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made) : r;
+    return r == 0 && has_own(ar) ? ask(ar, HELPER_ADD, 0, on_made, &f->err) : r;
 }
 
 static void withdraw_request(void *of)
@@ -121,12 +153,12 @@ static void on_removed(struct client_env *env unused_arg, struct network_ask *as
     steps_went(&ar->steps, ask->error == -ENOTCONN ? -EIO : ask->error, &f);
 }
 
-static int remove_network(void *of, struct err *err unused_arg)
+static int remove_network(void *of, struct err *err)
 {
     struct alloc_runner *ar = of;
     if (network_has_files(ar->home.group))
         network_files_remove(ar->home.env, &ar->home.id);
-    return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed) : 0;
+    return has_own(ar) ? ask(ar, HELPER_REMOVE, 0, on_removed, err) : 0;
 }
 
 const struct step step_alloc_network = {.name = "network",

@@ -21,8 +21,14 @@ const char *network_mode_of(const struct task_group *g);
 bool network_is_hosts(const struct task_group *g, const struct task *t);
 /* Do its tasks see files of their own, "hosts" and "resolv.conf" in <run_dir>/etc/<allocation>? */
 bool network_has_files(const struct task_group *g);
-int network_files_make(const struct client_env *env, const struct uuid *alloc,
-                       const struct task_group *g, const struct task_network *n, struct err *err);
+/* Writes the files of the allocation, or with `task` those of that task alone. */
+int network_files_make(const struct client_env *env, const struct uuid *alloc, const char *task,
+                       const struct network_resource *w, const struct task_network *n,
+                       struct err *err);
+/* Returns the directory with the task's own files if it has some, else with the allocation's.
+ * `task` may be NULL. Returns NULL if memory is short. */
+const char *network_files_dir(const struct client_env *env, struct arena *a,
+                              const struct uuid *alloc, const char *task);
 void network_files_remove(const struct client_env *env, const struct uuid *alloc);
 /* With a bridge, and the ports of `alloc` mapped to it. In `a`; -ENOMEM. */
 int network_request(const struct client_env *env, struct arena *a, const struct allocation *alloc,

@@ -183,6 +183,7 @@ static void start(struct exec_session *s)
     struct attempt at = {.a = arena_new(0),
                          .stdin_fd = -1,
                          .terminal = s->tty,
+                         .is_script = s->own,
                          .name = unit_of(s),
                          .slice = unit_name_slice(&s->tr->home->id)};
     int r = at.a ? attempt_translate(s->tr, &at, d->session, &s->cmd, &err) : -ENOMEM;

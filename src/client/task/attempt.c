@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "client/env/secrets.h"
+#include "client/task/network_block.h"
 #include "drivers/cores.h"
 
 extern char **environ;
@@ -105,18 +106,6 @@ int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
     return r;
 }
 
-static int replace_map(const struct task_env *e, struct arena *a, const struct smap *from,
-                       struct smap *ret)
-{
-    *ret = (struct smap){0};
-    for (size_t i = 0; i < from->n; i++) {
-        const char *value = task_env_replace(e, a, nonull(from->items[i].value));
-        if (!value || smap_set(a, ret, from->items[i].key, value) < 0)
-            return task_env_failure(e);
-    }
-    return 0;
-}
-
 int task_runner_host_env(struct task_runner *tr, struct arena *a, struct task_env *ret)
 {
     struct err err;
@@ -137,19 +126,54 @@ int task_runner_artifact(struct task_runner *tr, struct arena *a, const struct a
     int r = task_runner_host_env(tr, a, &env);
     if (r < 0)
         return r;
-    struct artifact art = *raw;
-    art.source = task_env_replace(&env, a, raw->source);
-    art.destination = task_env_replace(&env, a, raw->destination);
-    art.mode = task_env_replace(&env, a, raw->mode);
-    if (!art.source != !raw->source || !art.destination != !raw->destination ||
-        !art.mode != !raw->mode)
+    const struct artifact *art = task_env_replace_obj(&env, a, &artifact_schema, raw);
+    if (!art)
         return task_env_failure(&env);
-    r = replace_map(&env, a, &raw->options, &art.options);
-    if (r == 0)
-        r = replace_map(&env, a, &raw->headers, &art.headers);
-    if (r == 0)
-        *ret = art;
-    return r;
+    *ret = *art;
+    return 0;
+}
+
+/* A script check of a group's service has got the group's values only. */
+static int replace_command(struct attempt *at, struct driver_task *dt, struct err *err)
+{
+    struct strs *words = arena_new_of(at->a, struct strs);
+    if (!words)
+        return -ENOMEM;
+    for (size_t i = 0; i < dt->command->n; i++) {
+        const char *word = task_env_replace(&at->env, at->a, dt->command->items[i]);
+        if (!word || strs_add(at->a, words, word) < 0)
+            return task_env_explain(task_env_failure(&at->env), err);
+    }
+    dt->command = words;
+    return 0;
+}
+
+static void note_left_out(struct task_runner *tr, struct arena *a, const char *entry)
+{
+    const char *text = arena_printf(
+        a, "\"%.200s\" is left out of the network's dns block: the reference is unknown", entry);
+    task_runner_note(tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
+}
+
+/* If `dns` has references, each start of the task writes name files with its current values. */
+static int add_network(struct task_runner *tr, struct attempt *at, struct driver_task *dt,
+                       bool is_holder, bool is_start, struct err *err)
+{
+    struct task_home *h = tr->home;
+    struct network_block b;
+    if (!network_has_files(h->group))
+        return 0;
+    int r = task_home_network(h, is_holder ? NULL : &at->env, at->a, &b, err);
+    if (r == 0 && b.has_own_dns && is_start)
+        r = network_files_make(h->env, &h->id, tr->task->name, &b.network, h->network, err);
+    if (r < 0)
+        return r;
+    if (b.left_out && is_start)
+        note_left_out(tr, at->a, b.left_out);
+    dt->hostname = b.network.hostname;
+    dt->dns = b.network.dns;
+    dt->etc_dir = network_files_dir(h->env, at->a, &h->id, b.has_own_dns ? tr->task->name : NULL);
+    return dt->etc_dir ? 0 : -ENOMEM;
 }
 
 /* The driver's config with another command: everything else holds for it too. */
@@ -211,9 +235,6 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (!d)
         return err_set(err, -EINVAL, "driver \"%s\" is not known on this node",
                        nonull(tr->task->driver));
-    if (network_has_files(tr->home->group))
-        dt.etc_dir =
-            arena_printf(at->a, "%s/etc/%s", tr->home->env->config.run_dir, UUID_Z(&tr->home->id));
     int r = user_find(task_runner_user(tr), &at->user, err);
     if (r < 0)
         return r;
@@ -225,13 +246,17 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     r = is_holder ? 0 : task_volumes(tr, &at->env, at->a, &dt, d->own_root, err);
     if (r == 0)
         r = add_user(tr, at, &dt, err);
+    if (r == 0)
+        r = add_network(tr, at, &dt, is_holder, !work && !command, err);
+    if (r == 0 && command && at->is_script)
+        r = replace_command(at, &dt, err);
     if (r < 0)
         return r;
     dt.terminal = at->terminal;
     if (!work)
         work = d->translate;
     if (command && work == d->translate)
-        dt.config = with_command(at->a, dt.config, command);
+        dt.config = with_command(at->a, dt.config, dt.command);
     dt.resources = res ? omap_get(&res->tasks, tr->task->name) : NULL;
     dt.node_cpu = tr->home->env->node->resources->cpu;
     if (dt.node_cpu && find_cores(at->a, dt.node_cpu, res, tr->task->name, &dt.cpus) < 0)

@@ -13,7 +13,8 @@ struct attempt {
     struct driver_unit unit;
     struct unit_name name, slice;
     int stdin_fd;
-    bool terminal; /* for a session: it has one */
+    bool terminal;  /* for a session: it has one */
+    bool is_script; /* The session's command is from the job, so its references are replaced. */
 };
 
 /* Frees the arena, closes the descriptor. */

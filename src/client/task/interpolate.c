@@ -72,7 +72,7 @@ const char *task_env_name(struct arena *a, const char *name)
     return own;
 }
 
-static const char *env_value(const struct task_env *e, char name[NAME_MAX_LEN])
+static const char *env_value(const struct task_env *e, char *name)
 {
     if (is_named_after_text(name))
         clean(name);
@@ -87,7 +87,9 @@ static const char *look_up(const struct task_env *e, struct str ref)
     if (!plain_name(ref, name))
         return NULL;
     const char *v = smap_get(&e->node, name);
-    return v ? v : env_value(e, name);
+    if (!v)
+        v = env_value(e, name);
+    return v || !has_prefix(name, "env.") ? v : env_value(e, name + strlen("env."));
 }
 
 int task_env_failure(const struct task_env *e)

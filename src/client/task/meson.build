@@ -2,6 +2,7 @@
 client_sources += files(
   'attempt.c',
   'interpolate.c',
+  'network_block.c',
   'restart.c',
   'stats.c',
   'steps.c',

@@ -36,8 +36,9 @@ int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_e
 /* The name as a shell can read it: in variables named after labels and meta keys, such as
  * NOMAD_PORT_db-admin, other characters become '_'. Both spellings are found in ${...}. */
 const char *task_env_name(struct arena *a, const char *name);
-/* ${NAME}, ${attr.x}, ${meta.x}, ${node.x}, ${env["X"]}, ${attr["x"]}, ${meta["x"]}; what is not
- * known stays as it is. NULL stays NULL. Returns NULL on failure: task_env_failure(). */
+/* Replaces ${NAME}, ${env.NAME}, ${attr.x}, ${meta.x}, ${node.x}, ${secret.x.y}, ${env["NAME"]},
+ * ${attr["x"]} and ${meta["x"]}. An unknown reference stays as it is, and NULL stays NULL. Returns
+ * NULL on failure: task_env_failure(). */
 const char *task_env_replace(const struct task_env *e, struct arena *a, const char *text);
 /* Returns why a replacement has failed: -E2BIG or -ENOMEM. */
 int task_env_failure(const struct task_env *e);

@@ -326,7 +326,7 @@ static int choose_network(struct one *o)
     if (!h->network)
         return -EHOSTUNREACH;
     o->network.namespace_path = arena_strdup(o->a, h->network->namespace_path);
-    o->network.etc_dir = arena_printf(o->a, "%s/etc/%s", cf->run_dir, UUID_Z(&h->id));
+    o->network.etc_dir = network_files_dir(h->env, o->a, &h->id, NULL);
     return o->spec.scope && o->network.namespace_path && o->network.etc_dir ? 0 : -ENOMEM;
 }
 
