@@ -84,12 +84,12 @@ static void on_recorded(void *user, int r)
 {
     struct task_runner *tr = user;
     struct err err = {0};
+    if (tr->fsm.state != TFS_STARTING)
+        return;
     struct attempt at = {.a = arena_new(0),
                          .stdin_fd = -1,
                          .name = task_runner_unit(tr),
                          .slice = unit_name_slice(&tr->home->id)};
-    if (tr->fsm.state != TFS_STARTING)
-        return;
     if (tr->fsm.killed)
         r = -ECANCELED;
     else if (r < 0)
