@@ -8,6 +8,7 @@
 #include <sys/un.h>
 
 #include "base/log.h"
+#include "base/retry.h"
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
@@ -17,6 +18,8 @@ struct task_api {
     int fd;
     uint32_t number; /* Each socket has its own limit on connections. */
     const struct client_env *env;
+    struct client_timer *timer; /* Ends the pause after a failure of accept4(). */
+    unsigned failures;
 };
 
 static void on_closed(uv_handle_t *h)
@@ -29,17 +32,36 @@ static void on_closed(uv_handle_t *h)
 static void stop(struct task_runner *tr)
 {
     struct task_api *api = take_ptr(tr->api);
-    if (api)
-        uv_close((uv_handle_t *)&api->poll, on_closed);
+    if (!api)
+        return;
+    env_timer_free(api->timer);
+    uv_close((uv_handle_t *)&api->poll, on_closed);
 }
+
+static void accept_connections(void *user);
 
 static void on_visitor(uv_poll_t *poll, int status unused_arg, int events unused_arg)
 {
-    const struct task_api *api = container_of(poll, struct task_api, poll);
+    static const struct retry_policy policy = {20 * NSEC_MSEC, NSEC_SEC};
+    struct task_api *api = container_of(poll, struct task_api, poll);
     const struct client_config *c = &api->env->config;
     int fd = accept4(api->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (fd >= 0)
+    if (fd >= 0) {
+        api->failures = 0;
         c->serve(c->serve_ctx, fd, api->number);
+    } else if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
+        /* The connection stays in the queue, so the socket would be readable again at once. */
+        if (!api->failures)
+            log_warn("client", "cannot accept a task's connection to the API: %s", strerror(errno));
+        (void)uv_poll_stop(poll);
+        env_timer_start(api->timer, accept_connections, retry_delay_ms(&policy, &api->failures));
+    }
+}
+
+static void accept_connections(void *user)
+{
+    struct task_api *api = user;
+    (void)uv_poll_start(&api->poll, UV_READABLE, on_visitor);
 }
 
 /* The directory is the task's, which may have put anything in the socket's place meanwhile. */
@@ -89,18 +111,21 @@ static int serve(struct task_runner *tr, struct err *err)
     if (dir < 0)
         return dir;
     struct task_api *api = calloc(1, sizeof(*api));
+    struct client_timer *timer = api ? env_timer_new(tr->home->env, api) : NULL;
     cleanup_fd int fd =
-        api ? listen_in(dir, &user, driver_find(tr->task->driver)->own_image) : -ENOMEM;
+        timer ? listen_in(dir, &user, driver_find(tr->task->driver)->own_image) : -ENOMEM;
     r = fd < 0 ? fd : uv_poll_init(tr->home->env->loop, &api->poll, fd);
     if (r < 0) {
+        env_timer_free(timer);
         free(api);
         return err_errno(err, r, "secrets/" TASK_API_SOCKET);
     }
     api->fd = take_fd(&fd);
     api->env = tr->home->env;
     api->number = ++tr->home->env->api_sockets;
+    api->timer = timer;
     tr->api = api;
-    (void)uv_poll_start(&api->poll, UV_READABLE, on_visitor);
+    accept_connections(api);
     return 0;
 }
 
