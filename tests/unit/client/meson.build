@@ -63,6 +63,16 @@ test(
   suite: 'unit',
 )
 test(
+  'client-task_api',
+  executable('test-client-task_api', 'test_task_api.c', dependencies: [client, net_test, cmocka]),
+  suite: 'unit',
+)
+test(
+  'client-interpolation',
+  executable('test-client-interpolation', 'test_interpolation.c', dependencies: [client, jobspec, cmocka]),
+  suite: 'unit',
+)
+test(
   'client-render',
   executable(
     'test-client-render',
