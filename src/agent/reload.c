@@ -13,6 +13,9 @@ void agent_apply_live(struct agent *a)
     agent_reopen_audit(a);
     if (a->http && http_server_set_headers(a->http, &a->now->http_api_response_headers) < 0)
         log_warn("agent", "http_api_response_headers: out of memory, the old ones stay");
+    if (a->client && a->now->tls.http)
+        client_set_tls_files(a->client, a->now->tls.ca_file, a->now->tls.cert_file,
+                             a->now->tls.key_file);
     if (a->client && client_reload(a->client, &a->now->client.host_volume) < 0)
         log_warn("agent", "client.host_volume: out of memory, the old ones stay");
 }

@@ -149,6 +149,8 @@ void client_look(struct client *c);
  * configured. Tasks that run keep what they have mounted. -ENOMEM: the volumes are those of before.
  */
 int client_reload(struct client *c, const struct omap *volumes);
+/* Replaces https_ca, https_cert and https_key. The paths are borrowed until the next call. */
+void client_set_tls_files(struct client *c, const char *ca, const char *cert, const char *key);
 /* Figures of this machine, its allocations and its tasks; some are recorded as well. */
 struct client_metrics_options {
     bool host, tasks; /* what the machine, and what each task uses */

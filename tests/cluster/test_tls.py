@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Agents that talk over TLS, with certificates made by the command line."""
 
+import signal
 import socket
 import ssl
 import subprocess
@@ -124,7 +125,7 @@ def test_everything_goes_over_tls_and_nothing_without(secured):
 
 def test_data_move_over_tls(secured):
     """Each node shows the other its certificate, which is a client's on one and a server's on the
-    other. The data move there and back."""
+    other. The data move there and back, the second time after the files have got new names."""
     secured.ca.install(secured.third, "server")
     other = fleet.client(secured.third, [secured.server.host], more=TLS)
     other.tls = secured.far.tls
@@ -137,6 +138,11 @@ def test_data_move_over_tls(secured):
     assert secured.cli("node", "drain", "-enable", "-yes", alloc["NodeID"]).returncode == 0
     after = next(a for a in secured.server.wait_allocs("moves") if a["NodeID"] != alloc["NodeID"])
     wait_until(lambda: secured.cli("alloc", "logs", after["ID"]).stdout == "kept\n", 60, "the data")
+    far = secured.far
+    far.host.run("mv", DIR, f"{DIR}-new")
+    far.host.run("sed", "-i", f"s|{DIR}|{DIR}-new|", cluster.CONFIG_FILE)
+    far.send(signal.SIGHUP)
+    wait_until(lambda: "configuration reloaded" in far.host.journal(far.unit), what="the reload")
     assert secured.cli("node", "eligibility", "-enable", alloc["NodeID"]).returncode == 0
     assert secured.cli("node", "drain", "-enable", "-yes", after["NodeID"]).returncode == 0
     back = next(a for a in secured.server.wait_allocs("moves") if a["NodeID"] == alloc["NodeID"])

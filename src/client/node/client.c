@@ -258,6 +258,13 @@ static int copy_config(struct client *c, const struct client_config *from, struc
     return to->alloc_dir && to->state_dir ? 0 : -ENOMEM;
 }
 
+void client_set_tls_files(struct client *c, const char *ca, const char *cert, const char *key)
+{
+    c->env.config.https_ca = ca;
+    c->env.config.https_cert = cert;
+    c->env.config.https_key = key;
+}
+
 static struct client *above(struct client_env *env)
 {
     return container_of(env, struct client, env);
