@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What the clock does to an allocation: max_run_duration ends it, and a task's schedule pauses it.
- * A paused task has ended and waits to begin again; its place and its files stay. */
+ * A paused task has ended and waits to begin again; its place and its files stay. The time that an
+ * allocation takes to stop is limited here, too. */
 #include "client/alloc/alloc_fsm.h"
 #include "client/alloc/alloc_runner.h"
 #include "model/launch.h"
 
 #define LOOK_AGAIN (30 * NSEC_SEC) /* timers do not see the clock being set */
+#define POSTSTOP_WAIT_MAX (2 * NSEC_MIN)
 
 static void set_pause(struct task_runner *tr, enum task_pause to)
 {
@@ -83,10 +85,79 @@ static nsec_t check_limit(struct alloc_runner *ar)
     return INT64_MAX;
 }
 
+void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why)
+{
+    const struct task_note cause = {.type = NOTE_DRIVER_MESSAGE, .text = why};
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        struct task_runner *tr = &ar->home.tasks[i];
+        if (tr->fsm.state == TFS_DEAD || (tr->fsm.killed && tr->fsm.state != TFS_KILL_DELAY))
+            continue;
+        task_runner_note(tr, &cause);
+        task_runner_kill(tr, NULL, -1);
+    }
+}
+
+/* A job chooses how long its shutdown_delay and its poststop tasks last. */
+static nsec_t check_stop_time(struct alloc_runner *ar)
+{
+    const nsec_t limit = ar->home.env->config.max_stop_time;
+    if (limit <= 0)
+        return INT64_MAX;
+    if (!ar->stopping_since)
+        ar->stopping_since = now_mono();
+    const nsec_t left = limit - (now_mono() - ar->stopping_since);
+    if (left > 0)
+        return now_wall() + MIN(left, NSEC_HOUR);
+    alloc_runner_end_without_delay(
+        ar, "The allocation has taken longer to stop than client.max_stop_time");
+    return INT64_MAX;
+}
+
+/* Downloads have their own time-outs, and the restart policy governs a task that has run. */
+static bool makes_progress(const struct task_runner *tr)
+{
+    return task_fsm_has_unit(&tr->fsm) || tr->fetch || tr->prepare ||
+           (tr->fsm.state == TFS_BACKOFF && tr->status.head.started_at);
+}
+
+/* A poststop task may wait for something that was deleted with its job, such as a variable. Nobody
+ * could end that wait, because the allocation has been stopped already. */
+static nsec_t check_poststop_wait(struct alloc_runner *ar)
+{
+    bool waits = false, progresses = false;
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task_runner *tr = &ar->home.tasks[i];
+        waits |= alloc_task_role(tr->task) == ROLE_POSTSTOP && tr->fsm.state != TFS_DEAD;
+        progresses |= makes_progress(tr);
+    }
+    if (!waits)
+        return INT64_MAX;
+    if (progresses) {
+        ar->stalled_since = 0;
+        return now_wall() + LOOK_AGAIN; /* The end of a download is no event of the allocation. */
+    }
+    if (!ar->stalled_since)
+        ar->stalled_since = now_mono();
+    const nsec_t left = POSTSTOP_WAIT_MAX - (now_mono() - ar->stalled_since);
+    if (left > 0)
+        return now_wall() + left;
+    for (size_t i = 0; i < ar->home.n_tasks; i++)
+        if (alloc_task_role(ar->home.tasks[i].task) == ROLE_POSTSTOP)
+            task_runner_fail(&ar->home.tasks[i], TFE_FAIL, NOTE_SETUP_FAILURE, true,
+                             "the allocation is stopping, and its poststop task has waited for two "
+                             "minutes without being able to start");
+    return INT64_MAX;
+}
+
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
 {
     if (!ar->home.group || ar->done)
         return 0;
+    if (alloc_runner_is_stopping(ar)) {
+        const nsec_t limit = check_stop_time(ar), wait = check_poststop_wait(ar);
+        return MIN(limit, wait) == INT64_MAX ? 0 : MIN(limit, wait);
+    }
+    ar->stopping_since = ar->stalled_since = 0; /* A restore can take the stop back. */
     nsec_t at = check_limit(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         at = MIN(at, check_task(ar, &ar->home.tasks[i]));

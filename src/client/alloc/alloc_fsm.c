@@ -29,7 +29,7 @@ static bool prestart_over(const struct alloc_fsm_task *t)
     return true;
 }
 
-static void decide_begin(struct alloc_fsm_task *tasks, size_t n, bool stopping)
+static void decide_begin(struct alloc_fsm_task *tasks, size_t n, bool stopping, bool timed_out)
 {
     bool prestart = true, main_started = true, others_dead = true, ends_to_rerun = false;
     for (size_t i = 0; i < n; i++) {
@@ -44,7 +44,9 @@ static void decide_begin(struct alloc_fsm_task *tasks, size_t n, bool stopping)
         struct alloc_fsm_task *t = &tasks[i];
         if (!t->waits || is_dead(t))
             continue;
-        if (t->role == ROLE_POSTSTOP)
+        if (t->role == ROLE_POSTSTOP && timed_out)
+            t->kill = others_dead;
+        else if (t->role == ROLE_POSTSTOP)
             t->begin = others_dead;
         else if (!stopping && !t->kill && !ends_to_rerun && !task_is_paused(t->state))
             t->begin = t->role == ROLE_MAIN ? prestart
@@ -122,9 +124,10 @@ int32_t alloc_fsm_status(const struct alloc_fsm_task *tasks, size_t n, const cha
     return status[which];
 }
 
-void alloc_fsm_decide(struct alloc_fsm_task *tasks, size_t n, bool stopping,
+void alloc_fsm_decide(struct alloc_fsm_task *tasks, size_t n, enum alloc_fsm_goal goal,
                       struct alloc_fsm_answer *ret)
 {
+    const bool stopping = goal != GOAL_RUN;
     *ret = (struct alloc_fsm_answer){.done = true};
     for (size_t i = 0; i < n; i++) {
         tasks[i].begin = tasks[i].kill = false;
@@ -136,6 +139,6 @@ void alloc_fsm_decide(struct alloc_fsm_task *tasks, size_t n, bool stopping,
     } else if (stopping) {
         decide_kill(tasks, n);
     }
-    decide_begin(tasks, n, stopping || ret->has_kill_note);
+    decide_begin(tasks, n, stopping || ret->has_kill_note, goal == GOAL_TIME_OUT);
     ret->client_status = alloc_fsm_status(tasks, n, &ret->description);
 }

@@ -27,6 +27,12 @@ struct alloc_fsm_task {
     bool begin, kill;
 };
 
+enum alloc_fsm_goal {
+    GOAL_RUN,
+    GOAL_STOP, /* The leader ends first, then the others, then sidecars. Poststop tasks follow. */
+    GOAL_TIME_OUT, /* The tasks end in the same order, but no poststop task begins. */
+};
+
 struct alloc_fsm_answer {
     bool done;          /* every task is dead */
     bool has_kill_note; /* comes before each kill's own "Killing" event */
@@ -40,9 +46,8 @@ static inline bool alloc_task_is_sidecar(enum alloc_task_role r)
 {
     return r == ROLE_PRESTART_SIDECAR || r == ROLE_POSTSTART_SIDECAR;
 }
-/* Fills begin and kill of each task. `stopping`: the server wants it stopped: the leader goes
- * first, then the others, then side-cars; poststop tasks run last. */
-void alloc_fsm_decide(struct alloc_fsm_task *tasks, size_t n, bool stopping,
+/* Fills begin and kill of each task. */
+void alloc_fsm_decide(struct alloc_fsm_task *tasks, size_t n, enum alloc_fsm_goal goal,
                       struct alloc_fsm_answer *ret);
 /* Status from states alone; "pending" without tasks. */
 int32_t alloc_fsm_status(const struct alloc_fsm_task *tasks, size_t n, const char **ret_text);

@@ -643,32 +643,9 @@ static void go_on_tasks(struct alloc_runner *ar)
         task_runner_resume(&ar->home.tasks[i], NULL);
 }
 
-static void end_without_delay(struct alloc_runner *ar, const char *why)
+static enum alloc_fsm_goal goal_of(const struct alloc_runner *ar)
 {
-    const struct task_note cause = {.type = NOTE_DRIVER_MESSAGE, .text = why};
-    for (size_t i = 0; i < ar->home.n_tasks; i++) {
-        struct task_runner *tr = &ar->home.tasks[i];
-        if (tr->fsm.state == TFS_DEAD || (tr->fsm.killed && tr->fsm.state != TFS_KILL_DELAY))
-            continue;
-        task_runner_note(tr, &cause);
-        task_runner_kill(tr, NULL, -1);
-    }
-}
-
-/* A job chooses how long its shutdown_delay and its poststop tasks last. Returns when to look
- * again, or 0. */
-static nsec_t check_stop_time(struct alloc_runner *ar)
-{
-    const nsec_t limit = ar->home.env->config.max_stop_time;
-    if (limit <= 0 || ar->done)
-        return 0;
-    if (!ar->stopping_since)
-        ar->stopping_since = now_mono();
-    const nsec_t left = limit - (now_mono() - ar->stopping_since);
-    if (left > 0)
-        return now_wall() + MIN(left, NSEC_HOUR);
-    end_without_delay(ar, "The allocation has taken longer to stop than client.max_stop_time");
-    return 0;
+    return ar->timed_out ? GOAL_TIME_OUT : alloc_runner_is_stopping(ar) ? GOAL_STOP : GOAL_RUN;
 }
 
 void alloc_runner_evaluate(struct alloc_runner *ar)
@@ -680,18 +657,15 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         return;
     go_on_tasks(ar);
     if (ar->ports.are_revoked)
-        end_without_delay(ar, "Another allocation is waiting for a port of this one");
+        alloc_runner_end_without_delay(ar, "Another allocation is waiting for a port of this one");
     restart_sidecars(ar);
-    if (!alloc_runner_is_stopping(ar)) /* A restore can take the stop back. */
-        ar->stopping_since = 0;
-    nsec_t again =
-        alloc_runner_is_stopping(ar) ? check_stop_time(ar) : alloc_runner_check_clock(ar);
+    nsec_t again = alloc_runner_check_clock(ar);
     if (again)
         alloc_runner_look_at(ar, &ar->clock_timer, again);
     cleanup_free struct alloc_fsm_task *t = fsm_tasks(ar);
     if (!t)
         return;
-    alloc_fsm_decide(t, ar->home.n_tasks, alloc_runner_is_stopping(ar), &answer);
+    alloc_fsm_decide(t, ar->home.n_tasks, goal_of(ar), &answer);
     ar->end_recorded &= answer.done;
     ar->gone &= answer.done;
     kill_tasks(ar, t, &answer); /* first: what went down with its host must not start meanwhile */

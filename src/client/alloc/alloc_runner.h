@@ -102,14 +102,16 @@ struct alloc_runner {
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;
     struct network_ask *network_request; /* step_alloc_network awaits its answer, or it is NULL. */
-    char *setup_error;        /* Why `setup_failed` is set. It is allocated, and may be NULL. */
-    bool setup_unfinished;    /* The steps have begun, perhaps in an earlier agent. */
-    bool setup_failed;        /* `ready` is set too, but no task may start. */
-    nsec_t stopping_since;    /* This agent saw the stop at that monotonic time, or it is 0. */
-    size_t undoing;           /* tasks whose steps are being undone, for step_alloc_tasks */
-    bool found;               /* an earlier agent had it */
-    bool ready;               /* directory and slice are there */
-    bool removed;             /* the servers forgot it: destroy once all is dead */
+    char *setup_error;     /* Why `setup_failed` is set. It is allocated, and may be NULL. */
+    bool setup_unfinished; /* The steps have begun, perhaps in an earlier agent. */
+    bool setup_failed;     /* `ready` is set too, but no task may start. */
+    nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
+    nsec_t
+        stalled_since; /* Its poststop tasks have waited since that monotonic time, or it is 0. */
+    size_t undoing;    /* tasks whose steps are being undone, for step_alloc_tasks */
+    bool found;        /* an earlier agent had it */
+    bool ready;        /* directory and slice are there */
+    bool removed;      /* the servers forgot it: destroy once all is dead */
     struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
     bool previous_is_gone;    /* The wait has ended at an allocation whose disk is deleted. */
     bool data_taken;          /* A replacement on this node has its ephemeral disk. */
@@ -169,6 +171,8 @@ void alloc_runner_drop_disk(struct alloc_runner *ar);
 void alloc_runner_changed(struct alloc_runner *ar);
 /* alloc_clock.c */
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar); /* when to look again; 0: never */
+/* Ends all tasks without their shutdown_delay, poststop tasks too. Their events give the reason. */
+void alloc_runner_end_without_delay(struct alloc_runner *ar, const char *why);
 void alloc_runner_pause(struct task_runner *tr, enum task_pause to);
 /* allocs.c. It is evaluated at that time of the wall clock, by one of its timers. */
 void alloc_runner_look_at(struct alloc_runner *ar, struct client_timer **timer, nsec_t at);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The removal of an allocation that the servers have forgotten, on a simulated machine. */
+/* The end and the removal of an allocation, on a simulated machine. */
 #include "client/alloc/alloc_runner.h"
 #include "tests/sim/host/box.h"
 #include "tests/support/server/venv.h"
@@ -90,7 +90,8 @@ static int tear_down(void **state)
     return 0;
 }
 
-static struct alloc_runner *add_allocation(void)
+/* The group has a task "main", and after it `second` unless that is NULL. */
+static struct alloc_runner *add_allocation_with(struct task *second)
 {
     cleanup_arena struct arena *arena = arena_new(0);
     struct allocation *alloc = model_new(&allocation_schema, arena);
@@ -101,12 +102,78 @@ static struct alloc_runner *add_allocation(void)
     task->driver = "raw_exec";
     group->name = "g";
     objs_add(arena, &group->tasks, task);
+    if (second)
+        objs_add(arena, &group->tasks, second);
     alloc->id.b[0] = 1;
     alloc->task_group = group->name;
     alloc->job = model_new(&job_schema, arena);
     objs_add(arena, &alloc->job->task_groups, group);
     assert_int_equal(alloc_runner_new(&w.allocs, alloc, &runner), 0);
     return runner;
+}
+
+static struct alloc_runner *add_allocation(void)
+{
+    return add_allocation_with(NULL);
+}
+
+/* The allocation is set up at once, but the hook of each task waits for ever. */
+static struct alloc_runner *add_allocation_with_poststop(void)
+{
+    struct task task = {
+        .name = "last", .driver = "raw_exec", .lifecycle = &(struct lifecycle){.hook = "poststop"}};
+    const struct step *const *none = w.env.task_steps;
+    w.env.task_steps = w.env.alloc_steps;
+    w.env.alloc_steps = none;
+    struct alloc_runner *runner = add_allocation_with(&task);
+    venv_run(&w.clock, w.clock.now + NSEC_SEC);
+    return runner;
+}
+
+static void stop(struct alloc_runner *runner)
+{
+    runner->home.alloc->desired_status = ALLOC_STOP;
+    alloc_runner_changed(runner);
+}
+
+static void a_poststop_task_that_cannot_start_fails_after_a_stop(void **state)
+{
+    struct alloc_runner *runner = add_allocation_with_poststop();
+    const struct task_runner *last = &runner->home.tasks[1];
+    venv_run(&w.clock, w.clock.now + NSEC_HOUR);
+    stop(runner);
+    venv_run(&w.clock, w.clock.now + 110 * NSEC_SEC);
+    assert_int_equal(last->fsm.state, TFS_SETUP);
+    venv_run(&w.clock, w.clock.now + 20 * NSEC_SEC);
+    assert_true(runner->done && last->status.head.failed);
+}
+
+static void a_poststop_task_that_cannot_start_does_not_prevent_the_removal(void **state)
+{
+    alloc_runner_remove(add_allocation_with_poststop());
+    venv_run(&w.clock, w.clock.now + 3 * NSEC_MIN);
+    assert_true(w.undone > 0);
+    assert_int_equal(w.freed, 1);
+}
+
+static void a_poststop_task_does_not_wait_for_ever_for_the_setup_of_its_allocation(void **state)
+{
+    struct task task = {
+        .name = "last", .driver = "raw_exec", .lifecycle = &(struct lifecycle){.hook = "poststop"}};
+    alloc_runner_remove(add_allocation_with(&task));
+    venv_run(&w.clock, w.clock.now + 3 * NSEC_MIN);
+    assert_int_equal(w.freed, 1);
+}
+
+static void no_poststop_task_begins_after_max_run_duration(void **state)
+{
+    struct alloc_runner *runner = add_allocation_with_poststop();
+    runner->job->job->type = JOB_BATCH;
+    ((struct task_group *)runner->job->job->task_groups.items[0])->max_run_duration = NSEC_MIN;
+    alloc_runner_changed(runner);
+    venv_run(&w.clock, w.clock.now + 70 * NSEC_SEC);
+    assert_true(runner->timed_out && runner->done);
+    assert_int_equal(runner->client_status, ALLOC_COMPLETE);
 }
 
 /* Otherwise an agent that is killed in between would start the task without its network. */
@@ -135,6 +202,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
+        TEST(a_poststop_task_that_cannot_start_fails_after_a_stop),
+        TEST(a_poststop_task_that_cannot_start_does_not_prevent_the_removal),
+        TEST(a_poststop_task_does_not_wait_for_ever_for_the_setup_of_its_allocation),
+        TEST(no_poststop_task_begins_after_max_run_duration),
         TEST(nothing_is_torn_down_before_the_end_is_on_disk),
         TEST(an_allocation_is_removed_although_its_end_cannot_be_written),
     };

@@ -426,7 +426,7 @@ static void tasks_begin_in_lifecycle_order(void **state)
         struct alloc_fsm_task t[] = {
             task_of("stop", ROLE_POSTSTOP, &stop), task_of("post", ROLE_POSTSTART, &post),
             task_of("main", ROLE_MAIN, &main_), task_of("pre", ROLE_PRESTART, &pre)};
-        alloc_fsm_decide(t, 4, false, &a);
+        alloc_fsm_decide(t, 4, GOAL_RUN, &a);
         assert_int_equal(t[3].begin, phase == 0);
         assert_int_equal(t[2].begin, phase == 1);
         assert_int_equal(t[1].begin, phase == 2);
@@ -446,7 +446,7 @@ static void none_begins_again_before_all_have_ended(void **state)
                                      task_of("main", ROLE_MAIN, &main_),
                                      task_of("post", ROLE_POSTSTART, &post)};
         t[1].ends_to_rerun = !ended;
-        alloc_fsm_decide(t, 3, false, &a);
+        alloc_fsm_decide(t, 3, GOAL_RUN, &a);
         assert_int_equal(t[0].begin, ended);
         assert_false(t[1].begin || t[2].begin);
     }
@@ -458,13 +458,13 @@ static void a_failed_sibling_ends_the_others(void **state)
     struct alloc_fsm_task t[] = {task_of("bad", ROLE_MAIN, &bad),
                                  task_of("good", ROLE_MAIN, &good)};
     struct alloc_fsm_answer a;
-    alloc_fsm_decide(t, 2, false, &a);
+    alloc_fsm_decide(t, 2, GOAL_RUN, &a);
     assert_true(t[1].kill && !t[0].kill);
     assert_int_equal(a.kill_note.type, NOTE_SIBLING_FAILED);
     assert_string_equal(a.kill_note.text, "bad");
     assert_int_equal(a.client_status, ALLOC_FAILED);
     t[1].killed = true;
-    alloc_fsm_decide(t, 2, false, &a);
+    alloc_fsm_decide(t, 2, GOAL_RUN, &a);
     assert_false(t[1].kill);
 }
 
@@ -475,10 +475,10 @@ static void the_leader_is_stopped_first_and_its_end_ends_all(void **state)
                                  task_of("lead", ROLE_MAIN, &lead)};
     struct alloc_fsm_answer a;
     t[1].leader = true;
-    alloc_fsm_decide(t, 2, true, &a);
+    alloc_fsm_decide(t, 2, GOAL_STOP, &a);
     assert_true(t[1].kill && !t[0].kill);
     lead.state = TASK_DEAD;
-    alloc_fsm_decide(t, 2, true, &a);
+    alloc_fsm_decide(t, 2, GOAL_STOP, &a);
     assert_true(t[0].kill);
     assert_int_equal(a.kill_note.type, NOTE_LEADER_DEAD);
 }
@@ -499,7 +499,7 @@ static void side_cars_outlive_those_they_serve_and_poststop_tasks_come_last(void
             task_of("proxy", ROLE_PRESTART_SIDECAR, &proxy), task_of("main", ROLE_MAIN, &main_),
             task_of("log", ROLE_POSTSTART_SIDECAR, &log), task_of("once", ROLE_POSTSTART, &once),
             task_of("stop", ROLE_POSTSTOP, &stop)};
-        alloc_fsm_decide(t, 5, true, &a);
+        alloc_fsm_decide(t, 5, GOAL_STOP, &a);
         assert_int_equal(t[1].kill, phase == 0);
         assert_int_equal(t[3].kill, phase < 2);
         assert_int_equal(t[0].kill, phase == 2);
@@ -514,13 +514,13 @@ static void a_stop_spares_poststop_tasks_which_then_run(void **state)
     struct alloc_fsm_task t[] = {task_of("m", ROLE_MAIN, &main_),
                                  task_of("s", ROLE_POSTSTOP, &stop)};
     struct alloc_fsm_answer a;
-    alloc_fsm_decide(t, 2, true, &a);
+    alloc_fsm_decide(t, 2, GOAL_STOP, &a);
     assert_true(t[0].kill && !t[1].kill && !t[1].begin);
     main_.state = TASK_DEAD;
-    alloc_fsm_decide(t, 2, true, &a);
+    alloc_fsm_decide(t, 2, GOAL_STOP, &a);
     assert_true(t[1].begin);
     stop.state = TASK_DEAD;
-    alloc_fsm_decide(t, 2, true, &a);
+    alloc_fsm_decide(t, 2, GOAL_STOP, &a);
     assert_true(a.done);
     assert_int_equal(a.client_status, ALLOC_COMPLETE);
 }
