@@ -7,7 +7,7 @@ from itertools import count
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, NO_RETRY, events, job, purge, ready
+from jobs import CONFIG, NO_RETRY, alloc_path, events, job, purge, ready
 from test_network_privileges import restart_with
 from test_networks import has_network, left
 
@@ -177,6 +177,27 @@ def test_a_new_agent_finishes_the_setup_that_followed_a_reboot(agent):
     wait_until(lambda: all(len(events(agent, a, "Started")) == 2 for a in allocs), what="the tasks")
     assert count_calls(agent, "ADD resumed") == 4
     purge(agent, "resumed")
+
+
+def test_artifacts_in_secrets_are_downloaded_again_after_a_reboot(agent):
+    """The artifact on disk is not, so it may have disappeared from its source."""
+    files = 'client {\n artifact { allowed_paths = ["/srv/files"] }\n'
+    restart_with(agent, CONFIG.replace("client {", files))
+    artifacts = ""
+    for name, destination in ("disk", "${NOMAD_TASK_DIR}"), ("key", "${NOMAD_SECRETS_DIR}"):
+        agent.host.write(f"/srv/files/{name}", f"{name}\n")
+        source = f"file:///srv/files/{name}"
+        artifacts += f'artifact {{\n source = "{source}"\n destination = "{destination}"\n}}\n'
+    agent.run_job(job("fetched", in_group=NO_RETRY, in_task=artifacts))
+    (alloc,) = agent.wait_allocs("fetched")
+    agent.stop()
+    agent.host.run("rm", "/srv/files/disk")
+    agent.host.restart()
+    ready(agent.start())
+    wait_until(lambda: len(events(agent, alloc, "Started")) == 2, what="the task")
+    paths = [alloc_path(agent, alloc, path) for path in ("t/local/disk", "t/secrets/key")]
+    assert agent.host.run("cat", *paths).stdout == "disk\nkey\n"
+    purge(agent, "fetched")
 
 
 def test_no_task_resumes_after_a_reboot_if_its_allocation_is_refused(agent):

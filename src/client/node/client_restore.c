@@ -130,6 +130,8 @@ static void resume(struct alloc_runner *ar, const struct unit_item *items, size_
     bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar);
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
         ar->home.tasks[i].lost = lost;
+        if (lost)
+            task_runner_secrets_lost(&ar->home.tasks[i]);
         ar->held |= lost && ar->home.tasks[i].fsm.state != TFS_DEAD;
         begun |= has_attempt(&ar->home.tasks[i]);
     }

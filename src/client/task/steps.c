@@ -23,6 +23,15 @@ bool steps_are_done_once(const struct steps *s)
     return true;
 }
 
+bool steps_repeat(struct steps *s, const struct step *row)
+{
+    const uint64_t before = s->done;
+    for (size_t i = 0; s->rows[i]; i++)
+        if (s->rows[i] == row)
+            s->done &= ~(UINT64_C(1) << i);
+    return s->done != before;
+}
+
 bool steps_wait_to_begin(const struct steps *s, const struct step *row)
 {
     return s->doing == STEPS_BEGIN && s->waits && s->rows[s->at] == row;

@@ -67,6 +67,8 @@ struct steps {
 void steps_init(struct steps *s, const struct step *const *rows, const struct steps_ops *ops,
                 void *of, bool done);
 bool steps_are_done_once(const struct steps *s);
+/* Lets the next steps_begin() repeat a row that is done once. Returns whether it was done. */
+bool steps_repeat(struct steps *s, const struct step *row);
 bool steps_wait_to_begin(const struct steps *s, const struct step *row);
 void steps_begin(struct steps *s);
 void steps_retry(struct steps *s);

@@ -45,7 +45,7 @@ struct placement;
 
 struct task_fetch {
     struct task_runner *tr;
-    struct one *items; /* of all of the task's artifacts */
+    struct one *items; /* The artifacts that the task lacks, in the job's order. */
     size_t n, begun;   /* tr->next_artifact is the next to be put into place */
     nsec_t told;
     struct user_ids user;
@@ -546,6 +546,17 @@ static void remove_leftovers(struct task_runner *tr, const char *top)
         closedir(dir);
 }
 
+/* An artifact that cannot be interpolated counts too, so that its download reports the error. */
+static bool goes_to_secrets(struct task_runner *tr, size_t index)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct task_root root = task_runner_root(tr);
+    struct artifact art;
+    const char *rel;
+    return !a || task_runner_artifact(tr, a, tr->task->artifacts.items[index], &art) < 0 ||
+           task_path(&root, a, nonull(art.destination), &rel) < 0 || secrets_part_of(rel);
+}
+
 static struct task_fetch *fetch_new(struct task_runner *tr)
 {
     size_t n = tr->task->artifacts.n;
@@ -557,10 +568,10 @@ static struct task_fetch *fetch_new(struct task_runner *tr)
         return NULL;
     }
     for (size_t i = 0; i < n; i++)
-        items[i] = (struct one){.f = f, .index = i};
+        if (!tr->fetches_secrets_only || goes_to_secrets(tr, i))
+            items[f->n++] = (struct one){.f = f, .index = i};
     f->tr = tr;
     f->items = items;
-    f->n = n;
     f->begun = tr->next_artifact; /* those before it are in place since an earlier try */
     f->told = now_mono();
     return f;
@@ -577,6 +588,8 @@ static int begin_artifacts(void *of, struct step_failure *why)
     struct task_fetch *f = r < 0 ? NULL : fetch_new(tr);
     if (!f)
         return r < 0 ? r : -ENOMEM;
+    if (f->begun >= f->n)
+        return finish(f, why);
     f->user = user;
     tr->fetch = f;
     remove_leftovers(tr, tr->home->dir.path);
@@ -594,6 +607,17 @@ static void cancel_artifacts(void *of)
     struct task_runner *tr = of;
     if (tr->fetch)
         fetch_free(tr->fetch);
+}
+
+/* The test is by text, because the values of references may not be known yet. */
+void task_runner_secrets_lost(struct task_runner *tr)
+{
+    const struct dispatch_payload *payload = tr->task->dispatch_payload;
+    if (payload && strstr(nonull(payload->file), "secrets"))
+        (void)steps_repeat(&tr->steps, &step_payload);
+    OBJS_FOR (const struct artifact, x, tr->task->artifacts)
+        if (strstr(nonull(x->destination), "secrets") || strstr(nonull(x->destination), "${"))
+            tr->fetches_secrets_only |= steps_repeat(&tr->steps, &step_artifacts);
 }
 
 const struct step step_artifacts = {

@@ -48,8 +48,9 @@ struct task_runner {
     struct client_timer *start_timer; /* until a lost start is tried again */
     unsigned lost_starts;
     struct steps steps;
-    struct task_fetch *fetch;     /* of step_artifacts; NULL: none is under way */
-    size_t next_artifact;         /* those before it are in place */
+    struct task_fetch *fetch;  /* of step_artifacts; NULL: none is under way */
+    size_t next_artifact;      /* those before it are in place */
+    bool fetches_secrets_only; /* The host has restarted, and the artifacts on disk are in place. */
     struct task_prepare *prepare; /* of step_image, likewise */
     int streams[2];               /* of step_logs: output, until the unit has them; -1: none */
     struct client_timer *stream_timer;
@@ -161,6 +162,9 @@ extern const struct step step_check, step_directory, step_secrets, step_identity
 
 /* task_volumes.c: lets a task go on that waits in step_volumes, once its volumes are restored. */
 void task_volumes_settled(struct task_runner *tr);
+
+/* task_fetch.c: after a restart of the host, lets the next attempt fill secrets/ again. */
+void task_runner_secrets_lost(struct task_runner *tr);
 
 /* task_start.c */
 void task_runner_start(struct task_runner *tr);
