@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "drivers/command.h"
 #include "drivers/limit_options.h"
@@ -201,14 +202,52 @@ static int check_mount(const struct driver_mount *m, const struct raw_exec_optio
     return 0;
 }
 
-/* These files and volumes are all that such a task sees differently. */
+static bool has_other_user(const struct driver_task *t)
+{
+    return !isempty(t->task->user) && !streq(t->task->user, "root") && !streq(t->task->user, "0");
+}
+
+/* Returns the topmost directory above `path` that only root may enter, or NULL. */
+static const char *find_private_parent(struct arena *a, const char *path)
+{
+    struct stat st;
+    for (const char *end = path; *end && (end = strchr(end + 1, '/'));) {
+        const char *dir = arena_strndup(a, path, (size_t)(end - path));
+        if (dir && stat(dir, &st) == 0 && st.st_uid == 0 && !(st.st_mode & (S_IXGRP | S_IXOTH)))
+            return dir;
+    }
+    return NULL;
+}
+
+/* The packaged data_dir is private, because the directories of allocations are writable for all.
+ * In its place a task of another user sees an empty directory with only its own allocation. Returns
+ * the number of binds that it has added, or -ENOMEM. */
+static int bind_allocation(const struct driver_task *t, struct arena *a, struct unit_sandbox *s,
+                           struct unit_bind *ret)
+{
+    if (!has_other_user(t))
+        return 0;
+    const char *own = path_clean(a, nonull(arena_printf(a, "%s/..", t->task_dir)));
+    const struct unit_pair cover = {own ? find_private_parent(a, own) : NULL, "ro,mode=0711"};
+    if (!cover.a)
+        return own ? 0 : -ENOMEM;
+    *ret = (struct unit_bind){.src = own, .dst = own, .writable = true, .recursive = true};
+    s->tmpfs = arena_memdup(a, &cover, sizeof(cover));
+    s->n_tmpfs = 1;
+    return s->tmpfs ? 1 : -ENOMEM;
+}
+
+/* These mounts are all that such a task sees differently. */
 static int add_binds(const struct driver_task *t, const struct raw_exec_options *o, struct arena *a,
                      struct unit_sandbox *s, struct err *err)
 {
-    struct unit_bind *b = arena_array(a, struct unit_bind, 2 + t->n_mounts);
-    size_t n = 0;
-    int r = b ? 0 : -ENOMEM;
-    if (b && t->etc_dir) {
+    struct unit_bind *b = arena_array(a, struct unit_bind, 3 + t->n_mounts);
+    const int bound = b ? bind_allocation(t, a, s, b) : -ENOMEM;
+    if (bound < 0)
+        return bound;
+    size_t n = (size_t)bound;
+    int r = 0;
+    if (t->etc_dir) {
         b[n++] =
             (struct unit_bind){.src = arena_printf(a, "%s/hosts", t->etc_dir), .dst = "/etc/hosts"};
         b[n++] = (struct unit_bind){.src = arena_printf(a, "%s/resolv.conf", t->etc_dir),
@@ -224,8 +263,7 @@ static int add_binds(const struct driver_task *t, const struct raw_exec_options 
     s->binds = b;
     s->n_binds = n;
     /* A set-id program must not take a volume's files for the machine's. */
-    s->no_new_privileges |= t->n_mounts > 0 && !isempty(t->task->user) &&
-                            !streq(t->task->user, "root") && !streq(t->task->user, "0");
+    s->no_new_privileges |= t->n_mounts > 0 && has_other_user(t);
     return r;
 }
 
@@ -257,7 +295,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
             return -ENOMEM;
     }
     ret->launch.cwd = isempty(c->work_dir) ? t->task_dir : c->work_dir;
-    r = t->etc_dir || t->n_mounts ? add_binds(t, o, a, &ret->spec.sandbox, err) : 0;
+    r = add_binds(t, o, a, &ret->spec.sandbox, err);
     if (r < 0)
         return r;
     if (!isempty(t->task->user))

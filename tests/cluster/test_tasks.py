@@ -111,6 +111,20 @@ def test_a_task_gets_its_environment_and_nobody_else_sees_it(agent):
     purge(agent, "env")
 
 
+def test_a_task_with_a_user_reaches_its_allocation_below_a_private_data_dir(agent):
+    """Other processes of that user do not, because the directories there are writable for all."""
+    files = "$NOMAD_TASK_DIR/x $NOMAD_SECRETS_DIR/x $NOMAD_ALLOC_DIR/data/x"
+    script = f"id -un | tee {files} && exec sleep 100000"
+    agent.run_job(job("user", script, in_group=NO_RETRY, in_task='user = "nobody"'))
+    (alloc,) = agent.wait_allocs("user")
+    path = alloc_path(agent, alloc, "alloc/data/x")
+    wait_until(lambda: agent.host.run("cat", path, check=False).stdout == "nobody\n", what="a file")
+    assert agent.cli("alloc", "exec", alloc["ID"], "cat", "secrets/x").stdout == "nobody\n"
+    outside = agent.host.run("setpriv", "--reuid=nobody", "cat", path, check=False)
+    assert "Permission denied" in outside.stderr
+    purge(agent, "user")
+
+
 def test_status_and_logs_tell_what_runs(agent):
     """job status, alloc status and alloc logs agree on one running task, stdout and stderr apart."""
     agent.run_job(job("status", "echo to-out; echo to-err >&2; exec sleep 100000"))
