@@ -247,3 +247,15 @@ int command_resolve(struct arena *a, const struct command_where *w, const char *
     const struct strs rest = {.items = words.items + 1, .n = words.n - 1};
     return r < 0 ? r : command_argv(a, words.items[0], &rest, ret_argv);
 }
+
+char *path_of_destination(struct arena *a, const char *destination)
+{
+    static const char *const dirs[][2] = {{"${NOMAD_TASK_DIR}", "local"},
+                                          {"${NOMAD_SECRETS_DIR}", "secrets"},
+                                          {"${NOMAD_ALLOC_DIR}", "alloc"}};
+    const char *path = nonull(destination);
+    for (size_t i = 0; i < ARRAY_LEN(dirs); i++)
+        if (has_prefix(destination, dirs[i][0]))
+            path = arena_printf(a, "%s%s", dirs[i][1], destination + strlen(dirs[i][0]));
+    return path ? path_clean(a, path) : NULL;
+}

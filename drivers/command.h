@@ -20,6 +20,10 @@ bool path_is_below(const char *path, const char *dir);
 int path_resolve(const char *path, uint64_t resolve, char *ret);
 /* Seen from "/", without "//", "." and "..", as if there were no links. NULL: no memory. */
 char *path_clean(struct arena *a, const char *path);
+/* Returns a destination in a job as a clean path from the task's directory. It may begin with
+ * ${NOMAD_TASK_DIR}, ${NOMAD_SECRETS_DIR} or ${NOMAD_ALLOC_DIR}. Returns NULL if memory is short.
+ */
+char *path_of_destination(struct arena *a, const char *destination);
 
 #define COMMAND_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 

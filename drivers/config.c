@@ -238,3 +238,13 @@ int driver_config_check(const struct driver *d, struct arena *a, struct val conf
     int r = decode(d, a, config, false, &obj, err);
     return r == 0 && d->validate ? d->validate(obj, err) : r;
 }
+
+int driver_config_warnings(const struct driver *d, struct arena *a, const struct task *t,
+                           struct strs *ret)
+{
+    void *obj;
+    struct err err;
+    if (!d->warn)
+        return 0;
+    return decode(d, a, t->config, false, &obj, &err) < 0 ? -ENOMEM : d->warn(t, obj, a, ret);
+}

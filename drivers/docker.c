@@ -15,6 +15,7 @@
 #include "drivers/docker/order.h"
 #include "drivers/docker/request.h"
 #include "drivers/docker/tidy.h"
+#include "drivers/docker/warnings.h"
 #include "drivers/table.h"
 #include "model/json.h"
 #include "systemd/units_loaded.h"
@@ -355,6 +356,7 @@ const struct driver docker_driver = {
     .is_well = is_well,
     .tidy = tidy,
     .validate = validate,
+    .warn = docker_warn,
     .translate = translate,
     .prepare = prepare,
     .network = hold_network,

@@ -125,6 +125,10 @@ struct driver {
      * ${...}. May be NULL. -EINVAL with a text for the job's author. */
     int (*validate)(const void *config, struct err *err);
 
+    /* Adds a text for each setting of a valid config that does not have the effect that its author
+     * expects. May be NULL. Returns 0 or -ENOMEM. */
+    int (*warn)(const struct task *t, const void *config, struct arena *a, struct strs *ret);
+
     /* The unit for this task: command looked up, paths absolute, limits and sandbox chosen. Errors
      * become a "Driver Failure" event: -ENOENT, -EACCES, -EINVAL, -EPERM are final, everything else
      * is tried again under the restart policy. */
@@ -188,6 +192,9 @@ int driver_config_decode(const struct driver *d, struct arena *a, struct val con
 /* The same for a job file's config, where ${...} still hides what a node will put there. */
 int driver_config_check(const struct driver *d, struct arena *a, struct val config,
                         struct err *err);
+/* Adds the driver's warnings about a task whose config is valid. Returns 0 or -ENOMEM. */
+int driver_config_warnings(const struct driver *d, struct arena *a, const struct task *t,
+                           struct strs *ret);
 /* The whole path from a task to the unit that one of its driver's methods makes. */
 int driver_work(const struct driver *d, driver_method *work, const struct driver_host *h,
                 const struct driver_task *t, struct arena *a, struct driver_unit *ret,

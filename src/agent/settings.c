@@ -509,7 +509,7 @@ static const struct setting own[] = {
     SETTING(client.template.wait_bounds.max, "Client.TemplateConfig.WaitBounds.Max", FT_DUR, NULL,
             USE_START, "The most that a job may say for the second; 0 is no limit"),
     KNOWN("client.template.function_blacklist", USE_NEVER, "it is `function_denylist`"),
-    KNOWN("client.template.max_stale", USE_MOOT, "every server answers"),
+    KNOWN("client.template.max_stale", USE_LATER, "any server answers, however far behind it is"),
     KNOWN("client.template.block_query_wait", USE_MOOT, "changes are told when they happen"),
     KNOWN("client.template.consul_retry", USE_MOOT, asked_forever),
     KNOWN("client.template.nomad_retry", USE_MOOT, asked_forever),

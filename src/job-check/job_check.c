@@ -3,7 +3,9 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
 #include "client/fetch/fetch.h"
+#include "drivers/command.h"
 #include "drivers/driver.h"
 
 static int add(struct arena *a, struct strs *to, const struct task_group *g, const struct task *t,
@@ -41,7 +43,13 @@ static int check_driver(struct arena *a, const struct task_group *g, const struc
     if (!d)
         return add(a, warnings, g, t, unknown_driver(a, t->driver));
     int r = driver_config_check(d, a, t->config, &err);
-    return r == 0 || r == -ENOMEM ? r : add(a, errors, g, t, err.text);
+    if (r < 0)
+        return r == -ENOMEM ? r : add(a, errors, g, t, err.text);
+    struct strs texts = {0};
+    r = driver_config_warnings(d, a, t, &texts);
+    for (size_t i = 0; r == 0 && i < texts.n; i++)
+        r = add(a, warnings, g, t, texts.items[i]);
+    return r;
 }
 
 /* The first directory that a path below the task's leads to. Empty: none, one above, or one that
@@ -106,13 +114,62 @@ static int check_artifacts(struct arena *a, const struct task_group *g, const st
     return 0;
 }
 
+/* Maps the path of each volume_mount in the task's directory to that block. */
+static int index_mounts(struct arena *a, const struct task *t, struct map *ret)
+{
+    const struct driver *d = driver_find(t->driver);
+    OBJS_FOR (struct volume_mount, m, t->volume_mounts) {
+        if (!d || (!d->own_root && has_prefix(m->destination, "/")))
+            continue;
+        const char *path = path_of_destination(a, m->destination);
+        if (!path || map_put(ret, str_of(path), m, NULL) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* Returns the warning if the destination is at or below one of the mounts, else NULL. */
+static const char *find_hidden(struct arena *a, const struct map *mounts, const char *kind,
+                               const char *destination)
+{
+    enum { DEPTH_MAX = 16 };
+    const char *path = path_of_destination(a, destination), *end = path;
+    for (int depth = 0; path && *end && depth < DEPTH_MAX; depth++) {
+        end = strchrnul(end + 1, '/');
+        const struct volume_mount *m = map_get(mounts, str_n(path, (size_t)(end - path)));
+        if (m)
+            return arena_printf(a, "the volume_mount on \"%.200s\" hides the %s \"%.200s\"",
+                                nonull(m->destination), kind, nonull(destination));
+    }
+    return NULL;
+}
+
+/* Templates and artifacts are written to the task's directory, and volumes are mounted over it. */
+static int warn_hidden(struct arena *a, const struct task_group *g, const struct task *t,
+                       struct strs *warnings)
+{
+    cleanup_map struct map mounts = {0};
+    const char *text = NULL;
+    int r = index_mounts(a, t, &mounts);
+    if (r < 0 || !mounts.n)
+        return r;
+    OBJS_FOR (const struct template, x, t->templates)
+        if (!text && !x->envvars)
+            text = find_hidden(a, &mounts, "template", x->dest);
+    OBJS_FOR (const struct artifact, x, t->artifacts)
+        if (!text)
+            text = find_hidden(a, &mounts, "artifact", x->destination);
+    return text ? add(a, warnings, g, t, text) : 0;
+}
+
 int job_check_tasks(struct arena *a, const struct job *j, struct strs *errors,
                     struct strs *warnings)
 {
     OBJS_FOR (const struct task_group, g, j->task_groups)
         OBJS_FOR (const struct task, t, g->tasks)
             if (check_driver(a, g, t, errors, warnings) < 0 ||
-                check_artifacts(a, g, t, errors, warnings) < 0)
+                check_artifacts(a, g, t, errors, warnings) < 0 ||
+                warn_hidden(a, g, t, warnings) < 0)
                 return -ENOMEM;
     return 0;
 }

@@ -89,3 +89,25 @@ void validate_templates(struct findings *f, const struct task *t)
             say(&p, "wait: min is greater than max");
     }
 }
+
+/* A text without actions never changes. */
+static bool may_restart_task(const struct template *x)
+{
+    const char *action = isempty(x->left_delim) ? "{{" : x->left_delim;
+    return streq(x->change_mode, "restart") && !x->once &&
+           (!isempty(x->source) || strstr(nonull(x->data), action));
+}
+
+void warn_templates(struct findings *f, const struct task_group *g, const struct task *t)
+{
+    if (g->shutdown_delay <= 0 || t->shutdown_delay > 0 || !(g->services.n || t->services.n))
+        return;
+    OBJS_FOR (const struct template, x, t->templates)
+        if (may_restart_task(x)) {
+            find(f,
+                 "shutdown_delay of the group does not apply when a template restarts task \"%s\"; "
+                 "only that of the task does",
+                 nonull(t->name));
+            return;
+        }
+}

@@ -152,6 +152,7 @@ static void warn_group(struct findings *f, const struct job *j, const struct tas
             find(f, "the cni block of a network has an effect only with mode \"cni/<name>\"");
     OBJS_FOR (struct task, t, g->tasks) {
         warn_services(f, g, t);
+        warn_templates(f, g, t);
         warn_task(f, t);
     }
 }

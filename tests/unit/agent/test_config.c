@@ -253,6 +253,7 @@ static void what_has_no_effect_is_said(void **state)
          "there is no driver \"nomad-driver-podman\" here"},
         {"{\"vault\": {\"default_identity\": {\"extra_claims\": {\"a\": \"b\"}}}}",
          "vault.default_identity.extra_claims has no effect yet"},
+        {"client {\n template {\n max_stale = \"5s\"\n }\n}\n", "max_stale has no effect yet"},
         {"disable_update_check = true\n", NULL},
         {"acl {\n enabled = false\n}\ntls {\n http = false\n}\n", NULL},
     };

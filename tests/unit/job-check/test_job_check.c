@@ -75,6 +75,44 @@ static void an_artifact_that_the_task_cannot_see_is_a_warning(void **state)
     }
 }
 
+#define DOCKER(config) "\"Driver\":\"docker\",\"Config\":{\"image\":\"x\"" config "}"
+#define PROCESS(driver) "\"Driver\":\"" driver "\",\"Config\":{\"command\":\"x\"}"
+#define TEMPLATE(to, more) ",\"Templates\":[{\"DestPath\":\"" to "\"" more "}]"
+#define MOUNT(to) ",\"VolumeMounts\":[{\"Volume\":\"v\",\"Destination\":\"" to "\"}]"
+#define SIGNAL ",\"ChangeMode\":\"signal\""
+
+static void settings_that_do_not_work_as_they_seem_are_warnings(void **state)
+{
+    static const char *const cases[][2] = {
+        {DOCKER(",\"advertise_ipv6_address\":true"), "advertise_ipv6_address has no effect"},
+        {DOCKER(",\"advertise_ipv6_address\":false"), NULL},
+        {DOCKER(",\"volumes\":[\"./local/a:/etc/a:ro\"]") TEMPLATE("local/a", SIGNAL),
+         "does not see changes of the template \"local/a\""},
+        {DOCKER(",\"mount\":[{\"type\":\"bind\",\"source\":\"local/a\",\"target\":\"/a\"}]")
+             TEMPLATE("${NOMAD_TASK_DIR}/a", ",\"ChangeMode\":\"script\""),
+         "does not see changes"},
+        {DOCKER(",\"volumes\":[\"local/a:/etc/a\"]") TEMPLATE("local/a", ""), NULL},
+        {DOCKER(",\"volumes\":[\"local/d:/etc/d\"]") TEMPLATE("local/d/a", SIGNAL), NULL},
+        {DOCKER(",\"volumes\":[\"/local/a:/etc/a\"]") TEMPLATE("local/a", SIGNAL), NULL},
+        {PROCESS("exec") MOUNT("/local/d") TEMPLATE("local/d/e/a", ""),
+         "the volume_mount on \"/local/d\" hides the template \"local/d/e/a\""},
+        {DOCKER("") MOUNT("${NOMAD_ALLOC_DIR}/d/") TEMPLATE("../alloc/d/a", ""), "hides"},
+        {PROCESS("raw_exec") MOUNT("d") TEMPLATE("d/a", ""), "hides"},
+        {PROCESS("exec") MOUNT("/d") ",\"Artifacts\":[{\"RelativeDest\":\"d\"}]",
+         "hides the artifact \"d\""},
+        {PROCESS("raw_exec") MOUNT("/d") TEMPLATE("d/a", ""), NULL},
+        {PROCESS("exec") MOUNT("/local/d") TEMPLATE("local/dd", ""), NULL},
+        {PROCESS("exec") MOUNT("/d") TEMPLATE("d/a", ",\"Envvars\":true"), NULL},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct said s = ask(cases[i][0]);
+        const char *text = s.warnings.n ? s.warnings.items[0] : "no warning";
+        if (s.errors.n || s.warnings.n != !!cases[i][1] || !strstr(text, nonull(cases[i][1])))
+            fail_msg("%s: %s", cases[i][0], s.errors.n ? s.errors.items[0] : text);
+        arena_free(s.a);
+    }
+}
+
 static void a_driver_that_another_agent_may_have_is_a_warning(void **state)
 {
     static const char *const cases[][2] = {
@@ -107,6 +145,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_a_node_would_refuse_is_an_error),
         cmocka_unit_test(an_artifact_that_the_task_cannot_see_is_a_warning),
+        cmocka_unit_test(settings_that_do_not_work_as_they_seem_are_warnings),
         cmocka_unit_test(a_driver_that_another_agent_may_have_is_a_warning),
         cmocka_unit_test(what_the_node_fills_in_is_left_to_it),
     };

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Settings of a container that are accepted, but do not have the expected effect. */
+#include "drivers/docker/warnings.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+#include "drivers/command.h"
+#include "drivers/docker/config.h"
+
+/* An absolute source is a path of the host. */
+static int add_source(struct arena *a, struct map *sources, const char *source, size_t length)
+{
+    if (*source == '/')
+        return 0;
+    const char *text = arena_strndup(a, source, length);
+    char *path = text ? path_of_destination(a, text) : NULL;
+    return path ? map_put(sources, str_of(path), path, NULL) : -ENOMEM;
+}
+
+static int index_sources(const struct docker_config *c, struct arena *a, struct map *ret)
+{
+    const struct objs *const mounts[] = {&c->mount, &c->mounts};
+    int r = 0;
+    for (size_t i = 0; r >= 0 && isempty(c->volume_driver) && i < c->volumes.n; i++)
+        r = add_source(a, ret, c->volumes.items[i], strcspn(c->volumes.items[i], ":"));
+    for (size_t i = 0; i < ARRAY_LEN(mounts); i++)
+        OBJS_FOR (const struct docker_mount, m, *mounts[i])
+            if (r >= 0 && streq(m->type, "bind") && m->source)
+                r = add_source(a, ret, m->source, strlen(m->source));
+    return r;
+}
+
+/* A new rendering replaces the file, and a mount of the file keeps the old one. */
+static int warn_mounted_templates(const struct task *t, const struct docker_config *c,
+                                  struct arena *a, struct strs *ret)
+{
+    cleanup_map struct map sources = {0};
+    if (index_sources(c, a, &sources) < 0)
+        return -ENOMEM;
+    OBJS_FOR (const struct template, x, t->templates) {
+        if (!streq(x->change_mode, "signal") && !streq(x->change_mode, "script"))
+            continue;
+        const char *path = path_of_destination(a, x->dest);
+        if (!path)
+            return -ENOMEM;
+        if (!map_get(&sources, str_of(path)))
+            continue;
+        const char *text = arena_printf(a,
+                                        "the container does not see changes of the template "
+                                        "\"%.200s\" until it restarts: mount the file's directory "
+                                        "instead of the file",
+                                        x->dest);
+        return text ? strs_add(a, ret, text) : -ENOMEM;
+    }
+    return 0;
+}
+
+int docker_warn(const struct task *t, const void *config, struct arena *a, struct strs *ret)
+{
+    const struct docker_config *c = config;
+    int r = c->advertise_ipv6_address
+                ? strs_add(a, ret,
+                           "advertise_ipv6_address has no effect: services are not registered with "
+                           "the address of a container")
+                : 0;
+    return r < 0 ? r : warn_mounted_templates(t, c, a, ret);
+}
