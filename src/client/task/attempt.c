@@ -90,13 +90,11 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
 int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
                   struct task_env *ret)
 {
-    const struct task_env_spec s = {
-        .node = h->env->node, .alloc = h->alloc, .region = h->env->config.region};
     struct attempt at = {.a = a, .stdin_fd = -1};
     struct driver_task dt = {0};
     struct err err;
     if (!tr)
-        return task_env_build(a, &s, ret);
+        return task_home_group_env(h, a, ret);
     const struct driver *d = driver_find(tr->task->driver);
     int r = user_find(task_runner_user(tr), &at.user, &err);
     if (r == 0)

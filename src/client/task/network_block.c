@@ -3,8 +3,6 @@
 
 #include <errno.h>
 
-#include "client/task/attempt.h"
-
 /* References must not get around the limits that apply when a job is submitted. */
 enum { HOSTNAME_MAX = 512, DNS_MAX_KIB = 8, CNI_MAX_KIB = 64 };
 
@@ -92,6 +90,13 @@ static int replace_hostname(const struct task_env *env, struct arena *a, struct 
                    HOSTNAME_MAX);
 }
 
+int task_home_group_env(const struct task_home *h, struct arena *a, struct task_env *ret)
+{
+    const struct task_env_spec s = {
+        .node = h->env->node, .alloc = h->alloc, .region = h->env->config.region};
+    return task_env_build(a, &s, ret);
+}
+
 int task_home_network(struct task_home *h, const struct task_env *task, struct arena *a,
                       struct network_block *ret, struct err *err)
 {
@@ -103,7 +108,7 @@ int task_home_network(struct task_home *h, const struct task_env *task, struct a
     b.has_own_dns = dns_has_references(w->dns);
     const bool has_cni = w->cni && has_prefix(w->mode, "cni/");
     int r = b.has_own_dns || has_cni || has_reference(w->hostname)
-                ? task_env_explain(task_home_env(h, NULL, a, &group), err)
+                ? task_env_explain(task_home_group_env(h, a, &group), err)
                 : 0;
     if (r == 0 && has_reference(w->hostname))
         r = replace_hostname(&group, a, w, err);

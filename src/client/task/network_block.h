@@ -11,6 +11,8 @@ struct network_block {
     const char *left_out;            /* An entry of `dns` with an unknown reference, or NULL. */
 };
 
+/* Builds the values that all tasks of the group share. Fails as task_env_build() does. */
+int task_home_group_env(const struct task_home *h, struct arena *a, struct task_env *ret);
 /* `dns` gets the values of `task`, unless that is NULL. The other fields get those of the group,
  * because its tasks share them. Returns 0, -ENOMEM, or -E2BIG or -EINVAL with a text if a value
  * is not allowed there. */
