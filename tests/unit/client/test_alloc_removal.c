@@ -81,6 +81,8 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
+    while (!list_empty(&w.allocs.all))
+        alloc_runner_free(list_item(w.allocs.all.next, struct alloc_runner, node));
     allocs_free(&w.allocs);
     record_store_free(w.env.store);
     units_free(w.env.units);
@@ -122,9 +124,10 @@ static struct alloc_runner *add_allocation_with_poststop(void)
 {
     struct task task = {
         .name = "last", .driver = "raw_exec", .lifecycle = &(struct lifecycle){.hook = "poststop"}};
-    const struct step *const *none = w.env.task_steps;
+    static const struct step idle = {.name = "idle"};
+    static const struct step *const idle_hooks[] = {&idle, NULL};
     w.env.task_steps = w.env.alloc_steps;
-    w.env.alloc_steps = none;
+    w.env.alloc_steps = idle_hooks;
     struct alloc_runner *runner = add_allocation_with(&task);
     venv_run(&w.clock, w.clock.now + NSEC_SEC);
     return runner;
