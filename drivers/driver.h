@@ -67,6 +67,8 @@ struct driver_task {
     const char *const *env;  /* NULL-terminated "NAME=value" */
     bool own_network;        /* its allocation has one: struct driver's `network` */
     const char *etc_dir;     /* of its group: `hosts` and `resolv.conf`; NULL: the host's hold */
+    const char *hostname;    /* From the group's `network` block, interpolated; or NULL. */
+    const struct dns_config *dns; /* From the same block, interpolated; or NULL. */
     const struct driver_mount *mounts;
     size_t n_mounts;
     const struct strs *command; /* of a session; NULL: the task's own */
@@ -122,6 +124,10 @@ struct driver {
      * exclude each other, ranges. `config` is an object of the table above; texts may still hold
      * ${...}. May be NULL. -EINVAL with a text for the job's author. */
     int (*validate)(const void *config, struct err *err);
+
+    /* Adds a text for each setting of a valid config that does not have the effect that its author
+     * expects. May be NULL. Returns 0 or -ENOMEM. */
+    int (*warn)(const struct task *t, const void *config, struct arena *a, struct strs *ret);
 
     /* The unit for this task: command looked up, paths absolute, limits and sandbox chosen. Errors
      * become a "Driver Failure" event: -ENOENT, -EACCES, -EINVAL, -EPERM are final, everything else
@@ -186,6 +192,9 @@ int driver_config_decode(const struct driver *d, struct arena *a, struct val con
 /* The same for a job file's config, where ${...} still hides what a node will put there. */
 int driver_config_check(const struct driver *d, struct arena *a, struct val config,
                         struct err *err);
+/* Adds the driver's warnings about a task whose config is valid. Returns 0 or -ENOMEM. */
+int driver_config_warnings(const struct driver *d, struct arena *a, const struct task *t,
+                           struct strs *ret);
 /* The whole path from a task to the unit that one of its driver's methods makes. */
 int driver_work(const struct driver *d, driver_method *work, const struct driver_host *h,
                 const struct driver_task *t, struct arena *a, struct driver_unit *ret,

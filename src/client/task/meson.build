@@ -3,6 +3,7 @@ client_sources += files(
   'attempt.c',
   'credential.c',
   'interpolate.c',
+  'network_block.c',
   'restart.c',
   'stats.c',
   'steps.c',
