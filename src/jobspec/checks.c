@@ -111,8 +111,7 @@ static void check_http(const struct checked *k)
         wrong(k, "http type must have relative http path");
     if (!known)
         wrong(k, "method type \"%s\" not supported in Nomad http check", c->method);
-    /* The node checks the value of a reference, but only in the checks that it runs itself. */
-    if (strstr(nonull(c->protocol), "${") && streq(k->service->provider, "nomad"))
+    if (strstr(nonull(c->protocol), "${")) /* The node checks the value of a reference. */
         return;
     if (!isempty(c->protocol) && strcasecmp(c->protocol, "http") != 0 &&
         strcasecmp(c->protocol, "https") != 0)

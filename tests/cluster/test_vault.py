@@ -342,6 +342,8 @@ template {
 {{ (secret "auth/token/create" "").Auth.ClientToken }}
 {{ (secret "kv//data//functions").Data.data.word }}
 {{ secrets "kv/100%" }}
+{{ with secret "kv/functions" }}{{ .Data.data.large }} {{ .Data.data.nul | base64Encode }}
+{{ len .RequestID }}{{ end }} {{ (secret "sys/wrapping/wrap" "a=b").WrapInfo.TTL }}
 EOT
 }
 """
@@ -352,13 +354,14 @@ def test_the_functions_of_templates_follow_consul_template(agent, vault):
     rules += 'path "kv/metadata/*" { capabilities = ["list"] }\n'
     vault.call("PUT", "sys/policies/acl/functions", {"policy": rules})
     role(vault, "functions", token_ttl="1h", token_policies=["app", "functions"])
+    data = {"word": "one", "large": 10**19, "nul": "a\0b"}
     for path in ("functions", "100%25/x"):
-        vault.call("POST", f"kv/data/{path}", {"data": {"word": "one"}})
+        vault.call("POST", f"kv/data/{path}", {"data": data})
     agent.run_job(job("functions", in_task=FUNCTIONS))
     (alloc,) = agent.wait_allocs("functions")
     host, local = agent.host, alloc_path(agent, alloc, "t/local")
     token, *values = host.read(f"{local}/values").split()
-    assert values == ["one", "[x]"]
+    assert values == ["one", "[x]", str(10**19), "YQBi", "36", "300"]
     assert token != token_of(agent, alloc) and vault.lookup_token(token)
     assert host.read(f"{local}/cert").count("-----BEGIN") == 1
     of_key = host.run("openssl", "pkey", "-pubout", "-in", f"{local}/key").stdout

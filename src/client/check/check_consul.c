@@ -17,8 +17,12 @@ bool check_consul_may_run(const struct check *c)
 {
     const struct task_home *h = &c->of->ar->home;
     const struct check_target *to = &c->target;
+    const char *protocol = isempty(c->check->protocol) ? "http" : c->check->protocol;
     if (streq(c->check->type, "script"))
         return false;
+    if (streq(c->check->type, "http") && strcasecmp(protocol, "http") != 0 &&
+        strcasecmp(protocol, "https") != 0)
+        return false; /* A reference could put a whole URL there. */
     if (h->env->config.unrestricted_checks)
         return true;
     if (!check_reach_allows_text(to->reach, to->address, to->port))

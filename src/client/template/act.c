@@ -5,7 +5,6 @@
 
 #include "base/retry.h"
 #include "client/check/script.h"
-#include "client/task/attempt.h"
 #include "client/template/parts.h"
 
 struct script_run {
@@ -170,10 +169,7 @@ static int start_script(struct one_template *o, const struct change_script *c)
 {
     struct script_run *s = calloc(1, sizeof(*s));
     struct arena *a = arena_new(0);
-    struct task_env env;
-    const struct change_script *own = a && task_home_env(o->all->tr->home, o->all->tr, a, &env) == 0
-                                          ? task_env_replace_obj(&env, a, &change_script_schema, c)
-                                          : NULL;
+    const struct change_script *own = a ? model_copy(&change_script_schema, a, c) : NULL;
     if (!s || !own) {
         arena_free(a);
         free(s);
@@ -203,7 +199,7 @@ static void run_script(struct one_template *o)
         task_runner_note(o->all->tr,
                          &(struct task_note){.type = NOTE_HOOK_FAILED,
                                              .text = "Template failed to run a script on "
-                                                     "change: its command cannot be interpolated"});
+                                                     "change: out of memory"});
 }
 
 void templates_run_first_scripts(struct task_templates *tt)

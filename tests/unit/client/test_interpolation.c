@@ -61,8 +61,8 @@ static struct world *place(struct arena *a, struct job *j)
     smap_set(a, &w->node.meta, "list", "a;NOMAD_NAMESPACE=other");
     smap_set(a, &w->node.meta, "long", arena_printf(a, "%70000s", ""));
     smap_set(a, &w->node.attributes, "unique.ip", "192.0.2.1");
-    smap_set(a, &w->tr.template_env, "K", "rendered");
-    smap_set(a, &w->tr.secrets, "s.k", "hidden");
+    smap_set(a, &w->tr.template_env.map, "K", "rendered");
+    smap_set(a, &w->tr.secrets.map, "s.k", "hidden");
     volume->path = "/srv/v";
     omap_set(a, &w->env.config.volumes, "v", volume);
     assert_int_equal(volumes_add_configured(&w->env, a, &w->node), 0);

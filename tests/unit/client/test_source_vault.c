@@ -176,7 +176,7 @@ static void a_secret_is_found_whatever_its_store(void **state)
     assert_string_equal(seen.answer,
                         "{\"LeaseID\":null,\"LeaseDuration\":null,\"Renewable\":null,"
                         "\"Data\":{\"data\":{\"a\":\"b\"}},\"Warnings\":null,\"Auth\":null,"
-                        "\"WrapInfo\":null}");
+                        "\"WrapInfo\":null,\"RequestID\":\"1\"}");
     assert_minutes(5);
     assert_string_equal(seen.asked, "GET /v1/kv/data/app/db");
     vault_says(200, "{\"request_id\":\"2\",\"data\":{\"data\":{\"a\":\"b\"}}}");
