@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/child.h"
 #include "base/macros.h"
 #include "base/str.h"
 
@@ -122,28 +122,19 @@ int dial_tcp(const char *host_port, int timeout_ms)
 
 /* ---- TLS, by a program that stays between the two ends until one of them is gone ---- */
 
-static int run(char **argv, int fd)
+static int run(const char *const *argv, int fd)
 {
-    posix_spawn_file_actions_t files;
-    pid_t pid;
     int status = 0;
-    int r = posix_spawn_file_actions_init(&files);
-    if (r == 0)
-        r = posix_spawn_file_actions_adddup2(&files, fd, STDIN_FILENO);
-    if (r == 0)
-        r = posix_spawn(&pid, argv[0], &files, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&files);
-    if (r != 0)
-        return -r;
-    while (waitpid(pid, &status, 0) < 0)
-        if (errno != EINTR)
-            return -errno;
-    return WIFEXITED(status) ? -WEXITSTATUS(status) : -ECONNRESET;
+    const struct child_spec spec = {
+        .argv = argv, .input_fd = fd, .stderr_mode = CHILD_STDERR_INHERIT};
+    const int r = child_run(&spec, NULL, &status, NULL);
+    return r != -EIO ? r : WIFEXITED(status) ? -WEXITSTATUS(status) : -ECONNRESET;
 }
 
 static int dial_tls(const char *address, int timeout_ms)
 {
-    char *argv[MAX_ARGS + 1] = {0}, timeout[16];
+    const char *argv[MAX_ARGS + 1] = {0};
+    char timeout[16];
     cleanup_free char *text = strdup(address);
     int pair[2];
     size_t n = 0;

@@ -3,17 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 
 #include "base/base64.h"
+#include "base/child.h"
 #include "model/json.h"
 #include "model/table.h"
 
 #define HELPER_PREFIX "docker-credential-"
 #define FILE_MAX ((size_t)1 << 20)
-
-extern char **environ;
 
 #define S struct registry_auth
 static const struct field fields[] = {
@@ -122,46 +119,21 @@ void registry_auth_header(const struct registry_auth *a, struct buf *out)
 
 /* ---- files and programs ---- */
 
-static int read_fd(int fd, struct buf *b)
-{
-    ssize_t n = 1;
-    while (n > 0 && b->n < FILE_MAX) {
-        char *to = buf_reserve(b, 4096);
-        n = to ? read(fd, to, 4096) : -1;
-        b->n += (size_t)MAX(n, 0);
-    }
-    return n < 0 ? -EIO : 0;
-}
-
 static int ask_helper(struct arena *a, const char *helper, const char *registry,
                       struct registry_auth *ret, struct err *err)
 {
     bool whole = has_prefix(helper, HELPER_PREFIX) || *helper == '/';
     char *program = arena_printf(a, "%s%s", whole ? "" : HELPER_PREFIX, helper);
-    char *const argv[] = {program, (char[]){"get"}, NULL};
     const char *server = streq(registry, "docker.io") ? "https://index.docker.io/v1/" : registry;
-    int in[2], out[2], status = 0;
-    pid_t pid;
     cleanup_buf struct buf b = {0};
-    posix_spawn_file_actions_t to;
-    if (pipe2(in, O_CLOEXEC) < 0 || pipe2(out, O_CLOEXEC) < 0)
-        return -errno;
-    posix_spawn_file_actions_init(&to);
-    posix_spawn_file_actions_adddup2(&to, in[0], 0);
-    posix_spawn_file_actions_adddup2(&to, out[1], 1);
-    int r = posix_spawnp(&pid, program, &to, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&to);
-    close(in[0]);
-    close(out[1]);
-    if (r == 0 && write(in[1], server, strlen(server)) < 0)
-        r = errno;
-    close(in[1]);
-    if (r == 0)
-        r = -read_fd(out[0], &b);
-    close(out[0]);
-    if (r != 0)
-        return err_errno(err, -r, "%s", program);
-    if (waitpid(pid, &status, 0) < 0 || status != 0)
+    const struct child_spec spec = {.argv = (const char *[]){program, "get", NULL},
+                                    .input = str_of(server),
+                                    .output_max = FILE_MAX,
+                                    .stderr_mode = CHILD_STDERR_INHERIT};
+    int r = program ? child_run(&spec, &b, NULL, NULL) : -ENOMEM;
+    if (r < 0 && r != -EIO)
+        return err_errno(err, r, "%s", nonull(program));
+    if (r < 0)
         return err_set(err, -EACCES, "%s knows no credentials for %s: %.*s", program, server,
                        (int)MIN(b.n, 300u), nonull(b.p));
     r = registry_auth_of_helper(a, buf_str(&b), ret, err);
@@ -176,9 +148,10 @@ int registry_auth_find(struct arena *a, const char *file, const char *helper, co
         cleanup_buf struct buf b = {0};
         const char *named = NULL;
         cleanup_fd int fd = open(file, O_RDONLY | O_CLOEXEC);
-        r = fd < 0 ? err_errno(err, -errno, "%s", file) : read_fd(fd, &b);
-        if (r == 0)
-            r = registry_auth_of_file(a, buf_str(&b), registry, ret, &named, err);
+        r = fd < 0 ? -errno : read_whole_fd(fd, FILE_MAX, &b);
+        if (r < 0)
+            return err_errno(err, r, "%s", file);
+        r = registry_auth_of_file(a, buf_str(&b), registry, ret, &named, err);
         if (r == 0 && !isempty(named)) /* it has no credentials itself */
             r = ask_helper(a, named, registry, ret, err);
     }

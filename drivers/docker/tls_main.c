@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -164,6 +165,7 @@ int main(int argc, char **argv)
                 DIAL_TLS_PROGRAM);
         return EINVAL;
     }
+    signal(SIGPIPE, SIG_IGN); /* OpenSSL writes without MSG_NOSIGNAL. */
     int timeout_ms = atoi(argv[5]), fd = dial_tcp(argv[1], timeout_ms);
     SSL_CTX *c = settings(argv[2], argv[3], argv[4]);
     p.ssl = c ? SSL_new(c) : NULL;

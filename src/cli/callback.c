@@ -5,11 +5,11 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/address.h"
+#include "base/child.h"
 #include "cli/verbs.h"
 #include "http/uri.h"
 #include "rpc/messages_login.h"
@@ -78,15 +78,10 @@ void callback_close(struct callback *cb)
 
 bool browser_open(const char *url)
 {
-    char *argv[] = {(char *)"xdg-open", (char *)url, NULL};
-    posix_spawn_file_actions_t quiet;
-    pid_t pid;
-    posix_spawn_file_actions_init(&quiet);
-    posix_spawn_file_actions_addopen(&quiet, 1, "/dev/null", O_WRONLY, 0);
-    posix_spawn_file_actions_addopen(&quiet, 2, "/dev/null", O_WRONLY, 0);
-    int r = posix_spawnp(&pid, argv[0], &quiet, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&quiet);
-    return r == 0;
+    const struct child_spec spec = {.argv = (const char *[]){"xdg-open", url, NULL},
+                                    .stderr_mode = CHILD_STDERR_MERGE};
+    struct child browser; /* It outlives this command, so it is never finished. */
+    return child_start(&spec, &browser, NULL) == 0;
 }
 
 /* The request's head; "": it is none. */

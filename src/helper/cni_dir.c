@@ -7,16 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-int cni_read(int fd, struct buf *ret)
-{
-    ssize_t n = 1;
-    while (n > 0 && ret->n <= CNI_BYTES_MAX) {
-        char *room = buf_reserve(ret, 4096);
-        n = room ? pread(fd, room, 4096, (off_t)ret->n) : 0;
-        ret->n += n > 0 ? (size_t)n : 0;
-    }
-    return n < 0 ? -errno : ret->failed ? -ENOMEM : ret->n > CNI_BYTES_MAX ? -EFBIG : 0;
-}
+#include "base/child.h"
 
 static int is_configuration(const struct dirent *e)
 {
@@ -30,7 +21,7 @@ static int read_one(const char *dir, const char *name, json_t **ret, struct err 
     cleanup_buf struct buf text = {0};
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    int r = fd < 0 ? -errno : cni_read(fd, &text);
+    int r = fd < 0 ? -errno : read_whole_fd(fd, CNI_BYTES_MAX, &text);
     if (r < 0)
         return err_errno(err, r, "%s", path);
     r = cni_list_read(buf_str(&text), ret, err);

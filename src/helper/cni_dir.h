@@ -7,5 +7,3 @@
 /* No directory is no network. A file that is of no use is left out, and told in `err`. In `a`. */
 int cni_dir_names(const char *dir, struct arena *a, struct strs *ret, struct err *err);
 int cni_dir_find(const char *dir, const char *name, json_t **ret, struct err *err);
-/* From its beginning; -EFBIG: more than CNI_BYTES_MAX. */
-int cni_read(int fd, struct buf *ret);

@@ -4,15 +4,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
+#include "base/child.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "helper/cni_dir.h"
@@ -68,67 +63,31 @@ static int find_program(const struct job *j, const char *type, char ret[PATH_MAX
     return err_set(err, -ENOENT, "no such program in %s", path);
 }
 
-static int wait_for(pid_t pid, nsec_t until, int *ret_status, struct err *err)
-{
-    cleanup_fd int fd = pidfd_open(pid, 0);
-    struct pollfd end = {.fd = fd, .events = POLLIN};
-    int ms = (int)(MAX(until - now_mono(), 0) / NSEC_MSEC);
-    bool ended = poll(&end, 1, ms) > 0;
-    if (!ended)
-        (void)kill(-pid, SIGKILL);
-    while (waitpid(pid, ret_status, 0) < 0 && errno == EINTR)
-        ;
-    return ended ? 0 : err_set(err, -ETIMEDOUT, "did not end in time");
-}
-
-static int spawn(const struct job *j, const char *program, const char *command, const int fds[2],
-                 pid_t *ret)
-{
-    cleanup_arena struct arena *a = arena_new(0);
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    if (!a)
-        return -ENOMEM;
-    char *argv[] = {(char *)program, NULL};
-    char *env[] = {arena_printf(a, "CNI_COMMAND=%s", command),
-                   arena_printf(a, "CNI_CONTAINERID=%s", UUID_Z(&j->alloc)),
-                   arena_printf(a, "CNI_NETNS=%s", j->ns),
-                   arena_printf(a, "CNI_IFNAME=%s", INSIDE_NAME),
-                   arena_printf(a, "CNI_ARGS=%s", cni_record_text(j->record, "Args")),
-                   arena_printf(a, "CNI_PATH=%s", cni_record_text(j->record, "Path")),
-                   arena_printf(a, "PATH=%s", nonull(getenv("PATH"))),
-                   NULL};
-    posix_spawn_file_actions_init(&files);
-    posix_spawnattr_init(&attributes);
-    posix_spawn_file_actions_adddup2(&files, fds[0], STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&files, fds[1], STDOUT_FILENO);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-    int r = -posix_spawn(ret, program, &files, &attributes, argv, env);
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&files);
-    return r;
-}
-
-/* Files instead of pipes: nobody waits for anybody. */
 static int run_program(const struct job *j, const char *program, const char *command,
                        const struct buf *input, struct buf *output, struct err *err)
 {
-    pid_t pid;
     int status = 0;
-    cleanup_fd int in = memfd_create("cni-input", MFD_CLOEXEC);
-    cleanup_fd int out = memfd_create("cni-output", MFD_CLOEXEC);
-    if (in < 0 || out < 0 || pwrite(in, input->p, input->n, 0) != (ssize_t)input->n)
-        return err_errno(err, -errno, "its input");
-    int r = spawn(j, program, command, (int[]){in, out}, &pid);
-    if (r < 0)
-        return err_errno(err, r, "%s", program);
-    r = wait_for(pid, j->until, &status, err);
-    if (r == 0)
-        r = cni_read(out, output);
-    if (r == 0 && status) {
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a)
+        return -ENOMEM;
+    const char *env[] = {arena_printf(a, "CNI_COMMAND=%s", command),
+                         arena_printf(a, "CNI_CONTAINERID=%s", UUID_Z(&j->alloc)),
+                         arena_printf(a, "CNI_NETNS=%s", j->ns),
+                         arena_printf(a, "CNI_IFNAME=%s", INSIDE_NAME),
+                         arena_printf(a, "CNI_ARGS=%s", cni_record_text(j->record, "Args")),
+                         arena_printf(a, "CNI_PATH=%s", cni_record_text(j->record, "Path")),
+                         arena_printf(a, "PATH=%s", nonull(getenv("PATH"))),
+                         NULL};
+    const struct child_spec spec = {.argv = (const char *[]){program, NULL},
+                                    .env = env,
+                                    .input = buf_str(input),
+                                    .output_max = CNI_BYTES_MAX,
+                                    .stderr_mode = CHILD_STDERR_INHERIT,
+                                    .timeout = MAX(j->until - now_mono(), 1),
+                                    .own_group = true};
+    const int r = child_run(&spec, output, &status, err);
+    if (r == -EIO)
         cni_failure(buf_str(output), status, err);
-        r = -EIO;
-    }
     return r;
 }
 

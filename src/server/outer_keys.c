@@ -5,22 +5,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include "base/base64.h"
+#include "base/child.h"
 #include "base/log.h"
 #include "server/seal.h"
 
 #define SEALED ".cred"
 #define CLEAR ".key"
-#define PATIENCE_MS 30000 /* a TPM may take seconds */
+#define CREDS_TIMEOUT (30 * NSEC_SEC) /* A TPM may take seconds. */
 
 enum { FILE_MAX = 64 << 10 };
 
@@ -48,62 +43,25 @@ int outer_key_parse(struct str text, uint8_t ret[KEY_SIZE], struct err *err)
 
 /* --- systemd-creds --- */
 
-static int wait_for(pid_t pid)
-{
-    int status = 0;
-    cleanup_fd int fd = pidfd_open(pid, 0);
-    struct pollfd end = {.fd = fd, .events = POLLIN};
-    if (poll(&end, 1, PATIENCE_MS) <= 0)
-        (void)kill(pid, SIGKILL);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        ;
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -EIO;
-}
-
-/* In memory, so that nobody waits for anybody and nothing secret is on a disk. */
-static int run_creds(char *const argv[], int in, int out)
-{
-    posix_spawn_file_actions_t files;
-    pid_t pid;
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-    posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    int r = -posix_spawnp(&pid, argv[0], &files, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&files);
-    return r < 0 ? r : wait_for(pid);
-}
-
-static int read_file(int fd, struct buf *out)
-{
-    char *p = buf_reserve(out, FILE_MAX);
-    ssize_t n = p ? pread(fd, p, FILE_MAX, 0) : -1;
-    if (n < 0)
-        return p ? -errno : -ENOMEM;
-    out->n += (size_t)n;
-    return 0;
-}
-
 /* Through `systemd-creds encrypt`, or with NULL `decrypt`. */
 static int convert(const char *with_key, struct str input, struct buf *out)
 {
     /* Bound to no PCRs: an update of the firmware must not cost the region its secrets. */
-    char *const encrypts[] = {"systemd-creds",
-                              "encrypt",
-                              "--name=nomad-outer-key",
-                              (char *)(uintptr_t)with_key,
-                              "--tpm2-pcrs=",
-                              "-",
-                              "-",
-                              NULL};
-    static char *const decrypts[] = {
+    const char *const encrypts[] = {"systemd-creds",
+                                    "encrypt",
+                                    "--name=nomad-outer-key",
+                                    with_key,
+                                    "--tpm2-pcrs=",
+                                    "-",
+                                    "-",
+                                    NULL};
+    static const char *const decrypts[] = {
         "systemd-creds", "decrypt", "--name=nomad-outer-key", "-", "-", NULL};
-    cleanup_fd int in = memfd_create("nomad-key", MFD_CLOEXEC);
-    cleanup_fd int to = memfd_create("nomad-key", MFD_CLOEXEC);
-    if (in < 0 || to < 0 || pwrite(in, input.p, input.n, 0) != (ssize_t)input.n)
-        return -EIO;
-    int r = run_creds(with_key ? encrypts : decrypts, in, to);
-    return r < 0 ? r : read_file(to, out);
+    const struct child_spec spec = {.argv = with_key ? encrypts : decrypts,
+                                    .input = input,
+                                    .output_max = FILE_MAX,
+                                    .timeout = CREDS_TIMEOUT};
+    return child_run(&spec, out, NULL, NULL);
 }
 
 /* Only what opens again counts as sealed. */
@@ -169,7 +127,7 @@ static int load_one(const char *dir, const char *name, struct region_keys *r, st
     bool sealed = has_suffix(name, SEALED);
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    int q = fd < 0 ? -errno : read_file(fd, &text);
+    int q = fd < 0 ? -errno : read_whole_fd(fd, FILE_MAX, &text);
     if (q < 0)
         return err_errno(err, q, "%s", path);
     if (sealed && convert(NULL, buf_str(&text), &clear) < 0)

@@ -5,15 +5,15 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/child.h"
 #include "client/volume/maker_unit.h"
-#include "client/volume/tool.h"
 
 static int work(int in_fd, struct arena *a, int64_t *ret, struct err *err)
 {
     cleanup_buf struct buf order = {0};
     struct maker_order *o;
     struct maker_result result = {.used = -1};
-    int r = tool_file(in_fd, &order);
+    int r = read_whole_fd(in_fd, SIZE_MAX, &order);
     if (r == 0)
         r = maker_order_read(a, buf_str(&order), &o, err);
     if (r < 0)

@@ -8,5 +8,3 @@
 int tool_run(const char *const *argv, struct err *err);
 /* The same, and adds what it writes to standard output. */
 int tool_read(const char *const *argv, struct buf *ret, struct err *err);
-/* Adds all of a file in memory. -errno. */
-int tool_file(int fd, struct buf *ret);
