@@ -75,6 +75,7 @@ struct net *net_new(uv_loop_t *loop, unsigned tick_ms)
     list_init(&n->small);
     list_init(&n->large);
     list_init(&n->ticks);
+    list_init(&n->queries);
     uv_prepare_init(loop, &n->prepare);
     uv_timer_init(loop, &n->timer);
     uv_timer_init(loop, &n->turn);
@@ -96,6 +97,7 @@ static void close_if_idle(struct net *n)
 {
     if (!n->freed || n->lingering)
         return;
+    net_abandon_queries(n);
     assert(list_empty(&n->soon) && list_empty(&n->ticks)); /* a stream was left open */
     uv_close((uv_handle_t *)&n->prepare, on_closed);
     uv_close((uv_handle_t *)&n->timer, on_closed);

@@ -5,36 +5,30 @@
 #include <stdio.h>
 
 #include "base/address.h"
+#include "base/vec.h"
 #include "net/net_impl.h"
 
 #define DIAL_TIMEOUT (10 * NSEC_SEC)
 
 struct net_dialling {
-    uv_getaddrinfo_t lookup;
-    struct net_tcp *c; /* NULL: nobody waits any more */
-    struct addrinfo *all, *next;
+    struct net_lookup *lookup; /* It is NULL once all addresses are known. */
+    struct net_tcp *c;
+    VEC(struct sockaddr_storage) addresses;
+    size_t next;
     struct net_soon soon; /* an error found before the owner was there to hear it */
     int r;
-    bool looking;
 };
-
-static void dialling_free(struct net_dialling *d)
-{
-    net_soon_cancel(&d->soon);
-    uv_freeaddrinfo(d->all);
-    free(d);
-}
 
 void net_dial_cancel(struct net_tcp *c)
 {
     struct net_dialling *d = take_ptr(c->dialling);
     if (!d)
         return;
-    d->c = NULL;
-    if (d->looking)
-        uv_cancel((uv_req_t *)&d->lookup);
-    else
-        dialling_free(d);
+    if (d->lookup)
+        net_resolve_cancel(d->lookup);
+    net_soon_cancel(&d->soon);
+    vec_free(&d->addresses);
+    free(d);
 }
 
 static void failed(struct net_dialling *d, int r)
@@ -64,16 +58,15 @@ static void on_connected(uv_connect_t *q, int status)
 static void try_next(struct net_dialling *d)
 {
     struct net_tcp *c = d->c;
-    const struct addrinfo *to = d->next;
-    if (!to) {
+    if (d->next == d->addresses.n) {
         failed(d, d->r);
         return;
     }
-    d->next = to->ai_next;
+    const struct sockaddr *to = (const void *)&d->addresses.items[d->next++];
     int r = net_tcp_socket(c);
     if (r == 0) {
         c->socket->connect.data = c->socket;
-        r = uv_tcp_connect(&c->socket->connect, &c->socket->uv, to->ai_addr, on_connected);
+        r = uv_tcp_connect(&c->socket->connect, &c->socket->uv, to, on_connected);
     }
     if (r < 0) {
         net_tcp_drop_socket(c);
@@ -82,16 +75,26 @@ static void try_next(struct net_dialling *d)
     }
 }
 
-static void on_found(uv_getaddrinfo_t *q, int status, struct addrinfo *all)
+static void add_address(struct net_dialling *d, const char *numeric)
 {
-    struct net_dialling *d = q->data;
-    d->looking = false;
-    d->all = d->next = all;
-    if (!d->c) {
-        dialling_free(d);
+    const struct address to = address_of(numeric);
+    const int port = (int)strtol(to.port.p, NULL, 10);
+    struct sockaddr_storage sa;
+    char host[NI_MAXHOST];
+    snprintf(host, sizeof(host), STR_FMT, STR_ARG(to.host));
+    if (uv_ip4_addr(host, port, (void *)&sa) == 0 || uv_ip6_addr(host, port, (void *)&sa) == 0)
+        (void)vec_push(&d->addresses, sa);
+}
+
+static void on_found(void *ctx, const char *address, int r)
+{
+    struct net_dialling *d = ctx;
+    if (address) {
+        add_address(d, address);
         return;
     }
-    d->r = status < 0 ? -ENXIO : -EHOSTUNREACH;
+    d->lookup = NULL;
+    d->r = r < 0 ? r : -EHOSTUNREACH;
     try_next(d);
 }
 
@@ -99,18 +102,6 @@ static void fail_soon(struct net_soon *s)
 {
     struct net_dialling *d = container_of(s, struct net_dialling, soon);
     failed(d, d->r);
-}
-
-int net_look_up(struct net *n, uv_getaddrinfo_t *q, uv_getaddrinfo_cb found, const char *address)
-{
-    char host[256], port[8];
-    const struct address to = address_of(address);
-    if (!to.port.n || to.port.n >= sizeof(port))
-        return -EINVAL;
-    snprintf(host, sizeof(host), STR_FMT, STR_ARG(to.host));
-    snprintf(port, sizeof(port), "%s", to.port.p);
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    return uv_getaddrinfo(n->loop, q, found, host, port, &hints);
 }
 
 struct net_stream *net_dial(struct net *n, const char *address)
@@ -125,11 +116,10 @@ struct net_stream *net_dial(struct net *n, const char *address)
     d->c = c;
     snprintf(c->peer.text, sizeof(c->peer.text), "%s", address);
     net_tcp_set_deadline(c, DIAL_TIMEOUT);
-    d->lookup.data = d;
-    d->r = net_look_up(n, &d->lookup, on_found, address);
-    d->looking = d->r == 0;
+    d->lookup = net_resolve(n, address, on_found, d);
+    d->r = -EINVAL;
     d->soon.run = fail_soon;
-    if (d->r < 0)
+    if (!d->lookup)
         net_soon(n, &d->soon);
     return &c->s;
 }

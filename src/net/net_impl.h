@@ -14,6 +14,7 @@ struct net {
     int closed; /* of its three handles */
     struct list soon, ticks;
     struct list small, large; /* These are the queues of net_later(). */
+    struct list queries;      /* These are the name lookups that are running. */
     char room[64 * 1024];     /* what a socket gave, until its owner has seen it */
 };
 
@@ -66,5 +67,6 @@ void net_tcp_set_deadline(struct net_tcp *c, nsec_t after);
 
 /* net_dial.c */
 void net_dial_cancel(struct net_tcp *c);
-/* Starts looking up "host:port"; -EINVAL when it is none. */
-int net_look_up(struct net *n, uv_getaddrinfo_t *q, uv_getaddrinfo_cb found, const char *address);
+
+/* net_resolve.c: the loop no longer waits for lookups whose requests have all been cancelled. */
+void net_abandon_queries(struct net *n);

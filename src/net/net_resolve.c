@@ -1,53 +1,143 @@
 // SPDX-License-Identifier: Apache-2.0
+/* Name lookups. A numeric address needs none. Each name is looked up on its own thread, and all
+ * requests for it share that lookup, so a name server that hangs costs one thread for each name. */
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
 
+#include "base/address.h"
+#include "net/blocking.h"
 #include "net/net_impl.h"
 
-struct net_lookup {
-    uv_getaddrinfo_t request;
-    net_found_cb found;
-    void *ctx;
-    bool cancelled;
+struct name_query {
+    struct list node;     /* net.queries, while `call` runs */
+    struct list requests; /* net_lookup.node */
+    struct blocking_call *call;
+    struct net_soon soon; /* It delivers a numeric address. */
+    struct addrinfo *all;
+    char host[256], port[8];
 };
 
-static void on_found(uv_getaddrinfo_t *q, int status, struct addrinfo *all)
+struct net_lookup {
+    struct list node;
+    struct name_query *query;
+    net_found_cb found; /* It is NULL once the request has been cancelled. */
+    void *ctx;
+    bool is_delivering;
+};
+
+static bool query_addresses(struct name_query *q, int flags)
 {
-    struct net_lookup *l = q->data;
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags};
+    return getaddrinfo(q->host, q->port, &hints, &q->all) == 0;
+}
+
+static void query_run(void *ctx)
+{
+    (void)query_addresses(ctx, 0);
+}
+
+static void query_free(void *ctx)
+{
+    struct name_query *q = ctx;
+    if (q->all)
+        freeaddrinfo(q->all);
+    free(q);
+}
+
+static void deliver(struct net_lookup *l, const struct addrinfo *all)
+{
     char host[NI_MAXHOST], port[NI_MAXSERV], text[NI_MAXHOST + NI_MAXSERV + 4];
-    for (const struct addrinfo *i = all; i && !l->cancelled; i = i->ai_next) {
+    l->is_delivering = true;
+    for (const struct addrinfo *i = all; i && l->found; i = i->ai_next) {
         if (getnameinfo(i->ai_addr, i->ai_addrlen, host, sizeof(host), port, sizeof(port),
                         NI_NUMERICHOST | NI_NUMERICSERV) != 0)
             continue;
         snprintf(text, sizeof(text), i->ai_family == AF_INET6 ? "[%s]:%s" : "%s:%s", host, port);
         l->found(l->ctx, text, 0);
     }
-    if (!l->cancelled)
-        l->found(l->ctx, NULL, status < 0 ? -ENXIO : 0);
-    uv_freeaddrinfo(all);
+    if (l->found)
+        l->found(l->ctx, NULL, all ? 0 : -ENXIO);
+    list_del(&l->node);
     free(l);
+}
+
+static void query_done_cb(void *ctx)
+{
+    struct name_query *q = ctx;
+    list_del(&q->node);
+    while (!list_empty(&q->requests))
+        deliver(list_item(q->requests.next, struct net_lookup, node), q->all);
+    query_free(q);
+}
+
+static void numeric_cb(struct net_soon *s)
+{
+    query_done_cb(container_of(s, struct name_query, soon));
+}
+
+static struct name_query *query_find_or_start(struct net *n, struct address to)
+{
+    static const struct blocking_ops ops = {query_run, query_done_cb, query_free};
+    list_for_each (it, &n->queries) {
+        struct name_query *q = list_item(it, struct name_query, node);
+        if (str_eqz(to.host, q->host) && str_eqz(to.port, q->port))
+            return q;
+    }
+    struct name_query *q = calloc(1, sizeof(*q));
+    if (!q)
+        return NULL;
+    list_init(&q->node);
+    list_init(&q->requests);
+    snprintf(q->host, sizeof(q->host), STR_FMT, STR_ARG(to.host));
+    snprintf(q->port, sizeof(q->port), STR_FMT, STR_ARG(to.port));
+    if (query_addresses(q, AI_NUMERICHOST | AI_NUMERICSERV)) {
+        q->soon.run = numeric_cb;
+        net_later(n, &q->soon, 0);
+    } else if ((q->call = blocking_call_start(n->loop, &ops, q))) {
+        list_add_tail(&n->queries, &q->node);
+    } else {
+        free(q);
+        return NULL;
+    }
+    return q;
 }
 
 struct net_lookup *net_resolve(struct net *n, const char *address, net_found_cb found, void *ctx)
 {
-    struct net_lookup *l = calloc(1, sizeof(*l));
-    if (!l)
+    const struct address to = address_of(address);
+    if (!to.port.n || to.port.n >= 8)
         return NULL;
-    l->found = found;
-    l->ctx = ctx;
-    l->request.data = l;
-    if (net_look_up(n, &l->request, on_found, address) < 0) {
+    struct net_lookup *l = malloc(sizeof(*l));
+    struct name_query *q = l ? query_find_or_start(n, to) : NULL;
+    if (!q) {
         free(l);
         return NULL;
     }
+    *l = (struct net_lookup){.query = q, .found = found, .ctx = ctx};
+    list_add_tail(&q->requests, &l->node);
     return l;
 }
 
 void net_resolve_cancel(struct net_lookup *l)
 {
-    l->cancelled = true;
-    uv_cancel((uv_req_t *)&l->request);
+    l->found = NULL;
+    if (l->is_delivering)
+        return;
+    list_del(&l->node);
+    if (!l->query->call) {
+        net_soon_cancel(&l->query->soon);
+        query_free(l->query);
+    }
+    free(l);
+}
+
+void net_abandon_queries(struct net *n)
+{
+    list_for_each_safe (it, &n->queries) {
+        list_del(it);
+        blocking_call_abandon(list_item(it, struct name_query, node)->call);
+    }
 }
 
 const char *net_with_port(struct arena *a, const char *address, unsigned port)

@@ -10,3 +10,8 @@ foreach name : ['net', 'owner', 'yamux']
     suite: 'unit',
   )
 endforeach
+test(
+  'resolve',
+  executable('test-resolve', 'test_resolve.c', dependencies: [net, cmocka], link_args: '-Wl,--wrap=getaddrinfo'),
+  suite: 'unit',
+)
