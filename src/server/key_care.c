@@ -301,4 +301,4 @@ static bool cares(const struct store_change *c, bool busy)
            (busy && (c->table == TABLE_VARIABLES || c->table == TABLE_AUTH_METHODS));
 }
 
-const struct duty_rules key_care_rules = {cares, decide};
+const struct duty_rules key_care_rules = {cares, decide, .may_block = true};

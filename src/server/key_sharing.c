@@ -197,7 +197,7 @@ void server_keep_outer(struct server *s, struct rpc_call *call, const uint8_t se
     t->s = s;
     t->call = call;
     memcpy(t->secret, secret, KEY_SIZE);
-    s->env->work(s->env, keep, kept, t);
+    s->env->blocking_work(s->env, keep, kept, t);
 }
 
 /* Some root key is sealed with it, or there is none yet and the leader is about to make one. */

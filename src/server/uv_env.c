@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "base/list.h"
+#include "net/blocking.h"
 
 struct uv_env {
     struct server_env env;
@@ -125,6 +126,24 @@ static void env_work(struct server_env *env, void (*run)(void *), void (*done)(v
         abort();
 }
 
+static void run_task(void *arg)
+{
+    const struct queued *t = arg;
+    t->run(t->ctx);
+}
+
+static void env_blocking_work(struct server_env *env, void (*run)(void *), void (*done)(void *),
+                              void *ctx)
+{
+    static const struct blocking_ops ops = {.run = run_task, .done = finish_task};
+    struct uv_env *e = container_of(env, struct uv_env, env);
+    struct queued *t = new_task(e, run, done, ctx);
+    if (blocking_call_start(e->loop, &ops, t))
+        return;
+    free(t);
+    env_work(env, run, done, ctx);
+}
+
 static void env_place(struct server_env *env, void (*run)(void *), void (*done)(void *), void *ctx)
 {
     struct uv_env *e = container_of(env, struct uv_env, env);
@@ -173,6 +192,7 @@ struct uv_env *uv_env_new(uv_loop_t *loop, struct rpc_table *rpc)
         .timer = env_timer,
         .cancel = env_cancel,
         .work = env_work,
+        .blocking_work = env_blocking_work,
         .place = env_place,
     };
     e->loop = loop;

@@ -139,7 +139,7 @@ static void look(void *ctx)
     run->seed[1] = d->env->random(d->env);
     d->again = false;
     d->run = run;
-    d->env->work(d->env, decide, decided, run);
+    (d->rules->may_block ? d->env->blocking_work : d->env->work)(d->env, decide, decided, run);
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)

@@ -21,6 +21,7 @@ struct duty_rules {
                   struct duty_result *ret);
     /* It sees every change while this server leads, on the loop thread. It may be NULL. */
     void (*observe)(const struct store_change *c);
+    bool may_block; /* `decide` may wait for a program, so it runs outside the thread pool. */
 };
 
 /* For a command of theirs: the job is looked at again. NULL: memory is short. */

@@ -25,6 +25,9 @@ struct server_env {
     void (*cancel)(struct server_env *env, struct env_timer *t);
     /* `run` on a worker thread, then `done` on the loop. */
     void (*work)(struct server_env *env, void (*run)(void *), void (*done)(void *), void *ctx);
+    /* The same on a new thread, for work that may wait for a program. */
+    void (*blocking_work)(struct server_env *env, void (*run)(void *), void (*done)(void *),
+                          void *ctx);
     /* Same on the one placer thread, strictly in order of calls. */
     void (*place)(struct server_env *env, void (*run)(void *), void (*done)(void *), void *ctx);
     /* Copies the bytes; refusals come back at once as a negative errno, without callback. The one
