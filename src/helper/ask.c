@@ -5,13 +5,15 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "base/retry.h"
 #include "helper/message.h"
 
-/* Others may be before us; the helper itself takes milliseconds. */
-static const struct timeval patience = {.tv_sec = 30};
+#define ANSWER_TIMEOUT (30 * NSEC_SEC) /* CNI plugins may take most of it. */
 
-#define TRIES 30 /* it may end over any request, and its socket be started at this moment */
-#define PAUSE_USEC 100000
+/* The helper may end during any request, and its socket may be starting at this moment. These
+ * attempts cover about three seconds. */
+enum { ATTEMPTS = 16 };
+static const struct retry_policy retry = {20 * NSEC_MSEC, 350 * NSEC_MSEC};
 
 static int dial(const char *run_dir, int *ret, struct err *err)
 {
@@ -19,9 +21,8 @@ static int dial(const char *run_dir, int *ret, struct err *err)
     if (snprintf(to.sun_path, sizeof(to.sun_path), "%s/" HELPER_SOCKET, run_dir) >=
         (int)sizeof(to.sun_path))
         return err_set(err, -ENAMETOOLONG, "%s/" HELPER_SOCKET, run_dir);
-    cleanup_fd int s = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-    if (s < 0 || setsockopt(s, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) < 0 ||
-        setsockopt(s, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) < 0)
+    cleanup_fd int s = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (s < 0)
         return err_errno(err, -errno, "socket");
     if (connect(s, (const struct sockaddr *)&to, sizeof(to)) < 0)
         return err_set(err, -ENOTCONN, "nomad-helper cannot be reached at %s: %s", to.sun_path,
@@ -30,43 +31,58 @@ static int dial(const char *run_dir, int *ret, struct err *err)
     return 0;
 }
 
-static int exchange(int s, const struct buf *q, struct buf *answer, struct err *err)
+static int send_request(struct helper_call *c, struct err *err)
 {
-    char *room = buf_reserve(answer, HELPER_MESSAGE_MAX);
-    if (q->failed || !room)
-        return err_errno(err, -ENOMEM, "nomad-helper");
-    if (send(s, q->p, q->n, MSG_NOSIGNAL) < 0)
+    cleanup_buf struct buf request = {0};
+    cleanup_fd int s = -1;
+    model_encode(&helper_request_schema, c->request, &request);
+    const int r =
+        request.failed ? err_errno(err, -ENOMEM, "nomad-helper") : dial(c->run_dir, &s, err);
+    if (r < 0)
+        return r;
+    if (send(s, request.p, request.n, MSG_NOSIGNAL) < 0)
         return err_set(err, -ENOTCONN, "asking nomad-helper: %s", strerror(errno));
-    ssize_t n = recv(s, room, HELPER_MESSAGE_MAX, 0);
+    c->fd = take_fd(&s);
+    c->is_sent = true;
+    c->deadline = now_mono() + ANSWER_TIMEOUT;
+    return HELPER_CALL_WAITS;
+}
+
+static int receive_answer(struct helper_call *c, struct buf *answer, struct err *err)
+{
+    char *p = buf_reserve(answer, HELPER_MESSAGE_MAX);
+    if (!p)
+        return err_errno(err, -ENOMEM, "nomad-helper");
+    const ssize_t n = recv(c->fd, p, HELPER_MESSAGE_MAX, 0);
+    const int error = n < 0 ? errno : 0;
+    if (error == EAGAIN && now_mono() < c->deadline)
+        return HELPER_CALL_WAITS;
     if (n <= 0)
         return err_set(err, -ENOTCONN, "nomad-helper gave no answer: %s",
-                       n < 0 ? strerror(errno) : "it ended, see journalctl -u nomad-helper");
-    answer->n += (size_t)n;
+                       error ? strerror(error == EAGAIN ? ETIMEDOUT : error)
+                             : "it ended, see journalctl -u nomad-helper");
+    answer->n = (size_t)n;
     return 0;
 }
 
-static int try_once(const char *run_dir, const struct buf *q, struct buf *answer, struct err *err)
+int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct err *err)
 {
-    cleanup_fd int s = -1;
-    int r = dial(run_dir, &s, err);
-    return r < 0 ? r : exchange(s, q, answer, err);
-}
-
-int helper_ask(const char *run_dir, const struct helper_request *q, struct arena *a,
-               struct helper_answer **ret, struct err *err)
-{
-    cleanup_buf struct buf request = {0}, answer = {0};
+    cleanup_buf struct buf answer = {0};
+    struct err why = {0};
     void *got = NULL;
-    model_encode(&helper_request_schema, q, &request);
-    int r = try_once(run_dir, &request, &answer, err);
-    for (int i = 1; r == -ENOTCONN && i < TRIES; i++) {
-        usleep(PAUSE_USEC);
-        r = try_once(run_dir, &request, &answer, err);
+    int r = c->is_sent ? receive_answer(c, &answer, &why) : send_request(c, &why);
+    if (r == HELPER_CALL_WAITS)
+        return r;
+    helper_call_close(c);
+    if (r == -ENOTCONN && c->failures + 1 < ATTEMPTS) {
+        c->fd = -1;
+        c->deadline = now_mono() + retry_delay(&retry, &c->failures);
+        return HELPER_CALL_WAITS;
     }
     if (r < 0)
-        return r;
+        return err_set(err, r, "%s", why.text);
     struct reader in = reader_of(answer.p, answer.n);
-    r = model_decode(&helper_answer_schema, a, &in, &got);
+    r = model_decode(&helper_answer_schema, c->a, &in, &got);
     if (r < 0)
         return err_errno(err, r, "answer of nomad-helper");
     const struct helper_answer *x = got;

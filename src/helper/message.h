@@ -6,6 +6,7 @@
  * The helper keeps nothing: what is there is what the kernel has. So each request may be repeated,
  * also one whose helper or agent died over it. */
 #pragma once
+#include "base/clock.h"
 #include "base/err.h"
 #include "model/schema.h"
 
@@ -90,7 +91,28 @@ extern const struct schema helper_request_schema, helper_answer_schema;
 int helper_request_read(struct arena *a, struct str bytes, struct helper_request **ret,
                         struct err *err);
 
-/* Waits for the answer, so never on the loop; that is in `a`. The error is the answer's, or
- * -ENOTCONN: no helper can be reached. */
-int helper_ask(const char *run_dir, const struct helper_request *q, struct arena *a,
-               struct helper_answer **ret, struct err *err);
+/* One request of the agent, with its retries. The caller fills in the first three members. */
+struct helper_call {
+    const char *run_dir;
+    const struct helper_request *request;
+    struct arena *a; /* It receives the answer. */
+    bool is_sent;    /* The answer is awaited on `fd`. */
+    int fd;
+    nsec_t deadline; /* Monotonic. */
+    unsigned failures;
+};
+
+enum { HELPER_CALL_WAITS = 1 };
+
+/* Continues the call without blocking. After HELPER_CALL_WAITS, call it again when `fd`, which may
+ * be -1, is readable or at `deadline`. Returns 0 with the answer, the answer's error, or -ENOTCONN
+ * if no helper can be reached. */
+int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct err *err);
+
+/* Gives up a call that still waits. The helper completes a request that it has received. */
+static inline void helper_call_close(struct helper_call *c)
+{
+    if (c->is_sent)
+        close(take_fd(&c->fd));
+    c->is_sent = false;
+}

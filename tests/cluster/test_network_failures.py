@@ -84,11 +84,14 @@ def addresses(agent):
     return [name for name in names if name.startswith("10.")]
 
 
-def test_a_slow_plugin_delays_only_its_own_namespace(agent):
+def test_slow_plugins_run_concurrently_and_delay_nothing_else(agent):
     agent.host.write("/run/wait-slow", "")
     try:
         agent.run_job(network_job("slow", "cni/own", count=6))
-        wait_until(lambda: count_calls(agent, "ADD slow"), what="the slow plugin")
+        wait_until(lambda: count_calls(agent, "ADD slow") == 6, what="the slow plugins")
+        template = 'template {\n data = "{{ 1 }}"\n destination = "local/one"\n}'
+        agent.run_job(job("rendered", "true", kind="batch", in_task=template))
+        agent.wait_allocs("rendered", "complete")
         for name, mode in ("bridged", "bridge"), ("plugged", "cni/own"):
             assert try_in_other_namespace(agent, name, mode)["ClientStatus"] == "complete"
         assert "did not end in time" not in agent.host.journal()
@@ -98,9 +101,9 @@ def test_a_slow_plugin_delays_only_its_own_namespace(agent):
     finally:
         agent.host.run("rm", "/run/wait-slow")
     agent.wait_allocs("slow", "complete", count=6)
-    assert count_calls(agent, "ADD slow") == 2  # The others were stopped before their turn.
+    assert count_calls(agent, "ADD slow") == 6
     assert not addresses(agent)
-    purge(agent, "slow")
+    purge(agent, "slow", "rendered")
 
 
 def test_a_restarted_agent_waits_for_the_plugins_of_its_predecessor(agent):

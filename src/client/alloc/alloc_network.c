@@ -27,7 +27,7 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     if (ask->q.plugins)
         ask->q.plugins->again = ar->found;
     if (has_prefix(network_mode_of(ar->home.group), "cni/"))
-        ask->work.lane = LANE_PROGRAMS;
+        ask->work.lane = LANE_PLUGINS;
     network_ask_send_for(env, ask, ar->home.alloc);
     if (verb == HELPER_REMOVE) /* Another namespace may be waiting for a port. */
         env_work_advance(&ask->work);

@@ -51,6 +51,7 @@ struct client_env {
     struct artifact_cache *cache;
     struct list works, sessions, fills; /* fills: client/volume/volume_fill.h */
     struct map semaphores;              /* client/env/slot.h */
+    struct map users;                   /* client/env/user_cache.h */
     struct list ending_slots;           /* slot_release_after_unit() */
     int64_t consul_watches;             /* The blocking queries that templates hold in Consul. */
     struct secrets_wait secrets;
@@ -85,13 +86,15 @@ bool env_timer_is_set(const struct client_timer *t);
  * wait should start a timer instead. */
 bool env_loop_is_behind(const struct client_env *env);
 
-/* Work whose duration a job chooses waits in one of these queues, each of which has its own share
- * of the thread pool. */
+/* Work whose duration a job chooses waits in one of these queues, each of which has its own limit
+ * of concurrency. */
 enum work_lane {
-    LANE_PROGRAMS, /* It waits for a renderer or for CNI plugins. */
+    LANE_TEMPLATES,
+    LANE_PLUGINS,  /* It waits for CNI plugins, which the helper runs concurrently. */
     LANE_NETWORKS, /* The helper answers these one at a time. */
     LANE_ARTIFACTS,
-    LANE_TREES, /* It copies, measures or removes what tasks have written. */
+    LANE_TREES,   /* It copies, measures or removes what tasks have written. */
+    LANE_VOLUMES, /* It creates, resizes or deletes a volume. */
 };
 
 /* `run` on the thread pool, then `done` on the loop; env is NULL there when the client is gone:
@@ -100,8 +103,18 @@ struct env_work {
     uv_work_t work;
     struct list node; /* env.works */
     struct client_env *env;
-    bool waits; /* not queued yet */
+    bool waits;      /* not queued yet */
+    bool own_thread; /* `run` may wait for another process, so it stays out of the pool. */
     enum work_lane lane;
+    /* If `run` calls env_work_await(), it is called again when the descriptor is readable or the
+     * time is over. Meanwhile the work keeps its place in its lane and holds no thread. If the
+     * client ends, `done` follows instead. The descriptor may be -1, and `run` may be called early.
+     */
+    struct {
+        int fd;
+        uint64_t timeout_ms;
+    } await;
+    void (*interrupt)(struct env_work *w); /* The pool sets it during that wait, which it ends. */
     /* env_work_queue_fairly() sets this and `ns`; it is NULL for other work. */
     void (*start_next)(struct client_env *env, const struct env_work *ended);
     char ns[NAME_MAX_LENGTH + 1];
@@ -110,6 +123,12 @@ struct env_work {
     void (*hurry)(struct env_work *w); /* on the loop: the client is to stop; NULL is fine */
     void (*turn)(struct env_work *w);  /* on the loop: fair work is to be queued; NULL is fine */
 };
+/* Lets `run` wait until a monotonic time, or until the descriptor is readable. */
+static inline void env_work_await(struct env_work *w, int fd, nsec_t deadline)
+{
+    w->await.fd = fd;
+    w->await.timeout_ms = (uint64_t)(MAX(deadline - now_mono(), 0) / NSEC_MSEC) + 1;
+}
 void env_works_hurry(struct client_env *env);
 void env_work_queue(struct client_env *env, struct env_work *w);
 /* For work whose duration a job chooses. It waits while its namespace, or all namespaces together,

@@ -268,16 +268,22 @@ int network_request(const struct client_env *env, struct arena *a, const struct 
 
 void network_ask_free(struct network_ask *ask)
 {
-    if (ask)
-        arena_free(ask->a);
+    if (!ask)
+        return;
+    helper_call_close(&ask->call);
+    arena_free(ask->a);
     free(ask);
 }
 
 static void run_ask(struct env_work *w)
 {
     struct network_ask *ask = container_of(w, struct network_ask, work);
-    if (ask->error == 0)
-        ask->error = helper_ask(ask->run_dir, &ask->q, ask->a, &ask->answer, &ask->err);
+    const int r =
+        ask->error < 0 ? ask->error : helper_call_step(&ask->call, &ask->answer, &ask->err);
+    if (r == HELPER_CALL_WAITS)
+        env_work_await(w, ask->call.fd, ask->call.deadline);
+    else
+        ask->error = r;
 }
 
 static void on_answer(struct env_work *w, struct client_env *env)
@@ -298,8 +304,9 @@ struct network_ask *network_ask_new(const struct client_env *env, void *user,
                                 .a = arena_new(0),
                                 .user = user,
                                 .done = done};
-    ask->run_dir = ask->a ? arena_strdup(ask->a, env->config.run_dir) : NULL;
-    if (ask->run_dir)
+    ask->call = (struct helper_call){.request = &ask->q, .a = ask->a};
+    ask->call.run_dir = ask->a ? arena_strdup(ask->a, env->config.run_dir) : NULL;
+    if (ask->call.run_dir)
         return ask;
     network_ask_free(ask);
     return NULL;

@@ -53,11 +53,11 @@ struct helper_network *network_of(const struct client_config *cf, struct arena *
 int network_add_outdated_addresses(const struct client_config *cf, struct arena *a,
                                    const struct allocation *alloc, struct helper_network *w);
 
-/* One question on its way, on the thread pool. */
+/* A request to the helper. The event loop waits for its answer. */
 struct network_ask {
     struct env_work work;
     struct arena *a; /* has the request and the answer */
-    const char *run_dir;
+    struct helper_call call;
     struct helper_request q;
     struct helper_answer *answer; /* NULL: error and err say why */
     int error;
@@ -70,7 +70,7 @@ struct network_ask {
 struct network_ask *network_ask_new(const struct client_env *env, void *user,
                                     void (*done)(struct client_env *env, struct network_ask *ask));
 /* The helper serves one request at a time, so the node itself and the namespaces take turns. Choose
- * LANE_PROGRAMS if the request may run CNI plugins, which the helper does beside other work. */
+ * LANE_PLUGINS if the request may run CNI plugins, which the helper does beside other work. */
 void network_ask_send(struct client_env *env, struct network_ask *ask);
 /* Sends the request when it is the turn of the allocation's namespace. */
 void network_ask_send_for(struct client_env *env, struct network_ask *ask,

@@ -65,10 +65,10 @@ int secrets_ask(struct client_env *env, enum helper_verb verb, void *user,
         return -ENOMEM;
     }
     *d = (struct helper_directory){
-        .base = ask->run_dir, .path = SECRETS_TREES, .mb = all_memory(), .mode = 0711};
+        .base = ask->call.run_dir, .path = SECRETS_TREES, .mb = all_memory(), .mode = 0711};
     ask->q.verb = verb;
     if (verb == HELPER_HIDE) {
-        const char *path = arena_printf(ask->a, "%s/" SECRETS_TREES, ask->run_dir);
+        const char *path = arena_printf(ask->a, "%s/" SECRETS_TREES, ask->call.run_dir);
         (void)mkdir(nonull(path), 0711); /* else the helper says what is wrong */
     }
     network_ask_send(env, ask);

@@ -24,14 +24,24 @@ void env_works_drop(struct client_env *env)
         if (w->waits) {
             units_cancel(env->units, w);
             w->done(w, NULL);
+        } else if (w->interrupt) {
+            w->interrupt(w);
         }
     }
 }
 
 /* ---- sharing the pool between namespaces ---- */
 
-/* These limits apply to each lane. POOL_THREADS in agent/command.c leaves room for all lanes. */
-enum { FAIR_WORKS_MAX = 3, FAIR_WORKS_PER_NAMESPACE = 2 };
+enum { FAIR_WORKS_MAX = 64 };
+
+/* POOL_THREADS in agent/command.c leaves room for the lanes whose work keeps a pool thread. */
+static const struct {
+    size_t total, per_namespace;
+} lane_limits[] = {
+    [LANE_TEMPLATES] = {3, 2}, [LANE_PLUGINS] = {FAIR_WORKS_MAX, 32},
+    [LANE_NETWORKS] = {1, 1},  [LANE_ARTIFACTS] = {3, 2},
+    [LANE_TREES] = {3, 2},     [LANE_VOLUMES] = {16, 8},
+};
 
 /* Returns the waiting work whose namespace has the fewest running. Among those, any other namespace
  * goes before `last`. Returns NULL if none may begin. */
@@ -39,13 +49,13 @@ static struct env_work *next_fair_work(struct client_env *env, const char *last,
                                        enum work_lane lane)
 {
     const char *running[FAIR_WORKS_MAX];
-    size_t n = 0, best_rank = 2 * (size_t)FAIR_WORKS_PER_NAMESPACE;
+    size_t n = 0, best_rank = 2 * lane_limits[lane].per_namespace;
     struct env_work *best = NULL;
     list_for_each (it, &env->works) {
         const struct env_work *w = list_item(it, struct env_work, node);
         if (w->start_next && !w->waits && w->lane == lane)
             running[n++] = w->ns;
-        if (n == (lane == LANE_NETWORKS ? 1 : FAIR_WORKS_MAX))
+        if (n == lane_limits[lane].total)
             return NULL;
     }
     list_for_each (it, &env->works) {

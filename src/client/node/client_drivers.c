@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the drivers say of themselves. Some ask a daemon, which may hang, so they are asked on the
- * thread pool, every few seconds; the servers hear of it when an answer has changed. */
+/* What the drivers say of themselves. Some ask a daemon, which may hang, so they are asked on a
+ * thread outside the pool, every few seconds; the servers hear of it when an answer has changed. */
 #include <errno.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
@@ -196,8 +196,9 @@ void client_look_at_drivers(struct client *c)
 {
     struct driver_look *l = calloc(1, sizeof(*l));
     if (l)
-        *l = (struct driver_look){.work = {.run = run_look, .done = on_looked, .hurry = hurry},
-                                  .host = c->env.config.host};
+        *l = (struct driver_look){
+            .work = {.run = run_look, .done = on_looked, .hurry = hurry, .own_thread = true},
+            .host = c->env.config.host};
     if (!l || fill(l, c) < 0) {
         look_free(l);
         env_timer_start(c->drivers_timer, on_timer, LOOK_EVERY_MS);

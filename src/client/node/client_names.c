@@ -48,7 +48,7 @@ static void route(struct client *c, int link)
     struct routing *x = calloc(1, sizeof(*x));
     if (!x)
         return;
-    *x = (struct routing){.work = {.run = run_routing, .done = on_routed},
+    *x = (struct routing){.work = {.run = run_routing, .done = on_routed, .own_thread = true},
                           .link = link,
                           .server = c->env.config.names_address,
                           .domain = c->env.config.names_domain};

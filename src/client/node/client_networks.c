@@ -88,7 +88,7 @@ static void clear(struct client *c, const struct uuid *alloc)
     const struct allocation owner = {
         .ns = stale_networks_namespace(&c->allocs.stale_networks, alloc)};
     w->alloc = *alloc;
-    ask->work.lane = LANE_PROGRAMS;
+    ask->work.lane = LANE_PLUGINS;
     c->networks.clearing++;
     network_ask_send_for(&c->env, ask, &owner);
 }

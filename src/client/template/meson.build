@@ -7,6 +7,7 @@ client_sources += files(
   'keys.c',
   'needs.c',
   'nomad_query.c',
+  'peer_env.c',
   'plugin.c',
   'program.c',
   'renderer.c',

@@ -2,9 +2,13 @@
 #include "client/template/renderer.h"
 
 #include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
 
 #include "base/hash.h"
 #include "client/env/secrets.h"
+#include "client/template/env_file.h"
 #include "client/template/source.h"
 #include "client/template/spawn.h"
 
@@ -106,24 +110,6 @@ static void finish(struct render_file *f, struct str output)
     f->marks = (struct render_marks){mark(inputs), mark(hash_bytes(output.p, output.n, 1))};
 }
 
-static int ask(struct arena *a, struct render_job *j, struct budget *outputs,
-               struct render_reply **ret, struct err *err)
-{
-    cleanup_buf struct buf in = {0}, out = {0};
-    void *reply = NULL;
-    model_encode(&render_order_schema, &j->order, &in);
-    int r = in.failed ? -ENOMEM : spawn_and_ask(j->program, buf_str(&in), &out, err);
-    if (r == 0 && !budget_hold(outputs, out.n))
-        return budget_error(outputs, err, -E2BIG);
-    struct reader rd = reader_of(out.p, out.n);
-    if (r == 0)
-        r = model_decode(&render_reply_schema, a, &rd, &reply);
-    *ret = reply;
-    if (r == 0 && (*ret)->results.n != j->order.templates.n)
-        r = -EBADMSG;
-    return r < 0 ? err_errno(err, r, "rendering templates") : 0;
-}
-
 /* The usual text quotes the path, which here may hold a secret. */
 static void redact_file_error(int r, struct err *err)
 {
@@ -172,27 +158,67 @@ static int take(struct arena *a, const struct render_job *j, struct render_file 
     return 0;
 }
 
-/* 1: some were open, and perhaps are still. */
-static int render_round(struct arena *a, struct render_job *j, struct budget *outputs,
-                        struct err *err)
+static int take_reply(struct arena *a, struct render_job *j, struct str bytes, struct err *err)
 {
-    struct render_reply *reply = NULL;
-    size_t at = 0;
-    int r = 0;
-    j->order.templates = (struct objs){0};
-    for (size_t i = 0; i < j->n && r == 0; i++)
+    struct reader rd = reader_of(bytes.p, bytes.n);
+    void *decoded = NULL;
+    if (!budget_hold(&j->outputs, bytes.n))
+        return budget_error(&j->outputs, err, -E2BIG);
+    int r = model_decode(&render_reply_schema, a, &rd, &decoded);
+    const struct render_reply *reply = decoded;
+    if (r < 0 || reply->results.n != j->order.templates.n)
+        return err_errno(err, r < 0 ? r : -EBADMSG, "rendering templates");
+    for (size_t i = 0, at = 0; i < j->n && r == 0; i++)
         if (is_open(&j->files[i]))
-            r = objs_add(a, &j->order.templates, &j->files[i].t);
-    if (r < 0 || !j->order.templates.n)
-        return r;
+            r = take(a, j, &j->files[i], reply->results.items[at++]);
+    return r;
+}
+
+/* The renderer limits its own time with signals, and its exit status is an errno. */
+static int finish_round(struct arena *a, struct render_job *j, struct err *err)
+{
+    cleanup_buf struct buf out = {0};
+    if (now_mono() < j->child_deadline &&
+        poll(&(struct pollfd){.fd = j->child.pidfd, .events = POLLIN}, 1, 0) <= 0)
+        return RENDER_WAITS;
+    const int r = child_finish(&j->child, &out, err), status = j->child.status;
+    if (r == 0)
+        return take_reply(a, j, buf_str(&out), err);
+    if (r == -ETIMEDOUT ||
+        (WIFSIGNALED(status) && (WTERMSIG(status) == SIGALRM || WTERMSIG(status) == SIGXCPU)))
+        return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
+                       RENDER_SECONDS);
+    return err_wrap(err, r == -EIO && WIFEXITED(status) ? -WEXITSTATUS(status) : r,
+                    "rendering templates");
+}
+
+static int start_round(struct arena *a, struct render_job *j, struct err *err)
+{
+    cleanup_buf struct buf in = {0}, out = {0};
+    j->order.templates = (struct objs){0};
+    for (size_t i = 0; i < j->n; i++)
+        if (is_open(&j->files[i]) && objs_add(a, &j->order.templates, &j->files[i].t) < 0)
+            return -ENOMEM;
+    if (j->rounds++ == ROUNDS_MAX)
+        return err_set(err, -ELOOP, "templates read ever more files");
     if (now_mono() > j->deadline)
         return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
                        RENDER_SECONDS);
-    r = ask(a, j, outputs, &reply, err);
-    for (size_t i = 0; i < j->n && r == 0; i++)
+    model_encode(&render_order_schema, &j->order, &in);
+    const int r =
+        in.failed ? -ENOMEM : renderer_spawn(j->program, buf_str(&in), &j->child, &out, err);
+    if (r < 0)
+        return err_wrap(err, r, "rendering templates");
+    j->child_deadline = now_mono() + 2 * NSEC_SEC * RENDER_SECONDS;
+    return r == RENDERER_RUNS ? RENDER_WAITS : take_reply(a, j, buf_str(&out), err);
+}
+
+static bool any_is_open(const struct render_job *j)
+{
+    for (size_t i = 0; i < j->n; i++)
         if (is_open(&j->files[i]))
-            r = take(a, j, &j->files[i], reply->results.items[at++]);
-    return r < 0 ? r : 1;
+            return true;
+    return false;
 }
 
 /* ---- all of it ---- */
@@ -247,12 +273,34 @@ static void put(const struct render_job *j, struct arena *a, struct render_file 
     }
 }
 
-int render_run(struct arena *a, struct render_job *j, struct err *err)
+/* The file in place, which the task may read, must stay when the new output cannot be used. */
+static int check_env(struct arena *a, struct render_file *f)
+{
+    struct err err = {0};
+    struct smap variables = {0};
+    if (!f->env_name || !is_changed(f))
+        return 0;
+    if (f->output.n > RENDER_ENV_MAX) {
+        f->marks = (struct render_marks){0};
+        f->error = arena_printf(a, "the task's env templates are too large (the limit is %d MiB)",
+                                RENDER_ENV_MAX >> 20);
+        return f->error ? 0 : -ENOMEM;
+    }
+    cleanup_arena struct arena *scratch = arena_new(0);
+    const int r = scratch ? env_file_parse(scratch, f->output, &variables, &err) : -ENOMEM;
+    if (r == 0 || r == -ENOMEM)
+        return r;
+    f->marks = (struct render_marks){0};
+    f->error = arena_printf(a, "error parsing env template \"%s\": %s", f->env_name, err.text);
+    return f->error ? 0 : -ENOMEM;
+}
+
+static int begin_job(struct arena *a, struct render_job *j)
 {
     static const struct budget_limits output_limits = {"the output of the task's templates",
                                                        .bytes = (size_t)RENDER_OUTPUT_MB << 20};
-    struct budget outputs = budget_make(output_limits, NULL);
-    int r = 0, rounds = 0;
+    int r = 0;
+    j->outputs = budget_make(output_limits, NULL);
     if (!j->deadline)
         j->deadline = now_mono() + RENDER_SECONDS * NSEC_SEC;
     for (size_t i = 0; i < j->n && r == 0; i++) {
@@ -262,11 +310,25 @@ int render_run(struct arena *a, struct render_job *j, struct err *err)
         if (r == 0 && !f->error && is_plain(&f->t))
             finish(f, f->t.text);
     }
-    while (r == 0 && (r = render_round(a, j, &outputs, err)) == 1)
-        r = ++rounds < ROUNDS_MAX ? 0 : err_set(err, -ELOOP, "templates read ever more files");
+    return r;
+}
+
+int render_step(struct arena *a, struct render_job *j, struct err *err)
+{
+    int r = j->child.pid ? finish_round(a, j, err) : begin_job(a, j);
+    while (r == 0 && any_is_open(j))
+        r = start_round(a, j, err);
+    for (size_t i = 0; i < j->n && r == 0; i++)
+        r = check_env(a, &j->files[i]);
     if (r == 0)
         r = check_secrets(j, err);
     for (size_t i = 0; i < j->n && r == 0; i++)
         put(j, a, &j->files[i]);
     return r;
+}
+
+void render_abort(struct render_job *j)
+{
+    if (j->child.pid)
+        (void)child_finish(&j->child, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "client/env/secrets.h"
 #include "client/task/attempt.h"
 #include "client/template/parts.h"
+#include "client/template/peer_env.h"
 
 /* Has all it needs: the task may be called off meanwhile, the allocation stays until it is done. */
 struct round {
@@ -24,6 +25,7 @@ struct round {
 
 static struct round *round_free(struct round *r)
 {
+    render_abort(&r->job);
     alloc_dir_free(&r->job.dir);
     map_free(&r->answers);
     arena_free(r->a);
@@ -38,6 +40,8 @@ static int fill_env(struct task_runner *tr, struct arena *a, struct smap *ret)
 {
     struct task_env e;
     int r = task_home_env(tr->home, tr, a, &e);
+    if (r == 0)
+        r = template_peer_env(&tr->home->env->config, tr->task, a, ret);
     for (int part = 0; r == 0 && part < 2; part++) {
         const struct smap *m = part ? &e.node : &e.env;
         for (size_t i = 0; r == 0 && i < m->n; i++) {
@@ -97,6 +101,8 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
                               .own = {t->uid >= 0 ? (uid_t)t->uid : geteuid(),
                                       t->gid >= 0 ? (gid_t)t->gid : getegid(), perms & 07777},
                               .known = o->marks};
+    if (t->envvars && !(f->env_name = arena_strdup(r->a, nonull(t->dest))))
+        return -ENOMEM;
     int e = fill_answers(o, r, &f->t.answers, err);
     if (e == 0 && !isempty(t->source)) { /* read when it is rendered: as it is written there */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
@@ -162,8 +168,11 @@ static void on_rendered(struct env_work *w, struct client_env *env)
 static void run(struct env_work *w)
 {
     struct round *r = container_of(w, struct round, work);
-    if (r->error == 0)
-        r->error = render_run(r->a, &r->job, &r->err);
+    const int e = r->error < 0 ? r->error : render_step(r->a, &r->job, &r->err);
+    if (e == RENDER_WAITS)
+        env_work_await(w, r->job.child.pidfd, r->job.child_deadline);
+    else
+        r->error = e;
 }
 
 /* The inputs are copied only now, so a round that waits holds no memory. */

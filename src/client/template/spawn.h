@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/child.h"
 
-/* Runs the program with `in` as its standard input and takes all that it writes. Both are in
- * memory, so that nobody waits for anybody. Blocking. -EIO with its last words, or why it ended. */
-int spawn_and_ask(const char *program, struct str in, struct buf *out, struct err *err);
+enum { RENDERER_RUNS = 1 };
+
+/* Starts nomad-render with an encoded render_order and returns RENDERER_RUNS. A simulation links a
+ * function of this name that appends the encoded render_reply to `reply` and returns 0. */
+int renderer_spawn(const char *program, struct str order, struct child *ret, struct buf *reply,
+                   struct err *err);

@@ -197,12 +197,14 @@ static bool act(struct volume_change *ch)
         return r == 0;
     }
     if (maker) {
-        ch->work = (struct env_work){.run = run_maker, .done = on_made, .lane = LANE_TREES};
+        const bool walks_tree =
+            verb == MAKER_MEASURE || verb == MAKER_SNAPSHOT || verb == MAKER_RESTORE;
+        ch->work = (struct env_work){.run = run_maker,
+                                     .done = on_made,
+                                     .own_thread = true, /* A maker may wait for the helper. */
+                                     .lane = walks_tree ? LANE_TREES : LANE_VOLUMES};
         ch->works = true;
-        if (verb == MAKER_MEASURE || verb == MAKER_SNAPSHOT || verb == MAKER_RESTORE)
-            env_work_queue_fairly(ch->k->env, &ch->work, ch->want->ns);
-        else
-            env_work_queue(ch->k->env, &ch->work);
+        env_work_queue_fairly(ch->k->env, &ch->work, ch->want->ns);
         return true;
     }
     int r = ask_plugin(ch);

@@ -2,6 +2,7 @@
 #include "client/volume/volume_limit.h"
 
 #include <errno.h>
+#include <poll.h>
 
 int64_t volume_size_of(const struct volume_record *v)
 {
@@ -23,7 +24,11 @@ int volume_limit_ask(const struct maker_order *o, struct arena *a, struct helper
     const struct helper_request q = {.verb = HELPER_LIMIT, .volume = v};
     struct helper_answer *x;
     v->base = o->volumes_dir;
-    int r = v->path ? helper_ask(o->run_dir, &q, a, &x, err) : -ENOMEM;
+    struct helper_call call = {.run_dir = o->run_dir, .request = &q, .a = a};
+    int r = -ENOMEM;
+    while (v->path && (r = helper_call_step(&call, &x, err)) == HELPER_CALL_WAITS)
+        (void)poll(&(struct pollfd){.fd = call.fd, .events = POLLIN}, 1,
+                   (int)(MAX(call.deadline - now_mono(), 0) / NSEC_MSEC) + 1);
     if (r == 0 && ret_used)
         *ret_used = x->used;
     return r;

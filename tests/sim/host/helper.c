@@ -46,9 +46,10 @@ void network_files_remove(const struct client_env *env unused_arg,
 {
 }
 
-int helper_ask(const char *run_dir unused_arg, const struct helper_request *q, struct arena *a,
-               struct helper_answer **ret, struct err *err)
+int helper_call_step(struct helper_call *c, struct helper_answer **ret, struct err *err)
 {
+    const struct helper_request *q = c->request;
+    struct arena *a = c->a;
     struct box *b = box_here();
     struct helper_answer *x = model_new(&helper_answer_schema, a);
     const struct helper_network *w = q->networks.n ? q->networks.items[0] : NULL;

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* nomad-render as the agent runs it, over files of an allocation. */
+#include "client/template/peer_env.h"
 #include "tests/unit/cmocka_all.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "client/template/renderer.h"
 #include "client/template/spawn.h"
+#include "vault/vault.h"
 
 static struct alloc_dir dir;
 static const struct uuid id = {{1}};
@@ -40,6 +43,14 @@ static struct render_file file(const char *text, const char *dest)
         .t = {.text = str_of(text)}, .dest = dest, .own = {geteuid(), getegid(), 0640}};
 }
 
+static int run_job(struct arena *a, struct render_job *j, struct err *err)
+{
+    int r;
+    while ((r = render_step(a, j, err)) == RENDER_WAITS)
+        assert_int_equal(poll(&(struct pollfd){.fd = j->child.pidfd, .events = POLLIN}, 1, -1), 1);
+    return r;
+}
+
 static int run_until(struct arena *a, struct render_file *files, size_t n, nsec_t deadline,
                      struct err *err)
 {
@@ -51,7 +62,7 @@ static int run_until(struct arena *a, struct render_file *files, size_t n, nsec_
                            .n = n,
                            .inputs = &inputs,
                            .deadline = deadline};
-    return render_run(a, &j, err);
+    return run_job(a, &j, err);
 }
 
 static void run(struct arena *a, struct render_file *files, size_t n)
@@ -136,12 +147,71 @@ static void a_source_is_read_below_the_task_only(void **state)
 
 static void a_renderer_that_fails_says_why(void **state)
 {
-    cleanup_buf struct buf out = {0};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct child c;
     struct err err = {0};
-    assert_true(spawn_and_ask(NOMAD_RENDER, str_of("garbage"), &out, &err) < 0);
+    assert_int_equal(renderer_spawn(NOMAD_RENDER, str_of("garbage"), &c, NULL, &err),
+                     RENDERER_RUNS);
+    assert_int_equal(poll(&(struct pollfd){.fd = c.pidfd, .events = POLLIN}, 1, -1), 1);
+    assert_int_equal(child_finish(&c, NULL, &err), -EIO);
     assert_non_null(strstr(err.text, "cannot read its order"));
-    assert_int_equal(spawn_and_ask("/nope", str_of(""), &out, &err), -ENOENT);
+    struct render_file f = file("{{ 1 }}", "web/local/never");
+    struct render_job j = {.program = "/nope", .files = &f, .n = 1};
+    assert_int_equal(run_job(a, &j, &err), -ENOENT);
     assert_non_null(strstr(err.text, "/nope"));
+}
+
+static void a_renderer_that_hangs_is_not_waited_for(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct err err = {0};
+    put_file("stuck", "#!/bin/sh\nexec /bin/sleep 600\n");
+    assert_int_equal(chmod(path_of("stuck"), 0755), 0);
+    struct render_file f = file("{{ 1 }}", "web/local/never");
+    struct render_job j = {.program = path_of("stuck"), .files = &f, .n = 1};
+    assert_int_equal(render_step(a, &j, &err), RENDER_WAITS);
+    assert_int_equal(render_step(a, &j, &err), RENDER_WAITS);
+    j.child_deadline = 1;
+    assert_int_equal(render_step(a, &j, &err), -ETIME);
+    assert_int_equal(j.child.pid, 0);
+}
+
+static void an_env_file_is_not_replaced_by_one_that_cannot_be_parsed(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    static const char *const texts[] = {"A=1\n", "no variable\n", "A={{ \"\\\"\" }}open\n",
+                                        "A={{ printf \"%0999999d%0999999d%0999999d\" 1 2 3 }}"};
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        struct render_file f = file(texts[i], "web/local/env");
+        f.env_name = "local/env";
+        run(a, &f, 1);
+        check_file("web/local/env", "A=1\n", 0640);
+        assert_int_equal(f.marks.output == 0, i > 0);
+        assert_true(i == 0 ? !f.error : strstr(f.error, "env template") != NULL);
+    }
+}
+
+static void templates_see_the_addresses_of_consul_and_their_vault(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf all = {0};
+    struct vault_config vaults[] = {
+        {.name = "default", .token = "s", .there = {.address = "https://one", .trusts_all = true}},
+        {.name = "other", .there = {.address = "https://u:s@two/a@b", .ca_file = "/ca.pem"}}};
+    struct client_config cf = {
+        .consul = {.address = "localhost:8500", .token = "s", .auth = "u:s"}};
+    const struct task tasks[] = {{0}, {.vault = &(struct vault_access){.cluster = "other"}}};
+    for (size_t i = 0; i < ARRAY_LEN(vaults); i++)
+        assert_int_equal(objs_add(a, &cf.vaults, &vaults[i]), 0);
+    for (size_t i = 0; i < ARRAY_LEN(tasks); i++) {
+        struct smap env = {0};
+        assert_int_equal(template_peer_env(&cf, &tasks[i], a, &env), 0);
+        for (size_t k = 0; k < env.n; k++)
+            buf_printf(&all, "%s=%s ", env.items[k].key, env.items[k].value);
+    }
+#define CONSUL "CONSUL_HTTP_ADDR=localhost:8500 CONSUL_HTTP_SSL=false CONSUL_HTTP_SSL_VERIFY=true "
+    assert_string_equal(all.p, CONSUL "VAULT_ADDR=https://one VAULT_SKIP_VERIFY=true " CONSUL
+                                      "VAULT_ADDR=https://two/a@b VAULT_CACERT=/ca.pem ");
 }
 
 static void a_file_never_gets_set_id_bits(void **state)
@@ -212,6 +282,9 @@ int main(void)
         cmocka_unit_test(templates_become_files),
         cmocka_unit_test(a_source_is_read_below_the_task_only),
         cmocka_unit_test(a_renderer_that_fails_says_why),
+        cmocka_unit_test(a_renderer_that_hangs_is_not_waited_for),
+        cmocka_unit_test(an_env_file_is_not_replaced_by_one_that_cannot_be_parsed),
+        cmocka_unit_test(templates_see_the_addresses_of_consul_and_their_vault),
         cmocka_unit_test(a_file_never_gets_set_id_bits),
         cmocka_unit_test(the_files_of_all_templates_are_limited_together),
         cmocka_unit_test(no_round_begins_after_the_deadline),

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Namespaces share the thread pool. The works here do nothing, and only their order is examined. */
-#include "client/env/env.h"
+#include <errno.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "client/env/network.h"
 #include "tests/unit/cmocka_all.h"
 
 enum { WORKS = 8 };
@@ -56,14 +61,14 @@ static void finish(void)
 
 static void one_namespace_leaves_a_thread_to_the_others(void **state)
 {
-    queue("aaaaaaab", LANE_PROGRAMS);
+    queue("aaaaaaab", LANE_TEMPLATES);
     assert_string_equal(world.begun, "aab");
     finish();
 }
 
 static void a_namespace_without_a_thread_gets_the_next_one(void **state)
 {
-    queue("aabaabbc", LANE_PROGRAMS);
+    queue("aabaabbc", LANE_TEMPLATES);
     assert_string_equal(world.begun, "aab");
     finish();
     assert_int_equal(world.begun[3], 'c');
@@ -80,10 +85,72 @@ static void a_full_lane_does_not_delay_another(void **state)
 {
     queue("aabbccc", LANE_TREES);
     struct env_work *w = &world.works[WORKS - 1];
-    *w = (struct env_work){.run = run, .done = on_done, .turn = on_turn, .lane = LANE_PROGRAMS};
+    *w = (struct env_work){.run = run, .done = on_done, .turn = on_turn, .lane = LANE_TEMPLATES};
     env_work_queue_fairly(&world.env, w, "a");
     assert_string_equal(world.begun, "aaba");
     finish();
+}
+
+/* ---- requests to a helper that takes its time ---- */
+
+enum { PLUGINS_PER_NAMESPACE = 32 };
+
+static void on_answer(struct client_env *env, struct network_ask *ask)
+{
+    *(int *)ask->user = ask->error;
+    world.n_done++;
+}
+
+static int accept_request(int listener)
+{
+    int fd;
+    while ((fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) < 0)
+        uv_run(&world.loop, UV_RUN_NOWAIT);
+    return fd;
+}
+
+/* The pool has four threads here, so these requests cannot be waiting in it. */
+static void slow_plugins_run_concurrently_and_hold_no_thread(void **state)
+{
+    char dir[] = "/tmp/work-XXXXXX";
+    struct sockaddr_un at = {.sun_family = AF_UNIX};
+    struct network_ask *ask = NULL;
+    int errors[PLUGINS_PER_NAMESPACE + 1] = {0}, fds[PLUGINS_PER_NAMESPACE];
+    queue("", LANE_PLUGINS);
+    world.env.config.run_dir = mkdtemp(dir);
+    snprintf(at.sun_path, sizeof(at.sun_path), "%s/" HELPER_SOCKET, dir);
+    cleanup_fd int listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
+    assert_int_equal(bind(listener, (void *)&at, sizeof(at)), 0);
+    assert_int_equal(listen(listener, 64), 0);
+    for (size_t i = 0; i < ARRAY_LEN(errors); i++) {
+        ask = network_ask_new(&world.env, &errors[i], on_answer);
+        ask->work.lane = LANE_PLUGINS;
+        ask->q.verb = HELPER_LIST;
+        network_ask_send_for(&world.env, ask, &(struct allocation){.ns = "a"});
+    }
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++)
+        fds[i] = accept_request(listener);
+    assert_true(ask->work.waits);
+    network_ask_withdraw(ask);
+
+    close(fds[0]); /* The helper has died, so that request is repeated. */
+    fds[0] = accept_request(listener);
+    cleanup_buf struct buf answer = {0};
+    model_encode(&helper_answer_schema, &(struct helper_answer){.answered = true}, &answer);
+    assert_int_equal(send(fds[0], answer.p, answer.n, 0), answer.n);
+    while (world.n_done < 2)
+        uv_run(&world.loop, UV_RUN_ONCE);
+    for (size_t i = 0; i < ARRAY_LEN(errors); i++)
+        assert_int_equal(errors[i], i == PLUGINS_PER_NAMESPACE ? -ECANCELED : 0);
+
+    env_works_drop(&world.env); /* A client that ends does not wait for the other answers. */
+    uv_run(&world.loop, UV_RUN_DEFAULT);
+    assert_int_equal(world.n_done, 2);
+    assert_int_equal(uv_loop_close(&world.loop), 0);
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++)
+        close(fds[i]);
+    unlink(at.sun_path);
+    rmdir(dir);
 }
 
 int main(void)
@@ -93,6 +160,7 @@ int main(void)
         cmocka_unit_test(a_namespace_without_a_thread_gets_the_next_one),
         cmocka_unit_test(two_busy_namespaces_do_not_keep_a_third_waiting),
         cmocka_unit_test(a_full_lane_does_not_delay_another),
+        cmocka_unit_test(slow_plugins_run_concurrently_and_hold_no_thread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
