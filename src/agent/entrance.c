@@ -4,9 +4,9 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <grp.h>
-#include <pwd.h>
 #include <stdio.h>
 
+#include "agent/group_member.h"
 #include "agent/parts.h"
 #include "base/log.h"
 #include "jobspec/follow.h"
@@ -23,33 +23,17 @@ struct agent_entrance {
     bool closed; /* there is access control */
 };
 
-enum { GROUP_ROOM = 32 * 1024, GROUPS_MAX = 1024 };
+enum { GROUP_ROOM = 32 * 1024, MEMBER_TIMED_OUT = -2 };
 
-static bool look_up_member(const char *group, const struct net_owner *o)
-{
-    char room[GROUP_ROOM];
-    struct group g, *found = NULL;
-    struct passwd user, *known = NULL;
-    gid_t all[GROUPS_MAX];
-    int n = GROUPS_MAX;
-    if (getgrnam_r(group, &g, room, sizeof(room), &found) != 0 || !found)
-        return false;
-    const gid_t wanted = g.gr_gid;
-    if (o->gid == wanted)
-        return true;
-    if (getpwuid_r(o->uid, &user, room, sizeof(room), &known) != 0 || !known ||
-        getgrouplist(user.pw_name, user.pw_gid, all, &n) < 0)
-        return false;
-    for (int i = 0; i < n; i++)
-        if (all[i] == wanted)
-            return true;
-    return false;
-}
+/* An HTTP thread waits for the answer, and its other connections wait with it. */
+#define MEMBER_TIMEOUT (2 * NSEC_SEC)
 
 static bool is_member(const char *group, struct net_owner *o)
 {
-    if (!o->member)
-        o->member = look_up_member(group, o) ? 1 : -1;
+    if (!o->member) {
+        const int r = group_has_member(group, o->uid, o->gid, MEMBER_TIMEOUT);
+        o->member = (int8_t)(r < 0 ? MEMBER_TIMED_OUT : r > 0 ? 1 : -1);
+    }
     return o->member > 0;
 }
 
@@ -66,7 +50,14 @@ static int judge(const struct agent_entrance *e, const struct rpc_visitor *v, st
     /* A check acts for a task, although its socket is in the control group of an agent. */
     if (o->uid == OWNER_UID_HEALTH_CHECK)
         return err_set(err, -EPERM, "Permission denied: a health check may not change anything");
-    return neighbour_judge(v->agents ? &e->agents : &e->people, o, err);
+    const int r = neighbour_judge(v->agents ? &e->agents : &e->people, o, err);
+    if (o->member != MEMBER_TIMED_OUT)
+        return r;
+    o->member = 0;
+    return err_set(err, r,
+                   "Permission denied: the user database has not said in time whether user %u is "
+                   "in the group \"%s\"",
+                   o->uid, e->people.group);
 }
 
 /* A plan or a validation changes nothing, but its answer can quote the variables that the job

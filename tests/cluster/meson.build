@@ -12,7 +12,7 @@ executable(
   dependencies: [client],
 )
 # Preloaded into the release build, which knows no sanitizer.
-foreach name : ['die_at', 'clock_jump', 'threads_left']
+foreach name : ['die_at', 'clock_jump', 'hanging_users', 'threads_left']
   shared_module(
     name, name + '.c',
     name_prefix: '',

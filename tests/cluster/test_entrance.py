@@ -3,15 +3,17 @@
 every address and on both ports, and no task, whatever its user and network."""
 
 import json
+import os
 
 import cluster
 import pytest
 import rpc
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
-from jobs import CONFIG, alloc_path, open_data_dir, purge, ready
+from jobs import CONFIG, alloc_path, events, job, open_data_dir, purge, ready, restart_hard
 
 HERE = "10.99.0.1"
+HANGING_USERS = f"{cluster.ROOT}/build-san/tests/cluster/hanging_users.so"
 ADDRESSES = ["127.0.0.1", "127.0.0.9", HERE, "[::ffff:127.0.0.1]"]
 CHANGE = "curl -sS -m 20 -w '%%{http_code}' -X PUT http://%s:4646/v1/system/gc"
 # One call on the agents' port, as msgpack: the answer is an error's text, or empty.
@@ -216,6 +218,46 @@ def test_what_cannot_be_logged_is_not_done(agent):
     wait_until(lambda: run_as(agent, "root", change).endswith("so nothing was done500"))
     agent.host.run("mv", "/var/log/elsewhere", "/var/log/nomad-audit")
     assert run_as(agent, "root", change).endswith("200")
+
+
+def test_a_user_database_that_hangs_delays_only_its_users(agent):
+    assert os.access(HANGING_USERS, os.R_OK), "hanging_users.so is not built"
+    host = agent.host
+
+    def submit(name, user):
+        template = 'template {\n data = "{{ env \\"CONSUL_HTTP_ADDR\\" }}"\n'
+        template += 'destination = "local/consul"\n}'
+        text = job(name, in_task=f'user = "{user}"\n{template}')
+        agent.run_job(text.replace("raw_exec", "exec"))
+
+    agent.stop()
+    dev_args, agent.args = agent.args, []  # With -dev, a restart would forget the jobs.
+    agent.properties.append(f"Environment=LD_PRELOAD={HANGING_USERS}")
+    ready(agent.start())
+    submit("before", "operator1")
+    (before,) = agent.wait_allocs("before")
+    assert host.read(alloc_path(agent, before, "t/local/consul")) == "127.0.0.1:8500"
+    host.write("/run/hang-operator1", "")
+    try:
+        restart_hard(agent)
+        submit("waits", "operator1")
+        submit("other", "stranger")
+        agent.wait_allocs("other")
+        script = "id -un; echo ${CONSUL_HTTP_ADDR-unset}"
+        inside = agent.cli("alloc", "exec", "-i=false", before["ID"], "/bin/sh", "-c", script)
+        assert inside.stdout == "operator1\nunset\n"
+        assert "has not said in time" in run_as(agent, "operator1", CHANGE % HERE)
+        assert not events(agent, agent.allocs("waits")[0], "Started")
+        agent.stop()
+        assert host.unit(agent.unit, "Result")["Result"] == "success"
+        ready(agent.start())
+    finally:
+        host.run("rm", "/run/hang-operator1")
+    agent.wait_allocs("waits")
+    assert run_as(agent, "operator1", CHANGE % HERE).endswith("200")
+    purge(agent, "before", "waits", "other")
+    agent.args = dev_args
+    agent.properties.pop()
 
 
 def test_with_access_control_tokens_decide(agent):

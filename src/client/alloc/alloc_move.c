@@ -162,7 +162,8 @@ static int place(struct alloc_move *m, struct err *err)
     char path[4600];
     snprintf(path, sizeof(path), "%s/alloc/data", m->aside.path);
     /* From an agent that has no user for tasks. */
-    if (lstat(path, &st) == 0 && user_find("nobody", &nobody, NULL) == 0 && st.st_uid == nobody.uid)
+    if (lstat(path, &st) == 0 && user_get(ar->home.env, "nobody", &nobody, NULL) == 0 &&
+        st.st_uid == nobody.uid)
         ar->home.user = "nobody";
     int r = alloc_data_take(&m->aside, &ar->home, err);
     env_remove_fairly(ar->home.env, take_ptr(m->aside.path), ar->home.alloc->ns);
@@ -237,7 +238,7 @@ static int fetch(struct alloc_move *m, struct err *err)
     uuid_random(&name);
     if (asprintf(&m->aside.path, "%s/" ALLOC_DIR_MOVE_PREFIX "%s", h->dir.path, UUID_Z(&name)) < 0)
         return -ENOMEM;
-    int r = fetch_unit_make_target(m->aside.path, err);
+    int r = fetch_unit_make_target(m->ar->home.env, m->aside.path, err);
     const struct fetch_unit_spec s = {
         .order = &m->spec, .target = m->aside.path, .alloc = &h->id, .task = "data"};
     return r < 0 ? r : fetch_unit_start(h->env, &s, &ops, m, &m->unit, err);

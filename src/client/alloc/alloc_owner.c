@@ -100,7 +100,7 @@ static int add_change(struct owner_work *o, const char *path, const char *user)
     if (!c)
         return -ENOMEM;
     c->path = path;
-    return user_find(user, &c->from, NULL) < 0 ? 0 : objs_add(o->a, &o->changes, c);
+    return user_get(o->ar->home.env, user, &c->from, NULL) < 0 ? 0 : objs_add(o->a, &o->changes, c);
 }
 
 /* `earlier` is the user of the allocation that left the data, if that is known. */
@@ -137,7 +137,8 @@ static int begin_owner(void *of, struct step_failure *f)
         .ar = ar,
         .a = a,
         .dir.path = arena_strdup(a, ar->home.dir.path)};
-    int r = o->dir.path ? user_find(ar->home.namespace_user, &o->to, &f->err) : -ENOMEM;
+    int r =
+        o->dir.path ? user_get(ar->home.env, ar->home.namespace_user, &o->to, &f->err) : -ENOMEM;
     if (r == 0)
         r = list_changes(o, &ar->home, ar->home.user);
     if (r < 0)

@@ -397,6 +397,8 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
     }
     if (rec ? rec->namespace_user : task_home_wants_namespace_user(&ar->home))
         user_of_namespace(nonull(alloc->ns), ar->home.namespace_user);
+    if (rec && rec->namespace_user)
+        user_cache_prefetch(all->env, ar->home.namespace_user);
     if (rec && rec->network)
         ar->home.network = task_network_new(all->env, &ar->home.id, rec->network);
     all->networks += ar->home.network != NULL;

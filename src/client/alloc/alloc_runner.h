@@ -98,6 +98,7 @@ struct alloc_runner {
     struct alloc_wait *wait; /* step_alloc_data awaits a predecessor, or it is NULL. */
     struct uuid awaited;     /* That wait is for this allocation. It is zero if there is none. */
     struct alloc_move *move; /* of step_alloc_data; NULL: none is under way */
+    struct user_lookup *user_lookup;     /* step_alloc_user waits for it, or it is NULL. */
     struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
     struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
     alloc_held_cb held_cb;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A step: the user of the allocation's namespace exists on this node. */
+/* A step: the users that the node chooses for the allocation are known, and that of its namespace
+ * exists. */
+#include <errno.h>
+
 #include "client/alloc/alloc_runner.h"
 #include "client/env/user_create.h"
 
@@ -22,22 +25,64 @@ static void on_user_created(void *ctx, int r, const struct err *err)
     steps_went(&ar->steps, r, &f);
 }
 
-static int begin_user(void *of, struct step_failure *f)
+static void namespace_user_found_cb(void *ctx, int r, const struct err *err)
+{
+    struct alloc_runner *ar = ctx;
+    struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    ar->user_lookup = NULL;
+    if (r < 0 && r != -ETIMEDOUT) {
+        r = user_creation_start(ar->home.env, ar->home.namespace_user, on_user_created, ar,
+                                &ar->user_creation, &f.err);
+        if (r == 0)
+            return;
+    }
+    steps_went(&ar->steps, r, &f);
+}
+
+static void shared_user_found_cb(void *ctx, int r, const struct err *err)
+{
+    struct alloc_runner *ar = ctx;
+    struct client_env *env = ar->home.env;
+    const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    struct user_ids ids;
+    ar->user_lookup = NULL;
+    if (r != -ETIMEDOUT) /* user_without_rights() has a fallback. */
+        r = 0;
+    if (r == 0 && user_get(env, "nobody", &ids, NULL) == -EAGAIN)
+        r = user_lookup_start(env, "nobody", false, shared_user_found_cb, ar, &ar->user_lookup);
+    else if (r == 0 && *ar->home.namespace_user)
+        r = user_lookup_start(env, ar->home.namespace_user, false, namespace_user_found_cb, ar,
+                              &ar->user_lookup);
+    if (!ar->user_lookup)
+        steps_went(&ar->steps, r, &f);
+}
+
+static bool needs_shared_user(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->home.n_tasks; i++) {
+        const struct task *t = ar->home.tasks[i].task;
+        const struct driver *d = driver_find(t->driver);
+        if (d && d->own_user && isempty(t->user))
+            return true;
+    }
+    return *ar->home.namespace_user || alloc_runner_takes_data(ar);
+}
+
+static int begin_user(void *of, struct step_failure *f unused_arg)
 {
     struct alloc_runner *ar = of;
-    const char *name = ar->home.namespace_user;
-    struct user_ids ids;
     inherit_user(ar);
-    if (!*name || user_find(name, &ids, NULL) == 0)
+    if (!needs_shared_user(ar))
         return 0;
-    int r =
-        user_creation_start(ar->home.env, name, on_user_created, ar, &ar->user_creation, &f->err);
+    const int r = user_lookup_start(ar->home.env, USER_OF_TASKS, false, shared_user_found_cb, ar,
+                                    &ar->user_lookup);
     return r < 0 ? r : STEP_WAITS;
 }
 
 static void cancel_user(void *of)
 {
     struct alloc_runner *ar = of;
+    ar->user_lookup = user_lookup_cancel(ar->user_lookup);
     ar->user_creation = user_creation_cancel(ar->user_creation);
 }
 

@@ -228,7 +228,7 @@ static int start_fill(struct cache_entry *e, struct err *err)
     if (order.max_download == 0 || order.max_download > cache->max_bytes)
         order.max_download = cache->max_bytes;
     e->fill_dir = fresh_path(cache);
-    int r = e->fill_dir ? fetch_unit_make_target(e->fill_dir, err) : -ENOMEM;
+    int r = e->fill_dir ? fetch_unit_make_target(cache->env, e->fill_dir, err) : -ENOMEM;
     const struct fetch_unit_spec s = {.order = &order,
                                       .target = e->fill_dir,
                                       .task = "cache",

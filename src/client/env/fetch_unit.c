@@ -8,7 +8,7 @@
 
 #include "client/env/env.h"
 #include "client/env/fetch_sandbox.h"
-#include "client/env/user.h"
+#include "client/env/user_cache.h"
 #include "drivers/limits.h"
 
 struct fetch_unit {
@@ -147,7 +147,7 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
         u->memory_max = (uint64_t)(FETCHER_MB + spec->extra_memory_mb) << 20;
     u->target = strdup(spec->target);
     u->network_path = spec->network.namespace_path ? strdup(spec->network.namespace_path) : NULL;
-    int r = user_find(user_without_rights(), &u->as, err);
+    int r = user_get(env, user_without_rights(env), &u->as, err);
     u->user_name = spec->order->moved.n ? NULL : user_for_unit(&u->as, u->number);
     if (r == 0)
         r = start(u, spec, err);
@@ -159,10 +159,10 @@ int fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
     return 0;
 }
 
-int fetch_unit_make_target(const char *path, struct err *err)
+int fetch_unit_make_target(const struct client_env *env, const char *path, struct err *err)
 {
     struct user_ids as;
-    int r = user_find(user_without_rights(), &as, err);
+    int r = user_get(env, user_without_rights(env), &as, err);
     if (r < 0)
         return r;
     if (mkdir(path, 0700) < 0 || chown(path, as.uid, as.gid) < 0)

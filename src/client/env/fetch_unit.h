@@ -37,4 +37,4 @@ struct fetch_unit *fetch_unit_cancel(struct fetch_unit *u);
 /* The same, and the target is removed once nobody can write to it any more. */
 struct fetch_unit *fetch_unit_discard(struct fetch_unit *u);
 /* An empty directory that the fetcher may write to. What is there already is an error. */
-int fetch_unit_make_target(const char *path, struct err *err);
+int fetch_unit_make_target(const struct client_env *env, const char *path, struct err *err);

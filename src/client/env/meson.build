@@ -26,6 +26,7 @@ client_sources += files(
   'timer.c',
   'tree_walk.c',
   'user.c',
+  'user_cache.c',
   'user_create.c',
   'work.c',
 )

@@ -5,7 +5,7 @@
 
 #include "base/name.h"
 #include "client/env/alloc_file.h"
-#include "client/env/user.h"
+#include "client/env/user_cache.h"
 
 #define PEM_MAX (1 << 20)
 #define TRIES 10
@@ -45,7 +45,7 @@ int move_order_of(const struct client_env *env, struct arena *a, const struct mo
     if (!name_has_only(str_of(nonull(from->address)), ".-_:[]%"))
         return err_set(err, -EINVAL, "the other node's address \"%s\" is not a host and a port",
                        nonull(from->address));
-    int r = user_find(from->user, &tasks, err);
+    int r = user_get(env, from->user, &tasks, err);
     if (r == 0 && from->tls)
         r = add_certificates(cf, a, from->address, ret, err);
     ret->uid = tasks.uid;

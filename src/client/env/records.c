@@ -16,6 +16,16 @@ static const struct field token_record_fields[] = {
 SCHEMA(token_record_schema, "TokenRecord", token_record_fields);
 #undef S
 
+#define S struct user_record
+static const struct field user_record_fields[] = {
+    F(1, name, "Name", NULL, FT_STR, N),
+    F(2, home, "Home", NULL, FT_STR, N),
+    F(3, uid, "UID", NULL, FT_INT, N),
+    F(4, gid, "GID", NULL, FT_INT, N),
+};
+SCHEMA(user_record_schema, "UserRecord", user_record_fields);
+#undef S
+
 #define S struct task_record
 static const struct field task_record_fields[] = {
     F(1, name, "Name", NULL, FT_STR, N),
@@ -35,6 +45,7 @@ static const struct field task_record_fields[] = {
     F(15, restart_due, "RestartDue", NULL, FT_INT, N),
     F(16, tokens, "Tokens", NULL, FT_OBJS, N, .sub = &token_record_schema),
     F(17, templates, "Templates", NULL, FT_INTS, N),
+    F(24, user, "User", NULL, FT_OBJ, N, .sub = &user_record_schema),
 };
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S

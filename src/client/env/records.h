@@ -27,6 +27,12 @@ struct token_record {
     bool is_due;         /* It is renewed at once, whatever its age. */
 };
 
+/* The user of a task's last attempt. A restarted agent does not wait for the user database. */
+struct user_record {
+    const char *name, *home;
+    int64_t uid, gid;
+};
+
 struct task_record {
     const char *name;
     struct task_state *state;
@@ -41,6 +47,7 @@ struct task_record {
     struct str invocation_id; /* 16 bytes once it was started */
     struct objs tokens;       /* token_record */
     struct ints templates;    /* task_runner.told */
+    struct user_record *user; /* NULL: root, or not looked up yet */
 };
 
 struct alloc_record {
@@ -58,7 +65,8 @@ struct alloc_record {
     const char *checks;  /* how they stand, in the words of client/check; NULL: there are none */
 };
 
-extern const struct schema token_record_schema, task_record_schema, alloc_record_schema;
+extern const struct schema token_record_schema, user_record_schema, task_record_schema,
+    alloc_record_schema;
 
 #define RECORD_VERSION 1U
 

@@ -10,6 +10,14 @@
 #include "base/hash.h"
 #include "base/str.h"
 
+int user_error(const char *user, int r, struct err *err)
+{
+    if (r == -ENOENT)
+        return err_set(err, r, "user \"%s\" does not exist on this node", user);
+    return err_set(err, r, "cannot look up user \"%s\": %s", user,
+                   r == -EAGAIN ? "the user database has not answered yet" : strerror(-r));
+}
+
 int user_find(const char *user, struct user_ids *ret, struct err *err)
 {
     *ret = (struct user_ids){0};
@@ -22,7 +30,11 @@ int user_find(const char *user, struct user_ids *ret, struct err *err)
                 ? getpwuid_r((uid_t)number, &pw, buf, sizeof(buf), &found)
                 : getpwnam_r(user, &pw, buf, sizeof(buf), &found);
     if (!found)
-        return err_set(err, r ? -r : -ENOENT, "user \"%s\" does not exist on this node", user);
+        return user_error(user,
+                          r == 0 || r == ESRCH            ? -ENOENT
+                          : r == EAGAIN || r == ETIMEDOUT ? -EIO
+                                                          : -r,
+                          err);
     ret->uid = pw.pw_uid;
     ret->gid = pw.pw_gid;
     snprintf(ret->name, sizeof(ret->name), "%s", pw.pw_name);
@@ -30,10 +42,18 @@ int user_find(const char *user, struct user_ids *ret, struct err *err)
     return 0;
 }
 
-const char *user_without_rights(void)
+int user_find_groups(struct user_ids *u)
 {
-    struct user_ids u;
-    return user_find(USER_OF_TASKS, &u, NULL) == 0 ? USER_OF_TASKS : "nobody";
+    int n = 64, capacity;
+    do {
+        capacity = n;
+        free(u->groups);
+        u->groups = calloc((size_t)capacity, sizeof(gid_t));
+        if (!u->groups)
+            return -ENOMEM;
+    } while (getgrouplist(u->name, u->gid, u->groups, &n) < 0 && n > capacity);
+    u->n_groups = (size_t)n;
+    return 0;
 }
 
 /* A name that is too long or has other characters is shortened and gets a digest. The underscore
@@ -73,16 +93,14 @@ bool user_is_among(const struct user_ids *u, const struct strs *names)
 int user_check(const struct user_ids *u, const char *denied_users, const char *denied_groups,
                struct err *err)
 {
-    gid_t groups[256] = {u->gid};
-    int n = ARRAY_LEN(groups);
     if (ranges_have(denied_users, u->uid) != 0)
         return err_set(err, -EPERM, "running as uid %u is disallowed", u->uid);
     if (isempty(denied_groups))
         return 0;
-    if (getgrouplist(*u->name ? u->name : "root", u->gid, groups, &n) < 0)
-        return err_set(err, -EPERM, "user \"%s\" is in too many groups", u->name);
-    for (int i = 0; i < n; i++)
-        if (ranges_have(denied_groups, groups[i]) != 0)
-            return err_set(err, -EPERM, "running as gid %u is disallowed", groups[i]);
+    if (!u->groups)
+        return err_set(err, -EPERM, "the groups of user \"%s\" are not known", u->name);
+    for (size_t i = 0; i < u->n_groups; i++)
+        if (ranges_have(denied_groups, u->groups[i]) != 0)
+            return err_set(err, -EPERM, "running as gid %u is disallowed", u->groups[i]);
     return 0;
 }

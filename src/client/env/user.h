@@ -10,15 +10,20 @@ struct user_ids {
     uid_t uid;
     gid_t gid;
     char name[64], home[256];
+    gid_t *groups; /* NULL unless user_find_groups() has been called. */
+    size_t n_groups;
 };
 
-/* By name or number; NULL or "": root, with empty name and home. -ENOENT: no such user. */
+/* By name or number; NULL or "": root, with empty name and home. -ENOENT: no such user. It may
+ * block for any time, so the event loop and the thread pool use client/env/user_cache.h instead. */
 int user_find(const char *user, struct user_ids *ret, struct err *err);
+/* Adds the user's groups, which the caller frees. It blocks like user_find(). */
+int user_find_groups(struct user_ids *u);
+/* Explains the error of a lookup, and returns it. */
+int user_error(const char *user, int r, struct err *err);
 bool user_is_among(const struct user_ids *u, const struct strs *names); /* or numbers */
-/* Whom work of ours runs as that needs no rights: USER_OF_TASKS, which the package makes, or nobody
- * where that is missing. */
+/* The package creates this user for work that needs no rights. */
 #define USER_OF_TASKS "nomad-task"
-const char *user_without_rights(void);
 /* Writes the name of a namespace's user, which is the same on every node. Pure. */
 #define USER_NAME_SIZE 32
 #define USER_NAMESPACE_PREFIX "nomad-ns-"
@@ -29,6 +34,7 @@ uid_t user_preferred_id(const char *name, uid_t min, uid_t max);
 /* As a unit is to name them; that of nobody is a number, as systemd warns of the name each time it
  * reads the unit. buf holds it. */
 const char *user_for_unit(const struct user_ids *u, char buf[16]);
-/* -EPERM: the user, or a group it is in, is among those (ranges_have()). */
+/* -EPERM: the user, or a group it is in, is among those (ranges_have()). The groups must be known
+ * if any are denied. */
 int user_check(const struct user_ids *u, const char *denied_users, const char *denied_groups,
                struct err *err);

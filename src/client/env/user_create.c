@@ -6,13 +6,15 @@
 #include <sys/mman.h>
 
 #include "client/env/errand.h"
-#include "client/env/user.h"
+#include "client/env/user_cache.h"
 
 #define TIMEOUT NSEC_MIN
 
 struct user_creation {
-    const struct client_env *env;
+    struct client_env *env;
     struct errand *errand;
+    struct user_lookup *lookup;
+    char output[512]; /* It explains why the user has not been created. */
     user_created_cb cb;
     void *ctx;
     int stderr_fd;
@@ -24,6 +26,7 @@ struct user_creation *user_creation_cancel(struct user_creation *c)
     if (!c)
         return NULL;
     errand_cancel(c->errand);
+    user_lookup_cancel(c->lookup);
     if (c->stderr_fd >= 0)
         close(c->stderr_fd);
     free(c);
@@ -43,28 +46,35 @@ static void ignore_output(void *user unused_arg, struct str bytes unused_arg)
 {
 }
 
-/* The exit status is not enough: systemd-sysusers also succeeds when it has skipped a line. */
-static void on_exited(void *user, const struct errand_result *result)
+static void looked_up_cb(void *user, int r, const struct err *why)
 {
     struct user_creation *c = user;
     const user_created_cb cb = c->cb;
     void *ctx = c->ctx;
-    char output[512] = "";
-    struct user_ids ids;
     struct err err = {0};
-    int r = user_find(c->name, &ids, NULL);
-    if (r < 0) {
-        ssize_t n = pread(c->stderr_fd, output, sizeof(output) - 1, 0);
-        while (n > 0 && output[n - 1] == '\n')
-            output[--n] = '\0';
+    if (r < 0)
         err_set(&err, r,
                 "cannot create the user \"%s\" (client.users in the agent's "
                 "configuration): %s",
-                c->name, n > 0 ? output : result->text);
-    }
-    c->errand = NULL;
+                c->name, r == -ENOENT ? c->output : why->text);
+    c->lookup = NULL;
     user_creation_cancel(c);
     cb(ctx, r, &err);
+}
+
+/* The exit status is not enough: systemd-sysusers also succeeds when it has skipped a line. */
+static void on_exited(void *user, const struct errand_result *result)
+{
+    struct user_creation *c = user;
+    ssize_t n = pread(c->stderr_fd, c->output, sizeof(c->output) - 1, 0);
+    while (n > 0 && c->output[n - 1] == '\n')
+        c->output[--n] = '\0';
+    if (n <= 0)
+        snprintf(c->output, sizeof(c->output), "%.500s", result->text);
+    c->errand = NULL;
+    const int r = user_lookup_start(c->env, c->name, false, looked_up_cb, c, &c->lookup);
+    if (r < 0)
+        looked_up_cb(c, r, &(struct err){"out of memory"});
 }
 
 static int start_sysusers(struct client_env *env, struct user_creation *c, struct err *err)

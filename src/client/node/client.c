@@ -407,6 +407,8 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
 int client_start(struct client *c, struct err *err)
 {
     c->started = true;
+    user_cache_prefetch(&c->env, USER_OF_TASKS);
+    user_cache_prefetch(&c->env, "nobody");
     client_on_gc_timer(c);
     client_look_at_drivers(c);
     client_names_start(c);
@@ -467,6 +469,7 @@ struct client *client_free(struct client *c)
     c->networks.sweep = env_timer_free(c->networks.sweep);
     env_works_drop(&c->env);
     slots_free(&c->env);
+    user_cache_free(&c->env);
     c->env.store = record_store_free(c->env.store);
     if (c->env.units)
         units_cancel(c->env.units, c);

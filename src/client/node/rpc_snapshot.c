@@ -65,7 +65,7 @@ static void open_directory(struct sending *s, const char *path, const struct str
 {
     struct user_ids tasks = {0};
     cleanup_fd int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir >= 0 && user_find(user, &tasks, NULL) == 0)
+    if (dir >= 0 && user_get(s->env, user, &tasks, NULL) == 0)
         s->pack = pack_new(dir, roots, &(struct pack_owner){tasks.uid, tasks.gid}, MAX(offset, 0));
     if (!s->pack) {
         sending_fail(s, err_set(&s->err, 500, "cannot read %s", path), &s->err);
@@ -87,7 +87,7 @@ static void open_volume(struct sending *s)
         err_set(&s->err, 0, "volume %s has no snapshot \"%s\" that can be read", UUID_Z(&args->id),
                 args->snapshot);
     if (path)
-        open_directory(s, path, &(struct strs){&all, 1}, user_without_rights(), args->offset);
+        open_directory(s, path, &(struct strs){&all, 1}, user_without_rights(s->env), args->offset);
     else
         sending_fail(s, 404, &s->err);
 }

@@ -16,9 +16,9 @@ const struct step *const client_alloc_steps[] = {
 };
 
 const struct step *const client_task_steps[] = {
-    &step_allocation, &step_check,   &step_directory, &step_secrets,
-    &step_identity,   &step_consul,  &step_vault,     &step_secret_values,
-    &step_api,        &step_payload, &step_artifacts, &step_templates,
-    &step_volumes,    &step_image,   &step_logs,      &step_weight,
-    &step_sessions,   NULL,
+    &step_allocation,    &step_user,     &step_check,   &step_directory,
+    &step_secrets,       &step_identity, &step_consul,  &step_vault,
+    &step_secret_values, &step_api,      &step_payload, &step_artifacts,
+    &step_templates,     &step_volumes,  &step_image,   &step_logs,
+    &step_weight,        &step_sessions, NULL,
 };

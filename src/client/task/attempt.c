@@ -93,13 +93,11 @@ int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
         .node = h->env->node, .alloc = h->alloc, .region = h->env->config.region};
     struct attempt at = {.a = a, .stdin_fd = -1};
     struct driver_task dt = {0};
-    struct err err;
     if (!tr)
         return task_env_build(a, &s, ret);
     const struct driver *d = driver_find(tr->task->driver);
-    int r = user_find(task_runner_user(tr), &at.user, &err);
-    if (r == 0)
-        r = build_env(tr, &at, &dt, d && d->own_root);
+    (void)task_runner_user_ids(tr, &at.user, NULL); /* It is unknown before the first attempt. */
+    int r = build_env(tr, &at, &dt, d && d->own_root);
     if (r == 0)
         *ret = at.env;
     return r;
@@ -122,7 +120,7 @@ int task_runner_host_env(struct task_runner *tr, struct arena *a, struct task_en
     struct err err;
     struct driver_task dt = {0};
     struct attempt at = {.a = a, .stdin_fd = -1};
-    int r = user_find(task_runner_user(tr), &at.user, &err);
+    int r = task_runner_user_ids(tr, &at.user, &err);
     if (r == 0)
         r = build_env(tr, &at, &dt, false);
     if (r == 0)
@@ -191,7 +189,7 @@ static int add_user(const struct task_runner *tr, struct attempt *at, struct dri
     dt->keeps_user = *tr->home->namespace_user && at->user.uid != 0;
     if (!replaced)
         return 0;
-    int r = user_find(replaced, &owner, err);
+    int r = user_get(tr->home->env, replaced, &owner, err);
     if (r < 0)
         return r;
     dt->volume_owner = arena_printf(at->a, "%u:%u", owner.uid, owner.gid);
@@ -214,7 +212,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (network_has_files(tr->home->group))
         dt.etc_dir =
             arena_printf(at->a, "%s/etc/%s", tr->home->env->config.run_dir, UUID_Z(&tr->home->id));
-    int r = user_find(task_runner_user(tr), &at->user, err);
+    int r = task_runner_user_ids(tr, &at->user, err);
     if (r < 0)
         return r;
     r = build_env(tr, at, &dt, d->own_root);

@@ -84,7 +84,7 @@ static int open_secrets(const struct task_runner *tr, struct err *err)
 static int serve(struct task_runner *tr, struct err *err)
 {
     struct user_ids user = {0};
-    int r = user_find(task_runner_user(tr), &user, err);
+    int r = task_runner_user_ids(tr, &user, err);
     cleanup_fd int dir = r < 0 ? r : open_secrets(tr, err);
     if (dir < 0)
         return dir;

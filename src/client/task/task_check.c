@@ -2,7 +2,6 @@
 /* A step: what no other try would make right is refused before anything is done. */
 #include <errno.h>
 
-#include "client/env/user.h"
 #include "client/task/task_runner.h"
 #include "drivers/table.h"
 
@@ -36,7 +35,7 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
     uint64_t id;
     if (isempty(named) || driver_find(tr->task->driver)->own_image)
         return 0;
-    const bool exists = user_find(named, &user, NULL) == 0;
+    const bool exists = task_runner_user_ids(tr, &user, NULL) == 0;
     const bool reserved = !exists && cf->per_namespace && parse_u64(str_of(named), &id) == 0 &&
                           (uid_t)id >= cf->min_id && (uid_t)id <= cf->max_id;
     const char *name = exists ? user.name : named;
@@ -63,7 +62,7 @@ static int check_user(struct task_runner *tr, struct err *err)
     int r = check_named_user(tr, err);
     if (r < 0)
         return r;
-    if (user_find(task_runner_user(tr), &user, err) < 0)
+    if (task_runner_user_ids(tr, &user, err) < 0)
         return 0; /* told when its directory is made */
     if (task_runner_replaced_user(tr) ||
         (isempty(tr->task->user) && streq(user.name, USER_OF_TASKS)))
@@ -76,6 +75,9 @@ static int check_user(struct task_runner *tr, struct err *err)
                        task_runner_user(tr));
     const struct driver *d = driver_find(tr->task->driver);
     const struct user_limits *limits = driver_user_limits(&cf->host, d);
+    const struct user_ids *root = *user.name ? NULL : user_cache_find(tr->home->env, "root");
+    if (root) /* The task names no user, and root's groups may be denied. */
+        user = *root;
     return limits ? check_ids(d, limits, &user, err) : 0;
 }
 

@@ -10,7 +10,7 @@
 int task_runner_make_directory(struct task_runner *tr, struct err *err)
 {
     struct user_ids ids = {0};
-    int r = user_find(task_runner_user(tr), &ids, err);
+    int r = task_runner_user_ids(tr, &ids, err);
     if (r < 0)
         return r;
     r = alloc_dir_make_task(&tr->home->dir, tr->task->name, ids.uid, ids.gid, err);
@@ -44,7 +44,7 @@ static int write_payload(struct task_runner *tr, struct err *err)
     if (r == -EXDEV)
         err_set(err, r, "dispatch_payload: \"%s\" leads out of the task's directory", p->file);
     if (r == 0)
-        r = user_find(task_runner_user(tr), &user, err);
+        r = task_runner_user_ids(tr, &user, err);
     if (r < 0)
         return r;
     const struct alloc_file_owner own = {user.uid, user.gid, 0644};

@@ -448,7 +448,7 @@ static int run_fetcher(struct one *o, const char *content, struct err *err)
                  o->memory_mb ? h->dir.secrets : h->dir.path, UUID_Z(&nonce),
                  o->f->tr->task->name) < 0) /* from there it can be moved */
         return -ENOMEM;
-    int r = fetch_unit_make_target(o->target, err);
+    int r = fetch_unit_make_target(h->env, o->target, err);
     const struct fetch_unit_spec s = {.order = &o->spec,
                                       .target = o->target,
                                       .content = content,
@@ -573,7 +573,7 @@ static int begin_artifacts(void *of, struct step_failure *why)
     if (tr->next_artifact >= tr->task->artifacts.n)
         return 0;
     why->note = NOTE_DOWNLOAD_FAILED;
-    int r = user_find(task_runner_user(tr), &user, &why->err);
+    int r = task_runner_user_ids(tr, &user, &why->err);
     struct task_fetch *f = r < 0 ? NULL : fetch_new(tr);
     if (!f)
         return r < 0 ? r : -ENOMEM;

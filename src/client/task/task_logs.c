@@ -49,7 +49,7 @@ static void close_streams(void *of)
 static int give_streams(struct task_runner *tr, struct step_failure *f)
 {
     struct user_ids user;
-    int r = user_find(task_runner_user(tr), &user, &f->err);
+    int r = task_runner_user_ids(tr, &user, &f->err);
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(tr->streams); i++)
         r = give_stream(tr, &user, i, &f->err);
     f->note = NOTE_DRIVER_FAILURE;

@@ -87,6 +87,8 @@ int task_runner_init(struct task_runner *tr, struct task_home *h, const struct t
         r = tokens_take(&tr->tokens, &rec->tokens);
         if (r == 0)
             r = restore_told(tr, &rec->templates);
+        if (r == 0)
+            r = task_user_restore(tr, rec);
     } else
         r = task_status_note(&tr->status, &(struct task_note){.type = NOTE_RECEIVED}, now_wall());
     return r;
@@ -128,7 +130,7 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->unit = arena_strdup(a, task_runner_unit(tr).z);
     if (tr->has_invocation)
         ret->invocation_id = str_n((const char *)tr->invocation_id, sizeof(tr->invocation_id));
-    return ret->state && ret->unit ? 0 : -ENOMEM;
+    return ret->state && ret->unit ? task_user_record(tr, a, ret) : -ENOMEM;
 }
 
 /* ---- effects ---- */

@@ -7,7 +7,7 @@
 #include "client/env/env.h"
 #include "client/env/network.h"
 #include "client/env/records.h"
-#include "client/env/user.h"
+#include "client/env/user_cache.h"
 #include "client/task/stats.h"
 #include "client/task/task_env.h"
 #include "client/task/task_event.h"
@@ -48,10 +48,12 @@ struct task_runner {
     struct client_timer *start_timer; /* until a lost start is tried again */
     unsigned lost_starts;
     struct steps steps;
-    struct task_fetch *fetch;     /* of step_artifacts; NULL: none is under way */
-    size_t next_artifact;         /* those before it are in place */
-    struct task_prepare *prepare; /* of step_image, likewise */
-    int streams[2];               /* of step_logs: output, until the unit has them; -1: none */
+    const struct user_ids *user;     /* step_user has found it; NULL: root, or not known */
+    struct user_lookup *user_lookup; /* step_user waits for it, or it is NULL. */
+    struct task_fetch *fetch;        /* of step_artifacts; NULL: none is under way */
+    size_t next_artifact;            /* those before it are in place */
+    struct task_prepare *prepare;    /* of step_image, likewise */
+    int streams[2];                  /* of step_logs: output, until the unit has them; -1: none */
     struct client_timer *stream_timer;
     unsigned stream_tries;
     struct token_list tokens;         /* of its identities */
@@ -139,6 +141,11 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item);
 const char *task_home_user(struct task_home *h);
 /* The task's user, else its driver's; NULL: root. */
 const char *task_runner_user(const struct task_runner *tr);
+/* Returns that user's IDs without blocking, as user_get() does. They are looked up before each
+ * attempt and recorded, so they are known to every later hook, also after an agent restart. */
+int task_runner_user_ids(const struct task_runner *tr, struct user_ids *ret, struct err *err);
+int task_user_record(const struct task_runner *tr, struct arena *a, struct task_record *ret);
+int task_user_restore(struct task_runner *tr, const struct task_record *rec);
 /* Whether a new allocation gets the user of its namespace. */
 bool task_home_wants_namespace_user(const struct task_home *h);
 /* Returns the user that its tasks would have if namespaces had no users, as a constant string. */
@@ -156,8 +163,8 @@ void task_runner_log(const struct task_runner *tr, enum log_level level, const c
 /* task_dir.c: what is there stays, but for a link in place of its secrets. */
 int task_runner_make_directory(struct task_runner *tr, struct err *err);
 /* Rows of env.task_steps, in files of their own. */
-extern const struct step step_check, step_directory, step_secrets, step_identity, step_api,
-    step_payload, step_artifacts, step_volumes, step_image, step_logs, step_weight;
+extern const struct step step_user, step_check, step_directory, step_secrets, step_identity,
+    step_api, step_payload, step_artifacts, step_volumes, step_image, step_logs, step_weight;
 
 /* task_volumes.c: lets a task go on that waits in step_volumes, once its volumes are restored. */
 void task_volumes_settled(struct task_runner *tr);

@@ -73,7 +73,7 @@ static int link_shared(struct task_runner *tr, struct err *err)
 {
     struct user_ids user = {0};
     const struct alloc_dir *dir = &tr->home->dir;
-    int r = user_find(task_runner_user(tr), &user, err);
+    int r = task_runner_user_ids(tr, &user, err);
     if (r == 0)
         r = secrets_link(dir, tr->task->name, &user, is_for_all(tr), err);
     if (r == 0 && !secrets_exist(dir, tr->task->name) && !secrets_are_mounted(dir, tr->task->name))

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Whom a task runs as. */
+/* Whom a task runs as, and the hook that looks that user up before each attempt. */
+#include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "client/task/task_runner.h"
-#include "client/env/user.h"
+#include "drivers/table.h"
 
 static bool has_own_user(const struct task *t)
 {
@@ -19,7 +20,7 @@ static bool is_nobodys(const struct task_home *h)
     char path[4600];
     struct stat st;
     struct user_ids nobody;
-    if (user_find("nobody", &nobody, NULL) < 0)
+    if (user_get(h->env, "nobody", &nobody, NULL) < 0)
         return false;
     for (size_t i = 0; i < h->n_tasks; i++) {
         snprintf(path, sizeof(path), "%s/%s/secrets", h->dir.path, h->tasks[i].task->name);
@@ -41,11 +42,16 @@ bool task_home_wants_namespace_user(const struct task_home *h)
 
 const char *task_home_shared_user(struct task_home *h)
 {
+    struct user_ids ids;
     if (*h->namespace_user)
-        return user_without_rights();
-    if (!h->user)
-        h->user = is_nobodys(h) ? "nobody" : user_without_rights();
-    return h->user;
+        return user_without_rights(h->env);
+    if (h->user)
+        return h->user;
+    const char *user = is_nobodys(h) ? "nobody" : user_without_rights(h->env);
+    if (user_get(h->env, "nobody", &ids, NULL) != -EAGAIN &&
+        user_get(h->env, user, &ids, NULL) != -EAGAIN)
+        h->user = user;
+    return user;
 }
 
 const char *task_home_user(struct task_home *h)
@@ -76,3 +82,85 @@ const char *task_runner_user(const struct task_runner *tr)
 {
     return has_namespace_user(tr) ? tr->home->namespace_user : user_without_namespaces(tr);
 }
+
+int task_runner_user_ids(const struct task_runner *tr, struct user_ids *ret, struct err *err)
+{
+    if (!tr->user)
+        return user_get(tr->home->env, task_runner_user(tr), ret, err);
+    *ret = *tr->user;
+    return 0;
+}
+
+/* ---- the record ---- */
+
+int task_user_record(const struct task_runner *tr, struct arena *a, struct task_record *ret)
+{
+    if (!tr->user)
+        return 0;
+    const struct user_record user = {tr->user->name, tr->user->home, tr->user->uid, tr->user->gid};
+    ret->user = arena_memdup(a, &user, sizeof(user));
+    return ret->user ? 0 : -ENOMEM;
+}
+
+int task_user_restore(struct task_runner *tr, const struct task_record *rec)
+{
+    if (!rec->user)
+        return 0;
+    struct user_ids ids = {.uid = (uid_t)rec->user->uid, .gid = (gid_t)rec->user->gid};
+    snprintf(ids.name, sizeof(ids.name), "%s", nonull(rec->user->name));
+    snprintf(ids.home, sizeof(ids.home), "%s", nonull(rec->user->home));
+    tr->user = user_cache_restore(tr->home->env, ids.name, &ids);
+    return tr->user ? 0 : -ENOMEM;
+}
+
+/* ---- the hook ---- */
+
+/* A later hook reports that the user does not exist, unless it refuses the name anyway. */
+static void user_found_cb(void *ctx, int r, const struct err *err)
+{
+    struct task_runner *tr = ctx;
+    const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    const char *name = task_runner_user(tr);
+    tr->user_lookup = NULL;
+    tr->user = isempty(name) ? NULL : user_cache_find(tr->home->env, name);
+    steps_went(&tr->steps, r == -ENOENT ? 0 : r, &f);
+}
+
+static int begin_user(void *of, struct step_failure *f unused_arg)
+{
+    struct task_runner *tr = of;
+    const struct driver *d = driver_find(tr->task->driver);
+    const struct user_limits *limits =
+        d ? driver_user_limits(&tr->home->env->config.host, d) : NULL;
+    const bool with_groups = limits && !isempty(limits->denied_gids);
+    const char *name = task_runner_user(tr);
+    if (isempty(name) && !with_groups)
+        return 0;
+    const int r = user_lookup_start(tr->home->env, isempty(name) ? "root" : name, with_groups,
+                                    user_found_cb, tr, &tr->user_lookup);
+    return r < 0 ? r : STEP_WAITS;
+}
+
+static void cancel_user(void *of)
+{
+    struct task_runner *tr = of;
+    tr->user_lookup = user_lookup_cancel(tr->user_lookup);
+}
+
+/* Earlier releases did not record the user, and the other hooks of a running task need it now. */
+static void user_started(void *of)
+{
+    struct task_runner *tr = of;
+    if (tr->user || isempty(task_runner_user(tr)))
+        return;
+    user_cache_load(tr->home->env, USER_OF_TASKS);
+    user_cache_load(tr->home->env, "nobody");
+    user_cache_load(tr->home->env, task_runner_user(tr));
+    tr->user = user_cache_find(tr->home->env, task_runner_user(tr));
+}
+
+const struct step step_user = {.name = "user",
+                               .each = true,
+                               .begin = begin_user,
+                               .cancel = cancel_user,
+                               .started = user_started};

@@ -40,7 +40,7 @@ int token_write_secret(struct task_runner *tr, const char *whose, const char *pa
 {
     const struct identity where = {.name = whose, .file = true, .filepath = path};
     struct user_ids user = {0};
-    int r = user_find(task_runner_user(tr), &user, err);
+    int r = task_runner_user_ids(tr, &user, err);
     return r < 0 ? r
                  : token_write(tr->home, tr->task->name, &where, token, &user,
                                driver_find(tr->task->driver)->own_image, err);

@@ -8,7 +8,7 @@
 #include "base/percent.h"
 #include "client/env/fetch_unit.h"
 #include "client/env/move_order.h"
-#include "client/env/user.h"
+#include "client/env/user_cache.h"
 #include "client/volume/volume_copy.h"
 #include "drivers/limits.h"
 #include "rpc/messages_volume.h"
@@ -120,7 +120,7 @@ static int start(struct fill *f, const struct host_volume *v, const struct node_
         .path = arena_printf(f->a, "/v1/client/volume/%s/snapshot?node_id=%s&snapshot=%s",
                              UUID_Z(&f->id), UUID_Z(&args->from_node), nonull(snapshot)),
         .token = args->from_token,
-        .user = user_without_rights()};
+        .user = user_without_rights(f->env)};
     int r = task && from.path && snapshot ? strs_add(f->a, &roots, all) : -ENOMEM;
     if (r == 0)
         r = move_order_of(f->env, f->a, &from, &roots, &f->order, err);

@@ -56,11 +56,14 @@ static int make(const struct volume_config *v, struct err *err)
     unsigned mode = 0755;
     uid_t uid = 0;
     gid_t gid = 0;
-    int r = find_owner(isempty(v->owner) ? user_without_rights() : v->owner, &uid, &gid, err);
+    int r = find_owner(isempty(v->owner) ? USER_OF_TASKS : v->owner, &uid, &gid, err);
+    if (r < 0 && isempty(v->owner))
+        r = find_owner("nobody", &uid, &gid, err);
     if (r == 0 && !isempty(v->mode))
         r = volume_mode_parse(v->mode, &mode);
     if (r < 0)
         return r;
+    *err->text = '\0';
     if (mkdir(v->path, 0700) < 0)
         return err_errno(err, -errno, "%s cannot be made", v->path);
     if (chown(v->path, uid, gid) < 0 || chmod(v->path, mode) < 0) {
@@ -147,7 +150,7 @@ static struct look *look_new(const struct client_env *env)
         arena_free(a);
         return NULL;
     }
-    *l = (struct look){.work = {.run = run, .done = done},
+    *l = (struct look){.work = {.run = run, .done = done, .own_thread = true},
                        .a = a,
                        .marks = arena_printf(a, "%s/host_volumes_made", env->config.state_dir),
                        .why = arena_array(a, struct err, all->n)};

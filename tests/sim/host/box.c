@@ -4,6 +4,8 @@
 
 #include <time.h>
 
+#include "net/blocking.h"
+
 static struct box *here;
 static struct server_env *outside;
 
@@ -189,4 +191,40 @@ void env_work_queue(struct client_env *env, struct env_work *w)
     due = MAX(due, here->dead_agent_work_until);
     here->work_until = MAX(here->work_until, due);
     box_later(here, due - now, on_worked, j);
+}
+
+/* ---- net/blocking.c ---- */
+
+struct blocking_call {
+    struct box *b;
+    struct env_timer *timer;
+    const struct blocking_ops *ops;
+    void *ctx;
+};
+
+static void on_unblocked(void *ctx)
+{
+    const struct blocking_call c = *(struct blocking_call *)ctx;
+    free(ctx);
+    here = c.b;
+    c.ops->run(c.ctx);
+    c.ops->done(c.ctx);
+}
+
+struct blocking_call *blocking_call_start(uv_loop_t *loop, const struct blocking_ops *ops,
+                                          void *ctx)
+{
+    struct blocking_call *c = malloc(sizeof(*c));
+    *c = (struct blocking_call){here, box_later(here, NSEC_MSEC, on_unblocked, c), ops, ctx};
+    return c;
+}
+
+struct blocking_call *blocking_call_abandon(struct blocking_call *c)
+{
+    if (c) {
+        c->b->world->cancel(c->b->world, c->timer);
+        c->ops->discard(c->ctx);
+    }
+    free(c);
+    return NULL;
 }

@@ -17,7 +17,8 @@ struct fetch_unit {
     struct env_timer *timer;
 };
 
-int fetch_unit_make_target(const char *path unused_arg, struct err *err)
+int fetch_unit_make_target(const struct client_env *env unused_arg, const char *path unused_arg,
+                           struct err *err)
 {
     return box_refuses(box_here()) ? err_set(err, -ENOSPC, "no room for data") : 0;
 }

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "agent/group_member.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <pthread.h>
+#include <stdio.h>
+
+#include "client/env/user.h"
+
+#define LATE_ANSWER_LIFETIME (10 * NSEC_SEC)
+
+enum { GROUP_BUFFER_SIZE = 32 * 1024, QUERIES_MAX = 16 };
+
+/* These are static because a query that hangs outlives the agent's parts. */
+static struct query {
+    char group[256];
+    uid_t uid;
+    gid_t gid;
+    unsigned waiters;
+    bool is_running, is_member;
+    nsec_t deadline;    /* Callers wait until then. */
+    nsec_t valid_until; /* It is 0 unless the answer was late and nobody has used it. */
+} queries[QUERIES_MAX];
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
+
+static bool query_database(const struct query *q)
+{
+    char buffer[GROUP_BUFFER_SIZE], number[16];
+    struct group g, *found = NULL;
+    struct user_ids user;
+    if (getgrnam_r(q->group, &g, buffer, sizeof(buffer), &found) != 0 || !found)
+        return false;
+    if (q->gid == g.gr_gid)
+        return true;
+    bool is_member = false;
+    snprintf(number, sizeof(number), "%u", q->uid);
+    if (user_find(number, &user, NULL) == 0 && user_find_groups(&user) == 0)
+        for (size_t i = 0; i < user.n_groups; i++)
+            is_member |= user.groups[i] == g.gr_gid;
+    free(user.groups);
+    return is_member;
+}
+
+static void *query_main(void *arg)
+{
+    struct query *q = arg;
+    const bool is_member = query_database(q);
+    pthread_mutex_lock(&lock);
+    q->is_member = is_member;
+    q->is_running = false;
+    q->valid_until = q->waiters ? 0 : now_mono() + LATE_ANSWER_LIFETIME;
+    pthread_cond_broadcast(&answered);
+    pthread_mutex_unlock(&lock);
+    return NULL;
+}
+
+static struct query *query_find_or_start(const char *group, uid_t uid, gid_t gid, nsec_t timeout)
+{
+    const nsec_t now = now_mono();
+    struct query *unused = NULL;
+    pthread_t thread;
+    for (struct query *q = queries; q < queries + QUERIES_MAX; q++) {
+        if (!q->is_running && !q->waiters && q->valid_until <= now)
+            unused = q;
+        else if (q->uid == uid && q->gid == gid)
+            return q;
+    }
+    if (!unused)
+        return NULL;
+    *unused = (struct query){.uid = uid, .gid = gid, .deadline = now + timeout};
+    snprintf(unused->group, sizeof(unused->group), "%s", group);
+    if (pthread_create(&thread, NULL, query_main, unused) != 0)
+        return NULL;
+    pthread_detach(thread);
+    unused->is_running = true;
+    return unused;
+}
+
+int group_has_member(const char *group, uid_t uid, gid_t gid, nsec_t timeout)
+{
+    int r = -ETIMEDOUT;
+    pthread_mutex_lock(&lock);
+    struct query *q = query_find_or_start(group, uid, gid, timeout);
+    if (q) {
+        const struct timespec until = {q->deadline / NSEC_SEC, q->deadline % NSEC_SEC};
+        q->waiters++;
+        while (q->is_running &&
+               pthread_cond_clockwait(&answered, &lock, CLOCK_MONOTONIC, &until) == 0)
+            ;
+        q->waiters--;
+        q->valid_until = 0;
+        r = q->is_running ? -ETIMEDOUT : q->is_member;
+    }
+    pthread_mutex_unlock(&lock);
+    return r;
+}

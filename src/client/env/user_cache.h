@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Users as the event loop knows them. A user database such as LDAP may hang, so each lookup runs on
+ * its own thread, and its result is kept where the loop can read it. Requests for one name share a
+ * thread, and a name that hangs does not delay any other. */
+#pragma once
+#include "client/env/env.h"
+#include "client/env/user.h"
+
+struct user_lookup;
+
+/* `r` is 0, -ENOENT if there is no such user, or another negative errno if the database has failed
+ * or has not answered in time. The lookup is already freed. */
+typedef void (*user_lookup_cb)(void *ctx, int r, const struct err *err);
+
+/* Queries the database again. `with_groups` also asks for the user's groups, which involves every
+ * configured database, even for a local user. `cb` is not called before this returns. */
+int user_lookup_start(struct client_env *env, const char *name, bool with_groups, user_lookup_cb cb,
+                      void *ctx, struct user_lookup **ret);
+/* No callback follows. Accepts NULL and returns NULL. */
+struct user_lookup *user_lookup_cancel(struct user_lookup *l);
+/* Starts a lookup for which nobody waits. */
+void user_cache_prefetch(struct client_env *env, const char *name);
+/* Looks the user up and blocks meanwhile, unless it is known already. */
+void user_cache_load(struct client_env *env, const char *name);
+/* Adds a user that an earlier agent has recorded. Returns it, or NULL if memory is short. */
+const struct user_ids *user_cache_restore(struct client_env *env, const char *name,
+                                          const struct user_ids *ids);
+
+/* Returns the result of the name's last lookup, as user_find() does, or -EAGAIN while the first one
+ * is running. A name that has never been looked up does not exist. */
+int user_get(const struct client_env *env, const char *name, struct user_ids *ret, struct err *err);
+/* Returns the same as a pointer that stays valid until the client ends, or NULL. */
+const struct user_ids *user_cache_find(const struct client_env *env, const char *name);
+/* Returns the user for work that needs no rights: USER_OF_TASKS, or "nobody" if that is missing. */
+const char *user_without_rights(const struct client_env *env);
+
+/* All lookups have ended or been cancelled. Threads that still hang are abandoned. */
+void user_cache_free(struct client_env *env);
