@@ -123,6 +123,7 @@ static int explain_failure(const struct child *c, struct err *err)
 
 int child_finish(struct child *c, struct buf *out, struct err *err)
 {
+    c->status = W_EXITCODE(255, 0); /* A status that cannot be read must not count as success. */
     const bool running = waitpid(c->pid, &c->status, WNOHANG) == 0;
     if (running) {
         (void)kill(c->own_group ? -c->pid : c->pid, SIGKILL);
