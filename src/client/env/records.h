@@ -29,6 +29,12 @@ struct token_record {
     bool is_unannounced; /* It is newer than the task's process, which has yet to be notified. */
 };
 
+/* The user of a task's last attempt. A restarted agent does not wait for the user database. */
+struct user_record {
+    const char *name, *home;
+    int64_t uid, gid;
+};
+
 struct task_record {
     const char *name;
     struct task_state *state;
@@ -43,6 +49,7 @@ struct task_record {
     struct str invocation_id; /* 16 bytes once it was started */
     struct objs tokens;       /* token_record */
     struct ints templates;    /* task_runner.told */
+    struct user_record *user; /* NULL: root, or not looked up yet */
 };
 
 struct alloc_record {
@@ -61,7 +68,8 @@ struct alloc_record {
     struct strs dropped_services; /* The IDs that the servers may still have, but should not. */
 };
 
-extern const struct schema token_record_schema, task_record_schema, alloc_record_schema;
+extern const struct schema token_record_schema, user_record_schema, task_record_schema,
+    alloc_record_schema;
 
 #define RECORD_VERSION 1U
 

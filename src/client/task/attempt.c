@@ -92,13 +92,11 @@ int task_home_env(struct task_home *h, struct task_runner *tr, struct arena *a,
 {
     struct attempt at = {.a = a, .stdin_fd = -1};
     struct driver_task dt = {0};
-    struct err err;
     if (!tr)
         return task_home_group_env(h, a, ret);
     const struct driver *d = driver_find(tr->task->driver);
-    int r = user_find(task_runner_user(tr), &at.user, &err);
-    if (r == 0)
-        r = build_env(tr, &at, &dt, d && d->own_root);
+    (void)task_runner_user_ids(tr, &at.user, NULL); /* It is unknown before the first attempt. */
+    int r = build_env(tr, &at, &dt, d && d->own_root);
     if (r == 0)
         *ret = at.env;
     return r;
@@ -109,7 +107,7 @@ int task_runner_host_env(struct task_runner *tr, struct arena *a, struct task_en
     struct err err;
     struct driver_task dt = {0};
     struct attempt at = {.a = a, .stdin_fd = -1};
-    int r = user_find(task_runner_user(tr), &at.user, &err);
+    int r = task_runner_user_ids(tr, &at.user, &err);
     if (r == 0)
         r = build_env(tr, &at, &dt, false);
     if (r == 0)
@@ -213,7 +211,7 @@ static int add_user(const struct task_runner *tr, struct attempt *at, struct dri
     dt->keeps_user = *tr->home->namespace_user && at->user.uid != 0;
     if (!replaced)
         return 0;
-    int r = user_find(replaced, &owner, err);
+    int r = user_get(tr->home->env, replaced, &owner, err);
     if (r < 0)
         return r;
     dt->volume_owner = arena_printf(at->a, "%u:%u", owner.uid, owner.gid);
@@ -233,7 +231,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (!d)
         return err_set(err, -EINVAL, "driver \"%s\" is not known on this node",
                        nonull(tr->task->driver));
-    int r = user_find(task_runner_user(tr), &at->user, err);
+    int r = task_runner_user_ids(tr, &at->user, err);
     if (r < 0)
         return r;
     r = build_env(tr, at, &dt, d->own_root);

@@ -39,7 +39,7 @@ int token_write_identity(struct task_runner *tr, const struct identity *i, const
                          struct err *err)
 {
     struct user_ids user = {0};
-    int r = user_find(task_runner_user(tr), &user, err);
+    int r = task_runner_user_ids(tr, &user, err);
     return r < 0 ? r
                  : token_write(tr->home, tr->task->name, i, jwt, &user,
                                driver_find(tr->task->driver)->own_image, err);

@@ -15,3 +15,8 @@ test(
   executable('test-remote', 'test_remote.c', include_directories: root_inc, dependencies: [net_test, microhttpd, cmocka]),
   suite: 'unit',
 )
+test(
+  'resolve',
+  executable('test-resolve', 'test_resolve.c', dependencies: [net, cmocka], link_args: '-Wl,--wrap=getaddrinfo'),
+  suite: 'unit',
+)
