@@ -41,6 +41,8 @@ bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr
 {
     if (ar->removed)
         return false;
+    if (tr && tr->keeps_services)
+        return tr->fsm.state != TFS_DEAD && !tr->fsm.killed;
     return tr ? tr->fsm.state == TFS_RUNNING && !tr->fsm.killed && !tr->fsm.triggered
               : group_is_up(ar);
 }

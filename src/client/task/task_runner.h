@@ -62,6 +62,7 @@ struct task_runner {
     uint64_t values_version;         /* It changes with those two and with `tokens`. */
     struct ints told;                /* The render_marks that its process knows, as numbers. */
     bool withdraws_group_services;   /* It is restarted with the group's shutdown_delay. */
+    bool keeps_services;             /* Its own stay registered during the current restart. */
     struct list secrets_node;        /* of step_secrets: env.secrets.tasks */
     struct stats_seen seen, metered; /* by who asks for it, and by the agent's metrics */
 };

@@ -219,12 +219,25 @@ void templates_end_scripts(struct task_templates *tt)
 
 /* ---- all of it ---- */
 
+static bool follows_services(const struct task_templates *tt)
+{
+    for (size_t i = 0; i < tt->n; i++)
+        list_for_each (it, &tt->items[i].needs)
+            if (has_changed(&tt->items[i]) &&
+                has_prefix(template_key_name(&list_item(it, struct need, node)->user),
+                           "nomadService"))
+                return true;
+    return false;
+}
+
 /* A restarted task gets the new variables only with its new process. Until then its services and
  * checks keep those of the old one. */
 void templates_act(struct task_templates *tt)
 {
     const struct change_plan p = plan(tt);
     templates_set_state(tt, TEMPLATES_WATCHING);
+    /* Otherwise tasks that read their own services, or each other's, would restart for ever. */
+    tt->tr->keeps_services = p.restart && !tt->tr->task->shutdown_delay && follows_services(tt);
     const bool restarts = task_notify(tt->tr, p.restart, p.signals,
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");

@@ -315,6 +315,7 @@ static void started(void *of)
 {
     struct task_runner *tr = of;
     const bool is_found = !templates_of(tr);
+    tr->keeps_services = false;
     struct task_templates *tt = tr->task->templates.n ? find_or_create(tr) : NULL;
     if (!tt)
         return;

@@ -64,6 +64,7 @@ void box_cut_power(struct box *b)
 {
     box_forget_units(b);
     box_forget_records(b, false);
+    box_remove_files(b, "memory/");
     b->networks.n = 0;
 }
 
@@ -71,6 +72,8 @@ void box_free(struct box *b)
 {
     box_forget_units(b);
     box_forget_records(b, true);
+    box_remove_files(b, "");
+    map_free(&b->files);
     vec_free(&b->units);
     vec_free(&b->records);
     vec_free(&b->dirs);

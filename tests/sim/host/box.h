@@ -11,6 +11,9 @@
 
 struct box;
 struct box_unit;
+struct client;
+struct host;
+struct rpc_call;
 
 struct box_ops {
     /* A task is to start: for how long its process will run, and its exit code then. 0: until it
@@ -21,6 +24,11 @@ struct box_ops {
     void (*doubled)(struct box *b,
                     const struct unit_name_parts *task); /* starts, and runs already */
     void (*asked)(struct box *b); /* its agent wants something of it. May be NULL */
+    void (*send)(struct box *b, struct rpc_call *call); /* It takes a call to a server. */
+    /* The following members may be NULL. */
+    void (*answered)(struct box *b, const struct rpc_call *call, bool is_wanted);
+    void (*signalled)(struct box *b, const struct unit_name_parts *task);
+    void (*describe)(struct box *b, struct arena *a, struct node *n);
 };
 
 struct box_record {
@@ -40,7 +48,10 @@ struct box {
     struct random_stream timing;   /* box_roll() and box_moment() draw from it. */
     struct random_stream refusals; /* box_refuses() draws from it. */
     const struct box_ops *ops;
-    unsigned fails; /* of a thousand things that are asked of it */
+    struct host *host;
+    struct client *client; /* The agent that has started last. */
+    struct map files;      /* files.c keeps them by path. */
+    unsigned fails;        /* of a thousand things that are asked of it */
     VEC(struct box_unit *) units;
     VEC(struct box_record) records;
     VEC(struct uuid) dirs;     /* of allocations */
@@ -78,7 +89,13 @@ void box_set_data(struct box *b, const struct uuid *alloc, bool aside, bool ther
 bool box_parse_aside(const char *path, struct uuid *ret);
 bool box_has_network(const struct box *b, const struct uuid *alloc);
 
+/* Returns the real directory in which all agents find their artifact cache empty. */
+const char *box_data_dir(void);
+/* Returns the content of a file below an allocation's directory, or {0}. */
+struct str box_read_file(const struct box *b, const struct uuid *alloc, const char *rel);
+
 /* For the files of this directory. */
+void box_remove_files(struct box *b, const char *prefix);
 uint64_t box_roll(struct box *b, uint64_t n); /* 0 .. n-1 */
 nsec_t box_moment(struct box *b);             /* that something takes */
 bool box_refuses(struct box *b);

@@ -353,6 +353,9 @@ static void act_nothing(struct ask *q)
 int units_kill(struct units *u, const char *name, enum unit_kill_who who, int sig, units_done_cb cb,
                void *user)
 {
+    const struct box_unit *unit = find(u->b, name);
+    if (unit && runs(unit) && units_is_up(u) && u->b->ops->signalled)
+        u->b->ops->signalled(u->b, &unit->parts);
     return ask(u,
                (struct ask){.act = act_nothing, .name = name_of(name), .done = cb, .user = user});
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Machines with the client agent of src/client on them. What of it asks the network, the hardware
- * or the drivers is replaced here, the rest of the machine is tests/sim/host. */
+/* The region's machines (tests/sim/host), with the client agent of src/client on them. */
 #include "client/node/client_internal.h"
-#include "client/node/client_node.h"
 #include "drivers/raw_exec.h"
 #include "model/moving.h"
 #include "sched/sched.h"
@@ -20,28 +18,7 @@ static struct agent *agent_of(struct box *b)
     return container_of(b, struct agent, box);
 }
 
-static struct agent *agent_here(void)
-{
-    return agent_of(box_here());
-}
-
-/* ---- client/node/client_calls.c ---- */
-
-struct pending {
-    struct list node; /* client.calls */
-    struct agent *m;
-    struct client *c; /* NULL: nobody wants the answer */
-    const struct rpc_call *call;
-    client_call_cb cb;
-    void *user;
-};
-
-struct rpc_call *client_call_new(struct client *c, const char *method)
-{
-    struct rpc_call *call = world_call(method);
-    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&c->secret_id));
-    return call;
-}
+/* ---- its calls ---- */
 
 static void note_contact(struct agent *m, const struct rpc_call *call)
 {
@@ -57,110 +34,22 @@ static void note_contact(struct agent *m, const struct rpc_call *call)
         m->heard = now_of(m);
 }
 
-static void on_answer(struct rpc_call *call)
+static void answered(struct box *b, const struct rpc_call *call, bool is_wanted)
 {
-    struct pending *p = call->ctx;
-    struct agent *m = p->m;
+    struct agent *m = agent_of(b);
     if (call->code >= 500) /* the next one may know more */
         m->server = random_stream_below(&m->server_choices, m->g->n);
-    list_del(&p->node);
-    if (p->c) {
-        box_enter(&m->box);
+    if (is_wanted)
         note_contact(m, call);
-        p->cb(p->c, call, p->user);
-    }
-    rpc_call_free(call);
-    free(p);
 }
 
 /* Now and then its connection has broken, and another server lags behind, or is ahead. */
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+static void send_call(struct box *b, struct rpc_call *call)
 {
-    struct agent *m = agent_here();
-    struct pending *p = malloc(sizeof(*p));
-    *p = (struct pending){.m = m, .c = c, .call = call, .cb = cb, .user = user};
-    list_init(&p->node);
-    list_add_tail(&c->calls, &p->node);
-    call->ctx = p;
-    call->done = on_answer;
+    struct agent *m = agent_of(b);
     if (!m->g->w.quiet && random_stream_below(&m->server_choices, 16) == 0)
         m->server = random_stream_below(&m->server_choices, m->g->n);
     post_call(m->g, agent_end(m), m->server, call);
-    return true;
-}
-
-/* call NULL: all. */
-static void drop(struct client *c, const struct rpc_call *call)
-{
-    list_for_each_safe (it, &c->calls) {
-        struct pending *p = list_item(it, struct pending, node);
-        if (call && p->call != call)
-            continue;
-        p->c = NULL;
-        list_del(&p->node);
-    }
-}
-
-void client_call_drop(struct rpc_call *call)
-{
-    drop(agent_here()->c, call);
-}
-
-void client_calls_drop(struct client *c)
-{
-    drop(c, NULL);
-}
-
-/* ---- client/node: identity, hardware, drivers ---- */
-
-int client_load_identity(struct client *c, struct err *err)
-{
-    const struct agent *m = agent_here();
-    c->env.node_id = m->h->id;
-    c->secret_id = m->h->secret;
-    return 0;
-}
-
-void client_keep_identity(struct client *c unused_arg)
-{
-}
-
-/* Nobody changes a node's metadata here. */
-int client_write_text(const char *dir unused_arg, const char *path unused_arg,
-                      const char *text unused_arg, struct err *err unused_arg)
-{
-    abort();
-}
-
-int client_node_build(struct client *c, struct err *err)
-{
-    c->node_arena = arena_new(0);
-    struct node *n = host_describe(c->node_arena, agent_here()->h);
-    n->http_addr = "host:4646";
-    c->env.node = n;
-    return 0;
-}
-
-void client_look(struct client *c)
-{
-}
-
-bool node_is_news(const struct node *told, const struct node *now)
-{
-    return false;
-}
-
-int client_node_legacy(struct arena *a, struct node *n)
-{
-    return 0;
-}
-
-void client_look_at_drivers(struct client *c)
-{
-    struct err err = {0};
-    c->drivers_known = true;
-    if (client_restore(c, &err) < 0)
-        world_fail(&agent_here()->g->w, "an agent cannot begin: %s", err.text);
 }
 
 /* ---- what becomes of its tasks ---- */
@@ -374,7 +263,7 @@ static void start(void *ctx)
     struct err err = {0};
     const struct client_config config = {
         .host = {.root = "", .systemd = true, .is_root = true, .own = {.settings = &raw_exec}},
-        .data_dir = m->g->data_dir,
+        .data_dir = box_data_dir(),
         .node_name = "host",
         .orphan_timeout = ORPHAN_TIMEOUT,
         .bridge = {"nomad", "172.26.64.0/20", ""},
@@ -466,8 +355,13 @@ size_t agent_end(const struct agent *m)
 
 void agent_init(struct region *g, size_t number)
 {
-    static const struct box_ops ops = {
-        .life = life, .stopping = stopping, .ended = ended, .doubled = doubled, .asked = asked};
+    static const struct box_ops ops = {.life = life,
+                                       .stopping = stopping,
+                                       .ended = ended,
+                                       .doubled = doubled,
+                                       .asked = asked,
+                                       .send = send_call,
+                                       .answered = answered};
     struct agent *m = &g->agents[number];
     struct host *h = &g->w.hosts[number];
     *h = (struct host){.w = &g->w, .number = (unsigned)number};
@@ -477,6 +371,7 @@ void agent_init(struct region *g, size_t number)
     m->crashes = random_stream_named(g->seed.timing, "agent crashes", number);
     m->server_choices = random_stream_named(g->seed.timing, "agent's servers", number);
     box_init(&m->box, &g->w.v.env, &ops, g->seed.timing, number);
+    m->box.host = h;
     m->box.fails = g->mishaps;
 }
 

@@ -3,7 +3,7 @@ region_sim = executable(
   'region_sim',
   'agent.c', 'post.c', 'rules.c', 'sim.c', 'steps.c',
   'transfer.c', 'trouble.c', 'voter.c',
-  '../host/box.c', '../host/disk.c', '../host/helper.c', '../host/systemd.c',
+  host_sources,
   '../server/check.c', '../server/claims.c', '../server/dump.c', '../server/people.c', '../server/quotas.c', '../server/rest.c', '../server/rollouts.c', '../server/secrets.c',
   '../server/update_rules.c',
   '../server/usage.c', '../server/tally.c', '../server/world.c',

@@ -96,7 +96,6 @@ struct region {
     struct voter voters[SERVERS_MAX];
     size_t n;
     struct agent agents[AGENTS];
-    char data_dir[40];    /* of all agents: what they keep there is in their boxes */
     bool cut[ENDS][ENDS]; /* from, to */
     nsec_t delay, far;    /* of a message: up to; now and then */
     nsec_t calm;          /* mean time between troubles */

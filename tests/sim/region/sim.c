@@ -5,8 +5,6 @@
  *   region_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] [--trace] */
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "client/node/listing.h"
@@ -153,25 +151,6 @@ static void set_weather(struct region *g)
     g->calm = (nsec_t)(500 + venv_roll(v, 4000)) * NSEC_MSEC;
 }
 
-static void make_data_dir(struct region *g)
-{
-    char path[64];
-    snprintf(g->data_dir, sizeof(g->data_dir), "/tmp/region-sim-%d", (int)getpid());
-    snprintf(path, sizeof(path), "%s/client", g->data_dir);
-    (void)mkdir(g->data_dir, 0700);
-    (void)mkdir(path, 0700);
-}
-
-static void remove_data_dir(const struct region *g)
-{
-    static const char *const below[] = {"/client/artifacts", "/client", ""};
-    char path[64];
-    for (size_t i = 0; i < ARRAY_LEN(below); i++) {
-        snprintf(path, sizeof(path), "%s%s", g->data_dir, below[i]);
-        (void)rmdir(path);
-    }
-}
-
 static void init_streams(struct region *g)
 {
     g->w.v.choices = random_stream_named(g->seed.scenario, "scenario", 0);
@@ -186,7 +165,6 @@ static void init_streams(struct region *g)
 static void begin(struct region *g, struct seed seed)
 {
     *g = (struct region){.seed = seed, .empty_state = state_new()};
-    make_data_dir(g);
     venv_init(&g->w.v, seed.timing, START, NULL, 0);
     box_set_outside(&g->w.v.env);
     init_streams(g);
@@ -295,7 +273,6 @@ static void end(struct region *g)
     buf_free(&g->copy);
     venv_free(&g->w.v);
     check_end(&g->w);
-    remove_data_dir(g);
     state_free(g->empty_state);
     box_enter(NULL);
     box_set_outside(NULL);

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Replaces the parts of client/node that use the network, the hardware and the drivers. */
+#include "client/node/client_internal.h"
+#include "client/node/client_node.h"
+#include "tests/sim/host/box.h"
+#include "tests/sim/server/world.h"
+
+/* ---- client_calls.c ---- */
+
+struct pending {
+    struct list node; /* client.calls */
+    struct box *b;
+    struct client *c; /* It is NULL if nobody wants the answer. */
+    const struct rpc_call *call;
+    client_call_cb cb;
+    void *user;
+};
+
+struct rpc_call *client_call_new(struct client *c, const char *method)
+{
+    struct rpc_call *call = world_call(method);
+    rpc_common_of(call)->auth_token = arena_strdup(call->arena, UUID_Z(&c->secret_id));
+    return call;
+}
+
+static void answer_cb(struct rpc_call *call)
+{
+    struct pending *p = call->ctx;
+    list_del(&p->node);
+    if (p->b->ops->answered)
+        p->b->ops->answered(p->b, call, p->c);
+    if (p->c) {
+        box_enter(p->b);
+        p->cb(p->c, call, p->user);
+    }
+    rpc_call_free(call);
+    free(p);
+}
+
+bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+{
+    struct pending *p = malloc(sizeof(*p));
+    *p = (struct pending){.b = box_here(), .c = c, .call = call, .cb = cb, .user = user};
+    list_add_tail(&c->calls, &p->node);
+    call->ctx = p;
+    call->done = answer_cb;
+    p->b->ops->send(p->b, call);
+    return true;
+}
+
+/* NULL stands for all calls. */
+static void drop(struct client *c, const struct rpc_call *call)
+{
+    list_for_each_safe (it, &c->calls) {
+        struct pending *p = list_item(it, struct pending, node);
+        if (call && p->call != call)
+            continue;
+        p->c = NULL;
+        list_del(&p->node);
+    }
+}
+
+void client_call_drop(struct rpc_call *call)
+{
+    drop(box_here()->client, call);
+}
+
+void client_calls_drop(struct client *c)
+{
+    drop(c, NULL);
+}
+
+/* ---- identity, hardware and drivers ---- */
+
+int client_load_identity(struct client *c, struct err *err)
+{
+    box_here()->client = c;
+    c->env.node_id = box_here()->host->id;
+    c->secret_id = box_here()->host->secret;
+    return 0;
+}
+
+void client_keep_identity(struct client *c unused_arg)
+{
+}
+
+int client_node_build(struct client *c, struct err *err)
+{
+    struct box *b = box_here();
+    c->node_arena = arena_new(0);
+    struct node *n = host_describe(c->node_arena, b->host);
+    n->http_addr = "host:4646";
+    if (b->ops->describe)
+        b->ops->describe(b, c->node_arena, n);
+    c->env.node = n;
+    return 0;
+}
+
+void client_look(struct client *c)
+{
+}
+
+bool node_is_news(const struct node *told, const struct node *now)
+{
+    return false;
+}
+
+int client_node_legacy(struct arena *a, struct node *n)
+{
+    return 0;
+}
+
+void client_look_at_drivers(struct client *c)
+{
+    struct err err = {0};
+    c->drivers_known = true;
+    if (client_restore(c, &err) < 0)
+        world_fail(box_here()->host->w, "an agent cannot begin: %s", err.text);
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What must hold for tasks, their credentials and their services. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "tests/sim/tasks/tasks.h"
+
+/* It covers a request that times out, the longest pause between retries, and a restart. */
+#define RECOVERY (3 * NSEC_MIN)
+/* An agent also needs up to five minutes to learn of a revocation. */
+#define DISCOVERY (RECOVERY + 5 * NSEC_MIN)
+/* A deployment that fails needs its deadlines. */
+#define SETTLING (25 * NSEC_MIN)
+
+static const char *const type_names[] = {"identity", "Vault token", "database lease", "certificate",
+                                         "Consul token"};
+
+static void fail_process(const struct process *p, const char *what, const char *detail)
+{
+    world_fail(&scene.w, "%s (%.8s) %s: %s", p->job, UUID_Z(&p->alloc), what, nonull(detail));
+}
+
+static bool is_recovering(void)
+{
+    return scene_now() - scene.trouble_until < RECOVERY;
+}
+
+static bool is_settled(void)
+{
+    return scene_now() - MAX(scene.trouble_until, scene.changes_until) > SETTLING;
+}
+
+static bool should_run(const struct snap *snap, const struct uuid *alloc)
+{
+    const struct allocation *a = state_get_alloc(snap, alloc);
+    return a && !alloc_terminal(a);
+}
+
+/* ---- credentials ---- */
+
+static void check_credentials_in(const struct process *p, const char *text)
+{
+    for (const struct issued *c; (c = ledger_next(&text));) {
+        nsec_t end;
+        const bool is_revoked = ledger_end(c, &end)->revoked_at;
+        if (is_revoked ? scene_now() - MAX(end, scene.trouble_until) > DISCOVERY
+                       : end <= scene_now() && !is_recovering())
+            fail_process(p,
+                         is_revoked ? "holds a revoked credential" : "holds an expired credential",
+                         type_names[c->type]);
+    }
+}
+
+void rule_credentials_are_valid(const struct process *p)
+{
+    check_credentials_in(p, p->files.p);
+    check_credentials_in(p, p->env.p);
+}
+
+/* A response that is lost with a dying agent leaves a credential that nobody has. A task has
+ * several identities, so they cannot be compared in this way. */
+void rule_replacement_is_due(const struct issued *c)
+{
+    const struct issued *old = c->earlier;
+    nsec_t end;
+    if (!old || c->type == IDENTITY || old->parent != c->parent || is_recovering() ||
+        old->since < scene.trouble_until + RECOVERY)
+        return;
+    for (size_t i = 0; i < MACHINES; i++)
+        if (scene.machines[i].died_at >= old->since &&
+            scene.machines[i].died_at - old->since < NSEC_SEC)
+            return;
+    ledger_end(old, &end);
+    if (end - scene_now() > MAX(scene.life[c->type] * 2 / 3, 0))
+        world_fail(&scene.w, "%.8s replaces a credential that is not due: %s", UUID_Z(&c->owner),
+                   type_names[c->type]);
+}
+
+/* ---- notifications ---- */
+
+static const struct issued *find_type(const char *text, enum credential_type type)
+{
+    const struct issued *c;
+    while ((c = ledger_next(&text)) && c->type != type)
+        ;
+    return c;
+}
+
+/* An agent that dies right after a notification has not recorded it. */
+static bool may_repeat_notice(const struct process *p)
+{
+    const nsec_t last = MAX(p->notified_at, p->started_at);
+    for (size_t i = 0; i < MACHINES; i++)
+        if (scene.machines[i].died_at >= last && scene.machines[i].died_at - last < NSEC_SEC)
+            return true;
+    return false;
+}
+
+/* The new value of a `secret` block is in no file, so a newer lease must count as a reason. */
+void rule_notice_has_reason(const struct process *p, struct str files, const char *notice)
+{
+    cleanup_snap struct snap *snap = state_pin(scene.w.v.state);
+    const struct issued *token = find_type(files.p, VAULT_TOKEN);
+    const struct issued *lease = find_type(files.p, DB_LEASE);
+    const struct issued *in_env = find_type(p->env.p, DB_LEASE);
+    if (!should_run(snap, &p->alloc) || may_repeat_notice(p) || (in_env && in_env->is_replaced))
+        return;
+    if (str_eq(files, buf_str(&p->files)) && !is_recovering())
+        fail_process(p, "is notified although nothing has changed", notice);
+    if (lease && lease->parent != token && !is_recovering())
+        fail_process(p, "hears of a token before its lease is replaced", notice);
+    if (!token && is_settled())
+        fail_process(p, "does not come to rest", notice);
+}
+
+/* ---- services ---- */
+
+void rule_service_may_go(const struct machine *m, const char *id)
+{
+    cleanup_snap struct snap *snap = state_pin(scene.w.v.state);
+    const struct process *p = process_named(m, id);
+    /* The request for a task's service races with the stop and with the next start. */
+    const bool is_restarted = p && !streq(p->job, "web") &&
+                              (process_has_news(m, p) || scene_now() - p->started_at < NSEC_MIN);
+    if (p && p->is_running && should_run(snap, &p->alloc) && !is_restarted)
+        fail_process(p, "loses its service while it runs", id);
+}
+
+static const struct service_registration *find_registration(const struct snap *snap,
+                                                            const struct uuid *alloc)
+{
+    struct state_iter it;
+    const struct service_registration *r;
+    state_iter_all(&it, snap, TABLE_SERVICES);
+    while ((r = state_next(&it)) && !uuid_eq(&r->alloc_id, alloc))
+        ;
+    return r;
+}
+
+static void check_consul_service(const struct machine *m, const struct process *p)
+{
+    const struct val service = consul_registration(m, &p->alloc);
+    const struct val tags = val_at(service, "Tags");
+    char word[32];
+    snprintf(word, sizeof(word), "word-%" PRIu64, scene.word);
+    if (service.type != VAL_MAP)
+        fail_process(p, "is not registered", "Consul");
+    else if (streq(p->job, "db") &&
+             (!streq(p->env.p, word) || !str_eqz(tags.list.items[0].s, word)))
+        fail_process(p, "has an outdated variable or tag", tags.list.items[0].s.p);
+}
+
+static void check_reader(const struct snap *snap, const struct process *p)
+{
+    const char *of = streq(p->job, "left") ? "right" : streq(p->job, "right") ? "left" : p->job;
+    const struct service_registration *r = find_registration(snap, &p->alloc);
+    struct state_iter it;
+    if (!r || !streq(r->status, REGISTRATION_PASSING))
+        fail_process(p, "is not registered as passing", r ? r->status : "");
+    state_allocs_by_job(&it, snap, "default", of);
+    for (const struct allocation *a; (a = state_next(&it));)
+        if (alloc_terminal(a) == !!strstr(p->files.p, UUID_Z(&a->id)))
+            fail_process(p, "has an outdated list of peers", p->files.p);
+}
+
+/* A task that is restarted for a new credential is away for some seconds. */
+static void check_at_rest(const struct snap *snap, const struct machine *m, const struct process *p)
+{
+    const struct allocation *a = state_get_alloc(snap, &p->alloc);
+    if (!should_run(snap, &p->alloc)) {
+        if (p->is_running || consul_registration(m, &p->alloc).type == VAL_MAP ||
+            find_registration(snap, &p->alloc))
+            fail_process(p, "has ended", "its process or its service is left");
+        return;
+    }
+    if (scene_now() - MAX(p->started_at, p->notified_at) < NSEC_MIN)
+        return;
+    const struct task_state *s = omap_get(&a->task_states, "main");
+    if (!p->is_running)
+        fail_process(p, "does not run", "");
+    else if (s->outages.n)
+        fail_process(p, "still reports an outage", s->outages.items[0].value);
+    else if (streq(p->job, "db") || streq(p->job, "web"))
+        check_consul_service(m, p);
+    else if (!streq(p->job, "block"))
+        check_reader(snap, p);
+}
+
+/* ---- all the time ---- */
+
+static void check_process(const struct snap *snap, const struct process *p)
+{
+    const struct allocation *a = state_get_alloc(snap, &p->alloc);
+    if (p->is_running)
+        rule_credentials_are_valid(p);
+    if (a && p->is_broken && a->deployment_status && a->deployment_status->healthy == 1)
+        fail_process(p, "is healthy", "its check has never passed");
+    const struct task_state *s = a ? omap_get(&a->task_states, "main") : NULL;
+    if (s && p->is_running && should_run(snap, &p->alloc) && scene.vault_away_since &&
+        scene_now() - scene.vault_away_since > DISCOVERY && find_type(p->files.p, VAULT_TOKEN) &&
+        !s->outages.n)
+        fail_process(p, "reports no outage", "Vault is away");
+}
+
+void rules_check(void)
+{
+    cleanup_snap struct snap *snap = state_pin(scene.w.v.state);
+    size_t wanted = 0;
+    for (const struct machine *m = scene.machines; m < scene.machines + MACHINES; m++)
+        for (size_t i = 0; i < m->processes.n; i++) {
+            check_process(snap, m->processes.items[i]);
+            wanted += should_run(snap, &m->processes.items[i]->alloc);
+            if (is_settled())
+                check_at_rest(snap, m, m->processes.items[i]);
+        }
+    if (is_settled() && wanted != JOBS * COUNT)
+        world_fail(&scene.w, "%zu allocations have had a process, of %d", wanted, JOBS * COUNT);
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tasks with templates, checks, identities and tokens, over days. One real server and two real
+ * client agents run beside a simulated Vault and Consul that expire, refuse, stall and lose state.
+ * The rules look only at what a process, a peer or a user can see. */
+#pragma once
+#include "model/json.h"
+#include "net/remote.h"
+#include "tests/sim/host/box.h"
+#include "tests/sim/server/world.h"
+
+enum { MACHINES = 2, JOBS = 6, COUNT = 2 };
+
+/* ---- ledger.c: all credentials that have been issued ---- */
+
+enum credential_type { IDENTITY, VAULT_TOKEN, DB_LEASE, CERTIFICATE, CONSUL_TOKEN, TYPES };
+
+struct issued {
+    enum credential_type type;
+    struct uuid owner;      /* The allocation. */
+    struct issued *parent;  /* It ends with that token. */
+    struct issued *earlier; /* The allocation's previous credential of this type, or NULL. */
+    nsec_t since, until, max_until, revoked_at;
+    bool is_replaced;
+    char id[24]; /* "cred-17." */
+};
+
+/* A `life` of 0 is unlimited. */
+struct issued *ledger_issue(enum credential_type type, const struct uuid *owner,
+                            struct issued *parent, nsec_t life, nsec_t max_life);
+/* Returns the next credential that the text names, and advances the text. */
+struct issued *ledger_next(const char **text);
+/* Returns the credential that the text names if it is valid and of that type, or NULL. */
+struct issued *ledger_valid(const char *text, enum credential_type type);
+/* Returns the credential or ancestor that ends first, and sets the time of that end. */
+const struct issued *ledger_end(const struct issued *c, nsec_t *ret);
+/* Revokes each valid credential of the type with a probability of 1 in `one_in`. */
+void ledger_revoke(enum credential_type type, uint64_t one_in);
+void ledger_clear(void);
+
+/* ---- remote.c: replaces net/remote.c ---- */
+
+enum peer_mode {
+    PEER_UP,
+    PEER_ABSENT,   /* Nothing listens. */
+    PEER_STALLED,  /* Requests take effect, but no response arrives. */
+    PEER_FAILING,  /* Vault is sealed, or Consul has no leader. */
+    PEER_REFUSING, /* It issues and registers nothing new. */
+    PEER_MODES
+};
+
+struct request {
+    struct arena *a;
+    struct machine *from;
+    const char *method, *path, *token;
+    struct val body;
+    uint64_t index; /* The handler sets the header X-Consul-Index. */
+    struct buf response;
+};
+
+/* A handler returns the HTTP status, or this value to be called again by peer_wake(). */
+enum { REQUEST_BLOCKS = -1 };
+
+struct mock_peer {
+    enum peer_mode mode;
+    int (*handle)(struct request *q, bool may_block);
+    struct list blocked;
+};
+
+void peer_wake(struct mock_peer *p);
+int respond(struct request *q, int status, const char *format, ...) printf_like(3, 4);
+
+/* ---- vault.c and consul.c ---- */
+
+int vault_handle(struct request *q, bool may_block);
+int consul_handle(struct request *q, bool may_block);
+void consul_forget_services(struct machine *m);
+/* Returns the registration of the allocation's service on the machine, or a null value. */
+struct val consul_registration(const struct machine *m, const struct uuid *alloc);
+
+/* ---- machine.c and process.c ---- */
+
+/* It stays after its process has ended, until the next one of the allocation starts. */
+struct process {
+    struct uuid alloc;
+    const char *job; /* A constant. */
+    bool is_running, is_broken;
+    nsec_t started_at, notified_at;
+    struct buf files, env; /* What it has last read, and what it was started with. */
+};
+
+struct machine {
+    struct box box;
+    struct client *c; /* It is NULL while no agent runs. */
+    nsec_t died_at;
+    VEC(struct process *) processes;
+    struct map services; /* Those of its Consul agent. */
+};
+
+void machine_init(struct machine *m, unsigned number, uint64_t seed);
+void machine_start_agent(struct machine *m);
+void machine_kill_agent(struct machine *m);
+void machine_cut_power(struct machine *m);
+void machine_free(struct machine *m);
+
+/* The allocation's ID may be anywhere in the text. Returns NULL if it has had no process there. */
+struct process *process_named(const struct machine *m, const char *text);
+bool process_passes_checks(const struct process *p);
+/* Returns whether a file has changed since the process has read it. */
+bool process_has_news(const struct machine *m, const struct process *p);
+nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret_code);
+void process_stop(struct box *b, const struct unit_name_parts *task);
+void process_signal(struct box *b, const struct unit_name_parts *task);
+
+/* ---- jobs.c ---- */
+
+/* Returns the name as a constant. */
+const char *job_name(const char *id);
+void jobs_register(void);
+/* Registers a new version of the job "web". The checks of a broken one never pass. */
+void jobs_deploy(bool is_broken);
+
+/* ---- rules.c ---- */
+
+void rule_credentials_are_valid(const struct process *p);
+void rule_replacement_is_due(const struct issued *c);
+void rule_notice_has_reason(const struct process *p, struct str files, const char *notice);
+void rule_service_may_go(const struct machine *m, const char *id);
+void rules_check(void);
+
+/* ---- sim.c ---- */
+
+struct scene {
+    struct world w;
+    struct machine machines[MACHINES];
+    struct mock_peer vault, consul;
+    bool is_server_away;
+    struct random_stream delays;
+    nsec_t life[TYPES], max_life[TYPES];
+    bool tokens_are_renewable;
+    uint64_t word; /* The value of the key "word" in Consul, and its index. */
+    /* The last outage lasts or has ended then. */
+    nsec_t trouble_until;
+    /* The same for anything that may change what runs. A short restart of an agent is neither. */
+    nsec_t changes_until;
+    nsec_t vault_away_since; /* It is 0 unless Vault alone is away. */
+    uint64_t issued, starts, signals, faults;
+};
+extern struct scene scene;
+
+static inline nsec_t scene_now(void)
+{
+    return scene.w.v.now;
+}
+
+struct env_timer *scene_later(nsec_t delay, void (*cb)(void *ctx), void *ctx);
+/* Returns the time that a message takes. */
+nsec_t scene_delay(void);
