@@ -126,10 +126,12 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
 
 /* ---- states ---- */
 
+/* A running task does not wait for a template that cannot be rendered. */
 static bool is_rendered(const struct task_templates *tt)
 {
     for (size_t i = 0; i < tt->n; i++)
-        if (!tt->items[i].marks.output || tt->items[i].first_news)
+        if (tt->items[i].first_news ||
+            (!tt->items[i].marks.output && tt->state == TEMPLATES_AWAITED))
             return false;
     return !tt->round;
 }
@@ -286,8 +288,9 @@ static void tokens_changed(void *of)
     for (size_t i = 0; i < tt->n; i++)
         list_for_each (it, &tt->items[i].needs)
             template_key_tokens_changed(&list_item(it, struct need, node)->user);
+    /* A new agent knows the keys of a template only after it has rendered it. */
     if (tt->state > TEMPLATES_AWAITED && has_unannounced_vault_token(tt->tr) &&
-        has_key(tt, KEY_STALE))
+        (has_key(tt, KEY_STALE) || !is_rendered(tt)))
         templates_set_state(tt, TEMPLATES_REFRESHING);
     templates_look_soon(tt, 0);
 }

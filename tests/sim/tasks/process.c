@@ -6,6 +6,10 @@
 
 #define WARM_UP (2 * NSEC_SEC)
 
+static const char *const paths[] = {
+    "main/secrets/vault_token", "main/secrets/password", "main/secrets/nomad_app.jwt",
+    "main/secrets/certificate", "main/local/word",       "main/local/peers"};
+
 static struct machine *machine_of(struct box *b)
 {
     return container_of(b, struct machine, box);
@@ -26,9 +30,6 @@ bool process_passes_checks(const struct process *p)
 
 static void read_files(const struct box *b, const struct process *p, struct buf *out)
 {
-    static const char *const paths[] = {"main/secrets/vault_token", "main/secrets/nomad_app.jwt",
-                                        "main/secrets/password",    "main/secrets/certificate",
-                                        "main/local/word",          "main/local/peers"};
     buf_reset(out);
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         buf_add_str(out, box_read_file(b, &p->alloc, paths[i]));
@@ -65,6 +66,7 @@ nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret
     p->alloc = task->alloc;
     p->job = job_name(ar->home.alloc->job_id);
     p->is_running = true;
+    p->early_changes = 0;
     p->started_at = scene_now();
     read_files(b, p, &p->files);
     read_env(p, ar);
@@ -75,6 +77,21 @@ nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret
     return 0;
 }
 
+/* A new Vault token and the password that is leased under it are one change. */
+static unsigned count_changes(const char *before, const char *after)
+{
+    bool differs[ARRAY_LEN(paths)];
+    unsigned n = 0;
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        const size_t lengths[] = {strcspn(before, "|"), strcspn(after, "|")};
+        differs[i] = !str_eq(str_n(before, lengths[0]), str_n(after, lengths[1]));
+        n += differs[i];
+        before += lengths[0] + 1;
+        after += lengths[1] + 1;
+    }
+    return n - (differs[0] && differs[1]);
+}
+
 static struct process *notify(struct box *b, const struct unit_name_parts *task, const char *notice)
 {
     struct process *p = process_named(machine_of(b), UUID_Z(&task->alloc));
@@ -82,6 +99,7 @@ static struct process *notify(struct box *b, const struct unit_name_parts *task,
     rule_credentials_are_valid(p);
     read_files(b, p, &files);
     rule_notice_has_reason(p, buf_str(&files), notice);
+    p->early_changes = MAX(p->early_changes + count_changes(p->files.p, files.p), 1U) - 1;
     read_files(b, p, &p->files);
     p->notified_at = scene_now();
     return p;

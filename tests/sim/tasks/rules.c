@@ -105,7 +105,7 @@ void rule_notice_has_reason(const struct process *p, struct str files, const cha
     const struct issued *in_env = find_type(p->env.p, DB_LEASE);
     if (!should_run(snap, &p->alloc) || may_repeat_notice(p) || (in_env && in_env->is_replaced))
         return;
-    if (str_eq(files, buf_str(&p->files)) && !is_recovering())
+    if (str_eq(files, buf_str(&p->files)) && !p->early_changes && !is_recovering())
         fail_process(p, "is notified although nothing has changed", notice);
     if (lease && lease->parent != token && !is_recovering())
         fail_process(p, "hears of a token before its lease is replaced", notice);
@@ -173,7 +173,8 @@ static void check_at_rest(const struct snap *snap, const struct machine *m, cons
             fail_process(p, "has ended", "its process or its service is left");
         return;
     }
-    if (scene_now() - MAX(p->started_at, p->notified_at) < NSEC_MIN)
+    if (scene_now() - MAX(p->started_at, p->notified_at) < NSEC_MIN ||
+        (p->is_running && process_has_news(m, p)))
         return;
     const struct task_state *s = omap_get(&a->task_states, "main");
     if (!p->is_running)

@@ -85,6 +85,8 @@ struct process {
     const char *job; /* A constant. */
     bool is_running, is_broken;
     nsec_t started_at, notified_at;
+    /* It has read this many changes whose own signals may still follow. */
+    unsigned early_changes;
     struct buf files, env; /* What it has last read, and what it was started with. */
 };
 
