@@ -4,13 +4,12 @@
 #include <errno.h>
 #include <grp.h>
 #include <pthread.h>
+#include <pwd.h>
 #include <stdio.h>
-
-#include "client/env/user.h"
 
 #define LATE_ANSWER_LIFETIME (10 * NSEC_SEC)
 
-enum { GROUP_BUFFER_SIZE = 32 * 1024, QUERIES_MAX = 16 };
+enum { GROUP_BUFFER_SIZE = 32 * 1024, GROUPS_MAX = 1024, QUERIES_MAX = 16 };
 
 /* These are static because a query that hangs outlives the agent's parts. */
 static struct query {
@@ -27,20 +26,23 @@ static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 
 static bool query_database(const struct query *q)
 {
-    char buffer[GROUP_BUFFER_SIZE], number[16];
+    char buffer[GROUP_BUFFER_SIZE];
     struct group g, *found = NULL;
-    struct user_ids user;
+    struct passwd user, *known = NULL;
+    gid_t all[GROUPS_MAX];
+    int n = GROUPS_MAX;
     if (getgrnam_r(q->group, &g, buffer, sizeof(buffer), &found) != 0 || !found)
         return false;
-    if (q->gid == g.gr_gid)
+    const gid_t wanted = g.gr_gid;
+    if (q->gid == wanted)
         return true;
-    bool is_member = false;
-    snprintf(number, sizeof(number), "%u", q->uid);
-    if (user_find(number, &user, NULL) == 0 && user_find_groups(&user) == 0)
-        for (size_t i = 0; i < user.n_groups; i++)
-            is_member |= user.groups[i] == g.gr_gid;
-    free(user.groups);
-    return is_member;
+    if (getpwuid_r(q->uid, &user, buffer, sizeof(buffer), &known) != 0 || !known ||
+        getgrouplist(user.pw_name, user.pw_gid, all, &n) < 0)
+        return false;
+    for (int i = 0; i < n; i++)
+        if (all[i] == wanted)
+            return true;
+    return false;
 }
 
 static void *query_main(void *arg)

@@ -97,7 +97,10 @@ static void close_if_idle(struct net *n)
 {
     if (!n->freed || n->lingering)
         return;
-    net_abandon_queries(n);
+    list_for_each_safe (it, &n->queries) {
+        list_del(it);
+        blocking_call_abandon(list_item(it, struct net_query, node)->call);
+    }
     assert(list_empty(&n->soon) && list_empty(&n->ticks)); /* a stream was left open */
     uv_close((uv_handle_t *)&n->prepare, on_closed);
     uv_close((uv_handle_t *)&n->timer, on_closed);

@@ -2,6 +2,7 @@
 /* Private to the files that know libuv. */
 #pragma once
 #include "base/hash.h"
+#include "net/blocking.h"
 #include "net/net.h"
 
 struct net {
@@ -19,6 +20,12 @@ struct net {
 };
 
 void net_linger(struct net *n, int change);
+
+/* A name lookup on its thread. net_free() abandons it, so that the loop can end. */
+struct net_query {
+    struct list node; /* net.queries */
+    struct blocking_call *call;
+};
 
 /* Connections of one address; goes with the last of them. */
 struct net_source {
@@ -67,6 +74,3 @@ void net_tcp_set_deadline(struct net_tcp *c, nsec_t after);
 
 /* net_dial.c */
 void net_dial_cancel(struct net_tcp *c);
-
-/* net_resolve.c: the loop no longer waits for lookups whose requests have all been cancelled. */
-void net_abandon_queries(struct net *n);

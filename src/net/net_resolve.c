@@ -6,14 +6,12 @@
 #include <stdio.h>
 
 #include "base/address.h"
-#include "net/blocking.h"
 #include "net/net_impl.h"
 
 struct name_query {
-    struct list node;     /* net.queries, while `call` runs */
-    struct list requests; /* net_lookup.node */
-    struct blocking_call *call;
-    struct net_soon soon; /* It delivers a numeric address. */
+    struct net_query thread; /* A numeric address has none. */
+    struct list requests;    /* net_lookup.node */
+    struct net_soon soon;    /* It delivers a numeric address. */
     struct addrinfo *all;
     char host[256], port[8];
 };
@@ -65,7 +63,7 @@ static void deliver(struct net_lookup *l, const struct addrinfo *all)
 static void query_done_cb(void *ctx)
 {
     struct name_query *q = ctx;
-    list_del(&q->node);
+    list_del(&q->thread.node);
     while (!list_empty(&q->requests))
         deliver(list_item(q->requests.next, struct net_lookup, node), q->all);
     query_free(q);
@@ -80,22 +78,22 @@ static struct name_query *query_find_or_start(struct net *n, struct address to)
 {
     static const struct blocking_ops ops = {query_run, query_done_cb, query_free};
     list_for_each (it, &n->queries) {
-        struct name_query *q = list_item(it, struct name_query, node);
+        struct name_query *q = list_item(it, struct name_query, thread.node);
         if (str_eqz(to.host, q->host) && str_eqz(to.port, q->port))
             return q;
     }
     struct name_query *q = calloc(1, sizeof(*q));
     if (!q)
         return NULL;
-    list_init(&q->node);
+    list_init(&q->thread.node);
     list_init(&q->requests);
     snprintf(q->host, sizeof(q->host), STR_FMT, STR_ARG(to.host));
     snprintf(q->port, sizeof(q->port), STR_FMT, STR_ARG(to.port));
     if (query_addresses(q, AI_NUMERICHOST | AI_NUMERICSERV)) {
         q->soon.run = numeric_cb;
         net_later(n, &q->soon, 0);
-    } else if ((q->call = blocking_call_start(n->loop, &ops, q))) {
-        list_add_tail(&n->queries, &q->node);
+    } else if ((q->thread.call = blocking_call_start(n->loop, &ops, q))) {
+        list_add_tail(&n->queries, &q->thread.node);
     } else {
         free(q);
         return NULL;
@@ -125,19 +123,11 @@ void net_resolve_cancel(struct net_lookup *l)
     if (l->is_delivering)
         return;
     list_del(&l->node);
-    if (!l->query->call) {
+    if (!l->query->thread.call) {
         net_soon_cancel(&l->query->soon);
         query_free(l->query);
     }
     free(l);
-}
-
-void net_abandon_queries(struct net *n)
-{
-    list_for_each_safe (it, &n->queries) {
-        list_del(it);
-        blocking_call_abandon(list_item(it, struct name_query, node)->call);
-    }
 }
 
 const char *net_with_port(struct arena *a, const char *address, unsigned port)
