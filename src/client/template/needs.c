@@ -10,7 +10,7 @@
 /* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
 /* The variables count for all tasks of a group, because the checks of each are rebuilt whenever
  * one of them starts. */
-enum { ENV_BYTES_MAX = 2 << 20, GROUP_VARIABLES_MAX = 200000 };
+enum { GROUP_VARIABLES_MAX = 200000 };
 
 /* ---- keys ---- */
 
@@ -190,9 +190,9 @@ int templates_check_refused_keys(struct task_templates *tt, struct err *err)
 static int take_env(struct one_template *o, const struct render_file *f, struct err *err)
 {
     const size_t others = o->all->env_bytes - o->env_bytes;
-    if (others + f->output.n > ENV_BYTES_MAX)
+    if (others + f->output.n > RENDER_ENV_MAX)
         return err_set(err, -E2BIG, "the task's env templates are too large (the limit is %d MiB)",
-                       ENV_BYTES_MAX >> 20);
+                       RENDER_ENV_MAX >> 20);
     struct arena *a = arena_new(f->output.n);
     struct smap m = {0};
     int r = a ? env_file_parse(a, f->output, &m, err) : -ENOMEM;
