@@ -552,6 +552,69 @@ SURVIVORS = {
     "an allocation is torn down only after its end is on disk",
 }
 
+TASKS = [
+    (
+        "what was leased under a replaced token is read again",
+        "src/client/template/source_vault.c",
+        "    if (ends_with_old_token(s)) {",
+        "    if (false) {",
+    ),
+    (
+        "a task hears of a new token together with its leases",
+        "src/client/task/task_notify.c",
+        " && !steps_are_refreshing(&tr->steps)",
+        "",
+    ),
+    (
+        "a new agent renders before it announces a token",
+        "src/client/template/step.c",
+        " || !is_rendered(tt)))",
+        "))",
+    ),
+    (
+        "Vault is asked whether it has revoked a lease",
+        "src/client/template/source_vault.c",
+        ".is_verifiable = is_leased}",
+        ".is_verifiable = false}",
+    ),
+    (
+        "a lease outlives the agent",
+        "src/client/template/source_vault.c",
+        "memory_file_write(&s->tr->home->dir, s->file_name, &held_schema, s->held);",
+        "",
+    ),
+    (
+        "a task that follows services keeps its own while it restarts",
+        "src/client/service/alloc_services.c",
+        "if (tr && tr->keeps_services)",
+        "if (false)",
+    ),
+    (
+        "an instance that restarts on purpose stays in templates",
+        "src/client/template/nomad_query.c",
+        " streq(s->phase, REGISTRATION_RESTARTING) ||",
+        "",
+    ),
+    (
+        "checks count while Consul is away",
+        "src/client/check/checks.c",
+        "if (!check_counts(c) || c->subject.is_paused)",
+        "if (c->in_consul && !consul_is_there(c->of->all->consul))",
+    ),
+    (
+        "what Consul has lost is registered again",
+        "src/consul/keep.c",
+        "if (!s->is_registered)",
+        "if (false)",
+    ),
+    (
+        "the end of an outage is reported",
+        "src/client/task/credential.c",
+        "task_outage_set(c->tr, c->kind->outage, NULL);",
+        "",
+    ),
+]
+
 
 @dataclasses.dataclass(frozen=True)
 class Mutant:
@@ -579,6 +642,7 @@ MUTANTS = [
         ("server_sim", "--no-kills --check-streams", SERVER_STREAMS),
         ("server_updates", "", UPDATES),
         ("server_updates", "--actions 3", UPDATES_LONG),
+        ("tasks_sim", "--hours 12", TASKS),
     )
     for change in changes
 ]

@@ -16,6 +16,7 @@ PROGRAMS = {
     "server_anything": "tests/sim/server/server_anything",
     "server_sim": "tests/sim/server/server_sim",
     "server_updates": "tests/sim/server/server_updates",
+    "tasks_sim": "tests/sim/tasks/tasks_sim",
 }
 
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
@@ -31,6 +32,7 @@ SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("server_sim", "sanitized", ("--no-kills",), 40, 4),
     ("server_anything", "sanitized", (), 40, 5),
     ("server_updates", "release", ("--actions", "3"), 1, 23),
+    ("tasks_sim", "release", (), 3, 12),
 )
 
 

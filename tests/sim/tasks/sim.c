@@ -160,13 +160,14 @@ static void dump_tasks(void)
     }
 }
 
-static void choose_lifetimes(void)
+static void choose_parameters(void)
 {
     for (size_t i = 0; i < CONSUL_TOKEN; i++) {
         scene.life[i] = (nsec_t)(10 + decide("life", 80)) * NSEC_MIN;
         scene.max_life[i] = scene.life[i] + (nsec_t)decide("renewals", 240) * NSEC_MIN;
     }
     scene.tokens_are_renewable = decide("renewable tokens", 4);
+    scene.template_wait = decide("template wait", 4) ? 0 : 5 * NSEC_SEC;
 }
 
 static void begin(struct seed seed, struct identity *vault_identity)
@@ -180,7 +181,7 @@ static void begin(struct seed seed, struct identity *vault_identity)
     scene.w.v.choices = random_stream_named(seed.scenario, "scenario", 0);
     scene.w.v.env.propose = scene.w.propose; /* Nobody spoils plans. */
     box_set_outside(&scene.w.v.env);
-    choose_lifetimes();
+    choose_parameters();
     vault_identity->ttl = scene.life[IDENTITY];
     world_lead(&scene.w);
     for (unsigned i = 0; i < MACHINES; i++) {

@@ -139,6 +139,7 @@ struct scene {
     struct random_stream delays;
     nsec_t life[TYPES], max_life[TYPES];
     bool tokens_are_renewable;
+    nsec_t template_wait;
     uint64_t word; /* The value of the key "word" in Consul, and its index. */
     /* The last outage lasts or has ended then. */
     nsec_t trouble_until;
