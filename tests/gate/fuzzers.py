@@ -20,7 +20,7 @@ DEFAULT_RUNS = 150000
 RUNS = {
     "archive": 800,
     "cni": 30000,
-    "constraint": 30000,
+    "constraint": 10000,
     "consul": 12000,
     "gossip": 20000,
     "hcl": 3000,

@@ -20,6 +20,7 @@ from sim import seeds
 CLUSTER_WORKERS = min(2 * CPUS, 8)
 # These files take longest. They start first, so that no worker is left alone with one at the end.
 LONG_FILES = [
+    "test_drain.py",
     "test_disconnect.py",
     "test_gossip.py",
     "test_remote.py",
@@ -94,7 +95,7 @@ class Layers:
             by_file = {Path(program.argv[0]).name: program for program in programs}
             names = pick("sim", [n.replace("-", "_") for n in names], [*seeds.PROGRAMS, *by_file])
             run_programs("sim", [by_file[n] for n in names if n in by_file], build, self.results)
-            rows = [row for row in seeds.load() if Path(row.program).name in names]
+            rows = [row for row in seeds.for_gate() if Path(row.program).name in names]
             simulations.run_rows(rows, self.builds, self.results)
 
     def fuzz(self, names: list[str]) -> None:
@@ -160,7 +161,7 @@ class Layers:
         for suite in ("unit", "sim"):
             programs = [p for p in self.programs(suite, build) if any(map(affected, p.argv))]
             run_programs(suite, programs, build, self.results)
-        rows = quick.shorten(seeds.load(), selection.outputs)
+        rows = quick.shorten(seeds.for_gate(), selection.outputs)
         simulations.run_rows(rows, self.builds, self.results)
         names = [n for n in fuzzers.all_names() if affected(build / f"tests/fuzz/fuzz_{n}")]
         fuzzers.run_fuzzers(names, build, fuzzers.Effort(scale=0), self.results)

@@ -20,7 +20,6 @@ import seeds
 from mutant_rules import MUTANTS, SURVIVORS, Mutant
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-REASON_PREFIX = "mutant: "
 VERIFY_TIMEOUT_S = 600  # A mutant may loop for ever. One seed takes seconds at most.
 
 
@@ -95,7 +94,7 @@ def first_failure(
 
 
 def verify(mutant: Mutant, build: pathlib.Path, rows: list[seeds.Row]) -> str:
-    reason = REASON_PREFIX + mutant.rule
+    reason = seeds.MUTANT_PREFIX + mutant.rule
     listed = [row for row in rows if (row.program, row.reason) == (mutant.program, reason)]
     if len(listed) != 1:
         raise MutantError(f"seeds.txt has {len(listed)} lines for this mutant instead of one")
@@ -122,13 +121,13 @@ def search(mutant: Mutant, build: pathlib.Path, first: int, count: int) -> str:
         raise MutantError(f"seed {seed} fails without the mutant, too")
     print(f"seed {seed}: {harm}", file=sys.stderr)
     fields = " ".join([str(seed), *mutant.flags])
-    return f"{mutant.simulator:<16} release    {fields:<8} # {REASON_PREFIX}{mutant.rule}"
+    return f"{mutant.simulator:<16} release    {fields:<8} # {seeds.MUTANT_PREFIX}{mutant.rule}"
 
 
 def stale_rows(rows: list[seeds.Row]) -> list[str]:
     """Returns the reasons of rows that name a mutant which does not exist or is a survivor."""
-    known = {REASON_PREFIX + mutant.rule for mutant in MUTANTS if mutant.rule not in SURVIVORS}
-    reasons = [row.reason for row in rows if row.reason.startswith(REASON_PREFIX)]
+    known = {seeds.MUTANT_PREFIX + each.rule for each in MUTANTS if each.rule not in SURVIVORS}
+    reasons = [row.reason for row in rows if row.reason.startswith(seeds.MUTANT_PREFIX)]
     return [reason for reason in reasons if reason not in known]
 
 

@@ -7,6 +7,7 @@ import re
 
 SEEDS_FILE = pathlib.Path(__file__).with_name("seeds.txt")
 BUILDS = ("sanitized", "release")
+MUTANT_PREFIX = "mutant: "
 
 # The seeded programs by name, with their paths below a build directory.
 PROGRAMS = {
@@ -90,6 +91,11 @@ def load(path: pathlib.Path = SEEDS_FILE) -> list[Row]:
         except ValueError as error:
             raise SeedsError(f"{path}:{number}: {error}") from None
     return rows
+
+
+def for_gate() -> list[Row]:
+    """Leaves out the seeds of mutants, which mutants.py runs with and without the mutation."""
+    return [row for row in load() if not row.reason.startswith(MUTANT_PREFIX)]
 
 
 def fresh(first_seed: int) -> list[Row]:
