@@ -22,5 +22,6 @@ client_sources += files(
   'sources.c',
   'spawn.c',
   'step.c',
+  'stored_marks.c',
   'turn.c',
 )

@@ -231,6 +231,7 @@ void one_template_take_result(struct one_template *o, const struct render_file *
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;
     if (r == 0 && f->marks.output) {
+        o->all->has_new_marks |= one_template_told(o).output && f->marks.output != o->marks.output;
         o->marks = f->marks;
         drop_unread_keys(o, f);
     }

@@ -67,6 +67,7 @@ struct task_templates {
     nsec_t report_at;       /* A wait or a failing key is reported then; 0 while there is none. */
     nsec_t tell_failure_at; /* Until then a failed rendering causes no further event. */
     bool has_new_env;       /* A template's `env` differs from what the task has been given. */
+    bool has_new_marks;     /* A file that a process has known has been replaced. */
     bool has_reported_wait; /* The outage ends with the wait, and needs no event for that. */
     bool first;             /* The scripts with run_on_first_render have yet to run. */
 };
@@ -104,6 +105,12 @@ void one_template_rest(struct one_template *o); /* its keys are watched no more 
 int templates_publish_env(struct task_templates *tt);
 /* Takes over the variables that an earlier agent has given to the running task. */
 void templates_restore_env(struct task_templates *tt);
+
+/* stored_marks.c */
+/* Keeps for the next agent which files are in place, if one has been replaced. */
+void templates_store_marks(struct task_templates *tt);
+/* Sets the marks of the files that are as the running task knows them. The others stay unknown. */
+void templates_restore_marks(struct task_templates *tt);
 
 /* report.c */
 /* Reports what a start waits for, or why a running task's files are not up to date. Returns the

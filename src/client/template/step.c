@@ -87,6 +87,7 @@ static void rendered_cb(struct task_templates *tt, int r, const char *why, bool 
         return;
     }
     tt->failures = 0;
+    templates_store_marks(tt);
     for (size_t i = 0; tt->state == TEMPLATES_AWAITED && i < tt->n; i++) {
         cleanup_free char *error = take_ptr(tt->items[i].error);
         if (error) {
@@ -305,11 +306,11 @@ static bool is_refreshing(void *of)
 static void adopt(struct task_templates *tt)
 {
     templates_restore_env(tt);
+    templates_restore_marks(tt);
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         const struct template *t = one_template_job(o);
-        o->marks = one_template_told(o);
-        if (!t->once || (t->envvars && !o->arena))
+        if (!t->once || !o->marks.output || (t->envvars && !o->arena))
             o->first_news = o->last_news = now_mono();
     }
 }

@@ -137,12 +137,41 @@ static void doubled(struct box *b, const struct unit_name_parts *task)
     world_fail(&scene.w, "%.8s runs twice", UUID_Z(&task->alloc));
 }
 
+static void restart_cb(void *ctx)
+{
+    struct machine *m = ctx;
+    m->crash = NULL;
+    machine_start_agent(m);
+}
+
+static void crash_cb(void *ctx)
+{
+    struct machine *m = ctx;
+    m->crash = NULL;
+    machine_kill_agent(m);
+    m->crash = scene_later(500 * NSEC_MSEC, restart_cb, m);
+}
+
+static void asked(struct box *b)
+{
+    struct machine *m = container_of(b, struct machine, box);
+    if (scene.agents_crash && !m->crash && random_stream_below(&scene.delays, 30) == 0)
+        m->crash = scene_later(box_moment(b) * (nsec_t)box_roll(b, 20), crash_cb, m);
+}
+
+static void cancel_crash(struct machine *m)
+{
+    if (m->crash)
+        scene.w.v.env.cancel(&scene.w.v.env, take_ptr(m->crash));
+}
+
 void machine_init(struct machine *m, unsigned number, uint64_t seed)
 {
     static const struct box_ops ops = {.life = process_start,
                                        .stopping = process_stop,
                                        .signalled = process_signal,
                                        .doubled = doubled,
+                                       .asked = asked,
                                        .send = send_call,
                                        .describe = describe};
     struct host *h = &scene.w.hosts[number];
@@ -178,6 +207,7 @@ void machine_start_agent(struct machine *m)
                .inode_usage_threshold = 101,
                .parallel_destroys = 2}};
     struct err err = {0};
+    cancel_crash(m);
     box_enter(&m->box);
     if (client_create(NULL, world_table(), &config, &m->c, &err) < 0 ||
         client_start(m->c, &err) < 0)
@@ -188,7 +218,10 @@ void machine_kill_agent(struct machine *m)
 {
     box_enter(&m->box);
     m->c = client_free(m->c);
-    m->died_at = scene_now();
+    cancel_crash(m);
+    if (vec_push(&scene.deaths, scene_now()) < 0)
+        abort();
+    log_info("sim", "the agent of machine %u dies", m->box.host->number);
     box_agent_died(&m->box);
 }
 

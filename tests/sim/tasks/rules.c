@@ -30,6 +30,16 @@ static bool is_settled(void)
     return scene_now() - MAX(scene.trouble_until, scene.changes_until) > SETTLING;
 }
 
+/* An agent that dies right after an action may not have recorded it, and the next one repeats it.
+ */
+static bool agent_died_after(nsec_t action)
+{
+    for (size_t i = scene.deaths.n; i-- > 0 && scene.deaths.items[i] >= action;)
+        if (scene.deaths.items[i] - action < NSEC_SEC)
+            return true;
+    return false;
+}
+
 static bool should_run(const struct snap *snap, const struct uuid *alloc)
 {
     const struct allocation *a = state_get_alloc(snap, alloc);
@@ -57,19 +67,14 @@ void rule_credentials_are_valid(const struct process *p)
     check_credentials_in(p, p->env.p);
 }
 
-/* A response that is lost with a dying agent leaves a credential that nobody has. A task has
- * several identities, so they cannot be compared in this way. */
+/* A task has several identities, so they cannot be compared in this way. */
 void rule_replacement_is_due(const struct issued *c)
 {
     const struct issued *old = c->earlier;
     nsec_t end;
     if (!old || c->type == IDENTITY || old->parent != c->parent || is_recovering() ||
-        old->since < scene.trouble_until + RECOVERY)
+        old->since < scene.trouble_until + RECOVERY || agent_died_after(old->since))
         return;
-    for (size_t i = 0; i < MACHINES; i++)
-        if (scene.machines[i].died_at >= old->since &&
-            scene.machines[i].died_at - old->since < NSEC_SEC)
-            return;
     ledger_end(old, &end);
     if (end - scene_now() > MAX(scene.life[c->type] * 2 / 3, 0))
         world_fail(&scene.w, "%.8s replaces a credential that is not due: %s", UUID_Z(&c->owner),
@@ -86,16 +91,6 @@ static const struct issued *find_type(const char *text, enum credential_type typ
     return c;
 }
 
-/* An agent that dies right after a notification has not recorded it. */
-static bool may_repeat_notice(const struct process *p)
-{
-    const nsec_t last = MAX(p->notified_at, p->started_at);
-    for (size_t i = 0; i < MACHINES; i++)
-        if (scene.machines[i].died_at >= last && scene.machines[i].died_at - last < NSEC_SEC)
-            return true;
-    return false;
-}
-
 /* The new value of a `secret` block is in no file, so a newer lease must count as a reason. */
 void rule_notice_has_reason(const struct process *p, struct str files, const char *notice)
 {
@@ -103,7 +98,8 @@ void rule_notice_has_reason(const struct process *p, struct str files, const cha
     const struct issued *token = find_type(files.p, VAULT_TOKEN);
     const struct issued *lease = find_type(files.p, DB_LEASE);
     const struct issued *in_env = find_type(p->env.p, DB_LEASE);
-    if (!should_run(snap, &p->alloc) || may_repeat_notice(p) || (in_env && in_env->is_replaced))
+    if (!should_run(snap, &p->alloc) || agent_died_after(MAX(p->notified_at, p->started_at)) ||
+        (in_env && in_env->is_replaced))
         return;
     if (str_eq(files, buf_str(&p->files)) && !p->early_changes && !is_recovering())
         fail_process(p, "is notified although nothing has changed", notice);
@@ -120,8 +116,9 @@ void rule_service_may_go(const struct machine *m, const char *id)
     cleanup_snap struct snap *snap = state_pin(scene.w.v.state);
     const struct process *p = process_named(m, id);
     /* The request for a task's service races with the stop and with the next start. */
-    const bool is_restarted = p && !streq(p->job, "web") &&
-                              (process_has_news(m, p) || scene_now() - p->started_at < NSEC_MIN);
+    const bool is_restarted =
+        p && !streq(p->job, "web") &&
+        (process_has_news(m, p) || p->early_changes || scene_now() - p->started_at < NSEC_MIN);
     if (p && p->is_running && should_run(snap, &p->alloc) && !is_restarted)
         fail_process(p, "loses its service while it runs", id);
 }

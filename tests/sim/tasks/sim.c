@@ -126,6 +126,7 @@ static void run_episode(void)
 {
     static const nsec_t lengths[] = {10 * NSEC_SEC, 2 * NSEC_MIN, 20 * NSEC_MIN, 2 * NSEC_HOUR};
     const nsec_t length = lengths[decide("length", ARRAY_LEN(lengths))];
+    scene.agents_crash = decide("crashes", 3) == 0;
     for (uint64_t n = 1 + decide("outages", 3); n > 0; n--) {
         begin_outage();
         if (decide("with a change", 2))
@@ -138,6 +139,7 @@ static void run_episode(void)
         change_something();
     }
     pass(30 * NSEC_MIN + decide_time("calm", NSEC_HOUR));
+    scene.agents_crash = false;
     restart_agent(&scene.machines[decide("machine", MACHINES)]);
     pass(decide_time("calm", NSEC_HOUR));
 }
@@ -202,6 +204,7 @@ static void end(void)
     for (size_t i = 0; i < MACHINES; i++)
         machine_free(&scene.machines[i]);
     ledger_clear();
+    vec_free(&scene.deaths);
     box_set_outside(NULL);
 }
 

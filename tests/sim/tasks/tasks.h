@@ -92,8 +92,8 @@ struct process {
 
 struct machine {
     struct box box;
-    struct client *c; /* It is NULL while no agent runs. */
-    nsec_t died_at;
+    struct client *c;        /* It is NULL while no agent runs. */
+    struct env_timer *crash; /* It ends the agent, or starts the next one. */
     VEC(struct process *) processes;
     struct map services; /* Those of its Consul agent. */
 };
@@ -139,12 +139,14 @@ struct scene {
     struct random_stream delays;
     nsec_t life[TYPES], max_life[TYPES];
     bool tokens_are_renewable;
+    bool agents_crash; /* They do so at the moments at which they act. */
     nsec_t template_wait;
     uint64_t word; /* The value of the key "word" in Consul, and its index. */
     /* The last outage lasts or has ended then. */
     nsec_t trouble_until;
     /* The same for anything that may change what runs. A short restart of an agent is neither. */
     nsec_t changes_until;
+    VEC(nsec_t) deaths;      /* Those of agents. */
     nsec_t vault_away_since; /* It is 0 unless Vault alone is away. */
     uint64_t issued, starts, signals, faults;
 };

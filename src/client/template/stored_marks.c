@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A file is replaced some time before its task is notified. If the agent ends in between and the
+ * value changes back, the record says that the task knows the right content, and only these marks
+ * show that the file has another one. */
+#include "client/template/parts.h"
+#include "model/table.h"
+
+struct stored_marks {
+    struct ints outputs; /* render_marks.output of each template's file. */
+};
+
+#define S struct stored_marks
+static const struct field marks_fields[] = {F(1, outputs, "Outputs", NULL, FT_INTS, CHG_NONE)};
+static SCHEMA(stored_marks_schema, "StoredMarks", marks_fields);
+#undef S
+
+void templates_store_marks(struct task_templates *tt)
+{
+    cleanup_free int64_t *outputs = tt->has_new_marks ? calloc(tt->n, sizeof(*outputs)) : NULL;
+    if (!outputs)
+        return;
+    for (size_t i = 0; i < tt->n; i++)
+        outputs[i] = (int64_t)tt->items[i].marks.output;
+    task_values_store(tt->tr, "marks", &stored_marks_schema,
+                      &(struct stored_marks){{outputs, tt->n}});
+    tt->has_new_marks = false;
+}
+
+void templates_restore_marks(struct task_templates *tt)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct stored_marks *stored = task_values_load(tt->tr, "marks", &stored_marks_schema, a);
+    for (size_t i = 0; i < tt->n; i++) {
+        const struct render_marks told = one_template_told(&tt->items[i]);
+        if (!stored || stored->outputs.n != tt->n ||
+            (uint64_t)stored->outputs.items[i] == told.output)
+            tt->items[i].marks = told;
+    }
+}
