@@ -7,13 +7,15 @@
 
 struct stored_template {
     struct smap env;
+    int64_t mark; /* During a restart the file is newer than the variables of the process. */
 };
 struct stored_templates {
     struct objs templates;
 };
 
 #define S struct stored_template
-static const struct field template_fields[] = {F(1, env, "Env", NULL, FT_SMAP, CHG_NONE)};
+static const struct field template_fields[] = {F(1, env, "Env", NULL, FT_SMAP, CHG_NONE),
+                                               F(2, mark, "Mark", NULL, FT_INT, CHG_NONE)};
 static SCHEMA(stored_template_schema, "StoredTemplate", template_fields);
 #undef S
 #define S struct stored_templates
@@ -60,7 +62,7 @@ int templates_publish_env(struct task_templates *tt)
             return 0;
         if (!items || objs_add(a, &stored.templates, &items[i]) < 0)
             return -ENOMEM;
-        items[i].env = tt->items[i].env;
+        items[i] = (struct stored_template){tt->items[i].env, (int64_t)tt->items[i].env_mark};
     }
     task_values_store(tt->tr, "env", &stored_templates_schema, &stored);
     int r = merge(tt);
@@ -81,6 +83,7 @@ void templates_restore_env(struct task_templates *tt)
         if (one_template_job(o)->envvars &&
             (!(o->arena = arena_new(0)) || append_copy(o->arena, &from->env, &o->env) < 0))
             return;
+        o->env_mark = (uint64_t)from->mark;
         tt->env_variables += o->env.n;
     }
     tt->has_new_env = merge(tt) < 0;

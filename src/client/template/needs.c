@@ -208,6 +208,7 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     arena_free(o->arena);
     o->arena = a;
     o->env = m;
+    o->env_mark = f->marks.output;
     o->all->env_variables = variables;
     o->all->has_new_env = true;
     o->env_bytes = f->output.n;
@@ -225,8 +226,7 @@ void one_template_take_result(struct one_template *o, const struct render_file *
         r = err_set(&err, -EINVAL, "%s", f->error);
     if (r == 0 && f->missing.n)
         r = want_missing_keys(o, f, &err);
-    if (r == 0 && f->marks.output && one_template_job(o)->envvars &&
-        (!o->arena || f->marks.output != o->marks.output))
+    if (r == 0 && f->marks.output && one_template_job(o)->envvars && f->marks.output != o->env_mark)
         r = take_env(o, f, &err);
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;

@@ -36,6 +36,7 @@ struct one_template {
     struct arena *arena; /* has: */
     struct smap env;     /* with `env = true` */
     size_t env_bytes;    /* The size of the file that `env` was read from. */
+    uint64_t env_mark;   /* The render_marks.output of that file. */
     char *error;         /* why the last rendering came to nothing; NULL: it did not */
 };
 

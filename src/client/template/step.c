@@ -310,7 +310,7 @@ static void adopt(struct task_templates *tt)
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         const struct template *t = one_template_job(o);
-        if (!t->once || !o->marks.output || (t->envvars && !o->arena))
+        if (!t->once || !o->marks.output || (t->envvars && o->env_mark != o->marks.output))
             o->first_news = o->last_news = now_mono();
     }
 }

@@ -221,7 +221,8 @@ void machine_kill_agent(struct machine *m)
     cancel_crash(m);
     if (vec_push(&scene.deaths, scene_now()) < 0)
         abort();
-    log_info("sim", "the agent of machine %u dies", m->box.host->number);
+    log_info("sim", "%.3f: the agent of machine %u dies", (double)(scene_now() - START) / NSEC_SEC,
+             m->box.host->number);
     box_agent_died(&m->box);
 }
 

@@ -8,7 +8,6 @@
 #include "tests/sim/seed_range.h"
 #include "tests/sim/tasks/tasks.h"
 
-#define START (INT64_C(1700000000) * NSEC_SEC)
 #define CHECK_INTERVAL (30 * NSEC_SEC)
 
 struct scene scene;

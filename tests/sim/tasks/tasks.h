@@ -8,6 +8,8 @@
 #include "tests/sim/host/box.h"
 #include "tests/sim/server/world.h"
 
+#define START (INT64_C(1700000000) * NSEC_SEC)
+
 enum { MACHINES = 2, JOBS = 6, COUNT = 2 };
 
 /* ---- ledger.c: all credentials that have been issued ---- */
