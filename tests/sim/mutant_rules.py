@@ -554,6 +554,18 @@ SURVIVORS = {
 
 TASKS = [
     (
+        "a new agent rewrites a file that was ahead of its task",
+        "src/client/template/step.c",
+        "    templates_store_marks(tt);\n",
+        "",
+    ),
+    (
+        "a new agent does not take the old process's variables for those of the file",
+        "src/client/template/env_values.c",
+        "o->env_mark = (uint64_t)from->mark;",
+        "o->env_mark = o->all->tr->told.items[2 * i + 1];",
+    ),
+    (
         "what was leased under a replaced token is read again",
         "src/client/template/source_vault.c",
         "    if (ends_with_old_token(s)) {",
