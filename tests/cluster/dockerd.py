@@ -35,7 +35,8 @@ exec runc "$@"
 # A root file system of one program.
 IMAGE = """
 set -e
-mkdir -p /tmp/root/bin /tmp/root/tmp
+mkdir -p /tmp/root/bin /tmp/root/tmp /tmp/root/etc
+echo nobody:x:65534:65534::/:/bin/sh >/tmp/root/etc/passwd
 cp /bin/busybox /tmp/root/bin/
 for name in $(/bin/busybox --list | grep -vx busybox); do ln -sf busybox /tmp/root/bin/$name; done
 tar -C /tmp/root -cf /tmp/root.tar .

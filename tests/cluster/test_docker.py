@@ -91,6 +91,17 @@ def test_secrets_are_in_memory(agent):
     purge(agent, "shown")
 
 
+@pytest.mark.parametrize(
+    "user, wanted", [("nobody", "65534 600"), ("1234:56", "1234 600"), ("", "0 644")]
+)
+def test_a_token_belongs_to_the_containers_user_if_its_id_is_known(agent, user, wanted):
+    script = "cd /secrets; cat nomad_token >/dev/null && stat -c '%u %a' nomad_token; " + SLEEP
+    more = f'user = "{user}"\n identity {{\n file = true\n}}'
+    alloc = run(agent, "owner", script, in_task=more)
+    assert wait_until(lambda: output(agent, alloc), what="its output") == wanted + "\n"
+    purge(agent, "owner")
+
+
 def test_secrets_of_each_task_are_in_memory(agent):
     """Without a mount for each on the host; files there can be volumes."""
     script = "stat -f -c %T /secrets; echo one >/secrets/key; cat /etc/app/key; exec sleep 100000"

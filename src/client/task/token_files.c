@@ -35,14 +35,26 @@ int token_write(const struct task_home *h, const char *task, const struct identi
     return r < 0 ? err_wrap(err, r, "cannot write the token of identity \"%s\"", i->name) : 0;
 }
 
+/* An image has its own user database, so the host knows the ID behind "USER[:GROUP]" only if it is
+ * a number or has a conventional value. */
+static bool container_uid(const char *user, uid_t *ret)
+{
+    const struct str name = str_n(nonull(user), strcspn(nonull(user), ":"));
+    uint64_t uid = str_eqz(name, "nobody") ? 65534 : 0;
+    if (!uid && !str_eqz(name, "root") && (parse_u64(name, &uid) < 0 || uid >= UINT32_MAX))
+        return false;
+    *ret = (uid_t)uid;
+    return true;
+}
+
 int token_write_identity(struct task_runner *tr, const struct identity *i, const char *jwt,
                          struct err *err)
 {
     struct user_ids user = {0};
     int r = task_runner_user_ids(tr, &user, err);
-    return r < 0 ? r
-                 : token_write(tr->home, tr->task->name, i, jwt, &user,
-                               driver_find(tr->task->driver)->own_image, err);
+    const bool for_all =
+        driver_find(tr->task->driver)->own_image && !container_uid(tr->task->user, &user.uid);
+    return r < 0 ? r : token_write(tr->home, tr->task->name, i, jwt, &user, for_all, err);
 }
 
 int token_write_secret(struct task_runner *tr, const char *whose, const char *path,
