@@ -216,6 +216,27 @@ def events(agent, alloc, kind=None, task="t"):
     return [event for event in found if kind in (None, event["Type"])]
 
 
+def said(agent, alloc, text, task="t"):
+    """Returns the messages of the task's events that contain the text."""
+    messages = [event["DisplayMessage"] for event in events(agent, alloc, task=task)]
+    return [message for message in messages if text in message]
+
+
+def outages(agent, name):
+    """Returns the table "Outages" of `job status`, or an empty string."""
+    shown = agent.cli("job", "status", name).stdout
+    return shown.partition("\nOutages\n")[2].partition("\n\n")[0]
+
+
+def metric(agent, name, **labels):
+    """Returns the value of a gauge or the sum of a counter, or None if the agent has neither."""
+    found = agent.get("/v1/metrics")
+    for one in found["Gauges"] + found["Counters"]:
+        if one["Name"] == name and labels.items() <= one["Labels"].items():
+            return one.get("Value", one.get("Sum"))
+    return None
+
+
 def exits(agent, alloc, task="t"):
     """(exit code, signal) of every end of the task that was reported."""
     return [

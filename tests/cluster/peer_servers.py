@@ -77,31 +77,57 @@ def retry_during_startup(attempt: Callable[[], Any]) -> Any:
 
 
 def make_certificate(host: Host, prefix: str) -> None:
-    """Writes a self-signed certificate to PREFIX.crt and its key to PREFIX.key."""
+    """Writes a self-signed certificate for 127.0.0.1 to PREFIX.crt and its key to PREFIX.key."""
     key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
     files = ["-out", f"{prefix}.crt", "-keyout", f"{prefix}.key"]
-    host.run("openssl", "req", "-x509", "-subj", "/CN=peer", *key, *files)
+    names = ["-subj", f"/CN={os.path.basename(prefix)}", "-addext", "subjectAltName=IP:127.0.0.1"]
+    host.run("mkdir", "-p", os.path.dirname(prefix))
+    host.run("openssl", "req", "-x509", *names, *key, *files)
 
 
 class Vault:
-    ADDRESS = "http://127.0.0.1:8200"
-    CONFIG = {
-        "storage": {"inmem": {}},
-        "listener": {"tcp": {"address": "127.0.0.1:8200", "tls_disable": True}},
-        "disable_mlock": True,
-        "log_level": "warn",
-    }
+    """A server that listens on `port`, and with TLS on the next port. With `is_ha`, the servers of a
+    host form a cluster whose storage is the host's Consul, and a standby redirects requests."""
 
-    def __init__(self, host: Host) -> None:
+    CERTIFICATE = "/etc/peers/vault.crt"
+
+    def __init__(self, host: Host, port: int = 8200, is_ha: bool = False) -> None:
         self.host = host
+        self.storage = {"consul": {"disable_registration": "true"}} if is_ha else {"inmem": {}}
+        self.port = port
+        self.address = f"http://127.0.0.1:{port}"
         self.program = provide(host, "vault")
         self.root_token = self.unseal_key = ""
 
+    def start_sealed(self) -> None:
+        tls = {"tls_cert_file": self.CERTIFICATE, "tls_key_file": "/etc/peers/vault.key"}
+        config = {
+            "storage": self.storage,
+            "listener": [
+                {"tcp": {"address": f"127.0.0.1:{self.port}", "tls_disable": True}},
+                {"tcp": {"address": f"127.0.0.1:{self.port + 1}"} | tls},
+            ],
+            "api_addr": self.address,
+            "disable_clustering": True,
+            "disable_mlock": True,
+            "log_level": "warn",
+        }
+        path = f"/etc/peers/vault-{self.port}.json"
+        self.host.write(path, json.dumps(config))
+        self.host.start_unit(f"vault-{self.port}", self.program, "server", f"-config={path}")
+        retry_during_startup(lambda: self.call("GET", "sys/seal-status"))
+
+    def add_server(self, port: int) -> "Vault":
+        """Starts another server of this cluster, which becomes a standby when it is unsealed."""
+        other = Vault(self.host, port, is_ha=True)
+        other.root_token, other.unseal_key = self.root_token, self.unseal_key
+        other.start_sealed()
+        return other
+
     def start(self) -> "Vault":
         """Returns when Vault is initialized and unsealed."""
-        self.host.write("/etc/peers/vault.json", json.dumps(self.CONFIG))
-        self.host.start_unit("vault", self.program, "server", "-config=/etc/peers/vault.json")
-        retry_during_startup(lambda: self.call("GET", "sys/seal-status"))
+        make_certificate(self.host, "/etc/peers/vault")
+        self.start_sealed()
         keys = self.call("PUT", "sys/init", {"secret_shares": 1, "secret_threshold": 1})
         self.root_token, self.unseal_key = keys["root_token"], keys["keys"][0]
         self.unseal()
@@ -114,7 +140,8 @@ class Vault:
     def request(self, method: str, path: str, body: Any = None) -> tuple[int, Any]:
         """Sends a request with the root token; returns the status and the decoded body."""
         headers = {"X-Vault-Token": self.root_token}
-        status, _, reply = self.host.http(method, f"/v1/{path}", body, port=8200, headers=headers)
+        path = f"/v1/{path}"
+        status, _, reply = self.host.http(method, path, body, port=self.port, headers=headers)
         return status, reply
 
     def call(self, method: str, path: str, body: Any = None) -> Any:
@@ -125,16 +152,17 @@ class Vault:
 
     def shell(self, script: str, check: bool = True) -> subprocess.CompletedProcess[str]:
         """Runs shell commands in which `vault` addresses this server with the root token."""
-        env = [f"VAULT_ADDR={self.ADDRESS}", f"VAULT_TOKEN={self.root_token}"]
+        env = [f"VAULT_ADDR={self.address}", f"VAULT_TOKEN={self.root_token}"]
         env += [f"PATH={HOST_BIN}:/usr/bin:/bin"]
         return self.host.run("env", *env, "sh", "-ec", script, check=check)
 
     def seal(self) -> None:
         self.call("PUT", "sys/seal")
 
-    def unseal(self) -> None:
+    def unseal(self, standby: bool = False) -> None:
         self.call("PUT", "sys/unseal", {"key": self.unseal_key})
-        retry_during_startup(lambda: self.call("GET", "sys/health"))
+        path = "sys/health?standbyok=true" if standby else "sys/health"
+        retry_during_startup(lambda: self.call("GET", path))
 
     def lookup_token(self, token: str) -> Any:
         """Returns the token's properties, or None if it has expired or was revoked."""

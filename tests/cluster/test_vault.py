@@ -1,13 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tokens and secrets of a real Vault, set up with the commands of the manual."""
 
+import base64
 import glob
+import json
 
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, alloc_path, blocks_of, events, job, purge, ready, restart_hard
-from peer_servers import Vault
+from jobs import (
+    CONFIG,
+    alloc_path,
+    blocks_of,
+    events,
+    job,
+    metric,
+    outages,
+    purge,
+    ready,
+    restart_hard,
+    said,
+)
+from peer_servers import Consul, Vault, make_certificate
 
 AGENT_URL = "http://127.0.0.1:4646"
 ISSUER = CONFIG.replace("server {", f'server {{\n  oidc_issuer = "{AGENT_URL}"', 1)
@@ -17,6 +31,21 @@ vault {
   address          = "http://127.0.0.1:8200"
   create_from_role = "plain"
 }
+vault {
+  name    = "public"
+  enabled = true
+  address = "https://127.0.0.1:8201"
+}
+vault {
+  name    = "pinned"
+  enabled = true
+  address = "https://127.0.0.1:8201"
+  ca_file = "/etc/peers/other.crt"
+}
+"""
+TRUST = f"""
+cat {Vault.CERTIFICATE} >>/etc/ssl/certs/ca-certificates.crt
+cp {Vault.CERTIFICATE} /etc/ssl/certs/$(openssl x509 -hash -noout -in {Vault.CERTIFICATE}).0
 """
 # Counts its starts and signals, and keeps what its environment was.
 SCRIPT = """
@@ -44,12 +73,16 @@ def role(vault, name, **more):
 
 @pytest.fixture(scope="module")
 def vault(host):
-    return Vault(host).start()
+    server = Vault(host, is_ha=True)
+    Consul(host).start()
+    return server.start()
 
 
 @pytest.fixture(scope="module")
 def agent(host, vault):
     need_binary()
+    host.run("sh", "-ec", TRUST)
+    make_certificate(host, "/etc/peers/other")
     agent = ready(Agent(host, args=[], config=ISSUER + VAULT).start())
     wait_until(lambda: agent.get("/.well-known/jwks.json")["keys"], what="a signing key")
     commands = manual_block("templates.md", "Vault and OpenBao", "vault auth enable")
@@ -140,6 +173,61 @@ def test_a_task_has_a_token_as_long_as_its_allocation_runs(agent, vault):
     purge(agent, "lasting")
 
 
+def test_ca_file_replaces_the_authorities_of_the_system(agent):
+    """The system trusts Vault's certificate, and the file of the cluster "pinned" does not."""
+    (node,) = agent.get("/v1/nodes")
+
+    def attributes():
+        return agent.get(f"/v1/node/{node['ID']}")["Attributes"]
+
+    wait_until(lambda: "vault.public.version" in attributes(), what="the trusted Vault")
+    assert "vault.pinned.version" not in attributes()
+    wait_until(lambda: metric(agent, "nomad.client.vault.up", cluster="pinned") == 0, what="down")
+    assert 'Vault "pinned" is unavailable: SSL certificate' in agent.host.journal("nomad")
+
+
+READS = """
+vault {
+  role = "%s"
+}
+template {
+  destination = "local/value"
+  splay       = "0s"
+  data        = <<EOT
+{{ with %s }}{{ %s }}{{ end }}
+EOT
+}
+"""
+LATE_WORD = "(secret .path.Value).Data.data.word"
+SHORT_IDENTITY = 'identity {\n name = "x"\n aud = ["a"]\n ttl = "10s"\n env = true\n}'
+
+
+@pytest.fixture(scope="module")
+def slow(agent, vault, database):
+    """Starts the jobs of several tests that mostly wait, so that they wait at the same time."""
+    role(vault, "periodic", token_period=12)
+    role(vault, "batch", token_type="batch", token_ttl=15)
+    statements = ["SELECT pg_sleep(6)", CREATE_USER]
+    body = {"db_name": "postgres", "creation_statements": statements, "default_ttl": "1h"}
+    vault.call("POST", "database/roles/slow", body)
+    vault.call("POST", "pki/roles/brief", {"allow_any_name": True, "key_type": "ec", "ttl": 9})
+    vault.call("POST", "kv/data/word", {"data": {"word": "one"}})
+    blocks = {
+        "late": READS % ("periodic", 'nomadVar "nomad/jobs/late"', LATE_WORD) + SHORT_IDENTITY,
+        "batch": READS % ("batch", 'secret "kv/word"', ".Data.data.word"),
+        "slow": READS % ("plain", 'secret "database/creds/slow"', ".Data.username"),
+        "denied": READS % ("plain", 'pkiCert "pki/issue/brief" "common_name=a.example"', ".Cert"),
+    }
+    for name, text in blocks.items():
+        agent.run_job(job(name, SCRIPT, in_task=text))
+    allocs = {name: wait_until(lambda: agent.allocs(name), what=name)[0] for name in blocks}
+    tokens = {name: token_of(agent, alloc) for name, alloc in allocs.items()}
+    agent.wait_allocs("denied")
+    vault.call("DELETE", "pki/roles/brief")
+    return {name: (allocs[name], tokens[name]) for name in blocks}
+
+
+@pytest.mark.usefixtures("slow")
 def test_a_token_is_renewed_and_a_new_one_is_told_of(agent, vault):
     """Both change modes run side by side, because most of the time is spent waiting."""
     ttl = 15  # A renewal is due after two thirds of it, so a busy machine may be 5 s late.
@@ -171,12 +259,54 @@ def test_a_token_is_renewed_and_a_new_one_is_told_of(agent, vault):
     purge(agent, *event_types)
 
 
+def local_file(agent, alloc, name):
+    return agent.host.read(alloc_path(agent, alloc, f"t/local/{name}"))
+
+
+def test_tokens_are_renewed_while_the_task_waits_for_a_variable(agent, vault, slow):
+    alloc, token = slow["late"]
+    created = vault.lookup_token(token)["creation_time"]
+    wait_until(lambda: vault.lookup_token(token)["last_renewal_time"] > created + 12, what="age")
+    assert "waiting for nomadVar nomad/jobs/late" in outages(agent, "late")
+    agent.cli("var", "put", "nomad/jobs/late", "path=kv/word")
+    agent.wait_allocs("late")
+    assert local_file(agent, alloc, "value").strip() == "one"
+    wait_until(lambda: f"VAULT_TOKEN={token}\n" in local_file(agent, alloc, "env"), what="a start")
+    claims = local_file(agent, alloc, "env").split("NOMAD_TOKEN_x=")[1].split(".")[1]
+    expiry = json.loads(base64.urlsafe_b64decode(claims + "=="))["exp"]
+    assert expiry > events(agent, alloc, "Started")[0]["Time"] / 1e9
+    purge(agent, "late")
+
+
+def test_a_batch_token_is_replaced_before_it_expires(agent, vault, slow):
+    alloc, first = slow["batch"]
+    assert first.startswith("hvb.")
+    wait_until(lambda: said(agent, alloc, "new Vault token acquired"), what="a new token")
+    assert token_of(agent, alloc) != first and vault.lookup_token(token_of(agent, alloc))
+    assert not said(agent, alloc, "does not renew")
+    purge(agent, "batch")
+
+
+def test_vault_may_take_more_than_five_seconds_to_answer(agent, vault, slow):
+    agent.wait_allocs("slow")
+    assert len(leases(vault, "database/creds/slow")) == 1
+    purge(agent, "slow")
+
+
+def test_a_secret_that_cannot_be_read_again_is_reported_once(agent, slow):
+    alloc, _ = slow["denied"]
+    (message,) = wait_until(lambda: said(agent, alloc, "cannot be updated"), what="the event")
+    assert "unknown role: brief" in message and message in outages(agent, "denied")
+    assert message in agent.host.journal("nomad")
+    purge(agent, "denied")
+
+
 def test_a_task_waits_for_a_vault_that_is_away(agent, vault):
     vault.seal()
     agent.run_job(job("waits", SCRIPT, in_task="vault {\n disable_file = true\n}"))
     (alloc,) = agent.wait_allocs("waits", "pending")
-    said = wait_until(lambda: events(agent, alloc, "Task Setup")[1:], what="why it waits")
-    assert 'waiting for Vault "default": HTTP status 503: Vault is sealed' in str(said)
+    why = wait_until(lambda: events(agent, alloc, "Task Setup")[1:], what="why it waits")
+    assert 'waiting for Vault "default": HTTP status 503: Vault is sealed' in str(why)
     vault.unseal()
     agent.wait_allocs("waits")
     name = alloc_path(agent, alloc, "t/secrets/vault_token")
@@ -367,3 +497,110 @@ def test_the_functions_of_templates_follow_consul_template(agent, vault):
     of_key = host.run("openssl", "pkey", "-pubout", "-in", f"{local}/key").stdout
     assert host.run("openssl", "x509", "-pubkey", "-noout", "-in", f"{local}/cert").stdout == of_key
     purge(agent, "functions")
+
+
+# ---- a task's life; this test leaves the first server a standby, so it comes last ----
+
+# Reads its credentials only when it starts or is signalled, and logs in again and again.
+LOGS_IN = """
+cd $NOMAD_TASK_DIR
+load() { . ../secrets/db; echo $(cat ../secrets/vault_token) $PGUSER >>loads; }
+trap load USR1
+load
+while :; do
+  user=$PGUSER
+  psql -h 127.0.0.1 postgres -c '' 2>>errors
+  echo $user $? >>logins
+  sleep 0.3
+done
+"""
+CREDENTIALS = """
+vault {
+  role          = "%(role)s"
+  change_mode   = "%(mode)s"
+  change_signal = "SIGUSR1"
+}
+template {
+  destination   = "secrets/db"
+  change_mode   = "%(mode)s"
+  change_signal = "SIGUSR1"
+  splay         = "0s"
+  data          = <<EOT
+{{ with secret "database/creds/app" }}
+export PGUSER={{ .Data.username }} PGPASSWORD={{ .Data.password }}
+{{ end }}
+EOT
+}
+"""
+SEALED = """Vault "default" does not renew the task's token: HTTP status 503: Vault is sealed"""
+
+
+def test_a_task_logs_in_through_new_tokens_a_restart_a_seal_and_a_failover(agent, vault, database):
+    """Vault drops a database user when the token that leased it expires. Each disruption begins
+    when the tokens are new, and their successors are due 5 s before they expire."""
+    role(vault, "limited", token_ttl=15, token_max_ttl=15)
+    role(vault, "renewed", token_period=12)
+    second = vault.add_server(8210)
+
+    def start(name, **values):
+        agent.run_job(job(name, LOGS_IN, memory=64, in_task=CREDENTIALS % values))
+
+    def rows(alloc, name):
+        return [line.split() for line in local_file(agent, alloc, name).splitlines()]
+
+    def wait_for_token(number):
+        for alloc in allocs.values():
+            wait_until(lambda: len(rows(alloc, "loads")) >= number, what=f"token {number}")
+
+    def vault_is_up():
+        return metric(agent, "nomad.client.vault.up", cluster="default")
+
+    for mode in ("restart", "signal"):
+        start(mode, role="limited", mode=mode)
+    allocs = {mode: agent.wait_allocs(mode)[0] for mode in ("restart", "signal")}
+    wait_for_token(1)
+    vault.seal()
+    restart_hard(agent)
+    wait_until(lambda: vault_is_up() == 0, what="the metric of a sealed Vault")
+    wait_until(lambda: "Vault is sealed" in outages(agent, "restart"), what="the outage")
+    vault.unseal()
+
+    wait_for_token(2)
+    assert not outages(agent, "restart")
+    before = len(said(agent, allocs["signal"], SEALED))
+    vault.seal()
+    wait_until(lambda: len(said(agent, allocs["signal"], SEALED)) > before, what="a failed request")
+    counted = metric(agent, "nomad.client.outages", subject="vault")
+    vault.unseal()
+    assert counted
+
+    second.unseal(standby=True)
+    wait_for_token(3)
+    vault.shell("vault operator step-down")
+    wait_until(lambda: second.request("GET", "sys/health")[0] == 200, what="the failover")
+    wait_until(lambda: vault.request("GET", "sys/mounts")[0] == 307, what="redirects")
+    start("renewed", role="renewed", mode="restart")
+    (renewed,) = agent.wait_allocs("renewed")
+
+    wait_for_token(4)
+    restart_hard(agent)
+    wait_until(lambda: vault_is_up() == 1, what="the metric of an unsealed Vault")
+    for alloc in allocs.values():
+        third = rows(alloc, "loads")[2][0]
+        wait_until(lambda: not second.lookup_token(third), what="the third token to expire")
+    wait_until(lambda: second.lookup_token(token_of(agent, renewed))["last_renewal_time"])
+    assert len(rows(renewed, "loads")) == 1
+    for mode, alloc in allocs.items():
+        kinds = [event["Type"] for event in events(agent, alloc)]
+        tokens, users = zip(*rows(alloc, "loads"))
+        assert len(set(tokens)) == len(set(users)) == len(users)
+        assert ("Restart Signaled" in kinds) == (mode == "restart")
+        assert ("Signaling" in kinds) == (mode == "signal")
+        logins = rows(alloc, "logins")
+        assert {user for user, status in logins if status == "0"} >= set(users[:4])
+        assert not [user for user, status in logins if status == "2"], rows(alloc, "errors")
+        log = [line for line in agent.host.journal("nomad").splitlines() if alloc["ID"] in line]
+        reports = [SEALED in line for line in log if SEALED in line or "Recovered" in line]
+        assert reports in ([True, False], [True, False] * 2) and not outages(agent, mode)
+    purge(agent, "renewed", *allocs)
+    wait_until(lambda: not leases(second, "database/creds/app"), what="revocations by redirect")
