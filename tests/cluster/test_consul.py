@@ -5,12 +5,19 @@ import cluster
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import job, purge, ready, start_agent
+from jobs import CONFIG, alloc_path, job, metric, outages, purge, ready, said
 from peer_servers import Consul, make_certificate, require
 from test_checks import SERVER, check, healthy, results
 from test_network_privileges import ADDRESSED, run_bridged, start_daemon
 from test_networks import has_bridge
 
+# The agent's own checks in Consul must use these addresses, not bind_addr.
+ADDRESSES = """
+addresses {
+  rpc  = "127.0.0.2"
+  serf = "127.0.0.2"
+}
+"""
 SERVICE = """
 service {
   name = "%s"
@@ -30,7 +37,7 @@ def consul(host):
 @pytest.fixture(scope="module")
 def agent(host, consul):
     need_binary()
-    return start_agent(host)
+    return ready(cluster.Agent(host, args=[], config=CONFIG + ADDRESSES).start())
 
 
 def wait_node(agent, version):
@@ -46,7 +53,8 @@ def test_a_service_is_in_consul_as_long_as_it_runs(agent, consul):
     soon = 'migrate {\n min_healthy_time = "1s"\n}'
     text = check("http", path="/fine") + check("script", command="/bin/true")
     service = SERVICE % ("web", 8111, text)
-    agent.run_job(job("web", SERVER % 8111, in_group=service, in_job=soon, memory=64))
+    ran = agent.run_job(job("web", SERVER % 8111, in_group=service, in_job=soon, memory=64))
+    assert 'nobody is told of service "web" and its checks are not run' in ran.stdout
     alloc = agent.wait_allocs("web")[0]
     assert results(agent, alloc) == {}
     consul.start()
@@ -112,6 +120,138 @@ def test_the_agent_itself_is_in_consul(agent, consul):
     assert not consul.services("nomad") and not consul.services("nomad-client")
 
 
+@pytest.fixture
+def running(agent, consul):
+    """Starts whichever of Consul and the agent the tests before have not left running."""
+    if not agent.host.units("consul.service"):
+        consul.start()
+    if not agent.alive():
+        ready(agent.start())
+    wait_node(agent, consul.version())
+
+
+UPDATE = """
+update {
+  min_healthy_time = "%s"
+  healthy_deadline = "%s"
+}
+"""
+
+
+@pytest.mark.usefixtures("running")
+def test_a_refused_service_is_reported_and_holds_up_no_other(agent, consul):
+    """Consul allows no dot in a key of `meta`. The client sends eight requests at a time."""
+
+    def refused(key):
+        meta = 'meta = { "%s" = "/m" }' % key
+        return job("refused", in_group="".join(SERVICE % (f"r{i}", 8112, meta) for i in range(8)))
+
+    agent.run_job(refused("prometheus.path"))
+    (alloc,) = agent.wait_allocs("refused")
+    ran = agent.run_job(job("sound", in_group=SERVICE % ("sound", 8113, "")))
+    assert "Consul" not in ran.stdout
+    wait_until(lambda: consul.services("sound"), what="the other job's service")
+    reason = "Key contains invalid characters"
+    wait_until(lambda: reason in outages(agent, "refused"), what="Consul's reason in job status")
+    assert "in Consul" not in agent.cli("job", "status", "refused").stdout
+    assert len(said(agent, alloc, reason)) == 1 and not outages(agent, "sound")
+    assert metric(agent, "nomad.client.outages", subject="services")
+    agent.run_job(refused("path"))
+    wait_until(lambda: said(agent, alloc, "Recovered"), what="the end of the outage")
+    assert consul.services("r7") and not outages(agent, "refused")
+    purge(agent, "refused", "sound")
+
+
+@pytest.mark.usefixtures("running")
+def test_a_service_moves_when_its_provider_changes(agent, consul):
+    def wait_providers(*wanted):
+        def counts():
+            return len(agent.get("/v1/service/moves")), len(consul.services("moves"))
+
+        wait_until(lambda: counts() == wanted, what=f"{wanted} instances here and in Consul")
+
+    for provider, counts in (("nomad", (1, 0)), ("consul", (0, 1)), ("nomad", (1, 0))):
+        agent.run_job(job("moves", in_group=SERVICE % ("moves", 8114, f'provider = "{provider}"')))
+        wait_providers(*counts)
+    assert len(agent.allocs("moves")) == 1
+    purge(agent, "moves")
+
+
+@pytest.mark.usefixtures("running")
+def test_the_default_namespace_works_without_consul_enterprise(agent, consul):
+    consul.put_key("word", "one")
+    group = 'consul {\n namespace = "default"\n}' + SERVICE % ("spaced", 8115, "")
+    template = 'template {\n destination = "local/word"\n data = "{{ key `word` }}"\n}'
+    agent.run_job(job("spaced", in_group=group, in_task=template))
+    (alloc,) = agent.wait_allocs("spaced")
+    assert agent.host.read(alloc_path(agent, alloc, "t/local/word")) == "one"
+    wait_until(lambda: consul.services("spaced"), what="the service in Consul")
+    purge(agent, "spaced")
+
+
+@pytest.mark.usefixtures("running")
+def test_a_result_in_consul_counts_before_the_checks_next_interval(agent, consul):
+    """Consul would run the check at a random time of its interval, so the test sets the result."""
+    service = SERVICE % ("rare", 8116, check("tcp", interval="1000h"))
+    agent.run_job(job("rare", in_group=service + UPDATE % ("100ms", "5m")))
+    missing = SERVICE % ("missing", 8116, check("script", command="/no/program"))
+    agent.run_job(job("missing", in_task=missing))
+    (alloc,) = agent.wait_allocs("rare")
+    (found,) = wait_until(lambda: consul.call("GET", "health/checks/rare"), what="the check")
+    wait_until(lambda: results(agent, alloc), what="the check on the client")
+    assert not healthy(agent, alloc)
+    body = {"ID": found["CheckID"], "Name": "tcp", "ServiceID": found["ServiceID"]}
+    consul.call("PUT", "agent/check/register", body | {"TTL": "1h"})
+    consul.call("PUT", f"agent/check/pass/{found['CheckID']}?note=fine")
+    wait_until(lambda: healthy(agent, alloc), what="a healthy allocation")
+
+    def output():
+        (found,) = [c for c in consul.call("GET", "agent/checks").values() if c["Name"] == "script"]
+        return found["Output"]
+
+    wait_until(lambda: "/no/program" in output(), what="the script's error in Consul")
+    purge(agent, "rare", "missing")
+
+
+@pytest.mark.usefixtures("running")
+def test_no_deployment_succeeds_while_consul_is_away(agent, consul):
+    def deployment():
+        return agent.get("/v1/job/unchecked/deployment")["Status"]
+
+    consul.stop()
+    group = SERVICE % ("unchecked", 8117, check("tcp")) + UPDATE % ("100ms", "3s")
+    group += "reschedule {\n attempts = 0\n unlimited = false\n}"
+    agent.run_job(job("unchecked", in_group=group))
+    (alloc,) = agent.wait_allocs("unchecked")
+    wait_until(lambda: healthy(agent, alloc) is not None, what="a verdict")
+    assert healthy(agent, alloc) is False and deployment() != "successful"
+    wait_until(lambda: "Consul is unavailable" in outages(agent, "unchecked"), what="the outage")
+    wait_until(lambda: metric(agent, "nomad.client.consul.up") == 0, what="the metric")
+    consul.start()
+    wait_until(lambda: said(agent, alloc, "Recovered"), what="the end of the outage")
+    assert consul.services("unchecked") and not outages(agent, "unchecked")
+    wait_until(lambda: metric(agent, "nomad.client.consul.up") == 1, what="the metric")
+    purge(agent, "unchecked")
+
+
+def test_a_token_that_consul_does_not_know_is_logged(agent, consul):
+    """This is the last test with the shared agent."""
+    agent.stop()
+    if agent.host.units("consul.service"):
+        consul.stop()
+    consul.start("root")
+    agent.config += 'consul {\n token = "mistyped"\n}'
+    agent.start()
+
+    def warnings():
+        lines = agent.host.journal("nomad", priority="warning").splitlines()
+        return [line for line in lines if "is unavailable" in line and "ACL not found" in line]
+
+    assert len(wait_until(warnings, what="Consul's message in the log")) == 1
+    assert "mistyped" not in agent.host.journal("nomad")
+    wait_until(lambda: metric(agent, "nomad.client.consul.up") == 0, what="the metric")
+
+
 JOINING = """
 data_dir  = "/var/lib/nomad"
 bind_addr = "%s"
@@ -130,7 +270,8 @@ consul {
 
 
 def test_agents_find_each_other_in_consul(hosts):
-    """Servers and a client that know nothing else; over a Unix socket, TCP and TLS."""
+    """Servers and a client that know nothing else; over a Unix socket, TCP and TLS. With these
+    hosts it also tests the warning for a region in which only some nodes have Consul."""
     need_binary()
     require("consul")
     one, two, three = hosts(3)
@@ -156,3 +297,12 @@ def test_agents_find_each_other_in_consul(hosts):
     (node,) = agents[0].wait_nodes()
     assert node["Address"] == three.address
     assert len(agents[1].get("/v1/status/peers")) == 2
+    # The client returns as a new node that has no Consul. The servers still know the first one.
+    agents[2].stop()
+    servers = 'client {\n servers = ["10.99.0.1"]'
+    agents[2].config = agents[2].config.split("consul {")[0].replace("client {", servers)
+    three.run("sh", "-c", "rm -r /var/lib/nomad/*")
+    agents[2].start()
+    wait_until(lambda: {n["ID"] for n in agents[0].wait_nodes()} - {node["ID"]}, what="a new node")
+    ran = agents[0].run_job(job("web", in_group=SERVICE % ("web", 8111, check("tcp"))))
+    assert 'never had Consul, so service "web" is not registered there and its checks' in ran.stdout
