@@ -7,7 +7,23 @@ import signal
 import pytest
 from cluster import NOMAD, wait_until
 from conftest import need_binary
-from jobs import blocks_of, example, purge, start_agent
+from jobs import (
+    LIFE,
+    SLEEP,
+    alloc_path,
+    blocks_of,
+    events,
+    example,
+    exits,
+    job,
+    purge,
+    quoted,
+    restart_hard,
+    said,
+    start_agent,
+    task,
+)
+from test_checks import SERVER, check, wait_status
 
 
 TELLS_ITS_ID = "cd local; echo $NOMAD_ALLOC_ID >id; exec python3 -m http.server $NOMAD_PORT_http"
@@ -99,7 +115,7 @@ def test_a_service_is_there_while_its_task_runs(agent):
 def test_the_command_line_lists_shows_and_deletes(agent):
     agent.run_job(web(name="shop", port=8081))
     (one,) = wait_instances(agent, "shop")
-    wait_instances(agent, "shop-admin")
+    (admin,) = wait_instances(agent, "shop-admin")
     assert agent.cli("service", "list").stdout.splitlines() == [
         "Service Name  Tags",
         "shop          [job=shop,v1]",
@@ -110,12 +126,12 @@ def test_the_command_line_lists_shows_and_deletes(agent):
     assert one["ID"] in agent.cli("service", "info", "-verbose", "shop").stdout
     port = agent.cli("service", "info", "-t", "{{range .}}{{.Port}}{{end}}", "shop").stdout
     assert port == "8081\n"
-    agent.cli("service", "delete", "shop", one["ID"])
-    assert instances(agent, "shop") == []
-    gone = agent.cli("service", "delete", "shop", one["ID"], check=False)
+    agent.cli("service", "delete", "shop-admin", admin["ID"])
+    assert instances(agent, "shop-admin") == []
+    gone = agent.cli("service", "delete", "shop-admin", admin["ID"], check=False)
     assert gone.returncode == 1 and "service registration not found" in gone.stderr
     agent.cli("alloc", "restart", one["AllocID"])
-    wait_instances(agent, "shop")
+    wait_instances(agent, "shop-admin")
     agent.cli("job", "stop", "-purge", "-detach", "shop")
     wait_instances(agent, "shop", 0)
 
@@ -135,15 +151,145 @@ def test_a_service_goes_before_its_shutdown_delay(agent):
     agent.wait_allocs("slow", status="complete")
 
 
+SERVICE = 'service {\n name = "%s"\n provider = "nomad"\n port = "%s"\n %s\n}\n'
+TEMPLATE = 'template {\n destination = "local/%s"\n data = %s\n splay = "0s"\n %s\n}\n'
+PORTS = '{{ range nomadService "%s" }}{{ .Port }} {{ end }}'
+# Is slow to stop, and copies its list of peers once it has been left alone for three seconds.
+PEER = """
+cd $NOMAD_TASK_DIR; rm -f settled; trap 'sleep 0.5; exit' INT TERM
+sleep 3 & wait; cp peers settled
+sleep 100000 & wait
+"""
+LATE_RESTART = 'restart {\n attempts = 1\n delay = "1h"\n interval = "2h"\n}'
+VALUES = """
+secret "s" {
+  provider = "nomad"
+  path     = "nomad/jobs/values"
+}
+env {
+  WORD = "${secret.s.word}"
+}
+"""
+CHANGE_SCRIPT = """
+change_mode = "script"
+change_script {
+  command = "${SHELL_PATH}"
+  args    = ["-c", "echo $0 $1 >$2/changed", "${PAGE}", "${secret.s.word}", "${NOMAD_TASK_DIR}"]
+}
+"""
+
+
+def template(name, text, more=""):
+    return TEMPLATE % (name, quoted(text), more)
+
+
+def local_file(agent, alloc, name, owner="t"):
+    return agent.host.read(alloc_path(agent, alloc, f"{owner}/local/{name}"))
+
+
+@pytest.fixture(scope="module")
+def slow(agent):
+    """Starts the jobs of several tests that mostly wait, so that they wait at the same time."""
+    network = 'network {\n port "p" {}\n}\n'
+    for place in ("group", "task"):
+        name = f"ring-{place}"
+        blocks = {"in_group": network, "in_task": template("peers", PORTS % name)}
+        blocks[f"in_{place}"] += SERVICE % (name, "p", "")
+        agent.run_job(job(name, PEER, count=2, **blocks))
+
+    wanted = '{{ with nomadService "proxy" }}{{ (index . 0).Port }}{{ end }}'
+    script = "until test -s $NOMAD_TASK_DIR/port; do sleep 0.1; done"
+    reads = template("port", wanted, 'change_mode = "noop"')
+    group = SERVICE % ("proxy", 8084, "")
+    group += task("sidecar", "raw_exec", SLEEP, LIFE % ("prestart", "true"))
+    group += task("init", "raw_exec", script, LIFE % ("prestart", "false") + reads)
+    agent.run_job(job("prestart", in_group=group))
+
+    restarts = check("tcp", inner='check_restart {\n limit = 1\n grace = "1s"\n}')
+    group = SERVICE % ("migrated", 8085, 'task = "t"\n address = "127.0.0.1"\n' + restarts)
+    group += task("migration", "raw_exec", "sleep 4", LIFE % ("prestart", "false"))
+    agent.run_job(job("migrated", SERVER % 8085, memory=64, in_group=group))
+
+
+@pytest.mark.usefixtures("slow")
+def test_a_prestart_task_finds_the_service_of_a_sidecar(agent):
+    (alloc,) = wait_until(lambda: agent.allocs("prestart"))
+    wait_until(lambda: events(agent, alloc, "Started"), what="the main task")
+    assert local_file(agent, alloc, "port", "init") == "8084"
+    purge(agent, "prestart")
+
+
+def test_a_groups_service_stays_while_a_task_restarts(agent):
+    """The names in `${…}` are those that Nomad replaces when a job is submitted."""
+    group = SERVICE % ("${JOB}-${TASKGROUP}", 8086, "") + LATE_RESTART
+    own = SERVICE % ("${BASE}", 8086, 'tags = ["${nothing}"]')
+    agent.run_job(job("stays", in_group=group, in_task=own))
+    (alloc,) = agent.wait_allocs("stays")
+    (before,) = wait_instances(agent, "stays-g")
+    wait_instances(agent, "stays-g-t")
+    (warning,) = wait_until(lambda: said(agent, alloc, "${nothing}"), what="the warning")
+    assert '"stays-g-t"' in warning and warning in agent.host.journal("nomad")
+    agent.cli("alloc", "signal", "-s", "SIGKILL", alloc["ID"])
+    wait_until(lambda: events(agent, alloc, "Restarting"), what="the delay of the restart")
+    wait_instances(agent, "stays-g-t", 0)
+    assert [one["CreateIndex"] for one in instances(agent, "stays-g")] == [before["CreateIndex"]]
+    purge(agent, "stays")
+
+
+@pytest.mark.usefixtures("slow")
+@pytest.mark.parametrize("name", ["ring-group", "ring-task"])
+def test_tasks_that_read_their_own_service_come_to_rest(agent, name):
+    for alloc in agent.wait_allocs(name, count=2):
+        wait_until(lambda: len(local_file(agent, alloc, "settled").split()) == 2, what="rest")
+        assert len(events(agent, alloc, "Started")) <= 3
+    purge(agent, name)
+
+
+@pytest.mark.usefixtures("slow")
+def test_a_groups_check_does_not_restart_a_prestart_task(agent):
+    (alloc,) = wait_until(lambda: agent.allocs("migrated"))
+    assert wait_until(lambda: exits(agent, alloc, "migration"), what="its end") == [(0, 0)]
+    wait_status(agent, alloc, tcp="success")
+    purge(agent, "migrated")
+
+
+def test_values_of_templates_and_secrets_outlive_the_agent(agent):
+    agent.cli("var", "put", "nomad/jobs/values", "word=hidden", "n=1")
+    blocks = VALUES + template("env", "PAGE=fine\nSHELL_PATH=/bin/sh", "env = true")
+    blocks += template("n", '{{ (nomadVar "nomad/jobs/values").n }}', CHANGE_SCRIPT)
+    inner = 'address = "127.0.0.1"\n tags = ["${PAGE}", "${secret.s.word}"]\n'
+    blocks += SERVICE % ("values", 8087, inner + check("http", path="/${PAGE}"))
+    agent.run_job(job("values", SERVER % 8087, memory=64, in_task=blocks))
+    (alloc,) = agent.wait_allocs("values")
+    wait_status(agent, alloc, http="success")
+    assert wait_instances(agent, "values")[0]["Tags"] == ["fine", "hidden"]
+
+    def requests():
+        log = agent.host.read(alloc_path(agent, alloc, "alloc/logs/t.stderr.0"))
+        return re.findall(r'"GET (\S+)', log)
+
+    restart_hard(agent)
+    before = len(requests())
+    wait_until(lambda: len(requests()) > before, what="a check by the new agent")
+    assert set(requests()) == {"/fine"}
+    assert instances(agent, "values")[0]["Tags"] == ["fine", "hidden"]
+    shown = agent.cli("alloc", "exec", alloc["ID"], "sh", "-c", "echo $PAGE $WORD").stdout
+    assert shown == "fine hidden\n"
+    agent.cli("var", "put", "-force", "nomad/jobs/values", "word=hidden", "n=2")
+    wait_until(lambda: local_file(agent, alloc, "changed") == "fine hidden\n", what="the script")
+    assert len(events(agent, alloc, "Started")) == 1
+    purge(agent, "values")
+
+
 def test_status_names_services_and_says_what_nobody_is_told_of(agent):
     text = web(name="seen", port=8082).replace('provider = "nomad"', "", 1)
     ran = agent.run_job(text)
     assert 'no node has Consul, so nobody is told of service "seen"' in ran.stdout
     (alloc,) = agent.wait_allocs("seen")
     wait_instances(agent, "seen-admin")
-    job = agent.cli("job", "status", "seen").stdout
+    status = agent.cli("job", "status", "seen").stdout
     nowhere = r"seen +not registered: no node has Consul"
-    assert re.search(rf"^Services\nName +Instances\nseen-admin +1\n{nowhere}$", job, re.M), job
+    assert re.search(rf"^Services\nName +Instances\nseen-admin +1\n{nowhere}$", status, re.M), status
     shown = agent.cli("alloc", "status", alloc["ID"]).stdout
     assert re.search(r"^seen-admin +[0-9.]+:9000 +registered$", shown, re.M)
     # One line for the servers, and the same file is registered.
