@@ -86,8 +86,8 @@ def make_certificate(host: Host, prefix: str) -> None:
 
 
 class Vault:
-    """A server that listens on `port`, and with TLS on the next port. With `is_ha`, the servers of a
-    host form a cluster whose storage is the host's Consul, and a standby redirects requests."""
+    """A server that listens on `port`, and with TLS on the next port. With `is_ha`, the servers of
+    a host form a cluster whose storage is the host's Consul, and a standby redirects requests."""
 
     CERTIFICATE = "/etc/peers/vault.crt"
 

@@ -289,7 +289,8 @@ def test_status_names_services_and_says_what_nobody_is_told_of(agent):
     wait_instances(agent, "seen-admin")
     status = agent.cli("job", "status", "seen").stdout
     nowhere = r"seen +not registered: no node has Consul"
-    assert re.search(rf"^Services\nName +Instances\nseen-admin +1\n{nowhere}$", status, re.M), status
+    table = rf"^Services\nName +Instances\nseen-admin +1\n{nowhere}$"
+    assert re.search(table, status, re.M), status
     shown = agent.cli("alloc", "status", alloc["ID"]).stdout
     assert re.search(r"^seen-admin +[0-9.]+:9000 +registered$", shown, re.M)
     # One line for the servers, and the same file is registered.
