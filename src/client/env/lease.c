@@ -114,7 +114,9 @@ void lease_verified(struct lease *l)
 
 void lease_failed(struct lease *l, int r, const char *error)
 {
-    static const struct retry_policy policy = {NSEC_SEC, 30 * NSEC_SEC};
+    /* Without a valid credential a task waits or fails, so the issuer's return is noticed sooner.
+     */
+    const struct retry_policy policy = {NSEC_SEC, (lease_is_valid(l) ? 30 : 8) * NSEC_SEC};
     if (l->action == LEASE_ACQUIRE || r == -EAGAIN || r == -ENOMEM) {
         nsec_t delay = retry_delay(&policy, &l->failures);
         if (lease_is_valid(l) && l->term.until) /* Several attempts precede the end. */
