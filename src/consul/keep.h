@@ -19,7 +19,7 @@ struct consul_keeper_options {
     /* Consul has accepted the service, or the reason for its refusal has changed. */
     void (*responded)(void *user, const char *id);
     void *user;
-    bool is_quiet; /* Somebody else logs whether Consul is reachable. */
+    bool is_quiet; /* The owner reports failures, because IDs and errors may contain secrets. */
 };
 
 /* Returns NULL when memory is short. */

@@ -61,10 +61,12 @@ static void set_text(struct check *c, const char *text)
     c->text = strdup(text);
 }
 
-static void note_state(struct check *c, bool changed)
+/* A status that only initial_status and the thresholds have kept is no evidence of health. */
+static void note_state(struct check *c, enum check_status found, bool changed)
 {
     struct alloc_runner *ar = c->of->ar;
-    bool lets = check_lets_pass(c->check, c->state.status);
+    bool lets = check_lets_pass(c->check, c->state.status) &&
+                (c->lets_since || check_lets_pass(c->check, found));
     changed |= lets != (c->lets_since != 0);
     c->lets_since = !lets ? 0 : c->lets_since ?: c->at;
     if (!changed)
@@ -118,7 +120,7 @@ void check_take_result(struct check *c, const struct check_finding *f)
     bool changed = update_status(c, f) || !c->has_result;
     changed |= update_phase(c);
     c->has_result = true;
-    note_state(c, changed);
+    note_state(c, status_of_finding(c, f), changed);
     check_report_to_consul(c);
 }
 

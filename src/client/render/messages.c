@@ -10,7 +10,7 @@ static const struct field answer_fields[] = {
     F(2, text, "Text", NULL, FT_BYTES, N),
     F(3, bytes, "Bytes", NULL, FT_BOOL, N),
 };
-static SCHEMA(answer_schema, "RenderAnswer", answer_fields);
+SCHEMA(render_answer_schema, "RenderAnswer", answer_fields);
 #undef S
 
 #define S struct render_template
@@ -19,7 +19,7 @@ static const struct field template_fields[] = {
     F(2, left, "Left", NULL, FT_STR, N),
     F(3, right, "Right", NULL, FT_STR, N),
     F(4, strict, "Strict", NULL, FT_BOOL, N),
-    F(5, answers, "Answers", NULL, FT_OBJS, N, .sub = &answer_schema),
+    F(5, answers, "Answers", NULL, FT_OBJS, N, .sub = &render_answer_schema),
 };
 static SCHEMA(template_schema, "RenderTemplate", template_fields);
 #undef S

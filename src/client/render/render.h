@@ -33,7 +33,7 @@ struct render_result {
 struct render_reply {
     struct objs results; /* as many as templates */
 };
-extern const struct schema render_order_schema, render_reply_schema;
+extern const struct schema render_answer_schema, render_order_schema, render_reply_schema;
 
 /* Pure. -ENOMEM. */
 int render_all(struct arena *a, const struct render_order *order, struct render_reply *ret);

@@ -235,8 +235,7 @@ static void examine(const struct service_providers *p, struct service_book *b,
         const enum service_state state =
             provider ? provider->state(provider, e->is->id, &error) : SERVICE_REGISTERED;
         report->is_pending |= state == SERVICE_PENDING;
-        b->delays_health |= provider && provider->delays_health &&
-                            (state == SERVICE_PENDING || state == SERVICE_REFUSED);
+        b->delays_health |= provider && provider->delays_health && state != SERVICE_REGISTERED;
         if (error && !report->failures++)
             err_set(&report->text, 0, "service \"%.200s\" is not %s: %s", e->is->name,
                     state == SERVICE_UNREACHABLE ? "kept up to date" : "registered", error);

@@ -232,7 +232,7 @@ static int on_timer(struct turn *s)
 /* Time for others to stop using the task, before it hears of its end. */
 static void stop_later(struct turn *s)
 {
-    nsec_t delay = s->c->shutdown_delay + s->e->delay;
+    nsec_t delay = MIN(s->c->shutdown_delay + s->e->delay, s->e->max_delay ?: INT64_MAX);
     bool waits = delay > 0 && !s->e->no_delay;
     if (delay > 0)
         note(s, &(struct task_note){.type = waits ? NOTE_DELAYING : NOTE_NOT_DELAYING,

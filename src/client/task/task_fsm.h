@@ -32,7 +32,8 @@ struct task_fsm_event {
     uint64_t seed;
     const struct task_note *note;
     bool unrecoverable, no_delay, by_policy;
-    nsec_t delay; /* KILL, RESTART, RERUN: the group's, before the task's own */
+    nsec_t delay;     /* KILL, RESTART, RERUN: the group's, before the task's own */
+    nsec_t max_delay; /* It limits the sum of both delays, unless it is 0. */
     int64_t code, sig;
     bool oom;
     bool lost;          /* went down with its host: starts again at once, no attempt is counted */

@@ -48,16 +48,27 @@ bool task_has_token_notice(const struct task_runner *tr)
     return n.restarts || n.signals;
 }
 
-bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, const char *reason)
+bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t time_left,
+                 const char *reason)
 {
+    const struct token_record *old = token_held(&tr->tokens.all, TOKEN_VAULT_PREVIOUS);
     struct notice n = {0};
     add_tokens(tr, &n);
+    if (is_unannounced(tr, TOKEN_VAULT) && old && old->until)
+        time_left = MIN(time_left, old->until - now_wall());
     OBJS_FOR (struct token_record, t, tr->tokens.all)
         t->is_unannounced = false;
+    if (tr->fsm.state == TFS_KILL_DELAY) { /* It is about to be stopped anyway. */
+        if (!tr->fsm.killed && time_left / 2 < tr->task->shutdown_delay)
+            task_runner_event(tr, &(struct task_fsm_event){.type = TFE_TIMER});
+        return true;
+    }
     if (restart || n.restarts) {
         const struct task_note note = {.type = NOTE_RESTART_SIGNAL,
                                        .text = n.restarts ? n.reason.text : reason};
-        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_RESTART, .note = &note});
+        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_RESTART,
+                                                       .note = &note,
+                                                       .max_delay = MAX(time_left / 2, NSEC_MSEC)});
         return true;
     }
     for (int number = 1; number < 64; number++)
@@ -72,8 +83,9 @@ void task_announce_tokens(struct task_runner *tr)
     bool has_new = false;
     OBJS_FOR (const struct token_record, t, tr->tokens.all)
         has_new |= t->is_unannounced;
-    if (has_new && tr->fsm.state == TFS_RUNNING && !steps_are_refreshing(&tr->steps))
-        (void)task_notify(tr, false, 0, NULL);
+    if (has_new && (tr->fsm.state == TFS_RUNNING || tr->fsm.state == TFS_KILL_DELAY) &&
+        !steps_are_refreshing(&tr->steps))
+        (void)task_notify(tr, false, 0, INT64_MAX, NULL);
 }
 
 /* Returns whether the text has changed. */

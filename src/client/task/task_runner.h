@@ -136,8 +136,10 @@ void *task_values_load(const struct task_runner *tr, const char *kind, const str
 
 /* task_notify.c */
 /* Restarts the task or sends it the signals (bits by number), together with what new tokens call
- * for. Returns whether the task is restarted. */
-bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, const char *reason);
+ * for. A shutdown_delay takes at most half of the time that the process's credentials have left.
+ * Returns whether the task is restarted. */
+bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t time_left,
+                 const char *reason);
 /* Returns whether a new token calls for a restart or a signal. */
 bool task_has_token_notice(const struct task_runner *tr);
 /* The deferred pass calls this. It notifies a running task of new tokens. */

@@ -127,6 +127,13 @@ static void run_free(struct script_run *s)
     free(s);
 }
 
+static void set_awaits_script(struct one_template *o, bool is_awaited)
+{
+    o->all->has_new_marks |= o->awaits_script != is_awaited;
+    o->awaits_script = is_awaited;
+    templates_store_marks(o->all);
+}
+
 static const char *words(struct arena *a, const struct service_check *c)
 {
     return nonull(strs_join(a, &c->args));
@@ -154,6 +161,8 @@ static void on_script_end(void *user, const struct check_finding *f)
     task_runner_note(
         tr, &(struct task_note){.type = fine ? NOTE_HOOK_MESSAGE : NOTE_HOOK_FAILED, .text = text});
     task_changed(tr);
+    if (s->of->last_script == s)
+        set_awaits_script(s->of, false);
     s->run = NULL;
     run_free(s);
     if (killed)
@@ -183,6 +192,7 @@ static int start_script(struct one_template *o, const struct change_script *c)
     list_add_tail(&o->all->scripts, &s->node);
     o->last_script = s;
     int r = check_script_start(o->all->tr, &s->command, 0, on_script_end, s, &s->run);
+    set_awaits_script(o, r == 0);
     if (r < 0)
         run_free(s);
     return r;
@@ -202,13 +212,11 @@ static void run_script(struct one_template *o)
                                                      "change: out of memory"});
 }
 
-void templates_run_first_scripts(struct task_templates *tt)
+void templates_run_due_scripts(struct task_templates *tt)
 {
-    for (size_t i = 0; i < tt->n; i++) {
-        const struct template *t = one_template_job(&tt->items[i]);
-        if (t->change_script && t->change_script->run_on_first_render)
+    for (size_t i = 0; i < tt->n; i++)
+        if (tt->items[i].awaits_script)
             run_script(&tt->items[i]);
-    }
 }
 
 void templates_end_scripts(struct task_templates *tt)
@@ -219,14 +227,11 @@ void templates_end_scripts(struct task_templates *tt)
 
 /* ---- all of it ---- */
 
-static bool follows_services(const struct task_templates *tt)
+static bool have_services_changed(const struct task_templates *tt)
 {
     for (size_t i = 0; i < tt->n; i++)
-        list_for_each (it, &tt->items[i].needs)
-            if (has_changed(&tt->items[i]) &&
-                has_prefix(template_key_name(&list_item(it, struct need, node)->user),
-                           "nomadService"))
-                return true;
+        if (has_changed(&tt->items[i]) && one_template_follows_services(&tt->items[i]))
+            return true;
     return false;
 }
 
@@ -236,9 +241,12 @@ void templates_act(struct task_templates *tt)
 {
     const struct change_plan p = plan(tt);
     templates_set_state(tt, TEMPLATES_WATCHING);
-    /* Otherwise tasks that read their own services, or each other's, would restart for ever. */
-    tt->tr->keeps_services = p.restart && !tt->tr->task->shutdown_delay && follows_services(tt);
-    const bool restarts = task_notify(tt->tr, p.restart, p.signals,
+    if (p.restart && have_services_changed(tt)) {
+        /* The task may be among those services, which would then change again. */
+        tt->tr->keeps_services = !tt->tr->task->shutdown_delay;
+        templates_note_restart(tt);
+    }
+    const bool restarts = task_notify(tt->tr, p.restart, p.signals, time_left(tt),
                                       p.restart ? "Template with change_mode restart re-rendered"
                                                 : "Template re-rendered");
     if (!restarts)

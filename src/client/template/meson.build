@@ -2,9 +2,11 @@
 client_sources += files(
   'act.c',
   'changes.c',
+  'damping.c',
   'env_file.c',
   'env_values.c',
   'keys.c',
+  'last_inputs.c',
   'needs.c',
   'nomad_query.c',
   'peer_env.c',

@@ -40,6 +40,8 @@ static void on_news(struct key_user *u)
     nsec_t until = template_key_old_until(u);
     if (until && (!o->told_until || until < o->told_until))
         o->told_until = until;
+    o->has_new_lease |= template_key_is_leased(u);
+    o->falls_back = false;
     have_news(o);
 }
 
@@ -87,7 +89,7 @@ static int want_key(struct one_template *o, const char *key, bool secret, struct
     if (r < 0)
         need_free(n);
     else if (template_key_answer(&n->user).p)
-        have_news(o);
+        on_news(&n->user);
     return r;
 }
 
@@ -216,14 +218,33 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     return 0;
 }
 
+static void drop_unleased_keys(struct one_template *o)
+{
+    list_for_each_safe (it, &o->needs)
+        if (!template_key_is_leased(&list_item(it, struct need, node)->user))
+            need_free(list_item(it, struct need, node));
+}
+
+/* A rendering with the last inputs says nothing of what the template reads now. */
+static void take_file(struct one_template *o, const struct render_file *f)
+{
+    o->all->has_new_marks |= one_template_told(o).output && f->marks.output != o->marks.output;
+    o->marks = f->marks;
+    o->has_new_lease &= o->first_news != 0;
+    if (f->has_last_inputs)
+        return;
+    drop_unread_keys(o, f);
+    one_template_store_inputs(o, f);
+    if (one_template_job(o)->once)
+        drop_unleased_keys(o);
+}
+
 void one_template_take_result(struct one_template *o, const struct render_file *f)
 {
     struct err err = {0};
-    int r = 0;
+    int r = f->error ? err_set(&err, -EINVAL, "%s", f->error) : 0;
     list_for_each (it, &o->needs)
-        list_item(it, struct need, node)->waits = false;
-    if (f->error)
-        r = err_set(&err, -EINVAL, "%s", f->error);
+        list_item(it, struct need, node)->waits &= f->has_last_inputs && o->falls_back;
     if (r == 0 && f->missing.n)
         r = want_missing_keys(o, f, &err);
     if (r == 0 && f->marks.output && one_template_job(o)->envvars && f->marks.output != o->env_mark)
@@ -231,10 +252,11 @@ void one_template_take_result(struct one_template *o, const struct render_file *
     free(o->error);
     o->error = r < 0 ? strdup(*err.text ? err.text : strerror(-r)) : NULL;
     if (r == 0 && f->marks.output) {
-        o->all->has_new_marks |= one_template_told(o).output && f->marks.output != o->marks.output;
-        o->marks = f->marks;
-        drop_unread_keys(o, f);
+        take_file(o, f);
+    } else if (f->has_last_inputs || o->falls_back) {
+        o->falls_back &= r == 0;
+    } else if (o->has_new_lease && o->has_stored_inputs && !o->first_news) {
+        o->falls_back = true;
+        have_news(o);
     }
-    if (r == 0 && f->marks.output && one_template_job(o)->once)
-        one_template_rest(o);
 }

@@ -30,6 +30,10 @@ struct one_template {
     struct map needs_by_key;
     nsec_t first_news, last_news; /* monotonic; 0: it need not be rendered */
     bool due;
+    bool has_new_lease; /* A credential has been replaced, and the file still has the old one. */
+    bool has_stored_inputs;         /* See last_inputs.c. */
+    bool falls_back;                /* It is rendered with those, until one of its keys changes. */
+    bool awaits_script;             /* Its change_script has yet to run, or to end. */
     struct script_run *last_script; /* The newest run of its change_script, until that ends. */
     struct render_marks marks;      /* of what is in place */
     nsec_t told_until;   /* what the process knows is good (wall clock); 0: nothing ends it */
@@ -50,6 +54,13 @@ enum templates_state {
     TEMPLATES_HAVE_TURN,
 };
 
+/* See damping.c. It counts the restarts that changes of services have caused. */
+struct damping {
+    nsec_t restarted_at, quiet_time;
+    unsigned n_contents, returns, increases;
+    uint64_t contents[8]; /* These identify the files before and after the latest restarts. */
+};
+
 struct task_templates {
     enum templates_state state;
     struct task_runner *tr;
@@ -61,6 +72,7 @@ struct task_templates {
     struct client_timer *timer;
     client_timer_cb look; /* at all of it */
     struct list scripts;
+    struct damping damping;
     /* These times are monotonic. */
     nsec_t act_at;
     nsec_t retry_at; /* A rendering that has failed is not repeated before. */
@@ -68,9 +80,9 @@ struct task_templates {
     nsec_t report_at;       /* A wait or a failing key is reported then; 0 while there is none. */
     nsec_t tell_failure_at; /* Until then a failed rendering causes no further event. */
     bool has_new_env;       /* A template's `env` differs from what the task has been given. */
-    bool has_new_marks;     /* A file that a process has known has been replaced. */
+    bool has_new_marks;     /* The next call of templates_store_marks() has something to store. */
     bool has_reported_wait; /* The outage ends with the wait, and needs no event for that. */
-    bool first;             /* The scripts with run_on_first_render have yet to run. */
+    bool first;             /* templates_run_due_scripts() has yet to be called. */
 };
 
 /* Returns NULL unless the hook has begun for a task that has templates. */
@@ -107,8 +119,20 @@ int templates_publish_env(struct task_templates *tt);
 /* Takes over the variables that an earlier agent has given to the running task. */
 void templates_restore_env(struct task_templates *tt);
 
+/* last_inputs.c */
+void one_template_store_inputs(struct one_template *o, const struct render_file *f);
+/* Returns the stored render_answers in `a`, or NULL. */
+const struct objs *one_template_load_inputs(const struct one_template *o, struct arena *a);
+
+/* damping.c */
+bool one_template_follows_services(const struct one_template *o);
+/* A change of services is about to restart the task. */
+void templates_note_restart(struct task_templates *tt);
+/* Returns how long the template's keys must stay unchanged because of such restarts, or 0. */
+nsec_t one_template_quiet_time(const struct one_template *o);
+
 /* stored_marks.c */
-/* Keeps for the next agent which files are in place, if one has been replaced. */
+/* Keeps for the next agent which files are in place and which scripts have not ended. */
 void templates_store_marks(struct task_templates *tt);
 /* Sets the marks of the files that are as the running task knows them. The others stay unknown. */
 void templates_restore_marks(struct task_templates *tt);
@@ -131,5 +155,6 @@ nsec_t templates_follow_changes(struct task_templates *tt, nsec_t now);
 /* Notifies the task at once. */
 void templates_act(struct task_templates *tt);
 void templates_set_state(struct task_templates *tt, enum templates_state state);
-void templates_run_first_scripts(struct task_templates *tt);
+/* Runs the scripts with run_on_first_render, and those that an earlier agent has not completed. */
+void templates_run_due_scripts(struct task_templates *tt);
 void templates_end_scripts(struct task_templates *tt);

@@ -22,6 +22,7 @@ struct render_file {
     const char *dest;   /* likewise */
     struct alloc_file_owner own;
     const char *env_name; /* With `env = true`, the destination as the job has it; else NULL. */
+    bool has_last_inputs; /* The answers are those of an earlier rendering, but for credentials. */
     struct render_marks known; /* of what is in place: the same is not written again */
     /* What came of it: one of missing, error, and marks with the output. */
     struct strs missing;     /* keys without an answer */

@@ -15,6 +15,12 @@ static void add_event(struct task_templates *tt, const char *text)
     task_changed(tt->tr);
 }
 
+/* The source has answered, and the template has no value to continue with. */
+static bool is_gone(const struct need *n)
+{
+    return n->waits && template_key_answer(&n->user).p && !n->of->first_news;
+}
+
 /* Appends "nomadVar nomad/jobs/api (permission denied), service web and 2 more", and returns the
  * number of those keys. `*ret_is_unknown` tells whether another key has no response yet. */
 static size_t list_keys(const struct task_templates *tt, struct buf *b, bool *ret_is_unknown)
@@ -26,7 +32,7 @@ static size_t list_keys(const struct task_templates *tt, struct buf *b, bool *re
             const struct need *need = list_item(it, struct need, node);
             const bool is_listed = tt->state == TEMPLATES_AWAITED
                                        ? need->waits || template_key_is_stale(&need->user)
-                                       : *template_key_trouble(&need->user);
+                                       : *template_key_trouble(&need->user) || is_gone(need);
             *ret_is_unknown |= !template_key_answer(&need->user).p;
             if (!is_listed || n++ >= NAMES_MAX)
                 continue;

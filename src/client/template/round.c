@@ -63,13 +63,28 @@ static struct render_answer *copy_answer(struct round *r, const char *key, struc
     return x->key && x->text.p && map_put(&r->answers, str_of(x->key), x, NULL) == 0 ? x : NULL;
 }
 
-static int fill_answers(const struct one_template *o, struct round *r, struct objs *ret,
+static bool has_answer(const struct objs *answers, const char *key)
+{
+    OBJS_FOR (const struct render_answer, x, *answers)
+        if (streq(x->key, key))
+            return true;
+    return false;
+}
+
+static int fill_answers(const struct one_template *o, struct round *r, struct render_file *f,
                         struct err *err)
 {
+    const bool is_frozen = o->falls_back || (one_template_job(o)->once && o->marks.output);
+    const struct objs *last = is_frozen ? one_template_load_inputs(o, r->a) : NULL;
+    struct objs *ret = &f->t.answers;
+    f->has_last_inputs = last;
+    for (size_t i = 0; last && i < last->n; i++)
+        if (objs_add(r->a, ret, last->items[i]) < 0)
+            return -ENOMEM;
     list_for_each (it, &o->needs) {
         const struct need *n = list_item(it, struct need, node);
         struct str json = template_key_answer(&n->user);
-        if (!json.p)
+        if (!json.p || (last && has_answer(last, template_key_name(&n->user))))
             continue;
         if (!budget_hold(&r->inputs, json.n))
             return budget_error(&r->inputs, err, -E2BIG);
@@ -103,7 +118,7 @@ static int fill_file(const struct one_template *o, struct round *r, const struct
                               .known = o->marks};
     if (t->envvars && !(f->env_name = arena_strdup(r->a, nonull(t->dest))))
         return -ENOMEM;
-    int e = fill_answers(o, r, &f->t.answers, err);
+    int e = fill_answers(o, r, f, err);
     if (e == 0 && !isempty(t->source)) { /* read when it is rendered: as it is written there */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
         e = f->source ? 0 : task_env_failure(host);

@@ -30,6 +30,7 @@ static SCHEMA(stored_schema, "StoredSecrets", stored_fields);
 struct secret_need {
     struct key_user user;
     struct secret_values *all;
+    nsec_t old_until; /* The process needs the key's new answer by then, or it is 0. */
 };
 
 struct secret_values {
@@ -169,6 +170,25 @@ static bool differ(const struct smap *a, const struct smap *b)
                         &(struct stored_secrets){.values = *b}, true);
 }
 
+/* Returns how long the process can continue with the secrets that have been replaced. */
+static nsec_t time_left(const struct secret_values *v)
+{
+    nsec_t left = INT64_MAX;
+    for (size_t i = 0; i < v->n; i++)
+        if (v->needs[i].old_until)
+            left = MIN(left, v->needs[i].old_until - now_wall());
+    return left;
+}
+
+/* Returns a key whose lease cannot be renewed, or NULL. */
+static const struct key_user *find_trouble(const struct secret_values *v)
+{
+    for (size_t i = 0; i < v->n; i++)
+        if (v->needs[i].user.of && *template_key_trouble(&v->needs[i].user))
+            return &v->needs[i].user;
+    return NULL;
+}
+
 /* Returns 0 once the task has all values, or else STEP_WAITS or a negative errno. */
 static int update(struct secret_values *v, struct err *err)
 {
@@ -177,6 +197,9 @@ static int update(struct secret_values *v, struct err *err)
     const struct key_user *missing = NULL;
     struct smap values = {0};
     int r = collect(v, a, &values, &missing);
+    if (r == 0 && !v->is_awaited && (missing = find_trouble(v)) &&
+        !differ(&values, &tr->secrets.map))
+        r = -ENOENT;
     if (r == -ENOENT)
         report_missing(v, missing);
     if (r < 0)
@@ -184,7 +207,7 @@ static int update(struct secret_values *v, struct err *err)
     v->report_at = 0;
     if (v->state == ALL_READ && task_fsm_has_unit(&tr->fsm)) { /* The next process gets them. */
         if (differ(&values, &tr->secrets.map))
-            (void)task_notify(tr, true, 0, "A secret with a lease has been replaced");
+            (void)task_notify(tr, true, 0, time_left(v), "A secret with a lease has been replaced");
         return 0;
     }
     task_values_set(tr, &tr->secrets, (struct task_values){take_ptr(a), values});
@@ -230,6 +253,12 @@ static void key_changed_cb(struct key_user *u)
     env_timer_start(container_of(u, struct secret_need, user)->all->timer, look, 0);
 }
 
+static void key_answered_cb(struct key_user *u)
+{
+    container_of(u, struct secret_need, user)->old_until = template_key_old_until(u);
+    key_changed_cb(u);
+}
+
 static const struct template_asker *who(struct key_user *u)
 {
     struct secret_values *v = container_of(u, struct secret_need, user)->all;
@@ -250,7 +279,7 @@ static struct secret_values *find_or_create(struct task_runner *tr)
     v->n = n;
     for (size_t i = 0; i < n; i++)
         v->needs[i] = (struct secret_need){
-            .user = {.who = who, .news = key_changed_cb, .trouble = key_changed_cb}, .all = v};
+            .user = {.who = who, .news = key_answered_cb, .trouble = key_changed_cb}, .all = v};
     v->timer = env_timer_new(tr->home->env, v);
     return v->timer ? v : NULL;
 }
@@ -275,13 +304,14 @@ static int begin(void *of, struct step_failure *f)
 
 static void starting(void *of)
 {
-    const struct secret_values *v = values_of(of);
+    struct secret_values *v = values_of(of);
     cleanup_arena struct arena *a = v ? arena_new(0) : NULL;
     if (!a)
         return;
     struct stored_secrets stored = {.values = v->tr->secrets.map};
     for (size_t i = 0; i < v->n; i++) {
         const struct secret_source *s = v->tr->task->secrets.items[i];
+        v->needs[i].old_until = 0;
         if (v->needs[i].user.of && strs_add(a, &stored.leased, s->name) < 0)
             return;
     }

@@ -15,6 +15,9 @@
 #define WAIT_MORE (WAIT / 16 + 5 * NSEC_SEC) /* it adds up to that itself */
 #define PAUSE_MS 100                         /* changes in quick succession are one */
 #define POLL_MS 15000                        /* of what cannot be waited for */
+/* A Consul that has lost its state gets the services of all nodes back within this time. */
+#define REFILL_TIME (35 * NSEC_SEC)
+#define REFILL_POLL_MS 2000
 
 struct consul_watch {
     struct template_watch *of;
@@ -26,6 +29,8 @@ struct consul_watch {
     struct client_timer *timer;
     uint64_t index; /* 0: it is to answer at once */
     unsigned failures;
+    size_t answer_size;
+    nsec_t doubted_until; /* Monotonic. */
 };
 
 static void ask(void *user);
@@ -81,7 +86,15 @@ static void on_answer(void *user, int status, struct str body)
         return;
     }
     c->slot = slot_release(c->slot);
+    if (c->failures && has_prefix(c->of->key, "service"))
+        c->doubted_until = now_mono() + REFILL_TIME;
     c->failures = 0;
+    if (!same && b.n < c->answer_size * 3 / 4 && now_mono() < c->doubted_until) {
+        env_timer_start(c->timer, ask, REFILL_POLL_MS);
+        return;
+    }
+    c->doubted_until = 0;
+    c->answer_size = same ? c->answer_size : b.n;
     c->index = index < c->index ? 0 : MAX(index, (uint64_t)1);
     env_timer_start(c->timer, ask, may_block(c) ? PAUSE_MS : POLL_MS);
     if (!same)

@@ -248,13 +248,26 @@ static void slot_granted_cb(void *user, const struct err *timeout unused_arg)
         lease_failed(&s->lease, r, err.text);
 }
 
-static int request(struct lease *l, enum lease_action action unused_arg, struct err *err)
+/* Vault cuts a lease to the life of a batch token, so a successor would end at the same time. */
+static bool awaits_next_token(const struct secret_watch *s)
+{
+    const struct token_record *t = token_held(&s->tr->tokens.all, TOKEN_VAULT);
+    return s->held && s->held->token == hash_of_token(s) && lease_is_valid(&s->lease) &&
+           t->is_final && t->until && llabs(s->held->until - t->until) <= 2 * NSEC_SEC &&
+           !s->tr->task->vault->allow_token_expiration;
+}
+
+static int request(struct lease *l, enum lease_action action, struct err *err)
 {
     static const struct slot_limits limits = {"requests to Vault", .per_alloc = 16, .per_job = 64};
     struct secret_watch *s = container_of(l, struct secret_watch, lease);
     const struct slot_request slot = {.limits = &limits, .alloc = s->tr->home->alloc};
     if (!*task_token(s))
         return err_set(err, -EAGAIN, "the task has no token of Vault's yet");
+    if (action == LEASE_ACQUIRE && awaits_next_token(s)) {
+        l->state = LEASE_STOPPED; /* tokens_changed() starts it again. */
+        return 0;
+    }
     int r = slot_acquire(s->of->place->env, &slot, slot_granted_cb, s, &s->slot);
     return r == 0 ? send_request(s, err) : MIN(r, 0);
 }

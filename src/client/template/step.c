@@ -72,7 +72,8 @@ static void fail(struct task_templates *tt, const char *text, bool final)
     templates_report_failure(tt, text);
     tt->retry_at = now_mono() + retry_delay(&policy, &tt->failures);
     for (size_t i = 0; i < tt->n; i++)
-        if (!one_template_job(&tt->items[i])->once || !tt->items[i].marks.output)
+        if (!one_template_job(&tt->items[i])->once || !tt->items[i].marks.output ||
+            tt->items[i].has_new_lease)
             tt->items[i].first_news = tt->items[i].last_news = now_mono();
     if (tt->state == TEMPLATES_REFRESHING)
         templates_set_state(tt, TEMPLATES_WATCHING);
@@ -89,7 +90,7 @@ static void rendered_cb(struct task_templates *tt, int r, const char *why, bool 
     tt->failures = 0;
     templates_store_marks(tt);
     for (size_t i = 0; tt->state == TEMPLATES_AWAITED && i < tt->n; i++) {
-        cleanup_free char *error = take_ptr(tt->items[i].error);
+        cleanup_free char *error = tt->items[i].falls_back ? NULL : take_ptr(tt->items[i].error);
         if (error) {
             fail(tt, error, true);
             return;
@@ -112,11 +113,13 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
     bool any = false;
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
-        const struct wait_config w = changes_wait(one_template_job(o), &l);
+        const nsec_t quiet_time = o->first_news ? one_template_quiet_time(o) : 0;
+        struct wait_config w = changes_wait(one_template_job(o), &l);
+        w = (struct wait_config){MAX(w.min, quiet_time), MAX(w.max, 4 * quiet_time)};
         nsec_t due = MAX(changes_due(&w, o->first_news, o->last_news), tt->retry_at);
         if (o->told_until) /* The old credential does not wait for the template's quiet time. */
             due = MIN(due, MAX(o->first_news + (o->told_until - now_wall()) / 2, tt->retry_at));
-        o->due = o->first_news && (is_urgent || due <= now);
+        o->due = o->first_news && ((is_urgent && !quiet_time) || due <= now);
         any |= o->due;
         if (o->first_news && !o->due)
             next = MIN(next, due);
@@ -130,9 +133,9 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
 /* A running task does not wait for a template that cannot be rendered. */
 static bool is_rendered(const struct task_templates *tt)
 {
-    for (size_t i = 0; i < tt->n; i++)
-        if (tt->items[i].first_news ||
-            (!tt->items[i].marks.output && tt->state == TEMPLATES_AWAITED))
+    for (const struct one_template *o = tt->items; o < tt->items + tt->n; o++)
+        if ((o->first_news && !one_template_quiet_time(o)) ||
+            (tt->state == TEMPLATES_AWAITED && (!o->marks.output || o->has_new_lease)))
             return false;
     return !tt->round;
 }
@@ -189,7 +192,7 @@ static nsec_t follow_process(struct task_templates *tt, nsec_t now)
     if (tt->tr->fsm.state != TFS_RUNNING)
         return INT64_MAX;
     if (tt->first)
-        templates_run_first_scripts(tt);
+        templates_run_due_scripts(tt);
     tt->first = false;
     return tt->state == TEMPLATES_REFRESHING ? finish_refreshing(tt, now)
                                              : templates_follow_changes(tt, now);
@@ -201,7 +204,7 @@ static void stop_watching(struct task_templates *tt)
         one_template_rest(&tt->items[i]);
         tt->items[i].marks = (struct render_marks){0};
         tt->items[i].first_news = 0;
-        tt->items[i].due = false;
+        tt->items[i].due = tt->items[i].has_new_lease = tt->items[i].falls_back = false;
     }
 }
 
@@ -252,9 +255,11 @@ static int begin(void *of, struct step_failure *f)
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         bool lost = one_template_job(o)->envvars && !o->arena; /* with an earlier agent */
-        if (lost || renders_each_time(tr))
+        if (lost || renders_each_time(tr)) {
             o->marks = (struct render_marks){0};
-        if (!o->marks.output || o->first_news)
+            o->falls_back = false;
+        }
+        if (!o->marks.output || o->first_news || o->has_new_lease)
             o->first_news = o->last_news = now_mono();
     }
     tt->state = TEMPLATES_AWAITED;
@@ -270,9 +275,15 @@ static void starting(void *of)
         return;
     (void)templates_publish_env(tt);
     for (size_t i = 0; i < tt->n; i++) {
-        tt->first |= !one_template_told(&tt->items[i]).output;
+        const struct change_script *script = one_template_job(&tt->items[i])->change_script;
+        const bool is_due =
+            script && script->run_on_first_render && !one_template_told(&tt->items[i]).output;
+        tt->has_new_marks |= tt->items[i].awaits_script != is_due;
+        tt->items[i].awaits_script = is_due;
+        tt->first |= is_due;
         one_template_tell(&tt->items[i]);
     }
+    templates_store_marks(tt);
 }
 
 static bool has_unannounced_vault_token(const struct task_runner *tr)
@@ -310,7 +321,10 @@ static void adopt(struct task_templates *tt)
     for (size_t i = 0; i < tt->n; i++) {
         struct one_template *o = &tt->items[i];
         const struct template *t = one_template_job(o);
-        if (!t->once || !o->marks.output || (t->envvars && o->env_mark != o->marks.output))
+        cleanup_arena struct arena *a = arena_new(0);
+        o->has_new_lease = o->has_stored_inputs = one_template_load_inputs(o, a);
+        if (!t->once || !o->marks.output || o->has_new_lease ||
+            (t->envvars && o->env_mark != o->marks.output))
             o->first_news = o->last_news = now_mono();
     }
 }

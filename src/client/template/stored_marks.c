@@ -1,28 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A file is replaced some time before its task is notified. If the agent ends in between and the
  * value changes back, the record says that the task knows the right content, and only these marks
- * show that the file has another one. */
+ * show that the file has another one. They also name the scripts that have ended with the agent. */
 #include "client/template/parts.h"
 #include "model/table.h"
 
 struct stored_marks {
     struct ints outputs; /* render_marks.output of each template's file. */
+    struct ints scripts; /* Each template's awaits_script. */
 };
 
 #define S struct stored_marks
-static const struct field marks_fields[] = {F(1, outputs, "Outputs", NULL, FT_INTS, CHG_NONE)};
+static const struct field marks_fields[] = {F(1, outputs, "Outputs", NULL, FT_INTS, CHG_NONE),
+                                            F(2, scripts, "Scripts", NULL, FT_INTS, CHG_NONE)};
 static SCHEMA(stored_marks_schema, "StoredMarks", marks_fields);
 #undef S
 
 void templates_store_marks(struct task_templates *tt)
 {
-    cleanup_free int64_t *outputs = tt->has_new_marks ? calloc(tt->n, sizeof(*outputs)) : NULL;
+    cleanup_free int64_t *outputs = tt->has_new_marks ? calloc(2 * tt->n, sizeof(*outputs)) : NULL;
     if (!outputs)
         return;
-    for (size_t i = 0; i < tt->n; i++)
+    for (size_t i = 0; i < tt->n; i++) {
         outputs[i] = (int64_t)tt->items[i].marks.output;
+        outputs[tt->n + i] = tt->items[i].awaits_script;
+    }
     task_values_store(tt->tr, "marks", &stored_marks_schema,
-                      &(struct stored_marks){{outputs, tt->n}});
+                      &(struct stored_marks){{outputs, tt->n}, {outputs + tt->n, tt->n}});
     tt->has_new_marks = false;
 }
 
@@ -30,10 +34,13 @@ void templates_restore_marks(struct task_templates *tt)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const struct stored_marks *stored = task_values_load(tt->tr, "marks", &stored_marks_schema, a);
+    if (stored && (stored->outputs.n != tt->n || stored->scripts.n != tt->n))
+        stored = NULL;
     for (size_t i = 0; i < tt->n; i++) {
         const struct render_marks told = one_template_told(&tt->items[i]);
-        if (!stored || stored->outputs.n != tt->n ||
-            (uint64_t)stored->outputs.items[i] == told.output)
+        if (!stored || (uint64_t)stored->outputs.items[i] == told.output)
             tt->items[i].marks = told;
+        tt->items[i].awaits_script = stored && stored->scripts.items[i];
+        tt->first |= tt->items[i].awaits_script;
     }
 }

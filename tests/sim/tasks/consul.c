@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The Consul agent of each machine, with its services and checks, a JWT method and one key. */
+/* The Consul agent of each machine, with its services and checks, a JWT method and two keys. */
 #include <inttypes.h>
 
 #include "base/base64.h"
@@ -103,12 +103,16 @@ static int log_in(struct request *q)
 
 static int read_key(struct request *q, bool may_block)
 {
+    const bool is_word = has_prefix(q->path, "/v1/kv/word");
     const char *index = strstr(q->path, "index=");
-    if (may_block && index && strtoull(index + strlen("index="), NULL, 10) == scene.word)
+    q->index = is_word ? scene.word : 1 + scene.extra_index;
+    if (may_block && index && strtoull(index + strlen("index="), NULL, 10) == q->index)
         return REQUEST_BLOCKS;
-    q->index = scene.word;
-    buf_addz(&q->response, "[{\"Key\":\"word\",\"Value\":\"");
-    base64_encode(&q->response, str_of(arena_printf(q->a, "word-%" PRIu64, scene.word)));
+    if (!is_word && scene.is_key_deleted)
+        return 404;
+    buf_printf(&q->response, "[{\"Key\":\"%s\",\"Value\":\"", is_word ? "word" : "extra");
+    base64_encode(&q->response,
+                  str_of(is_word ? arena_printf(q->a, "word-%" PRIu64, scene.word) : "extra"));
     return respond(q, 200, "\"}]");
 }
 

@@ -87,9 +87,12 @@ static void register_db(void)
     buf_printf(&task,
                "identity {\n name = \"consul_default\"\n aud = [\"c\"]\n ttl = \"%llds\"\n}\n",
                ttl);
-    buf_addz(&task, template_block(a, "secrets/password", change_mode(),
-                                   "{{ (secret \"database/creds/app\").Data.password }}"));
-    buf_addz(&task, template_block(a, "secrets/certificate", change_mode(),
+    buf_addz(&task, template_block(
+                        a, "secrets/password", change_mode(),
+                        "{{ (secret \"database/creds/app\").Data.password }}{{ key \"extra\" }}"));
+    const char *mode = change_mode();
+    const char *once = world_decide(&scene.w, "once", 2) ? "once = true\n" : "";
+    buf_addz(&task, template_block(a, "secrets/certificate", arena_printf(a, "%s%s", mode, once),
                                    "{{ (pkiCert \"pki/issue/app\" \"common_name=a\").Cert }}"));
     buf_addz(&task, template_block(a, "local/word", "env = true\n", "WORD={{ key \"word\" }}"));
     buf_addz(&task, service_block(a, DB, "tags = [\"${WORD}\"]"));
@@ -99,6 +102,7 @@ static void register_db(void)
 static void register_block(void)
 {
     submit(new_call(), BLOCK, "",
+           "shutdown_delay = \"10m\"\n"
            "vault {\n env = false\n}\n"
            "secret \"db\" {\n provider = \"vault\"\n path = \"database/creds/app\"\n}\n"
            "env {\n PASSWORD = \"${secret.db.password}\"\n}\n");
@@ -109,12 +113,14 @@ static void register_reader(size_t job, size_t of)
     struct rpc_call *call = new_call();
     struct arena *a = call->arena;
     const bool in_group = world_decide(&scene.w, "service of the group", 2);
+    const char *delay =
+        world_decide(&scene.w, "shutdown delay", 3) ? "" : "shutdown_delay = \"3s\"\n";
     const char *service = service_block(a, job, "provider = \"nomad\"");
     const char *peers = template_block(
         a, "local/peers", "",
         arena_printf(a, "{{ range nomadService \"%s\" }}{{ .AllocID }} {{ end }}", names[of]));
     submit(call, job, in_group ? service : "",
-           arena_printf(a, "%s%s", in_group ? "" : service, peers));
+           arena_printf(a, "%s%s%s", delay, in_group ? "" : service, peers));
 }
 
 void jobs_deploy(bool is_broken)

@@ -66,6 +66,7 @@ nsec_t process_start(struct box *b, const struct unit_name_parts *task, int *ret
     p->alloc = task->alloc;
     p->job = job_name(ar->home.alloc->job_id);
     p->is_running = true;
+    p->has_shutdown_delay = ar->home.tasks->task->shutdown_delay;
     p->early_changes = 0;
     p->started_at = scene_now();
     read_files(b, p, &p->files);

@@ -76,7 +76,8 @@ void rule_replacement_is_due(const struct issued *c)
         old->since < scene.trouble_until + RECOVERY || agent_died_after(old->since))
         return;
     ledger_end(old, &end);
-    if (end - scene_now() > MAX(scene.life[c->type] * 2 / 3, 0))
+    if (end - scene_now() > scene.life[c->type] * 2 / 3 ||
+        (end > scene_now() && c->parent && c->until <= old->until))
         world_fail(&scene.w, "%.8s replaces a credential that is not due: %s", UUID_Z(&c->owner),
                    type_names[c->type]);
 }
@@ -101,7 +102,9 @@ void rule_notice_has_reason(const struct process *p, struct str files, const cha
     if (!should_run(snap, &p->alloc) || agent_died_after(MAX(p->notified_at, p->started_at)) ||
         (in_env && in_env->is_replaced))
         return;
-    if (str_eq(files, buf_str(&p->files)) && !p->early_changes && !is_recovering())
+    /* A file may change back during a shutdown_delay. */
+    if (str_eq(files, buf_str(&p->files)) && !p->has_shutdown_delay && !p->early_changes &&
+        !is_recovering())
         fail_process(p, "is notified although nothing has changed", notice);
     if (lease && lease->parent != token && !is_recovering() && !agent_died_after(token->since))
         fail_process(p, "hears of a token before its lease is replaced", notice);

@@ -77,7 +77,7 @@ static void change_something(void)
         restart_agent(m);
         return;
     }
-    scene.changes_until = scene_now();
+    scene.changes_until = MAX(scene.changes_until, scene_now());
     if (change < ARRAY_LEN(revocable)) /* Revoking all of them is a loss of state. */
         ledger_revoke(revocable[change], 1 + variant);
     else if (change == 3)
@@ -120,11 +120,22 @@ static void end_outages(void)
     scene.vault_away_since = 0;
 }
 
+/* Running tasks need new credentials meanwhile, and new allocations wait. */
+static void set_key_deleted(bool is_deleted)
+{
+    scene.is_key_deleted = is_deleted;
+    scene.extra_index++;
+    scene.changes_until = is_deleted ? INT64_MAX / 2 : scene_now();
+    peer_wake(&scene.consul);
+}
+
 /* Outages last from seconds to longer than any credential. */
 static void run_episode(void)
 {
     static const nsec_t lengths[] = {10 * NSEC_SEC, 2 * NSEC_MIN, 20 * NSEC_MIN, 2 * NSEC_HOUR};
     const nsec_t length = lengths[decide("length", ARRAY_LEN(lengths))];
+    if (decide("deleted key", 4) == 0)
+        set_key_deleted(true);
     scene.agents_crash = decide("crashes", 3) == 0;
     for (uint64_t n = 1 + decide("outages", 3); n > 0; n--) {
         begin_outage();
@@ -136,6 +147,10 @@ static void run_episode(void)
     for (uint64_t n = decide("changes", 4); n > 0; n--) {
         pass(decide_time("pause", 20 * NSEC_MIN));
         change_something();
+    }
+    if (scene.is_key_deleted) {
+        pass(decide_time("without the key", 2 * NSEC_HOUR));
+        set_key_deleted(false);
     }
     pass(30 * NSEC_MIN + decide_time("calm", NSEC_HOUR));
     scene.agents_crash = false;

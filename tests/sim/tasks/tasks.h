@@ -85,7 +85,7 @@ struct val consul_registration(const struct machine *m, const struct uuid *alloc
 struct process {
     struct uuid alloc;
     const char *job; /* A constant. */
-    bool is_running, is_broken;
+    bool is_running, is_broken, has_shutdown_delay;
     nsec_t started_at, notified_at;
     /* It has read this many changes whose own signals may still follow. */
     unsigned early_changes;
@@ -143,6 +143,8 @@ struct scene {
     bool tokens_are_renewable;
     bool agents_crash; /* They do so at the moments at which they act. */
     nsec_t template_wait;
+    bool is_key_deleted; /* That is the key "extra", which the password's template reads. */
+    uint64_t extra_index;
     uint64_t word; /* The value of the key "word" in Consul, and its index. */
     /* The last outage lasts or has ended then. */
     nsec_t trouble_until;

@@ -12,10 +12,17 @@ static long long seconds_left(const struct issued *c)
     return (c->until - scene_now()) / NSEC_SEC;
 }
 
+/* A token that is not renewable is a batch token, to whose life Vault cuts its leases. */
+static nsec_t cut(const struct issued *token, nsec_t life)
+{
+    return token && !scene.tokens_are_renewable ? MIN(life, token->until - scene_now()) : life;
+}
+
 static struct issued *issue(enum credential_type type, const struct issued *asker,
                             struct issued *parent)
 {
-    return ledger_issue(type, &asker->owner, parent, scene.life[type], scene.max_life[type]);
+    return ledger_issue(type, &asker->owner, parent, cut(parent, scene.life[type]),
+                        cut(parent, scene.max_life[type]));
 }
 
 static struct issued *renew(struct issued *c)
