@@ -317,9 +317,9 @@ REGION = [
     ),
     (
         "a client sends its services again after requests that may arrive late",
-        "src/client/node/client_services.c",
-        "    if (!c->env.stopping)\n",
-        "    if (false)\n",
+        "src/client/service/registry.c",
+        "    env_timer_start(r->resync_timer, resend_all, CLIENT_RESYNC_MS);\n",
+        "    (void)resend_all;\n",
     ),
     (
         "an allocation is torn down only after its end is on disk",
