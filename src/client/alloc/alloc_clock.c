@@ -116,7 +116,8 @@ static nsec_t check_stop_time(struct alloc_runner *ar)
 /* Downloads have their own time-outs, and the restart policy governs a task that has run. */
 static bool makes_progress(const struct task_runner *tr)
 {
-    return task_fsm_has_unit(&tr->fsm) || tr->fetch || tr->prepare ||
+    return task_fsm_has_unit(&tr->fsm) || steps_wait_to_begin(&tr->steps, &step_artifacts) ||
+           steps_wait_to_begin(&tr->steps, &step_image) ||
            (tr->fsm.state == TFS_BACKOFF && tr->status.head.started_at);
 }
 

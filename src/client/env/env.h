@@ -39,7 +39,7 @@ struct client_calls {
 
 /* For the memory that all tasks have their secrets in: client/task/task_secrets.c. */
 struct secrets_wait {
-    struct list tasks; /* task_runner.secrets_node */
+    struct list tasks; /* These wait for the answer (client/task/task_secrets.c). */
     bool asking;
     nsec_t ask_again; /* 0: nothing is known against it */
 };

@@ -13,6 +13,7 @@
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
 
+/* The state of the hook only points to this, because closing the handle outlasts the hook. */
 struct task_api {
     uv_poll_t poll;
     int fd;
@@ -31,7 +32,9 @@ static void on_closed(uv_handle_t *h)
 
 static void stop(struct task_runner *tr)
 {
-    struct task_api *api = take_ptr(tr->api);
+    struct task_api **state = steps_state(&tr->steps, &step_api);
+    struct task_api *api = state ? *state : NULL;
+    steps_drop_state(&tr->steps, &step_api);
     if (!api)
         return;
     env_timer_free(api->timer);
@@ -110,7 +113,8 @@ static int serve(struct task_runner *tr, struct err *err)
     cleanup_fd int dir = r < 0 ? r : open_secrets(tr, err);
     if (dir < 0)
         return dir;
-    struct task_api *api = calloc(1, sizeof(*api));
+    struct task_api **state = steps_make_state(&tr->steps, &step_api, sizeof(*state));
+    struct task_api *api = state ? calloc(1, sizeof(*api)) : NULL;
     struct client_timer *timer = api ? env_timer_new(tr->home->env, api) : NULL;
     cleanup_fd int fd =
         timer ? listen_in(dir, &user, driver_find(tr->task->driver)->own_image) : -ENOMEM;
@@ -118,13 +122,14 @@ static int serve(struct task_runner *tr, struct err *err)
     if (r < 0) {
         env_timer_free(timer);
         free(api);
+        steps_drop_state(&tr->steps, &step_api);
         return err_errno(err, r, "secrets/" TASK_API_SOCKET);
     }
     api->fd = take_fd(&fd);
     api->env = tr->home->env;
     api->number = ++tr->home->env->api_sockets;
     api->timer = timer;
-    tr->api = api;
+    *state = api;
     accept_connections(api);
     return 0;
 }
@@ -134,8 +139,8 @@ static void open_api(void *of)
 {
     struct task_runner *tr = of;
     struct err err = {0};
-    if (!tr->api && tr->home->env->config.serve && task_shows_identities(tr->task) &&
-        serve(tr, &err) < 0)
+    if (!steps_state(&tr->steps, &step_api) && tr->home->env->config.serve &&
+        task_shows_identities(tr->task) && serve(tr, &err) < 0)
         log_warn("client", "alloc_id=%s task=%s: no API for the task: %s", UUID_Z(&tr->home->id),
                  tr->task->name, err.text);
 }

@@ -43,10 +43,18 @@ struct one {
 
 struct placement;
 
+/* The hook keeps this state across attempts, until all artifacts are in place. */
+struct artifacts_state {
+    struct task_fetch *fetch; /* It is NULL between attempts. */
+    size_t next;              /* The items before this one are in place. */
+    bool secrets_only;        /* The host has restarted, and the artifacts on disk are in place. */
+};
+
 struct task_fetch {
     struct task_runner *tr;
+    struct artifacts_state *state;
     struct one *items; /* The artifacts that the task lacks, in the job's order. */
-    size_t n, begun;   /* tr->next_artifact is the next to be put into place */
+    size_t n, begun;   /* state->next is the next to be put into place */
     nsec_t told;
     struct user_ids user;
     struct placement *placing; /* NULL: none */
@@ -75,7 +83,7 @@ static void fetch_free(struct task_fetch *f)
 {
     for (size_t i = 0; i < f->n; i++)
         one_drop(f->tr->home->env, &f->items[i]);
-    f->tr->fetch = NULL;
+    f->state->fetch = NULL;
     free(f->items);
     free(f);
 }
@@ -84,7 +92,10 @@ static int finish(struct task_fetch *f, struct step_failure *ret)
 {
     *ret = (struct step_failure){.note = NOTE_DOWNLOAD_FAILED, .final = f->final};
     int r = *f->text ? err_set(&ret->err, -EIO, "%s", f->text) : 0;
+    struct steps *steps = &f->tr->steps;
     fetch_free(f);
+    if (r == 0)
+        steps_drop_state(steps, &step_artifacts);
     return r;
 }
 
@@ -176,18 +187,19 @@ static void on_placed(struct env_work *w, struct client_env *env)
 {
     struct placement *p = container_of(w, struct placement, work);
     struct task_runner *tr = env ? p->tr : NULL;
-    struct task_fetch *f = tr ? tr->fetch : NULL;
+    struct artifacts_state *state = tr ? steps_state(&tr->steps, &step_artifacts) : NULL;
+    struct task_fetch *f = state ? state->fetch : NULL;
     if (tr) {
         tr->home->placements--;
         tr->home->ops->placed(tr->home);
     }
     if (f && f->placing == p) { /* else called off, and perhaps begun anew */
-        struct one *o = &f->items[tr->next_artifact];
+        struct one *o = &f->items[state->next];
         f->placing = NULL;
         if (p->error < 0)
             fail(o, p->error, p->err.text);
         else
-            tr->next_artifact++;
+            state->next++;
         one_drop(env, o);
         go_on(f);
     }
@@ -514,7 +526,7 @@ static int begin_in_turn(struct one *o, struct err *err)
 static void go_on(struct task_fetch *f)
 {
     struct err err = {0};
-    size_t *next = &f->tr->next_artifact;
+    size_t *next = &f->state->next;
     if (!*f->text && !f->placing && *next < f->n && f->items[*next].fetched) {
         int r = place(f, &f->items[*next]);
         if (r < 0)
@@ -560,19 +572,21 @@ static bool goes_to_secrets(struct task_runner *tr, size_t index)
 static struct task_fetch *fetch_new(struct task_runner *tr)
 {
     size_t n = tr->task->artifacts.n;
+    struct artifacts_state *state = steps_make_state(&tr->steps, &step_artifacts, sizeof(*state));
     struct task_fetch *f = calloc(1, sizeof(*f));
     struct one *items = calloc(n, sizeof(*items));
-    if (!f || !items) {
+    if (!state || !f || !items) {
         free(f);
         free(items);
         return NULL;
     }
     for (size_t i = 0; i < n; i++)
-        if (!tr->fetches_secrets_only || goes_to_secrets(tr, i))
+        if (!state->secrets_only || goes_to_secrets(tr, i))
             items[f->n++] = (struct one){.f = f, .index = i};
     f->tr = tr;
+    f->state = state;
     f->items = items;
-    f->begun = tr->next_artifact; /* those before it are in place since an earlier try */
+    f->begun = state->next; /* those before it are in place since an earlier try */
     f->told = now_mono();
     return f;
 }
@@ -581,7 +595,7 @@ static int begin_artifacts(void *of, struct step_failure *why)
 {
     struct task_runner *tr = of;
     struct user_ids user;
-    if (tr->next_artifact >= tr->task->artifacts.n)
+    if (!tr->task->artifacts.n)
         return 0;
     why->note = NOTE_DOWNLOAD_FAILED;
     int r = task_runner_user_ids(tr, &user, &why->err);
@@ -591,7 +605,7 @@ static int begin_artifacts(void *of, struct step_failure *why)
     if (f->begun >= f->n)
         return finish(f, why);
     f->user = user;
-    tr->fetch = f;
+    f->state->fetch = f;
     remove_leftovers(tr, tr->home->dir.path);
     remove_leftovers(tr, nonull(tr->home->dir.secrets));
     task_runner_note(tr, &(struct task_note){.type = NOTE_DOWNLOADING});
@@ -605,8 +619,9 @@ static int begin_artifacts(void *of, struct step_failure *why)
 static void cancel_artifacts(void *of)
 {
     struct task_runner *tr = of;
-    if (tr->fetch)
-        fetch_free(tr->fetch);
+    const struct artifacts_state *state = steps_state(&tr->steps, &step_artifacts);
+    if (state && state->fetch)
+        fetch_free(state->fetch);
 }
 
 /* The test is by text, because the values of references may not be known yet. */
@@ -615,9 +630,14 @@ void task_runner_secrets_lost(struct task_runner *tr)
     const struct dispatch_payload *payload = tr->task->dispatch_payload;
     if (payload && strstr(nonull(payload->file), "secrets"))
         (void)steps_repeat(&tr->steps, &step_payload);
+    bool repeats = false;
     OBJS_FOR (const struct artifact, x, tr->task->artifacts)
         if (strstr(nonull(x->destination), "secrets") || strstr(nonull(x->destination), "${"))
-            tr->fetches_secrets_only |= steps_repeat(&tr->steps, &step_artifacts);
+            repeats |= steps_repeat(&tr->steps, &step_artifacts);
+    struct artifacts_state *state =
+        repeats ? steps_make_state(&tr->steps, &step_artifacts, sizeof(*state)) : NULL;
+    if (state) /* If memory is short, all artifacts are downloaded again. */
+        state->secrets_only = true;
 }
 
 const struct step step_artifacts = {

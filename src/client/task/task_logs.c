@@ -11,6 +11,24 @@
 #define AGAIN_MS 200
 #define TRIES_MAX 20
 
+/* The hook has this state from its beginning until the unit has the streams. */
+struct task_logs {
+    int streams[2]; /* They are -1 until the relay has given them. */
+    struct client_timer *timer;
+    unsigned tries;
+};
+
+static struct task_logs *logs_of(const struct task_runner *tr)
+{
+    return steps_state(&tr->steps, &step_logs);
+}
+
+int task_logs_stream(const struct task_runner *tr, size_t index)
+{
+    const struct task_logs *logs = logs_of(tr);
+    return logs ? logs->streams[index] : -1;
+}
+
 static int give_stream(struct task_runner *tr, const struct user_ids *user, size_t i,
                        struct err *err)
 {
@@ -32,30 +50,30 @@ static int give_stream(struct task_runner *tr, const struct user_ids *user, size
     struct relay_stream stream;
     int r = relay_stream_register(&s, err, &stream);
     if (r == 0)
-        tr->streams[i] = stream.write_fd;
+        logs_of(tr)->streams[i] = stream.write_fd;
     return r;
 }
 
-static void close_streams(void *of)
+static void close_streams(struct task_logs *logs)
 {
-    struct task_runner *tr = of;
-    for (size_t i = 0; i < ARRAY_LEN(tr->streams); i++) {
-        if (tr->streams[i] >= 0)
-            close(tr->streams[i]);
-        tr->streams[i] = -1;
+    for (size_t i = 0; i < ARRAY_LEN(logs->streams); i++) {
+        if (logs->streams[i] >= 0)
+            close(logs->streams[i]);
+        logs->streams[i] = -1;
     }
 }
 
 static int give_streams(struct task_runner *tr, struct step_failure *f)
 {
+    struct task_logs *logs = logs_of(tr);
     struct user_ids user;
     int r = task_runner_user_ids(tr, &user, &f->err);
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(tr->streams); i++)
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(logs->streams); i++)
         r = give_stream(tr, &user, i, &f->err);
     f->note = NOTE_DRIVER_FAILURE;
     f->final = task_error_is_final(r);
     if (r < 0)
-        close_streams(tr);
+        close_streams(logs);
     return r;
 }
 
@@ -67,7 +85,7 @@ static void on_again(void *user)
     struct task_runner *tr = user;
     struct step_failure f = {0};
     if (!units_is_up(tr->home->env->units)) { /* who would start the relay? */
-        env_timer_start(tr->stream_timer, on_again, AGAIN_MS);
+        env_timer_start(logs_of(tr)->timer, on_again, AGAIN_MS);
         return;
     }
     int r = give_streams(tr, &f);
@@ -77,16 +95,28 @@ static void on_again(void *user)
 
 static bool is_tried_again(struct task_runner *tr, int r)
 {
-    if ((r != -ENOTCONN && r != -ECONNRESET) || tr->stream_tries >= TRIES_MAX)
+    struct task_logs *logs = logs_of(tr);
+    if ((r != -ENOTCONN && r != -ECONNRESET) || logs->tries >= TRIES_MAX)
         return false;
-    if (!tr->stream_timer)
-        tr->stream_timer = env_timer_new(tr->home->env, tr);
-    if (!tr->stream_timer)
+    if (!logs->timer)
+        logs->timer = env_timer_new(tr->home->env, tr);
+    if (!logs->timer)
         return false;
-    tr->stream_tries++;
+    logs->tries++;
     tr->home->env->ops->ask_relay(tr->home->env);
-    env_timer_start(tr->stream_timer, on_again, AGAIN_MS);
+    env_timer_start(logs->timer, on_again, AGAIN_MS);
     return true;
+}
+
+static void forget(void *of)
+{
+    struct task_runner *tr = of;
+    struct task_logs *logs = logs_of(tr);
+    if (!logs)
+        return;
+    env_timer_free(logs->timer);
+    close_streams(logs);
+    steps_drop_state(&tr->steps, &step_logs);
 }
 
 static int begin(void *of, struct step_failure *f)
@@ -94,16 +124,13 @@ static int begin(void *of, struct step_failure *f)
     struct task_runner *tr = of;
     if (tr->task->logs && tr->task->logs->disabled)
         return 0;
-    tr->stream_tries = 0;
+    forget(tr);
+    struct task_logs *logs = steps_make_state(&tr->steps, &step_logs, sizeof(*logs));
+    if (!logs)
+        return -ENOMEM;
+    logs->streams[0] = logs->streams[1] = -1;
     int r = give_streams(tr, f);
     return is_tried_again(tr, r) ? STEP_WAITS : r;
-}
-
-static void forget(void *of)
-{
-    struct task_runner *tr = of;
-    tr->stream_timer = env_timer_free(tr->stream_timer);
-    close_streams(tr);
 }
 
 static int undo(void *of, struct err *err unused_arg)
@@ -117,6 +144,6 @@ const struct step step_logs = {.name = "logs",
                                .each = true,
                                .begin = begin,
                                .cancel = forget,
-                               .started = close_streams,
+                               .started = forget,
                                .undo = undo,
                                .leave = forget};

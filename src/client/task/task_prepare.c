@@ -48,7 +48,7 @@ static void on_done(void *user, const struct errand_result *result)
     struct task_runner *tr = p->tr;
     struct step_failure why = {.note = NOTE_DRIVER_FAILURE,
                                .final = task_error_is_final(result->error)};
-    free(take_ptr(tr->prepare));
+    steps_drop_state(&tr->steps, &step_image);
     if (result->error < 0)
         err_set(&why.err, result->error, "%s", result->text);
     steps_went(&tr->steps, result->error, &why);
@@ -84,26 +84,26 @@ static int begin_image(void *of, struct step_failure *why)
     const struct driver *d = driver_find(tr->task->driver);
     if (!d->prepare)
         return 0;
-    struct task_prepare *p = calloc(1, sizeof(*p));
+    struct task_prepare *p = steps_make_state(&tr->steps, &step_image, sizeof(*p));
     if (p)
         p->tr = tr;
     int r = p ? start(p, d, &why->err) : -ENOMEM;
     why->note = NOTE_DRIVER_FAILURE;
     why->final = task_error_is_final(r);
     if (r < 0 || !p->errand) {
-        free(p);
+        steps_drop_state(&tr->steps, &step_image);
         return r;
     }
-    tr->prepare = p;
     return STEP_WAITS;
 }
 
 static void cancel_image(void *of)
 {
     struct task_runner *tr = of;
-    if (tr->prepare)
-        errand_cancel(tr->prepare->errand);
-    free(take_ptr(tr->prepare));
+    const struct task_prepare *p = steps_state(&tr->steps, &step_image);
+    if (p)
+        errand_cancel(p->errand);
+    steps_drop_state(&tr->steps, &step_image);
 }
 
 const struct step step_image = {

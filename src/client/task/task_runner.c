@@ -76,7 +76,7 @@ static const struct steps_ops steps_ops = {
 int task_runner_init(struct task_runner *tr, struct task_home *h, const struct task *task,
                      const struct task_record *rec)
 {
-    *tr = (struct task_runner){.task = task, .streams = {-1, -1}};
+    *tr = (struct task_runner){.task = task};
     int r = task_status_init(&tr->status, rec ? rec->state : NULL);
     if (r < 0)
         return r;

@@ -18,10 +18,7 @@
 #include "drivers/limits.h"
 #include "systemd/cgstat.h"
 
-struct task_api;
-struct task_fetch;
 struct task_home;
-struct task_prepare;
 
 /* Values that a hook has fetched for the interpolation of the task. */
 struct task_values {
@@ -47,23 +44,13 @@ struct task_runner {
     unsigned lost_starts;
     struct steps steps;
     const struct user_ids *user;     /* step_user has found it; NULL: root, or not known */
-    struct user_lookup *user_lookup; /* step_user waits for it, or it is NULL. */
-    struct task_fetch *fetch;        /* of step_artifacts; NULL: none is under way */
-    size_t next_artifact;            /* those before it are in place */
-    bool fetches_secrets_only; /* The host has restarted, and the artifacts on disk are in place. */
-    struct task_prepare *prepare; /* of step_image, likewise */
-    int streams[2];               /* of step_logs: output, until the unit has them; -1: none */
-    struct client_timer *stream_timer;
-    unsigned stream_tries;
     struct token_list tokens;        /* of its identities */
-    struct task_api *api;            /* of step_api; NULL: none */
     struct task_values secrets;      /* Those of its `secret` blocks, as "NAME.KEY". */
     struct task_values template_env; /* The variables of its templates with `env = true`. */
     uint64_t values_version;         /* It changes with those two and with `tokens`. */
     struct ints told;                /* The render_marks that its process knows, as numbers. */
     bool withdraws_group_services;   /* It is restarted with the group's shutdown_delay. */
     bool keeps_services;             /* Its own stay registered during the current restart. */
-    struct list secrets_node;        /* of step_secrets: env.secrets.tasks */
     struct stats_seen seen, metered; /* by who asks for it, and by the agent's metrics */
 };
 
@@ -197,6 +184,9 @@ void task_volumes_settled(struct task_runner *tr);
 
 /* task_fetch.c: after a restart of the host, lets the next attempt fill secrets/ again. */
 void task_runner_secrets_lost(struct task_runner *tr);
+
+/* task_logs.c: returns the descriptor for the next unit's stdout (0) or stderr (1), or -1. */
+int task_logs_stream(const struct task_runner *tr, size_t index);
 
 /* task_start.c */
 void task_runner_start(struct task_runner *tr);

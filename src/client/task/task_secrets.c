@@ -145,6 +145,21 @@ static int place(struct task_runner *tr, struct err *err)
                : link_shared(tr, err);
 }
 
+/* The hook has this state while the task waits for the node's file system. */
+struct secrets_waiter {
+    struct list node; /* env.secrets.tasks */
+    struct task_runner *tr;
+};
+
+static void stop_waiting(void *of)
+{
+    struct task_runner *tr = of;
+    struct secrets_waiter *waiter = steps_state(&tr->steps, &step_secrets);
+    if (waiter)
+        list_del(&waiter->node);
+    steps_drop_state(&tr->steps, &step_secrets);
+}
+
 static void on_shared(struct client_env *env, struct network_ask *ask)
 {
     struct secrets_wait *w = &env->secrets;
@@ -153,9 +168,9 @@ static void on_shared(struct client_env *env, struct network_ask *ask)
     w->ask_again = ask->error < 0 ? now_mono() + ASK_AGAIN : 0;
     w->asking = false;
     while (!list_empty(&w->tasks)) {
-        struct task_runner *tr = list_item(w->tasks.next, struct task_runner, secrets_node);
+        struct task_runner *tr = list_item(w->tasks.next, struct secrets_waiter, node)->tr;
         struct step_failure f = {.note = NOTE_SETUP_FAILURE};
-        list_del(&tr->secrets_node);
+        stop_waiting(tr);
         int r = place(tr, &f.err);
         if (r != STEP_WAITS)
             steps_went(&tr->steps, r, &f);
@@ -172,7 +187,11 @@ static int wait_for_shared(struct task_runner *tr)
             return r;
         env->secrets.asking = true;
     }
-    list_add_tail(&env->secrets.tasks, &tr->secrets_node);
+    struct secrets_waiter *waiter = steps_make_state(&tr->steps, &step_secrets, sizeof(*waiter));
+    if (!waiter)
+        return -ENOMEM;
+    waiter->tr = tr;
+    list_add_tail(&env->secrets.tasks, &waiter->node);
     return STEP_WAITS;
 }
 
@@ -184,13 +203,6 @@ static int begin_secrets(void *of, struct step_failure *f)
                                                                           : wait_for_shared(tr);
 }
 
-static void leave(void *of)
-{
-    struct task_runner *tr = of;
-    if (tr->secrets_node.next)
-        list_del(&tr->secrets_node);
-}
-
 /* Each time, since a reboot takes it away. */
 const struct step step_secrets = {
-    .name = "secrets", .each = true, .begin = begin_secrets, .leave = leave};
+    .name = "secrets", .each = true, .begin = begin_secrets, .leave = stop_waiting};

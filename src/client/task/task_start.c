@@ -71,8 +71,8 @@ static int launch(struct task_runner *tr, struct attempt *at, struct err *err)
     if (r == 0)
         r = at->unit.order.n ? launch_seal(at->unit.order, err, &at->stdin_fd)
                              : launch_memfd(&at->unit.launch, err, &at->stdin_fd);
-    at->unit.spec.stdout_fd = tr->streams[0];
-    at->unit.spec.stderr_fd = tr->streams[1];
+    at->unit.spec.stdout_fd = task_logs_stream(tr, 0);
+    at->unit.spec.stderr_fd = task_logs_stream(tr, 1);
     if (r == 0)
         r = attempt_complete(tr, at, err);
     if (r == 0)

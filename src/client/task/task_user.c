@@ -113,7 +113,7 @@ int task_user_restore(struct task_runner *tr, const struct task_record *rec)
     return tr->user ? 0 : -ENOMEM;
 }
 
-/* ---- the hook ---- */
+/* ---- the hook, whose state is the lookup that it waits for ---- */
 
 /* A later hook reports that the user does not exist, unless it refuses the name anyway. */
 static void user_found_cb(void *ctx, int r, const struct err *err)
@@ -121,7 +121,7 @@ static void user_found_cb(void *ctx, int r, const struct err *err)
     struct task_runner *tr = ctx;
     const struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
     const char *name = task_runner_user(tr);
-    tr->user_lookup = NULL;
+    steps_drop_state(&tr->steps, &step_user);
     tr->user = isempty(name) ? NULL : user_cache_find(tr->home->env, name);
     steps_went(&tr->steps, r == -ENOENT ? 0 : r, &f);
 }
@@ -136,15 +136,23 @@ static int begin_user(void *of, struct step_failure *f unused_arg)
     const char *name = task_runner_user(tr);
     if (isempty(name) && !with_groups)
         return 0;
+    struct user_lookup **lookup = steps_make_state(&tr->steps, &step_user, sizeof(*lookup));
+    if (!lookup)
+        return -ENOMEM;
     const int r = user_lookup_start(tr->home->env, isempty(name) ? "root" : name, with_groups,
-                                    user_found_cb, tr, &tr->user_lookup);
+                                    user_found_cb, tr, lookup);
+    if (r < 0)
+        steps_drop_state(&tr->steps, &step_user);
     return r < 0 ? r : STEP_WAITS;
 }
 
 static void cancel_user(void *of)
 {
     struct task_runner *tr = of;
-    tr->user_lookup = user_lookup_cancel(tr->user_lookup);
+    struct user_lookup **lookup = steps_state(&tr->steps, &step_user);
+    if (lookup)
+        user_lookup_cancel(*lookup);
+    steps_drop_state(&tr->steps, &step_user);
 }
 
 /* Earlier releases did not record the user, and the other hooks of a running task need it now. */
