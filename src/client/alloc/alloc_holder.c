@@ -8,6 +8,13 @@
 #include "client/env/proc_read.h"
 #include "client/task/attempt.h"
 
+/* This state exists while the unit is being started. */
+struct holder_start {
+    struct unit_name unit;
+    alloc_held_cb cb;
+};
+static const char state_key;
+
 static struct task_runner *find_task(const struct alloc_runner *ar)
 {
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
@@ -42,13 +49,15 @@ static void on_started(void *user, int r, const struct unit_state *state unused_
                        const struct err *err)
 {
     struct alloc_runner *ar = user;
+    const struct holder_start h = *(struct holder_start *)steps_state(&ar->steps, &state_key);
     struct err why = {0};
-    int pid = r < 0 ? 0 : find_process(ar, ar->holder.z);
+    steps_drop_state(&ar->steps, &state_key);
+    int pid = r < 0 ? 0 : find_process(ar, h.unit.z);
     if (r < 0)
         why = *err;
     else if (pid <= 0)
-        r = err_set(&why, -ESRCH, "%s has ended", ar->holder.z);
-    ar->held_cb(ar, r < 0 ? r : pid, &why);
+        r = err_set(&why, -ESRCH, "%s has ended", h.unit.z);
+    h.cb(ar, r < 0 ? r : pid, &why);
 }
 
 static int start(struct alloc_runner *ar, struct task_runner *tr, struct attempt *at,
@@ -68,13 +77,15 @@ int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *er
     struct task_runner *tr = find_task(ar);
     if (!tr)
         return 0;
-    ar->held_cb = cb;
-    ar->holder = new_name(ar);
-    struct attempt at = {.a = arena_new(0),
-                         .stdin_fd = -1,
-                         .name = ar->holder,
-                         .slice = unit_name_slice(&ar->home.id)};
+    struct holder_start *h = steps_make_state(&ar->steps, &state_key, sizeof(*h));
+    if (!h)
+        return -ENOMEM;
+    *h = (struct holder_start){new_name(ar), cb};
+    struct attempt at = {
+        .a = arena_new(0), .stdin_fd = -1, .name = h->unit, .slice = unit_name_slice(&ar->home.id)};
     int r = at.a ? start(ar, tr, &at, err) : -ENOMEM;
     attempt_free(&at);
+    if (r < 0)
+        steps_drop_state(&ar->steps, &state_key);
     return r < 0 ? r : STEP_WAITS;
 }

@@ -41,6 +41,8 @@ struct alloc_move {
     char failure[ERR_TEXT_MAX];
 };
 
+static const char state_key;
+
 /* ---- what people see ---- */
 
 /* False: that was the last thing it said. */
@@ -79,14 +81,19 @@ static void move_free(struct alloc_move *m)
     alloc_watch_clear(&m->watch);
     alloc_dir_free(&m->aside);
     arena_free(m->a);
-    m->ar->move = NULL;
-    free(m);
+    steps_drop_state(&m->ar->steps, &state_key);
 }
 
 void alloc_move_cancel(struct alloc_runner *ar)
 {
-    if (ar->move)
-        move_free(ar->move);
+    struct alloc_move *m = steps_state(&ar->steps, &state_key);
+    if (m)
+        move_free(m);
+}
+
+bool alloc_move_is_active(const struct alloc_runner *ar)
+{
+    return steps_state(&ar->steps, &state_key);
 }
 
 /* Without what could not be had: the disk is an ephemeral one. */
@@ -365,12 +372,11 @@ static void clear_away(const struct alloc_runner *ar)
 
 int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of)
 {
-    struct alloc_move *m = calloc(1, sizeof(*m));
+    struct alloc_move *m = steps_make_state(&ar->steps, &state_key, sizeof(*m));
     if (!m)
         return -ENOMEM;
     m->ar = ar;
     m->of = *of;
-    ar->move = m;
     if (alloc_watch_init(&m->watch, ar, watch_cb) < 0) {
         move_free(m);
         return -ENOMEM;

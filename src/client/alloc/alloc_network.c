@@ -42,6 +42,16 @@ static int make_files(struct alloc_runner *ar, const struct task_network *n, str
     return r < 0 ? r : network_files_make(ar->home.env, &ar->home.id, NULL, &block.network, n, err);
 }
 
+/* The hook's state is the request for the network, until that is answered. */
+static int remember_request(struct alloc_runner *ar, struct network_ask *ask)
+{
+    struct network_ask **state = steps_make_state(&ar->steps, &step_alloc_network, sizeof(*state));
+    if (!state)
+        return -ENOMEM;
+    *state = ask;
+    return 0;
+}
+
 static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
                void (*done)(struct client_env *env, struct network_ask *ask), struct err *err)
 {
@@ -51,6 +61,8 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     if (r == 0 && ar->found)
         r = network_add_outdated_addresses(&env->config, ask->a, ar->home.alloc,
                                            ask->q.networks.items[0]);
+    if (r == 0 && verb == HELPER_ADD)
+        r = remember_request(ar, ask);
     if (r < 0) {
         network_ask_free(ask);
         return r;
@@ -63,8 +75,6 @@ static int ask(struct alloc_runner *ar, enum helper_verb verb, int process,
     network_ask_send_for(env, ask, ar->home.alloc);
     if (verb == HELPER_REMOVE) /* Another namespace may be waiting for a port. */
         env_work_advance(&ask->work);
-    else
-        ar->network_request = ask;
     return STEP_WAITS;
 }
 
@@ -98,7 +108,7 @@ static void on_made(struct client_env *env unused_arg, struct network_ask *ask)
 {
     struct alloc_runner *ar = ask->user;
     struct step_failure f = {.note = NOTE_SETUP_FAILURE, .err = ask->err};
-    ar->network_request = NULL;
+    steps_drop_state(&ar->steps, &step_alloc_network);
     int r = ask->error < 0 ? ask->error : take(ar, ask->answer, &f.err);
     if (ask->error < 0)
         err_wrap(&f.err, r, "network of the allocation");
@@ -128,8 +138,9 @@ static int make_network(void *of, struct step_failure *f)
 static void withdraw_request(void *of)
 {
     const struct alloc_runner *ar = of;
-    if (ar->network_request)
-        network_ask_withdraw(ar->network_request);
+    struct network_ask **request = steps_state(&ar->steps, &step_alloc_network);
+    if (request)
+        network_ask_withdraw(*request);
 }
 
 void alloc_network_mark_stale(struct alloc_runner *ar)

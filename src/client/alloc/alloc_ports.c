@@ -94,9 +94,23 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
 
 /* ---- ports that are still held ---- */
 
+/* Only an allocation that has had to wait has this state. */
+struct port_wait {
+    struct uuid holder; /* This allocation has the port. */
+    int64_t port;
+    nsec_t deadline; /* It is by the wall clock. */
+    struct client_timer *timer;
+};
+
+bool alloc_ports_await(const struct alloc_runner *ar, const struct uuid *holder)
+{
+    const struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
+    return w && uuid_eq(&w->holder, holder);
+}
+
 static bool holds_ports(const struct alloc_runner *ar)
 {
-    return !ar->gone && (ar->ports.are_taken || ar->home.network || alloc_runner_has_begun(ar));
+    return !ar->gone && (ar->has_ports || ar->home.network || alloc_runner_has_begun(ar));
 }
 
 static bool is_ending(const struct alloc_runner *ar)
@@ -105,9 +119,10 @@ static bool is_ending(const struct alloc_runner *ar)
 }
 
 /* Finds an allocation that may still map one of these ports or is ending with one, or NULL, and
- * sets `ports.awaited`. A mapping whose removal has failed is an error, because it may stay for any
+ * sets `ret_port`. A mapping whose removal has failed is an error, because it may stay for any
  * time. */
-static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret, struct err *err)
+static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_runner **ret,
+                       int64_t *ret_port)
 {
     struct objs ours = {0};
     cleanup_arena struct arena *a = arena_new(0);
@@ -134,8 +149,8 @@ static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret, struc
             continue;
         if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
             return -ENOMEM;
-        ar->ports.awaited = network_ports_find_shared(&ours, &theirs);
-        if (ar->ports.awaited) {
+        *ret_port = network_ports_find_shared(&ours, &theirs);
+        if (*ret_port) {
             *ret = other;
             break;
         }
@@ -143,12 +158,12 @@ static int find_holder(struct alloc_runner *ar, struct alloc_runner **ret, struc
     return 0;
 }
 
-static void begin_waiting(struct alloc_runner *ar)
+static void begin_waiting(struct alloc_runner *ar, struct port_wait *w)
 {
     char text[96];
-    ar->ports.deadline = now_wall() + ar->home.env->config.max_kill_timeout;
+    w->deadline = now_wall() + ar->home.env->config.max_kill_timeout;
     snprintf(text, sizeof(text), "Waiting for another allocation to release port %lld",
-             (long long)ar->ports.awaited);
+             (long long)w->port);
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         task_runner_note(&ar->home.tasks[i],
                          &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
@@ -157,37 +172,44 @@ static void begin_waiting(struct alloc_runner *ar)
 
 /* A shutdown_delay or a poststop task can last for any time, so another namespace only waits for
  * them until the deadline. The holder may not have been told to stop by then. */
-static void enforce_deadline(struct alloc_runner *ar, struct alloc_runner *holder)
+static void enforce_deadline(struct alloc_runner *ar, struct port_wait *w,
+                             struct alloc_runner *holder)
 {
     const nsec_t now = now_wall();
-    if (streq(ar->home.alloc->ns, holder->home.alloc->ns) || holder->ports.are_revoked ||
+    if (streq(ar->home.alloc->ns, holder->home.alloc->ns) || holder->ports_revoked ||
         !may_map_ports(holder) || !ar->home.env->config.max_kill_timeout)
         return;
-    if (now < ar->ports.deadline || !alloc_runner_is_stopping(holder)) {
-        alloc_runner_look_at(ar, &ar->ports.timer, MAX(ar->ports.deadline, now + NSEC_SEC));
+    if (now < w->deadline || !alloc_runner_is_stopping(holder)) {
+        alloc_runner_look_at(ar, &w->timer, MAX(w->deadline, now + NSEC_SEC));
         return;
     }
-    holder->ports.are_revoked = true;
+    holder->ports_revoked = true;
     allocs_soon(ar->allocs, holder);
 }
 
 static int try_to_take(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
-    struct alloc_runner *holder = allocs_find(ar->allocs, &ar->ports.holder);
-    const int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &holder, &f->err);
+    struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
+    struct alloc_runner *holder = w ? allocs_find(ar->allocs, &w->holder) : NULL;
+    int64_t port = w ? w->port : 0;
+    const int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &f->err, &holder, &port);
     if (r < 0)
         return r;
-    ar->ports.are_taken = !holder;
+    ar->has_ports = !holder;
     if (!holder)
         return 0;
     if (is_ending(ar) && !is_ending(holder))
         return err_set(&f->err, -EADDRINUSE, "port %lld has passed to another allocation",
-                       (long long)ar->ports.awaited);
-    ar->ports.holder = holder->home.id;
-    if (!ar->ports.deadline)
-        begin_waiting(ar);
-    enforce_deadline(ar, holder);
+                       (long long)port);
+    w = steps_make_state(&ar->steps, &step_alloc_ports, sizeof(*w));
+    if (!w)
+        return -ENOMEM;
+    w->holder = holder->home.id;
+    w->port = port;
+    if (!w->deadline)
+        begin_waiting(ar, w);
+    enforce_deadline(ar, w, holder);
     return STEP_WAITS;
 }
 
@@ -201,7 +223,9 @@ static int take_ports(void *of, struct step_failure *f)
 static void stop_waiting(void *of)
 {
     struct alloc_runner *ar = of;
-    env_timer_free(take_ptr(ar->ports.timer));
+    struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
+    if (w)
+        env_timer_free(take_ptr(w->timer));
 }
 
 const struct step step_alloc_ports = {.name = "ports",

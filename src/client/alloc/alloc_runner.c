@@ -217,7 +217,7 @@ static void wake_followers(const struct alloc_runner *ar)
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         if (!other->ready &&
             (ar->disk_kept_until || comes_after(other, ar) ||
-             uuid_eq(&other->awaited, &ar->home.id) || uuid_eq(&other->ports.holder, &ar->home.id)))
+             alloc_wait_is_for(other, &ar->home.id) || alloc_ports_await(other, &ar->home.id)))
             allocs_soon(ar->allocs, other);
     }
 }
@@ -658,7 +658,7 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     if (!ar->allocs->units_known && !ar->home.env->stopping)
         return;
     go_on_tasks(ar);
-    if (ar->ports.are_revoked)
+    if (ar->ports_revoked)
         alloc_runner_end_without_delay(ar, "Another allocation is waiting for a port of this one");
     restart_sidecars(ar);
     nsec_t again = alloc_runner_check_clock(ar);

@@ -8,9 +8,7 @@
 #include "client/alloc/alloc_fsm.h"
 #include "client/task/task_runner.h"
 
-struct alloc_move;
 struct alloc_runner;
-struct alloc_wait;
 struct allocs;
 struct service_book;
 
@@ -27,9 +25,6 @@ struct allocs_ops {
     int (*record)(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec);
     void (*forget)(struct alloc_runner *ar); /* it and its tasks are about to be freed */
 };
-
-struct network_ask;
-struct user_creation;
 
 struct allocs {
     struct client_env *env;
@@ -78,16 +73,6 @@ struct own_turn {
     struct client_timer *timer;
 };
 
-/* The state of step_alloc_ports. */
-struct port_claim {
-    struct uuid holder; /* This allocation has the port `awaited`. */
-    int64_t awaited;
-    nsec_t deadline; /* By the wall clock, or 0 if nothing had to be awaited. */
-    struct client_timer *timer;
-    bool are_taken;
-    bool are_revoked; /* Another namespace has waited long enough, so all tasks are killed. */
-};
-
 struct alloc_runner {
     struct task_home home;
     struct allocs *allocs;
@@ -96,31 +81,20 @@ struct alloc_runner {
     struct arena *arena;    /* owns home.alloc */
     struct alloc_job *job;  /* what its job is of */
     struct steps steps;
-    size_t next_unmount;     /* step_alloc_secrets continues with this task. */
-    struct alloc_wait *wait; /* step_alloc_data awaits a predecessor, or it is NULL. */
-    struct uuid awaited;     /* That wait is for this allocation. It is zero if there is none. */
-    struct alloc_move *move; /* of step_alloc_data; NULL: none is under way */
-    struct user_lookup *user_lookup;     /* step_alloc_user waits for it, or it is NULL. */
-    struct user_creation *user_creation; /* of step_alloc_user; NULL: none is under way */
-    struct unit_name holder; /* of its network: alloc_holder.c; "": none that this agent started */
-    alloc_held_cb held_cb;
-    struct network_ask *network_request; /* step_alloc_network awaits its answer, or it is NULL. */
     char *setup_error;     /* Why `setup_failed` is set. It is allocated, and may be NULL. */
     bool setup_unfinished; /* The steps have begun, perhaps in an earlier agent. */
     bool setup_failed;     /* `ready` is set too, but no task may start. */
     nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
     nsec_t
         stalled_since; /* Its poststop tasks have waited since that monotonic time, or it is 0. */
-    size_t undoing;    /* tasks whose steps are being undone, for step_alloc_tasks */
     bool found;        /* an earlier agent had it */
     bool ready;        /* directory and slice are there */
     bool removed;      /* the servers forgot it: destroy once all is dead */
-    struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
-    bool previous_is_gone;    /* The wait has ended at an allocation whose disk is deleted. */
-    bool data_taken;          /* A replacement on this node has its ephemeral disk. */
-    nsec_t disk_kept_until;   /* By the wall clock, or 0; see alloc_kept_disk.c. */
-    uint64_t listed_in;       /* The servers had this epoch when they last listed it, or it is 0. */
-    bool has_taken_over;      /* step_alloc_data has completed in this agent. */
+    bool previous_is_gone;  /* The wait has ended at an allocation whose disk is deleted. */
+    bool data_taken;        /* A replacement on this node has its ephemeral disk. */
+    nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
+    uint64_t listed_in;     /* The servers had this epoch when they last listed it, or it is 0. */
+    bool has_taken_over;    /* step_alloc_data has completed in this agent. */
     bool destroying;
     bool freeing;        /* Its record can no longer be encoded. */
     bool held;           /* its host restarted: it waits for what the servers want now */
@@ -144,7 +118,8 @@ struct alloc_runner {
     const char *client_description;
     uint64_t version, sent_version; /* of what the servers should know */
     struct own_turn turn;
-    struct port_claim ports;
+    bool has_ports;     /* step_alloc_ports has found its host ports free. */
+    bool ports_revoked; /* Another namespace has waited long enough, so all tasks are killed. */
     struct service_book *services; /* client/service; NULL: it has none */
     struct stats_seen seen;
     struct slice_share share;
@@ -269,6 +244,8 @@ extern const struct step step_alloc_user;
 extern const struct step step_alloc_owner;
 /* alloc_ports.c: checks the host ports, and waits until no other allocation maps them. */
 extern const struct step step_alloc_ports;
+/* Returns whether `holder` is the last allocation whose ports it has waited for. */
+bool alloc_ports_await(const struct alloc_runner *ar, const struct uuid *holder);
 
 /* alloc_holder.c: 0: its tasks need none; STEP_WAITS: cb comes, with a process or an error */
 #define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */
@@ -279,11 +256,15 @@ int alloc_holder_start(struct alloc_runner *ar, alloc_held_cb cb, struct err *er
 typedef void (*alloc_wait_cb)(struct allocs *allocs, struct alloc_runner *ar);
 int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb);
 void alloc_wait_cancel(struct alloc_runner *ar); /* It accepts that nothing is awaited. */
+bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id);
+/* Returns the local allocation with a disk that the wait has passed first, or NULL. */
+struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar);
 
 /* alloc_move.c: the data of that allocation, from another node. STEP_WAITS: steps_went() follows.
  * Cancel accepts that none is under way. */
 int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of);
 void alloc_move_cancel(struct alloc_runner *ar);
+bool alloc_move_is_active(const struct alloc_runner *ar);
 
 /* alloc_health.c (pure part: alloc_health.h) */
 void alloc_runner_check_health(struct alloc_runner *ar);

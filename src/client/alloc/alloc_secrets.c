@@ -16,6 +16,8 @@ static void on_shown(struct client_env *env unused_arg, struct network_ask *ask)
     for (size_t i = 0; ask->error == -ENOTCONN && i < ar->home.n_tasks; i++)
         if (secrets_are_mounted(&ar->home.dir, ar->home.tasks[i].task->name))
             r = -EIO;
+    if (ask->error == -ENOTCONN)
+        steps_drop_state(&ar->steps, &step_alloc_secrets);
     /* A batch that fails must not keep the later tasks' mounts. */
     const int next = ask->error == -ENOTCONN ? 0 : unmount_next(ar);
     if (next != STEP_WAITS)
@@ -30,12 +32,12 @@ static bool may_have_stray(const struct task *t)
     return (t->resources && t->resources->secrets_mb > 0) || strchr(t->name, ':');
 }
 
-static int unmount_next(struct alloc_runner *ar)
+static int unmount_batch(struct alloc_runner *ar, size_t *next)
 {
     enum { BATCH_MAX = 32 }; /* That many directories always fit into one request. */
     struct network_ask *ask = NULL;
-    while (ar->next_unmount < ar->home.n_tasks && (!ask || ask->q.directories.n < BATCH_MAX)) {
-        const struct task *task = ar->home.tasks[ar->next_unmount++].task;
+    while (*next < ar->home.n_tasks && (!ask || ask->q.directories.n < BATCH_MAX)) {
+        const struct task *task = ar->home.tasks[(*next)++].task;
         const struct alloc_dir *dir = &ar->home.dir;
         const bool is_mounted = secrets_are_mounted(dir, task->name);
         const bool in_tree = is_mounted && secrets_exist(dir, task->name);
@@ -55,11 +57,19 @@ static int unmount_next(struct alloc_runner *ar)
     return STEP_WAITS;
 }
 
+/* The hook's state is the index of the task that the next batch begins with. */
+static int unmount_next(struct alloc_runner *ar)
+{
+    size_t *next = steps_make_state(&ar->steps, &step_alloc_secrets, sizeof(*next));
+    const int r = next ? unmount_batch(ar, next) : -ENOMEM;
+    if (r != STEP_WAITS)
+        steps_drop_state(&ar->steps, &step_alloc_secrets);
+    return r;
+}
+
 static int undo_secrets(void *of, struct err *err unused_arg)
 {
-    struct alloc_runner *ar = of;
-    ar->next_unmount = 0;
-    return unmount_next(ar);
+    return unmount_next(of);
 }
 
 const struct step step_alloc_secrets = {.name = "secrets", .each = true, .undo = undo_secrets};

@@ -127,7 +127,7 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
         return 0;
     struct alloc_runner *before = alloc_runner_source(ar, &id);
     if (!before && !alloc_runner_moves_data(ar))
-        before = allocs_find(ar->allocs, &ar->earlier_disk);
+        before = alloc_wait_earlier_disk(ar);
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
     /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
@@ -150,7 +150,7 @@ static void cancel_take_over(void *of)
 static int take_over(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
-    int r = ar->move ? STEP_WAITS : alloc_wait_for_previous(ar, allocs_soon);
+    int r = alloc_move_is_active(ar) ? STEP_WAITS : alloc_wait_for_previous(ar, allocs_soon);
     if (r == 0)
         r = take_data(ar, f);
     if (r != STEP_WAITS) {
@@ -165,19 +165,32 @@ const struct step step_alloc_data = {
 
 /* ---- tasks: what they have done once is undone while their directories are there ---- */
 
-static int undo_tasks(void *of, struct err *err unused_arg)
+/* The hook's state counts the tasks that it waits for. Returns whether none is left. */
+static bool count_down(struct alloc_runner *ar)
+{
+    size_t *left = steps_state(&ar->steps, &step_alloc_tasks);
+    if (--*left > 0)
+        return false;
+    steps_drop_state(&ar->steps, &step_alloc_tasks);
+    return true;
+}
+
+static int undo_tasks(void *of, struct err *err)
 {
     struct alloc_runner *ar = of;
-    ar->undoing = ar->home.n_tasks + 1;
+    size_t *left = steps_make_state(&ar->steps, &step_alloc_tasks, sizeof(*left));
+    if (!left)
+        return err_errno(err, -ENOMEM, "tasks of allocation %s", UUID_Z(&ar->home.id));
+    *left = ar->home.n_tasks + 1;
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         steps_undo(&ar->home.tasks[i].steps, true);
-    return --ar->undoing ? STEP_WAITS : 0;
+    return count_down(ar) ? 0 : STEP_WAITS;
 }
 
 void alloc_runner_task_undone(struct alloc_runner *ar, bool broken)
 {
     ar->steps.broken |= broken;
-    if (--ar->undoing == 0)
+    if (count_down(ar))
         steps_went(&ar->steps, 0, NULL);
 }
 

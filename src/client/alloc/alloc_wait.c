@@ -16,15 +16,19 @@
 
 struct alloc_wait {
     struct alloc_watch watch;
-    bool is_watching; /* The watch has been started and has not called back. */
-    bool stops_here;  /* It is on this node, and the servers have denied that it runs on. */
+    struct uuid awaited;      /* It is zero once the wait is over. */
+    struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
+    bool is_watching;         /* The watch has been started and has not called back. */
+    bool stops_here;          /* It is on this node, and the servers have denied that it runs on. */
     struct client_timer *event_timer;
     alloc_wait_cb changed_cb;
 };
 
+static const char state_key;
+
 static void await_next(struct alloc_wait *w, const struct uuid *id)
 {
-    w->watch.ar->awaited = id ? *id : (struct uuid){0};
+    w->awaited = id ? *id : (struct uuid){0};
     w->is_watching = w->stops_here = false;
     alloc_watch_stop(&w->watch);
     env_timer_stop(w->event_timer);
@@ -36,7 +40,7 @@ static void report_unreadable(struct alloc_wait *w)
     snprintf(text, sizeof(text),
              "Starting although previous allocation %.8s may still run: the servers refuse to "
              "show its status",
-             UUID_Z(&w->watch.ar->awaited));
+             UUID_Z(&w->awaited));
     log_warn("client", "allocation %s: %s", UUID_Z(&w->watch.ar->home.id), text);
     alloc_watch_event(&w->watch, text);
 }
@@ -46,7 +50,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 {
     struct alloc_wait *w = container_of(watch, struct alloc_wait, watch);
     w->is_watching = false;
-    if (state != WATCHED_RUNS_ON && allocs_find(watch->ar->allocs, &w->watch.ar->awaited)) {
+    if (state != WATCHED_RUNS_ON && allocs_find(watch->ar->allocs, &w->awaited)) {
         w->stops_here = true; /* This node knows better whether its tasks still run. */
     } else {
         if (state == WATCHED_UNREADABLE)
@@ -63,7 +67,7 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 static void report_local_cb(void *user)
 {
     struct alloc_wait *w = user;
-    alloc_watch_report_wait(&w->watch, &w->watch.ar->awaited, w->watch.ar->home.alloc->node_name);
+    alloc_watch_report_wait(&w->watch, &w->awaited, w->watch.ar->home.alloc->node_name);
 }
 
 static void await_local(struct alloc_wait *w)
@@ -73,33 +77,34 @@ static void await_local(struct alloc_wait *w)
 }
 
 /* A sticky disk stays on this node while the replacements in between wait on other nodes. */
-static void note_disk(struct alloc_runner *ar, const struct alloc_runner *before)
+static void note_disk(struct alloc_wait *w, const struct alloc_runner *before)
 {
-    if (uuid_is_zero(&ar->earlier_disk) && alloc_runner_takes_data(ar) &&
+    const struct alloc_runner *ar = w->watch.ar;
+    if (uuid_is_zero(&w->earlier_disk) && alloc_runner_takes_data(ar) &&
         streq(before->home.alloc->task_group, ar->home.alloc->task_group) &&
         alloc_data_is_there(&before->home.dir, &ar->home))
-        ar->earlier_disk = before->home.id;
+        w->earlier_disk = before->home.id;
 }
 
 /* Returns whether the wait is over. */
 static bool advance(struct alloc_wait *w)
 {
     const struct alloc_runner *ar = w->watch.ar;
-    while (!uuid_is_zero(&w->watch.ar->awaited)) {
-        const struct alloc_runner *local = allocs_find(ar->allocs, &w->watch.ar->awaited);
+    while (!uuid_is_zero(&w->awaited)) {
+        const struct alloc_runner *local = allocs_find(ar->allocs, &w->awaited);
         /* The servers show a node nothing on behalf of an allocation that they have forgotten. */
         if (!local && ar->removed)
             return true;
         if (local && local->gone) {
             const bool has_begun = alloc_runner_has_begun(local);
-            note_disk(w->watch.ar, local);
+            note_disk(w, local);
             await_next(w, has_begun ? NULL : &local->home.alloc->previous_allocation);
         } else if (local && (w->stops_here || local->done || alloc_runner_is_stopping(local))) {
             await_local(w);
             return false;
         } else {
             if (!w->is_watching)
-                alloc_watch_start(&w->watch, &w->watch.ar->awaited, 0);
+                alloc_watch_start(&w->watch, &w->awaited, 0);
             w->is_watching = true;
             return false;
         }
@@ -107,35 +112,48 @@ static bool advance(struct alloc_wait *w)
     return true;
 }
 
-void alloc_wait_cancel(struct alloc_runner *ar)
+bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id)
 {
-    if (!ar->wait)
-        return;
-    alloc_watch_clear(&ar->wait->watch);
-    env_timer_free(ar->wait->event_timer);
-    free(take_ptr(ar->wait));
-    ar->awaited = (struct uuid){0};
+    const struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    return w && uuid_eq(&w->awaited, id);
 }
 
-static int wait_create(struct alloc_runner *ar)
+struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar)
 {
-    struct alloc_wait *w = ar->wait = calloc(1, sizeof(*w));
+    const struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    return w ? allocs_find(ar->allocs, &w->earlier_disk) : NULL;
+}
+
+void alloc_wait_cancel(struct alloc_runner *ar)
+{
+    struct alloc_wait *w = steps_state(&ar->steps, &state_key);
     if (!w)
-        return -ENOMEM;
-    ar->awaited = ar->home.alloc->previous_allocation;
+        return;
+    alloc_watch_clear(&w->watch);
+    env_timer_free(w->event_timer);
+    steps_drop_state(&ar->steps, &state_key);
+}
+
+static struct alloc_wait *wait_create(struct alloc_runner *ar)
+{
+    struct alloc_wait *w = steps_make_state(&ar->steps, &state_key, sizeof(*w));
+    if (!w)
+        return NULL;
+    w->awaited = ar->home.alloc->previous_allocation;
     w->event_timer = env_timer_new(ar->home.env, w);
     if (alloc_watch_init(&w->watch, ar, watch_cb) == 0 && w->event_timer)
-        return 0;
+        return w;
     alloc_wait_cancel(ar);
-    return -ENOMEM;
+    return NULL;
 }
 
 int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb)
 {
     if (!alloc_runner_is_held_back(ar))
         return 0;
-    if (!ar->wait && wait_create(ar) < 0)
+    struct alloc_wait *w = steps_state(&ar->steps, &state_key);
+    if (!w && !(w = wait_create(ar)))
         return -ENOMEM;
-    ar->wait->changed_cb = changed_cb;
-    return advance(ar->wait) ? 0 : STEP_WAITS;
+    w->changed_cb = changed_cb;
+    return advance(w) ? 0 : STEP_WAITS;
 }
