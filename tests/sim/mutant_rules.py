@@ -324,7 +324,7 @@ REGION = [
     (
         "an allocation is torn down only after its end is on disk",
         "src/client/alloc/alloc_runner.c",
-        "ar->recording_end || ",
+        "ar->phase == PHASE_RECORDING_END || ",
         "",
     ),
     (

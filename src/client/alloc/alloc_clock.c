@@ -152,7 +152,7 @@ static nsec_t check_poststop_wait(struct alloc_runner *ar)
 
 nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
 {
-    if (!ar->home.group || ar->done)
+    if (!ar->home.group || alloc_runner_is_done(ar))
         return 0;
     if (alloc_runner_is_stopping(ar)) {
         const nsec_t limit = check_stop_time(ar), wait = check_poststop_wait(ar);

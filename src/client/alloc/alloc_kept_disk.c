@@ -12,7 +12,8 @@ void alloc_runner_keep_disk(struct alloc_runner *ar)
 {
     const int32_t type = ar->home.alloc->job->type;
     if ((type != JOB_SERVICE && type != JOB_SYSTEM) || !alloc_runner_takes_data(ar) ||
-        ar->data_taken || (ar->done && !alloc_data_is_there(&ar->home.dir, &ar->home)))
+        ar->data_taken ||
+        (alloc_runner_is_done(ar) && !alloc_data_is_there(&ar->home.dir, &ar->home)))
         return;
     ar->disk_kept_until = now_wall() + KEPT_DISK_TIME;
     log_warn("client",

@@ -208,7 +208,7 @@ static void take_here(struct alloc_move *m, struct alloc_runner *before)
 {
     struct err err = {0};
     m->ar->home.user = task_home_shared_user(&before->home);
-    if (!before->gone) {
+    if (!alloc_runner_is_gone(before)) {
         again(m, "it is being cleared away");
     } else if (!uuid_is_zero(&m->older) && !alloc_data_is_there(&before->home.dir, &m->ar->home)) {
         look_back(m, NULL);

@@ -51,8 +51,8 @@ static int check_collisions(const struct alloc_runner *ar, struct arena *a, stru
         if (!maps && streq(network_mode_of(other->home.group), "host"))
             continue;
         /* An allocation that still waits checks for itself later if it ignores collisions. */
-        if (other == ar || other->done || !other->home.group ||
-            (group_ignores_collisions(other->home.group) && !other->ready &&
+        if (other == ar || alloc_runner_is_done(other) || !other->home.group ||
+            (group_ignores_collisions(other->home.group) && alloc_runner_awaits_setup(other) &&
              other->steps.doing != STEPS_BEGIN))
             continue;
         if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)
@@ -110,12 +110,13 @@ bool alloc_ports_await(const struct alloc_runner *ar, const struct uuid *holder)
 
 static bool holds_ports(const struct alloc_runner *ar)
 {
-    return !ar->gone && (ar->has_ports || ar->home.network || alloc_runner_has_begun(ar));
+    return !alloc_runner_is_gone(ar) &&
+           (ar->has_ports || ar->home.network || alloc_runner_has_begun(ar));
 }
 
 static bool is_ending(const struct alloc_runner *ar)
 {
-    return ar->done || alloc_runner_is_stopping(ar);
+    return alloc_runner_is_done(ar) || alloc_runner_is_stopping(ar);
 }
 
 /* Finds an allocation that may still map one of these ports or is ending with one, or NULL, and
@@ -144,7 +145,7 @@ static int find_holder(struct alloc_runner *ar, struct err *err, struct alloc_ru
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         struct objs theirs = {0};
-        if (!holds_ports(other) || (only_done && !other->done) ||
+        if (!holds_ports(other) || (only_done && !alloc_runner_is_done(other)) ||
             (!may_map_ports(other) && (only_done || !is_ending(other))))
             continue;
         if (network_claimed_ports(&ar->home.env->config, a, other->home.alloc, &theirs) < 0)

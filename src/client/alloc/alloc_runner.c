@@ -138,7 +138,8 @@ static void encode_record(void *runner, struct buf *out)
                                .removed = ar->removed,
                                .disk_kept_until = ar->disk_kept_until,
                                .timed_out = ar->timed_out,
-                               .setup_unfinished = ar->setup_unfinished,
+                               .setup_unfinished =
+                                   ar->setup == SETUP_BEGUN || ar->setup == SETUP_FAILED,
                                .namespace_user = *ar->home.namespace_user,
                                .checks = ar->checks_record};
     struct alloc_deployment_status health = alloc_runner_verdict(ar);
@@ -215,7 +216,7 @@ static void wake_followers(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready &&
+        if (alloc_runner_awaits_setup(other) &&
             (ar->disk_kept_until || comes_after(other, ar) ||
              alloc_wait_is_for(other, &ar->home.id) || alloc_ports_await(other, &ar->home.id)))
             allocs_soon(ar->allocs, other);
@@ -224,9 +225,9 @@ static void wake_followers(const struct alloc_runner *ar)
 
 static void is_gone(struct alloc_runner *ar)
 {
-    if (ar->gone)
+    if (alloc_runner_is_gone(ar))
         return;
-    ar->gone = true;
+    ar->phase = PHASE_GONE;
     ar->allocs->ops->share(ar);
     ar->allocs->ops->news(ar);
     wake_followers(ar);
@@ -235,8 +236,7 @@ static void is_gone(struct alloc_runner *ar)
 static void on_ready(void *of)
 {
     struct alloc_runner *ar = of;
-    ar->ready = true;
-    ar->setup_unfinished = false;
+    ar->setup = SETUP_DONE;
     allocs_soon(ar->allocs, ar);
 }
 
@@ -244,7 +244,7 @@ static void on_failed(void *of, const struct step *step unused_arg, const struct
 {
     struct alloc_runner *ar = of;
     if (f->error != -ECONNRESET && f->error != -ENOTCONN) { /* else again when the bus is back */
-        ar->ready = ar->setup_failed = true;
+        ar->setup = SETUP_FAILED;
         ar->setup_error = strdup(f->err.text);
         fail_all(ar, f->err.text);
     }
@@ -392,7 +392,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         ar->removed = rec->removed;
         ar->disk_kept_until = rec->disk_kept_until;
         ar->timed_out = rec->timed_out;
-        ar->setup_unfinished = rec->setup_unfinished;
+        ar->setup = rec->setup_unfinished ? SETUP_BEGUN : SETUP_NONE;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
     }
     if (rec ? rec->namespace_user : task_home_wants_namespace_user(&ar->home))
@@ -409,7 +409,7 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
                                                   : ar->health || rec->health->recovered;
     }
     r = enlist(ar, rec ? &rec->tasks : NULL);
-    ar->end_recorded = rec && all_dead(ar);
+    ar->phase = rec && all_dead(ar) ? PHASE_FOUND_ENDED : PHASE_ACTIVE;
     if (r == 0 && !rec)
         r = alloc_runner_save(ar, NULL, NULL);
     if (r < 0) {
@@ -466,9 +466,9 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 bool alloc_runner_moves_data(const struct alloc_runner *ar)
 {
     struct uuid id;
-    return !ar->ready && !alloc_runner_has_begun(ar) && alloc_runner_takes_data(ar) &&
-           ar->home.group->ephemeral_disk->migrate && !alloc_runner_source(ar, &id) &&
-           !uuid_is_zero(&id);
+    return alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar) &&
+           alloc_runner_takes_data(ar) && ar->home.group->ephemeral_disk->migrate &&
+           !alloc_runner_source(ar, &id) && !uuid_is_zero(&id);
 }
 
 static bool output_is_on_its_way(const struct alloc_runner *ar)
@@ -489,8 +489,8 @@ bool alloc_runner_is_needed(const struct alloc_runner *ar)
 {
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (!other->ready && !other->done && comes_after(other, ar) &&
-            (alloc_runner_takes_data(other) || links_to_previous(ar)))
+        if (alloc_runner_awaits_setup(other) && !alloc_runner_is_done(other) &&
+            comes_after(other, ar) && (alloc_runner_takes_data(other) || links_to_previous(ar)))
             return true;
     }
     return now_wall() < alloc_runner_ended_at(ar) + OUTPUT_MAX_TIME && output_is_on_its_way(ar);
@@ -580,25 +580,29 @@ static void kill_tasks(struct alloc_runner *ar, const struct alloc_fsm_task *t,
 /* A task is dead when its main process is; what that has left behind goes with the slice. */
 static void clear_away(struct alloc_runner *ar)
 {
-    if (ar->done && ar->end_recorded && !ar->gone)
+    if (ar->phase == PHASE_ENDED)
         steps_undo(&ar->steps, false);
 }
 
 /* As long as the record does not say how its units ended they do, and an agent that misses both
  * would run the tasks again: without a record they stay. */
-static void on_end_recorded(void *user, int r)
+static void became_ended(struct alloc_runner *ar, int r)
 {
-    struct alloc_runner *ar = user;
-    if (ar->recording_end && ar->removed)
-        allocs_soon(ar->allocs, ar);
-    ar->recording_end = false;
-    ar->end_recorded = true;
+    ar->phase = PHASE_ENDED;
     if (r < 0) {
         alloc_network_mark_stale(ar);
         is_gone(ar);
     } else {
         clear_away(ar);
     }
+}
+
+static void on_end_recorded(void *user, int r)
+{
+    struct alloc_runner *ar = user;
+    if (ar->removed)
+        allocs_soon(ar->allocs, ar);
+    became_ended(ar, r);
 }
 
 /* A failure as a warning, with the tasks to blame. */
@@ -618,13 +622,15 @@ static void log_end(const struct alloc_runner *ar)
 
 static void became_done(struct alloc_runner *ar)
 {
-    ar->done = true;
-    if (!ar->end_recorded) /* else an earlier agent has said it */
-        log_end(ar);
-    int r = ar->end_recorded ? 1 : alloc_runner_save(ar, on_end_recorded, ar);
-    ar->recording_end = r == 0;
+    if (ar->phase == PHASE_FOUND_ENDED) {
+        became_ended(ar, 0);
+        return;
+    }
+    ar->phase = PHASE_RECORDING_END;
+    log_end(ar);
+    int r = alloc_runner_save(ar, on_end_recorded, ar);
     if (r != 0)
-        on_end_recorded(ar, r);
+        became_ended(ar, r);
 }
 
 static bool nothing_began(const struct alloc_runner *ar)
@@ -638,9 +644,10 @@ static bool nothing_began(const struct alloc_runner *ar)
 /* Their units went down with the host. Who is to stop needs nothing any more. */
 static void go_on_tasks(struct alloc_runner *ar)
 {
-    if (!ar->returns || !(ar->ready || alloc_runner_is_stopping(ar)))
+    if (ar->phase != PHASE_RETURNING ||
+        (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar)))
         return;
-    ar->returns = false;
+    ar->phase = PHASE_ACTIVE;
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         task_runner_resume(&ar->home.tasks[i], NULL);
 }
@@ -653,7 +660,7 @@ static enum alloc_fsm_goal goal_of(const struct alloc_runner *ar)
 void alloc_runner_evaluate(struct alloc_runner *ar)
 {
     struct alloc_fsm_answer answer;
-    if (ar->destroying || ar->held)
+    if (ar->destroying || ar->phase == PHASE_HELD)
         return;
     if (!ar->allocs->units_known && !ar->home.env->stopping)
         return;
@@ -668,12 +675,13 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     if (!t)
         return;
     alloc_fsm_decide(t, ar->home.n_tasks, goal_of(ar), &answer);
-    ar->end_recorded &= answer.done;
-    ar->gone &= answer.done;
+    if (ar->phase == PHASE_FOUND_ENDED && !answer.done)
+        ar->phase = PHASE_ACTIVE;
     kill_tasks(ar, t, &answer); /* first: what went down with its host must not start meanwhile */
-    if (!ar->ready && !answer.done && !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
+    if (alloc_runner_awaits_setup(ar) && !answer.done &&
+        !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
         set_up(ar);
-        if (!ar->ready)
+        if (alloc_runner_awaits_setup(ar))
             return;
     }
     for (size_t i = 0; i < ar->home.n_tasks; i++) {
@@ -681,7 +689,7 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
         task_announce_tokens(&ar->home.tasks[i]);
     }
     for (size_t i = 0; i < ar->home.n_tasks; i++)
-        if (t[i].begin && (ar->ready || ar->home.tasks[i].fsm.killed))
+        if (t[i].begin && (!alloc_runner_awaits_setup(ar) || ar->home.tasks[i].fsm.killed))
             task_runner_event(&ar->home.tasks[i], &(struct task_fsm_event){.type = TFE_BEGIN});
     if (ar->client_status != answer.client_status) {
         ar->client_status = answer.client_status;
@@ -691,11 +699,12 @@ void alloc_runner_evaluate(struct alloc_runner *ar)
     }
     ar->allocs->ops->looked(ar);
     alloc_runner_check_health(ar);
-    if (answer.done && !ar->done)
+    if (answer.done && !alloc_runner_is_done(ar))
         became_done(ar);
     clear_away(ar);
     /* Until the end is on disk, the next agent would resume the tasks, and they need all this. */
-    if (!ar->done || ar->recording_end || !ar->removed || ar->home.placements > 0)
+    if (!alloc_runner_is_done(ar) || ar->phase == PHASE_RECORDING_END || !ar->removed ||
+        ar->home.placements > 0)
         return;
     if (alloc_runner_keeps_disk(ar)) {
         alloc_runner_look_at(ar, &ar->clock_timer, ar->disk_kept_until);

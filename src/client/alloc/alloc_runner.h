@@ -73,6 +73,34 @@ struct own_turn {
     struct client_timer *timer;
 };
 
+/* The progress of the allocation's hooks: NONE -> BEGUN -> DONE or FAILED. An agent that finds
+ * running tasks starts at DONE. One that finds BEGUN or FAILED in the record starts at BEGUN. */
+enum alloc_setup {
+    SETUP_NONE,
+    SETUP_BEGUN,  /* It stays here if the bus is lost, and the hooks begin again. */
+    SETUP_DONE,   /* Its directory, slice and network are there. */
+    SETUP_FAILED, /* No task may start. */
+};
+
+/* The life cycle of an allocation on this node. It is independent of the setup, because an
+ * allocation can end at any point of that.
+ *
+ *   ACTIVE -> RECORDING_END -> ENDED -> GONE
+ *   ACTIVE -> HELD -> RETURNING -> ACTIVE or RECORDING_END    after a restart of the host
+ *   FOUND_ENDED -> ENDED, or ACTIVE if a task is restarted before the first deferred pass
+ */
+enum alloc_phase {
+    PHASE_ACTIVE,
+    PHASE_HELD,        /* It waits to hear what the servers want now. */
+    PHASE_RETURNING,   /* Its tasks resume once it is set up again or has to stop. */
+    PHASE_FOUND_ENDED, /* All tasks are dead in the record of an earlier agent. */
+    /* The deferred pass has seen that all tasks are dead. The servers are not told yet, because an
+     * allocation that they know as ended must not run again after a power cut. */
+    PHASE_RECORDING_END,
+    PHASE_ENDED, /* The write is over, and its slice and network are being removed. */
+    PHASE_GONE,  /* Nothing of it is left running, or its end could not be recorded. */
+};
+
 struct alloc_runner {
     struct task_home home;
     struct allocs *allocs;
@@ -81,30 +109,22 @@ struct alloc_runner {
     struct arena *arena;    /* owns home.alloc */
     struct alloc_job *job;  /* what its job is of */
     struct steps steps;
-    char *setup_error;     /* Why `setup_failed` is set. It is allocated, and may be NULL. */
-    bool setup_unfinished; /* The steps have begun, perhaps in an earlier agent. */
-    bool setup_failed;     /* `ready` is set too, but no task may start. */
+    enum alloc_setup setup;
+    enum alloc_phase phase;
+    char *setup_error;     /* The reason for SETUP_FAILED. It is allocated, and may be NULL. */
     nsec_t stopping_since; /* This agent saw the stop at that monotonic time, or it is 0. */
     nsec_t
         stalled_since; /* Its poststop tasks have waited since that monotonic time, or it is 0. */
     bool found;        /* an earlier agent had it */
-    bool ready;        /* directory and slice are there */
     bool removed;      /* the servers forgot it: destroy once all is dead */
     bool previous_is_gone;  /* The wait has ended at an allocation whose disk is deleted. */
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
     uint64_t listed_in;     /* The servers had this epoch when they last listed it, or it is 0. */
     bool has_taken_over;    /* step_alloc_data has completed in this agent. */
-    bool destroying;
-    bool freeing;        /* Its record can no longer be encoded. */
-    bool held;           /* its host restarted: it waits for what the servers want now */
-    bool returns;        /* The servers still want it, so its tasks start once it is ready. */
-    bool done;           /* all tasks dead, seen by the deferred pass */
-    bool end_recorded;   /* and told to nobody before: what the servers know as done must not run
-                            again after a power cut */
-    bool recording_end;  /* The write that sets end_recorded is in progress. */
-    bool gone;           /* nothing of it is left running */
-    int health;          /* TRI: deployment health as reported */
+    bool destroying;        /* All hooks are being undone. A lost bus takes this back. */
+    bool freeing;           /* Its record can no longer be encoded. */
+    int health;             /* TRI: deployment health as reported */
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* It is reported as that field of the allocation. */
     nsec_t received_at, health_at;
@@ -134,10 +154,27 @@ static inline bool alloc_runner_is_stopping(const struct alloc_runner *ar)
     return ar->removed || ar->timed_out || ar->home.alloc->desired_status != ALLOC_RUN;
 }
 
+/* Returns whether the deferred pass has seen that all tasks are dead. That is final. */
+static inline bool alloc_runner_is_done(const struct alloc_runner *ar)
+{
+    return ar->phase >= PHASE_RECORDING_END;
+}
+
+static inline bool alloc_runner_is_gone(const struct alloc_runner *ar)
+{
+    return ar->phase == PHASE_GONE;
+}
+
+/* Returns whether its setup has yet to succeed or fail. */
+static inline bool alloc_runner_awaits_setup(const struct alloc_runner *ar)
+{
+    return ar->setup == SETUP_NONE || ar->setup == SETUP_BEGUN;
+}
+
 /* Returns whether its directory, slice and network are there. */
 static inline bool alloc_runner_is_set_up(const struct alloc_runner *ar)
 {
-    return ar->ready && !ar->setup_failed && ar->home.group;
+    return ar->setup == SETUP_DONE && ar->home.group;
 }
 
 int alloc_runner_new(struct allocs *all, const struct allocation *alloc, struct alloc_runner **ret);
@@ -175,7 +212,7 @@ static inline bool alloc_runner_has_begun(const struct alloc_runner *ar)
 static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
 {
     return !uuid_is_zero(&ar->home.alloc->previous_allocation) && !ar->has_taken_over &&
-           !ar->ready && !alloc_runner_has_begun(ar);
+           alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar);
 }
 /* Ends that state. */
 static inline void alloc_runner_release(struct alloc_runner *ar)

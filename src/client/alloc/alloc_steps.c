@@ -21,7 +21,7 @@ static void on_recorded(void *user, int r)
 static int write_record(void *of, struct step_failure *f unused_arg)
 {
     struct alloc_runner *ar = of;
-    ar->setup_unfinished = true;
+    ar->setup = SETUP_BEGUN;
     int r = alloc_runner_save(ar, on_recorded, ar);
     return r < 0 ? r : STEP_WAITS;
 }
@@ -131,7 +131,7 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
     /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
-    if (!before->gone)
+    if (!alloc_runner_is_gone(before))
         return alloc_runner_is_stopping(ar) ? 0 : STEP_WAITS;
     ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
     int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
@@ -274,9 +274,9 @@ static int await_allocation(void *of, struct step_failure *f)
     const struct task_runner *tr = of;
     const struct alloc_runner *ar = container_of(tr->home, struct alloc_runner, home);
     f->final = true;
-    if (ar->setup_failed)
+    if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->ready ? 0 : STEP_WAITS;
+    return ar->setup == SETUP_DONE ? 0 : STEP_WAITS;
 }
 
 static void stop_awaiting(void *of unused_arg)

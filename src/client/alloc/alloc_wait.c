@@ -95,11 +95,12 @@ static bool advance(struct alloc_wait *w)
         /* The servers show a node nothing on behalf of an allocation that they have forgotten. */
         if (!local && ar->removed)
             return true;
-        if (local && local->gone) {
+        if (local && alloc_runner_is_gone(local)) {
             const bool has_begun = alloc_runner_has_begun(local);
             note_disk(w, local);
             await_next(w, has_begun ? NULL : &local->home.alloc->previous_allocation);
-        } else if (local && (w->stops_here || local->done || alloc_runner_is_stopping(local))) {
+        } else if (local && (w->stops_here || alloc_runner_is_done(local) ||
+                             alloc_runner_is_stopping(local))) {
             await_local(w);
             return false;
         } else {

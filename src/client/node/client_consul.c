@@ -78,7 +78,7 @@ static void wake_allocs(struct client *c)
 {
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->services && !ar->done)
+        if (ar->services && !alloc_runner_is_done(ar))
             client_soon(c, ar);
     }
 }

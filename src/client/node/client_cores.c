@@ -73,7 +73,7 @@ static void confine(struct alloc_runner *ar)
 {
     struct unit_name slice = unit_name_slice(&ar->home.id);
     struct unit_limits l = {0};
-    if (!ar->ready || ar->gone)
+    if (alloc_runner_awaits_setup(ar) || alloc_runner_is_gone(ar))
         return; /* a slice is made with its limits */
     if (ar->cores_unknown)
         look_at_slice(ar);
@@ -121,7 +121,7 @@ static void count_reserved(struct client *c)
     c->reserved_cores = (struct cpuset){0};
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!ar->gone)
+        if (!alloc_runner_is_gone(ar))
             cores_reserved(ar->home.alloc->resources, &c->reserved_cores);
     }
 }

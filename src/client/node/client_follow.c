@@ -32,7 +32,7 @@ static uint64_t known_index(void *ctx, const struct uuid *id)
     if (!ar)
         return client_gone_index(ctx, id);
     uint64_t index = ar->home.alloc->alloc_modify_index;
-    const bool is_in_doubt = ar->held || alloc_runner_keeps_disk(ar);
+    const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_runner_keeps_disk(ar);
     return is_in_doubt && index ? index - 1 : index; /* read again: take() */
 }
 
@@ -60,7 +60,7 @@ static void forget_versions(struct client *c)
 
 static bool is_unfinished(const struct alloc_runner *ar)
 {
-    return !ar->done && !ar->removed;
+    return !alloc_runner_is_done(ar) && !ar->removed;
 }
 
 static bool mentioned(const struct client_allocs_reply *reply, const struct alloc_runner *ar)
@@ -144,7 +144,7 @@ static void follow_later_snapshot(struct alloc_runner *ar, const struct allocati
     if (alloc_runner_keeps_disk(ar) && !has_ended) {
         ar->removed = false;
         alloc_runner_drop_disk(ar);
-    } else if (has_ended && is_unfinished(ar) && !ar->held) {
+    } else if (has_ended && is_unfinished(ar) && ar->phase != PHASE_HELD) {
         alloc_runner_keep_disk(ar);
         alloc_runner_remove(ar);
     }
@@ -163,7 +163,7 @@ static bool take(struct client *c, const struct allocation *alloc)
         alloc_runner_remove(ar);
     }
     /* Its host restarted, and the disk had no room to record the end that was reported. */
-    if (ar->held &&
+    if (ar->phase == PHASE_HELD &&
         (alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED))
         alloc_runner_remove(ar);
     if (ar->removed)

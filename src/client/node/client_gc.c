@@ -40,7 +40,7 @@ const char *gc_reason(const struct gc_limits *l, const struct gc_usage *u, char 
 static bool has_ended(const struct alloc_runner *ar)
 {
     /* The servers must know how it ended: nobody could tell them afterwards. */
-    return ar->done && !ar->removed && ar->sent_version >= ar->version;
+    return alloc_runner_is_done(ar) && !ar->removed && ar->sent_version >= ar->version;
 }
 
 /* A node is not told when another one has taken a disk over, so it keeps the disk for a while.

@@ -57,7 +57,7 @@ static void apply_verb(struct client *c, struct rpc_call *call, const struct uui
         rpc_fail(call, 404, "Could not find task runner for task: %s", task);
         return;
     }
-    for (size_t i = 0; i < ar->home.n_tasks && !ar->done; i++) {
+    for (size_t i = 0; i < ar->home.n_tasks && !alloc_runner_is_done(ar); i++) {
         struct task_runner *tr = &ar->home.tasks[i];
         if ((!isempty(task) && !streq(task, tr->task->name)) || (!runs(tr) && !v->to_all))
             continue;

@@ -53,7 +53,7 @@ static void room_figures(const struct client *c, const struct out *out, size_t l
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         struct capacity u = alloc_usage(ar->home.alloc->resources);
-        if (ar->done)
+        if (alloc_runner_is_done(ar))
             continue;
         used.cpu += u.cpu;
         used.memory_mb += u.memory_mb;
@@ -78,7 +78,7 @@ static void count_figures(const struct client *c, const struct out *out, size_t 
            affected = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        bool waits = ar->client_status == ALLOC_PENDING && ar->held;
+        bool waits = ar->client_status == ALLOC_PENDING && ar->phase == PHASE_HELD;
         allocs[ar->client_status] += !waits;
         blocked += waits;
         for (size_t i = 0; i < ar->home.n_tasks; i++) {
@@ -163,7 +163,7 @@ void client_metrics(struct client *c, const struct client_metrics_options *o)
         return;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        for (size_t i = 0; i < ar->home.n_tasks && !ar->done; i++)
+        for (size_t i = 0; i < ar->home.n_tasks && !alloc_runner_is_done(ar); i++)
             task_metrics(&ar->home.tasks[i], o->cb, o->ctx);
     }
 }

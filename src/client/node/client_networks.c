@@ -114,7 +114,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     for (size_t i = 0; r == 0 && i < found->n; i++) {
         const struct uuid *alloc = &found->items[i];
         const struct alloc_runner *ar = client_find(c, alloc);
-        if (ar && !ar->gone)
+        if (ar && !alloc_runner_is_gone(ar))
             continue;
         if (!ar && has_slice(alloc, items, n))
             again = true;
@@ -155,7 +155,8 @@ static void on_keep_timer(void *user);
 
 static bool is_kept(const struct alloc_runner *ar)
 {
-    return ar->home.network && !ar->gone && streq(network_mode_of(ar->home.group), "bridge");
+    return ar->home.network && !alloc_runner_is_gone(ar) &&
+           streq(network_mode_of(ar->home.group), "bridge");
 }
 
 static int add_network(struct network_ask *ask, const struct alloc_runner *ar)

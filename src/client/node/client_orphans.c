@@ -11,7 +11,7 @@ static size_t count_unfinished(const struct client *c)
     size_t n = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        n += !ar->removed && !ar->done;
+        n += !ar->removed && !alloc_runner_is_done(ar);
     }
     return n;
 }

@@ -122,7 +122,7 @@ static bool has_attempt(const struct task_runner *tr)
  * have started since, because a start is recorded first. */
 static bool was_returning(const struct alloc_runner *ar)
 {
-    for (size_t i = 0; ar->setup_unfinished && i < ar->home.n_tasks; i++)
+    for (size_t i = 0; ar->setup == SETUP_BEGUN && i < ar->home.n_tasks; i++)
         if (has_attempt(&ar->home.tasks[i]))
             return true;
     return false;
@@ -135,11 +135,13 @@ static void resume(struct alloc_runner *ar, const struct unit_item *items, size_
         ar->home.tasks[i].lost = lost;
         if (lost)
             task_runner_secrets_lost(&ar->home.tasks[i]);
-        ar->held |= lost && ar->home.tasks[i].fsm.state != TFS_DEAD;
+        if (lost && ar->home.tasks[i].fsm.state != TFS_DEAD)
+            ar->phase = PHASE_HELD;
         begun |= has_attempt(&ar->home.tasks[i]);
     }
-    ar->ready = begun && !lost;
-    for (size_t i = 0; i < ar->home.n_tasks && !ar->held; i++)
+    if (begun && !lost)
+        ar->setup = SETUP_DONE;
+    for (size_t i = 0; i < ar->home.n_tasks && ar->phase != PHASE_HELD; i++)
         task_runner_resume(&ar->home.tasks[i], find_unit(&ar->home.tasks[i], items, n));
     client_soon(client_of(ar), ar);
     client_update_news(ar);
@@ -149,10 +151,9 @@ void client_let_go(struct client *c)
 {
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!ar->held)
+        if (ar->phase != PHASE_HELD)
             continue;
-        ar->held = false;
-        ar->returns = true;
+        ar->phase = PHASE_RETURNING;
         client_soon(c, ar);
     }
 }

@@ -66,7 +66,7 @@ void client_share_anew(struct client *c)
     bool asked = c->io_asked;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->gone)
+        if (alloc_runner_is_gone(ar))
             continue;
         cpu = MAX(cpu, ar->share.cpu);
         io = MAX(io, ar->share.io);

@@ -7,7 +7,7 @@
 /* When, after the servers were heard last; 0: it goes on. */
 static nsec_t patience(const struct alloc_runner *ar)
 {
-    return ar->home.group && !ar->done ? group_stop_after(ar->home.group) : 0;
+    return ar->home.group && !alloc_runner_is_done(ar) ? group_stop_after(ar->home.group) : 0;
 }
 
 static void give_up(struct alloc_runner *ar)

@@ -37,7 +37,8 @@ static void resync_cb(void *user)
     struct client *c = user;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        ar->version += !ar->done; /* The servers ignore late reports of one that has ended. */
+        ar->version +=
+            !alloc_runner_is_done(ar); /* The servers ignore late reports of one that has ended. */
     }
     update_soon(c);
 }
@@ -98,7 +99,7 @@ static bool has_news(struct alloc_runner *ar)
     if (ar->removed || ar->sent_version >= ar->version)
         return false;
     now.client_status = alloc_runner_status(ar, &now.client_description);
-    return ar->gone || !alloc_client_terminal(&now);
+    return alloc_runner_is_gone(ar) || !alloc_client_terminal(&now);
 }
 
 void client_update_news(struct alloc_runner *ar)

@@ -56,7 +56,7 @@ static const struct alloc_runner *find_user(struct client *c, const char *volume
 {
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!ar->done && uses(ar, volume))
+        if (!alloc_runner_is_done(ar) && uses(ar, volume))
             return ar;
     }
     return NULL;
@@ -81,7 +81,7 @@ static bool has_unknown_user(struct client_env *env, const char *volume)
 {
     list_for_each (it, &above(env)->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->removed && !ar->done && uses(ar, volume))
+        if (ar->removed && !alloc_runner_is_done(ar) && uses(ar, volume))
             return true;
     }
     return false;

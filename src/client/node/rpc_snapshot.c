@@ -224,7 +224,7 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
     else if (!ar || (ar->removed && !alloc_runner_keeps_disk(ar)))
         rpc_fail(call, 404, PACK_GONE " \"%s\"", UUID_Z(&args->alloc_id));
-    else if (!ar->done || (kept && !kept->done))
+    else if (!alloc_runner_is_done(ar) || (kept && !alloc_runner_is_done(kept)))
         rpc_fail(call, 503, PACK_FAILURE ": allocation %s has not ended", UUID_Z(&args->alloc_id));
     else if ((taker = alloc_runner_disk_taker(ar))) /* What is left would pass for an empty disk. */
         rpc_fail(call, 503, PACK_FAILURE ": allocation %.8s has taken them over",

@@ -327,7 +327,7 @@ int registry_list_dropped(const struct registry *r, const struct alloc_runner *a
                           struct strs *ret)
 {
     const struct alloc_registrations *of = map_get(&r->by_alloc, str_of(UUID_Z(&ar->home.id)));
-    if (!of || ar->done)
+    if (!of || alloc_runner_is_done(ar))
         return 0;
     list_for_each (it, &of->all) {
         const struct registration *g = list_item(it, struct registration, node);

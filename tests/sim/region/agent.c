@@ -470,12 +470,14 @@ static void must_be_wanted(struct box *b, const struct unit_name_parts *task, vo
 static bool is_forgotten(const struct agent *m, const struct alloc_runner *ar)
 {
     const struct alloc_runner *before = runner_of(m, &ar->home.alloc->previous_allocation);
-    while (before && before->gone) /* one that never began has left the one before it to wait for */
+    while (before && alloc_runner_is_gone(
+                         before)) /* one that never began has left the one before it to wait for */
         before = runner_of(m, &before->home.alloc->previous_allocation);
-    if (!ar->allocs->units_known || !units_is_up(ar->home.env->units) || ar->held ||
+    if (!ar->allocs->units_known || !units_is_up(ar->home.env->units) || ar->phase == PHASE_HELD ||
         !list_empty(&ar->dirty_node) || ar->steps.doing != STEPS_REST)
         return false;
-    return ar->done ? ar->end_recorded && !ar->gone : !ar->ready && !before;
+    return alloc_runner_is_done(ar) ? ar->phase == PHASE_ENDED
+                                    : alloc_runner_awaits_setup(ar) && !before;
 }
 
 static void must_go_on(const struct agent *m)
@@ -523,7 +525,7 @@ static void check_networks(const struct agent *m)
     const struct box *b = &m->box;
     for (size_t i = 0; i < b->networks.n; i++) {
         const struct alloc_runner *ar = runner_of(m, &b->networks.items[i]);
-        if (!ar || ar->gone)
+        if (!ar || alloc_runner_is_gone(ar))
             world_fail(&m->g->w, "at rest: host %u has the network of %.8s, which %s", m->h->number,
                        UUID_Z(&b->networks.items[i]), ar ? "has ended" : "nobody knows");
     }

@@ -30,7 +30,7 @@ static struct agent *giver(const struct fetch_unit *u)
     for (size_t i = 0; i < AGENTS; i++) {
         struct agent *m = &g->agents[i];
         const struct alloc_runner *ar = m->c ? client_find(m->c, &u->from) : NULL;
-        if (ar && ar->done && (!ar->removed || alloc_runner_keeps_disk(ar)))
+        if (ar && alloc_runner_is_done(ar) && (!ar->removed || alloc_runner_keeps_disk(ar)))
             return m;
     }
     return NULL;

@@ -148,7 +148,7 @@ static void a_poststop_task_that_cannot_start_fails_after_a_stop(void **state)
     venv_run(&w.clock, w.clock.now + 110 * NSEC_SEC);
     assert_int_equal(last->fsm.state, TFS_SETUP);
     venv_run(&w.clock, w.clock.now + 20 * NSEC_SEC);
-    assert_true(runner->done && last->status.head.failed);
+    assert_true(alloc_runner_is_done(runner) && last->status.head.failed);
 }
 
 static void a_poststop_task_that_cannot_start_does_not_prevent_the_removal(void **state)
@@ -175,7 +175,7 @@ static void no_poststop_task_begins_after_max_run_duration(void **state)
     ((struct task_group *)runner->job->job->task_groups.items[0])->max_run_duration = NSEC_MIN;
     alloc_runner_changed(runner);
     venv_run(&w.clock, w.clock.now + 70 * NSEC_SEC);
-    assert_true(runner->timed_out && runner->done);
+    assert_true(runner->timed_out && alloc_runner_is_done(runner));
     assert_int_equal(runner->client_status, ALLOC_COMPLETE);
 }
 

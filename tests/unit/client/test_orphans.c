@@ -64,7 +64,7 @@ static void a_growing_index_is_no_decision_but_a_restore_is(void **state)
 /* Names and templates of the node must not wait for the sake of work that is over. */
 static void allocations_that_have_ended_are_kept_without_a_warning(void **state)
 {
-    w.ar.done = true;
+    w.ar.phase = PHASE_ENDED;
     assert_true(keeps(true));
     assert_null(client_orphans_warning(&w.c));
     assert_false(w.c.env.servers_in_doubt);

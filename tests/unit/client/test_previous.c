@@ -258,14 +258,14 @@ static void a_replacement_waits_until_its_predecessor_has_ended(void **state)
     store(A, ALLOC_STOP, ALLOC_RUNNING);
     struct alloc_runner *b = run_here(B);
     pass(20 * NSEC_SEC);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     assert_int_equal(w.blocking_queries, 1);
     pass(NSEC_HOUR);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     assert_int_equal(count_events(b, "previous allocation 01000000 on node other to stop"), 1);
     store(A, ALLOC_STOP, ALLOC_COMPLETE);
     pass(NSEC_SEC);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
     assert_null(w.call);
 }
 
@@ -277,7 +277,7 @@ static void no_query_blocks_for_a_predecessor_that_is_not_stopping(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         store(A, cases[i][0], cases[i][1]);
         struct alloc_runner *b = run_here(B);
-        assert_true(b->ready);
+        assert_false(alloc_runner_awaits_setup(b));
         assert_int_equal(count_events(b, ALLOC_AWAITS_PREVIOUS), 0);
         alloc_runner_free(b);
     }
@@ -289,7 +289,7 @@ static struct alloc_runner *wait_for_a(void)
 {
     store(A, ALLOC_STOP, ALLOC_RUNNING);
     struct alloc_runner *b = run_here(B);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     return b;
 }
 
@@ -299,7 +299,7 @@ static void the_wait_ends_when_the_servers_forget_the_predecessor(void **state)
     w.stored[A] = NULL;
     w.index++;
     pass(NSEC_SEC);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
 }
 
 static void the_wait_ends_when_a_restore_takes_the_stop_back(void **state)
@@ -307,7 +307,7 @@ static void the_wait_ends_when_a_restore_takes_the_stop_back(void **state)
     struct alloc_runner *b = wait_for_a();
     store(A, ALLOC_RUN, ALLOC_RUNNING);
     pass(NSEC_SEC);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
 }
 
 /* A held node is one of too many that fell silent together, and its work counts as running. */
@@ -317,10 +317,10 @@ static void the_wait_ends_when_the_node_is_lost_although_nobody_marks_the_alloca
     w.other_node->status = NODE_DOWN;
     w.other_node->held = true;
     pass(5 * NSEC_MIN);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     w.other_node->held = false;
     pass(NSEC_MIN);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
 }
 
 static void the_wait_ends_when_the_node_is_purged(void **state)
@@ -328,7 +328,7 @@ static void the_wait_ends_when_the_node_is_purged(void **state)
     struct alloc_runner *b = wait_for_a();
     w.other_node = NULL;
     pass(NSEC_MIN);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
 }
 
 static void the_wait_outlasts_servers_that_are_away(void **state)
@@ -336,12 +336,12 @@ static void the_wait_outlasts_servers_that_are_away(void **state)
     struct alloc_runner *b = wait_for_a();
     w.error = 500;
     pass(NSEC_HOUR);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     assert_int_equal(count_events(b, "whose status cannot be read: error 500"), 1);
     store(A, ALLOC_STOP, ALLOC_COMPLETE);
     w.error = 0;
     pass(5 * NSEC_SEC);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
 }
 
 static void servers_that_refuse_the_query_delay_the_start_by_a_minute(void **state)
@@ -349,9 +349,9 @@ static void servers_that_refuse_the_query_delay_the_start_by_a_minute(void **sta
     struct alloc_runner *b = wait_for_a();
     w.error = 403;
     pass(50 * NSEC_SEC);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     pass(20 * NSEC_SEC);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
     assert_int_equal(count_events(b, "01000000 may still run"), 1);
 }
 
@@ -361,21 +361,21 @@ static void servers_that_have_lost_their_state_do_not_end_the_wait(void **state)
     w.env.servers_in_doubt = true;
     w.error = 403;
     pass(2 * NSEC_MIN);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     w.error = 0;
     w.stored[A] = NULL;
     pass(2 * NSEC_MIN);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     w.env.servers_in_doubt = false;
     pass(5 * NSEC_SEC);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
 }
 
 static void a_replacement_that_is_stopped_waits_no_longer(void **state)
 {
     struct alloc_runner *b = wait_for_a();
     stop_here(b, ALLOC_PENDING);
-    assert_true(b->gone);
+    assert_true(alloc_runner_is_gone(b));
     assert_null(w.call);
 }
 
@@ -424,10 +424,10 @@ static struct alloc_runner *restart_agent(struct alloc_runner *runner, nsec_t do
 static void a_new_agent_continues_the_wait(void **state)
 {
     struct alloc_runner *b = restart_agent(wait_for_a(), NSEC_SEC);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     store(A, ALLOC_STOP, ALLOC_COMPLETE);
     b = restart_agent(b, 10 * NSEC_MIN);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
     assert_int_equal(b->health, TRI_UNSET);
 }
 
@@ -439,7 +439,7 @@ static void an_allocation_that_has_started_needs_no_servers_to_be_set_up_again(v
     alloc_runner_changed(b);
     pass(NSEC_SEC);
     w.error = 500;
-    assert_true(restart_agent(b, NSEC_SEC)->ready);
+    assert_false(alloc_runner_awaits_setup(restart_agent(b, NSEC_SEC)));
 }
 
 /* --- chains, and predecessors on this node --- */
@@ -447,11 +447,11 @@ static void an_allocation_that_has_started_needs_no_servers_to_be_set_up_again(v
 static void assert_waits_for_remote_a(struct alloc_runner *c)
 {
     pass(NSEC_MIN);
-    assert_false(c->ready);
+    assert_true(alloc_runner_awaits_setup(c));
     assert_int_equal(count_events(c, "previous allocation 01000000"), 1);
     store(A, ALLOC_STOP, ALLOC_COMPLETE);
     pass(NSEC_SEC);
-    assert_true(c->ready);
+    assert_false(alloc_runner_awaits_setup(c));
 }
 
 static void the_wait_continues_past_a_remote_predecessor_that_never_started(void **state)
@@ -482,11 +482,11 @@ static void the_wait_continues_past_a_local_predecessor_that_never_started(void 
 static void assert_waits_for_local_a(struct alloc_runner *a, struct alloc_runner *replacement)
 {
     pass(NSEC_MIN);
-    assert_false(replacement->ready);
+    assert_true(alloc_runner_awaits_setup(replacement));
     assert_int_equal(count_events(replacement, "previous allocation 01000000"), 1);
     steps_went(&a->steps, 0, NULL);
     pass(NSEC_SEC);
-    assert_true(replacement->ready);
+    assert_false(alloc_runner_awaits_setup(replacement));
 }
 
 static void a_local_predecessor_is_awaited_without_the_servers(void **state)
@@ -520,7 +520,7 @@ static void a_local_predecessor_is_awaited_before_its_stop_has_arrived(void **st
 static void a_local_predecessor_that_is_to_run_on_is_not_awaited(void **state)
 {
     run_slow_predecessor_here();
-    assert_true(run_here(B)->ready);
+    assert_false(alloc_runner_awaits_setup(run_here(B)));
 }
 
 static void a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on(void **state)
@@ -528,7 +528,7 @@ static void a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on(void **st
     w.group->ephemeral_disk = model_new(&ephemeral_disk_schema, w.arena);
     w.group->ephemeral_disk->sticky = true;
     struct alloc_runner *a = run_slow_predecessor_here();
-    assert_false(run_here(B)->ready);
+    assert_true(alloc_runner_awaits_setup(run_here(B)));
     assert_false(a->data_taken);
 }
 
@@ -546,7 +546,7 @@ static struct alloc_runner *replace_lost_allocation_with_a_disk(int32_t node_sta
 static void a_disk_is_given_up_while_its_node_is_away(void **state)
 {
     struct alloc_runner *b = replace_lost_allocation_with_a_disk(NODE_DISCONNECTED);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
     assert_int_equal(count_events(b, ALLOC_WITHOUT_DATA), 1);
 }
 
@@ -555,10 +555,10 @@ static void a_disk_is_requested_from_a_node_that_is_back(void **state)
 {
     struct alloc_runner *b = replace_lost_allocation_with_a_disk(NODE_READY);
     pass(NSEC_MIN);
-    assert_false(b->ready);
+    assert_true(alloc_runner_awaits_setup(b));
     assert_int_equal(count_events(b, "Cannot take over the data"), 1);
     pass(MOVE_PATIENCE);
-    assert_true(b->ready);
+    assert_false(alloc_runner_awaits_setup(b));
     assert_int_equal(b->health, TRI_UNSET);
 }
 

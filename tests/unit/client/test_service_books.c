@@ -81,7 +81,7 @@ static int setup(void **state)
     w->ar.home = (struct task_home){
         .env = &w->env, .alloc = &w->alloc, .group = &w->group, .tasks = w->runners, .n_tasks = 2};
     w->ar.home.ops = &ops;
-    w->ar.ready = true;
+    w->ar.setup = SETUP_DONE;
     w->nomad = (struct service_provider){"nomad", put, drop, state_of, .wants_health = true};
     w->consul = (struct service_provider){"consul", put, drop, state_of, .delays_health = true};
     w->providers = (struct service_providers){{&w->nomad, &w->consul}, health};
@@ -128,9 +128,9 @@ static const char *last_event(struct world *w)
 static void a_groups_service_lasts_from_the_setup_until_the_stop(void **state)
 {
     struct world *w = *state;
-    w->ar.ready = false;
+    w->ar.setup = SETUP_NONE;
     expect(w, "");
-    w->ar.ready = true;
+    w->ar.setup = SETUP_DONE;
     expect(w, "+web");
     static const enum task_fsm_state restart[] = {TFS_RUNNING, TFS_KILL_DELAY, TFS_STOPPING,
                                                   TFS_BACKOFF, TFS_SETUP,      TFS_RUNNING};

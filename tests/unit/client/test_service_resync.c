@@ -135,7 +135,7 @@ static int set_up(void **state)
                                        .group = &w.group,
                                        .tasks = &w.task_runner,
                                        .n_tasks = 1};
-    w.runner.ready = true;
+    w.runner.setup = SETUP_DONE;
     w.allocs.env = &w.env;
     list_init(&w.allocs.all);
     list_add_tail(&w.allocs.all, &w.runner.node);
@@ -222,7 +222,7 @@ static void a_refused_service_delays_no_other(void **state)
     }
     set_task_running(true);
     struct allocation alloc = w.alloc;
-    struct alloc_runner other = {.home = w.runner.home, .ready = true};
+    struct alloc_runner other = {.home = w.runner.home, .setup = SETUP_DONE};
     alloc.ns = "other";
     alloc.id = other.home.id = (struct uuid){{2}};
     other.home.alloc = &alloc;

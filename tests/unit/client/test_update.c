@@ -161,7 +161,7 @@ static void an_end_goes_at_once_when_nothing_is_left(void **state)
 {
     news(ALLOC_COMPLETE);
     assert_int_equal(w.due - w.now, 200 * NSEC_MSEC);
-    w.ar.gone = true;
+    w.ar.phase = PHASE_GONE;
     client_update_news(&w.ar);
     assert_int_equal(send_report(), 0);
 }
