@@ -29,12 +29,6 @@ static struct val ask(struct engine *e, struct arena *a, const char *path, struc
     return v;
 }
 
-static const char *text_at(struct val v, const char *key)
-{
-    const struct val *t = val_get(v, str_of(key));
-    return t && t->type == VAL_STR ? t->s.p : "";
-}
-
 static void set(struct arena *a, struct driver_info *ret, const char *name, const char *value)
 {
     if (!isempty(value))
@@ -56,7 +50,7 @@ static void set_bridge(struct engine *e, struct arena *a, struct driver_info *re
     const struct val *ipam = val_get(bridge, str_of("IPAM")),
                      *config = ipam ? val_get(*ipam, str_of("Config")) : NULL;
     if (config && config->type == VAL_LIST && config->list.n > 0)
-        set(a, ret, "driver.docker.bridge_ip", text_at(config->list.items[0], "Gateway"));
+        set(a, ret, "driver.docker.bridge_ip", val_text_at(config->list.items[0], "Gateway"));
 }
 
 static const struct docker_options *options(const struct driver_host *h)
@@ -100,14 +94,14 @@ static void fingerprint(const struct driver_host *h, struct arena *a, struct dri
         return;
     }
     ret->detected = true;
-    ret->healthy = streq(text_at(info, "CgroupDriver"), "systemd");
+    ret->healthy = streq(val_text_at(info, "CgroupDriver"), "systemd");
     ret->health_description =
         ret->healthy ? "Healthy"
                      : "dockerd does not leave cgroups to systemd; its configuration needs "
                        "\"exec-opts\": [\"native.cgroupdriver=systemd\"]";
     set(a, ret, "driver.docker", "1");
-    set(a, ret, "driver.docker.version", text_at(info, "ServerVersion"));
-    set(a, ret, "driver.docker.os_type", text_at(info, "OSType"));
+    set(a, ret, "driver.docker.version", val_text_at(info, "ServerVersion"));
+    set(a, ret, "driver.docker.os_type", val_text_at(info, "OSType"));
     set(a, ret, "driver.docker.volumes.enabled", options(h)->volumes.enabled ? "true" : NULL);
     set(a, ret, "driver.docker.privileged.enabled", options(h)->allow_privileged ? "true" : NULL);
     set_runtimes(a, ret, info);

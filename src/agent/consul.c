@@ -160,12 +160,6 @@ static void advertise_all(struct agent *a)
 
 /* ---- servers ---- */
 
-static const char *text_at(struct val v, const char *key)
-{
-    const struct val *found = val_get(v, str_of(key));
-    return found && found->type == VAL_STR ? nonull(found->s.p) : "";
-}
-
 /* Of /v1/catalog/service/…: the service's own address, else its node's. */
 static int read_places(struct arena *m, struct str body, struct strs *ret)
 {
@@ -174,10 +168,10 @@ static int read_places(struct arena *m, struct str body, struct strs *ret)
     int r = val_from_json_exact(m, body, &all, &err);
     for (size_t i = 0; r == 0 && all.type == VAL_LIST && i < all.list.n; i++) {
         struct val one = all.list.items[i];
-        const char *host = text_at(one, "ServiceAddress");
+        const char *host = val_text_at(one, "ServiceAddress");
         const struct val *port = val_get(one, str_of("ServicePort"));
         if (!*host)
-            host = text_at(one, "Address");
+            host = val_text_at(one, "Address");
         if (*host && port && val_is_number(*port))
             r = strs_add(m, ret,
                          arena_printf(m, strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host,

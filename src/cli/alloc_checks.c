@@ -2,12 +2,6 @@
 /* alloc checks, and what alloc status shows of them. */
 #include "cli/verbs.h"
 
-static const char *text_of(struct val check, const char *key)
-{
-    const struct val *v = val_get(check, str_of(key));
-    return v && v->type == VAL_STR ? nonull(v->s.p) : "";
-}
-
 static int64_t number_of(struct val check, const char *key)
 {
     const struct val *v = val_get(check, str_of(key));
@@ -17,7 +11,7 @@ static int64_t number_of(struct val check, const char *key)
 /* Of a group's service: no task. */
 static const char *task_of(struct val check)
 {
-    const char *task = text_of(check, "Task");
+    const char *task = val_text_at(check, "Task");
     return *task ? task : "(group)";
 }
 
@@ -25,8 +19,8 @@ static int by_name(const void *a, const void *b)
 {
     struct val one = ((const struct val_entry *)a)->value,
                two = ((const struct val_entry *)b)->value;
-    int r = strcmp(text_of(one, "Service"), text_of(two, "Service"));
-    return r ? r : strcmp(text_of(one, "Check"), text_of(two, "Check"));
+    int r = strcmp(val_text_at(one, "Service"), val_text_at(two, "Service"));
+    return r ? r : strcmp(val_text_at(one, "Check"), val_text_at(two, "Check"));
 }
 
 /* Their ids, by which the API has them in order, say nothing to people. */
@@ -47,7 +41,8 @@ bool alloc_checks_pass(struct cli *c, const struct uuid *id)
         return r == 403 || r == 404;
     for (size_t i = 0; all.type == VAL_MAP && i < all.map.n; i++) {
         const struct val k = all.map.entries[i].value;
-        if (!streq(text_of(k, "Mode"), "readiness") && !streq(text_of(k, "Status"), "success"))
+        if (!streq(val_text_at(k, "Mode"), "readiness") &&
+            !streq(val_text_at(k, "Status"), "success"))
             return false;
     }
     return true;
@@ -62,8 +57,8 @@ void alloc_checks_summary(struct cli *c, const struct allocation *a)
     table_head(&t, "Service|Task|Name|Mode|Status");
     for (size_t i = 0; i < all.map.n; i++) {
         struct val k = all.map.entries[i].value;
-        table_row(&t, text_of(k, "Service"), task_of(k), text_of(k, "Check"), text_of(k, "Mode"),
-                  text_of(k, "Status"));
+        table_row(&t, val_text_at(k, "Service"), task_of(k), val_text_at(k, "Check"),
+                  val_text_at(k, "Mode"), val_text_at(k, "Status"));
     }
     say("\nNomad Service Checks:\n%s", table_format(c->arena, &t));
 }
@@ -71,17 +66,17 @@ void alloc_checks_summary(struct cli *c, const struct allocation *a)
 static void print_check(struct cli *c, struct val k)
 {
     struct table t = {{0}};
-    table_row(&t, "ID", text_of(k, "ID"));
-    table_row(&t, "Name", text_of(k, "Check"));
-    table_row(&t, "Group", text_of(k, "Group"));
+    table_row(&t, "ID", val_text_at(k, "ID"));
+    table_row(&t, "Name", val_text_at(k, "Check"));
+    table_row(&t, "Group", val_text_at(k, "Group"));
     table_row(&t, "Task", task_of(k));
-    table_row(&t, "Service", text_of(k, "Service"));
-    table_row(&t, "Status", text_of(k, "Status"));
+    table_row(&t, "Service", val_text_at(k, "Service"));
+    table_row(&t, "Status", val_text_at(k, "Status"));
     if (number_of(k, "StatusCode") > 0)
         table_row(&t, "StatusCode", number(c, number_of(k, "StatusCode")));
-    table_row(&t, "Mode", text_of(k, "Mode"));
+    table_row(&t, "Mode", val_text_at(k, "Mode"));
     table_row(&t, "Timestamp", time_text(c, number_of(k, "Timestamp") * NSEC_SEC));
-    table_row(&t, "Output", text_of(k, "Output"));
+    table_row(&t, "Output", val_text_at(k, "Output"));
     say("%s\n", kv_format(c->arena, &t));
 }
 

@@ -3,12 +3,6 @@
 
 #include "consul/consul.h"
 
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
-    return found ? *found : val_null();
-}
-
 static int add(struct arena *a, struct smap *to, const char *key, struct val v)
 {
     const char *text = v.type == VAL_STR    ? arena_strndup(a, nonull(v.s.p), v.s.n)
@@ -25,21 +19,21 @@ static bool is_enterprise(struct val version)
 
 int consul_attributes(struct arena *a, struct val self, struct smap *ret)
 {
-    struct val config = at(self, "Config"), debug = at(self, "DebugConfig"),
-               tags = at(at(self, "Member"), "Tags"), version = at(config, "Version");
+    struct val config = val_at(self, "Config"), debug = val_at(self, "DebugConfig"),
+               tags = val_at(val_at(self, "Member"), "Tags"), version = val_at(config, "Version");
     const struct {
         const char *key;
         struct val value;
     } all[] = {
-        {"consul.server", at(config, "Server")},
+        {"consul.server", val_at(config, "Server")},
         {"consul.version", version},
-        {"consul.revision", at(config, "Revision")},
-        {"unique.consul.name", at(config, "NodeName")},
-        {"consul.datacenter", at(config, "Datacenter")},
-        {"consul.segment", at(tags, "segment")},
-        {"consul.connect", at(debug, "ConnectEnabled")},
-        {"consul.grpc", at(debug, "GRPCPort")},
-        {"consul.dns.port", at(debug, "DNSPort")},
+        {"consul.revision", val_at(config, "Revision")},
+        {"unique.consul.name", val_at(config, "NodeName")},
+        {"consul.datacenter", val_at(config, "Datacenter")},
+        {"consul.segment", val_at(tags, "segment")},
+        {"consul.connect", val_at(debug, "ConnectEnabled")},
+        {"consul.grpc", val_at(debug, "GRPCPort")},
+        {"consul.dns.port", val_at(debug, "DNSPort")},
         {"consul.sku", val_str(str_of(is_enterprise(version) ? "ent" : "oss"))},
         {"consul.ft.namespaces", val_str(str_of(is_enterprise(version) ? "true" : "false"))},
     };

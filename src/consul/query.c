@@ -266,18 +266,6 @@ int consul_query_path(const struct consul_query *q, const char *self, uint64_t i
 
 /* ---- answers ---- */
 
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = v.type == VAL_MAP ? val_get(v, str_of(key)) : NULL;
-    return found ? *found : val_null();
-}
-
-static const char *text_at(struct val v, const char *key)
-{
-    struct val t = at(v, key);
-    return t.type == VAL_STR ? nonull(t.s.p) : "";
-}
-
 /* Bytes that are not UTF-8 cannot be a JSON string, and become {"Base64": "…"}. */
 static int decode(struct arena *a, struct val *value)
 {
@@ -318,7 +306,7 @@ static int key_text(const struct consul_query *q, struct arena *a, struct val *v
         return 0;
     int r = key_values(q, a, v);
     if (r == 0)
-        *v = v->list.n ? at(v->list.items[0], "Value") : val_null();
+        *v = v->list.n ? val_at(v->list.items[0], "Value") : val_null();
     return r;
 }
 
@@ -328,8 +316,8 @@ static int status_of(struct val checks)
 {
     int worst = PASSING;
     for (size_t i = 0; checks.type == VAL_LIST && i < checks.list.n; i++) {
-        const char *id = text_at(checks.list.items[i], "CheckID");
-        const char *said = text_at(checks.list.items[i], "Status");
+        const char *id = val_text_at(checks.list.items[i], "CheckID");
+        const char *said = val_text_at(checks.list.items[i], "Status");
         int status = MAINTENANCE;
         if (!streq(id, "_node_maintenance") && !has_prefix(id, "_service_maintenance:"))
             for (status = CRITICAL; status >= 0 && !streq(said, statuses[status]);)
@@ -344,8 +332,11 @@ static int status_of(struct val checks)
 static int by_node_and_id(const void *pa, const void *pb)
 {
     const struct val *a = pa, *b = pb;
-    int r = strcmp(text_at(at(*a, "Node"), "Node"), text_at(at(*b, "Node"), "Node"));
-    return r ? r : strcmp(text_at(at(*a, "Service"), "ID"), text_at(at(*b, "Service"), "ID"));
+    int r =
+        strcmp(val_text_at(val_at(*a, "Node"), "Node"), val_text_at(val_at(*b, "Node"), "Node"));
+    return r ? r
+             : strcmp(val_text_at(val_at(*a, "Service"), "ID"),
+                      val_text_at(val_at(*b, "Service"), "ID"));
 }
 
 static int fitting_services(const struct consul_query *q, struct arena *a unused_arg, struct val *v)
@@ -354,7 +345,7 @@ static int fitting_services(const struct consul_query *q, struct arena *a unused
     if (v->type != VAL_LIST)
         return v->type == VAL_NULL ? 0 : -EINVAL;
     for (size_t i = 0; i < v->list.n; i++) {
-        int status = status_of(at(v->list.items[i], "Checks"));
+        int status = status_of(val_at(v->list.items[i], "Checks"));
         if (status >= 0 ? q->statuses >> status & 1 : q->statuses == (1U << N_STATUSES) - 1)
             v->list.items[n++] = v->list.items[i];
     }
@@ -367,8 +358,8 @@ static int fitting_services(const struct consul_query *q, struct arena *a unused
 static int by_node_and_address(const void *pa, const void *pb)
 {
     const struct val *a = pa, *b = pb;
-    int r = strcmp(text_at(*a, "Node"), text_at(*b, "Node"));
-    return r ? r : strcmp(text_at(*a, "Address"), text_at(*b, "Address"));
+    int r = strcmp(val_text_at(*a, "Node"), val_text_at(*b, "Node"));
+    return r ? r : strcmp(val_text_at(*a, "Address"), val_text_at(*b, "Address"));
 }
 
 static int sorted_nodes(const struct consul_query *q, struct arena *a unused_arg, struct val *v)

@@ -32,25 +32,19 @@ static void redact_value(struct err *err, struct val v)
         redact_value(err, v.map.entries[i].value);
 }
 
-static struct val member(struct val v, const char *name)
-{
-    const struct val *found = val_get(v, str_of(name));
-    return found ? *found : val_null();
-}
-
 static void redact_answers(const struct template_world *w, struct err *err)
 {
     for (size_t i = 0; w->answers.type == VAL_MAP && i < w->answers.map.n; i++) {
         const struct val_entry *e = &w->answers.map.entries[i];
         if (str_has_prefix(e->key, "nomadVar "))
-            redact_value(err, member(e->value, "Items"));
+            redact_value(err, val_at(e->value, "Items"));
         if (str_has_prefix(e->key, "pkiCert "))
             redact_value(err, e->value);
         if (!str_has_prefix(e->key, "secret "))
             continue;
-        redact_value(err, member(e->value, "Data"));
-        redact_value(err, member(member(e->value, "Auth"), "ClientToken"));
-        redact_value(err, member(member(e->value, "WrapInfo"), "Token"));
+        redact_value(err, val_at(e->value, "Data"));
+        redact_value(err, val_at(val_at(e->value, "Auth"), "ClientToken"));
+        redact_value(err, val_at(val_at(e->value, "WrapInfo"), "Token"));
     }
 }
 

@@ -185,16 +185,10 @@ int vault_ask_mount(struct arena *a, const char *path, struct vault_ask *ret)
                   &(struct buf){0}, ret);
 }
 
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = val_get(v, str_of(key));
-    return found ? *found : val_null();
-}
-
 struct vault_mount vault_mount_of(struct val answer)
 {
-    struct val data = at(answer, "data"), path = at(data, "path"), type = at(data, "type"),
-               version = at(at(data, "options"), "version");
+    struct val data = val_at(answer, "data"), path = val_at(data, "path"),
+               type = val_at(data, "type"), version = val_at(val_at(data, "options"), "version");
     return (struct vault_mount){
         .path = path.type == VAL_STR ? path.s.p : NULL,
         .versions = type.type == VAL_STR && str_eqz(type.s, "kv") && version.type == VAL_STR &&

@@ -2,12 +2,6 @@
 #include "model/json.h"
 #include "vault/ask.h"
 
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = val_get(v, str_of(key));
-    return found ? *found : val_null();
-}
-
 struct part {
     const char *key, *name;
 };
@@ -16,7 +10,7 @@ static void show_parts(struct json_writer *w, struct val from, const struct part
 {
     for (size_t i = 0; i < n; i++) {
         jw_key(w, parts[i].name);
-        jw_val(w, at(from, parts[i].key));
+        jw_val(w, val_at(from, parts[i].key));
     }
 }
 
@@ -51,7 +45,7 @@ void vault_show_secret(const struct vault_answer *s, struct buf *out)
     jw_obj_begin(&w);
     show_parts(&w, s->all, own, ARRAY_LEN(own));
     for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
-        struct val v = at(s->all, objects[i].key);
+        struct val v = val_at(s->all, objects[i].key);
         jw_key(&w, objects[i].name);
         if (v.type != VAL_MAP) {
             jw_null(&w);
@@ -66,7 +60,7 @@ void vault_show_secret(const struct vault_answer *s, struct buf *out)
 
 void vault_show_request_id(const struct vault_answer *s, struct buf *shown)
 {
-    const struct val id = at(s->all, "request_id");
+    const struct val id = val_at(s->all, "request_id");
     struct json_writer w = json_writer(shown, 0);
     if (id.type != VAL_STR)
         return;
@@ -92,7 +86,7 @@ static int by_text(const void *x, const void *y)
 
 void vault_show_names(const struct vault_answer *s, struct buf *out)
 {
-    struct val keys = at(s->data, "keys");
+    struct val keys = val_at(s->data, "keys");
     struct json_writer w = json_writer(out, 0);
     size_t n = 0;
     for (size_t i = 0; keys.type == VAL_LIST && i < keys.list.n; i++)
@@ -132,14 +126,14 @@ static void add_pem(struct json_writer *w, struct val v)
 
 void vault_show_certificate(const struct vault_answer *s, struct buf *out)
 {
-    struct val chain = at(s->data, "ca_chain"), ca = at(s->data, "issuing_ca");
+    struct val chain = val_at(s->data, "ca_chain"), ca = val_at(s->data, "issuing_ca");
     bool has_chain = chain.type == VAL_LIST && chain.list.n;
     struct json_writer w = json_writer(out, 0);
     jw_obj_begin(&w);
     jw_key(&w, "Cert");
-    add_pem(&w, first_certificate(at(s->data, "certificate")));
+    add_pem(&w, first_certificate(val_at(s->data, "certificate")));
     jw_key(&w, "Key");
-    add_pem(&w, at(s->data, "private_key"));
+    add_pem(&w, val_at(s->data, "private_key"));
     jw_key(&w, "CA");
     add_pem(&w, ca.type == VAL_STR || !has_chain ? ca : chain.list.items[0]);
     jw_key(&w, "CAChain");

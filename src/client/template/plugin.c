@@ -168,12 +168,6 @@ int plugin_list(struct arena *a, const char *dir, struct strs *ret, uint64_t *re
 
 /* ---- answers ---- */
 
-static struct val at(struct val v, const char *key)
-{
-    const struct val *found = val_get(v, str_of(key));
-    return found ? *found : val_null();
-}
-
 /* What is wrong with it stays untold: the place would be in the middle of a secret. */
 static int read_answer(struct arena *a, struct str json, struct val *ret, struct err *err)
 {
@@ -189,7 +183,7 @@ int plugin_read_version(struct arena *a, struct str json, const char **ret, stru
     int r = read_answer(a, json, &all, err);
     if (r < 0)
         return r;
-    const struct val type = at(all, "type"), version = at(all, "version");
+    const struct val type = val_at(all, "type"), version = val_at(all, "version");
     if (type.type != VAL_STR || !str_eqz(type.s, "secrets"))
         return err_set(err, -EBADMSG, "its answer has no \"type\": \"secrets\"");
     if (version.type != VAL_STR || !version.s.n || version.s.n > VERSION_MAX ||
@@ -217,7 +211,7 @@ int plugin_read_secret(struct str json, struct buf *ret, struct err *err)
     int r = read_answer(a, json, &all, err);
     if (r < 0)
         return r;
-    const struct val error = at(all, "error"), result = at(all, "result");
+    const struct val error = val_at(all, "error"), result = val_at(all, "result");
     if (error.type == VAL_STR)
         return take_error(error.s, err);
     if (result.type != VAL_MAP)
