@@ -60,6 +60,23 @@ void box_agent_died(struct box *b)
     b->dead_agent_work_until = b->work_until;
 }
 
+void box_remove_file(struct box *b, struct box_file *f)
+{
+    map_del(&b->files, str_of(f->path));
+    buf_free(&f->content);
+    free(f);
+}
+
+void box_remove_files(struct box *b, const char *prefix)
+{
+    const struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&b->files, &i));)
+        if (has_prefix(((struct box_file *)slot->value)->path, prefix)) {
+            box_remove_file(b, slot->value);
+            i = 0;
+        }
+}
+
 void box_cut_power(struct box *b)
 {
     box_forget_units(b);

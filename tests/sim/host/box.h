@@ -42,6 +42,12 @@ struct box_data {
     bool aside; /* on their way to it */
 };
 
+/* This is a value of box.files. */
+struct box_file {
+    struct buf content;
+    char path[];
+};
+
 struct box {
     struct server_env *world;      /* clock and timers */
     struct random_stream own;      /* The agent draws from it through uuid_random(). */
@@ -96,6 +102,7 @@ struct str box_read_file(const struct box *b, const struct uuid *alloc, const ch
 
 /* For the files of this directory. */
 void box_remove_files(struct box *b, const char *prefix);
+void box_remove_file(struct box *b, struct box_file *f);
 uint64_t box_roll(struct box *b, uint64_t n); /* 0 .. n-1 */
 nsec_t box_moment(struct box *b);             /* that something takes */
 bool box_refuses(struct box *b);

@@ -10,19 +10,14 @@
 #include "client/node/client_internal.h"
 #include "tests/sim/host/box.h"
 
-struct file {
-    struct buf content;
-    char path[];
-};
-
-static struct file *find(const struct box *b, const char *path, bool creates)
+static struct box_file *find(const struct box *b, const char *path, bool creates)
 {
-    return creates ? map_get_or_create(&box_here()->files, path, offsetof(struct file, path))
+    return creates ? map_get_or_create(&box_here()->files, path, offsetof(struct box_file, path))
                    : map_get(&b->files, str_of(path));
 }
 
-static struct file *find_in_alloc(const struct box *b, const char *alloc, const char *rel,
-                                  bool in_memory, bool creates)
+static struct box_file *find_in_alloc(const struct box *b, const char *alloc, const char *rel,
+                                      bool in_memory, bool creates)
 {
     cleanup_buf struct buf path = {0};
     buf_printf(&path, "%s/%s/%s", in_memory || strstr(rel, "/secrets/") ? "memory" : "disk", alloc,
@@ -35,13 +30,13 @@ static const char *alloc_of(const struct alloc_dir *d)
     return strrchr(d->path, '/') + 1;
 }
 
-static void set_content(struct file *f, struct str bytes)
+static void set_content(struct box_file *f, struct str bytes)
 {
     buf_reset(&f->content);
     buf_add_str(&f->content, bytes);
 }
 
-static int get_content(const struct file *f, const char *name, struct buf *out, struct err *err)
+static int get_content(const struct box_file *f, const char *name, struct buf *out, struct err *err)
 {
     if (!f)
         return err_errno(err, -ENOENT, "%s", name);
@@ -49,26 +44,9 @@ static int get_content(const struct file *f, const char *name, struct buf *out, 
     return 0;
 }
 
-static void remove_file(struct box *b, struct file *f)
-{
-    map_del(&b->files, str_of(f->path));
-    buf_free(&f->content);
-    free(f);
-}
-
-void box_remove_files(struct box *b, const char *prefix)
-{
-    const struct map_slot *slot;
-    for (size_t i = 0; (slot = map_next(&b->files, &i));)
-        if (has_prefix(((struct file *)slot->value)->path, prefix)) {
-            remove_file(b, slot->value);
-            i = 0;
-        }
-}
-
 struct str box_read_file(const struct box *b, const struct uuid *alloc, const char *rel)
 {
-    const struct file *f = find_in_alloc(b, UUID_Z(alloc), rel, false, false);
+    const struct box_file *f = find_in_alloc(b, UUID_Z(alloc), rel, false, false);
     return f ? buf_str(&f->content) : (struct str){0};
 }
 
@@ -132,7 +110,7 @@ int client_write_text(const char *dir, const char *path, const char *text, struc
 void memory_file_write(const struct alloc_dir *d, const char *name, const struct schema *s,
                        const void *obj)
 {
-    struct file *f = find_in_alloc(box_here(), alloc_of(d), name, true, true);
+    struct box_file *f = find_in_alloc(box_here(), alloc_of(d), name, true, true);
     buf_reset(&f->content);
     model_encode(s, obj, &f->content);
 }
@@ -140,7 +118,7 @@ void memory_file_write(const struct alloc_dir *d, const char *name, const struct
 void *memory_file_read(const struct alloc_dir *d, const char *name, const struct schema *s,
                        struct arena *a)
 {
-    const struct file *f = find_in_alloc(box_here(), alloc_of(d), name, true, false);
+    const struct box_file *f = find_in_alloc(box_here(), alloc_of(d), name, true, false);
     void *obj = NULL;
     if (!f)
         return NULL;
@@ -150,7 +128,7 @@ void *memory_file_read(const struct alloc_dir *d, const char *name, const struct
 
 void memory_file_remove(const struct alloc_dir *d, const char *name)
 {
-    struct file *f = find_in_alloc(box_here(), alloc_of(d), name, true, false);
+    struct box_file *f = find_in_alloc(box_here(), alloc_of(d), name, true, false);
     if (f)
-        remove_file(box_here(), f);
+        box_remove_file(box_here(), f);
 }
