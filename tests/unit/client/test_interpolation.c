@@ -49,6 +49,7 @@ static struct job *submit(struct arena *a, const char *in_group, const char *in_
 
 static struct world *place(struct arena *a, struct job *j)
 {
+    static const struct user_ids root = {.name = "root", .home = "/root"};
     struct world *w = arena_new_of(a, struct world);
     struct task_group *g = j->task_groups.items[0];
     struct volume_config *volume = model_new(&volume_config_schema, a);
@@ -57,6 +58,7 @@ static struct world *place(struct arena *a, struct job *j)
     w->home = (struct task_home){
         .env = &w->env, .alloc = &w->alloc, .group = g, .dir.path = "/a", .user = "root"};
     w->tr = (struct task_runner){.home = &w->home, .task = g->tasks.items[0]};
+    w->tr.user = &root;
     smap_set(a, &w->node.meta, "rack", "r1");
     smap_set(a, &w->node.meta, "list", "a;NOMAD_NAMESPACE=other");
     smap_set(a, &w->node.meta, "long", arena_printf(a, "%70000s", ""));

@@ -22,17 +22,15 @@ static void a_lack_of_descriptors_delays_a_connection_without_spinning(void **st
 {
     struct rig rig;
     bool served = false;
-    char user[16];
     rig_start(&rig);
-    snprintf(user, sizeof(user), "%u", geteuid());
     struct client_env env = {.loop = &rig.loop,
                              .config = {.serve = serve_cb, .serve_ctx = &served}};
     struct task task = {.name = "t",
                         .driver = "raw_exec",
-                        .user = user,
                         .identity = &(struct identity){.name = IDENTITY_DEFAULT, .env = true}};
     struct task_home home = {.env = &env, .dir.path = rig.dir};
-    struct task_runner tr = {.home = &home, .task = &task};
+    const struct user_ids ids = {.uid = geteuid(), .gid = getegid()};
+    struct task_runner tr = {.home = &home, .task = &task, .user = &ids};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     assert_int_equal(task_runner_make_directory(&tr, NULL), 0);
     assert_int_equal(step_api.begin(&tr, NULL), 0);
