@@ -67,7 +67,7 @@ void box_remove_file(struct box *b, struct box_file *f)
     free(f);
 }
 
-void box_remove_files(struct box *b, const char *prefix)
+static void remove_files(struct box *b, const char *prefix)
 {
     const struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&b->files, &i));)
@@ -81,7 +81,7 @@ void box_cut_power(struct box *b)
 {
     box_forget_units(b);
     box_forget_records(b, false);
-    box_remove_files(b, "memory/");
+    remove_files(b, "memory/");
     b->networks.n = 0;
 }
 
@@ -89,7 +89,7 @@ void box_free(struct box *b)
 {
     box_forget_units(b);
     box_forget_records(b, true);
-    box_remove_files(b, "");
+    remove_files(b, "");
     map_free(&b->files);
     vec_free(&b->units);
     vec_free(&b->records);

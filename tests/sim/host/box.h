@@ -42,7 +42,6 @@ struct box_data {
     bool aside; /* on their way to it */
 };
 
-/* This is a value of box.files. */
 struct box_file {
     struct buf content;
     char path[];
@@ -56,7 +55,7 @@ struct box {
     const struct box_ops *ops;
     struct host *host;
     struct client *client; /* The agent that has started last. */
-    struct map files;      /* files.c keeps them by path. */
+    struct map files;      /* box_file, by path */
     unsigned fails;        /* of a thousand things that are asked of it */
     VEC(struct box_unit *) units;
     VEC(struct box_record) records;
@@ -101,7 +100,6 @@ const char *box_data_dir(void);
 struct str box_read_file(const struct box *b, const struct uuid *alloc, const char *rel);
 
 /* For the files of this directory. */
-void box_remove_files(struct box *b, const char *prefix);
 void box_remove_file(struct box *b, struct box_file *f);
 uint64_t box_roll(struct box *b, uint64_t n); /* 0 .. n-1 */
 nsec_t box_moment(struct box *b);             /* that something takes */
