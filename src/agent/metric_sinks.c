@@ -9,8 +9,8 @@
 
 #include "base/address.h"
 #include "base/log.h"
+#include "base/retry.h"
 
-#define RETRY (5 * NSEC_SEC)
 enum { PACKET_MAX = 1400, PENDING_MAX = 1 << 20, SINKS = 3, LABELS_MAX = 80 };
 
 struct sink {
@@ -19,7 +19,8 @@ struct sink {
     int type;           /* SOCK_DGRAM or SOCK_STREAM */
     struct buf pending; /* (lock) whole lines */
     int fd;
-    nsec_t tried;
+    nsec_t retry_at;
+    unsigned failures;
     bool failing;
 };
 
@@ -128,9 +129,12 @@ static void complain(struct sink *s, int r)
 
 static void deliver(struct sink *s, struct str text)
 {
+    static const struct retry_policy policy = {NSEC_SEC, 8 * NSEC_SEC};
     nsec_t now = now_mono();
-    if (s->fd < 0 && (s->tried == 0 || now - s->tried > RETRY)) {
-        s->tried = now;
+    if (s->fd >= 0) { /* The connection has outlasted a delivery. */
+        s->failures = 0;
+    } else if (now >= s->retry_at) {
+        s->retry_at = now + retry_delay(&policy, &s->failures);
         s->fd = dial(s);
         complain(s, MIN(s->fd, 0));
     }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/log.h"
+#include "base/retry.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_watch.h"
 #include "client/env/fetch_unit.h"
@@ -18,8 +19,6 @@
 #include "model/moving.h"
 #include "rpc/messages.h"
 
-#define AGAIN_MS 2000
-#define AFTER_FAILURE_MS 10000
 #define TELL_EVERY (3 * NSEC_SEC)
 
 struct alloc_move {
@@ -37,6 +36,7 @@ struct alloc_move {
     struct uuid failing;    /* `failing_since` and `failure` are about this allocation's data. */
     bool is_lost;           /* The servers have lost sight of it, but its node may be back. */
     nsec_t told;
+    unsigned failures;
     nsec_t failing_since; /* wall clock; 0: nothing fails */
     char failure[ERR_TEXT_MAX];
 };
@@ -125,12 +125,18 @@ static void look_back(struct alloc_move *m, const char *why_not)
     alloc_watch_start(&m->watch, &m->of, 0);
 }
 
+static void retry_later(struct alloc_move *m)
+{
+    static const struct retry_policy policy = {2 * NSEC_SEC, 10 * NSEC_SEC};
+    alloc_watch_start(&m->watch, &m->of, retry_delay_ms(&policy, &m->failures));
+}
+
 static void again(struct alloc_move *m, const char *why)
 {
     char text[ERR_TEXT_MAX + 64];
     snprintf(text, sizeof(text), "Waits for the data of allocation %.8s: %s", UUID_Z(&m->of), why);
     say(m, text);
-    alloc_watch_start(&m->watch, &m->of, AGAIN_MS);
+    retry_later(m);
 }
 
 /* Returns since when the current source fails, or 0. */
@@ -156,7 +162,7 @@ static void failed(struct alloc_move *m, const char *why)
     if (!uuid_is_zero(&m->skipped))
         m->of = m->skipped;
     m->skipped = (struct uuid){0};
-    alloc_watch_start(&m->watch, &m->of, AFTER_FAILURE_MS);
+    retry_later(m);
 }
 
 /* ---- into place ---- */

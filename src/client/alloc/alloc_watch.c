@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/retry.h"
 #include "model/moving.h"
 #include "rpc/messages.h"
 
-#define RETRY_MS 2000
 /* After this time without a change, the watch checks whether the allocation's node still exists. */
 #define QUERY_MAX_TIME (30 * NSEC_SEC)
 #define REFUSAL_MAX_TIME NSEC_MIN
@@ -42,11 +42,12 @@ static void query_cb(void *user)
 
 static void retry(struct alloc_watch *w, const char *why)
 {
+    static const struct retry_policy policy = {NSEC_SEC, 4 * NSEC_SEC};
     char text[ERR_TEXT_MAX + 96];
     snprintf(text, sizeof(text), ALLOC_AWAITS_PREVIOUS " %.8s, whose status cannot be read: %s",
              UUID_Z(&w->id), why);
     alloc_watch_event(w, text);
-    alloc_watch_start(w, &w->id, RETRY_MS);
+    alloc_watch_start(w, &w->id, retry_delay_ms(&policy, &w->failures));
 }
 
 /* Takes over `call`, which is NULL if memory was short. */
@@ -124,6 +125,7 @@ static void alloc_cb(struct client *c unused_arg, struct rpc_call *call, void *u
         return;
     }
     w->refused_since = 0;
+    w->failures = 0;
     if (!a)
         w->cb(w, WATCHED_FORGOTTEN, NULL);
     else if (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED)

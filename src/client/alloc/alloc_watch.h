@@ -27,6 +27,7 @@ struct alloc_watch {
     bool node_is_lost;
     uint64_t index;       /* The next query blocks until this index is exceeded, unless it is 0. */
     nsec_t refused_since; /* This is monotonic time, or 0 if the last query was not refused. */
+    unsigned failures;
     struct rpc_call *call;
     struct client_timer *timer;
     char last_event[ERR_TEXT_MAX];

@@ -33,7 +33,7 @@ struct fetch_spec {
     int64_t max_download, max_bytes, max_files; /* download; what is unpacked. 0: no limit */
     nsec_t timeout;                             /* of the download; 0: none */
     int64_t tries;      /* one that got further than the one before does not count */
-    nsec_t backoff;     /* before the second try, doubling */
+    nsec_t backoff;     /* the first delay of the retry policy */
     nsec_t max_silence; /* No try begins later than this after the last byte. 0 is no limit. */
     /* Not an artifact, but these directories of an allocation on another node
      * (client/fetch/pack.h): whose files are the user's of tasks there become that user's here. */

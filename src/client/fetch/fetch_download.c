@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
+#include "base/retry.h"
 #include "client/fetch/pack.h"
 #include "client/fetch/parts.h"
 
@@ -331,14 +332,17 @@ static int try_once(struct transfer *t, nsec_t left)
 static int transfer(struct transfer t)
 {
     const struct fetch_spec *s = t.spec;
-    nsec_t end = s->timeout > 0 ? now_mono() + s->timeout : 0, wait = s->backoff;
+    nsec_t end = s->timeout > 0 ? now_mono() + s->timeout : 0;
+    const struct retry_policy policy = {s->backoff, 5 * NSEC_MIN};
+    unsigned failures = 0;
     for (int64_t i = 1;; i++) {
         int64_t before = t.done;
         int r = try_once(&t, end ? MAX(end - now_mono(), NSEC_MSEC) : 0);
         if (t.done > before) {
             i = 1;
-            wait = s->backoff;
+            failures = 0;
         }
+        const nsec_t wait = retry_delay(&policy, &failures);
         /* Who asks for a stream knows better what to do while nothing has come. */
         int64_t most = t.streams && !t.done ? MIN(s->tries, FIRST_TRIES) : s->tries;
         if (r != -EHOSTUNREACH || i >= most || (end && now_mono() + wait >= end))
@@ -348,7 +352,6 @@ static int transfer(struct transfer t)
             return r;
         struct timespec ts = {wait / NSEC_SEC, wait % NSEC_SEC};
         nanosleep(&ts, NULL);
-        wait *= 2;
     }
 }
 

@@ -81,6 +81,7 @@ struct client {
     bool node_news;      /* env.node has yet to be sent to the servers */
     bool update_awaited; /* the next report has a new status of an allocation */
     struct pace update_pace;
+    unsigned update_failures;
     struct uuid update_resumes_at; /* The first allocation that the last report had no room for. */
     struct server_list servers;    /* of an agent without a server */
     struct rpc_router router;

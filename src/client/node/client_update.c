@@ -3,11 +3,12 @@
  * for an allocation to run or to end, so that goes at once, or after a short pause if a report has
  * just left (base/pace.h). Other news wait 200 ms for more. */
 #include "base/log.h"
+#include "base/retry.h"
 #include "client/node/client_internal.h"
 #include "client/template/turn.h"
 
 #define BATCH_MS 200
-#define RETRY_MS 1000
+#define REGISTRATION_POLL_MS 1000
 #define BATCH_MAX 1000
 /* A report becomes one entry of the log, which takes 4 MiB. Every allocation fits into a batch. */
 #define BATCH_BYTES (3 << 20)
@@ -24,6 +25,13 @@ static void start_timer(struct client *c)
     if (c->update_awaited)
         ms = (uint64_t)(pace_wait(&c->update_pace, now_mono()) / NSEC_MSEC);
     env_timer_start(c->update, client_on_update_timer, ms);
+}
+
+static void retry_update(struct client *c)
+{
+    static const struct retry_policy policy = {NSEC_SEC, 4 * NSEC_SEC};
+    env_timer_start(c->update, client_on_update_timer,
+                    retry_delay_ms(&policy, &c->update_failures));
 }
 
 static void update_soon(struct client *c)
@@ -176,6 +184,8 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
     if (call->code) {
         log_warn("client", "cannot report allocations: %s", call->err.text);
         schedule_resync(c);
+    } else {
+        c->update_failures = 0;
     }
     bool more = false;
     for (size_t i = 0; i < args->allocs.n && !call->code; i++) {
@@ -188,7 +198,7 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
         more |= !ar->removed && ar->sent_version < ar->version;
     }
     if (more && call->code)
-        env_timer_start(c->update, client_on_update_timer, RETRY_MS);
+        retry_update(c);
     else if (more)
         start_timer(c);
     client_gc(c); /* what has ended may go now */
@@ -242,7 +252,7 @@ static void send_update(struct client *c)
     struct sent *sent = call ? arena_array(call->arena, struct sent, BATCH_MAX) : NULL;
     if (!sent) {
         rpc_call_free(call);
-        env_timer_start(c->update, client_on_update_timer, RETRY_MS);
+        retry_update(c);
         return;
     }
     const struct alloc_update_args *args = call->args;
@@ -261,7 +271,7 @@ void client_on_update_timer(void *user)
 {
     struct client *c = user;
     if (!c->registered)
-        env_timer_start(c->update, client_on_update_timer, RETRY_MS);
+        env_timer_start(c->update, client_on_update_timer, REGISTRATION_POLL_MS);
     else if (!c->update_in_flight)
         send_update(c);
 }

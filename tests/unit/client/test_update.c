@@ -27,7 +27,7 @@ nsec_t now_wall(void)
 
 void uuid_random(struct uuid *ret)
 {
-    fail();
+    memset(ret, 0x5a, sizeof(*ret));
 }
 
 void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
@@ -183,12 +183,20 @@ static void reports_in_a_row_get_further_apart(void **state)
     assert_int_equal(send_report(), 0);
 }
 
-static void a_refused_report_is_sent_again_after_a_second(void **state)
+static void a_refused_report_is_retried_with_back_off(void **state)
 {
+    static const unsigned limits[] = {1000, 2000, 4000, 4000};
     news(ALLOC_RUNNING);
     send_report();
+    for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
+        answer(500);
+        assert_in_range(send_report(), limits[i] / 2, limits[i]);
+    }
+    answer(0);
+    news(ALLOC_PENDING);
+    send_report();
     answer(500);
-    assert_int_equal(send_report(), 1000);
+    assert_in_range(send_report(), 500, 1000);
 }
 
 int main(void)
@@ -199,7 +207,7 @@ int main(void)
         TEST(an_end_goes_at_once_when_nothing_is_left),
         TEST(a_report_that_may_arrive_late_is_followed_by_another),
         TEST(reports_in_a_row_get_further_apart),
-        TEST(a_refused_report_is_sent_again_after_a_second),
+        TEST(a_refused_report_is_retried_with_back_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
