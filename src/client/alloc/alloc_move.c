@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/log.h"
+#include "base/retry.h"
 #include "client/alloc/alloc_data.h"
 #include "client/alloc/alloc_watch.h"
 #include "client/env/fetch_unit.h"
@@ -18,8 +19,6 @@
 #include "model/moving.h"
 #include "rpc/messages.h"
 
-#define AGAIN_MS 2000
-#define AFTER_FAILURE_MS 10000
 #define TELL_EVERY (3 * NSEC_SEC)
 
 struct alloc_move {
@@ -37,9 +36,12 @@ struct alloc_move {
     struct uuid failing;    /* `failing_since` and `failure` are about this allocation's data. */
     bool is_lost;           /* The servers have lost sight of it, but its node may be back. */
     nsec_t told;
+    unsigned failures;
     nsec_t failing_since; /* wall clock; 0: nothing fails */
     char failure[ERR_TEXT_MAX];
 };
+
+static const char state_key;
 
 /* ---- what people see ---- */
 
@@ -79,14 +81,19 @@ static void move_free(struct alloc_move *m)
     alloc_watch_clear(&m->watch);
     alloc_dir_free(&m->aside);
     arena_free(m->a);
-    m->ar->move = NULL;
-    free(m);
+    steps_drop_state(&m->ar->steps, &state_key);
 }
 
 void alloc_move_cancel(struct alloc_runner *ar)
 {
-    if (ar->move)
-        move_free(ar->move);
+    struct alloc_move *m = steps_state(&ar->steps, &state_key);
+    if (m)
+        move_free(m);
+}
+
+bool alloc_move_is_active(const struct alloc_runner *ar)
+{
+    return steps_state(&ar->steps, &state_key);
 }
 
 /* Without what could not be had: the disk is an ephemeral one. */
@@ -118,12 +125,18 @@ static void look_back(struct alloc_move *m, const char *why_not)
     alloc_watch_start(&m->watch, &m->of, 0);
 }
 
+static void retry_later(struct alloc_move *m)
+{
+    static const struct retry_policy policy = {2 * NSEC_SEC, 10 * NSEC_SEC};
+    alloc_watch_start(&m->watch, &m->of, retry_delay_ms(&policy, &m->failures));
+}
+
 static void again(struct alloc_move *m, const char *why)
 {
     char text[ERR_TEXT_MAX + 64];
     snprintf(text, sizeof(text), "Waits for the data of allocation %.8s: %s", UUID_Z(&m->of), why);
     say(m, text);
-    alloc_watch_start(&m->watch, &m->of, AGAIN_MS);
+    retry_later(m);
 }
 
 /* Returns since when the current source fails, or 0. */
@@ -149,7 +162,7 @@ static void failed(struct alloc_move *m, const char *why)
     if (!uuid_is_zero(&m->skipped))
         m->of = m->skipped;
     m->skipped = (struct uuid){0};
-    alloc_watch_start(&m->watch, &m->of, AFTER_FAILURE_MS);
+    retry_later(m);
 }
 
 /* ---- into place ---- */
@@ -201,7 +214,7 @@ static void take_here(struct alloc_move *m, struct alloc_runner *before)
 {
     struct err err = {0};
     m->ar->home.user = task_home_shared_user(&before->home);
-    if (!before->gone) {
+    if (!alloc_runner_is_gone(before)) {
         again(m, "it is being cleared away");
     } else if (!uuid_is_zero(&m->older) && !alloc_data_is_there(&before->home.dir, &m->ar->home)) {
         look_back(m, NULL);
@@ -365,12 +378,11 @@ static void clear_away(const struct alloc_runner *ar)
 
 int alloc_move_begin(struct alloc_runner *ar, const struct uuid *of)
 {
-    struct alloc_move *m = calloc(1, sizeof(*m));
+    struct alloc_move *m = steps_make_state(&ar->steps, &state_key, sizeof(*m));
     if (!m)
         return -ENOMEM;
     m->ar = ar;
     m->of = *of;
-    ar->move = m;
     if (alloc_watch_init(&m->watch, ar, watch_cb) < 0) {
         move_free(m);
         return -ENOMEM;

@@ -21,7 +21,7 @@ static void on_recorded(void *user, int r)
 static int write_record(void *of, struct step_failure *f unused_arg)
 {
     struct alloc_runner *ar = of;
-    ar->setup_unfinished = true;
+    ar->setup = SETUP_BEGUN;
     int r = alloc_runner_save(ar, on_recorded, ar);
     return r < 0 ? r : STEP_WAITS;
 }
@@ -127,11 +127,11 @@ static int take_data(struct alloc_runner *ar, struct step_failure *f)
         return 0;
     struct alloc_runner *before = alloc_runner_source(ar, &id);
     if (!before && !alloc_runner_moves_data(ar))
-        before = allocs_find(ar->allocs, &ar->earlier_disk);
+        before = alloc_wait_earlier_disk(ar);
     if (!before)
         return alloc_runner_moves_data(ar) ? alloc_move_begin(ar, &id) : 0;
     /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
-    if (!before->gone)
+    if (!alloc_runner_is_gone(before))
         return alloc_runner_is_stopping(ar) ? 0 : STEP_WAITS;
     ar->home.user = task_home_shared_user(&before->home); /* to whom the data belongs */
     int r = alloc_data_take(&before->home.dir, &ar->home, &f->err);
@@ -150,7 +150,7 @@ static void cancel_take_over(void *of)
 static int take_over(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
-    int r = ar->move ? STEP_WAITS : alloc_wait_for_previous(ar, allocs_soon);
+    int r = alloc_move_is_active(ar) ? STEP_WAITS : alloc_wait_for_previous(ar, allocs_soon);
     if (r == 0)
         r = take_data(ar, f);
     if (r != STEP_WAITS) {
@@ -165,19 +165,32 @@ const struct step step_alloc_data = {
 
 /* ---- tasks: what they have done once is undone while their directories are there ---- */
 
-static int undo_tasks(void *of, struct err *err unused_arg)
+/* The hook's state counts the tasks that it waits for. Returns whether none is left. */
+static bool count_down(struct alloc_runner *ar)
+{
+    size_t *left = steps_state(&ar->steps, &step_alloc_tasks);
+    if (--*left > 0)
+        return false;
+    steps_drop_state(&ar->steps, &step_alloc_tasks);
+    return true;
+}
+
+static int undo_tasks(void *of, struct err *err)
 {
     struct alloc_runner *ar = of;
-    ar->undoing = ar->home.n_tasks + 1;
+    size_t *left = steps_make_state(&ar->steps, &step_alloc_tasks, sizeof(*left));
+    if (!left)
+        return err_errno(err, -ENOMEM, "tasks of allocation %s", UUID_Z(&ar->home.id));
+    *left = ar->home.n_tasks + 1;
     for (size_t i = 0; i < ar->home.n_tasks; i++)
         steps_undo(&ar->home.tasks[i].steps, true);
-    return --ar->undoing ? STEP_WAITS : 0;
+    return count_down(ar) ? 0 : STEP_WAITS;
 }
 
 void alloc_runner_task_undone(struct alloc_runner *ar, bool broken)
 {
     ar->steps.broken |= broken;
-    if (--ar->undoing == 0)
+    if (count_down(ar))
         steps_went(&ar->steps, 0, NULL);
 }
 
@@ -261,9 +274,9 @@ static int await_allocation(void *of, struct step_failure *f)
     const struct task_runner *tr = of;
     const struct alloc_runner *ar = container_of(tr->home, struct alloc_runner, home);
     f->final = true;
-    if (ar->setup_failed)
+    if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->ready ? 0 : STEP_WAITS;
+    return ar->setup == SETUP_DONE ? 0 : STEP_WAITS;
 }
 
 static void stop_awaiting(void *of unused_arg)
