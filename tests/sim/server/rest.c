@@ -159,6 +159,19 @@ static void rest_names(struct world *w, const struct snap *snap, const struct jo
     map_free(&names);
 }
 
+/* An update that finds no room fails at its deadline, and the old instances keep running. */
+static bool has_given_up_update(const struct snap *snap, const struct job *j,
+                                const struct task_group *g)
+{
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    struct state_iter it;
+    int64_t live = 0;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    for (const struct allocation *a; (a = state_next(&it));)
+        live += !alloc_terminal(a) && streq(a->task_group, g->name);
+    return d && deployment_is_of(d, j) && d->status == DEPLOYMENT_FAILED && live == g->count;
+}
+
 static void rest_group(struct world *w, const struct snap *snap, const struct job *j,
                        const struct task_group *g)
 {
@@ -177,7 +190,7 @@ static void rest_group(struct world *w, const struct snap *snap, const struct jo
         world_fail(w, "at rest: %s.%s v%llu has %lld of %lld, and %s has room (%s)", j->id, g->name,
                    (unsigned long long)j->version, (long long)n, (long long)g->count, node->name,
                    is_blocked(snap, j) ? "blocked" : "no blocked evaluation");
-    else if (!is_blocked(snap, j))
+    else if (!is_blocked(snap, j) && !has_given_up_update(snap, j, g))
         world_fail(w, "at rest: %s.%s has %lld of %lld and nothing waits for room", j->id, g->name,
                    (long long)n, (long long)g->count);
 }

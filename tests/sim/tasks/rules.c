@@ -61,8 +61,12 @@ static void check_credentials_in(const struct process *p, const char *text)
     }
 }
 
+/* A process that is to end gets nothing new during its shutdown_delay. */
 void rule_credentials_are_valid(const struct process *p)
 {
+    cleanup_snap struct snap *snap = state_pin(scene.w.v.state);
+    if (p->has_shutdown_delay && !should_run(snap, &p->alloc))
+        return;
     check_credentials_in(p, p->files.p);
     check_credentials_in(p, p->env.p);
 }
