@@ -228,11 +228,13 @@ def verdict(agent, name, version):
     return wait_until(judged, what=f"a verdict on version {version}")
 
 
-def test_a_restart_by_a_failing_check_makes_nothing_healthy(agent):
+def test_neither_a_restart_nor_an_initial_status_makes_a_failing_check_healthy(agent):
     limit = check("tcp", inner='check_restart {\n limit = 2\n grace = "1s"\n}')
     run(agent, "deaf", 8105, limit, script="exec sleep 100000", in_job=BRIEF_UPDATE)
-    assert verdict(agent, "deaf", 0) == [False]
-    purge(agent, "deaf")
+    hoped = check("tcp", initial_status="passing", failures_before_critical=20)
+    run(agent, "hoped", 8105, hoped, script="exec sleep 100000", in_job=BRIEF_UPDATE)
+    assert verdict(agent, "deaf", 0) == verdict(agent, "hoped", 0) == [False]
+    purge(agent, "deaf", "hoped")
 
 
 def test_a_check_that_changes_in_place_has_to_pass_again(agent):

@@ -163,6 +163,38 @@ def test_a_refused_service_is_reported_and_holds_up_no_other(agent, consul):
 
 
 @pytest.mark.usefixtures("running")
+def test_a_secret_in_a_refused_service_is_not_logged(agent):
+    agent.cli("var", "put", "nomad/jobs/leak", "word=hunter2")
+    block = 'secret "s" {\n provider = "nomad"\n path = "nomad/jobs/leak"\n}'
+    service = SERVICE % ("leak", 8112, 'meta = { "a.b" = "${secret.s.word}" }')
+    agent.run_job(job("leak", in_task=block + service))
+    wait_until(lambda: "'a.b'" in outages(agent, "leak"), what="Consul's reason")
+    assert "hunter2" not in outages(agent, "leak") + agent.host.journal("nomad")
+    purge(agent, "leak")
+
+
+OWN_SERVICE = """
+template {
+  destination = "local/peers"
+  splay       = "0s"
+  data        = "{{ range service `own` }}{{ .Port }}{{ end }}"
+}
+"""
+
+
+@pytest.mark.usefixtures("running")
+def test_a_task_that_reads_its_own_service_keeps_it_while_it_restarts(agent, consul):
+    script = "cat $NOMAD_TASK_DIR/peers >>$NOMAD_TASK_DIR/seen; trap 'sleep 1; exit' INT\n"
+    script += "while :; do sleep 0.1; done"
+    agent.run_job(job("own", script, in_task=OWN_SERVICE + SERVICE % ("own", 8118, "")))
+    (alloc,) = agent.wait_allocs("own")
+    seen = alloc_path(agent, alloc, "t/local/seen")
+    wait_until(lambda: agent.host.run("cat", seen, check=False).stdout == "8118", what="its port")
+    assert len(said(agent, alloc, "re-rendered")) == 1
+    purge(agent, "own")
+
+
+@pytest.mark.usefixtures("running")
 def test_a_service_moves_when_its_provider_changes(agent, consul):
     def wait_providers(*wanted):
         def counts():
@@ -222,16 +254,19 @@ def test_no_deployment_succeeds_while_consul_is_away(agent, consul):
     group = SERVICE % ("unchecked", 8117, check("tcp")) + UPDATE % ("100ms", "3s")
     group += "reschedule {\n attempts = 0\n unlimited = false\n}"
     agent.run_job(job("unchecked", in_group=group))
-    (alloc,) = agent.wait_allocs("unchecked")
-    wait_until(lambda: healthy(agent, alloc) is not None, what="a verdict")
-    assert healthy(agent, alloc) is False and deployment() != "successful"
+    agent.run_job(job("unknown", in_group=group.replace(check("tcp"), "")))
+    for name in ("unknown", "unchecked"):
+        (alloc,) = agent.wait_allocs(name)
+        wait_until(lambda: healthy(agent, alloc) is not None, what="a verdict")
+        assert healthy(agent, alloc) is False
+    assert deployment() != "successful"
     wait_until(lambda: "Consul is unavailable" in outages(agent, "unchecked"), what="the outage")
     wait_until(lambda: metric(agent, "nomad.client.consul.up") == 0, what="the metric")
     consul.start()
     wait_until(lambda: said(agent, alloc, "Recovered"), what="the end of the outage")
     assert consul.services("unchecked") and not outages(agent, "unchecked")
     wait_until(lambda: metric(agent, "nomad.client.consul.up") == 1, what="the metric")
-    purge(agent, "unchecked")
+    purge(agent, "unchecked", "unknown")
 
 
 def test_a_token_that_consul_does_not_know_is_logged(agent, consul):

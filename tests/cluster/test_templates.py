@@ -157,6 +157,30 @@ def test_other_ways_to_tell_a_task(agent):
     purge(agent, "tell")
 
 
+BLOCKED_SCRIPT = """
+  change_mode = "script"
+  splay       = "0s"
+  change_script {
+    command = "/bin/sh"
+    args    = ["-c", "cd $NOMAD_TASK_DIR; echo >>began; until [ -e go ]; do sleep 0.1; done"]
+    timeout = "5m"
+  }"""
+
+
+def test_a_script_that_ends_with_the_agent_is_run_again(agent):
+    put(agent, "again", word=1)
+    agent.run_job(job("again", in_task=template(VALUE % ("again", "word"), more=BLOCKED_SCRIPT)))
+    (alloc,) = agent.wait_allocs("again")
+    put(agent, "again", word=2)
+    wait_lines(agent, alloc, "began", 1)
+    agent.stop()  # Unlike a kill, this records that the task has heard of the change.
+    ready(agent.start())
+    wait_lines(agent, alloc, "began", 2)
+    agent.host.write(alloc_path(agent, alloc, "t/local/go"), "")
+    wait_until(lambda: messages(agent, alloc, "Task hook message"), what="the script's end")
+    purge(agent, "again")
+
+
 OWN = """#!/bin/sh
 echo hunter2 >&2
 case $1 in

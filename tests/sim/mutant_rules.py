@@ -554,6 +554,36 @@ SURVIVORS = {
 
 TASKS = [
     (
+        "a new credential is rendered with the last usable inputs",
+        "src/client/template/needs.c",
+        "o->has_new_lease && o->has_stored_inputs && !o->first_news",
+        "false",
+    ),
+    (
+        "a template that is rendered once keeps its leases",
+        "src/client/template/needs.c",
+        "        drop_unleased_keys(o);",
+        "        one_template_rest(o), (void)drop_unleased_keys;",
+    ),
+    (
+        "files that return to earlier contents are damped",
+        "src/client/template/damping.c",
+        "d->returns++ > 0",
+        "false",
+    ),
+    (
+        "a shutdown_delay does not outlast credentials",
+        "src/client/task/task_fsm.c",
+        "s->e->max_delay ?: INT64_MAX",
+        "INT64_MAX",
+    ),
+    (
+        "a lease that ends with a batch token waits for the next token",
+        "src/client/template/source_vault.c",
+        "action == LEASE_ACQUIRE && awaits_next_token(s)",
+        "false && awaits_next_token(s)",
+    ),
+    (
         "a new agent rewrites a file that was ahead of its task",
         "src/client/template/step.c",
         "    templates_store_marks(tt);\n",

@@ -51,6 +51,19 @@ test(
   suite: 'unit',
 )
 test(
+  'client-source_consul',
+  executable(
+    'test-client-source_consul',
+    'test_source_consul.c', '../../sim/host/box.c',
+    dependencies: [client, server_test, cmocka],
+    link_args: [
+      '-Wl,--wrap=consul_begin,--wrap=consul_index,--wrap=template_watch_asker',
+      '-Wl,--wrap=template_watch_answer,--wrap=template_watch_trouble',
+    ],
+  ),
+  suite: 'unit',
+)
+test(
   'client-tree_clone',
   executable('test-client-tree_clone', 'test_tree_clone.c', dependencies: [client, cmocka], link_args: '-Wl,--wrap=ioctl'),
   suite: 'unit',

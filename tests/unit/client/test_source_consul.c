@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+/* What templates hear of a Consul that returns after an outage. */
+#include "tests/unit/cmocka_all.h"
+
+#include "client/template/source.h"
+#include "consul/consul.h"
+#include "tests/sim/host/box.h"
+#include "tests/support/server/venv.h"
+
+#define ONE_INSTANCE "[{\"Node\":{\"Node\":\"n\"},\"Service\":{\"ID\":\"a\"},\"Checks\":[]}]"
+
+static struct venv clock_env;
+static consul_answer_cb pending;
+static void *pending_user;
+static size_t answer_size;
+
+int __wrap_consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
+                        void *user, struct consul_call **ret);
+uint64_t __wrap_consul_index(const struct consul_call *k);
+const struct template_asker *__wrap_template_watch_asker(const struct template_watch *w);
+void __wrap_template_watch_answer(struct template_watch *w, struct str json);
+void __wrap_template_watch_trouble(struct template_watch *w, const char *text);
+
+int __wrap_consul_begin(struct consul *c, const struct consul_request *r, consul_answer_cb answer,
+                        void *user, struct consul_call **ret)
+{
+    pending = answer;
+    pending_user = user;
+    return 0;
+}
+
+uint64_t __wrap_consul_index(const struct consul_call *k)
+{
+    return (uint64_t)clock_env.now;
+}
+
+const struct template_asker *__wrap_template_watch_asker(const struct template_watch *w)
+{
+    static const struct allocation alloc = {.ns = "default", .job_id = "j"};
+    static const struct task task = {.name = "t"};
+    static const struct template_asker who = {.alloc = &alloc, .task = &task};
+    return &who;
+}
+
+void __wrap_template_watch_answer(struct template_watch *w, struct str json)
+{
+    answer_size = json.n;
+}
+
+void __wrap_template_watch_trouble(struct template_watch *w, const char *text)
+{
+}
+
+/* Only the clock and the timers of the simulated machine are used. */
+void box_forget_units(struct box *b)
+{
+}
+
+void box_forget_records(struct box *b, bool all)
+{
+}
+
+/* Answers the next request, and returns whether templates now see no instance. */
+static bool consul_says(int status, const char *body)
+{
+    while (!pending)
+        assert_true(venv_step(&clock_env));
+    take_ptr(pending)(pending_user, status, str_of(body));
+    return answer_size == strlen("[]");
+}
+
+static void a_shrunken_list_is_doubted_only_after_an_outage(void **state)
+{
+    struct client_env env = {.consul = (struct consul *)&env,
+                             .config.templates.max_consul_watches = 1};
+    const struct template_place place = {.env = &env};
+    struct template_watch w = {.place = &place, .key = "service web"};
+    struct err err;
+    assert_int_equal(template_source_consul.begin(&w, &err), 0);
+    assert_false(consul_says(200, ONE_INSTANCE));
+    assert_true(consul_says(200, "[]"));
+    assert_false(consul_says(200, ONE_INSTANCE));
+
+    consul_says(0, "cannot connect");
+    assert_false(consul_says(200, "[]"));
+    assert_false(consul_says(200, ONE_INSTANCE));
+    assert_true(consul_says(200, "[]"));
+
+    consul_says(200, ONE_INSTANCE);
+    consul_says(0, "cannot connect");
+    const nsec_t failed_at = clock_env.now;
+    while (!consul_says(200, "[]"))
+        assert_true(clock_env.now - failed_at < NSEC_MIN);
+    assert_in_range(clock_env.now - failed_at, 35 * NSEC_SEC, 40 * NSEC_SEC);
+    template_source_consul.end(&w);
+    map_free(&env.semaphores);
+}
+
+int main(void)
+{
+    static struct box box;
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_shrunken_list_is_doubted_only_after_an_outage),
+    };
+    venv_init(&clock_env, 1, NSEC_HOUR, NULL, 0);
+    box_init(&box, &clock_env.env, NULL, 1, 0);
+    box_enter(&box);
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    venv_free(&clock_env);
+    return failures;
+}
