@@ -586,8 +586,8 @@ TASKS = [
     (
         "a new agent rewrites a file that was ahead of its task",
         "src/client/template/step.c",
-        "    templates_store_marks(tt);\n",
-        "",
+        "    tt->failures = 0;\n    templates_store_marks(tt);\n",
+        "    tt->failures = 0;\n",
     ),
     (
         "a new agent does not take the old process's variables for those of the file",

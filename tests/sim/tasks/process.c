@@ -99,9 +99,12 @@ static struct process *notify(struct box *b, const struct unit_name_parts *task,
     cleanup_buf struct buf files = {0};
     rule_credentials_are_valid(p);
     read_files(b, p, &files);
+    log_info("sim", "%.3f: %s is %s, and finds %s", (double)(scene_now() - START) / NSEC_SEC,
+             UUID_Z(&p->alloc), notice, files.p);
     rule_notice_has_reason(p, buf_str(&files), notice);
     p->early_changes = MAX(p->early_changes + count_changes(p->files.p, files.p), 1U) - 1;
     read_files(b, p, &p->files);
+    p->earlier_notified_at = p->notified_at;
     p->notified_at = scene_now();
     return p;
 }

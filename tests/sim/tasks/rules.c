@@ -104,7 +104,7 @@ void rule_notice_has_reason(const struct process *p, struct str files, const cha
     const struct issued *lease = find_type(files.p, DB_LEASE);
     const struct issued *in_env = find_type(p->env.p, DB_LEASE);
     if (!should_run(snap, &p->alloc) || agent_died_after(MAX(p->notified_at, p->started_at)) ||
-        (in_env && in_env->is_replaced))
+        agent_died_after(p->earlier_notified_at) || (in_env && in_env->is_replaced))
         return;
     /* A file may change back during a shutdown_delay. */
     if (str_eq(files, buf_str(&p->files)) && !p->has_shutdown_delay && !p->early_changes &&

@@ -86,7 +86,7 @@ struct process {
     struct uuid alloc;
     const char *job; /* A constant. */
     bool is_running, is_broken, has_shutdown_delay;
-    nsec_t started_at, notified_at;
+    nsec_t started_at, notified_at, earlier_notified_at;
     /* It has read this many changes whose own signals may still follow. */
     unsigned early_changes;
     struct buf files, env; /* What it has last read, and what it was started with. */
