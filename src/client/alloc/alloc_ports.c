@@ -96,17 +96,10 @@ static int check_ports(const struct alloc_runner *ar, struct err *err)
 
 /* Only an allocation that has had to wait has this state. */
 struct port_wait {
-    struct uuid holder; /* This allocation has the port. */
     int64_t port;
     nsec_t deadline; /* It is by the wall clock. */
     struct client_timer *timer;
 };
-
-bool alloc_ports_await(const struct alloc_runner *ar, const struct uuid *holder)
-{
-    const struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
-    return w && uuid_eq(&w->holder, holder);
-}
 
 static bool holds_ports(const struct alloc_runner *ar)
 {
@@ -192,7 +185,7 @@ static int try_to_take(void *of, struct step_failure *f)
 {
     struct alloc_runner *ar = of;
     struct port_wait *w = steps_state(&ar->steps, &step_alloc_ports);
-    struct alloc_runner *holder = w ? allocs_find(ar->allocs, &w->holder) : NULL;
+    struct alloc_runner *holder = w ? allocs_find(ar->allocs, &ar->port_holder) : NULL;
     int64_t port = w ? w->port : 0;
     const int r = holder && holds_ports(holder) ? 0 : find_holder(ar, &f->err, &holder, &port);
     if (r < 0)
@@ -206,7 +199,7 @@ static int try_to_take(void *of, struct step_failure *f)
     w = steps_make_state(&ar->steps, &step_alloc_ports, sizeof(*w));
     if (!w)
         return -ENOMEM;
-    w->holder = holder->home.id;
+    ar->port_holder = holder->home.id;
     w->port = port;
     if (!w->deadline)
         begin_waiting(ar, w);

@@ -218,7 +218,7 @@ static void wake_followers(const struct alloc_runner *ar)
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         if (alloc_runner_awaits_setup(other) &&
             (ar->disk_kept_until || comes_after(other, ar) ||
-             alloc_wait_is_for(other, &ar->home.id) || alloc_ports_await(other, &ar->home.id)))
+             alloc_wait_is_for(other, &ar->home.id) || uuid_eq(&other->port_holder, &ar->home.id)))
             allocs_soon(ar->allocs, other);
     }
 }

@@ -138,7 +138,8 @@ struct alloc_runner {
     const char *client_description;
     uint64_t version, sent_version; /* of what the servers should know */
     struct own_turn turn;
-    bool has_ports;     /* step_alloc_ports has found its host ports free. */
+    struct uuid port_holder; /* It has last waited for a port of this allocation. */
+    bool has_ports;          /* step_alloc_ports has found its host ports free. */
     bool ports_revoked; /* Another namespace has waited long enough, so all tasks are killed. */
     struct service_book *services; /* client/service; NULL: it has none */
     struct stats_seen seen;
@@ -281,8 +282,6 @@ extern const struct step step_alloc_user;
 extern const struct step step_alloc_owner;
 /* alloc_ports.c: checks the host ports, and waits until no other allocation maps them. */
 extern const struct step step_alloc_ports;
-/* Returns whether `holder` is the last allocation whose ports it has waited for. */
-bool alloc_ports_await(const struct alloc_runner *ar, const struct uuid *holder);
 
 /* alloc_holder.c: 0: its tasks need none; STEP_WAITS: cb comes, with a process or an error */
 #define HOLDER_UNIT "network:" /* before the nonce, where units of tasks have a name */

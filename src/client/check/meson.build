@@ -2,6 +2,7 @@
 client_sources += files(
   'check_consul.c',
   'check_id.c',
+  'check_poll.c',
   'check_record.c',
   'check_rules.c',
   'check_run.c',

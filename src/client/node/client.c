@@ -347,7 +347,7 @@ static int build(struct client *c, const struct client_config *config, struct er
     static const struct client_calls calls = {client_call_new, client_call_send, client_call_drop};
     int r = copy_config(c, config, err);
     if (r == 0)
-        r = client_peers_create(c, &config->vaults);
+        r = client_peers_create(c, &config->vaults, client_look);
     if (r == 0)
         r = client_load_identity(c, err);
     if (r == 0 && !(c->env.config.host.node_id = arena_strdup(c->arena, UUID_Z(&c->env.node_id))))

@@ -11,6 +11,7 @@ struct client_consul {
     struct service_provider provider;
     struct client *c;
     struct consul_keeper *keeper;
+    void (*doubt)(struct client *c);
     bool is_present;   /* It is false on a node that has never had a Consul. */
     struct err outage; /* What the allocations have last been told of Consul's agent. */
 };
@@ -91,13 +92,13 @@ static void polled_cb(void *user)
     err_set(&outage, 0, "%s%s", error ? "Consul is unavailable: " : "", nonull(error));
     if (!streq(outage.text, k->outage.text)) {
         k->outage = outage;
-        client_peers_probe_consul(k->c);
+        k->doubt(k->c);
         wake_allocs(k->c);
     }
     checks_consul_polled(k->c->checks);
 }
 
-int client_consul_create(struct client *c)
+int client_consul_create(struct client *c, void (*doubt)(struct client *c))
 {
     if (isempty(c->env.config.consul.address))
         return 0;
@@ -105,6 +106,7 @@ int client_consul_create(struct client *c)
     if (!k || !(c->env.consul = consul_new(c->env.loop, &c->env.config.consul)))
         return -ENOMEM;
     k->c = c;
+    k->doubt = doubt;
     k->provider = (struct service_provider){"consul", put, drop, state_of, .delays_health = true};
     k->keeper =
         consul_keeper_new(c->env.loop, &(struct consul_keeper_options){.consul = c->env.consul,

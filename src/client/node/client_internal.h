@@ -146,14 +146,14 @@ void client_keep_networks(struct client *c);
 extern const struct step *const client_alloc_steps[], *const client_task_steps[];
 
 /* client_peers.c. The functions that return an int return 0 or -ENOMEM. */
-int client_peers_create(struct client *c, const struct objs *vaults);
+int client_peers_create(struct client *c, const struct objs *vaults,
+                        void (*changed)(struct client *c));
 void client_peers_start(struct client *c);
 void client_peers_free(struct client *c);
 int client_peers_add(const struct client *c, struct arena *a, struct smap *attributes);
-void client_peers_probe_consul(struct client *c);
 void client_peers_metrics(const struct client *c, metric_cb cb, void *ctx);
-/* client_consul.c */
-int client_consul_create(struct client *c);
+/* client_consul.c. It calls `doubt` when Consul has stopped or begun to answer. */
+int client_consul_create(struct client *c, void (*doubt)(struct client *c));
 void client_consul_free(struct client *c);
 /* A node without a Consul passes over the checks that Consul would have. */
 void client_consul_set_present(struct client *c, bool is_present);

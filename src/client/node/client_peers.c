@@ -38,6 +38,7 @@ struct peer {
 };
 
 struct client_peers {
+    void (*changed)(struct client *c); /* The attributes of a peer have changed. */
     size_t n;
     struct peer items[]; /* Consul is the first, if the node may have one. */
 };
@@ -65,7 +66,7 @@ static void remember(struct peer *p, struct arena **a, const struct peer_attribu
     jw_obj(&w, &attributes_schema, found);
     if (!json.failed && client_write_text(p->c->env.config.state_dir, p->path, json.p, &err) < 0)
         log_warn("client", "%s", err.text);
-    client_look(p->c);
+    p->c->peers->changed(p->c);
 }
 
 static void probe(void *user);
@@ -161,13 +162,21 @@ static int add_peer(struct client *c, struct vault *vault)
     return 0;
 }
 
-int client_peers_create(struct client *c, const struct objs *vaults)
+static void probe_consul(struct client *c)
+{
+    if (!c->peers->items[0].is_probing && c->started)
+        env_timer_start(c->peers->items[0].timer, probe, 0);
+}
+
+int client_peers_create(struct client *c, const struct objs *vaults,
+                        void (*changed)(struct client *c))
 {
     struct vault *vault;
     c->peers = calloc(1, sizeof(*c->peers) + (vaults->n + 1) * sizeof(struct peer));
     if (!c->peers || (vaults->n && !(c->env.vaults = vaults_new(c->env.loop, vaults))))
         return -ENOMEM;
-    int r = client_consul_create(c);
+    c->peers->changed = changed;
+    int r = client_consul_create(c, probe_consul);
     if (r == 0 && c->env.consul)
         r = add_peer(c, NULL);
     for (size_t i = 0; r == 0 && (vault = vaults_next(c->env.vaults, &i));)
@@ -179,12 +188,6 @@ void client_peers_start(struct client *c)
 {
     for (size_t i = 0; i < c->peers->n; i++)
         env_timer_start(c->peers->items[i].timer, probe, 0);
-}
-
-void client_peers_probe_consul(struct client *c)
-{
-    if (!c->peers->items[0].is_probing && c->started)
-        env_timer_start(c->peers->items[0].timer, probe, 0);
 }
 
 void client_peers_free(struct client *c)

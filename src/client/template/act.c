@@ -18,12 +18,6 @@ struct script_run {
 
 /* ---- what it knows ---- */
 
-struct render_marks one_template_told(const struct one_template *o)
-{
-    const int64_t *p = o->all->tr->told.items + 2 * (o - o->all->items);
-    return (struct render_marks){(uint64_t)p[0], (uint64_t)p[1]};
-}
-
 void one_template_tell(struct one_template *o)
 {
     int64_t *p = o->all->tr->told.items + 2 * (o - o->all->items);

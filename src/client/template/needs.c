@@ -12,6 +12,8 @@
  * one of them starts. */
 enum { GROUP_VARIABLES_MAX = 200000 };
 
+const char templates_state_key;
+
 /* ---- keys ---- */
 
 static const struct template_asker *who_asks(struct key_user *u)

@@ -85,15 +85,23 @@ struct task_templates {
     bool first;             /* templates_run_due_scripts() has yet to be called. */
 };
 
+extern const char templates_state_key;
 /* Returns NULL unless the hook has begun for a task that has templates. */
 static inline struct task_templates *templates_of(const struct task_runner *tr)
 {
-    return steps_state(&tr->steps, &step_templates);
+    return steps_state(&tr->steps, &templates_state_key);
 }
 
 static inline const struct template *one_template_job(const struct one_template *o)
 {
     return o->all->tr->task->templates.items[o - o->all->items];
+}
+
+/* Returns the marks of the file that the task's process knows. */
+static inline struct render_marks one_template_told(const struct one_template *o)
+{
+    const int64_t *p = o->all->tr->told.items + 2 * (o - o->all->items);
+    return (struct render_marks){(uint64_t)p[0], (uint64_t)p[1]};
 }
 
 /* Something has happened, or will. */
@@ -146,8 +154,7 @@ void templates_report_errors(struct task_templates *tt);
 /* Reports that a whole rendering has failed. */
 void templates_report_failure(struct task_templates *tt, const char *text);
 
-/* act.c. The marks of the files that the task's process knows are in tr->told. */
-struct render_marks one_template_told(const struct one_template *o);
+/* act.c */
 void one_template_tell(struct one_template *o); /* The process knows the file that is in place. */
 /* Moves a running task towards the notification of changed files. Returns the monotonic time at
  * which it wants to be called again, or INT64_MAX. */

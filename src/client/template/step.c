@@ -22,7 +22,7 @@ static void leave(void *of)
     }
     env_timer_free(tt->timer);
     free(tt->items);
-    steps_drop_state(&tr->steps, &step_templates);
+    steps_drop_state(&tr->steps, &templates_state_key);
 }
 
 static int make_told(struct task_runner *tr, size_t n)
@@ -38,7 +38,7 @@ static int make_told(struct task_runner *tr, size_t n)
 static struct task_templates *find_or_create(struct task_runner *tr)
 {
     const size_t n = tr->task->templates.n;
-    struct task_templates *tt = steps_make_state(&tr->steps, &step_templates, sizeof(*tt));
+    struct task_templates *tt = steps_make_state(&tr->steps, &templates_state_key, sizeof(*tt));
     if (!tt || tt->tr)
         return tt;
     tt->tr = tr;
