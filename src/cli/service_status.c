@@ -40,6 +40,8 @@ static void say_outages(struct cli *c, const struct objs *allocs)
                            (struct outage_row){a->task_states.items[i].key,
                                                s->outages.items[k].value, a, 1});
         }
+    if (!rows.n)
+        return;
     table_head(&t, "Allocation|Task|Cause");
     OBJS_FOR (const struct outage_row, row, rows)
         table_row(&t,
@@ -47,8 +49,7 @@ static void say_outages(struct cli *c, const struct objs *allocs)
                                   : arena_printf(c->arena, "%s and %zu more",
                                                  id_short(c, &row->first->id), row->count - 1),
                   row->task, row->text);
-    if (rows.n)
-        say("%s\n%s", colorize(c, "\n[bold]Outages[reset]"), table_format(c->arena, &t));
+    say("%s\n%s", colorize(c, "\n[bold]Outages[reset]"), table_format(c->arena, &t));
 }
 
 static bool has_service_outage(const struct omap *task_states, const char *quoted_name)

@@ -181,6 +181,20 @@ def test_a_script_that_ends_with_the_agent_is_run_again(agent):
     purge(agent, "again")
 
 
+def test_a_restart_that_the_next_agent_completes_has_the_new_variables(agent):
+    put(agent, "late", word="one")
+    text = template("WORD=" + VALUE % ("late", "word"), more='env = true\n splay = "0s"')
+    agent.run_job(job("late", SCRIPT, in_task=text + 'shutdown_delay = "4s"'))
+    (alloc,) = agent.wait_allocs("late")
+    put(agent, "late", word="two")
+    wait_until(lambda: messages(agent, alloc, "Waiting for shutdown delay"), what="the delay")
+    agent.stop()
+    ready(agent.start())
+    assert wait_lines(agent, alloc, "starts", 2) == ["one", "two"]
+    agent.cli("job", "stop", "-detach", "-no-shutdown-delay", "late")
+    purge(agent, "late")
+
+
 OWN = """#!/bin/sh
 echo hunter2 >&2
 case $1 in

@@ -301,6 +301,18 @@ def test_a_secret_that_cannot_be_read_again_is_reported_once(agent, slow):
     purge(agent, "denied")
 
 
+def test_a_revoked_lease_is_noticed_when_the_process_ends(agent, vault, database):
+    """Otherwise a program that exits without a login would use up its restarts with that lease."""
+    reads = READS % ("plain", 'secret "database/creds/web"', ".Data.username")
+    agent.run_job(job("revoked", SCRIPT, in_task=reads))
+    (alloc,) = agent.wait_allocs("revoked")
+    user = local_file(agent, alloc, "value")
+    vault.call("PUT", "sys/leases/revoke-prefix/database/creds/web", {"sync": True})
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: local_file(agent, alloc, "value") != user, what="another user")
+    purge(agent, "revoked")
+
+
 def test_a_task_waits_for_a_vault_that_is_away(agent, vault):
     vault.seal()
     agent.run_job(job("waits", SCRIPT, in_task="vault {\n disable_file = true\n}"))

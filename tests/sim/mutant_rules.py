@@ -568,8 +568,8 @@ TASKS = [
     (
         "files that return to earlier contents are damped",
         "src/client/template/damping.c",
-        "d->returns++ > 0",
-        "false",
+        "is_repeated && is_in_loop(tt)",
+        "false && is_in_loop(tt)",
     ),
     (
         "a shutdown_delay does not outlast credentials",

@@ -45,6 +45,11 @@ void credential_leave(struct task_runner *tr, const struct credential_kind *kind
     {                                                                                              \
         credential_cancel(of, &kind);                                                              \
     }                                                                                              \
+    static int undo_step(void *of, struct err *err unused_arg)                                     \
+    {                                                                                              \
+        credential_doubt(of, &kind); /* The process may have ended for lack of a valid token. */   \
+        return 0;                                                                                  \
+    }                                                                                              \
     static void leave_step(void *of)                                                               \
     {                                                                                              \
         credential_leave(of, &kind);                                                               \
@@ -54,6 +59,7 @@ void credential_leave(struct task_runner *tr, const struct credential_kind *kind
                                 .begin = begin,                                                    \
                                 .cancel = cancel_step,                                             \
                                 .started = started,                                                \
+                                .undo = undo_step,                                                 \
                                 .leave = leave_step}
 
 /* Stores new tokens (token_record), writes their files and notifies the task and its hooks. */

@@ -306,6 +306,12 @@ bool template_key_is_stale(const struct key_user *u)
     return template_key_is_leased(u) && u->of->watch.valid_until <= now_wall();
 }
 
+void template_key_doubt(const struct key_user *u)
+{
+    if (u->of->begun && u->of->watch.source->doubt)
+        u->of->watch.source->doubt(&u->of->watch);
+}
+
 void template_key_tokens_changed(const struct key_user *u)
 {
     if (u->of->begun && u->of->watch.source->tokens_changed)

@@ -49,6 +49,7 @@ bool template_key_is_leased(const struct key_user *u);
 /* Returns whether that credential has expired, was revoked, or ends with a replaced token. */
 bool template_key_is_stale(const struct key_user *u);
 void template_key_tokens_changed(const struct key_user *u);
+void template_key_doubt(const struct key_user *u);
 /* Why there is none, or none newer; "": all is well. */
 const char *template_key_trouble(const struct key_user *u);
 /* Both for people: "nomadVar a/b (permission denied)"; for a secret key "nomadVar [redacted]". */

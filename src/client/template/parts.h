@@ -57,6 +57,7 @@ enum templates_state {
 /* See damping.c. It counts the restarts that changes of services have caused. */
 struct damping {
     nsec_t restarted_at, quiet_time;
+    bool has_seen_itself;
     unsigned n_contents, returns, increases;
     uint64_t contents[8]; /* These identify the files before and after the latest restarts. */
 };

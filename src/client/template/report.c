@@ -38,6 +38,8 @@ static size_t list_keys(const struct task_templates *tt, struct buf *b, bool *re
                 continue;
             buf_addz(b, n > 1 ? ", " : "");
             template_key_show(&need->user, b);
+            if (tt->state != TEMPLATES_AWAITED && !*template_key_trouble(&need->user))
+                buf_addz(b, " (there is none)");
         }
     }
     if (n > NAMES_MAX)

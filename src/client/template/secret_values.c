@@ -363,6 +363,9 @@ static void cancel(void *of)
 static int undo(void *of, struct err *err unused_arg)
 {
     struct secret_values *v = values_of(of);
+    for (size_t i = 0; v && i < v->n; i++)
+        if (v->needs[i].user.of)
+            template_key_doubt(&v->needs[i].user);
     if (v && v->timer)
         env_timer_start(v->timer, look, 0);
     return 0;

@@ -51,6 +51,8 @@ struct template_source {
     void (*end)(struct template_watch *w); /* nobody asks any more. Frees `own` */
     /* One of the tokens of the task that asks has been replaced. It may be NULL. */
     void (*tokens_changed)(struct template_watch *w);
+    /* The task's process has ended, perhaps because its credential was revoked. It may be NULL. */
+    void (*doubt)(struct template_watch *w);
 };
 /* All of them, up to NULL. */
 extern const struct template_source *const template_sources[];

@@ -298,6 +298,11 @@ static void tokens_changed(struct template_watch *w)
     lease_start(&s->lease, NULL);
 }
 
+static void doubt(struct template_watch *w)
+{
+    lease_doubt(&((struct secret_watch *)w->own)->lease);
+}
+
 static void restored_cb(void *user)
 {
     struct secret_watch *s = user;
@@ -412,4 +417,5 @@ static int begin(struct template_watch *w, struct err *err)
 }
 
 static const char *const functions[] = {"secret", "secrets", "pkiCert", NULL};
-const struct template_source template_source_vault = {functions, scope, begin, end, tokens_changed};
+const struct template_source template_source_vault = {functions, scope,          begin,
+                                                      end,       tokens_changed, doubt};

@@ -130,12 +130,19 @@ static nsec_t render_due(struct task_templates *tt, nsec_t now)
 
 /* ---- states ---- */
 
+/* A new agent has the variables of the last process until it has rendered the file itself. */
+static bool is_fit_for_start(const struct one_template *o)
+{
+    return o->marks.output && !o->has_new_lease &&
+           (!one_template_job(o)->envvars || o->env_mark == o->marks.output);
+}
+
 /* A running task does not wait for a template that cannot be rendered. */
 static bool is_rendered(const struct task_templates *tt)
 {
     for (const struct one_template *o = tt->items; o < tt->items + tt->n; o++)
         if ((o->first_news && !one_template_quiet_time(o)) ||
-            (tt->state == TEMPLATES_AWAITED && (!o->marks.output || o->has_new_lease)))
+            (tt->state == TEMPLATES_AWAITED && !is_fit_for_start(o)))
             return false;
     return !tt->round;
 }
@@ -259,7 +266,7 @@ static int begin(void *of, struct step_failure *f)
             o->marks = (struct render_marks){0};
             o->falls_back = false;
         }
-        if (!o->marks.output || o->first_news || o->has_new_lease)
+        if (o->first_news || !is_fit_for_start(o))
             o->first_news = o->last_news = now_mono();
     }
     tt->state = TEMPLATES_AWAITED;
@@ -356,6 +363,9 @@ static int undo(void *of, struct err *err unused_arg)
     if (tt && tr->steps.all) {
         leave(tr);
     } else if (tt) {
+        for (size_t i = 0; i < tt->n; i++)
+            list_for_each (it, &tt->items[i].needs)
+                template_key_doubt(&list_item(it, struct need, node)->user);
         templates_end_scripts(tt);
         templates_set_state(tt, TEMPLATES_IDLE);
         templates_look_soon(tt, 0); /* The task may be dead by then. */

@@ -174,8 +174,11 @@ static const struct row rows[] = {
 int main(void)
 {
     struct CMUnitTest tests[ARRAY_LEN(rows)];
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+    char names[ARRAY_LEN(rows)][32]; /* cmocka does not escape names in its XML report. */
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        snprintf(names[i], sizeof(names[i]), "row_%zu", i + 1);
         tests[i] = (struct CMUnitTest){
-            .name = rows[i].template, .test_func = check_row, .initial_state = (void *)&rows[i]};
+            .name = names[i], .test_func = check_row, .initial_state = (void *)&rows[i]};
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -344,6 +344,15 @@ static void a_cluster_without_consul_says_so_or_keeps_its_services(void **state)
     fx_add_node(w->f, n);
     warnings.n = 0;
     assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
+    assert_int_equal(warnings.n, 1);
+    assert_non_null(strstr(warnings.items[0], "2 of the job's nodes have never had Consul"));
+    for (int i = 1; i <= 2; i++) {
+        n = fx_node(w->f, i);
+        smap_set(a, &n->attributes, "consul.version", "1.15.0");
+        fx_add_node(w->f, n);
+    }
+    warnings.n = 0;
+    assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
     assert_int_equal(warnings.n, 0);
     w->s.o.services_without_consul = true;
     assert_int_equal(server_settle_services(&w->s, a, j, &warnings), 0);
