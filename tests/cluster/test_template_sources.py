@@ -8,7 +8,7 @@ import peers
 import pytest
 from cluster import NOMAD, Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, alloc_path, job, purge, ready, restart_hard
+from jobs import CONFIG, alloc_path, job, purge, ready, restart_hard, said
 from peer_servers import Consul
 
 CLOSED = """
@@ -127,6 +127,11 @@ def test_consul_is_asked_with_a_token_of_the_tasks_own(agent, consul):
     wait_text(agent, alloc, "tree", "a=2")
     assert agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token")) == token
     assert token != consul.root_token and consul.token_is_valid(token)
+    consul.request("POST", "acl/logout", token=token)
+    consul.put_key("app/a", "3")
+    wait_until(lambda: said(agent, alloc, "new Consul token acquired"), what="the task's restart")
+    token = agent.host.read(alloc_path(agent, alloc, "t/secrets/consul_token"))
+    assert consul.token_is_valid(token)
     purge(agent, "asks")
     wait_until(lambda: not consul.token_is_valid(token), what="the token to be gone")
 

@@ -191,6 +191,8 @@ def test_a_restart_that_the_next_agent_completes_has_the_new_variables(agent):
     agent.stop()
     ready(agent.start())
     assert wait_lines(agent, alloc, "starts", 2) == ["one", "two"]
+    (ended,) = wait_until(lambda: events(agent, alloc, "Terminated"), what="the first end")
+    assert ended["Time"] - events(agent, alloc, "Waiting for shutdown delay")[0]["Time"] > 3.9e9
     agent.cli("job", "stop", "-detach", "-no-shutdown-delay", "late")
     purge(agent, "late")
 

@@ -61,10 +61,16 @@ static void login_cb(void *user, int status, struct str body)
     void *items[] = {&token};
     struct err err = {"out of memory"};
     int r = a ? consul_login_read(a, status, body, &token.jwt, &token.until, &err) : -ENOMEM;
-    if (r < 0)
+    if (r < 0) {
         lease_failed(&c->lease, r, err.text);
-    else
-        credential_acquired(c, &(struct objs){items, 1});
+        return;
+    }
+    /* A token that is replaced in time changes only its file, as an identity does by default. */
+    const bool is_in_time = lease_is_valid(&c->lease);
+    credential_acquired(c, &(struct objs){items, 1});
+    struct token_record *taken = token_held(&c->tr->tokens.all, TOKEN_CONSUL);
+    if (taken && is_in_time)
+        taken->is_unannounced = false;
 }
 
 static void verify_cb(void *user, int status, struct str body)

@@ -50,6 +50,9 @@ static const struct field task_record_fields[] = {
     F(16, tokens, "Tokens", NULL, FT_OBJS, N, .sub = &token_record_schema),
     F(17, templates, "Templates", NULL, FT_INTS, N),
     F(24, user, "User", NULL, FT_OBJ, N, .sub = &user_record_schema),
+    F(25, stop_at, "StopAt", NULL, FT_TIME, N),
+    F(26, withdraws_group_services, "WithdrawsGroupServices", NULL, FT_BOOL, N),
+    F(27, keeps_services, "KeepsServices", NULL, FT_BOOL, N),
 };
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S

@@ -50,6 +50,8 @@ struct task_record {
     struct objs tokens;       /* token_record */
     struct ints templates;    /* task_runner.told */
     struct user_record *user; /* NULL: root, or not looked up yet */
+    nsec_t stop_at;
+    bool withdraws_group_services, keeps_services;
 };
 
 struct alloc_record {

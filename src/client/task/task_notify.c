@@ -35,6 +35,10 @@ static void add_tokens(const struct task_runner *tr, struct notice *n)
     const struct identity *i;
     if (v && is_unannounced(tr, TOKEN_VAULT) && add_change(n, v->change_mode, v->change_signal))
         err_set(&n->reason, 0, "Vault: new Vault token acquired");
+    for (size_t at = 0; is_unannounced(tr, TOKEN_CONSUL) && (i = task_identity(tr->task, &at));)
+        if (streq(i->name, IDENTITY_CONSUL CONSUL_CLUSTER) &&
+            add_change(n, streq(i->change_mode, "signal") ? "signal" : "restart", i->change_signal))
+            err_set(&n->reason, 0, "Consul: new Consul token acquired");
     for (size_t at = 0; (i = task_identity(tr->task, &at));)
         if (is_unannounced(tr, i->name) && add_change(n, i->change_mode, i->change_signal))
             err_set(&n->reason, 0, "Identity[%s]: new %stoken acquired", i->name,

@@ -28,6 +28,9 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->fsm.rerun = rec->rerun;
     tr->restart_due = (enum restart_due)rec->restart_due;
     tr->stop_requested = rec->stop_requested;
+    tr->stop_at = rec->stop_at;
+    tr->withdraws_group_services = rec->withdraws_group_services;
+    tr->keeps_services = rec->keeps_services;
     struct unit_name_parts unit;
     if (!isempty(rec->unit) && unit_name_parse(str_of(rec->unit), &unit) == 0)
         tr->attempt = unit.nonce;
@@ -126,6 +129,9 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->restart_due = tr->restart_due;
     ret->setup_done = steps_are_done_once(&tr->steps);
     ret->stop_requested = tr->stop_requested;
+    ret->stop_at = tr->stop_at;
+    ret->withdraws_group_services = tr->withdraws_group_services;
+    ret->keeps_services = tr->keeps_services;
     ret->tokens = tr->tokens.all; /* the record is written at once */
     ret->templates = tr->told;
     ret->unit = arena_strdup(a, task_runner_unit(tr).z);
@@ -176,6 +182,8 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         env_timer_stop(tr->timer);
     if (fx->what & TFX_TIMER)
         start_timer(tr, fx->delay);
+    if ((fx->what & TFX_TIMER) && tr->fsm.state == TFS_KILL_DELAY)
+        tr->stop_at = now + MIN(fx->delay, INT64_MAX - now);
     task_changed(tr);
     if (fx->what & TFX_SETUP)
         steps_begin(&tr->steps);
@@ -250,7 +258,7 @@ static void resume_unit(struct task_runner *tr, bool there)
     if (tr->fsm.state == TFS_STARTING)
         task_runner_event(tr, &(struct task_fsm_event){.type = TFE_STARTED});
     if (tr->fsm.state == TFS_KILL_DELAY && there)
-        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_TIMER});
+        start_timer(tr, MAX(tr->stop_at - now_wall(), 0));
     else if (tr->fsm.state == TFS_STOPPING && there)
         task_runner_stop_unit(tr);
 }

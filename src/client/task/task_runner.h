@@ -42,6 +42,7 @@ struct task_runner {
     struct client_timer *timer;       /* back-off and shutdown delay */
     struct client_timer *start_timer; /* until a lost start is tried again */
     unsigned lost_starts;
+    nsec_t stop_at; /* The last shutdown_delay ends then, by the wall clock. */
     struct steps steps;
     const struct user_ids *user;     /* step_user has found it; NULL: root, or not known */
     struct token_list tokens;        /* of its identities */

@@ -340,7 +340,7 @@ static void started(void *of)
 {
     struct task_runner *tr = of;
     const bool is_found = !templates_of(tr);
-    tr->keeps_services = false;
+    tr->keeps_services &= tr->fsm.triggered; /* A new agent may find a restart under way. */
     struct task_templates *tt = tr->task->templates.n ? find_or_create(tr) : NULL;
     if (!tt)
         return;

@@ -8,7 +8,8 @@
 
 static const char *const paths[] = {
     "main/secrets/vault_token", "main/secrets/password", "main/secrets/nomad_app.jwt",
-    "main/secrets/certificate", "main/local/word",       "main/local/peers"};
+    "main/secrets/certificate", "main/local/word",       "main/local/peers",
+    "main/secrets/consul_token"};
 
 static struct machine *machine_of(struct box *b)
 {
