@@ -57,7 +57,7 @@ static bool has_service_outage(const struct omap *task_states, const char *quote
     for (size_t i = 0; i < task_states->n; i++) {
         const struct task_state *s = task_states->items[i].value;
         const char *text = s ? nonull(smap_get(&s->outages, "services")) : "";
-        if (strstr(text, quoted_name) || has_suffix(text, "are affected)"))
+        if (strstr(text, quoted_name) || has_suffix(text, " affected)"))
             return true;
     }
     return false;

@@ -145,14 +145,14 @@ def run_with_services(agent, name, services, **task):
     agent.put("/v1/jobs", {"Job": job | {"ID": name, "Datacenters": ["*"]}})
 
 
-def test_only_the_first_problems_of_services_become_events(agent):
+def test_the_problems_of_many_services_are_one_event(agent):
     services = [{"Name": f"s{i}", "Provider": "nomad", "PortLabel": "none"} for i in range(5000)]
     run_with_services(agent, "faulty", services)
     wait_until(lambda: "is not registered" in str(agent.allocs("faulty")))
     events = agent.allocs("faulty")[0]["TaskStates"]["t"]["Events"]
     purge(agent, "faulty")
     problems = [e["DisplayMessage"] for e in events if "not registered" in e["DisplayMessage"]]
-    assert len(problems) == 3 and "4997 more services" in problems[-1]
+    assert len(problems) == 1 and "4999 more services" in problems[0]
 
 
 def test_a_service_with_the_longest_id_is_registered_and_a_longer_one_is_reported(agent):
@@ -599,9 +599,8 @@ def test_a_large_service_keeps_no_other_from_being_registered_or_reported(agent)
     alloc, *_ = agent.wait_allocs("services", count=3)
     events = agent.get(f"/v1/allocation/{alloc['ID']}")["TaskStates"]["t"]["Events"]
     purge(agent, "services")
-    assert 'service "huge" is not registered: it is too large (the limit is 1 MiB)' in [
-        event["DisplayMessage"] for event in events
-    ]
+    reason = 'service "huge" is not registered: it is too large (the limit is 1 MiB)'
+    assert f"{reason} (1 more service is affected)" in [e["DisplayMessage"] for e in events]
 
 
 def test_dynamic_ports_are_found_among_many_static_ones(agent):

@@ -254,8 +254,9 @@ static void report_failures(const struct service_providers *p, struct alloc_runn
         struct set_report report = reports_to(tr, NULL) ? of_group : (struct set_report){0};
         struct err text;
         examine(p, b, &b->sets[i], &report);
-        err_set(&text, 0, report.failures > 1 ? "%s (%zu more services are affected)" : "%s%.0zu",
-                report.text.text, MAX(report.failures, (size_t)1) - 1);
+        err_set(&text, 0, report.failures > 1 ? "%s (%zu more %s affected)" : "%s%.0zu%.0s",
+                report.text.text, MAX(report.failures, (size_t)1) - 1,
+                report.failures > 2 ? "services are" : "service is");
         if (report.failures)
             task_outage_set(tr, OUTAGE_SERVICES, text.text);
         else if (!b->sets[i].entries.n && !(reports_to(tr, NULL) && group->entries.n))
