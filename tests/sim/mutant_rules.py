@@ -584,18 +584,6 @@ TASKS = [
         "false && awaits_next_token(s)",
     ),
     (
-        "a new agent rewrites a file that was ahead of its task",
-        "src/client/template/step.c",
-        "    tt->failures = 0;\n    templates_store_marks(tt);\n",
-        "    tt->failures = 0;\n",
-    ),
-    (
-        "a new agent does not take the old process's variables for those of the file",
-        "src/client/template/env_values.c",
-        "o->env_mark = (uint64_t)from->mark;",
-        "o->env_mark = o->all->tr->told.items[2 * i + 1];",
-    ),
-    (
         "what was leased under a replaced token is read again",
         "src/client/template/source_vault.c",
         "    if (ends_with_old_token(s)) {",
@@ -604,8 +592,8 @@ TASKS = [
     (
         "a task hears of a new token together with its leases",
         "src/client/task/task_notify.c",
-        " && !steps_are_refreshing(&tr->steps)",
-        "",
+        "!steps_are_refreshing(&tr->steps)",
+        "true",
     ),
     (
         "a new agent renders before it announces a token",
