@@ -628,8 +628,8 @@ TASKS = [
     (
         "checks count while Consul is away",
         "src/client/check/checks.c",
-        "if (!check_counts(c) || c->subject.is_paused)",
-        "if (c->in_consul && !consul_is_there(c->of->all->consul))",
+        "    nsec_t since = 1;\n",
+        "if (ar->checks && !consul_is_there(ar->checks->all->consul)) return 1; nsec_t since = 1;",
     ),
     (
         "what Consul has lost is registered again",
