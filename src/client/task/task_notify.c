@@ -10,7 +10,7 @@ struct notice {
     struct err reason;
 };
 
-static bool is_unannounced(const struct task_runner *tr, const char *name)
+bool task_token_is_unannounced(const struct task_runner *tr, const char *name)
 {
     const struct token_record *t = token_held(&tr->tokens.all, name);
     return t && t->is_unannounced;
@@ -33,14 +33,17 @@ static void add_tokens(const struct task_runner *tr, struct notice *n)
 {
     const struct vault_access *v = tr->task->vault;
     const struct identity *i;
-    if (v && is_unannounced(tr, TOKEN_VAULT) && add_change(n, v->change_mode, v->change_signal))
+    if (v && task_token_is_unannounced(tr, TOKEN_VAULT) &&
+        add_change(n, v->change_mode, v->change_signal))
         err_set(&n->reason, 0, "Vault: new Vault token acquired");
-    for (size_t at = 0; is_unannounced(tr, TOKEN_CONSUL) && (i = task_identity(tr->task, &at));)
+    for (size_t at = 0;
+         task_token_is_unannounced(tr, TOKEN_CONSUL) && (i = task_identity(tr->task, &at));)
         if (streq(i->name, IDENTITY_CONSUL CONSUL_CLUSTER) &&
             add_change(n, streq(i->change_mode, "signal") ? "signal" : "restart", i->change_signal))
             err_set(&n->reason, 0, "Consul: new Consul token acquired");
     for (size_t at = 0; (i = task_identity(tr->task, &at));)
-        if (is_unannounced(tr, i->name) && add_change(n, i->change_mode, i->change_signal))
+        if (task_token_is_unannounced(tr, i->name) &&
+            add_change(n, i->change_mode, i->change_signal))
             err_set(&n->reason, 0, "Identity[%s]: new %stoken acquired", i->name,
                     n->restarts ? "" : "Identity ");
 }
@@ -58,7 +61,7 @@ bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t 
     const struct token_record *old = token_held(&tr->tokens.all, TOKEN_VAULT_PREVIOUS);
     struct notice n = {0};
     add_tokens(tr, &n);
-    if (is_unannounced(tr, TOKEN_VAULT) && old && old->until)
+    if (task_token_is_unannounced(tr, TOKEN_VAULT) && old && old->until)
         time_left = MIN(time_left, old->until - now_wall());
     OBJS_FOR (struct token_record, t, tr->tokens.all)
         t->is_unannounced = false;

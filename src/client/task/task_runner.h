@@ -130,6 +130,8 @@ bool task_notify(struct task_runner *tr, bool restart, uint64_t signals, nsec_t 
                  const char *reason);
 /* Returns whether a new token calls for a restart or a signal. */
 bool task_has_token_notice(const struct task_runner *tr);
+/* Returns whether the named token is newer than the task's process knows. */
+bool task_token_is_unannounced(const struct task_runner *tr, const char *name);
 /* The deferred pass calls this. It notifies a running task of new tokens. */
 void task_announce_tokens(struct task_runner *tr);
 /* Records that something outside fails for the task, or with NULL that it works. The beginning and

@@ -7,7 +7,6 @@
 #include "rpc/envelope.h"
 #include "template/template.h"
 
-/* Linux gives a program 2 MiB for its arguments and environment, unless its stack is enlarged. */
 /* The variables count for all tasks of a group, because the checks of each are rebuilt whenever
  * one of them starts. */
 enum { GROUP_VARIABLES_MAX = 200000 };
@@ -164,15 +163,23 @@ static bool has_refused_key(const struct one_template *o)
     return false;
 }
 
+static void drop_unleased_keys(struct one_template *o)
+{
+    list_for_each_safe (it, &o->needs)
+        if (!template_key_is_leased(&list_item(it, struct need, node)->user))
+            need_free(list_item(it, struct need, node));
+}
+
 /* Drops the refused keys, so that a later rendering asks for them again. Until then the template
  * cannot use its other keys, so it also drops those that have no lease. */
 static void drop_refused_keys(struct one_template *o)
 {
     list_for_each_safe (it, &o->needs) {
         struct need *n = list_item(it, struct need, node);
-        if (template_key_is_refused(&n->user) || !template_key_is_leased(&n->user))
+        if (template_key_is_refused(&n->user))
             need_free(n);
     }
+    drop_unleased_keys(o);
 }
 
 int templates_check_refused_keys(struct task_templates *tt, struct err *err)
@@ -218,13 +225,6 @@ static int take_env(struct one_template *o, const struct render_file *f, struct 
     o->env_bytes = f->output.n;
     o->all->env_bytes = others + o->env_bytes;
     return 0;
-}
-
-static void drop_unleased_keys(struct one_template *o)
-{
-    list_for_each_safe (it, &o->needs)
-        if (!template_key_is_leased(&list_item(it, struct need, node)->user))
-            need_free(list_item(it, struct need, node));
 }
 
 /* A rendering with the last inputs says nothing of what the template reads now. */

@@ -8,7 +8,9 @@
 #include "client/render/render.h"
 #include "client/task/task_path.h"
 
-enum { RENDER_ENV_MAX = 2 << 20 }; /* The bytes of all env templates of a task. */
+/* The bytes of all env templates of a task. Linux gives a program 2 MiB for its arguments and
+ * environment, unless its stack is enlarged. */
+enum { RENDER_ENV_MAX = 2 << 20 };
 
 /* What a template was made of and what came of it, as hashes; 0: not known. */
 struct render_marks {

@@ -293,12 +293,6 @@ static void starting(void *of)
     templates_store_marks(tt);
 }
 
-static bool has_unannounced_vault_token(const struct task_runner *tr)
-{
-    const struct token_record *t = token_held(&tr->tokens.all, TOKEN_VAULT);
-    return t && t->is_unannounced;
-}
-
 static void tokens_changed(void *of)
 {
     struct task_templates *tt = templates_of(of);
@@ -308,7 +302,7 @@ static void tokens_changed(void *of)
         list_for_each (it, &tt->items[i].needs)
             template_key_tokens_changed(&list_item(it, struct need, node)->user);
     /* A new agent knows the keys of a template only after it has rendered it. */
-    if (tt->state > TEMPLATES_AWAITED && has_unannounced_vault_token(tt->tr) &&
+    if (tt->state > TEMPLATES_AWAITED && task_token_is_unannounced(tt->tr, TOKEN_VAULT) &&
         (has_key(tt, KEY_STALE) || !is_rendered(tt)))
         templates_set_state(tt, TEMPLATES_REFRESHING);
     templates_look_soon(tt, 0);
@@ -347,7 +341,8 @@ static void started(void *of)
     if (is_found)
         adopt(tt);
     if (tt->state == TEMPLATES_IDLE)
-        tt->state = has_unannounced_vault_token(tr) ? TEMPLATES_REFRESHING : TEMPLATES_WATCHING;
+        tt->state =
+            task_token_is_unannounced(tr, TOKEN_VAULT) ? TEMPLATES_REFRESHING : TEMPLATES_WATCHING;
     templates_look_soon(tt, 0);
 }
 

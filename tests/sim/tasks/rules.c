@@ -111,7 +111,7 @@ void rule_notice_has_reason(const struct process *p, struct str files, const cha
         !is_recovering())
         fail_process(p, "is notified although nothing has changed", notice);
     if (lease && lease->parent != token && !is_recovering() && !agent_died_after(token->since))
-        fail_process(p, "hears of a token before its lease is replaced", notice);
+        fail_process(p, "is notified of a token before its lease is replaced", notice);
     if (!token && is_settled())
         fail_process(p, "does not come to rest", notice);
 }
