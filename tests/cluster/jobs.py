@@ -168,12 +168,6 @@ def ready(agent):
     return agent
 
 
-def open_data_dir(agent):
-    """Lets a raw_exec task with a `user` reach its directory, until the agent's next start. The
-    package's mode of 0700 keeps such a task from starting."""
-    agent.host.run("chmod", "0711", agent.data_dir)
-
-
 def restart_hard(agent):
     """kill -9 and a new start, back when the node is ready again."""
     agent.kill()

@@ -10,7 +10,7 @@ import pytest
 import rpc
 from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
-from jobs import CONFIG, alloc_path, events, job, open_data_dir, purge, ready, restart_hard
+from jobs import CONFIG, alloc_path, events, job, purge, ready, restart_hard
 
 HERE = "10.99.0.1"
 HANGING_USERS = f"{cluster.ROOT}/build-san/tests/cluster/hanging_users.so"
@@ -144,8 +144,6 @@ def test_the_agents_port_is_roots(agent):
 def test_no_task_changes_anything(agent, driver, user, network):
     script = "; ".join(CHANGE % address for address in ([HERE] if network else ADDRESSES))
     values = {"name": "task", "driver": driver, "user": user, "network": network}
-    if driver == "raw_exec" and user != "root":
-        open_data_dir(agent)
     if network:
         node = agent.get("/v1/nodes")[0]["ID"]
         wait_until(lambda: "bridge" in str(agent.get(f"/v1/node/{node}")))

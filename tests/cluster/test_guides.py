@@ -9,7 +9,7 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jar import jar_file
-from jobs import CONFIG, alloc_path, example, examples, exits, open_data_dir, purge, put, start_agent
+from jobs import CONFIG, alloc_path, example, examples, exits, purge, put, start_agent
 from machine import boot_image
 from test_drivers import output
 
@@ -42,7 +42,6 @@ def run(agent, text, name, count=1):
 def test_a_program_from_an_artifact_server(agent):
     """Its command is one line, as people write it."""
     changes = {"https://artifacts.example": SERVER, "sha256:…": f"sha256:{DIGEST}"}
-    open_data_dir(agent)
     alloc = run(agent, example("raw_exec.md", 'job "worker"', changes), "worker")
     program = alloc_path(agent, alloc, "worker/local/my_service")
     said = f"{program} --arg1=test1 --arg2=test2 as nobody\n"

@@ -7,7 +7,7 @@ import urllib.parse
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, alloc_path, hexid, main_pid, open_data_dir, ready, units, wait_evals
+from jobs import CONFIG, alloc_path, hexid, main_pid, ready, units, wait_evals
 
 NAMES = [
     "50%n%s%%i",
@@ -98,7 +98,6 @@ echo first; cd $NOMAD_ALLOC_DIR; until [ -s logs/links.stdout.0 ]; do sleep 0.05
 mv logs old && ln -s /srv/victim logs && ln -s /srv/victim/key data/key
 ln -s /srv/victim $NOMAD_TASK_DIR/dir; ln /srv/victim/key data/hard; touch data/up
 while :; do head -c 100000 /dev/zero; sleep 0.05; done"""
-    open_data_dir(agent)
     job = spec("links", script, "nobody")
     job["TaskGroups"][0]["Tasks"][0]["LogConfig"] = {"MaxFiles": 2, "MaxFileSizeMB": 1}
     agent.put("/v1/jobs", {"Job": job})
